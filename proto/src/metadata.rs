@@ -25,6 +25,9 @@ pub const SITE: &str = "router-hosts-site";
 pub const REVISION: &str = "router-hosts-revision";
 /// In the answer to a change, once for each sentence: a warning about its effect on failover names.
 pub const WARNING: &str = "router-hosts-warning";
+/// In the answer to a change whose message has no field `warnings`, once for each warning that is no [`WARNING`]: its
+/// reason code, a blank and its sentence.
+pub const CONSEQUENCE: &str = "router-hosts-consequence";
 /// The log index the answering node had applied.
 pub const APPLIED: &str = "router-hosts-applied";
 /// The name of the answering node.
@@ -53,6 +56,19 @@ pub fn warnings(answer: &MetadataMap) -> Vec<String> {
     let all = answer.get_all(WARNING).into_iter();
     all.map(|it| String::from_utf8_lossy(it.as_bytes()).into_owned())
         .collect()
+}
+
+/// The sentences of the [`CONSEQUENCE`]s of an answer.
+pub fn consequences(answer: &MetadataMap) -> Vec<String> {
+    let all = answer.get_all(CONSEQUENCE).into_iter();
+    let sentence = |text: &str| Some(text.split_once(' ')?.1.to_owned());
+    all.filter_map(|it| sentence(&String::from_utf8_lossy(it.as_bytes())))
+        .collect()
+}
+
+/// The sentences of both kinds, for the report of a dry run.
+pub fn all_warnings(answer: &MetadataMap) -> Vec<String> {
+    [consequences(answer), warnings(answer)].concat()
 }
 
 /// The [`REQUEST_SINCE`] of an error.

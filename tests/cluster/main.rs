@@ -16,6 +16,7 @@ mod assertion;
 mod backup;
 mod certificates;
 mod chaos;
+mod consequences;
 mod copies;
 mod damage;
 mod degraded;

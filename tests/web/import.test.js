@@ -30,6 +30,21 @@ scenario('an import shows problems first, and a new preview if the names have ch
   assert.deepEqual((await hostsNamed('old.import.lan'))[0].aliases, ['alias.import.lan']);
 });
 
+scenario('an import asks before an outdated row undoes a later change', async ({ page }) => {
+  await addHost('nas.outdated.lan', '10.5.9.7');
+  const [{ id, version }] = await hostsNamed('nas.outdated.lan');
+  await api('PATCH', `/hosts/${id}`, { ip_address: '10.5.9.17' });
+  await signIn(page, 'import');
+  const buffer = Buffer.from(`id,ip_address,hostname,version\n${id},10.5.9.7,nas.outdated.lan,${version}\n`);
+  await field(page, 'File').setInputFiles({ name: 'hosts.csv', mimeType: 'text/csv', buffer });
+  await button(page, 'Import 1').click();
+  await sees(page.getByRole('dialog'), /replaces the address 10\.5\.9\.17 by 10\.5\.9\.7/);
+  assert.equal((await hostsNamed('nas.outdated.lan'))[0].ip_address, '10.5.9.17');
+  await button(page, 'Undo them and import').click();
+  await sees(page, 'hosts.csv imported');
+  assert.equal((await hostsNamed('nas.outdated.lan'))[0].ip_address, '10.5.9.7');
+});
+
 scenario('an import takes the records of a file, too', async ({ page }) => {
   await signIn(page, 'import');
   const buffer = Buffer.from('address=/wild.import.lan/10.5.1.1\ntxt-record=note.import.lan,"hello"\n');

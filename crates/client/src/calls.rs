@@ -139,6 +139,7 @@ impl Client {
         };
         let (metadata, value, _) = self.call(call, attempt).await?.into_parts();
         self.warnings.extend(metadata::warnings(&metadata));
+        self.consequences.extend(metadata::consequences(&metadata));
         let revision = metadata::revision(&metadata);
         Ok(Answer { value, revision })
     }

@@ -74,6 +74,8 @@ pub struct Client {
     nodes: BTreeMap<u64, Endpoint>,
     /// The warnings of answers about failover names, until they are taken.
     warnings: Vec<String>,
+    /// The other warnings in the metadata of answers, until they are taken.
+    consequences: Vec<String>,
 }
 
 /// Identifies a change, so that the cluster applies it at most once, however often it is sent.
@@ -218,7 +220,13 @@ impl Client {
             connected: None,
             nodes: BTreeMap::new(),
             warnings: Vec::new(),
+            consequences: Vec::new(),
         })
+    }
+
+    /// Takes the warnings of the answers so far that are neither in their messages nor about failover names.
+    pub fn take_consequences(&mut self) -> Vec<String> {
+        std::mem::take(&mut self.consequences)
     }
 
     /// Takes the warnings of the answers so far about failover names.

@@ -132,6 +132,31 @@ impl Output {
         }
     }
 
+    /// Writes each sentence as a warning, unless `--quiet` is set.
+    pub fn warn(&self, warnings: impl IntoIterator<Item = impl std::fmt::Display>) {
+        for warning in warnings {
+            self.note_names(&format!("warning: {warning}"));
+        }
+    }
+
+    /// As [`Self::note`], for a text from a node or a file. A terminal shows its names with their letters, except in
+    /// backticks: those parts are for other programs.
+    pub fn note_names(&self, text: &str) {
+        let width = io::stderr().is_terminal().then_some(u16::MAX);
+        let page = Page { width, ..self.page };
+        let parts = text.split_inclusive('`').enumerate();
+        let parts = parts.map(|(n, part)| match n % 2 {
+            0 => page.letters(part),
+            _ => part.to_owned(),
+        });
+        self.note(&harmless(&parts.collect::<String>()));
+    }
+
+    /// The layout of tables on standard output.
+    pub const fn page(&self) -> Page {
+        self.page
+    }
+
     /// Whether to use colours on standard error.
     pub const fn colors_errors(&self) -> bool {
         self.color_of_errors

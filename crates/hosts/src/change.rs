@@ -1,6 +1,6 @@
 //! The way from a command to a change: `decide` turns a [`Command`] into events, and `plan` validates them.
 //!
-//! The other modules decide single kinds of commands, or compute previews and warnings for a change.
+//! The other modules decide single kinds of commands, or compute the preview of a change.
 
 pub(crate) mod batch;
 mod command;
@@ -13,8 +13,6 @@ pub(crate) mod plan;
 pub(crate) mod preview;
 pub(crate) mod recovery;
 mod rejection;
-pub(crate) mod reverse_name;
-pub(crate) mod second_address;
 pub(crate) mod undo;
 
 pub use command::{

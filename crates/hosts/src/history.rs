@@ -363,6 +363,11 @@ impl Projection {
         self.kept_history().iter()
     }
 
+    /// The change at this revision, while the history has it.
+    pub fn change_at(&self, revision: Revision) -> Option<&Arc<HistoryEntry>> {
+        self.kept_history().get(revision)
+    }
+
     /// The number of changes in the history.
     pub fn history_len(&self) -> usize {
         self.kept_history().len()

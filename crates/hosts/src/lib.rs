@@ -12,6 +12,7 @@
 pub mod backup;
 mod byte_reader;
 mod change;
+mod consequence;
 mod counted;
 mod digest;
 pub mod dynamic_update;
@@ -44,14 +45,13 @@ pub use change::id_seeds::IdSeeds;
 pub use change::import::absent::Absent;
 pub use change::preview::{Preview, preview};
 pub use change::recovery::{LastRecovery, Recovery, RecoveryKind};
-pub use change::reverse_name::{ReverseName, ReverseNames};
-pub use change::second_address::{SecondAddress, SecondAddresses};
 pub use change::undo::UndoRejection;
 pub use change::{
     Answer, Change, Command, ConflictMode, Decision, DeleteReason, DropReason, EditCounts, Event,
     Expected, Holder, HostPatch, ImportConflict, ImportCounts, ImportRow, LeftOut, Outcome,
     PolicyParts, Rejection, Reply, RollbackCounts, SnapshotMade,
 };
+pub use consequence::{Consequence, Consequences, ImportedFile, consequences};
 pub use counted::counted;
 pub use digest::{Digest, Fingerprint, Sha256, hex, sha256};
 pub use format::RenderOptions;
@@ -66,8 +66,8 @@ pub use projection::row::{OldRow, PastRow, Row, RowKey};
 pub use projection::{AppliedChange, Lookup, Names, Position, Projection};
 pub use query::{InvalidQuery, Query};
 pub use record::{
-    Data, Effects, InvalidRecord, InvalidTtl, Record, RecordAnswer, RecordCommand, RecordCounts,
-    RecordImport, RecordName, RecordRejection, RecordType, RecordWarning, Ttl, zone_words,
+    Data, InvalidRecord, InvalidTtl, Record, RecordAnswer, RecordCommand, RecordCounts,
+    RecordImport, RecordName, RecordRejection, RecordType, Ttl, zone_words,
 };
 pub use retention::Retention;
 pub use session::{

@@ -5,6 +5,7 @@
 
 mod dns;
 pub(crate) mod format_level;
+pub(crate) mod line_order;
 pub(crate) mod load;
 mod lookup;
 mod name_index;

@@ -12,7 +12,6 @@ mod rejection;
 mod svcb;
 mod text;
 mod ttl;
-mod warning;
 mod wire;
 mod words;
 
@@ -28,7 +27,6 @@ pub use self::kind::RecordType;
 pub(crate) use self::plan::{check, check_update};
 pub use self::rejection::{InvalidRecord, RecordRejection};
 pub use self::ttl::{InvalidTtl, Ttl};
-pub use self::warning::{Effects, RecordWarning};
 pub use self::words::zone_words;
 use crate::host::HostFields;
 use crate::limits::{HOSTNAME_BYTES_MAX, RECORD_BYTES_MAX};

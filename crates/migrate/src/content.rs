@@ -129,7 +129,7 @@ pub struct Content {
     /// The fields whose columns its hosts lack.
     absent: Absent,
     /// Whether a host has an id.
-    has_ids: bool,
+    pub has_ids: bool,
     /// Whether a host has a site or failover.
     pub has_policies: bool,
     /// Whether a host is autonomous or in several lists.
@@ -399,12 +399,14 @@ impl Content {
     /// It has too many names with them.
     pub fn beside(mut self, existing: &[Host], mode: ConflictMode) -> Result<Self, ContentError> {
         if let Some(absent) = self.absent_of_records {
-            let mut by_key = BTreeMap::new();
-            for old in existing {
-                by_key.insert((old.data.clone(), old.hostname.clone()), old);
-            }
+            // A CNAME keeps its fields when it gets a new target.
+            let key = |row: &HostFields| {
+                let has_key = row.data.kind() != hosts::RecordType::CNAME;
+                (row.name(), has_key.then(|| row.data.clone()))
+            };
+            let by_key: BTreeMap<_, _> = existing.iter().map(|old| (key(old), old)).collect();
             for record in &mut self.records {
-                if let Some(old) = by_key.get(&(record.data.clone(), record.hostname.clone())) {
+                if let Some(old) = by_key.get(&key(record)) {
                     absent.fill(record, old);
                 }
             }

@@ -4,7 +4,6 @@
 //! errors to status codes.
 
 pub mod access;
-mod address_warnings;
 pub mod auth;
 mod call;
 pub mod certificates;
@@ -27,6 +26,7 @@ mod stream_limits;
 mod streaming;
 pub mod suspended;
 mod vote_folder;
+mod warnings;
 mod writes;
 
 pub use metadata::parse_timeout;

@@ -32,6 +32,9 @@ pub struct CommitInfo {
     /// The drains that the change ends, and the failover names that it leaves without an address.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub failover_warnings: Vec<String>,
+    /// Why the change may not be what was meant. The reports of one host or record have this field themselves.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<String>,
 }
 
 impl CommitInfo {
@@ -62,8 +65,9 @@ impl CommitInfo {
     /// The texts of all warnings.
     pub fn warnings(&self) -> impl Iterator<Item = &str> {
         let compared = self.resolver_warnings.iter().map(|it| &it.message);
-        self.failover_warnings
+        self.warnings
             .iter()
+            .chain(&self.failover_warnings)
             .chain(compared)
             .map(String::as_str)
     }

@@ -102,7 +102,7 @@ impl Page {
     }
 
     /// `text` with the letters of its names on a terminal. A pipe gets them as resolvers have them, in punycode.
-    pub(crate) fn letters(self, text: &str) -> String {
+    pub fn letters(self, text: &str) -> String {
         if self.width.is_none() || !text.contains("xn--") {
             return text.to_owned();
         }

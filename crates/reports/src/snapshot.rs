@@ -279,13 +279,17 @@ pub struct TriedRollback {
     pub counts: Counts,
     /// Each host before and after the rollback.
     pub differences: Differences,
+    /// Why the change may not be what was meant.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<String>,
 }
 
 impl TriedRollback {
     /// The report of this answer.
-    pub fn new(counts: &RollbackCounts, differences: Differences) -> Self {
+    pub fn new(counts: &RollbackCounts, differences: Differences, warnings: Vec<String>) -> Self {
         Self {
             dry_run: true,
+            warnings,
             counts: counts.into(),
             differences,
         }

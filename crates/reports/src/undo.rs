@@ -95,13 +95,17 @@ pub struct TriedUndo {
     pub counts: UndoCounts,
     /// Each host before and after the undo.
     pub differences: Differences,
+    /// Why the change may not be what was meant.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<String>,
 }
 
 impl TriedUndo {
     /// The report of this answer to the undo of the change at `undone`.
-    pub fn new(undone: Revision, result: &UndoResult) -> Self {
+    pub fn new(undone: Revision, result: &UndoResult, warnings: Vec<String>) -> Self {
         Self {
             dry_run: true,
+            warnings,
             counts: UndoCounts::new(undone, result),
             differences: Differences::of(&result.differences),
         }

@@ -184,6 +184,7 @@ impl Call {
             request_id: self.request_id.to_string(),
             asked_resolvers: wait == Wait::Answering,
             failover_warnings: metadata::warnings(answer),
+            warnings: metadata::consequences(answer),
             ..CommitInfo::default()
         };
         if wait != Wait::Committed {

@@ -98,13 +98,14 @@ impl Cli {
 
     /// The same, on a terminal that reports this width.
     pub(crate) fn on_terminal_with(&self, columns: u16, line: &str) -> String {
+        test_support::on_terminal(&self.command(line), "", columns).0
+    }
+
+    /// A command line without quotes, for a terminal.
+    pub(crate) fn command(&self, line: &str) -> std::process::Command {
         let mut command = binary(["--no-color"].into_iter().chain(line.split(' ')));
-        test_support::on_terminal(
-            command.env("ROUTER_HOSTS_CONFIG", &self.config),
-            "",
-            columns,
-        )
-        .0
+        command.env("ROUTER_HOSTS_CONFIG", &self.config);
+        command
     }
 
     /// Adds a host, which must succeed. Returns the revision.

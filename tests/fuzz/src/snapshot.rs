@@ -6,7 +6,6 @@ use std::sync::Arc;
 use arbitrary::{Arbitrary as _, Result, Unstructured};
 use bytes::Bytes;
 use hosts::format::{Place, Row};
-use hosts::{Absent, PolicyParts};
 use raft_store::disk::Work;
 use raft_store::disk::memory::MemoryDisk;
 use raft_store::raft::StoredMembership;
@@ -79,13 +78,7 @@ fn forge(input: &mut Unstructured<'_>) -> Result<Forged> {
     let modification = input.int_in_range(0..=9u8)?;
     let rows = (1..)
         .zip(generators::hosts(input)?)
-        .map(|(line, host)| Row {
-            place: Place { line, record: None },
-            id: None,
-            host,
-            cleared: PolicyParts::default(),
-            absent: Absent::default(),
-        });
+        .map(|(line, host)| Row::new(Place::line(line), None, host));
     let hosts = imported(&rows.collect::<Vec<_>>());
     let mut kept: Vec<(u8, Bytes)> = hosts
         .hosts()

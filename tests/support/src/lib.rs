@@ -42,5 +42,5 @@ pub use ports::free_ports;
 pub use process::Process;
 pub use seeded_rng::SeededRng;
 pub use settings::{cases, is_full_size, number, seed, size};
-pub use terminal::on_terminal;
+pub use terminal::{on_terminal, on_terminal_until};
 pub use wait::{LIMIT, wait_for};

@@ -515,6 +515,11 @@ fn edits_and_a_previewed_import_are_decided_by_the_leader_as_a_whole() {
             .len(),
         5
     );
+    let second = json!({ "edits": [{ "add": { "hostname": "c.lan", "ip_address": "10.0.0.5" } }] });
+    let warnings = json!(["c.lan has 2 IPv4 addresses now: 10.0.0.5 and 10.0.0.3"]);
+    for path in ["/edits?dry_run=true", "/edits"] {
+        assert_eq!(web.post(path, &second).json(200)["warnings"], warnings);
+    }
     for edits in [
         json!([{ "delete": { "id": a["id"] } }, { "update": { "id": a["id"] } }]),
         json!([{ "update": { "id": a["id"], "tag": "x" } }]),
@@ -547,7 +552,7 @@ fn edits_and_a_previewed_import_are_decided_by_the_leader_as_a_whole() {
             &import(&current, "").json(200)["deleted"],
             &import(&current, "").json(200)["deleted"]
         ],
-        [5, 5]
+        [6, 6]
     );
 
     let record = web

@@ -51,7 +51,7 @@ pub(crate) enum Session {
     /// Commit all staged changes as one change
     #[command(after_help = FINISH_HELP)]
     Finish {
-        /// Leave out hosts that others have changed meanwhile, and commit the rest
+        /// Merge with the changes of others by field; leave out hosts in which both changed the same one
         #[arg(long)]
         rebase: bool,
         #[command(flatten)]

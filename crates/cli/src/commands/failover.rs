@@ -9,7 +9,6 @@ use hosts::failover::FailoverCommand;
 use proto::convert::Consistency;
 use reports::failover::{FailoverChanged, Names, OneName, Probed};
 use reports::failure::Failure;
-use reports::harmless;
 use tokio::time::{Instant, sleep};
 
 pub(super) async fn run(
@@ -90,9 +89,7 @@ async fn change(
             };
         }
     }
-    for warning in &effect.warnings {
-        output.note(&harmless(&format!("warning: {warning}")));
-    }
+    output.warn(&effect.warnings);
     output.report(&FailoverChanged {
         command,
         effect,

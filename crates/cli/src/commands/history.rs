@@ -1,7 +1,7 @@
 //! Runs `router-hosts log`, `watch`, `undo` and `host history`.
 
 use super::host::resolve;
-use super::wait::Request;
+use super::wait::{Request, warn_of_trial};
 use crate::args::history::{Log, Undo, Watch};
 use crate::args::host::{HostRef, Read};
 use crate::output::Follower;
@@ -167,7 +167,8 @@ pub(super) async fn undo(undo: Undo, client: &mut Client, output: &Output) -> Re
     };
     if dry_run {
         let result = client.try_undo(undone, partial).await?;
-        return output.report(&TriedUndo::new(undone, &result));
+        let warnings = warn_of_trial(client, output);
+        return output.report(&TriedUndo::new(undone, &result, warnings));
     }
     let request = Request::of(&change, client)?;
     let Answer { value, revision } = client.undo(undone, partial, &request.key).await?;

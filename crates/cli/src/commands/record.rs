@@ -14,7 +14,6 @@ use proto::records::UpdateRecordRequest;
 use proto::v1::{TagsUpdate, TtlUpdate};
 use reports::change::Outcome;
 use reports::failure::{Exit, Failure, escaped, reasons};
-use reports::harmless;
 use reports::record::{RecordAdded, RecordList, RecordsDeleted};
 
 pub(super) async fn run(
@@ -184,9 +183,7 @@ async fn report(
     output: &Output,
 ) -> Result<(), Failure> {
     let ChangedHost { host, warnings } = value;
-    for warning in &warnings {
-        output.note(&harmless(&format!("warning: {warning}")));
-    }
+    output.warn(&warnings);
     let request = request.comparing(host.is_record());
     let (done, waited) = request.finish(client, revision, output).await?;
     output.report(&RecordAdded {

@@ -89,12 +89,20 @@ async fn finish(
         // The first request without rebase shows the conflicts. The second one needs its own key. It is also sent if
         // the session is gone, because an earlier attempt at it may have committed the session.
         Err(failure) if rebase && failure.reason.starts_with("SESSION_") => {
-            if failure.reason == "SESSION_CONFLICTS" {
-                // Lists the hosts that are left out.
-                output.note(&failure.message);
-            }
             let key = request.key.part("rebase")?;
             let finished = client.finish_edit(session, true, &key).await;
+            if let Ok(Answer { value, .. }) = &finished
+                && failure.reason == "SESSION_CONFLICTS"
+            {
+                output.note_names(&match value.left_out {
+                    0 => "note: others have changed the same hosts; their changes and yours are both kept".to_owned(),
+                    left_out => format!(
+                        "{}\nnote: {left_out} left out, because others have changed the same field, deleted the host \
+                         or taken the name; all other changes are committed",
+                        failure.message
+                    ),
+                });
+            }
             finished.map_err(|failure| match failure.reason.as_ref() {
                 "SESSION_CONFLICTS" => failure.hint(
                     "no staged change can be committed: discard them with `router-hosts session cancel`",

@@ -1,6 +1,6 @@
 //! Runs `router-hosts snapshot`.
 
-use super::wait::Request;
+use super::wait::{Request, warn_of_trial};
 use crate::args::host::{Change, Read};
 use crate::args::snapshot::{Create, Snapshot, SnapshotRef};
 use client::output::Output;
@@ -172,5 +172,6 @@ async fn try_rollback(id: SnapshotId, client: &mut Client, output: &Output) -> R
     let counts = client.try_roll_back(id).await?;
     let since = client.diff_snapshot(id, None, Consistency::Linearizable);
     let differences = Differences::of(&since.await?).reversed();
-    output.report(&TriedRollback::new(&counts, differences))
+    let warnings = warn_of_trial(client, output);
+    output.report(&TriedRollback::new(&counts, differences, warnings))
 }

@@ -10,7 +10,6 @@ use hosts::Revision;
 use proto::cluster::CompareRequest;
 use reports::change::CommitInfo;
 use reports::failure::{Failure, reasons};
-use reports::harmless;
 use reports::status::{Publication, PublicationState, ResolverState};
 
 /// The request key of a change, and the state to wait for.
@@ -76,6 +75,7 @@ impl Request {
             staged_in: client.session().map(|token| token.session.to_string()),
             asked_resolvers: is_answering,
             failover_warnings: client.take_warnings(),
+            warnings: client.take_consequences(),
             ..CommitInfo::default()
         };
         if is_awaited(self.waits) {
@@ -108,12 +108,17 @@ impl Request {
         }
         // Programs read a failure from standard error; the report has the warnings, too.
         if waited.is_ok() || output.format() != Format::Json {
-            for warning in done.warnings() {
-                output.note(&harmless(&format!("warning: {warning}")));
-            }
+            output.warn(done.warnings());
         }
         Ok((done, waited))
     }
+}
+
+/// Prints the warnings of a dry run, and returns them for its report.
+pub(super) fn warn_of_trial(client: &mut Client, output: &Output) -> Vec<String> {
+    let warnings = [client.take_consequences(), client.take_warnings()].concat();
+    output.warn(&warnings);
+    warnings
 }
 
 /// Whether the command waits for more than the commit.

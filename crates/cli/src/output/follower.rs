@@ -10,6 +10,7 @@ use std::io::{self, Write as _};
 /// Prints each change as a line on standard output, without buffering.
 pub(crate) struct Follower {
     format: Format,
+    page: reports::Page,
     /// Whether the header of the CSV is printed.
     begun: bool,
 }
@@ -19,6 +20,7 @@ impl Follower {
     pub(crate) const fn new(output: &Output) -> Self {
         Self {
             format: output.format(),
+            page: output.page(),
             begun: false,
         }
     }
@@ -32,7 +34,7 @@ impl Follower {
         self.begun = true;
         for change in changes {
             text.push_str(&match self.format {
-                Format::Table => visible(change.line()) + "\n",
+                Format::Table => visible(self.page.letters(&change.line())) + "\n",
                 Format::Json => json_line(change),
                 Format::Csv => csv(&[change.csv_row()]),
             });

@@ -10,9 +10,9 @@ mod snapshots;
 
 use crate::pki::Pair;
 use hosts::{
-    Actor, Address, Answer, Command, Decision, EditToken, Fingerprint, Host, HostFields, HostId,
+    Actor, Address, Answer, Command, Decision, EditToken, Fingerprint, HostFields, HostId,
     HostLookupError, HostRef, Hostname, Projection, Query, Rejection, RequestId, Revision,
-    SecondAddress, SessionError, Sessions, Stamp, Target, Timestamp,
+    SessionError, Sessions, Stamp, Target, Timestamp,
 };
 use proto::certificates::certificate_service_server::CertificateServiceServer;
 use proto::cluster::cluster_service_server::ClusterServiceServer;
@@ -442,15 +442,12 @@ impl Service {
         Ok(found.map(|host| v1::HostEntry::from(&**host)).collect())
     }
 
-    fn second_addresses(
-        &self,
-        before: &Projection,
-        host: &Host,
-    ) -> Result<Vec<v1::Warning>, Status> {
-        let found = SecondAddress::of_host(before, &self.records()?, host);
-        let warnings = found.iter().map(|second| v1::Warning {
-            reason: SecondAddress::REASON.to_owned(),
-            message: second.to_string(),
+    /// The warnings about the changes since `before`.
+    fn warnings(&self, before: &Projection) -> Result<Vec<v1::Warning>, Status> {
+        let found = consequences(before, &self.records()?).shown.into_iter();
+        let warnings = found.map(|it| v1::Warning {
+            reason: it.reason.to_owned(),
+            message: it.message,
         });
         Ok(warnings.collect())
     }
@@ -485,4 +482,8 @@ fn seconds(limit: &str) -> f64 {
         other => panic!("no unit of time: {other}"),
     };
     number.parse::<f64>().unwrap() * second
+}
+
+fn consequences(before: &Projection, after: &Projection) -> hosts::Consequences {
+    hosts::consequences(&before, after, &after.changed_since(before), &|_| false)
 }

@@ -119,6 +119,28 @@ fn conflicts_are_listed_and_a_rebase_commits_the_rest() {
     );
     assert_eq!(bench.json("host get nas.lan")["comment"], "theirs");
 
+    // Changes of different fields are merged, as the hint says, and no host is listed as left out.
+    let token = bench.start();
+    bench.json(&format!(
+        "session update nas.lan --ip 10.0.0.17 --session {token}"
+    ));
+    bench.json("host update nas.lan --comment other");
+    let finish = format!("session finish --session {token} -f json");
+    let refused = bench.run(&finish).stderr;
+    assert!(refused.contains("about other fields or hosts"), "{refused}");
+    let merged = bench.run(&format!("{finish} --rebase"));
+    assert_eq!(merged.json()["left_out"], 0);
+    let note = &merged.stderr;
+    assert!(
+        note.contains("both kept") && !note.contains("nas.lan"),
+        "{note}"
+    );
+    let host = bench.json("host get nas.lan");
+    assert_eq!(
+        [&host["ip_address"], &host["comment"]],
+        ["10.0.0.17", "other"]
+    );
+
     let token = bench.start();
     bench.json(&format!(
         "session update nas.lan --comment mine --session {token}"

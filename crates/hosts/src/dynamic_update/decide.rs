@@ -5,10 +5,10 @@ use std::sync::Arc;
 
 use super::{NameSet, NameUpdate, Operation, Prerequisite, UpdateFault, UpdateRejection};
 use crate::change::decide::{Drafted, NewIds, unconditional, update_events};
-use crate::change::reverse_name::{lines_of, place};
 use crate::change::{DeleteReason, EditCounts, Event, Outcome, Rejection, Reply};
 use crate::host::{Host, HostFields};
 use crate::projection::Projection;
+use crate::projection::line_order::{lines_of, place};
 use crate::record::{Data, RecordName, RecordType, Ttl};
 use crate::trust::{KeyName, TrustRejection};
 use crate::value::{Stamp, Tag, Tags};

@@ -151,7 +151,7 @@ impl Projection {
     }
 
     /// The hosts with this hostname, by address.
-    pub(super) fn with_hostname<'a>(
+    pub(crate) fn with_hostname<'a>(
         &'a self,
         name: &'a Hostname,
     ) -> impl Iterator<Item = &'a Arc<Host>> {

@@ -5,15 +5,8 @@ use super::selection::{Candidate, Selection, Standing, Why};
 use crate::projection::Projection;
 use crate::value::{Address, Hostname};
 
-/// All warnings about a change that is no failover command.
-pub fn warnings(before: &Projection, after: &Projection) -> Vec<String> {
-    let all = [address_warnings, moved_holds, unknown_holds];
-    all.iter().flat_map(|find| find(before, after)).collect()
-}
-
-/// A sentence for each host that a change sends clients to although its address was drained, and for each list that has
-/// lost its last address.
-pub fn address_warnings(before: &Projection, after: &Projection) -> Vec<String> {
+/// A sentence for each host that a change sends clients to although its address was drained.
+pub(crate) fn ended_drains(before: &Projection, after: &Projection) -> Vec<String> {
     let drained: Vec<_> = before.policy_hosts().filter(|it| it.is_drained()).collect();
     let mut warnings = Vec::new();
     for host in after
@@ -32,6 +25,12 @@ pub fn address_warnings(before: &Projection, after: &Projection) -> Vec<String> 
             ));
         }
     }
+    warnings
+}
+
+/// A sentence for each list that has lost its last address.
+pub(crate) fn emptied_lists(before: &Projection, after: &Projection) -> Vec<String> {
+    let mut warnings = Vec::new();
     for name in after.policy_names() {
         for site in after.sites_of(name) {
             let [old, new] = [before, after].map(|hosts| hosts.select(name, site.as_ref()));
@@ -47,7 +46,7 @@ pub fn address_warnings(before: &Projection, after: &Projection) -> Vec<String> 
 }
 
 /// A sentence for each list that stays, and that the change moves to other hosts.
-fn moved_holds(before: &Projection, after: &Projection) -> Vec<String> {
+pub(crate) fn moved_holds(before: &Projection, after: &Projection) -> Vec<String> {
     let held = before.holds().filter(|hold| !hold.hosts.is_empty());
     // A verdict at the same time may have moved other names.
     let held = held.filter(|it| {
@@ -74,7 +73,7 @@ fn moved_holds(before: &Projection, after: &Projection) -> Vec<String> {
 }
 
 /// A sentence for each list that stays, and that the change brings back without its hold.
-fn unknown_holds(before: &Projection, after: &Projection) -> Vec<String> {
+pub(crate) fn unknown_holds(before: &Projection, after: &Projection) -> Vec<String> {
     let unknown = after.holds().filter(|hold| !hold.hosts.is_empty());
     let unknown = unknown.filter_map(|hold| {
         let (name, site) = (&hold.name, hold.site.as_ref());
@@ -100,7 +99,7 @@ fn first(selection: &Selection) -> Option<Address> {
     selection.answer().next()?.host.address()
 }
 
-fn in_site(site: Option<&Site>) -> String {
+pub(crate) fn in_site(site: Option<&Site>) -> String {
     site.map(|site| format!(" in {site}")).unwrap_or_default()
 }
 

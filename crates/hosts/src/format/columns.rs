@@ -26,7 +26,9 @@ pub(super) enum Column {
     Policy(PolicyColumn),
     Ttl,
     Expires,
-    /// Known, but without a meaning for the import: the cluster assigns its own versions and times.
+    /// The version that an exported host had.
+    Version,
+    /// Known, but without a meaning for the import: the cluster assigns its own times.
     Ignored,
     /// A MAC address. It is not imported.
     Mac,
@@ -56,9 +58,10 @@ impl Columns {
         for (place, name) in names.enumerate() {
             let known = known_name(name);
             columns.push(match known {
-                Some((_, column @ (Column::Ignored | Column::Mac | Column::Unnamed))) => {
-                    Some(column)
-                }
+                Some((
+                    _,
+                    column @ (Column::Version | Column::Ignored | Column::Mac | Column::Unnamed),
+                )) => Some(column),
                 _ => None,
             });
             let Some((precision, column)) = known else {
@@ -140,6 +143,7 @@ impl Present {
                 | Column::Id
                 | Column::Address
                 | Column::Hostname
+                | Column::Version
                 | Column::Ignored
                 | Column::Mac
                 | Column::Unnamed => 0,
@@ -275,7 +279,7 @@ const NAMES: &[(&str, Column)] = &[
     ("policydownafterms", Column::Policy(PolicyColumn::DownAfter)),
     ("ttl", Column::Ttl),
     ("expiresat", Column::Expires),
-    ("version", Column::Ignored),
+    ("version", Column::Version),
     ("unicode", Column::Ignored),
     ("createdat", Column::Ignored),
     ("updatedat", Column::Ignored),

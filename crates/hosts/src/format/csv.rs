@@ -167,6 +167,7 @@ impl Fields {
                 Some(Column::Policy(column)) => host.policy.set(*column, field),
                 Some(Column::Ttl) => host.ttl = field,
                 Some(Column::Expires) => host.expires = field,
+                Some(Column::Version) => host.version = field,
                 Some(Column::Unnamed) => has_unnamed |= !field.is_empty(),
                 Some(Column::Mac) => host.has_mac |= !field.is_empty(),
                 Some(Column::Ignored) | None => {}

@@ -45,6 +45,7 @@ pub(super) struct FieldTexts<'a> {
     pub(super) policy: PolicyFields<'a>,
     pub(super) ttl: &'a str,
     pub(super) expires: &'a str,
+    pub(super) version: &'a str,
     pub(super) has_mac: bool,
 }
 
@@ -67,6 +68,7 @@ impl FieldTexts<'_> {
             policy,
             ttl,
             expires,
+            version,
             has_mac,
         } = self;
         let mut warnings = Vec::from_iter(has_mac.then_some(WarningKind::Reservations));
@@ -125,6 +127,8 @@ impl FieldTexts<'_> {
 
         Ok(ParsedRecord {
             id,
+            // Other programs have this column, too.
+            version: trim(version).parse().unwrap_or_default(),
             host,
             cleared,
             warnings,

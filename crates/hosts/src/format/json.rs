@@ -297,6 +297,7 @@ impl<'a> Records<'a> {
                 Some(Column::Policy(column)) => host.policy.set(*column, text()?),
                 Some(Column::Ttl) => host.ttl = value.text().unwrap_or(NOT_TEXT),
                 Some(Column::Expires) => host.expires = value.text().unwrap_or(NOT_TEXT),
+                Some(Column::Version) => host.version = value.text().unwrap_or_default(),
                 Some(Column::Mac) => host.has_mac |= value.text() != Some(""),
                 Some(Column::Ignored | Column::Unnamed) | None => {}
             }

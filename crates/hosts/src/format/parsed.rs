@@ -15,7 +15,7 @@ use crate::change::{ImportRow, PolicyParts};
 use crate::host::{HostFields, HostId};
 use crate::limits::{FILE_ERRORS_MAX, IMPORT_ROWS_MAX, LISTED_MAX, SKIPPED_FIELDS_LISTED};
 use crate::memory::ImportRoom;
-use crate::value::{Address, Hostname, InvalidText};
+use crate::value::{Address, Hostname, InvalidText, Revision};
 use crate::{Absent, counted};
 
 /// What happens to a file with invalid lines or records.
@@ -55,6 +55,8 @@ pub struct Row {
     pub place: Place,
     /// The host that it was exported from; `None` if the file does not say so.
     pub id: Option<HostId>,
+    /// The version that this host had; 0 if the file does not say so.
+    pub version: Revision,
     /// Its fields.
     pub host: HostFields,
     /// The parts of a policy that it has as empty fields.
@@ -69,6 +71,7 @@ impl Row {
         Self {
             place,
             id,
+            version: Revision::default(),
             host,
             cleared: PolicyParts::default(),
             absent: Absent::default(),
@@ -81,6 +84,7 @@ impl From<Row> for ImportRow {
         let Row {
             place: _,
             id,
+            version: _,
             host,
             cleared,
             absent,
@@ -216,6 +220,7 @@ pub struct ParseError {
 pub(super) struct ParsedRecord {
     /// The host that it was exported from.
     pub(super) id: Option<HostId>,
+    pub(super) version: Revision,
     pub(super) host: HostFields,
     pub(super) cleared: PolicyParts,
     pub(super) warnings: Vec<WarningKind>,
@@ -295,13 +300,18 @@ impl Collector {
     pub(super) fn accept_record(&mut self, place: Place, record: ParsedRecord) {
         let ParsedRecord {
             id,
+            version,
             host,
             cleared,
             warnings,
             skipped,
         } = record;
         let row = Row::new(place, id, host);
-        self.push(Row { cleared, ..row });
+        self.push(Row {
+            version,
+            cleared,
+            ..row
+        });
         for warning in warnings {
             self.warn(place, warning);
         }

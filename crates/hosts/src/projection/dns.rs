@@ -7,9 +7,9 @@ use std::sync::Arc;
 
 use super::Projection;
 use super::name_index::is_within;
-use crate::change::reverse_name::first_line;
 use crate::host::{Host, HostId};
 use crate::limits::CNAMES_MAX;
+use crate::projection::line_order::first_line;
 use crate::record::{Data, Record, RecordName, RecordType, Ttl};
 use crate::value::{Address, Hostname};
 
@@ -42,6 +42,18 @@ impl Projection {
         let hosts = self.by_name.at(&name.hostname);
         let hosts = hosts.take_while(|_| !name.wildcard);
         hosts.chain(self.records_at(name)).collect()
+    }
+
+    /// The hosts with this name, or the records of this wildcard.
+    pub(crate) fn rows_at(&self, name: &RecordName) -> impl Iterator<Item = &Arc<Host>> {
+        let wildcard = name.wildcard;
+        let index = if wildcard {
+            &self.records
+        } else {
+            &self.by_name
+        };
+        let rows = index.at(&name.hostname);
+        rows.filter(move |row| row.data.is_wildcard() == wildcard)
     }
 
     pub(crate) fn records_at<'a>(

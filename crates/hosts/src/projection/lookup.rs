@@ -4,10 +4,12 @@ use std::ops::Bound;
 use std::sync::Arc;
 
 use imbl::OrdMap;
+use imbl::ordmap::DiffItem;
 
 use super::Projection;
 use super::name_index::{AddressKey, ByAddress};
 use crate::host::{Host, HostId};
+use crate::snapshot::Difference;
 use crate::value::{Address, Hostname};
 
 impl Projection {
@@ -45,6 +47,21 @@ impl Projection {
     /// All hosts and records by id, mostly in the order of their creation. A clone of the map costs a pointer.
     pub(crate) const fn by_id(&self) -> &OrdMap<HostId, Arc<Host>> {
         &self.hosts
+    }
+
+    /// The rows that differ from those of `before`, by id. The cost is that of the changes, unless one of the
+    /// projections was restored from rows.
+    pub fn changed_since(&self, before: &Self) -> Vec<Difference> {
+        let differences = before.hosts.diff(&self.hosts).map(|item| {
+            let (before, after) = match item {
+                DiffItem::Add(_, new) => (None, Some(new)),
+                DiffItem::Update { old, new } => (Some(old.1), Some(new.1)),
+                DiffItem::Remove(_, old) => (Some(old), None),
+            };
+            let (before, after) = (before.cloned(), after.cloned());
+            Difference { before, after }
+        });
+        differences.collect()
     }
 
     /// The names of the enabled hosts with this address, in order.

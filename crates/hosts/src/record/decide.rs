@@ -3,14 +3,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use super::{RecordCommand, RecordCounts, RecordImport, RecordRejection};
+use super::{RecordCommand, RecordCounts, RecordImport, RecordRejection, RecordType};
 use crate::change::decide::{
     Drafted, NewIds, delete, difference_events, unconditional, update, update_events,
 };
 use crate::change::{ConflictMode, EditCounts, Event, Expected, Rejection, Reply};
-use crate::host::{Host, HostId};
+use crate::host::{Host, HostFields, HostId};
 use crate::limits::RECORDS_MAX;
 use crate::projection::Projection;
+use crate::projection::format_level::FormatLevel;
 use crate::snapshot::Difference;
 use crate::value::Stamp;
 
@@ -73,6 +74,7 @@ impl RecordEdit {
 
 /// Decides the records of an import. Rows with the same name, type and data are one record: the first counts in the mode
 /// `Skip`, otherwise the last. An existing record is skipped, rejected or replaced, as a host would be.
+/// A row with new data can belong to an existing record, too: see [`moved`].
 pub(crate) fn import(
     hosts: &Projection,
     RecordImport { rows, only }: &RecordImport,
@@ -91,25 +93,35 @@ pub(crate) fn import(
             *kept = row;
         }
     }
-    let (mut edit, mut listed) = (RecordEdit::default(), BTreeSet::new());
-    for row in distinct.into_values() {
-        let old = hosts.owner_of(&row.data, &row.hostname);
-        let Some(old) = old.and_then(|id| hosts.host(id)) else {
+    let owner = |row: &HostFields| hosts.host(hosts.owner_of(&row.data, &row.hostname)?);
+    let listed: BTreeSet<_> = rows.iter().filter_map(owner).map(|old| old.id).collect();
+    let (mut moves, mut seen) = (BTreeMap::new(), BTreeSet::new());
+    for row in rows.iter().filter(|row| owner(row).is_none()) {
+        if seen.insert((row.name(), row.data.kind())) {
+            let old = moved(hosts, row, mode, &listed);
+            moves.extend(old.map(|old| ((&row.hostname, &row.data), old)));
+        }
+    }
+    let mut edit = RecordEdit::default();
+    for (key, row) in distinct {
+        let Some(old) = owner(row).or_else(|| moves.get(&key).copied()) else {
             let (id, fields) = (ids.next_id(), row.clone());
             edit.events.push(Event::HostCreated { id, fields });
             edit.counts.created += 1;
             continue;
         };
         let (id, version) = (old.id, old.version);
-        listed.insert(id);
         edit.expected.push(Expected { id, version });
+        let mut fields = HostFields {
+            data: row.data.clone(),
+            ..old.fields.clone()
+        };
         let events = match mode {
-            ConflictMode::Skip | ConflictMode::Move => Vec::new(),
+            ConflictMode::Skip | ConflictMode::Move => update_events(old, &fields),
             ConflictMode::Strict => return Err(super::plan::duplicate(old, id).into()),
             ConflictMode::Replace | ConflictMode::Exact => update_events(old, row),
             // A line of another program has no tags, and its comment is no field.
             ConflictMode::ReplaceLine | ConflictMode::ExactLine => {
-                let mut fields = old.fields.clone();
                 fields.ttl = row.ttl.or(fields.ttl);
                 fields.enabled |= mode.is_exact() && row.enabled;
                 update_events(old, &fields)
@@ -128,4 +140,31 @@ pub(crate) fn import(
         return Err(Rejection::DeletesAll { hosts: deleted });
     }
     Ok(edit)
+}
+
+/// The record that gets the new data of `row`: the only one of its name and type that is not `listed` in the file.
+///
+/// `Move` moves the address of a wildcard, as that of a host. A name has only one CNAME, so `Replace` finds that, too.
+fn moved<'a>(
+    hosts: &'a Projection,
+    row: &HostFields,
+    mode: ConflictMode,
+    listed: &BTreeSet<HostId>,
+) -> Option<&'a Arc<Host>> {
+    let kind = row.data.kind();
+    let is_cname = kind == RecordType::CNAME;
+    let may_move = match mode {
+        ConflictMode::Move => row.enabled && kind.gives_address(),
+        ConflictMode::Replace | ConflictMode::ReplaceLine => {
+            let level = hosts.position().level;
+            is_cname && level.is_none_or(|level| level.format >= FormatLevel::UPDATES)
+        }
+        _ => false,
+    };
+    let mut others = hosts.records_at(&row.name()).filter(|old| {
+        old.data.kind() == kind && (old.enabled || is_cname) && !listed.contains(&old.id)
+    });
+    others
+        .next()
+        .filter(|_| may_move && others.next().is_none())
 }

@@ -28,7 +28,7 @@ use hosts::{
     decide,
 };
 
-use crate::world::{World, address, aliases, delete, name, reason, row, update};
+use crate::world::{World, address, aliases, between, delete, name, reason, row, update};
 
 const A: &str = "10.0.0.7";
 const B: &str = "10.0.0.8";
@@ -117,6 +117,12 @@ fn import(format: FileFormat, text: &str, mode: ConflictMode) -> Command {
         delete_all: false,
         records: None,
     }
+}
+
+/// The warnings about drains, holds and empty lists.
+fn warnings(before: &Projection, after: &Projection) -> Vec<String> {
+    let found = between(before, after).of_failover.into_iter();
+    found.map(|(_, message)| message).collect()
 }
 
 fn judgement(target: Target, up: bool) -> Judgement {

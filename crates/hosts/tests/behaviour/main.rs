@@ -7,6 +7,7 @@
 )]
 
 mod block;
+mod consequences;
 mod device_lists;
 mod edit;
 mod enabled;
@@ -36,7 +37,6 @@ mod restore;
 mod reverse_name;
 mod rules;
 mod saved_files;
-mod second_address;
 mod session_model;
 mod sessions;
 mod snapshot_model;

@@ -2,7 +2,7 @@
 
 use hosts::format::{Export, FileFormat, Invalid, parse};
 use hosts::{Absent, PolicyParts};
-use hosts::{Command, ConflictMode, ImportRow, ReverseName, ReverseNames};
+use hosts::{Command, ConflictMode, Consequences, ImportRow, ImportedFile, Projection};
 
 use crate::line_order::upgraded;
 use crate::world::{World, delete, row};
@@ -29,10 +29,32 @@ fn import(
         None => world.run_with_level(&command),
         Some(_) => world.run(&command).unwrap(),
     };
-    let found = ReverseNames::of_rows(&before, &world.hosts, rows, is_list);
-    assert_eq!(found.total, found.shown.len());
-    let text = |(row, name): &(usize, ReverseName)| (*row, name.to_string());
-    found.shown.iter().map(text).collect()
+    let found = of_file(&before, &world.hosts, rows, is_list);
+    assert_eq!(found.total(), found.shown.len());
+    let shown = found.shown.into_iter().map(|it| {
+        let is_its =
+            |row: &ImportRow| row.host.data == it.row.data && row.host.hostname == it.row.hostname;
+        (rows.iter().position(is_its).unwrap(), it.message)
+    });
+    shown.collect()
+}
+
+fn of_file(
+    before: &Projection,
+    after: &Projection,
+    rows: &[ImportRow],
+    is_list: bool,
+) -> Consequences {
+    let mut found = Consequences::default();
+    let file = ImportedFile {
+        before,
+        after,
+        rows,
+        versions: &[],
+        is_list,
+    };
+    file.add_to(&mut found);
+    found
 }
 
 #[test]
@@ -200,7 +222,6 @@ fn more_addresses_are_counted_than_listed() {
     let mut world = World::new();
     import(&mut world, &lines(["a", "b"]), ConflictMode::Strict, false);
     let moved = lines(["b", "a"]);
-    let found = ReverseNames::of_rows(&world.hosts, &world.hosts, &moved, false);
-    assert_eq!((found.shown.len(), found.total), (100, 150));
-    assert!(found.shown.is_sorted_by_key(|(row, _)| *row));
+    let found = of_file(&world.hosts, &world.hosts, &moved, false);
+    assert_eq!((found.shown.len(), found.total()), (100, 150));
 }

@@ -128,6 +128,11 @@ impl World {
     }
 }
 
+/// The consequences of the changes from `before` to `after`.
+pub(crate) fn between(before: &Projection, after: &Projection) -> hosts::Consequences {
+    hosts::consequences(&before, after, &after.changed_since(before), &|_| false)
+}
+
 pub(crate) fn update(id: HostId, patch: HostPatch) -> Command {
     Command::UpdateHost {
         id,

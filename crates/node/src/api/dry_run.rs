@@ -10,7 +10,7 @@ use hosts::{
 };
 use proto::convert::Consistency;
 use proto::v1;
-use raft_store::blocking::{drop_on_thread, run_blocking};
+use raft_store::blocking::run_blocking;
 use raft_store::{Applied, record};
 use std::sync::Arc;
 use tokio::sync::OwnedSemaphorePermit;
@@ -25,28 +25,18 @@ impl HostsApi {
         command: Command,
         message: fn(EditCounts, Revision, &[Difference]) -> T,
     ) -> CallResult<T> {
-        let permit = self.stream_permit(call).await?;
-        let (decision, view) = self.try_command(call, command).await?;
-        let (Decision::Commit(Change {
-            reply: Reply::Edited(counts) | Reply::Undone(counts),
-            ..
-        })
-        | Decision::Unchanged(Answer {
-            outcome: Outcome::Edited(counts) | Outcome::Undone(counts),
-            ..
-        })) = decision
-        else {
-            return Err(unexpected_outcome("a dry run"));
+        let message = move |decision: &Decision, changed: &[Difference], revision| match decision {
+            Decision::Commit(Change {
+                reply: Reply::Edited(counts) | Reply::Undone(counts),
+                ..
+            })
+            | Decision::Unchanged(Answer {
+                outcome: Outcome::Edited(counts) | Outcome::Undone(counts),
+                ..
+            }) => Some(message(*counts, revision, changed)),
+            _ => None,
         };
-        let hosts = Arc::clone(&view.projection);
-        let previewed = run_blocking(self.work, move || {
-            let _permit = permit;
-            let preview = hosts::preview(&hosts, &decision);
-            preview.map(|preview| message(counts, hosts.revision(), &preview.differences))
-        });
-        let message = previewed.await.map_err(grpc_status::internal)?;
-        let message = message.map_err(|rejection| grpc_status::rejected(&rejection))?;
-        Ok(self.respond(message, &view))
+        self.try_command(call, command, message).await
     }
 
     /// Answers the dry run of a rollback.
@@ -55,8 +45,7 @@ impl HostsApi {
         call: &Call,
         to: SnapshotId,
     ) -> CallResult<v1::RollbackToSnapshotResponse> {
-        let (decision, view) = self.try_command(call, Command::RollBack { to }).await?;
-        let message = match &decision {
+        let message = |decision: &Decision, _: &[Difference], _| match decision {
             Decision::Commit(Change {
                 reply: Reply::RolledBack(counts),
                 ..
@@ -64,25 +53,43 @@ impl HostsApi {
             | Decision::Unchanged(Answer {
                 outcome: Outcome::RolledBack(counts),
                 ..
-            }) => Ok(v1::RollbackToSnapshotResponse::of(counts, true)),
-            _ => Err(unexpected_outcome("a rollback")),
+            }) => Some(v1::RollbackToSnapshotResponse::of(counts, true)),
+            _ => None,
         };
-        drop_on_thread(self.work, decision);
-        Ok(self.respond(message?, &view))
+        self.try_command(call, Command::RollBack { to }, message)
+            .await
     }
 
-    /// Decides `command` on the state of a new linearizable read, and returns that state with the decision.
-    async fn try_command(
+    /// Decides `command` on the state of a new linearizable read. Answers with the warnings, and with a `message` of the
+    /// decision, its differences and the revision of that state.
+    async fn try_command<T: Send + 'static>(
         &self,
         call: &Call,
         command: Command,
-    ) -> Result<(Decision, Arc<Applied>), Status> {
+        message: impl FnOnce(&Decision, &[Difference], Revision) -> Option<T> + Send + 'static,
+    ) -> CallResult<T> {
+        let permit = self.stream_permit(call).await?;
         let view = self.view(&call.metadata, Consistency::Linearizable).await?;
         let decided = self.simulate(&view, call.by.clone(), Arc::new(command), None);
         let decision = decided
             .await?
             .map_err(|error| grpc_status::write_failed(&error))?;
-        Ok((decision, view))
+        let hosts = Arc::clone(&view.projection);
+        let previewed = run_blocking(self.work, move || {
+            let _permit = permit;
+            let preview = hosts::preview(&hosts, &decision);
+            preview.map(|it| {
+                (
+                    message(&decision, &it.differences, hosts.revision()),
+                    it.hosts,
+                )
+            })
+        });
+        let previewed = previewed.await.map_err(grpc_status::internal)?;
+        let (message, after) = previewed.map_err(|rejection| grpc_status::rejected(&rejection))?;
+        let message = message.ok_or_else(|| unexpected_outcome("a dry run"))?;
+        let warnings = self.trial_warnings(&view.projection, after, None).await;
+        Ok(warnings.attach(self.respond(message, &view)))
     }
 
     /// Computes the result of `command` on the hosts of `view` without changing them. Fails if a member has too little

@@ -1,15 +1,13 @@
 //! The service for failover names: changes of their hosts, their state, and the answer of each node for a name.
 
-use super::address_warnings::{Find, UNKNOWN_SITE, warning};
 use super::auth::Permission::{Read, Write};
 use super::call::{Call, CallResult, parsed, unexpected_outcome};
 use super::grpc_status;
 use super::hosts::HostsApi;
+use super::warnings::{UNKNOWN_SITE, warning};
 use crate::probes::Observers;
-use hosts::failover::{
-    FailoverCommand, FailoverRejection, Mode, SetFailover, Site, address_warnings,
-};
-use hosts::{Command, EditCounts, FormatLevel, Hostname, Outcome, Projection};
+use hosts::failover::{FailoverCommand, FailoverRejection, Mode, SetFailover, Site};
+use hosts::{Command, Consequence, EditCounts, FormatLevel, Hostname, Outcome, Projection};
 use leases::{Row, Source, Unused};
 use monitoring::Handles;
 use monitoring::cluster_status::machines::vacant_sites;
@@ -151,12 +149,11 @@ impl FailoverApi {
     /// Executes a command, and answers with the state of its names.
     async fn change(&self, request: Request<Result<FailoverCommand, InvalidMessage>>) -> Changed {
         let (call, command) = Call::open(request, Write)?;
-        let (command, deadline) = (parsed(command)?, call.deadline());
-        let seen = self.hosts.hosts_here(&call).await;
+        let (command, begun) = (parsed(command)?, self.hosts.begin(&call).await);
         if let FailoverCommand::Set(set) = &command {
-            self.check_site(set, &seen).await?;
+            self.check_site(set, &begun.seen).await?;
         }
-        let order = self.order(command.clone(), &seen);
+        let order = self.order(command.clone(), &begun.seen);
         let answer = self.hosts.write(&call, order).await?;
         let Outcome::Edited(EditCounts {
             created,
@@ -167,19 +164,23 @@ impl FailoverApi {
         else {
             return Err(unexpected_outcome("a change of failover names"));
         };
-        let after = self.hosts.hosts_after(&call, answer.revision, deadline);
-        let after = after.await;
-        let mut warnings = self.warnings(&command);
+        let mut effects = self
+            .hosts
+            .warnings(&call, begun, answer.revision, None)
+            .await;
         // With a check, the client says that no node probes the addresses.
-        if let (FailoverCommand::Set(set), Some(hosts)) = (&command, &after)
-            && set.check().is_none()
-        {
-            let sites = set.site().into_iter().cloned().collect();
-            warnings.extend(self.hosts.site_warnings(hosts, sites).await);
+        if matches!(&command, FailoverCommand::Set(set) if set.check().is_some()) {
+            effects.sites.clear();
         }
+        // The caller has asked for a resume, and for each move.
+        let is_resume = matches!(command, FailoverCommand::Resume { .. });
+        let of_failover = &mut effects.found.of_failover;
+        of_failover.retain(|(reason, _)| !is_resume && *reason != Consequence::STAY_ENDS);
+        let (mut warnings, after) = (self.warnings(&command), effects.after.take());
+        warnings.extend(effects.take());
         if let (FailoverCommand::Set(set), Some(hosts)) = (&command, &after) {
             let shared = hosts::failover::shared_waits(hosts, set.name());
-            warnings.extend(shared.iter().map(|it| warning("SHARED_TARGET", it)));
+            warnings.extend(shared.into_iter().map(|it| warning("SHARED_TARGET", it)));
         }
         // The change has succeeded. A node that is behind must not show the state before it.
         let names = after.map(|hosts| names_to_wire(&hosts, &names_of(&command, &hosts)));
@@ -191,13 +192,7 @@ impl FailoverApi {
             names: names.unwrap_or_default(),
             warnings,
         };
-        // The caller has asked for a resume, and for each move.
-        let is_resume = matches!(command, FailoverCommand::Resume { .. });
-        let find = (seen.has_policies() && !is_resume).then_some(address_warnings as Find);
-        let response = self
-            .hosts
-            .respond_warned(&call, seen, message, answer.revision, find);
-        Ok(response.await)
+        Ok(effects.attach(self.hosts.respond_at(message, answer.revision)))
     }
 
     /// The command for the leader, which does not know the sites of the nodes.
@@ -268,7 +263,7 @@ impl FailoverApi {
             ),
         ];
         let due = all.into_iter().filter(|(is_due, ..)| *is_due);
-        due.map(|(_, reason, message)| warning(reason, &message))
+        due.map(|(_, reason, message)| warning(reason, message))
             .collect()
     }
 }

@@ -133,20 +133,14 @@ impl HistoryService for HistoryApi {
             let message = |counts, _, differences: &_| UndoChangeResponse::of(counts, differences);
             return api.try_edits(&call, command, message).await;
         }
-        let seen = api.hosts_here(&call).await;
+        let begun = api.begin(&call).await;
         let answer = api.write(&call, command).await?;
         let Outcome::Undone(counts) = answer.outcome else {
             return Err(unexpected_outcome("an undo"));
         };
         let message = UndoChangeResponse::of(counts, &[]);
         Ok(api
-            .respond_warned(
-                &call,
-                seen,
-                message,
-                answer.revision,
-                super::address_warnings::RESTORING,
-            )
+            .respond_changed(&call, begun, message, answer.revision)
             .await)
     }
 }

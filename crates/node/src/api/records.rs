@@ -31,17 +31,17 @@ impl RecordService for RecordApi {
         let call = call.in_session(edit_token.as_deref())?;
         let record = record.ok_or(InvalidMessage::Missing { field: "record" });
         let command = Command::AddHost(parsed(record.and_then(HostFields::try_from))?);
-        let deadline = call.deadline();
+        let begun = api.begin(&call).await;
         let answer = api.write(&call, command).await?;
         let Outcome::Added(row) = &answer.outcome else {
             return Err(unexpected_outcome("an add"));
         };
-        let warnings = api.host_warnings(&call, answer.revision, None, row, deadline);
+        let mut warnings = api.warnings(&call, begun, answer.revision, None).await;
         let message = AddRecordResponse {
             entry: Some(row.as_ref().into()),
-            warnings: warnings.await,
+            warnings: warnings.take(),
         };
-        Ok(api.respond_at(message, answer.revision))
+        Ok(warnings.attach(api.respond_at(message, answer.revision)))
     }
 
     async fn update_record(
@@ -53,17 +53,17 @@ impl RecordService for RecordApi {
         let call = call.in_session(message.edit_token.as_deref())?;
         let version = message.expected_version.clone();
         let command = Command::Record(parsed(message.try_into())?);
-        let (deadline, seen) = (call.deadline(), api.hosts_here(&call).await);
+        let begun = api.begin(&call).await;
         let answer = api.write_expecting(&call, command, version).await?;
         let Outcome::Updated(record) = &answer.outcome else {
             return Err(unexpected_outcome("an update"));
         };
-        let warnings = api.host_warnings(&call, answer.revision, Some(seen), record, deadline);
+        let mut warnings = api.warnings(&call, begun, answer.revision, None).await;
         let message = UpdateRecordResponse {
             entry: Some(record.as_ref().into()),
-            warnings: warnings.await,
+            warnings: warnings.take(),
         };
-        Ok(api.respond_at(message, answer.revision))
+        Ok(warnings.attach(api.respond_at(message, answer.revision)))
     }
 
     async fn delete_records(
@@ -75,13 +75,17 @@ impl RecordService for RecordApi {
         let call = call.in_session(message.edit_token.as_deref())?;
         let version = message.expected_version.clone();
         let command = Command::Record(parsed(message.try_into())?);
+        let begun = api.begin(&call).await;
         let answer = api.write_expecting(&call, command, version).await?;
         let deleted = match answer.outcome {
             Outcome::Deleted(_) => 1,
             Outcome::Edited(counts) => counts.records.deleted,
             _ => return Err(unexpected_outcome("a delete")),
         };
-        Ok(api.respond_at(DeleteRecordsResponse { deleted }, answer.revision))
+        let message = DeleteRecordsResponse { deleted };
+        Ok(api
+            .respond_changed(&call, begun, message, answer.revision)
+            .await)
     }
 
     async fn list_records(

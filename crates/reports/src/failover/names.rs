@@ -344,8 +344,17 @@ fn wait(candidate: &Candidate) -> Option<String> {
 /// A line with the settings that the table lacks, if they differ from their defaults.
 fn settings(name: &Name) -> String {
     let first = name.candidates.first();
+    // A list is autonomous only if all of its enabled hosts are.
+    let mut enabled = name
+        .candidates
+        .iter()
+        .filter(|it| it.standing != "disabled");
+    let is_autonomous = enabled.all(|it| it.mode == Some("autonomous"));
     let parts: Option<Vec<_>> = first.map(|it| {
-        let settings = policy::settings(it.interval_ms, it.timeout_ms, it.mode);
+        let mode = it
+            .mode
+            .filter(|mode| is_autonomous || *mode != "autonomous");
+        let settings = policy::settings(it.interval_ms, it.timeout_ms, mode);
         it.options.words().chain(settings).collect()
     });
     match parts.unwrap_or_default().join(", ") {

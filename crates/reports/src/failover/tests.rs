@@ -360,3 +360,15 @@ fn a_set_that_waits_warns_of_checks_that_have_never_passed() {
         assert!(text.contains(words), "{text}");
     }
 }
+
+#[test]
+fn a_list_is_shown_as_autonomous_only_if_all_of_its_enabled_hosts_are() {
+    for (standing, expected) in [("standby", false), ("disabled", true)] {
+        let mut first = candidate(1, "answer", &[]);
+        let policy = first.policy.as_mut().unwrap();
+        policy.failover.as_mut().unwrap().autonomous = true;
+        let candidates = vec![first, candidate(2, standing, &[])];
+        let table = shown(name("10.0.0.7", "preferred", candidates), ["", ""]).table(PIPE);
+        assert_eq!(table.contains("autonomous"), expected, "{table}");
+    }
+}

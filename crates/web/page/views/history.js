@@ -9,7 +9,7 @@ import { local, useRead } from '../live.js';
 import { answer, storedName } from '../query.js';
 import { may, obstacle, state } from '../state.js';
 import { save, say, undo } from '../toast.js';
-import { Action, Empty, Failure, Head, html, Icon, Menu, Missing, Notice, Progress, Search, Segments, State, useRested } from '../ui.js';
+import { Action, Empty, Failure, Head, html, Icon, Menu, Missing, Notice, Progress, Prose, Search, Segments, State, useRested } from '../ui.js';
 import { Download } from './alarms.js';
 
 /** @import { Change, Difference, EditSession, Snapshot } from '../types.js' */
@@ -123,6 +123,7 @@ function OneChange({ change, newer }) {
       <div class="undo">
         <h3>If you undo this change</h3>
         ${obstacle() ? html`<p>${obstacle()}.</p>` : trial.error ? html`<${Failure} error=${trial.error} />` : !trial.data && html`<${Progress}>Comparing it with the present names…<//>`}
+        ${trial.data?.warnings?.map((/** @type {string} */ text) => html`<p><${State} tone="warn"><span><${Prose} text=${text} /></span><//></p>`)}
         ${trial.data && !trial.error && html`
           <ul>
             ${restored.slice(0, EFFECTS_MAX).map((it) => item('ok', it, effect(it)))}${kept.slice(0, EFFECTS_MAX).map((it) => item('warn', it, `stays as it is: ${why(it)}`))}

@@ -65,9 +65,13 @@ export default function Import() {
       throw failure;
     }
   });
+  const outdated = preview?.warnings.filter((it) => it.reason === 'OUTDATED_ROW') ?? [];
+  const deletesMany = deletesAll || deleted > UNASKED_MAX;
   const ask = (/** @type {Event} */ event) => openDialog(html`
-    <${Confirm} title="Delete ${lost}?" action="Delete ${lost}" run=${async () => (closeDialog(), void onImport(event))}>
-      ${deletesAll ? 'The file has none of the present hosts. ' : ''}No node will answer the names that the file lacks.
+    <${Confirm} title=${deletesMany ? `Delete ${lost}?` : 'Undo later changes?'} action=${deletesMany ? `Delete ${lost}` : 'Undo them and import'}
+      warning=${outdated.slice(0, OUTDATED_MAX).map(({ message }) => html`<p><${Prose} text=${message} /></p>`)} run=${async () => (closeDialog(), void onImport(event))}>
+      ${deletesAll ? 'The file has none of the present hosts. ' : ''}${deletesMany && 'No node will answer the names that the file lacks. '}
+      ${outdated.length > 0 && `The file undoes changes that were made after its export${outdated.length > OUTDATED_MAX ? '; the preview lists more than these' : ''}.`}
     <//>`);
 
   if (!may('editor')) return html`<section><${Head} title="Import" /><div class="card"><${Empty} icon="key" title="An import needs the role editor" text="Ask an admin for it." /></div></section>`;
@@ -136,7 +140,7 @@ export default function Import() {
             <p>All names are imported as one change${changed <= UNDOABLE_MAX ? ', which you can undo.' : '. It may be too large for Undo: create a snapshot first.'}</p>
             <a class="button" href="#/names">Cancel</a>
             <${Action} class=${deleted ? 'danger' : 'primary'} disabled=${!changed || form.busy || (invalid > 0 && !form.values.skips)}
-              onClick=${deletesAll || deleted > UNASKED_MAX ? ask : onImport}>
+              onClick=${deletesMany || outdated.length ? ask : onImport}>
               Import ${created + updated}${deleted > 0 && `, delete ${deleted}`}${left > 0 && `, skip ${left}`}
             <//>
           </footer>
@@ -208,5 +212,6 @@ const BACKUP = 'RHBACKUP';
 const RESTORE = 'To restore it, run `router-hosts cluster init --restore FILE` on a machine that is no node. For earlier names in this cluster, use the history';
 const PASTED = 'Pasted text';
 const ROWS_MAX = 200;
+const OUTDATED_MAX = 3;
 /** The history keeps 1 MiB of differences for one change. */
 const UNDOABLE_MAX = 1000;

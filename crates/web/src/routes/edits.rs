@@ -98,6 +98,9 @@ struct TriedEdits {
     /// The revision that the edits were tried on.
     revision: u64,
     differences: Differences,
+    /// Why the change may not be what was meant.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    warnings: Vec<String>,
 }
 
 /// Add, change and delete hosts and records as one change
@@ -134,6 +137,7 @@ pub(crate) async fn edit(
             records: ChangedRecords::of(counts.records),
             revision: revision(&answer)?,
             differences: Differences::of(&differences?),
+            warnings: proto::metadata::all_warnings(&answer),
         }),
     };
     Ok(Reply::json(&report).at(&answer))

@@ -153,6 +153,7 @@ pub(crate) async fn roll_back(
             Rollback::Tried(TriedRollback::new(
                 &counts,
                 Differences::of(&since).reversed(),
+                proto::metadata::all_warnings(&answer),
             ))
         }
     };

@@ -6,6 +6,7 @@ use crate::extract::{Path, Query, Wait, parsed};
 use crate::reply::Reply;
 use proto::convert::{Undo, UndoResult};
 use proto::history::UndoChangeRequest;
+use proto::metadata::all_warnings;
 use reports::undo::{TriedUndo, Undone};
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
@@ -55,7 +56,7 @@ pub(crate) async fn undo_change(
     let (answer, result, _) = call.history().undo_change(request).await?.into_parts();
     let result = UndoResult::try_from(result)?;
     let report = match dry_run {
-        true => UndoReport::Tried(TriedUndo::new(revision, &result)),
+        true => UndoReport::Tried(TriedUndo::new(revision, &result, all_warnings(&answer))),
         false => UndoReport::Done(Undone::new(
             revision,
             &result,

@@ -2,7 +2,6 @@
 
 use arbitrary::Unstructured;
 use hosts::format::{FileFormat, Place, Row};
-use hosts::{Absent, PolicyParts};
 
 use crate::files::hosts_file::check_rendering;
 use crate::generators;
@@ -15,13 +14,7 @@ pub fn run(bytes: &[u8]) {
     };
     let rows: Vec<Row> = (1..)
         .zip(generated)
-        .map(|(line, host)| Row {
-            place: Place { line, record: None },
-            id: None,
-            host,
-            cleared: PolicyParts::default(),
-            absent: Absent::default(),
-        })
+        .map(|(line, host)| Row::new(Place::line(line), None, host))
         .collect();
     let hosts = imported(&rows);
     for format in [FileFormat::Json, FileFormat::Csv] {

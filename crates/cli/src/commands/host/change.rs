@@ -9,7 +9,7 @@ use crate::output::UpdatedFields;
 use client::output::{Format, Output};
 use client::{Answer, ChangedHost, Client, RequestKey, View};
 use hosts::failover::Policy;
-use hosts::{Host, HostFields, Hostname, Revision};
+use hosts::{Host, HostFields, Revision};
 use proto::convert::{Consistency, ListChanges};
 use reports::change::{Changed, Deleted, Outcome};
 use reports::failure::{Exit, Failure};
@@ -31,7 +31,6 @@ pub(super) async fn add(add: Add, client: &mut Client, output: &Output) -> Resul
     let answer = client
         .add_expiring(&host, add.expires, &request.key)
         .await?;
-    warn_of_multicast(host.names(), output);
     report(Outcome::Added, answer, request, client, output).await
 }
 
@@ -61,9 +60,7 @@ pub(super) async fn update(
             client.update_host(&id, &patch, Some(version), key).await
         };
         let (before, answer) = read_first::change(client, target, send).await?;
-        for warning in patch.absent_in(&before) {
-            output.note(&format!("warning: {warning}"));
-        }
+        output.warn(patch.absent_in(&before));
         (Some(before.version), answer, Some(before))
     } else {
         // Before a retry, the host may already have the change, so its version proves nothing.
@@ -105,8 +102,6 @@ fn note_fields(before: &Host, after: &Host, output: &Output) {
     for line in removed.iter().chain(others) {
         output.note(&harmless(line));
     }
-    let is_new = |name: &&Hostname| before.names().all(|old| old != *name);
-    warn_of_multicast(after.names().filter(is_new), output);
 }
 
 /// As [`note_fields`], if the host may have changed between the read and the update.
@@ -142,16 +137,6 @@ async fn note_fields_from_history(
             "warning: cannot list what the update has changed: {}",
             failure.message
         ))),
-    }
-}
-
-/// Warns of names that devices resolve by multicast (RFC 6762, section 3).
-fn warn_of_multicast<'a>(mut names: impl Iterator<Item = &'a Hostname>, output: &Output) {
-    if let Some(name) = names.find(|name| name.as_str().ends_with(".local")) {
-        output.note(&format!(
-            "warning: many devices do not ask the resolver for {name}: .local is reserved for multicast DNS; \
-             use a domain such as .home.arpa or .lan"
-        ));
     }
 }
 
@@ -203,7 +188,7 @@ pub(super) async fn delete(
             value: (id, warnings),
             revision,
         }) => {
-            note_warnings(&warnings, output);
+            output.warn(&warnings);
             let (done, waited) = request.finish(client, revision, output).await?;
             output.report(&Deleted {
                 id: Some(id.to_string()),
@@ -225,12 +210,6 @@ pub(super) async fn delete(
     }
 }
 
-fn note_warnings(warnings: &[String], output: &Output) {
-    for warning in warnings {
-        output.note(&harmless(&format!("warning: {warning}")));
-    }
-}
-
 async fn report(
     outcome: Outcome,
     Answer { value, revision }: Answer<ChangedHost>,
@@ -239,7 +218,7 @@ async fn report(
     output: &Output,
 ) -> Result<(), Failure> {
     let ChangedHost { host, warnings } = value;
-    note_warnings(&warnings, output);
+    output.warn(&warnings);
     let (done, waited) = request.finish(client, revision, output).await?;
     output.report(&Changed {
         warnings,

@@ -9,14 +9,14 @@ mod input;
 
 use super::{all_hosts, all_records, is_of_earlier_version};
 use crate::args::host::Import as Arguments;
-use crate::commands::prompt::{Confirmation, Decision};
+use crate::commands::prompt::{Confirmation, Decision, affirms};
 use crate::commands::request_id;
 use crate::commands::wait::Request;
 use client::output::{Format, Output, shell_word, to_stderr};
 use client::signals::Interrupt;
 use client::{Answer, Client, Import, ImportFile, ImportRun, RequestKey, View, required};
 use hosts::limits::IMPORT_ROWS_MAX;
-use hosts::{Absent, ConflictMode, FormatLevel, Host, SecondAddress, counted};
+use hosts::{Absent, ConflictMode, Consequence, FormatLevel, Host, counted};
 use migrate::{Content, Options, Take};
 use reports::difference_lines::SHOWN_MAX;
 use reports::failure::{Failure, FileLines, reasons};
@@ -125,6 +125,10 @@ pub(in crate::commands) async fn run(
         return Ok(());
     }
     let mut request = Request::of(&change, client)?;
+    // `Strict` changes no host, and an earlier attempt may have imported the file.
+    if import.content.has_ids && mode != ConflictMode::Strict && change.request_since.is_none() {
+        import.confirm_outdated(client, output).await?;
+    }
     let sent = import.send(delete_all, ImportRun::Change(&request.key), client, output);
     let answer = match sent.await {
         Err(failure) if deletes_all(&failure) => {
@@ -256,9 +260,7 @@ impl FileImport {
         let Answer { value, revision } = tried?;
         let revision = required(revision)?.get();
         let failover_warnings = client.take_warnings();
-        for warning in &failover_warnings {
-            output.note(&harmless(&format!("warning: {warning}")));
-        }
+        output.warn(&failover_warnings);
         let mut report = self.report(
             value,
             Imports::DryRun {
@@ -269,7 +271,7 @@ impl FileImport {
         note_lines("warnings", &report.warnings(), output);
         if !self.mode.is_exact()
             && self.mode != ConflictMode::Move
-            && (report.warnings.iter()).any(|it| it.reason == SecondAddress::REASON)
+            && (report.warnings.iter()).any(|it| it.reason == Consequence::SECOND_ADDRESS)
         {
             output.note(
                 "note: if a device has a new address, `--conflict move` changes its host instead",
@@ -287,6 +289,29 @@ impl FileImport {
         let changed = report.changed();
         output.report(&report.with_warnings(&FileLines::from(&self.content.warnings)))?;
         Ok(changed)
+    }
+
+    /// On a terminal, shows the rows that would undo changes after their export, and asks whether to import the file.
+    ///
+    /// # Errors
+    /// The import would fail, or the user does not agree.
+    async fn confirm_outdated(&self, client: &mut Client, output: &Output) -> Result<(), Failure> {
+        if !Confirmation::given().has_terminal() {
+            return Ok(());
+        }
+        let tried = self.send(true, ImportRun::DryRun { changes_max: 0 }, client, output);
+        let mut shown = tried.await?.value.summary.warnings;
+        shown.retain(|it| it.reason == Consequence::OUTDATED_ROW);
+        if shown.is_empty() {
+            return Ok(());
+        }
+        let lines = FileLines::from_wire(shown, 0).in_original(&self.content);
+        note_lines("outdated rows", &lines, output);
+        let question = "The file undoes changes that were made after its export. Import it?";
+        match affirms(question, &mut Interrupt::watch()).await? {
+            true => Ok(()),
+            false => Err(Failure::of(reasons::INTERRUPTED, "not committed")),
+        }
     }
 
     /// Shows the hosts that the import would delete, which are all, and asks whether to delete them.
@@ -335,6 +360,6 @@ fn deletes_all(failure: &Failure) -> bool {
 /// Lists lines on standard error, if there are any.
 fn note_lines(heading: &str, lines: &FileLines, output: &Output) {
     if lines.total > 0 {
-        output.note(&format!("{heading}:\n{}", lines_table(lines).trim_end()));
+        output.note_names(&format!("{heading}:\n{}", lines_table(lines).trim_end()));
     }
 }

@@ -5,8 +5,7 @@ use futures::stream::{self, BoxStream, StreamExt as _};
 use hosts::format::{Export, Place, parse};
 use hosts::{
     Answer, Change, Command, Decision, ImportCounts, ImportRow, Outcome, Preview, Projection,
-    Rejection, Reply, RequestId, Revision, SecondAddress, SecondAddresses, SessionError, Stamp,
-    Timestamp, preview,
+    Rejection, Reply, RequestId, Revision, SessionError, Stamp, Timestamp, preview,
 };
 use proto::convert::{ImportOptions, change_messages, file_format, import_line};
 use proto::v1;
@@ -55,13 +54,14 @@ impl Service {
         };
         let line = |row: usize, reason: &str| import_line(places[row - 1], reason, "taken".into());
         let summary = |counts: &ImportCounts, before: &Projection, after: &Projection| {
-            let second = SecondAddresses::of_rows(before, after, &rows);
+            let second = super::consequences(before, after);
             let invalid = parsed.invalid.shown.iter().map(|error| {
                 let fault = &error.fault;
                 import_line(error.place, fault.reason(), fault.to_string())
             });
-            let second_lines = second.shown.iter().map(|(row, second)| {
-                import_line(places[*row], SecondAddress::REASON, second.to_string())
+            let second_lines = second.shown.iter().map(|it| {
+                let row = rows.iter().position(|row| row.host.data == it.row.data);
+                import_line(places[row.unwrap()], it.reason, it.message.clone())
             });
             let left_out = counts.left_out.rows.iter();
             v1::ImportHostsResponse {
@@ -69,7 +69,7 @@ impl Service {
                     .map(|row| line(usize::try_from(*row).unwrap(), "LEFT_OUT"))
                     .collect(),
                 warnings: invalid.chain(second_lines).collect(),
-                warnings_total: i32::try_from(parsed.invalid.total + second.total).unwrap(),
+                warnings_total: i32::try_from(parsed.invalid.total + second.total()).unwrap(),
                 ..counts.into()
             }
         };

@@ -2,7 +2,7 @@
 
 use super::{Service, invalid, rejected};
 use futures::stream::{self, BoxStream, StreamExt as _};
-use hosts::{Command, Host, HostPatch, HostRef, Outcome, Projection, Rejection};
+use hosts::{Command, Host, HostPatch, HostRef, Outcome, Rejection};
 use proto::convert::{Get, List, Search};
 use proto::v1;
 use proto::v1::hosts_service_server::HostsService;
@@ -16,12 +16,13 @@ impl HostsService for Service {
         let id = self.enter("AddHost", &request).await?;
         let service = self.within(request.get_ref().edit_token.as_deref())?;
         let host = request.into_inner().try_into().map_err(|e| invalid(&e))?;
+        let before = service.records()?;
         let answer = service.change(id, Command::AddHost(host)).await?;
         let host = host_of(&answer.outcome);
         let message = v1::AddHostResponse {
             id: host.id.to_string(),
             entry: Some(host.into()),
-            warnings: service.second_addresses(&Projection::new(), host)?,
+            warnings: service.warnings(&before)?,
         };
         Ok(self.answer(message, answer.revision))
     }
@@ -59,7 +60,7 @@ impl HostsService for Service {
         let host = host_of(&answer.outcome);
         let message = v1::UpdateHostResponse {
             entry: Some(host.into()),
-            warnings: service.second_addresses(&before, host)?,
+            warnings: service.warnings(&before)?,
         };
         Ok(self.answer(message, answer.revision))
     }

@@ -5,10 +5,10 @@
 use super::decide::is_over;
 use super::{LoginRejection, key_of};
 use crate::change::plan::{Plan, Touched};
-use crate::change::reverse_name::{lines_of, place};
 use crate::change::{Change, DropReason, Event, Rejection};
 use crate::dynamic_update::{UpdateFault, UpdateRejection};
 use crate::host::Host;
+use crate::projection::line_order::{lines_of, place};
 use crate::projection::{Lookup, Projection};
 use crate::record::RecordName;
 use crate::trust::KeyName;

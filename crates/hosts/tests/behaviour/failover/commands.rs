@@ -1,7 +1,6 @@
 //! The commands that set, drain and end failover names, and hosts with a site.
 
-use hosts::failover::HiddenAlias;
-use hosts::{EditCounts, SecondAddress};
+use hosts::EditCounts;
 
 use super::*;
 
@@ -92,23 +91,56 @@ fn a_later_alias_that_can_be_hidden_causes_a_warning() {
             ..HostPatch::default()
         };
         let before = world.hosts.clone();
-        let host = world.update(world.db_at(ip).id, patch).unwrap();
-        assert_eq!(SecondAddress::of_host(&before, &world.hosts, &host), []);
-        // A node that is behind gives the same warning.
-        let found = HiddenAlias::of_host(&world.hosts, &host);
-        assert_eq!(HiddenAlias::of_host(&before, &host), found);
-        found.map(|found| found.to_string())
+        world.update(world.db_at(ip).id, patch).unwrap();
+        between(&before, &world.hosts).shown
     };
-    assert!(give(&mut world, A).unwrap().contains("nas1.lan"));
-    assert_eq!(give(&mut world, B), None);
+    let [hidden] = &give(&mut world, A)[..] else {
+        panic!("not one warning");
+    };
+    assert!(hidden.reason == "HIDDEN_ALIAS" && hidden.message.contains("nas1.lan"));
+    let before = world.hosts.clone();
+    world.run(&drain(A)).unwrap();
+    assert_eq!(between(&before, &world.hosts).shown, [], "it is no news");
+    assert_eq!(give(&mut world, B), []);
 
     let mut world = World::new();
     world.add("10.0.0.7 db.lan nas1.lan");
-    let plain = world.add("10.0.0.8 db.lan");
-    assert_eq!(HiddenAlias::of_host(&world.hosts, &plain), None);
-    let local = world.run(&Command::AddHost(in_site("10.0.0.9 db.lan", "berlin")));
-    let local = local.unwrap().outcome.host().cloned().unwrap();
-    assert!(HiddenAlias::of_host(&world.hosts, &local).is_some());
+    for (host, reason) in [
+        (row("10.0.0.8 db.lan"), "SECOND_ADDRESS"),
+        (in_site("10.0.0.9 db.lan", "berlin"), "HIDDEN_ALIAS"),
+    ] {
+        let before = world.hosts.clone();
+        world.run(&Command::AddHost(host)).unwrap();
+        let found = between(&before, &world.hosts).shown;
+        assert_eq!(Vec::from_iter(found.iter().map(|it| it.reason)), [reason]);
+    }
+}
+
+#[test]
+fn a_list_that_loses_its_check_or_its_autonomy_by_a_shared_address_is_named() {
+    let (tcp, autonomous) = ("tcp:80", Mode::Autonomous);
+    let both =
+        "LOST_CHECK db.lan in paris loses a check and its autonomy, because it shares 10.0.0.9";
+    let autonomy = "LOST_AUTONOMY db.lan in paris loses its autonomy, because it shares 10.0.0.9";
+    for (list, pools, probe, mode, expected) in [
+        ("berlin", &[C][..], tcp, Mode::Failback, Some(autonomy)),
+        ("berlin", &[C], "", Mode::Failback, Some(both)),
+        ("berlin", &[C], tcp, autonomous, None),
+        ("berlin", &["10.0.0.10"], "", Mode::Failback, None),
+        ("paris", &[A, B, C], "", Mode::Failback, None),
+    ] {
+        let mut world = upgraded();
+        let paris = set(DB, "paris", &[A, B, C], tcp, autonomous);
+        world.admin(&paris).unwrap();
+        let before = world.hosts.clone();
+        world.admin(&set(DB, list, pools, probe, mode)).unwrap();
+        let found = between(&before, &world.hosts).shown;
+        assert_eq!(found.len(), usize::from(expected.is_some()), "{found:?}");
+        for (found, start) in found.iter().zip(expected) {
+            let text = format!("{} {}", found.reason, found.message);
+            assert!(text.starts_with(start), "{text}");
+        }
+    }
 }
 
 #[test]

@@ -1,6 +1,5 @@
 //! One host in the lists of several sites, and warnings about drains.
 
-use hosts::failover::warnings;
 use hosts::format::Export;
 
 use super::*;

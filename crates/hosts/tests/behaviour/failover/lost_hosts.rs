@@ -1,6 +1,5 @@
 //! The rules of format 14: a hold outlives its hosts.
 
-use hosts::failover::warnings;
 use hosts::format::Export;
 use hosts::limits::EMPTY_HOLDS_MAX;
 use hosts::{Revision, SnapshotId};

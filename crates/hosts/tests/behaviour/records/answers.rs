@@ -1,7 +1,7 @@
 //! What the DNS port looks up, and the warnings about it.
 
 use hosts::failover::{Check, FailoverCommand, Mode, SetFailover, Timing};
-use hosts::{Command, Decision, Effects, HostId, HostPatch, Lookup, Projection, decide};
+use hosts::{Command, Decision, HostPatch, Lookup, Projection, consequences, decide};
 
 use super::of;
 use crate::world::{World, address, aliases, delete, name};
@@ -173,15 +173,12 @@ fn the_default_ttl_is_short_for_a_name_with_a_check_and_a_cname_to_it() {
 }
 
 /// The reason and the message of each warning. A lease has the names `laptop.lan` and `phone.web.lan`.
-fn warnings(before: Option<&Projection>, after: &Projection, rows: &[HostId]) -> Vec<String> {
-    let effects = Effects {
-        before,
-        after,
-        is_leased: &|name| ["laptop.lan", "phone.web.lan"].contains(&name),
-    };
-    let found = effects.warnings(rows).into_iter();
+fn warnings(before: &Projection, after: &Projection) -> Vec<String> {
+    let is_leased = |name: &str| ["laptop.lan", "phone.web.lan"].contains(&name);
+    let found = consequences(&before, after, &after.changed_since(before), &is_leased);
+    let found = found.shown.into_iter();
     found
-        .map(|(_, it)| format!("{} {it}", it.reason()))
+        .map(|it| format!("{} {}", it.reason, it.message))
         .collect()
 }
 
@@ -250,9 +247,8 @@ fn unexpected_effects_of_a_new_row_get_a_warning() {
             "a.lan CNAME b.lan",
         ]);
         let before = world.hosts.clone();
-        let row = [world.record(line).unwrap().id];
-        let found = warnings(None, &world.hosts, &row);
-        assert_eq!(found, warnings(Some(&before), &world.hosts, &row), "{line}");
+        world.record(line).unwrap();
+        let found = warnings(&before, &world.hosts);
         assert_begin(
             &found,
             Some(expected).filter(|it| !it.is_empty()).as_slice(),
@@ -264,8 +260,11 @@ fn unexpected_effects_of_a_new_row_get_a_warning() {
 fn a_chain_gets_a_warning_if_it_is_longer_than_an_answer() {
     let mut world = of(&["c0.lan A 10.0.0.7"]);
     for n in 1..=9 {
-        let row = world.record(&format!("c{n}.lan CNAME c{}.lan", n - 1));
-        let found = warnings(None, &world.hosts, &[row.unwrap().id]);
+        let before = world.hosts.clone();
+        world
+            .record(&format!("c{n}.lan CNAME c{}.lan", n - 1))
+            .unwrap();
+        let found = warnings(&before, &world.hosts);
         assert_eq!(found.len(), usize::from(n == 9), "{n}: {found:?}");
     }
 }
@@ -310,7 +309,7 @@ fn a_host_that_loses_a_name_gets_a_warning_for_each_record_that_leads_to_it() {
         world
             .run(&patch.map_or_else(|| delete(id), update))
             .unwrap();
-        warnings(Some(&before), &world.hosts, &[id])
+        warnings(&before, &world.hosts)
     };
     let renamed = HostPatch {
         hostname: Some(name("storage.lan")),

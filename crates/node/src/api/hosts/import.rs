@@ -1,10 +1,10 @@
 //! Imports: a file in chunks becomes one command. Errors name the lines of the file.
 
 use super::HostsApi;
-use crate::api::address_warnings::{ImportWarnings, add_warnings};
 use crate::api::call::{Call, parsed, unexpected_outcome};
 use crate::api::stream_limits::with_permit;
 use crate::api::streaming::AnswerStream;
+use crate::api::warnings::{Begun, OfFile, UNKNOWN_SITE, Warnings};
 use crate::api::{grpc_status, metadata};
 use crate::limits;
 use cluster::forward::WriteError;
@@ -14,9 +14,9 @@ use hosts::format::{self, ParseError, ParseErrors, ParseFault, Parsed, Place};
 use hosts::limits::{FILE_BYTES_MAX, LISTED_MAX, RECORDS_MAX};
 use hosts::memory::check_import;
 use hosts::{
-    Answer, Change, Command, Decision, Difference, EditToken, Holder, HostFields, ImportConflict,
-    ImportCounts, ImportRow, Outcome, Preview, RecordImport, RecordRejection, Rejection, Reply,
-    preview,
+    Answer, Change, Command, Consequence, Decision, Difference, EditToken, Holder, HostFields,
+    ImportConflict, ImportCounts, ImportRow, ImportedFile, Outcome, Preview, RecordImport,
+    RecordRejection, Rejection, Reply, Revision, preview,
 };
 
 use proto::convert::{
@@ -27,6 +27,7 @@ use proto::v1;
 use raft_store::Applied;
 use raft_store::blocking::{drop_on_thread, run_blocking};
 use raft_store::record::MemberTooSmall;
+use std::collections::BTreeMap;
 use std::fmt::{Display, Write as _};
 use std::sync::Arc;
 use tokio::sync::OwnedSemaphorePermit;
@@ -45,9 +46,11 @@ pub(super) struct ReceivedImport {
     /// Whether a dry run also returns each changed host.
     list_changes: bool,
     /// The revision since which no host may have changed.
-    unchanged_since: Option<hosts::Revision>,
+    unchanged_since: Option<Revision>,
     /// The position of each row in the file.
     places: Vec<Place>,
+    /// The version of each row; empty if no row has an id.
+    versions: Arc<[Revision]>,
     /// Invalid lines that are skipped.
     invalid: ParseErrors,
     /// The number of lines that only repeat earlier ones, and are not among the rows.
@@ -62,8 +65,7 @@ pub(super) struct ReceivedImport {
 struct DryRunResult {
     counts: ImportCounts,
     differences: Vec<Difference>,
-    warnings: ImportWarnings,
-    of_failover: Vec<String>,
+    warnings: Warnings,
 }
 
 /// An import failed; nothing was changed, unless the status has another reason.
@@ -133,21 +135,33 @@ impl HostsApi {
         let Outcome::Imported(counts) = &answer.outcome else {
             return Err(unexpected_outcome("an import").into());
         };
-        let (mut warnings, mut of_failover) = (ImportWarnings::default(), Vec::new());
-        if let Some(after) = self.hosts_after(call, answer.revision, deadline).await {
-            let before = self.hosts_before(call, answer.revision, seen, &after).await;
-            if call.token.is_none() && !after.same_failover(&before) {
-                of_failover = hosts::failover::warnings(&before, &after);
-            }
-            let (command, permit) = (Arc::clone(&import.command), Arc::clone(&import.permit));
-            let found = self.import_warnings(before, after, command, import.is_list, permit);
-            warnings = found.await;
-        }
-        let summary = import.summary(counts, &warnings);
+        let (begun, file) = (Begun { seen, deadline }, Some(import.of_file()));
+        let mut warnings = self.warnings(call, begun, answer.revision, file).await;
+        let summary = self.summary(import, counts, &mut warnings).await;
         let summary = stream::iter([Ok(summary)]).boxed();
-        let mut response = self.respond_at(summary, answer.revision);
-        add_warnings(response.metadata_mut(), of_failover);
-        Ok(response)
+        Ok(warnings.attach(self.respond_at(summary, answer.revision)))
+    }
+
+    /// The summary of an import, or of a dry run. It takes the warnings, except those about failover names.
+    async fn summary(
+        &self,
+        import: &ReceivedImport,
+        counts: &ImportCounts,
+        warnings: &mut Warnings,
+    ) -> v1::ImportHostsResponse {
+        let total = import.invalid.total + warnings.found.total() + warnings.sites.len();
+        let shown = std::mem::take(&mut warnings.found.shown);
+        let (command, permit) = (Arc::clone(&import.command), Arc::clone(&import.permit));
+        let numbered = run_blocking(self.work, move || {
+            let _permit = permit;
+            with_rows(shown, &command)
+        });
+        let numbered = numbered.await.unwrap_or_default();
+        v1::ImportHostsResponse {
+            warnings: import.warnings(std::mem::take(&mut warnings.sites), numbered),
+            warnings_total: wire(total),
+            ..import.summary(counts)
+        }
     }
 
     /// Returns the result that an import would have, on the state of a new linearizable read.
@@ -165,10 +179,9 @@ impl HostsApi {
         let DryRunResult {
             counts,
             differences,
-            warnings,
-            of_failover,
+            mut warnings,
         } = tried.map_err(|error| import.refused(&error))?;
-        let summary = import.summary(&counts, &warnings);
+        let summary = self.summary(import, &counts, &mut warnings).await;
         let changes = match import.list_changes {
             true => differences,
             false => Vec::new(),
@@ -179,9 +192,7 @@ impl HostsApi {
             Some(permit) => with_permit(messages, permit),
             None => messages,
         };
-        let mut response = self.respond(answers, &view);
-        add_warnings(response.metadata_mut(), of_failover);
-        Ok(response)
+        Ok(warnings.attach(self.respond(answers, &view)))
     }
 
     async fn compute_import(
@@ -217,16 +228,11 @@ impl HostsApi {
         let tried = match previewed.await.map_err(grpc_status::internal)? {
             Err(rejection) => Err(WriteError::Rejected(rejection)),
             Ok(Preview { hosts, differences }) => {
-                let before = Arc::clone(&view.projection);
-                let (command, permit) = (Arc::clone(&import.command), Arc::clone(&import.permit));
-                let of_failover = hosts::failover::warnings(&before, &hosts);
-                let (hosts, is_list) = (Arc::new(hosts), import.is_list);
-                let warnings = self.import_warnings(before, hosts, command, is_list, permit);
+                let warnings = self.trial_warnings(&view.projection, hosts, Some(import.of_file()));
                 Ok(DryRunResult {
                     counts,
                     differences,
                     warnings: warnings.await,
-                    of_failover,
                 })
             }
         };
@@ -304,7 +310,7 @@ async fn receive(
         (permit, parsed.map(|parsed| parsed.map(places_and_rows)))
     });
     let (permit, parsed) = parsed.await.map_err(grpc_status::internal)?;
-    let (places, rows, parsed) = match parsed.ok_or_else(no_room)? {
+    let (places, versions, rows, parsed) = match parsed.ok_or_else(no_room)? {
         Ok(parsed) => parsed,
         Err(errors) if errors.shown.iter().any(|it| it.fault == ParseFault::NoRoom) => {
             return Err(no_room().into());
@@ -329,6 +335,7 @@ async fn receive(
         list_changes,
         unchanged_since,
         places,
+        versions,
         invalid,
         repeated,
         is_list,
@@ -336,13 +343,35 @@ async fn receive(
     })
 }
 
-/// Splits a parsed file into the positions of its rows, the rows, and all else.
-fn places_and_rows(mut parsed: Parsed) -> (Vec<Place>, Vec<ImportRow>, Parsed) {
+/// Splits a parsed file into the positions and versions of its rows, the rows, and all else.
+fn places_and_rows(mut parsed: Parsed) -> (Vec<Place>, Arc<[Revision]>, Vec<ImportRow>, Parsed) {
     let places = parsed.rows.iter().map(|row| row.place).collect();
+    let has_ids = parsed.rows.iter().any(|row| row.id.is_some());
+    let versions = parsed.rows.iter().take_while(|_| has_ids);
+    let versions = versions.map(|row| row.version).collect();
     // `collect` reuses the memory of the parsed rows.
     let rows = std::mem::take(&mut parsed.rows).into_iter();
     let rows = rows.map(ImportRow::from).collect();
-    (places, rows, parsed)
+    (places, versions, rows, parsed)
+}
+
+/// Gives each consequence the index of its row, among the hosts and then the records of an import; `None` if the file
+/// lacks that row.
+fn with_rows(found: Vec<Consequence>, import: &Command) -> Vec<(Option<usize>, Consequence)> {
+    let key = |it: &Consequence| (it.row.data.clone(), it.row.hostname.clone());
+    let mut indexes: BTreeMap<_, _> = found.iter().map(|it| (key(it), None)).collect();
+    if let Command::ImportHosts { rows, records, .. } = import
+        && !found.is_empty()
+    {
+        let records = records.iter().flat_map(|records| &records.rows);
+        for (index, row) in rows.iter().map(|row| &row.host).chain(records).enumerate() {
+            if let Some(first) = indexes.get_mut(&(row.data.clone(), row.hostname.clone())) {
+                first.get_or_insert(index);
+            }
+        }
+    }
+    let numbered = |it| (indexes.get(&key(&it)).copied().flatten(), it);
+    found.into_iter().map(numbered).collect()
 }
 
 async fn collect_file(
@@ -405,8 +434,27 @@ impl ReceivedImport {
         }
     }
 
-    /// The summary of the import, or of a dry run.
-    fn summary(&self, counts: &ImportCounts, warnings: &ImportWarnings) -> v1::ImportHostsResponse {
+    /// Holds the permit until its work ends, also if the call is cancelled.
+    fn of_file(&self) -> OfFile {
+        let (command, permit) = (Arc::clone(&self.command), Arc::clone(&self.permit));
+        let (versions, is_list) = (Arc::clone(&self.versions), self.is_list);
+        Box::new(move |before, after, found| {
+            let _permit = permit;
+            if let Command::ImportHosts { rows, .. } = &*command {
+                let file = ImportedFile {
+                    before,
+                    after,
+                    rows,
+                    versions: &versions,
+                    is_list,
+                };
+                file.add_to(found);
+            }
+        })
+    }
+
+    /// The summary without the warnings.
+    fn summary(&self, counts: &ImportCounts) -> v1::ImportHostsResponse {
         let left_out = counts.left_out.rows.iter().filter_map(|row| {
             let index = usize::try_from(*row).ok()?.checked_sub(1)?;
             let (place, row) = (self.places.get(index)?, self.rows().get(index)?);
@@ -419,23 +467,34 @@ impl ReceivedImport {
             skipped: summary.skipped.saturating_add(repeated),
             lines: left_out.collect(),
             dry_run: self.dry_run,
-            warnings: self.warnings(warnings),
-            warnings_total: wire(self.invalid.total + warnings.total()),
             ..summary
         }
     }
 
     /// The first warnings: those about sites and records, then the others in the order of the file.
-    fn warnings(&self, of_effect: &ImportWarnings) -> Vec<v1::ImportLine> {
-        let invalid = self.invalid.shown.iter().map(invalid_line);
-        let without_lines = of_effect.without_lines();
-        let of_effect = of_effect.shown().filter_map(|(row, reason, message)| {
-            let place = self.places.get(row)?;
-            Some(import_line(*place, reason, message))
+    fn warnings(
+        &self,
+        sites: Vec<String>,
+        mut found: Vec<(Option<usize>, Consequence)>,
+    ) -> Vec<v1::ImportLine> {
+        hosts::sort::by_key(&mut found, |(index, _)| *index);
+        let found = found.into_iter().map(|(index, it)| {
+            let (name, kind) = (it.row.name(), it.row.data.kind());
+            match index.and_then(|index| self.places.get(index)) {
+                Some(place) => import_line(*place, it.reason, it.message),
+                None => import_line(NO_LINE, it.reason, format!("{name} {kind}: {}", it.message)),
+            }
         });
-        let mut warnings: Vec<_> = without_lines.chain(invalid).chain(of_effect).collect();
-        hosts::sort::by_key(&mut warnings, |warning| (warning.line, warning.record));
+        let sites = sites
+            .into_iter()
+            .map(|it| import_line(NO_LINE, UNKNOWN_SITE, it));
+        let invalid = self.invalid.shown.iter().map(invalid_line);
+        let mut warnings: Vec<_> = sites.chain(invalid).chain(found).collect();
+        // Clients ask before an outdated row is imported, so other warnings must not displace it.
+        let is_other = |it: &v1::ImportLine| it.reason != Consequence::OUTDATED_ROW;
+        hosts::sort::by_key(&mut warnings, |it| (is_other(it), it.line));
         warnings.truncate(LISTED_MAX);
+        hosts::sort::by_key(&mut warnings, |it| (it.line, it.record));
         warnings
     }
 
@@ -609,3 +668,6 @@ fn wire(count: usize) -> i32 {
 
 /// How many lines a status contains: it is sent in HTTP/2 headers, whose size is limited.
 const PROBLEMS_IN_MESSAGE: usize = 10;
+
+/// The place of a warning about a site, a record or a deleted host.
+const NO_LINE: Place = Place::line(0);

@@ -1,7 +1,6 @@
 //! The handlers of `router_hosts.v1.HostsService`.
 
 use super::HostsApi;
-use crate::api::address_warnings::RESTORING;
 use crate::api::auth::Permission::{Read, Write};
 use crate::api::auth::caller;
 use crate::api::call::{
@@ -41,18 +40,18 @@ impl HostsService for HostsApi {
     ) -> CallResult<v1::AddHostResponse> {
         let (call, message) = Call::open(request, Write)?;
         let call = call.in_session(message.edit_token.as_deref())?;
-        let (command, deadline) = (parsed(message.try_into())?, call.deadline());
+        let (command, begun) = (parsed(message.try_into())?, self.begin(&call).await);
         let answer = self.write(&call, command).await?;
         let Outcome::Added(host) = &answer.outcome else {
             return Err(unexpected_outcome("an add"));
         };
-        let warnings = self.host_warnings(&call, answer.revision, None, host, deadline);
+        let mut warnings = self.warnings(&call, begun, answer.revision, None).await;
         let message = v1::AddHostResponse {
             id: host.id.to_string(),
             entry: Some(host.as_ref().into()),
-            warnings: warnings.await,
+            warnings: warnings.take(),
         };
-        Ok(self.respond_at(message, answer.revision))
+        Ok(warnings.attach(self.respond_at(message, answer.revision)))
     }
 
     async fn get_host(
@@ -87,25 +86,17 @@ impl HostsService for HostsApi {
             patch: patch.clone(),
             expected,
         };
-        let (deadline, seen) = (call.deadline(), self.hosts_here(&call).await);
+        let begun = self.begin(&call).await;
         let answer = self.write_to(&call, host, version, &command).await?;
         let Outcome::Updated(host) = &answer.outcome else {
             return Err(unexpected_outcome("an update"));
         };
-        let warnings = self.host_warnings(
-            &call,
-            answer.revision,
-            Some(Arc::clone(&seen)),
-            host,
-            deadline,
-        );
+        let mut warnings = self.warnings(&call, begun, answer.revision, None).await;
         let message = v1::UpdateHostResponse {
             entry: Some(host.as_ref().into()),
-            warnings: warnings.await,
+            warnings: warnings.take(),
         };
-        Ok(self
-            .respond_changed(&call, seen, message, answer.revision)
-            .await)
+        Ok(warnings.attach(self.respond_at(message, answer.revision)))
     }
 
     async fn delete_host(
@@ -117,21 +108,18 @@ impl HostsService for HostsApi {
         let version = message.expected_version.clone();
         let (host, expected) = parsed(message.try_into())?;
         let command = |id| Command::DeleteHost { id, expected };
-        let (deadline, seen) = (call.deadline(), self.hosts_here(&call).await);
+        let begun = self.begin(&call).await;
         let answer = self.write_to(&call, host, version, &command).await?;
         let Outcome::Deleted(id) = &answer.outcome else {
             return Err(unexpected_outcome("a delete"));
         };
-        let warnings =
-            self.deletion_warnings(&call, answer.revision, Arc::clone(&seen), *id, deadline);
+        let mut warnings = self.warnings(&call, begun, answer.revision, None).await;
         let message = v1::DeleteHostResponse {
             success: true,
             id: id.to_string(),
-            warnings: warnings.await,
+            warnings: warnings.take(),
         };
-        Ok(self
-            .respond_changed(&call, seen, message, answer.revision)
-            .await)
+        Ok(warnings.attach(self.respond_at(message, answer.revision)))
     }
 
     async fn edit_hosts(
@@ -148,14 +136,14 @@ impl HostsService for HostsApi {
         if dry_run {
             return self.try_edits(&call, command, message).await;
         }
-        let seen = self.hosts_here(&call).await;
+        let begun = self.begin(&call).await;
         let answer = self.write(&call, command).await?;
         let Outcome::Edited(counts) = answer.outcome else {
             return Err(unexpected_outcome("edits"));
         };
         let message = message(counts, answer.revision, &[]);
         Ok(self
-            .respond_changed(&call, seen, message, answer.revision)
+            .respond_changed(&call, begun, message, answer.revision)
             .await)
     }
 
@@ -290,7 +278,7 @@ impl HostsService for HostsApi {
     ) -> CallResult<v1::FinishEditResponse> {
         let (call, message) = Call::open(request, Write)?;
         let since = self.since(&call.metadata)?;
-        let (FirstAttempt::New(begun) | FirstAttempt::Known(begun)) = since;
+        let (FirstAttempt::New(first) | FirstAttempt::Known(first)) = since;
         let token = required_token(&message.edit_token)?;
         let submission = Submission {
             order: WriteOperation::FinishEdit {
@@ -299,12 +287,12 @@ impl HostsService for HostsApi {
             },
             from: metadata::caller_address(&call.metadata),
             request: metadata::request_id(&call.metadata, &*self.clock)?,
-            since: Some(begun),
+            since: Some(first),
             fingerprint: None,
             deadline: call.deadline(),
             by: call.by.clone(),
         };
-        let seen = self.hosts_here(&call).await;
+        let begun = self.begin(&call).await;
         let finished = self.router.finish(submission, &token, since).await;
         let answer = finished.map_err(|error| grpc_status::write_failed(&error))?;
         let Outcome::Edited(counts) = answer.outcome else {
@@ -312,7 +300,7 @@ impl HostsService for HostsApi {
         };
         let message = v1::FinishEditResponse::of(counts, answer.revision);
         Ok(self
-            .respond_changed(&call, seen, message, answer.revision)
+            .respond_changed(&call, begun, message, answer.revision)
             .await)
     }
 
@@ -382,14 +370,14 @@ impl HostsService for HostsApi {
         if dry_run {
             return self.try_rollback(&call, to).await;
         }
-        let seen = self.hosts_here(&call).await;
+        let begun = self.begin(&call).await;
         let answer = self.write(&call, Command::RollBack { to }).await?;
         let Outcome::RolledBack(counts) = &answer.outcome else {
             return Err(unexpected_outcome("a rollback"));
         };
         let message = v1::RollbackToSnapshotResponse::of(counts, false);
         Ok(self
-            .respond_warned(&call, seen, message, answer.revision, RESTORING)
+            .respond_changed(&call, begun, message, answer.revision)
             .await)
     }
 

@@ -82,7 +82,7 @@ reasons! {
     SESSION_FULL: Conflict settled,
         "finish it with `router-hosts session finish`, and continue in another one";
     SESSION_CONFLICTS: Conflict settled,
-        "see `router-hosts session diff`; `router-hosts session finish --rebase` commits all but these";
+        "see `router-hosts session diff`; `router-hosts session finish --rebase` keeps the changes of others, and commits yours that are about other fields or hosts";
     // The messages about who belongs to the cluster name the next step.
     NO_AUTHORITY: Conflict settled, "";
     AUTHORITY_EXISTS: Conflict settled, "";

@@ -1,0 +1,122 @@
+//! Finds the effects of a change that few users expect, whichever way the change has come (ADR 57).
+//!
+//! They are warnings, and no errors: each can be intended. The cost grows with the changed rows and the records that
+//! point to them. Only a change of a host with a policy also reads the other hosts with a policy.
+
+mod failover;
+mod file;
+mod records;
+mod rows;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::Display;
+use std::ops::Deref;
+use std::sync::Arc;
+
+pub use self::file::ImportedFile;
+use crate::failover::Site;
+use crate::host::Host;
+use crate::limits::LISTED_MAX;
+use crate::projection::Projection;
+use crate::snapshot::Difference;
+
+/// One unexpected effect.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Consequence {
+    /// The reason code, stable across versions.
+    pub reason: &'static str,
+    /// The effect, and what to do about it.
+    pub message: String,
+    /// The host or record that causes it.
+    pub row: Arc<Host>,
+}
+
+/// The unexpected effects of one change.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct Consequences {
+    /// The first 100 of each reason.
+    pub shown: Vec<Consequence>,
+    /// Those about drains, holds and empty lists of failover names, each with its reason code.
+    pub of_failover: Vec<(&'static str, String)>,
+    /// The sites that have got a host. Only a node knows whether they have a node.
+    pub sites: BTreeSet<Site>,
+    counts: BTreeMap<&'static str, usize>,
+}
+
+/// Finds the consequences of the change that has made the differences `changed`.
+///
+/// `before` is not read for a single new host without a policy in a table without records, so it can be a `LazyCell`.
+/// `after` may have later changes; a row that those have changed again is passed over. `is_leased` tells whether a
+/// lease or a container has a name.
+pub fn consequences(
+    before: &dyn Deref<Target = Projection>,
+    after: &Projection,
+    changed: &[Difference],
+    is_leased: &dyn Fn(&str) -> bool,
+) -> Consequences {
+    let step = Step {
+        before,
+        after,
+        changed,
+        is_leased,
+    };
+    let mut found = Consequences::default();
+    rows::find(step, &mut found);
+    failover::find(step, &mut found);
+    records::find(step, &mut found);
+    found
+}
+
+impl Consequence {
+    /// A name has got a second address of the same family.
+    pub const SECOND_ADDRESS: &'static str = "SECOND_ADDRESS";
+    /// A row of an imported file undoes a change that is later than its export.
+    pub const OUTDATED_ROW: &'static str = "OUTDATED_ROW";
+    /// A drained address is answered again.
+    pub const DRAIN_ENDS: &'static str = "DRAIN_ENDS";
+    /// A name that stays has moved, or has lost its memory of where it stayed.
+    pub const STAY_ENDS: &'static str = "STAY_ENDS";
+}
+
+impl Consequences {
+    /// The number of [`Self::shown`], and of those that are only counted.
+    pub fn total(&self) -> usize {
+        self.counts.values().sum()
+    }
+
+    fn add(&mut self, reason: &'static str, row: &Arc<Host>, message: impl Display) {
+        let count = self.counts.entry(reason).or_default();
+        *count += 1;
+        if *count <= LISTED_MAX {
+            self.shown.push(Consequence {
+                reason,
+                message: message.to_string(),
+                row: Arc::clone(row),
+            });
+        }
+    }
+}
+
+/// The arguments of [`consequences`].
+#[derive(Copy, Clone)]
+struct Step<'a> {
+    before: &'a dyn Deref<Target = Projection>,
+    after: &'a Projection,
+    changed: &'a [Difference],
+    is_leased: &'a dyn Fn(&str) -> bool,
+}
+
+/// A row that is published; `None` if it is absent or disabled.
+type Enabled<'a> = Option<&'a Arc<Host>>;
+
+impl<'a> Step<'a> {
+    /// Each changed row before and after the change.
+    fn rows(self) -> impl Iterator<Item = [Enabled<'a>; 2]> {
+        let is_current = move |row: &Arc<Host>| {
+            row.version == self.after.revision() || self.after.host(row.id) == Some(row)
+        };
+        let current = self.changed.iter();
+        let current = current.filter(move |it| it.after.as_ref().is_none_or(is_current));
+        current.map(|it| [&it.before, &it.after].map(|row| row.as_ref().filter(|it| it.enabled)))
+    }
+}

@@ -1,0 +1,109 @@
+//! The consequences for failover names and sites.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use super::{Consequence, Consequences, Step};
+use crate::failover::warnings::{emptied_lists, ended_drains, in_site, moved_holds, unknown_holds};
+use crate::failover::{Mode, Site};
+use crate::host::Host;
+use crate::projection::Projection;
+
+pub(super) fn find(step: Step<'_>, found: &mut Consequences) {
+    let (mut hidden, mut names) = (BTreeSet::new(), BTreeSet::new());
+    for [old, new] in step.rows() {
+        let Some(row) = new.filter(|it| !it.is_record() && step.after.has_policy(&it.hostname))
+        else {
+            continue;
+        };
+        let sites = row.places().filter_map(|place| place.site);
+        let is_new = |site: &Site| old.is_none_or(|old| old.place_in(Some(site)).is_none());
+        found.sites.extend(sites.filter(is_new));
+        if let Some(message) = hidden_alias(step.after, row)
+            && old.and_then(|old| hidden_alias(step.before, old)).as_ref() != Some(&message)
+            && hidden.insert(&row.hostname)
+        {
+            found.add("HIDDEN_ALIAS", row, message);
+        }
+        if names.insert(&row.hostname) {
+            for site in step.after.sites_of(&row.hostname) {
+                lost_settings(step, row, site.as_ref(), found);
+            }
+        }
+    }
+    let mut rows = (step.changed.iter()).flat_map(|it| it.before.iter().chain(&it.after));
+    if rows.any(|row| row.policy.is_some()) {
+        let mut add = |reason, find: fn(&Projection, &Projection) -> Vec<String>| {
+            let messages = find(step.before, step.after).into_iter();
+            found.of_failover.extend(messages.map(|it| (reason, it)));
+        };
+        add(Consequence::DRAIN_ENDS, ended_drains);
+        add("NO_ADDRESS", emptied_lists);
+        add(Consequence::STAY_ENDS, moved_holds);
+        add(Consequence::STAY_ENDS, unknown_holds);
+    }
+}
+
+/// Check and mode belong to a host, so a change of one list also changes the other lists that have the host.
+fn lost_settings(step: Step<'_>, row: &Arc<Host>, site: Option<&Site>, found: &mut Consequences) {
+    let name = &row.hostname;
+    let [old, new] = [&**step.before, step.after].map(|hosts| {
+        let named = hosts.with_hostname(name);
+        let used = named.filter(|host| host.enabled && host.place_for(site).is_some());
+        used.collect::<Vec<_>>()
+    });
+    let is_shared = |host: &Host| host.places().any(|place| place.site.as_ref() != site);
+    let had_check = |host: &Host| {
+        old.iter()
+            .any(|it| it.id == host.id && it.check().is_some())
+    };
+    let is_autonomous = |host: &Host| host.mode() == Some(Mode::Autonomous);
+    let was_autonomous = !old.is_empty() && old.iter().all(|it| is_autonomous(it));
+    let shared = || new.iter().filter(|host| is_shared(host));
+    let unchecked = shared().find(|host| had_check(host) && host.check().is_none());
+    let dependent = shared().find(|host| was_autonomous && !is_autonomous(host));
+    let (reason, host, lost, flags) = match (unchecked, dependent) {
+        (Some(host), Some(_)) => (
+            "LOST_CHECK",
+            host,
+            "a check and its autonomy",
+            "--check and --autonomous",
+        ),
+        (Some(host), None) => ("LOST_CHECK", host, "a check", "--check"),
+        (None, Some(host)) => ("LOST_AUTONOMY", host, "its autonomy", "--autonomous"),
+        (None, None) => return,
+    };
+    let message = format_args!(
+        "{name}{} loses {lost}, because it shares {} and its settings with another list: give {flags} in each \
+         `router-hosts failover set {name}`",
+        in_site(site),
+        host.data
+    );
+    found.add(reason, row, message);
+}
+
+/// The first alias that `host` or another host of its name has alone, although the other can be selected in its place.
+/// Only `failover set` rejects that, because an alias is added to the hosts of a name one at a time.
+fn hidden_alias(hosts: &Projection, host: &Host) -> Option<String> {
+    let others = hosts.with_hostname(&host.hostname);
+    let mut others = others.filter(|other| other.id != host.id);
+    others.find_map(|other| alias_between(host, other).or_else(|| alias_between(other, host)))
+}
+
+fn alias_between(holder: &Host, other: &Host) -> Option<String> {
+    let mut sites = holder.places().map(|place| place.site);
+    let meet = sites.any(|site| site.is_none() || other.place_for(site.as_ref()).is_some());
+    // Without checks and priorities, only a host with a site hides one without.
+    let can_hide = holder.failover().or(other.failover()).is_some()
+        || (holder.site().is_none() && other.site().is_some());
+    if !(holder.enabled && other.enabled && meet && can_hide) {
+        return None;
+    }
+    let mut aliases = holder.aliases.iter();
+    let alias = aliases.find(|alias| !other.aliases.as_slice().contains(alias))?;
+    Some(format!(
+        "{alias} does not resolve while {} has the address {}: give that host the alias, too, or make {alias} a host of \
+         its own",
+        other.hostname, other.data
+    ))
+}

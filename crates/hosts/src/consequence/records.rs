@@ -1,0 +1,222 @@
+//! The consequences that follow from the rules of DNS.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use super::{Consequences, Step};
+use crate::host::Host;
+use crate::limits::CNAMES_MAX;
+use crate::projection::{Lookup, Projection};
+use crate::record::{Record, RecordName, RecordType};
+use crate::value::Hostname;
+
+/// A reason code and a message.
+type Warning = (&'static str, String);
+
+/// Where the CNAME records from a name lead.
+#[derive(Copy, Clone, PartialEq, Eq)]
+enum End {
+    Address,
+    NoAddress,
+    Loop,
+}
+
+/// Last labels that no public name has.
+const PRIVATE: [&str; 12] = [
+    "lan",
+    "home",
+    "internal",
+    "local",
+    "localdomain",
+    "localhost",
+    "corp",
+    "private",
+    "intranet",
+    "test",
+    "invalid",
+    "arpa",
+];
+
+/// Adds each warning once, with the first row that causes it.
+pub(super) fn find(step: Step<'_>, found: &mut Consequences) {
+    if step.after.records_len() == 0 {
+        return;
+    }
+    let (mut seen, mut judged, mut visited) = (BTreeSet::new(), BTreeSet::new(), BTreeSet::new());
+    for [old, new] in step.rows() {
+        let Some(row) = new.or(old) else { continue };
+        let mut warnings = new.map_or_else(Vec::new, |new| step.of_row(new, &mut judged));
+        let [mut lost, kept] = [old, new].map(|row| row.map_or_else(Vec::new, |it| names(it)));
+        lost.retain(|name| !kept.contains(name));
+        // A CNAME with another target may have lost its address.
+        if old
+            .zip(new)
+            .is_some_and(|(old, new)| cname_target(old) != cname_target(new))
+        {
+            lost.push(row.name());
+        }
+        warnings.extend(step.lost_targets(lost, &mut visited));
+        for (reason, message) in warnings {
+            if seen.insert(message.clone()) {
+                found.add(reason, row, message);
+            }
+        }
+    }
+}
+
+impl Step<'_> {
+    /// The warnings about the present content of an enabled row. `judged` are the names below wildcards that earlier
+    /// rows have led to.
+    fn of_row(self, row: &Host, judged: &mut BTreeSet<String>) -> Vec<Warning> {
+        let mut warnings = Vec::new();
+        if let Some(target) = cname_target(row) {
+            let exists = !self.answering(self.after, &target).is_empty();
+            if !exists && !(self.is_leased)(target.as_str()) {
+                let message = format!(
+                    "{target} is no host or record here: dnsmasq and unbound return this CNAME without an address. \
+                     Add {target} as a host"
+                );
+                warnings.push(("UNKNOWN_TARGET", message));
+            } else if self.end(self.after, target, CNAMES_MAX - 1) == End::Loop {
+                let message = format!(
+                    "{} has no address: its CNAME records form a loop, or a chain of more than {CNAMES_MAX}. Let one \
+                     of these records point to a host",
+                    row.name()
+                );
+                warnings.push(("CNAME_LOOP", message));
+            }
+        }
+        for own in row.names() {
+            match wildcard_above(self.after, own.as_str()) {
+                // Clients request no address for a name such as `_acme-challenge.apps.lan`.
+                Some((name, _)) if name.starts_with('_') || !judged.insert(name.to_owned()) => {}
+                // RFC 4592.
+                Some((name, wildcard)) => {
+                    let rows = self.answering(self.after, &Hostname::bound(name));
+                    if !has_address(&rows) && self.before.hiding_row(name).is_none() {
+                        let message = format!(
+                            "{name} exists now, so {wildcard} no longer covers it or the names below it. Add {name} as \
+                             a host to keep its address"
+                        );
+                        warnings.push(("HIDES_WILDCARD", message));
+                    }
+                }
+                None if !row.data.kind().gives_address()
+                    && is_public_host(own.as_str())
+                    && !has_address(&self.after.stored_at(&row.name())) =>
+                {
+                    let name = row.name();
+                    let message = format!(
+                        "dnsmasq now asks the node for {name}, so the public addresses of {name} do not resolve. Add \
+                         an address for {name}, or delete the record and keep it in the public zone"
+                    );
+                    let reason = if name.wildcard {
+                        "HIDES_DOMAIN"
+                    } else {
+                        "HIDES_NAME"
+                    };
+                    warnings.push((reason, message));
+                }
+                None => {}
+            }
+        }
+        warnings
+    }
+
+    /// The records that no longer lead to an address through one of the `lost` names, also by way of CNAME records.
+    fn lost_targets(
+        self,
+        mut lost: Vec<RecordName>,
+        visited: &mut BTreeSet<RecordName>,
+    ) -> Vec<Warning> {
+        let mut warnings = Vec::new();
+        while let Some(name) = lost.pop() {
+            if !visited.insert(name.clone()) {
+                continue;
+            }
+            for row in self.after.pointing_to(&name) {
+                let (name, kind) = (row.name(), row.data.kind());
+                let Some(target) = row.record().and_then(Record::target) else {
+                    continue;
+                };
+                let resolves = |hosts: &Projection| {
+                    self.end(hosts, target.clone(), CNAMES_MAX) == End::Address
+                };
+                if !resolves(self.after) && resolves(self.before) {
+                    let message = format!(
+                        "the {kind} record of {name} points to {target}, which has no address now. Add {target} as a \
+                         host or an alias, or replace the record"
+                    );
+                    warnings.push(("LOST_TARGET", message));
+                    lost.extend(Some(name).filter(|_| kind == RecordType::CNAME));
+                }
+            }
+        }
+        warnings
+    }
+
+    /// Follows at most `cnames_max` CNAME records from `name`.
+    fn end(self, hosts: &Projection, mut name: Hostname, cnames_max: usize) -> End {
+        for _ in 0..=cnames_max {
+            let rows = self.answering(hosts, &name);
+            match rows.first().and_then(|row| cname_target(row)) {
+                Some(target) => name = target,
+                None if has_address(&rows) || (self.is_leased)(name.as_str()) => {
+                    return End::Address;
+                }
+                None => return End::NoAddress,
+            }
+        }
+        End::Loop
+    }
+
+    /// The rows that answer for a name. No wildcard covers the name of a lease.
+    fn answering<'p>(self, hosts: &'p Projection, name: &Hostname) -> Vec<&'p Arc<Host>> {
+        match hosts.lookup(name.as_str()) {
+            Lookup::Rows(rows) => rows,
+            Lookup::Wildcard(rows) if !(self.is_leased)(name.as_str()) => rows,
+            _ => Vec::new(),
+        }
+    }
+}
+
+/// The names at which a row gives an address.
+fn names(row: &Host) -> Vec<RecordName> {
+    let names = row.names().filter(|_| row.data.kind().gives_address());
+    let name = |hostname: &Hostname| RecordName {
+        hostname: hostname.clone(),
+        wildcard: row.data.is_wildcard(),
+    };
+    names.map(name).collect()
+}
+
+fn cname_target(row: &Host) -> Option<Hostname> {
+    let cname = row.record().filter(|it| it.kind() == RecordType::CNAME);
+    cname?.target()
+}
+
+/// The nearest wildcard above `name` if it gives an address, and the ancestor of `name` directly below its domain. That
+/// ancestor is the name that users look up.
+fn wildcard_above<'a>(hosts: &Projection, mut name: &'a str) -> Option<(&'a str, RecordName)> {
+    loop {
+        let (_, parent) = name.split_once('.')?;
+        let rows = hosts.wildcard_of(parent);
+        if let Some(row) = rows.first() {
+            return has_address(&rows).then(|| (name, row.name()));
+        }
+        name = parent;
+    }
+}
+
+fn has_address(rows: &[&Arc<Host>]) -> bool {
+    rows.iter()
+        .any(|row| row.enabled && row.data.kind().gives_address())
+}
+
+/// Whether a name may have a public address. Names of services, such as `_dmarc.example.com`, have none.
+fn is_public_host(name: &str) -> bool {
+    let is_public = name
+        .rsplit_once('.')
+        .is_some_and(|(_, last)| !PRIVATE.contains(&last));
+    is_public && !name.split('.').any(|label| label.starts_with('_'))
+}
