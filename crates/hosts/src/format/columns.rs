@@ -14,7 +14,11 @@ use crate::value::{composed, shorten};
 pub(super) enum Column {
     Id,
     Address,
+    /// IPv6 addresses beside `Address`. Each makes a further host.
+    Ipv6,
     Hostname,
+    /// It completes a name without a dot.
+    Domain,
     Aliases,
     Tags,
     Comment,
@@ -86,6 +90,11 @@ impl Columns {
                 _ => skipped.push(shown(other.2)),
             }
         }
+        if !chosen.contains_key(&Column::Address)
+            && let Some(only) = chosen.remove(&Column::Ipv6)
+        {
+            chosen.insert(Column::Address, only);
+        }
         for (column, (_, place, _)) in chosen {
             if let Some(chosen) = columns.get_mut(place) {
                 *chosen = Some(column);
@@ -142,8 +151,10 @@ impl Present {
                 Column::Policy(PolicyColumn::Site | PolicyColumn::Lists)
                 | Column::Id
                 | Column::Address
+                | Column::Ipv6
                 | Column::Hostname
                 | Column::Version
+                | Column::Domain
                 | Column::Ignored
                 | Column::Mac
                 | Column::Unnamed => 0,
@@ -212,12 +223,12 @@ const NAMES: &[(&str, Column)] = &[
     ("adresse", Column::Address),
     ("dirección", Column::Address),
     ("direccion", Column::Address),
-    ("ipv6address", Column::Address),
-    ("ipv6adresse", Column::Address),
-    ("ipv6", Column::Address),
     ("primaryip", Column::Address),
     ("primaryipv4", Column::Address),
     ("primaryip4", Column::Address),
+    ("ipv6address", Column::Ipv6),
+    ("ipv6adresse", Column::Ipv6),
+    ("ipv6", Column::Ipv6),
     ("hostname", Column::Hostname),
     ("rechnername", Column::Hostname),
     ("nomdhôte", Column::Hostname),
@@ -237,6 +248,12 @@ const NAMES: &[(&str, Column)] = &[
     ("nombredeldispositivo", Column::Hostname),
     ("clientname", Column::Hostname),
     ("device", Column::Hostname),
+    ("domain", Column::Domain),
+    ("dnsdomain", Column::Domain),
+    ("dnssuffix", Column::Domain),
+    ("domäne", Column::Domain),
+    ("domaine", Column::Domain),
+    ("dominio", Column::Domain),
     ("aliases", Column::Aliases),
     ("alias", Column::Aliases),
     ("tags", Column::Tags),

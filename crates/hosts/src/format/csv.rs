@@ -75,10 +75,11 @@ pub(super) fn parse(
         match fields.host(record) {
             Ok(_) if collector.is_full(place) => {}
             Ok(host) => {
-                if fields.is_unmarked {
-                    unmarked.push(collector.rows().len());
-                }
+                let first = collector.rows().len();
                 collector.accept_record(place, host);
+                if fields.is_unmarked {
+                    unmarked.extend(first..collector.rows().len());
+                }
             }
             Err(ParseFault::NoName(address)) => collector.warn(place, WarningKind::NoName(address)),
             Err(fault) => collector.refuse(place, fault),
@@ -148,7 +149,9 @@ impl Fields {
             match column {
                 Some(Column::Id) => host.id = field,
                 Some(Column::Address) => host.address = field,
+                Some(Column::Ipv6) => host.ipv6 = vec![field],
                 Some(Column::Hostname) => host.hostname = field,
+                Some(Column::Domain) => host.domain = field,
                 Some(Column::Comment) => comment = unescape_formula(field),
                 Some(Column::OtherComment(name)) => {
                     host.other_comments.push((*name, unescape_formula(field)));

@@ -1,6 +1,7 @@
 //! Host fields as text, shared by JSON and CSV.
 
 use std::borrow::Cow;
+use std::collections::BTreeSet;
 use std::net::IpAddr;
 
 use serde::Serialize;
@@ -18,6 +19,8 @@ use crate::value::{
 pub(super) const ID: &str = "id";
 pub(super) const ADDRESS: &str = "ip_address";
 pub(super) const HOSTNAME: &str = "hostname";
+const IPV6: &str = "ipv6";
+const DOMAIN: &str = "domain";
 pub(super) const COMMENT: &str = "comment";
 pub(super) const TAGS: &str = "tags";
 pub(super) const ALIASES: &str = "aliases";
@@ -31,7 +34,10 @@ pub(super) const EXPIRES: &str = "expires_at";
 pub(super) struct FieldTexts<'a> {
     pub(super) id: &'a str,
     pub(super) address: &'a str,
+    /// Texts with further addresses.
+    pub(super) ipv6: Vec<&'a str>,
     pub(super) hostname: &'a str,
+    pub(super) domain: &'a str,
     /// Texts with one or more names each.
     pub(super) aliases: Vec<&'a str>,
     /// Texts with one or more tags each.
@@ -58,7 +64,9 @@ impl FieldTexts<'_> {
         let Self {
             id,
             address,
+            ipv6,
             hostname,
+            domain,
             aliases,
             tags,
             comment,
@@ -72,7 +80,13 @@ impl FieldTexts<'_> {
             has_mac,
         } = self;
         let mut warnings = Vec::from_iter(has_mac.then_some(WarningKind::Reservations));
-        let address = parse_address(required(ADDRESS, address)?).map_err(in_field(ADDRESS))?;
+        let mut skipped = Vec::new();
+        let mut further = parse_ipv6(&ipv6, &mut skipped).map_err(in_field(IPV6))?;
+        let address = match further.first() {
+            Some(only) if NO_NAME.contains(&trim(address)) => *only,
+            _ => parse_address(required(ADDRESS, address)?).map_err(in_field(ADDRESS))?,
+        };
+        further.retain(|other| *other != address);
         // With aliases or the id of a host, the name was deleted by mistake.
         if NO_NAME.contains(&trim(hostname))
             && aliases.iter().all(|names| trim(names).is_empty())
@@ -81,6 +95,7 @@ impl FieldTexts<'_> {
             return Err(ParseFault::NoName(address));
         }
         let hostname = parse_name(required(HOSTNAME, hostname)?).map_err(in_field(HOSTNAME))?;
+        let hostname = in_domain(hostname, domain, &mut skipped);
         let names = aliases
             .iter()
             .flat_map(|names| names.split(separates_names));
@@ -88,7 +103,7 @@ impl FieldTexts<'_> {
         let names: Result<Vec<Hostname>, _> = names.map(parse_name).collect();
         let aliases = names.and_then(|names| Ok(aliases_beside(&hostname, names)?));
         let tags = parse_tags(&tags, &mut warnings).map_err(in_field(TAGS))?;
-        let (mut comment, mut skipped) = (comment, Vec::new());
+        let mut comment = comment;
         for (field, other) in &other_comments {
             if trim(comment).is_empty() {
                 comment = other;
@@ -130,10 +145,43 @@ impl FieldTexts<'_> {
             // Other programs have this column, too.
             version: trim(version).parse().unwrap_or_default(),
             host,
+            further,
             cleared,
             warnings,
             skipped,
         })
+    }
+}
+
+/// Parses the addresses of a column for IPv6, each once. Words without a colon, such as `yes`, are not meant as one.
+fn parse_ipv6(texts: &[&str], skipped: &mut Vec<&'static str>) -> Result<Vec<Address>, ParseFault> {
+    let words = texts.iter().flat_map(|text| text.split(separates_names));
+    let (mut addresses, mut seen, mut has_other) = (Vec::new(), BTreeSet::new(), false);
+    for word in words.map(trim).filter(|word| !NO_NAME.contains(word)) {
+        if word.contains(':') {
+            let address = parse_address(word)?;
+            addresses.extend(seen.insert(address).then_some(address));
+        } else {
+            has_other = true;
+        }
+    }
+    skipped.extend(has_other.then_some(IPV6));
+    Ok(addresses)
+}
+
+/// Completes a name without a dot. The domain is skipped if it is invalid, or if the name has another one.
+fn in_domain(name: Hostname, domain: &str, skipped: &mut Vec<&'static str>) -> Hostname {
+    let domain = trim(domain).trim_matches('.');
+    if NO_NAME.contains(&domain) {
+        return name;
+    }
+    let (label, _) = name.as_str().split_once('.').unwrap_or((name.as_str(), ""));
+    match parse_name(&format!("{label}.{domain}")) {
+        Ok(full) if label == name.as_str() || full == name => full,
+        _ => {
+            skipped.push(DOMAIN);
+            name
+        }
     }
 }
 

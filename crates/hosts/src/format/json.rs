@@ -4,6 +4,7 @@
 //! | Key | Value |
 //! |---|---|
 //! | `ip_address`, `hostname` | text; required. A record with only an address is left out with a warning |
+//! | `ipv6`, `domain` | addresses of further hosts with the same fields; the domain of a name without a dot |
 //! | `aliases`, `tags` | list of texts, or one text with the items |
 //! | `comment` | text |
 //! | `disabled` | Boolean, also as text |
@@ -284,7 +285,9 @@ impl<'a> Records<'a> {
             match column {
                 Some(Column::Id) => host.id = value.text().unwrap_or(NOT_TEXT),
                 Some(Column::Address) => host.address = text()?,
+                Some(Column::Ipv6) => host.ipv6 = value.list().unwrap_or_else(|| vec![NOT_TEXT]),
                 Some(Column::Hostname) => host.hostname = text()?,
+                Some(Column::Domain) => host.domain = value.text().unwrap_or(NOT_TEXT),
                 Some(Column::Comment) => host.comment = text()?,
                 Some(Column::OtherComment(name)) => {
                     let text = value.text().unwrap_or_default();

@@ -222,6 +222,8 @@ pub(super) struct ParsedRecord {
     pub(super) id: Option<HostId>,
     pub(super) version: Revision,
     pub(super) host: HostFields,
+    /// The addresses of further hosts with the same fields.
+    pub(super) further: Vec<Address>,
     pub(super) cleared: PolicyParts,
     pub(super) warnings: Vec<WarningKind>,
     /// Known fields whose content is that of another program.
@@ -296,22 +298,37 @@ impl Collector {
         full
     }
 
-    /// Adds the host of a record, and its warnings.
+    /// Adds the hosts of a record, and its warnings.
     pub(super) fn accept_record(&mut self, place: Place, record: ParsedRecord) {
         let ParsedRecord {
             id,
             version,
             host,
+            further,
             cleared,
             warnings,
             skipped,
         } = record;
+        let model = (!further.is_empty()).then(|| host.clone());
         let row = Row::new(place, id, host);
         self.push(Row {
             version,
             cleared,
             ..row
         });
+        for (address, model) in further.into_iter().zip(model.iter().cycle()) {
+            if self.rejected || self.is_full(place) {
+                break;
+            }
+            // The id and the end belong to the first host.
+            let host = HostFields {
+                data: address.into(),
+                expires: None,
+                ..model.clone()
+            };
+            let row = Row::new(place, None, host);
+            self.push(Row { cleared, ..row });
+        }
         for warning in warnings {
             self.warn(place, warning);
         }

@@ -92,3 +92,69 @@ fn the_end_of_an_exported_host_must_be_a_time() {
         "INVALID_TIME"
     );
 }
+
+#[test]
+fn a_column_for_ipv6_makes_further_hosts() {
+    for (format, text) in [
+        (
+            FileFormat::Csv,
+            "Hostname,IPv4,IPv6\nnas.lan,10.0.0.7,fd00::7\ntv.lan,10.0.0.8,\npi.lan,-,fd00::9 fd00::a fd00::9\n",
+        ),
+        (
+            FileFormat::Json,
+            r#"[{"ipv6": "fd00::7/64", "name": "nas.lan", "ip": "10.0.0.7"}, {"name": "tv.lan", "ip": "10.0.0.8", "ipv6": null},
+                {"name": "pi.lan", "ip": "fd00::9", "ipv6": ["fd00::9", "fd00::a"]}]"#,
+        ),
+    ] {
+        let (hosts, warnings) = read(format, text);
+        let expected = [
+            "10.0.0.7 nas.lan ",
+            "fd00::7 nas.lan ",
+            "10.0.0.8 tv.lan ",
+            "fd00::9 pi.lan ",
+            "fd00::a pi.lan ",
+        ];
+        assert_eq!(hosts, expected);
+        assert_eq!(warnings, [""; 0]);
+    }
+    let (hosts, warnings) = read(FileFormat::Csv, "Name,IP,IPv6\na,10.0.0.7,yes\n");
+    assert_eq!(hosts, ["10.0.0.7 a "]);
+    assert_eq!(warnings, ["these fields are not imported: `ipv6`"]);
+    let mistyped = "Name,IP,IPv6\na,10.0.0.7,fd00::7g\n";
+    assert_eq!(reason(FileFormat::Csv, mistyped), "INVALID_ADDRESS");
+}
+
+#[test]
+fn the_hosts_of_one_record_share_its_state_and_not_its_id() {
+    let text =
+        "id,Name,IP,IPv6,Enabled\n01ARZ3NDEKTSV4RRFFQ69G5FAV,a,10.0.0.7,fd00::7,\n,b,10.0.0.8,,x\n";
+    let parsed = parse(FileFormat::Csv, text.as_bytes(), Invalid::Reject).unwrap();
+    let rows = parsed
+        .rows
+        .iter()
+        .map(|row| (row.id.is_some(), row.host.enabled));
+    assert_eq!(
+        rows.collect::<Vec<_>>(),
+        [(true, false), (false, false), (false, true)]
+    );
+}
+
+#[test]
+fn a_column_for_the_domain_completes_short_names() {
+    let text = "Host,Domain,IP\nnas,home.arpa,10.0.0.7\nnas,lab.home.arpa,10.0.1.7\ntv.lan,LAN.,10.0.0.8\npi,,10.0.0.9\n";
+    let (hosts, warnings) = read(FileFormat::Csv, text);
+    let expected = [
+        "10.0.0.7 nas.home.arpa ",
+        "10.0.1.7 nas.lab.home.arpa ",
+        "10.0.0.8 tv.lan ",
+        "10.0.0.9 pi ",
+    ];
+    assert_eq!(hosts, expected);
+    assert_eq!(warnings, [""; 0]);
+    for (name, domain) in [("nas", "Head Office"), ("nas.lan", "home.arpa")] {
+        let text = format!(r#"{{"host": "{name}", "domain": "{domain}", "ip": "10.0.0.7"}}"#);
+        let (hosts, warnings) = read(FileFormat::Json, &text);
+        assert_eq!(hosts, [format!("10.0.0.7 {name} ")]);
+        assert_eq!(warnings, ["these fields are not imported: `domain`"]);
+    }
+}
