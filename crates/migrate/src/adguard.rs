@@ -10,6 +10,7 @@ use hosts::format::ParseFault;
 use hosts::limits::IMPORT_ROWS_MAX;
 use saphyr_parser::Event;
 
+use crate::known::Known;
 use crate::limits::CONFIG_BYTES_MAX;
 use crate::records::{Records, WhyLeftOut};
 use crate::unreadable;
@@ -135,7 +136,10 @@ impl Reader {
                 self.has_rewrites |= is_at(levels, &["filtering", "rewrites"])
                     || is_at(levels, &["dns", "rewrites"]);
             }
-            Event::Scalar(text, ..) => self.scalar(levels, text, line),
+            Event::Scalar(text, ..) => match levels.split_last() {
+                Some((Level::Mapping(None), outer)) => self.key(outer, text, line),
+                _ => self.scalar(levels, text, line),
+            },
             Event::Alias(_) => return Err(unreadable(line, yaml::NO_REFERENCES)),
             _ => {}
         }
@@ -153,6 +157,22 @@ impl Reader {
         });
     }
 
+    /// Lists an unknown key of the file, of a section with names, or of a rewrite.
+    fn key(&mut self, outer: &[Level], key: &str, line: u32) {
+        let (section, is_known) = match outer {
+            [] => ("", SECTIONS.has(key)),
+            _ if is_at(outer, &["dns"]) => ("dns.", SETTINGS.has(key)),
+            _ if is_at(outer, &["filtering"]) => ("filtering.", SETTINGS.has(key)),
+            _ if REWRITES.iter().any(|path| is_at(outer, path)) => {
+                ("rewrites.", matches!(key, "domain" | "answer" | "enabled"))
+            }
+            _ => return,
+        };
+        if !is_known {
+            self.records.unknown(line, &format!("{section}{key}"));
+        }
+    }
+
     fn scalar(&mut self, levels: &[Level], text: &str, line: u32) {
         if is_at(levels, &["filtering", "rewrites_enabled"]) {
             self.are_disabled = is_false(text);
@@ -168,6 +188,9 @@ impl Reader {
             || is_at(levels, &["filters", LIST, "url"]) && text.starts_with('/')
         {
             self.records.leave_out(line, text, WhyLeftOut::OtherFile);
+        } else if is_at(levels, &["dns", "hostsfile_enabled"]) && !is_false(text) {
+            let record = "hostsfile_enabled: true, for /etc/hosts";
+            self.records.leave_out(line, record, WhyLeftOut::OtherFile);
         } else if is_at(levels, &["dhcp", "enabled"]) && text.eq_ignore_ascii_case("true") {
             let record = "dhcp.enabled: true, for data/leases.json";
             self.records.leave_out(line, record, WhyLeftOut::OtherFile);
@@ -253,3 +276,20 @@ impl Rewrite {
 fn is_false(text: &str) -> bool {
     text.eq_ignore_ascii_case("false")
 }
+
+/// The outermost keys of all versions. Those that are not read define no names.
+static SECTIONS: Known = Known::new(
+    "auth_* beta_bind_port bind_host bind_port block_auth_min clients debug_pprof dhcp dns filtering filters http
+    http_proxy language log log_* os querylog rewrites rlimit_nofile schema_version statistics theme tls user_rules
+    users verbose web_session_ttl whitelist_filters",
+);
+
+/// The keys of `dns` and `filtering`, which were one section in earlier versions.
+static SETTINGS: Known = Known::new(
+    "aaaa_disabled all_servers allowed_clients anonymize_client_ip autohost_tld bind_host bind_hosts blocked_* blocking_*
+    bogus_nxdomain bootstrap_* cache_* disallowed_clients dns64_prefixes edns_client_subnet enable_dnssec fallback_dns
+    fastest_* filtering_enabled filters_update_interval handle_ddr hostsfile_enabled ipset ipset_file local_domain_name
+    local_ptr_upstreams max_* parental_* pending_requests port private_networks protection_* querylog_* ratelimit*
+    refuse_any resolve_clients rewrites rewrites_enabled safe_* safebrowsing_* safesearch_* serve_* statistics_interval
+    trusted_proxies upstream_* use_*",
+);

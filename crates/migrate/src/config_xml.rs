@@ -15,6 +15,7 @@ use roxmltree::{Document, Node, ParsingOptions};
 
 use self::dhcp::LeaseDomains;
 use self::elements::{child, is_disabled, is_set, items, joined, prose, text};
+use crate::known::Known;
 use crate::limits::{XML_ATTRIBUTES_MAX, XML_NAMESPACES_MAX, XML_NODES_MAX};
 use crate::lines::Lines;
 use crate::records::dns::quoted;
@@ -180,17 +181,41 @@ impl Reader<'_> {
                         self.records
                             .leave_out(line, "custom_options", WhyLeftOut::Syntax(why));
                     }
-                    _ => {}
+                    _ => self.setting(node),
                 }
             }
         }
         if let Some(plus) = plus {
             self.overrides(plus, unbound);
+            for node in plus.children() {
+                self.setting(node);
+            }
+        }
+        let packages = ["installedpackages", "OPNsense"].map(|name| child(config, name));
+        for node in packages.iter().flatten().flat_map(Node::children) {
+            let name = node.tag_name().name();
+            if OTHER_SERVERS.has(name) {
+                self.records
+                    .leave_out(self.line(node), name, WhyLeftOut::OtherSource);
+            }
         }
         let has_dns = legacy.or(plus).or(forwarder).is_some();
         let services = [unbound, dnsmasq].into_iter().filter(|one| one.is_enabled);
         let service = services.clone().find(|one| one.has_mappings || !has_dns);
         self.mappings(service, services.clone().next());
+    }
+
+    /// Lists an unknown setting of a DNS server. Each version has further switches and numbers, which are no names.
+    fn setting(&mut self, node: Node<'_, '_>) {
+        let name = node.tag_name().name();
+        let is_number = |text: &str| text.trim().bytes().all(|byte| byte.is_ascii_digit());
+        let mut texts = node
+            .descendants()
+            .filter(Node::is_text)
+            .filter_map(|it| it.text());
+        if node.is_element() && !SETTINGS.has(name) && !texts.all(is_number) {
+            self.records.unknown(self.line(node), &format!("<{name}>"));
+        }
     }
 
     /// Adds the name of the firewall, with the addresses of the interface `lan`. It is the reverse name of these.
@@ -389,3 +414,13 @@ impl Reader<'_> {
         self.lines.at(self.skipped + node.range().start)
     }
 }
+
+/// The elements of Unbound and Dnsmasq that are read, or that have a text and define no names.
+static SETTINGS: Known = Known::new(
+    "acls active_interface add_mac advanced aliases dhcp dhcp_* dns64* dnsbl dnssec* domains dots edns_buffer_size enable
+    enablessl forwarding general hide* hosts interface local_zone_type miscellaneous msgcachesize outgoing_interface
+    python_order regdhcp regdhcpdomain regdhcpstatic sslcertref system_domain_local_zone_type unwanted_reply_threshold",
+);
+
+/// The packages that are DNS servers with names of their own.
+static OTHER_SERVERS: Known = Known::new("adguardhome bind bindzone tinydnsdomains");

@@ -66,6 +66,9 @@ pub enum ContentError {
     /// It is in the own format of a spreadsheet program.
     #[error("it is a spreadsheet: save it as CSV")]
     Spreadsheet,
+    /// No format recognises it, and no line is one of a hosts file. The note is about the first line.
+    #[error("its format is unknown, and no line is that of a hosts file")]
+    UnknownFormat(Note),
     /// It has invalid lines, or cannot be read at all.
     #[error("{why}")]
     Invalid {
@@ -296,6 +299,15 @@ impl Content {
                     let is_final =
                         matches!(invalid, Invalid::Reject) || has_too_many_hosts(&errors);
                     if format == expected && is_final {
+                        if let Some(ParseError {
+                            place,
+                            fault: fault @ ParseFault::Address(_),
+                        }) = errors.shown.first()
+                            && by_suffix == FileFormat::Hosts
+                            && format::has_no_host(&file)
+                        {
+                            return Err(ContentError::UnknownFormat(Note::of_fault(*place, fault)));
+                        }
                         // Without the file: its content is that of no other format.
                         return Err(rejected(by_suffix, b"", &errors));
                     }

@@ -1,19 +1,30 @@
-//! The lines in the `hosts` blocks of a Corefile, the configuration of `CoreDNS`.
+//! The names in a Corefile, the configuration of `CoreDNS`: lines of `hosts`, and fixed answers of `template`.
 
+mod blocks;
+mod clients;
+mod template;
+
+use std::collections::BTreeSet;
+
+use hosts::Hostname;
 use hosts::format::ParseFault;
-use hosts::limits::FILE_LINE_BYTES_MAX;
 
+use self::blocks::{Block, Directive, Plugin};
+use self::clients::Clients;
+use crate::known::Known;
 use crate::records::{Records, WhyLeftOut};
 use crate::text::statements;
-use crate::unreadable;
 
-/// Whether a text has a block, and the plugin `hosts` or `forward`.
+/// Whether a text has a block, and a plugin that no other program has in this form.
 pub(crate) fn recognises(text: &str) -> bool {
     let is_plugin = |line: &str| {
         let mut words = line.split_whitespace();
         matches!(
             (words.next(), words.next()),
-            (Some("hosts"), _) | (Some("forward"), Some("."))
+            (Some("hosts"), _)
+                | (Some("forward"), Some("."))
+                | (Some("template"), Some("IN" | "ANY"))
+                | (Some("." | ".:53"), Some("{"))
         )
     };
     text.contains('{') && statements(text).any(is_plugin)
@@ -21,47 +32,98 @@ pub(crate) fn recognises(text: &str) -> bool {
 
 pub(crate) fn records(text: &str) -> Result<Records, (u32, ParseFault)> {
     let mut records = Records::of_lines(text);
-    // The first line of the `hosts` block that is open.
-    let mut block = None;
-    for (line, text) in (1..).zip(text.lines()) {
-        if records.is_rejected() {
-            return Ok(records);
-        } else if text.len() > FILE_LINE_BYTES_MAX {
-            return Err((line, ParseFault::LineTooLong));
-        }
-        let (text, comment) = text.split_once('#').unwrap_or((text, ""));
-        let words: Vec<_> = text
-            .split_whitespace()
-            .map(|word| word.trim_matches('"'))
-            .collect();
-        // Braces inside a word are those of a variable.
-        for words in words.split_inclusive(|word| matches!(*word, "{" | "}")) {
-            match (block, words.strip_suffix(&["}"]).unwrap_or(words)) {
-                (_, [] | ["ttl" | "reload" | "no_reverse" | "fallthrough", ..])
-                | (None, ["forward", ".", ..] | ["hosts", "{"]) => {}
-                (Some(_), [address, names @ ..]) => {
-                    records.host(line, address, names, Some(comment))
-                }
-                (None, ["hosts" | "file" | "auto" | "import", ..]) => {
-                    records.leave_out(line, text, WhyLeftOut::OtherFile)
-                }
-                (None, ["template" | "rewrite", ..]) => {
-                    records.leave_out(line, text, WhyLeftOut::Wildcard)
-                }
-                (None, ["forward", ..]) => records.leave_out(line, text, WhyLeftOut::Forwarder),
-                (None, _) => {}
+    if records.is_rejected() {
+        return Ok(records);
+    }
+    let blocks = blocks::parse(text)?;
+    let clients = Clients::of(&blocks);
+    let snippets: BTreeSet<_> = blocks.iter().filter_map(Block::snippet).collect();
+    for (index, block) in blocks.iter().enumerate() {
+        let is_root = block.zones().next().is_none() || block.zones().any(str::is_empty);
+        for plugin in &block.plugins {
+            if records.is_rejected() {
+                return Ok(records);
             }
-            match words {
-                ["hosts", .., "{"] => block = Some(line),
-                [.., "}"] => block = None,
-                _ => {}
-            }
+            let is_for_all = |line: &Directive<'_>| clients.are_all(index, line);
+            let Directive { line, text, .. } = plugin.head;
+            let why = match *plugin.head.words.as_slice() {
+                [name, ..] if WITHOUT_NAMES.has(name) => continue,
+                ["import", name, ..] if snippets.contains(name) => continue,
+                ["forward" | "grpc", ".", ..] if is_root => continue,
+                ["forward" | "grpc", ..] => WhyLeftOut::Forwarder,
+                ["hosts", ..] => {
+                    add_hosts(&mut records, plugin, is_for_all);
+                    continue;
+                }
+                _ if !is_for_all(&plugin.head) => WhyLeftOut::SomeClients,
+                ["template", ..] => {
+                    template::add(&mut records, block, plugin);
+                    continue;
+                }
+                ["rewrite", "stop" | "continue", ref rule @ ..] | ["rewrite", ref rule @ ..] => {
+                    match rule {
+                        ["edns0" | "ttl" | "type" | "class" | "rcode", ..] => continue,
+                        ["name", "exact", name, target] | ["name", name, target] => {
+                            alias(name, target)
+                        }
+                        _ => WhyLeftOut::Computed,
+                    }
+                }
+                ["file" | "auto" | "import", ..] => WhyLeftOut::OtherFile,
+                [name, ..] if SOURCES.has(name) => WhyLeftOut::OtherSource,
+                _ => WhyLeftOut::Unknown,
+            };
+            records.leave_out(line, text, why);
         }
     }
-    block.map_or(Ok(records), |line| {
-        Err(unreadable(
-            line,
-            "the block that opens here is never closed",
-        ))
-    })
+    Ok(records)
 }
+
+fn add_hosts(
+    records: &mut Records,
+    plugin: &Plugin<'_>,
+    is_for_all: impl Fn(&Directive<'_>) -> bool,
+) {
+    let head = &plugin.head;
+    let why = match is_for_all(head) {
+        true => WhyLeftOut::OtherFile,
+        false => WhyLeftOut::SomeClients,
+    };
+    match head.words.get(1) {
+        Some(&"/dev/null") => {}
+        Some(_) => records.leave_out(head.line, head.text, why),
+        None => records.leave_out(head.line, "hosts, for /etc/hosts", why),
+    }
+    for entry in &plugin.body {
+        match entry.words.as_slice() {
+            []
+            | [
+                "ttl" | "reload" | "no_reverse" | "fallthrough" | "fallthrough_unsupported",
+                ..,
+            ] => {}
+            _ if !is_for_all(entry) => {
+                records.leave_out(entry.line, entry.text, WhyLeftOut::SomeClients)
+            }
+            [address, names @ ..] => records.host(entry.line, address, names, Some(entry.comment)),
+        }
+    }
+}
+
+/// The reason for a `rewrite` of one name.
+fn alias(name: &str, target: &str) -> WhyLeftOut {
+    match (Hostname::parse(name), Hostname::parse(target)) {
+        (Ok(name), Ok(target)) => WhyLeftOut::Rewritten(name, target),
+        _ => WhyLeftOut::Computed,
+    }
+}
+
+/// The plugins in `plugin.cfg` of `CoreDNS` that define no names of a network.
+static WITHOUT_NAMES: Known = Known::new(
+    "acl any autopath bind bufsize cache cancel chaos debug dns64 dnssec dnstap erratic errors geoip grpc_server header
+    health https https3 loadbalance local log loop metadata minimal multisocket nsid on pprof prometheus proxyproto quic
+    ready reload root sign timeouts tls trace transfer tsig view whoami",
+);
+
+/// The plugins that get names from another system.
+static SOURCES: Known =
+    Known::new("azure clouddns etcd k8s_external kubernetes nomad route53 secondary");

@@ -14,6 +14,7 @@ use hosts::format::ParseFault;
 use hosts::limits::{FILE_LINE_BYTES_MAX, IMPORT_ROWS_MAX};
 
 use self::domains::Domains;
+use crate::known::Known;
 use crate::leases;
 use crate::limits::NAMES_MAX;
 use crate::records::{Records, WhyLeftOut, completed};
@@ -357,7 +358,7 @@ impl Reader {
     fn other(&mut self, setting: &Setting<'_>) {
         let why = match setting.name.as_ref() {
             "txt-record" | "mx-host" | "srv-host" | "naptr-record" | "caa-record" | "dns-rr"
-            | "synth-domain" | "auth-zone" => WhyLeftOut::OtherRecord,
+            | "synth-domain" | "auth-zone" | "localmx" | "selfmx" => WhyLeftOut::OtherRecord,
             "rev-server" => WhyLeftOut::Forwarder,
             "interface-name" | "dynamic-host" => WhyLeftOut::UnknownAddress,
             "addn-hosts" | "hostsdir" | "dhcp-hostsfile" | "dhcp-hostsdir" | "conf-file"
@@ -374,7 +375,10 @@ impl Reader {
                 None => WhyLeftOut::OtherRecord,
             },
             name if !is_option_name(name) => WhyLeftOut::Syntax("it is not `OPTION=VALUE`"),
-            _ => return,
+            // These are read in other passes. A blank line has no name.
+            "" | "address" | "cname" | "dhcp-host" | "host-record" => return,
+            name if WITHOUT_NAMES.has(name) => return,
+            _ => WhyLeftOut::Unknown,
         };
         let is_record = why == WhyLeftOut::OtherRecord;
         self.leave_out(setting, why);
@@ -545,3 +549,24 @@ fn fit(line: &str) -> Fit {
 fn is_option_name(name: &str) -> bool {
     name.bytes().all(|b| b.is_ascii_alphanumeric() || b == b'-')
 }
+
+/// The options in `dnsmasq --help` that define no names.
+static WITHOUT_NAMES: Known = Known::new(
+    "add-cpe-id add-mac add-subnet alias all-servers auth-peer auth-sec-servers auth-server auth-soa auth-ttl
+    bind-dynamic bind-interfaces bogus-nxdomain bogus-priv bootp-dynamic bridge-interface cache-rr cache-size
+    clear-on-reload connmark-allowlist connmark-allowlist-enable conntrack dhcp-alternate-port dhcp-authoritative
+    dhcp-boot dhcp-broadcast dhcp-circuitid dhcp-client-update dhcp-duid dhcp-fqdn dhcp-generate-names dhcp-ignore
+    dhcp-ignore-clid dhcp-ignore-names dhcp-lease-max dhcp-leasefile dhcp-luascript dhcp-mac dhcp-match dhcp-name-match
+    dhcp-no-override dhcp-option dhcp-option-force dhcp-option-pxe dhcp-optsdir dhcp-optsfile dhcp-proxy dhcp-pxe-vendor
+    dhcp-range dhcp-rapid-commit dhcp-relay dhcp-remoteid dhcp-reply-delay dhcp-script dhcp-scriptuser
+    dhcp-sequential-ip dhcp-split-relay dhcp-subscrid dhcp-ttl dhcp-userclass dhcp-vendorclass dns-forward-max
+    dns-loop-detect dnssec* do-0x20-encode domain domain-needed dumpfile dumpmask edns-packet-max enable-dbus enable-ra
+    enable-tftp enable-ubus except-interface expand-hosts fast-dns-retry filter-A filter-AAAA filter-rr filterwin2k
+    group ignore-address interface ipset keep-in-foreground leasefile-ro leasequery listen-address local-service
+    local-ttl localise-queries log-* max-cache-ttl max-port max-tcp-connections max-ttl min-cache-ttl min-port mx-target
+    neg-ttl nftset no-0x20-encode no-daemon no-dhcp-interface no-dhcpv4-interface no-dhcpv6-interface no-hosts no-ident
+    no-negcache no-ping no-poll no-resolv no-round-robin pid-file port port-limit proxy-dnssec pxe-prompt pxe-service
+    query-port quiet-* ra-param rebind-domain-ok rebind-localhost-ok resolv-file script-arp script-on-renewal
+    shared-network stop-dns-rebind strict-order strip-mac strip-subnet tag-if tftp-* trust-anchor umbrella
+    use-stale-cache user",
+);

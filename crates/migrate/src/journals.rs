@@ -8,6 +8,7 @@ use ::leases::{End, JournalEntry, isc_entries, kea_entries};
 use hosts::Address;
 use hosts::format::ParseFault;
 
+use crate::known::Known;
 use crate::records::{Records, WhyLeftOut};
 use crate::{text, unreadable};
 
@@ -31,16 +32,36 @@ pub(crate) fn kea(text: &str) -> Result<Records, (u32, ParseFault)> {
     let why = "only the leases of DHCPv4 are read, as Kea writes them; `--from csv` takes every row, also leases that have ended";
     let entries = kea_entries(text).filter(|_| !text.trim_start().starts_with("address,duid,"));
     let entries: Vec<_> = entries.ok_or_else(|| unreadable(1, why))?.collect();
-    Ok(records(&entries))
+    let mut records = records(&entries);
+    let header = text.trim_start().lines().next().unwrap_or_default();
+    for column in header
+        .split(',')
+        .map(str::trim)
+        .filter(|it| !KEA_COLUMNS.has(it))
+    {
+        records.unknown(1, column);
+    }
+    Ok(records)
 }
 
 pub(crate) fn isc(text: &str) -> Result<Records, (u32, ParseFault)> {
     let (mut entries, cut) = isc_entries(text);
     entries.extend(cut.map(|line| (line, None)));
-    match entries.is_empty() && text.contains("\nia-") {
-        true => Err(unreadable(1, "only the leases of DHCPv4 are read")),
-        false => Ok(records(&entries)),
+    if entries.is_empty() && text.contains("\nia-") {
+        return Err(unreadable(1, "only the leases of DHCPv4 are read"));
     }
+    let mut records = records(&entries);
+    // The server indents all but the outermost statements. Only blocks can have names.
+    for (line, text) in (1..).zip(text.lines()) {
+        let name = text.split(char::is_whitespace).next().unwrap_or_default();
+        if text.trim_end().ends_with('{')
+            && name.starts_with(char::is_alphabetic)
+            && !ISC_BLOCKS.has(name)
+        {
+            records.leave_out(line, text, WhyLeftOut::Unknown);
+        }
+    }
+    Ok(records)
 }
 
 fn records(entries: &[JournalEntry]) -> Records {
@@ -75,3 +96,11 @@ fn records(entries: &[JournalEntry]) -> Records {
 
 /// The header of Kea has about 100 bytes.
 const HEADER_BYTES_MAX: usize = 4096;
+
+/// The columns of a lease file of DHCPv4.
+static KEA_COLUMNS: Known = Known::new(
+    "address client_id expire fqdn_fwd fqdn_rev hostname hwaddr pool_id state subnet_id user_context valid_lifetime",
+);
+
+/// The blocks of `dhcpd.leases(5)` that are read or have no names.
+static ISC_BLOCKS: Known = Known::new("class failover group ia-* lease subclass");

@@ -55,8 +55,27 @@ pub enum WhyLeftOut {
     /// It refers to a file that may define further hosts.
     #[error("it refers to other files: import the hosts in them, too")]
     OtherFile,
+    /// It takes names from another system.
+    #[error("its names are not in the file: export them as a zone file, and import that")]
+    OtherSource,
+    /// The file is one of several lists of the program.
+    #[error("{0}")]
+    OtherList(&'static str),
+    /// The program makes its answers by a rule.
+    #[error(
+        "it is a rule: add its names with `record add NAME CNAME TARGET` or `record add '*.DOMAIN' ADDRESS`"
+    )]
+    Computed,
+    /// The program answers for the first name as for the second one.
+    #[error("it rewrites a name: add it with `record add {0} CNAME {1}`")]
+    Rewritten(Hostname, Hostname),
+    /// The reader does not know the setting.
+    #[error(
+        "this setting is unknown: if it defines names, add them with `host add` or `record add`"
+    )]
+    Unknown,
     /// The program answers it only to some clients.
-    #[error("the program answers it only to some clients")]
+    #[error("the program answers it only to some clients: keep this setting in the resolver")]
     SomeClients,
     /// Its address is only known to the program, for example because it depends on an interface.
     #[error("its address is not in the file: the program determines it")]

@@ -5,6 +5,8 @@
 //! Each program has a module, which adds the records of a file to `records::Records`. That resolves aliases and makes
 //! hosts of them. Records that a hosts file cannot represent are listed in the result, which also has them as DNS records
 //! where that is possible.
+//!
+//! A reader imports a setting, knows that it has no names (`known`), or lists it. The default is to list it.
 #![forbid(unsafe_code)]
 
 mod adguard;
@@ -16,6 +18,7 @@ mod corefile;
 mod dnsmasq;
 mod existing;
 mod journals;
+mod known;
 mod leases;
 mod left_out;
 pub mod limits;

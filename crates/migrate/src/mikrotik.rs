@@ -8,6 +8,7 @@ use std::net::IpAddr;
 use hosts::format::ParseFault;
 use hosts::limits::FILE_LINE_BYTES_MAX;
 
+use crate::known::Known;
 use crate::records::dns::{Attributes, quoted};
 use crate::records::{Records, WhyLeftOut, one_line};
 use crate::text::{Fit, fits, statements};
@@ -68,6 +69,11 @@ pub(crate) fn records(text: &str) -> Records {
         let rest = match menu(&command) {
             Some((is_static, rest)) => {
                 in_static = is_static;
+                if !is_static && !is_known_menu(&command) {
+                    let words = command.split_whitespace();
+                    let path: Vec<_> = words.take_while(|word| !word.contains('=')).collect();
+                    records.unknown(line, &path.join(" "));
+                }
                 rest
             }
             None => command.trim_start(),
@@ -94,9 +100,27 @@ pub(crate) fn records(text: &str) -> Records {
         } else if rest.contains("name=") || rest.contains("regexp=") {
             let why = WhyLeftOut::Syntax("only `add` commands are read");
             records.leave_out(line, rest, why);
+        } else if !["Columns:", "print", "export"]
+            .iter()
+            .any(|word| rest.starts_with(word))
+        {
+            records.leave_out(line, rest, WhyLeftOut::Unknown);
         }
     }
     records
+}
+
+/// Whether a command begins with a menu that has no DNS names.
+fn is_known_menu(command: &str) -> bool {
+    let words = command.split(|c: char| c == '/' || c.is_whitespace());
+    let mut path = words.filter(|word| !word.is_empty());
+    match (path.next(), path.next(), path.next()) {
+        (Some("ip"), Some("dns"), Some(below)) => matches!(
+            below,
+            "adlist" | "cache" | "forwarders" | "set" | "print" | "export"
+        ),
+        (top, ..) => top.is_none_or(|top| MENUS.contains(&top) || OTHER_MENUS.has(top)),
+    }
 }
 
 /// Adds an entry such as `address=10.0.0.5 name=nas.lan`.
@@ -119,7 +143,8 @@ fn add(records: &mut Records, line: u32, command: &str, entry: &str, disabled: b
             "disabled" => disabled = value == "yes" || value == "true",
             "match-subdomain" => subdomains = value == "yes" || value == "true",
             "regexp" => pattern = value,
-            _ => {}
+            _ if OTHER_FIELDS.has(key) => {}
+            _ => records.unknown(line, &format!("{key}=")),
         }
     }
     let field = |wanted| {
@@ -183,7 +208,7 @@ fn add(records: &mut Records, line: u32, command: &str, entry: &str, disabled: b
 }
 
 /// The domain of a regular expression for the names below one, such as `.*\.apps\.lan$`.
-fn domain_of(pattern: &str) -> Option<String> {
+pub(crate) fn domain_of(pattern: &str) -> Option<String> {
     let pattern = pattern.strip_prefix('^').unwrap_or(pattern);
     let rest = [r".*\.", r".+\."]
         .iter()
@@ -352,3 +377,13 @@ fn decoded(bytes: Vec<u8>) -> String {
     String::from_utf8(bytes)
         .unwrap_or_else(|error| error.as_bytes().iter().copied().map(char::from).collect())
 }
+
+/// The outermost menus besides [`MENUS`].
+static OTHER_MENUS: Known = Known::new(
+    "app console dude export file iot lcd log lora mpls openflow partitions port ppp queue radius snmp special-login tool
+    tr069-client user user-manager zerotier",
+);
+
+/// The fields of an entry that only some types have, or that define no name.
+static OTHER_FIELDS: Known =
+    Known::new("address-list dynamic forward-to mx-* ns place-before srv-* text ttl");

@@ -1,44 +1,86 @@
 //! Lists in which each line has names and then their address: `nas.lan 10.0.0.5`.
 
+use std::collections::BTreeSet;
+
+use hosts::format::{FileFormat, Invalid, parse};
 use hosts::{Address, Hostname};
 
 use crate::limits::NAMES_MAX;
-use crate::records::Records;
+use crate::records::{Records, WhyLeftOut};
 
-/// Whether all lines have this order, and one is valid. The lines of `resolv.conf` have it, too.
+/// Whether one line is valid, and all have this order but one that is no line of a hosts file or of CSV. The lines of
+/// `resolv.conf` have this order, too.
 pub(crate) fn recognises(text: &str) -> bool {
-    // An address with a typing error is listed later.
-    let is_address = |word: &str| {
-        word.contains("::")
-            || Address::parse(word).is_ok()
-            || word
-                .split('.')
-                .filter(|part| part.parse::<u16>().is_ok())
-                .count()
-                > 2
-    };
-    let lines = || entries(text).map(|(_, entry)| entry);
-    lines().all(|(names, address, _)| {
-        is_address(address) && names.first().is_some_and(|name| *name != "nameserver")
-    }) && lines().any(|(names, address, _)| {
-        Address::parse(address).is_ok() && names.iter().all(|name| Hostname::parse(name).is_ok())
-    })
+    let (mut valid, mut odd, mut has_dot) = (0, 0, false);
+    for (_, text) in entries(text) {
+        let (names, address, _) = split(text);
+        let first = text.split_whitespace().next().unwrap_or_default();
+        // A cell with blanks is an invalid name. Without a separator, the words may be a command.
+        let is_cells = text.contains([',', ';', '\t']);
+        if first == "nameserver" || Address::parse(first).is_ok() {
+            return false;
+        } else if !is_address(address) || names.is_empty() || !is_cells && !are_names(&names) {
+            odd += 1;
+            if odd > 1
+                || is_address(first)
+                || parse(FileFormat::Csv, text.as_bytes(), Invalid::Skip).is_ok()
+            {
+                return false;
+            }
+        } else if are_names(&names)
+            && Address::parse(address).is_ok()
+            && names.iter().all(|name| Hostname::parse(name).is_ok())
+        {
+            valid += 1;
+            has_dot |= names.iter().any(|name| name.contains('.'));
+        }
+    }
+    // Many configurations have one line such as `HostName 10.0.0.5`.
+    valid > odd || has_dot
 }
 
 pub(crate) fn records(text: &str) -> Records {
     let mut records = Records::default();
-    for (line, (names, address, comment)) in entries(text) {
-        records.host(line, address, &names, Some(comment));
+    for (line, text) in entries(text) {
+        match split(text) {
+            _ if records.is_rejected() => break,
+            (names, address, comment) if is_address(address) && are_names(&names) => {
+                records.host(line, address, &names, Some(comment));
+            }
+            _ => records.leave_out(line, text, NO_ENTRY),
+        }
     }
     records
 }
 
+const NO_ENTRY: WhyLeftOut =
+    WhyLeftOut::Syntax("it is not one name, or several with dots, and then an address");
+
+/// Whether a word is meant as an address, possibly with a typing error.
+pub(crate) fn is_address(word: &str) -> bool {
+    let numbers = word.split('.').filter(|part| part.parse::<u16>().is_ok());
+    word.contains("::") || Address::parse(word).is_ok() || numbers.count() > 2
+}
+
+/// Whether words are names, and no sentence: one, or several that have a dot or are the first label of one that has.
+fn are_names(words: &[&str]) -> bool {
+    let labels = words
+        .iter()
+        .filter_map(|word| Some(word.split_once('.')?.0));
+    words.len() < 2 || {
+        let labels: BTreeSet<_> = labels.collect();
+        words
+            .iter()
+            .all(|word| word.contains('.') || labels.contains(word))
+    }
+}
+
 /// The lines with their numbers, without empty ones, comments and a title.
-fn entries(text: &str) -> impl Iterator<Item = (u32, (Vec<&str>, &str, &str))> {
+fn entries(text: &str) -> impl Iterator<Item = (u32, &str)> {
     let lines = (1..).zip(text.lines());
     let mut lines = lines.filter(|(_, it)| !split(it).1.is_empty()).peekable();
     lines.next_if(|(_, line)| is_title(line));
-    lines.map(|(number, line)| (number, split(line)))
+    lines
 }
 
 /// Whether a line is like `Name  IP`. With another separator than spaces, it begins a CSV file.

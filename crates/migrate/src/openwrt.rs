@@ -10,6 +10,7 @@ use std::collections::BTreeSet;
 use uci::Section;
 
 use crate::dnsmasq::{self, Setting};
+use crate::known::Known;
 use crate::limits::INSTANCE_BYTES_MAX;
 use crate::records::{Records, WhyLeftOut, completed};
 use crate::text::{Fit, fits};
@@ -57,6 +58,9 @@ pub(crate) fn records(text: &str) -> Records {
     for section in uci::sections(text) {
         if records.is_rejected() {
             return records;
+        }
+        if let Ok(section) = &section {
+            list_unknown(&mut records, section);
         }
         match section {
             Ok(section) if section.kind == "dnsmasq" => {
@@ -121,6 +125,23 @@ pub(crate) fn records(text: &str) -> Records {
         }
     }
     records
+}
+
+/// Lists a section of an unknown kind, or its unknown options.
+fn list_unknown(records: &mut Records, section: &Section) {
+    let (line, kind) = (section.line, section.kind.as_str());
+    let known = match kind {
+        _ if section.is_foreign || WITHOUT_NAMES.has(kind) => return,
+        "dnsmasq" => &SERVER_OPTIONS,
+        "dhcp" => &POOL_OPTIONS,
+        "host" | "domain" | "hostrecord" | "cname" | "srvhost" | "mxhost" | "dnsrr" => {
+            &NAME_OPTIONS
+        }
+        _ => return records.unknown(line, &format!("config {kind}")),
+    };
+    for key in section.keys().filter(|key| !known.has(key)) {
+        records.unknown(line, &format!("config {kind}, option {key}"));
+    }
 }
 
 /// Whether a section defines names that each instance completes with its own domain.
@@ -223,3 +244,32 @@ fn setting(line: u32, name: &'static str, value: &str) -> Setting<'static> {
         value: value.to_owned().into(),
     }
 }
+
+/// The kinds of sections that define no names.
+static WITHOUT_NAMES: Known = Known::new(
+    "boot boot6 circuitid ipset mac match odhcpd relay remoteid subscrid tag userclass vendorclass",
+);
+
+/// The options of `dnsmasq`. Those that are not read define no names.
+static SERVER_OPTIONS: Known = Known::new(
+    "add_local_* add_wan_fqdn addmac addmount addnhosts address addsubnet allservers authoritative bogusnxdomain
+    boguspriv cache_rr cachelocal cachesize confdir connmark_* dbus dhcp_* dhcpbogushostname dhcphostsfile dhcpleasemax
+    dhcpscript disabled dns_redirect dnsforwardmax dnssec* doh_* domain domainneeded ednspacket_max enable_tftp
+    expandhosts filter* fqdn ignore_hosts_dir interface ipset leasefile listen_address local local_ttl localise_queries
+    localservice localuse log* max_* maxport min_* minport nftset no_id nohosts nonegcache nonwildcard noping noresolv
+    notinterface port proxydnssec queryport quietdhcp rapidcommit readethers rebind_* resolvfile scriptarp sequential_ip
+    server serversfile strictorder stripmac stripsubnet tftp_* ubus",
+);
+
+/// The options of `dhcp`, for dnsmasq and odhcpd.
+static POOL_OPTIONS: Known = Known::new(
+    "captive_portal_uri dhcp* dnr dns dns_service domain dynamicdhcp* force ignore instance interface interface_name
+    leasetime limit master max_* ndp* netmask networkid ntp preferred_lifetime prefix_filter ra ra_* router start tag
+    upstream",
+);
+
+/// The options of the sections with names.
+static NAME_OPTIONS: Known = Known::new(
+    "broadcast class cname comment description dhcp_option* dns domain duid enable force hexdata hostid instance ip
+    leasetime mac match_tag name networkid port pref relay rrname rrnumber srv tag target weight",
+);

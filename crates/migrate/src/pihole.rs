@@ -12,6 +12,7 @@ use toml_parser::lexer::TokenKind;
 
 use crate::archive::Member;
 use crate::dnsmasq;
+use crate::known::Known;
 use crate::limits::{TOML_KEYS_MAX, TOML_TOKENS_MAX};
 use crate::lines::Lines;
 use crate::records::{Records, WhyLeftOut, completed};
@@ -124,6 +125,7 @@ fn toml_records(text: &str, archive: Option<&[Member]>) -> Result<Records, (u32,
     });
 
     let mut records = Records::default();
+    list_unread(&mut records, config.get_ref(), &lines);
     for (line, host) in items("dns", "hosts") {
         let domain = domain.filter(|_| is_on("dns", "expandHosts"));
         add_host(&mut records, line, host, domain);
@@ -137,6 +139,10 @@ fn toml_records(text: &str, archive: Option<&[Member]>) -> Result<Records, (u32,
     let mut own: Vec<_> = record.into_iter().chain(aliases).collect();
     if is_on("dhcp", "active") {
         own.extend(items("dhcp", "hosts").map(setting("dhcp-host")));
+    } else {
+        for (line, host) in items("dhcp", "hosts") {
+            records.leave_out(line, host, WhyLeftOut::Disabled);
+        }
     }
     let mut files: Vec<&Member> = Vec::new();
     if is_on("misc", "etc_dnsmasq_d") {
@@ -164,6 +170,45 @@ fn toml_records(text: &str, archive: Option<&[Member]>) -> Result<Records, (u32,
     let devices = settings.filter(|one| is_of_devices(one) || is_domain(one));
     Ok(dnsmasq::add(records, domain.chain(devices)))
 }
+
+/// Lists unknown keys, and lists of names that have another type.
+fn list_unread(records: &mut Records, config: &DeTable<'_>, lines: &Lines<'_>) {
+    for (table, keys) in config {
+        let (name, line) = (&**table.get_ref(), lines.at(table.span().start));
+        let keys = match (name, keys.get_ref().as_table()) {
+            ("database" | "debug" | "files" | "ntp" | "resolver" | "webserver", _) => continue,
+            ("dns" | "dhcp" | "misc", Some(keys)) => keys,
+            _ => {
+                records.unknown(line, name);
+                continue;
+            }
+        };
+        for (key, value) in keys {
+            let (path, line) = (
+                format!("{name}.{}", key.get_ref()),
+                lines.at(key.span().start),
+            );
+            let items = value.get_ref().as_array();
+            let is_texts =
+                || items.is_some_and(|items| items.iter().all(|item| item.get_ref().is_str()));
+            let is_list = LISTS.contains(&path.as_str());
+            if is_list && !is_texts() {
+                records.leave_out(line, &path, WhyLeftOut::Syntax("it is not a list of texts"));
+            } else if !is_list && !SETTINGS.has(&path) {
+                records.unknown(line, &path);
+            }
+        }
+    }
+}
+
+/// The keys whose lists are read.
+const LISTS: [&str; 5] = [
+    "dhcp.hosts",
+    "dns.cnameRecords",
+    "dns.hosts",
+    "dns.revServers",
+    "misc.dnsmasq_lines",
+];
 
 /// Adds a line of a hosts file. Names without a dot also get the `domain`.
 fn add_host(records: &mut Records, line: u32, host: &str, domain: Option<&str>) {
@@ -256,3 +301,14 @@ fn is_local(line: &str) -> bool {
         .iter()
         .any(|address| line.trim_start().starts_with(address))
 }
+
+/// The other keys of these tables in `src/config/config.h` of Pi-hole's FTL.
+static SETTINGS: Known = Known::new(
+    "dhcp.active dhcp.end dhcp.ignoreUnknownClients dhcp.ipv6 dhcp.leaseTime dhcp.logging dhcp.multiDNS dhcp.netmask
+    dhcp.rapidCommit dhcp.router dhcp.start dns.analyzeOnlyAandAAAA dns.blockESNI dns.blocking dns.blockTTL
+    dns.bogusPriv dns.cache dns.CNAMEdeepInspect dns.dnssec dns.doh dns.dohReverseProxy dns.domain dns.domainNeeded
+    dns.dot dns.EDNS0ECS dns.expandHosts dns.hostRecord dns.ignoreLocalhost dns.interface dns.listeningMode dns.localise
+    dns.piholePTR dns.port dns.queryLogging dns.rateLimit dns.reply dns.replyWhenBusy dns.showDNSSEC dns.specialDomains
+    dns.upstreamCA dns.upstreams misc.addr2line misc.check misc.delay_startup misc.etc_dnsmasq_d misc.extraLogging
+    misc.hide_* misc.nice misc.normalizeCPU misc.privacylevel misc.readOnly",
+);

@@ -100,6 +100,8 @@ pub(crate) struct Records {
     local_domains: Vec<(u32, String)>,
     left_out: Vec<LeftOut>,
     left_out_total: usize,
+    /// The unknown keys among them.
+    unknown: BTreeSet<String>,
     last_left_out: Entry,
     /// The DNS records that can replace those left out; one more than the maximum.
     candidates: Vec<Candidate>,
@@ -290,6 +292,38 @@ impl Records {
         match (Address::parse(address), Hostname::parse(name)) {
             (Ok(address), Ok(name)) => self.owners.contains_key(&(address, name)),
             _ => false,
+        }
+    }
+
+    /// The names of all hosts, aliases and records so far, without wildcards.
+    pub(crate) fn names(&self) -> BTreeSet<Hostname> {
+        let hosts = self.owners.keys().map(|(_, name)| name);
+        let aliases = self.aliases.iter().map(|alias| &alias.name);
+        hosts
+            .chain(aliases)
+            .chain(self.record_names())
+            .cloned()
+            .collect()
+    }
+
+    /// Each name of a host with its address, and each alias with its target, after their lines.
+    pub(crate) fn answers(&self) -> Vec<(u32, Hostname, String)> {
+        let hosts = self.hosts.iter().flat_map(|host| {
+            let names = host.names.iter();
+            names.map(|name| (host.line, name.clone(), host.address.to_string()))
+        });
+        let aliases = self.aliases.iter();
+        let aliases = aliases.map(|it| (it.line, it.name.clone(), it.target.as_str().to_owned()));
+        hosts.chain(aliases).collect()
+    }
+
+    /// Lists an unknown key once, however many entries have it. Its value is not shown: it may be a secret.
+    pub(crate) fn unknown(&mut self, line: u32, key: &str) {
+        if !self.unknown.contains(key) {
+            if self.unknown.len() < LEFT_OUT_MAX {
+                self.unknown.insert(key.to_owned());
+            }
+            self.leave_out(line, key, WhyLeftOut::Unknown);
         }
     }
 

@@ -1,8 +1,11 @@
 //! Configuration files of unbound (`unbound.conf(5)`).
 
+use std::collections::BTreeSet;
+
 use hosts::format::ParseFault;
 use hosts::limits::FILE_LINE_BYTES_MAX;
 
+use crate::known::Known;
 use crate::records::dns::Attributes;
 use crate::records::{Records, WhyLeftOut};
 use crate::text::{Fit, fits, statements};
@@ -50,7 +53,19 @@ const DISTINCTIVE: [&str; 6] = [
 ];
 
 pub(crate) fn records(text: &str) -> Records {
-    let mut reader = Reader::default();
+    let mut reader = read(text, BTreeSet::new());
+    // The tags of a zone may follow its records.
+    if !reader.tagged.is_empty() {
+        reader = read(text, reader.tagged);
+    }
+    reader.records
+}
+
+fn read(text: &str, tagged: BTreeSet<String>) -> Reader<'_> {
+    let mut reader = Reader {
+        tagged,
+        ..Reader::default()
+    };
     for (line, text) in (1..).zip(text.lines()) {
         if reader.records.is_rejected() {
             break;
@@ -64,7 +79,7 @@ pub(crate) fn records(text: &str) -> Records {
         }
     }
     reader.end_attribute();
-    reader.records
+    reader
 }
 
 #[derive(Default)]
@@ -74,6 +89,8 @@ struct Reader<'a> {
     clause: &'a str,
     /// The last attribute, whose values may follow on the next line.
     open: Option<Attribute<'a>>,
+    /// The zones that exist only for clients with a tag.
+    tagged: BTreeSet<String>,
 }
 
 struct Attribute<'a> {
@@ -137,7 +154,17 @@ impl<'a> Reader<'a> {
                 self.clause = key;
                 return;
             }
-            _ if is_record(key) && self.clause == "view" => WhyLeftOut::SomeClients,
+            _ if is_record(key) && (self.clause == "view" || self.is_tagged(value)) => {
+                WhyLeftOut::SomeClients
+            }
+            "local-zone-tag" => {
+                self.tagged
+                    .insert(value.trim_end_matches('.').to_ascii_lowercase());
+                return;
+            }
+            "access-control-tag-data" | "interface-tag-data" | "local-zone-override" => {
+                WhyLeftOut::SomeClients
+            }
             "local-data" => return self.local_data(line, &text(), value),
             "local-data-ptr" => {
                 let mut words = value.split_whitespace();
@@ -155,14 +182,32 @@ impl<'a> Reader<'a> {
                 }
                 "static" => return self.records.local_domain(line, value),
                 kind if blocks(kind) => WhyLeftOut::Blocked,
-                _ => return,
+                "transparent" | "typetransparent" | "always_transparent" | "nodefault"
+                | "inform" | "noview" | "ipset" | "block_a" => return,
+                _ => WhyLeftOut::Unknown,
             },
             "name" if matches!(self.clause, "forward-zone" | "stub-zone") => WhyLeftOut::Forwarder,
             "name" if self.clause != "view" => WhyLeftOut::OtherRecord,
             "include" | "include-toplevel" | "zonefile" => WhyLeftOut::OtherFile,
-            _ => return,
+            _ if WITHOUT_NAMES.has(key) => return,
+            _ => return self.records.unknown(line, key),
         };
         self.records.leave_out(line, &text(), why);
+    }
+
+    /// Whether the name at the start of a value is in a zone with tags.
+    fn is_tagged(&self, value: &str) -> bool {
+        if self.tagged.is_empty() {
+            return false;
+        }
+        let name = value.split_whitespace().next().unwrap_or_default();
+        let name = name.trim_end_matches('.').to_ascii_lowercase();
+        let parents = name
+            .rmatch_indices('.')
+            .filter_map(|(at, _)| name.get(at + 1..));
+        // No valid name has more labels.
+        let mut zones = parents.take(127).chain([name.as_str(), ""]);
+        zones.any(|zone| self.tagged.contains(zone))
     }
 
     /// Adds a record such as `nas.lan. 3600 IN A 10.0.0.5`.
@@ -241,3 +286,20 @@ fn without_quotes(value: &str) -> &str {
     };
     inner('\'').unwrap_or_else(|| value.trim_matches(['"', '\'']))
 }
+
+/// The attributes in `unbound.conf(5)` that define no names.
+static WITHOUT_NAMES: Known = Known::new(
+    "access-control access-control-tag access-control-tag-action access-control-view add-holddown additional-*
+    aggressive-nsec allow-notify answer-cookie auto-trust-anchor-file backend cache-* cachedb-* caps-* chroot
+    client-subnet-* control-* cookie-* define-tag del-holddown delay-close deny-any directory disable-* discard-timeout
+    dlv-* dns-error-reporting dns64-* dnscrypt-* dnstap-* do-* domain-insecure ede ede-* edns-* extended-statistics
+    fallback-enabled fast-server-* for-* forward-* harden-* hide-* http-* https-port identity ignore-cd-flag
+    incoming-num-tcp infra-* insecure-lan-zones interface interface-action interface-automatic* interface-tag
+    interface-tag-action interface-view ip-* ipsecmod-* iter-* jostle-timeout keep-missing key-cache-* log-* logfile
+    master max-* min-* minimal-responses module-config msg-* name name-v4 name-v6 nat64-prefix neg-cache-size nsid num-*
+    outbound-msg-retry outgoing-* pad-* permit-small-holddown pidfile port prefer-* prefetch* primary private-*
+    proxy-protocol-port qname-* quic-* ratelimit* redis-* response-ip response-ip-tag root-* rpz-* rrset-* secret-seed
+    send-client-subnet serve-* server-* shm-* so-* sock-queue-timeout ssl-* statistics-* stream-wait-size stub-* tags
+    target-fetch-policy tcp-* tls-* trust* udp-* unblock-lan-zones unknown-server-time-limit unwanted-reply-threshold
+    url use-* username val-* verbosity version view-first wait-limit* zonemd-*",
+);

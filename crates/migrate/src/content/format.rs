@@ -6,7 +6,8 @@ use hosts::format::{FileFormat, Invalid, ParseFault, parse, parse_within, plain_
 use hosts::memory::ImportRoom;
 
 use crate::limits::DETECTED_BYTES_MAX;
-use crate::{Program, UnknownProgram};
+use crate::text::statements;
+use crate::{Program, UnknownProgram, names_first};
 
 /// The format of an imported file.
 #[derive(Copy, Clone, PartialEq, Eq, Debug)]
@@ -82,6 +83,17 @@ pub(super) fn detect(file: &[u8], by_suffix: FileFormat, room: ImportRoom) -> Op
     };
     (by_suffix != FileFormat::Hosts && is_hosts_file())
         .then_some(ImportFormat::File(FileFormat::Hosts))
+}
+
+/// Whether a file is a text in which no line begins with an address, not even with a mistyped one.
+pub(super) fn has_no_host(file: &[u8]) -> bool {
+    let is_host = |line: &str| {
+        line.split_whitespace()
+            .next()
+            .is_some_and(names_first::is_address)
+    };
+    let text = plain_text(file.get(..DETECTED_BYTES_MAX).unwrap_or(file));
+    text.is_ok_and(|text| !statements(&text).any(is_host))
 }
 
 /// Whether a file is XLSX, ODS or XLS: by its container, and the name of a part in that.

@@ -18,6 +18,8 @@ pub(super) struct Section {
     /// The name that `uci show` uses.
     id: String,
     options: Vec<(String, String)>,
+    /// Whether it belongs to another package, as in the output of `uci export` without `dhcp`.
+    pub(super) is_foreign: bool,
 }
 
 impl Section {
@@ -29,6 +31,11 @@ impl Section {
     /// The number of its values.
     pub(super) const fn len(&self) -> usize {
         self.options.len()
+    }
+
+    /// The names of its options.
+    pub(super) fn keys(&self) -> impl Iterator<Item = &str> {
+        self.options.iter().map(|(name, _)| name.as_str())
     }
 
     /// The values of an option or a list.
@@ -63,6 +70,7 @@ pub(super) fn sections(text: &str) -> Sections<'_> {
         },
         open: None,
         is_ended: false,
+        is_foreign: false,
     }
 }
 
@@ -71,6 +79,7 @@ pub(super) struct Sections<'a> {
     open: Option<Section>,
     /// Whether an invalid statement was meant to begin a section, whose options do not belong to the open one.
     is_ended: bool,
+    is_foreign: bool,
 }
 
 impl Iterator for Sections<'_> {
@@ -85,7 +94,10 @@ impl Iterator for Sections<'_> {
             };
             let words: Vec<_> = words.iter().map(String::as_str).collect();
             let (id, kind) = match words.as_slice() {
-                ["package", _] => continue,
+                ["package", name] => {
+                    self.is_foreign = *name != "dhcp";
+                    continue;
+                }
                 ["config", kind] => ("", *kind),
                 ["config", kind, id] => (*id, *kind),
                 ["option" | "list", key, values @ ..]
@@ -126,6 +138,7 @@ impl Iterator for Sections<'_> {
                 kind: kind.to_owned(),
                 id: id.to_owned(),
                 options: Vec::new(),
+                is_foreign: self.is_foreign,
             };
             self.is_ended = false;
             if let Some(complete) = self.open.replace(section) {

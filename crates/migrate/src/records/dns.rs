@@ -83,6 +83,13 @@ impl Records {
         }
     }
 
+    /// The names of the records so far, without wildcards.
+    pub(super) fn record_names(&self) -> impl Iterator<Item = &Hostname> {
+        let records = self.candidates.iter().flat_map(|one| &one.record);
+        let plain = records.filter(|it| !it.name().to_string().starts_with('*'));
+        plain.map(|record| &record.hostname)
+    }
+
     /// Completes the records, once all hosts and aliases are known.
     pub(super) fn finish_records(&mut self) -> Vec<Candidate> {
         if !self.redirects.is_empty() {

@@ -63,11 +63,11 @@ fn other_rules_are_listed_with_their_reason() {
     for (rule, reason) in [
         (
             "|a.lan^$dnsrewrite=10.0.0.8,client=10.0.1.0/24",
-            "some clients",
+            "some clients: keep this setting in the resolver",
         ),
         (
             "||a.lan^$ctag=device_tv,dnsrewrite=10.0.0.8",
-            "some clients",
+            "some clients: keep this setting in the resolver",
         ),
         (
             "|a.lan^$dnsrewrite=NOERROR;TXT;\"a=b\"",

@@ -20,6 +20,7 @@ mod pihole;
 mod recognition;
 mod samples;
 mod unbound;
+mod unknown;
 mod zone_file;
 
 use migrate::{Migrated, Program};

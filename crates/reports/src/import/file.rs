@@ -4,7 +4,7 @@ use super::FileContent;
 use crate::failure::{Failure, FileLine, FileLines, reasons};
 use hosts::format::Place;
 use hosts::limits::TEXT_BYTES_MAX;
-use migrate::{Content, ContentError, Note, Notes, Summary};
+use migrate::{Content, ContentError, ImportFormat, Note, Notes, Summary};
 
 /// The failure for the file `name`, which cannot be imported.
 pub fn not_imported(name: &str, error: &ContentError) -> Failure {
@@ -19,6 +19,18 @@ pub fn not_imported(name: &str, error: &ContentError) -> Failure {
                 format!("{name} is not imported: {error}"),
             );
             failure.hint("then import the CSV file")
+        }
+        ContentError::UnknownFormat(first) => {
+            let formats: Vec<_> = ImportFormat::all().map(ImportFormat::as_str).collect();
+            let hint = format!(
+                "save it in one of these formats, or name its format with --from: {}",
+                formats.join(", ")
+            );
+            let message = format!("{name} is not imported: {error}");
+            let lines = FileLines::from(&Notes::from(first.clone()));
+            Failure::of(reasons::INVALID_FILE, message)
+                .lines(lines)
+                .hint(hint)
         }
         ContentError::Invalid {
             why,

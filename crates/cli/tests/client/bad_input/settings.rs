@@ -111,6 +111,8 @@ pub(super) const ENVIRONMENT: &[(&str, &str, i32, &str)] = &[
 /// The content of a hosts file to import, and a part of standard error.
 pub(super) const HOSTS_FILES: &[(&str, &str)] = &[
     ("10.0.0.7 -", "1 line is not valid"),
+    ("[servers]\nnas ansible_host=10.0.0.7", "format is unknown"),
+    ("[servers]", "--from: hosts, json, csv, blocky,"),
     ("nas.lan 10.0.0.7\n10.0.0.8 tv.lan", "1 line is not valid"),
     ("10.0.0.7 nas.lan\n10.0.0.300 tv.lan\n", "2     "),
     ("10.0.0.7 nas..lan\n", "1     "),
