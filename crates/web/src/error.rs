@@ -249,14 +249,23 @@ fn hint(reason: &str) -> Option<&'static str> {
     })
 }
 
+/// The words with which an error of serde begins that names a field.
+pub(crate) const SERDE_FIELD: [&str; 3] =
+    ["unknown field `", "missing field `", "duplicate field `"];
+
 /// The field that a message of `InvalidMessage` or of serde names.
 fn field(message: &str) -> Option<&str> {
-    if let Some((_, rest)) = ["unknown field `", "missing field `"]
-        .iter()
-        .find_map(|words| message.split_once(words))
-    {
-        return Some(rest.split_once('`')?.0);
-    }
+    // The text of a user can have the same words.
+    own_field(message).or_else(|| {
+        let (_, rest) = SERDE_FIELD
+            .iter()
+            .find_map(|words| message.split_once(words))?;
+        Some(rest.split_once('`')?.0)
+    })
+}
+
+/// The field with which a message begins.
+fn own_field(message: &str) -> Option<&str> {
     let (subject, rest) = message.split_once(' ')?;
     let name = subject.split('[').next()?;
     let is_field = name.bytes().all(|byte| matches!(byte, b'a'..=b'z' | b'_'))

@@ -1,7 +1,7 @@
 //! Reads the parts of requests. Unlike the extractors of axum, these fail with the errors of the API.
 
 use crate::auth::Caller;
-use crate::error::{ApiError, Refusal};
+use crate::error::{ApiError, Refusal, SERDE_FIELD};
 use axum::body::Body;
 use axum::extract::{self, FromRequest, FromRequestParts, Request};
 use axum::http::HeaderMap;
@@ -9,8 +9,9 @@ use axum::http::request::Parts;
 use futures::StreamExt as _;
 use hosts::format::plain_text;
 use reports::failure::{chain, escaped};
-use serde::de::DeserializeOwned;
+use serde::de::{DeserializeOwned, IgnoredAny};
 use serde::{Deserialize, Deserializer};
+use serde_path_to_error::Segment;
 use std::error::Error;
 use std::str::FromStr;
 use std::time::Duration;
@@ -42,14 +43,32 @@ impl<T: DeserializeOwned, S: Sync> FromRequest<S> for Json<T> {
     type Rejection = ApiError;
 
     async fn from_request(request: Request, _: &S) -> Result<Self, ApiError> {
-        let value = serde_json::from_str(&json_text(request).await?);
-        let invalid = |error: serde_json::Error| {
-            format!("the body is not valid: {}", escaped(&error.to_string()))
-        };
-        value
-            .map(Self)
-            .map_err(|error| ApiError::invalid(invalid(error)))
+        let text = json_text(request).await?;
+        // The syntax first: an error in it is not that of a field.
+        serde_json::from_str::<IgnoredAny>(&text)
+            .map_err(|cause| invalid("the body", None, &cause.to_string()))?;
+        fields(&mut serde_json::Deserializer::from_str(&text), "").map(Self)
     }
+}
+
+/// Reads JSON. An error names the innermost field, and ends with `place`.
+pub(crate) fn fields<'a, T: Deserialize<'a>>(
+    from: impl Deserializer<'a, Error = serde_json::Error>,
+    place: &str,
+) -> Result<T, ApiError> {
+    serde_path_to_error::deserialize(from).map_err(|error| {
+        let key = error.path().iter().rev().find_map(|segment| match segment {
+            Segment::Map { key } => Some(key.as_str()),
+            _ => None,
+        });
+        invalid("the body", key, &format!("{}{place}", error.inner()))
+    })
+}
+
+/// An error of serde in a `part` of the request, at the value of `key`.
+fn invalid(part: &str, key: Option<&str>, cause: &str) -> ApiError {
+    let names_field = SERDE_FIELD.iter().any(|words| cause.starts_with(words));
+    ApiError::invalid_field(key.filter(|_| !names_field).unwrap_or(part), escaped(cause))
 }
 
 async fn json_text(request: Request) -> Result<String, ApiError> {
@@ -121,7 +140,18 @@ impl<T: DeserializeOwned, S: Sync> FromRequestParts<S> for Query<T> {
     async fn from_request_parts(parts: &mut Parts, _: &S) -> Result<Self, ApiError> {
         match extract::Query::try_from_uri(&parts.uri) {
             Ok(extract::Query(value)) => Ok(Self(value)),
-            Err(rejection) => Err(invalid_url(&rejection.body_text())),
+            Err(rejection) => {
+                let text = rejection.body_text();
+                // axum writes the parameter before the cause, unless one is missing or repeated.
+                Err(match cause_of(&text).split_once(": ") {
+                    Some((key, cause))
+                        if key.bytes().all(|it| it.is_ascii_lowercase() || it == b'_') =>
+                    {
+                        invalid("the URL", Some(key), cause)
+                    }
+                    _ => invalid("the URL", None, cause_of(&text)),
+                })
+            }
         }
     }
 }
@@ -132,16 +162,16 @@ impl<S: Send + Sync> FromRequestParts<S> for Path {
     async fn from_request_parts(parts: &mut Parts, state: &S) -> Result<Self, ApiError> {
         match extract::Path::from_request_parts(parts, state).await {
             Ok(extract::Path(text)) => Ok(Self(text)),
-            Err(rejection) => Err(invalid_url(&rejection.body_text())),
+            Err(rejection) => Err(invalid("the URL", None, cause_of(&rejection.body_text()))),
         }
     }
 }
 
-fn invalid_url(rejection: &str) -> ApiError {
-    let cause = rejection
+/// The text of a rejection of axum, without its first words.
+fn cause_of(rejection: &str) -> &str {
+    rejection
         .split_once(": ")
-        .map_or(rejection, |(_, cause)| cause);
-    ApiError::invalid(format!("the URL is not valid: {}", escaped(cause)))
+        .map_or(rejection, |(_, cause)| cause)
 }
 
 /// The text of a header.
@@ -155,8 +185,10 @@ pub(crate) fn parsed<T: FromStr<Err: Error>>(field: &str, text: &str) -> Result<
         .map_err(|cause| ApiError::invalid_field(field, chain(&cause)))
 }
 
-/// Reads a field that `null` clears, as `""` does.
-pub(crate) fn null_as_empty<'a, D: Deserializer<'a>>(from: D) -> Result<Option<String>, D::Error> {
+/// Reads a field that `null` clears, as `""` or `[]` does.
+pub(crate) fn null_as_empty<'a, D: Deserializer<'a>, T: Deserialize<'a> + Default>(
+    from: D,
+) -> Result<Option<T>, D::Error> {
     Ok(Some(Option::deserialize(from)?.unwrap_or_default()))
 }
 

@@ -320,6 +320,71 @@ fn pages_of_a_list_are_of_one_revision() {
 }
 
 #[test]
+fn a_value_of_a_wrong_type_names_its_field() {
+    let cluster = Cluster::of(1);
+    let web = Web::of(&cluster, "n1");
+    for line in [
+        r#"ttl POST /hosts {"ip_address":"10.0.0.1","hostname":"a.lan","ttl":"300"}"#,
+        r#"ttl POST /hosts {"ttl":"unknown field `x`"}"#,
+        r#"ttl POST /hosts {"ttl":1,"ttl":2}"#,
+        r#"hostname POST /hosts {"hostname":null}"#,
+        r#"aliases PATCH /hosts/a.lan {"aliases":["b.lan",7]}"#,
+        r#"type POST /records {"type":5}"#,
+        r#"addresses PUT /failover/db.lan {"addresses":["10.0.0.1"]}"#,
+        r#"role POST /tokens {"name":"a","role":"owner"}"#,
+        r#"edits POST /edits {"edits":null}"#,
+        r#"tags POST /edits {"edits":[{"add":{"tags":"a"}}]}"#,
+        r#"version POST /edits {"edits":[{"update":{"id":"a","version":4}}]}"#,
+        r#"disabled POST /edits {"edits":[{"update":{"id":"a","disabled":"yes"}}]}"#,
+        r#"tag POST /edits {"edits":[{"update":{"id":"a","tag":"a"}}]}"#,
+        "dry_run POST /edits?dry_run=1 {}",
+        "wait POST /hosts?wait=long {}",
+        "tag POST /hosts?tag=a {}",
+    ] {
+        let [field, method, path, body] = line.splitn(4, ' ').collect::<Vec<_>>()[..] else {
+            panic!("{line}");
+        };
+        let refused = web.call(method, path, &["--json", body]);
+        let error = refused.refused(400, "INVALID_ARGUMENT");
+        assert_eq!(error["field"], field, "{line}: {error}");
+    }
+    let cut = web.call("POST", "/hosts", &["--json", r#"{"ttl":3 00}"#]);
+    assert_eq!(cut.refused(400, "INVALID_ARGUMENT")["field"], json!(null));
+}
+
+#[test]
+fn null_is_an_empty_list() {
+    let cluster = Cluster::of(1);
+    let web = Web::of(&cluster, "n1");
+    let lists = || {
+        let host = web.get("/hosts/nas.lan").json(200);
+        json!([host["aliases"], host["tags"]])
+    };
+    let new =
+        json!({ "ip_address": "10.0.0.7", "hostname": "nas.lan", "aliases": null, "tags": null });
+    web.post("/hosts", &new).json(201);
+    assert_eq!(lists(), json!([[], []]));
+    for (patch, expected) in [
+        (
+            json!({ "aliases": ["a"], "tags": ["b"] }),
+            json!([["a"], ["b"]]),
+        ),
+        (json!({ "tags": null }), json!([["a"], []])),
+        (json!({ "aliases": null }), json!([[], []])),
+    ] {
+        web.send("PATCH", "/hosts/nas.lan", &patch).json(200);
+        assert_eq!(lists(), expected, "{patch}");
+    }
+    let new = json!({ "name": "a.lan", "type": "TXT", "data": "a", "tags": null });
+    let added = web.post("/records", &new).json(201);
+    let path = format!("/records/{}", added["id"].as_str().unwrap());
+    for (tags, expected) in [(json!(["a"]), json!(["a"])), (json!(null), json!([]))] {
+        let changed = web.send("PATCH", &path, &json!({ "tags": tags }));
+        assert_eq!(changed.json(200)["tags"], expected);
+    }
+}
+
+#[test]
 fn an_invalid_request_names_its_field_and_changes_nothing() {
     let cluster = Cluster::of(1);
     let web = Web::of(&cluster, "n1");

@@ -3,15 +3,14 @@
 use super::hosts::{HostPatch, NewHost};
 use crate::call::{Call, required, revision};
 use crate::error::ApiError;
-use crate::extract::{Json, Query, TryOptions};
+use crate::extract::{Json, Query, TryOptions, fields};
 use crate::reply::Reply;
 use hosts::{Difference, EditCounts};
 use proto::v1::{self, host_edit};
 use reports::record::ChangedRecords;
 use reports::session::SessionFinished;
 use reports::snapshot::Differences;
-use serde::de::Error as _;
-use serde::{Deserialize, Deserializer, Serialize};
+use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 use utoipa::ToSchema;
 
@@ -40,32 +39,31 @@ struct Selected {
 }
 
 /// `id`, optionally `version`, and the fields of `HostPatch`.
-#[derive(ToSchema)]
+#[derive(Deserialize, ToSchema)]
 #[schema(value_type = Object)]
-struct Update(Box<v1::UpdateHostRequest>);
+struct Update(Map<String, Value>);
 
-/// With `flatten`, serde would not refuse unknown fields.
-impl<'a> Deserialize<'a> for Update {
-    fn deserialize<D: Deserializer<'a>>(from: D) -> Result<Self, D::Error> {
-        let fields = Map::<String, Value>::deserialize(from)?.into_iter();
-        let (selected, patch) = fields.partition(|(name, _)| name == "id" || name == "version");
-        let Selected { id, version } =
-            Selected::deserialize(Value::Object(selected)).map_err(D::Error::custom)?;
-        let patch = HostPatch::deserialize(Value::Object(patch)).map_err(D::Error::custom)?;
-        Ok(Self(Box::new(v1::UpdateHostRequest {
+impl Update {
+    /// With `flatten`, serde would not refuse unknown fields.
+    fn into_wire(self, index: usize) -> Result<v1::UpdateHostRequest, ApiError> {
+        let (all, place) = (self.0.into_iter(), format!(" in edits[{index}]"));
+        let (selected, patch) = all.partition(|(name, _)| name == "id" || name == "version");
+        let Selected { id, version } = fields(Value::Object(selected), &place)?;
+        let patch: HostPatch = fields(Value::Object(patch), &place)?;
+        Ok(v1::UpdateHostRequest {
             id,
             expected_version: version,
             ..patch.into()
-        })))
+        })
     }
 }
 
-impl From<Edit> for v1::HostEdit {
-    fn from(edit: Edit) -> Self {
-        let edit = match edit {
-            Edit::Add(host) => host_edit::Edit::Add(host.into()),
-            Edit::Update(Update(update)) => host_edit::Edit::Update(*update),
-            Edit::Delete(Selected { id, version }) => {
+impl Edit {
+    fn into_wire(self, index: usize) -> Result<v1::HostEdit, ApiError> {
+        let edit = match self {
+            Self::Add(host) => host_edit::Edit::Add(host.into()),
+            Self::Update(update) => host_edit::Edit::Update(update.into_wire(index)?),
+            Self::Delete(Selected { id, version }) => {
                 host_edit::Edit::Delete(v1::DeleteHostRequest {
                     id,
                     expected_version: version,
@@ -73,7 +71,7 @@ impl From<Edit> for v1::HostEdit {
                 })
             }
         };
-        Self { edit: Some(edit) }
+        Ok(v1::HostEdit { edit: Some(edit) })
     }
 }
 
@@ -111,7 +109,8 @@ pub(crate) async fn edit(
     Query(TryOptions { dry_run, wait }): Query<TryOptions>,
     Json(Edits { edits }): Json<Edits>,
 ) -> Result<Reply, ApiError> {
-    let edits = edits.into_iter().map(Into::into).collect();
+    let edits = (0..).zip(edits).map(|(index, edit)| edit.into_wire(index));
+    let edits = edits.collect::<Result<_, _>>()?;
     let message = v1::EditHostsRequest { edits, dry_run };
     let request = call.change_or_try(message, dry_run);
     // The number of edits bounds the answer.

@@ -125,10 +125,8 @@ pub(crate) struct NewHost {
     ip_address: String,
     #[schema(example = "nas.lan")]
     hostname: String,
-    #[serde(default)]
-    aliases: Vec<String>,
-    #[serde(default)]
-    tags: Vec<String>,
+    aliases: Option<Vec<String>>,
+    tags: Option<Vec<String>>,
     comment: Option<String>,
     /// Only the nodes of this site publish it.
     site: Option<String>,
@@ -155,8 +153,8 @@ impl From<NewHost> for v1::AddHostRequest {
         Self {
             ip_address,
             hostname,
-            aliases,
-            tags,
+            aliases: aliases.unwrap_or_default(),
+            tags: tags.unwrap_or_default(),
             comment,
             site: site.unwrap_or_default(),
             ttl,
@@ -188,13 +186,15 @@ pub(crate) async fn add_host(
     Ok(reply.created())
 }
 
-/// The fields to change. A list replaces the old one; `""` or `null` clears a text.
+/// The fields to change. A list replaces the old one; `null` clears a list or a text, as `[]` and `""` do.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct HostPatch {
     ip_address: Option<String>,
     hostname: Option<String>,
+    #[serde(default, deserialize_with = "null_as_empty")]
     aliases: Option<Vec<String>>,
+    #[serde(default, deserialize_with = "null_as_empty")]
     tags: Option<Vec<String>>,
     #[serde(default, deserialize_with = "null_as_empty")]
     comment: Option<String>,

@@ -63,8 +63,7 @@ pub(crate) struct NewRecord {
     data: String,
     /// In seconds.
     ttl: Option<u32>,
-    #[serde(default)]
-    tags: Vec<String>,
+    tags: Option<Vec<String>>,
     comment: Option<String>,
 }
 
@@ -89,7 +88,7 @@ pub(crate) async fn add_record(
         data,
         ttl,
         comment,
-        tags,
+        tags: tags.unwrap_or_default(),
         disabled: false,
     };
     let request = call.change(pb::AddRecordRequest {
@@ -117,6 +116,7 @@ pub(crate) struct RecordPatch {
     #[serde(default, deserialize_with = "ttl_update")]
     #[schema(value_type = Option<u32>)]
     ttl: Option<v1::TtlUpdate>,
+    #[serde(default, deserialize_with = "null_as_empty")]
     tags: Option<Vec<String>>,
     #[serde(default, deserialize_with = "null_as_empty")]
     comment: Option<String>,
