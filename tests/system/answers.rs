@@ -30,10 +30,11 @@ const PIHOLE: &str = "localise-queries bogus-priv cache-size=10000 use-stale-cac
 const COMMON: &str = "no-resolv server=127.0.0.1#5353 server=/corp.example.net/127.0.0.1#5354 local=/internal/ \
     dhcp-range=10.0.0.100,10.0.0.200";
 
-/// A lease of dnsmasq, and one of ISC dhcpd.
+/// A lease of dnsmasq, and two of ISC dhcpd.
 const LEASES: &str = r#"mkdir -p /var/lib/misc /var/lib/dhcp
 echo '0 02:00:00:00:00:01 10.0.0.120 laptop *' >/var/lib/misc/dnsmasq.leases
-printf 'lease 10.0.0.121 {\n  ends never;\n  binding state active;\n  client-hostname "phone";\n}\n' >/var/lib/dhcp/dhcpd.leases"#;
+printf 'lease 10.0.0.121 {\n  ends never;\n  binding state active;\n  client-hostname "phone";\n}\n' >/var/lib/dhcp/dhcpd.leases
+printf 'lease 10.0.0.122 {\n  ends never;\n  binding state active;\n  client-hostname "printer";\n}\n' >>/var/lib/dhcp/dhcpd.leases"#;
 
 /// Forwards to the mocks, with rebind protection.
 const UNBOUND: &str = r#"rm -rf /etc/unbound

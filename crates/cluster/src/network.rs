@@ -1,10 +1,10 @@
-//! Byte streams to other machines, behind a trait that simulations replace.
+//! Byte streams and datagrams to other machines, behind a trait that simulations replace.
 //!
 //! TLS and gRPC are added by `connect` and `accept`.
 
 mod dns;
 
-use std::net::SocketAddr;
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::time::Duration;
 use std::{fmt, io};
 
@@ -13,7 +13,7 @@ use proto::happy_eyeballs::connect;
 use rustix::io::Errno;
 use rustix::net::sockopt::set_socket_send_buffer_size;
 use tokio::io::{AsyncRead, AsyncWrite};
-use tokio::net::TcpListener;
+use tokio::net::{TcpListener, UdpSocket};
 use tokio::time::sleep;
 use tracing::debug;
 
@@ -43,6 +43,18 @@ pub trait Network: fmt::Debug + Send + Sync + 'static {
     /// The name is unknown.
     fn look_up<'a>(&'a self, address: &'a str) -> BoxFuture<'a, io::Result<Vec<SocketAddr>>> {
         Box::pin(async move { Ok(vec![address.parse().map_err(io::Error::other)?]) })
+    }
+
+    /// Sends one UDP datagram from a new port, and returns the first one that `to` sends back. There is no timeout.
+    ///
+    /// # Errors
+    /// The port is closed or cannot be reached. By default [`io::ErrorKind::Unsupported`]: the network has only streams.
+    fn exchange<'a>(
+        &'a self,
+        _to: SocketAddr,
+        _datagram: &'a [u8],
+    ) -> BoxFuture<'a, io::Result<Vec<u8>>> {
+        Box::pin(async { Err(io::ErrorKind::Unsupported.into()) })
     }
 
     /// Listens on `address`, `HOST:PORT`. Port 0 selects a free port, which [`Listener::local_addr`] returns.
@@ -112,6 +124,26 @@ impl Network for Tcp {
 
     fn look_up<'a>(&'a self, address: &'a str) -> BoxFuture<'a, io::Result<Vec<SocketAddr>>> {
         Box::pin(self.dns.find(address))
+    }
+
+    fn exchange<'a>(
+        &'a self,
+        to: SocketAddr,
+        datagram: &'a [u8],
+    ) -> BoxFuture<'a, io::Result<Vec<u8>>> {
+        Box::pin(async move {
+            let any: IpAddr = match to {
+                SocketAddr::V4(_) => Ipv4Addr::UNSPECIFIED.into(),
+                SocketAddr::V6(_) => Ipv6Addr::UNSPECIFIED.into(),
+            };
+            let socket = UdpSocket::bind((any, 0)).await?;
+            socket.connect(to).await?;
+            socket.send(datagram).await?;
+            let mut reply = vec![0; u16::MAX.into()];
+            let length = socket.recv(&mut reply).await?;
+            reply.truncate(length);
+            Ok(reply)
+        })
     }
 
     fn listen<'a>(&'a self, address: &'a str) -> BoxFuture<'a, io::Result<Box<dyn Listener>>> {

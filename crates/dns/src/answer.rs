@@ -12,6 +12,7 @@
 //! | `port.router-hosts-check.` and any domain, from loopback | [`PORT_SAMPLE_ADDRESS`], or no data |
 //!
 //! The name of a lease comes after hosts and CNAME records, and before wildcards. It makes no name above it exist.
+//! Neither does the completed name of a host ([`crate::ShortNames`]).
 
 use crate::codes::{class, kind, opcode, rcode};
 use crate::request::{HEADER_BYTES, Header, NAME_BYTES_MAX, Request};
@@ -21,7 +22,6 @@ use crate::transfer::{self, Transfer};
 use crate::zone::{View, Zone};
 use hosts::limits::CNAMES_MAX;
 use hosts::{Address, Host, Hostname, Lookup};
-use leases::Names;
 use std::net::{IpAddr, Ipv4Addr};
 use std::sync::Arc;
 
@@ -145,8 +145,7 @@ fn query<'a>(
     let bytes_max = usize::from(bytes_max).saturating_sub(asker.verified.unwrap_or(0));
     let mut search = Search {
         view,
-        // Clients of updates must see the records that their prerequisites are checked against.
-        leases: asker.verified.is_none().then_some(view.leases().as_ref()),
+        is_signed: asker.verified.is_some(),
         wanted,
         is_loopback: asker.is_loopback,
         response: Response::to(&request, bytes_max, out),
@@ -165,7 +164,8 @@ fn query<'a>(
 /// Collects the records for one question.
 struct Search<'a> {
     view: &'a View,
-    leases: Option<&'a Names>,
+    /// Clients of updates must see only the stored rows, which their prerequisites are checked against.
+    is_signed: bool,
     wanted: u16,
     is_loopback: bool,
     response: Response<'a>,
@@ -231,7 +231,11 @@ impl<'a> Search<'a> {
     /// `None` if the name does not exist.
     fn node(&self, name: &str) -> Option<Node<'a>> {
         let visible = self.view.visible();
-        let (rows, exists) = match visible.lookup(name) {
+        let found = match self.is_signed {
+            true => visible.lookup(name),
+            false => self.view.lookup(name),
+        };
+        let (rows, exists) = match found {
             Lookup::Rows(rows) => (rows, true),
             Lookup::Wildcard(rows) => (rows, false),
             Lookup::Empty => (Vec::new(), true),
@@ -274,12 +278,11 @@ impl<'a> Search<'a> {
             rows.iter()
                 .any(|row| kinds.contains(&row.data.kind().number()))
         };
+        let leases = (!self.is_signed).then_some(self.view.leases())?;
         match address.map(Address::ip) {
-            None if !has(&[kind::A, kind::AAAA, kind::CNAME]) => {
-                self.leases?.address(name).map(Rdata::A)
-            }
+            None if !has(&[kind::A, kind::AAAA, kind::CNAME]) => leases.address(name).map(Rdata::A),
             Some(IpAddr::V4(ip)) if !has(&[kind::PTR, kind::CNAME]) => {
-                self.leases?.name(ip).map(Rdata::Reverse)
+                leases.name(ip).map(Rdata::Reverse)
             }
             _ => None,
         }

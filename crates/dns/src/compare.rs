@@ -157,6 +157,12 @@ impl Compared {
         self.rows.iter().any(|row| row.cluster.has_records())
     }
 
+    /// Whether `answer` has data, and exactly those of the cluster for this type.
+    pub fn confirms(&self, kind: RecordType, answer: &Answer) -> bool {
+        let is_equal = |row: &Row| row.kind == kind && row.cluster.data == answer.data;
+        !answer.data.is_empty() && self.rows.iter().any(is_equal)
+    }
+
     /// Whether a reload of the resolver cannot change the result.
     pub const fn is_final(&self) -> bool {
         use Cause::{
@@ -200,7 +206,11 @@ impl Compared {
             let more: Vec<_> = more.filter(|data| !is_leased(view, &name, data)).collect();
             let is_negative = |code| matches!(code, Some(rcode::NOERROR | rcode::NXDOMAIN));
             let is_of_upstream = !ours.has_records() && is_top_of_public_domain(name.as_str());
+            // Unbound returns a CNAME whose target does not exist with NOERROR.
+            let is_dangling =
+                (ours.code, theirs.code) == (Some(rcode::NXDOMAIN), Some(rcode::NOERROR));
             let is_same_code = ours.code == theirs.code
+                || is_dangling
                 || if exists {
                     is_of_upstream
                 } else {
@@ -294,10 +304,7 @@ impl Compared {
             let mut rules = settings.rules().into_iter();
             rules.any(|rule| rule.domain == name.as_str())
         };
-        let is_wildcard = matches!(
-            context.view.visible().lookup(name.as_str()),
-            Lookup::Wildcard(_)
-        );
+        let is_wildcard = matches!(context.view.lookup(name.as_str()), Lookup::Wildcard(_));
         if !name.as_str().contains('.') || context.settings.is_some_and(has_rule) {
             Cause::OwnRule
         } else if is_set("stop-dns-rebind") && code == Some(rcode::NOERROR) && further.is_empty() {
@@ -315,9 +322,7 @@ impl Compared {
 impl Context<'_> {
     /// Why the rows of a name cannot reach the resolver, by the node's own settings.
     fn unserved(&self, name: &RecordName, asked: &Hostname) -> Option<Cause> {
-        let (Lookup::Rows(rows) | Lookup::Wildcard(rows)) =
-            self.view.visible().lookup(asked.as_str())
-        else {
+        let (Lookup::Rows(rows) | Lookup::Wildcard(rows)) = self.view.lookup(asked.as_str()) else {
             return None;
         };
         let (zones, records) = (self.view.zones(), self.paths.records);
@@ -351,8 +356,8 @@ impl Context<'_> {
 
     /// The path on which this type of a name reaches the resolver, if it fails.
     fn failing_path(&self, name: &Hostname, kind: RecordType, is_lease: bool) -> Option<Path> {
-        let mut hosts = self.view.visible().named(name).into_iter();
-        let is_host = hosts.any(|host| host.enabled && host.data.kind() == kind);
+        let is_host = matches!(self.view.lookup(name.as_str()), Lookup::Rows(rows)
+            if rows.iter().any(|row| !row.is_record() && row.data.kind() == kind));
         self.failing.iter().copied().find(|path| match path {
             Path::Resolver => false,
             Path::HostsFile => is_host,
@@ -370,7 +375,7 @@ fn expected(view: &View, name: &Hostname) -> Vec<Row> {
     kinds.extend(is_reverse.then_some(RecordType::PTR));
     // No browser asks for the name of a service, and a block list is about its own addresses.
     let mut is_special = is_reverse || text.split('.').any(|label| label.starts_with('_'));
-    if let Lookup::Rows(rows) | Lookup::Wildcard(rows) = view.visible().lookup(text) {
+    if let Lookup::Rows(rows) | Lookup::Wildcard(rows) = view.lookup(text) {
         is_special |= rows.iter().all(|row| is_blocked(&row.data));
         kinds.extend(rows.iter().map(|row| row.data.kind()));
         kinds.remove(&RecordType::DHCID);

@@ -10,6 +10,7 @@
 //! | [`samples`] | selects the names that stand for the leases and for the DNS port |
 //! | [`compare`] | compares the answers of a resolver with the cluster's, and finds the cause of a difference |
 //! | [`dnsmasq`] | parses the settings of dnsmasq |
+//! | [`ShortNames`] | completes short names, as dnsmasq does with `expand-hosts` |
 //! | [`routes`] | makes the servers file of dnsmasq, and the aliases of the second hosts file |
 //! | [`local_domain`] | decides which domains dnsmasq may answer without its upstream servers |
 
@@ -28,6 +29,7 @@ mod reverse;
 pub mod routes;
 pub mod samples;
 mod sections;
+mod short_names;
 mod transfer;
 pub mod tsig;
 pub mod update;
@@ -36,5 +38,6 @@ mod zone;
 pub use answer::{Asker, Outcome, PORT_SAMPLE_ADDRESS, Transport, answer, error_reply};
 pub use codes::rcode;
 pub use response::UDP_BYTES_MAX;
+pub use short_names::ShortNames;
 pub use transfer::{SecondaryResponse, Transfer, is_transfer, notify, serial_query};
 pub use zone::{View, Zone, Zones};

@@ -17,6 +17,11 @@ pub struct Question {
     bytes: Vec<u8>,
 }
 
+/// Whether a reply has the flag TC: it lacks records that did not fit.
+pub fn is_truncated(reply: &[u8]) -> bool {
+    reply.get(2).is_some_and(|flags| flags & 0b10 != 0)
+}
+
 /// The kind of addresses that a query asks for.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Family {

@@ -10,12 +10,15 @@
 //! | with a `server=` rule of its own that leads elsewhere | none |
 //! | of a CNAME that leads to a host | also `ADDRESS FIRST-NAME ALIAS` in the second hosts file |
 //!
+//! The completed name of a short one ([`ShortNames`]) counts as the name of a host.
+//!
 //! The files have only validated names, addresses, and servers from the settings of dnsmasq: no text of an editor.
 
 use crate::dnsmasq::Settings;
 use crate::local_domain::is_private;
-use hosts::limits::CNAMES_MAX;
+use crate::short_names::ShortNames;
 use hosts::{Address, Host, Hostname, Lookup, Projection, RecordType};
+use std::collections::BTreeSet;
 use std::net::SocketAddr;
 
 /// The input of a servers file.
@@ -75,42 +78,48 @@ impl Routes<'_> {
         let has_wildcards = !wildcards.is_empty();
         file.rules.append(&mut wildcards);
         hosts::sort::by(&mut file.rules, |a, b| a.key().cmp(&b.key()));
-        let aliases = self.has_aliases.then(|| aliases(self.hosts));
-        let mut aliases = aliases.as_deref().unwrap_or_default();
+        let short = self.settings.map(ShortNames::of).unwrap_or_default();
+        let all_aliases = self.has_aliases.then(|| aliases(self.hosts, &short));
+        let all_aliases = all_aliases.as_deref().unwrap_or_default();
+        let mut aliases = all_aliases;
         for row in records.iter().filter(|row| !row.data.is_wildcard()) {
             let name = &row.hostname;
             let own = aliases.iter().take_while(|it| it.name == name).count();
             aliases = aliases.get(own..).unwrap_or_default();
-            let has_address = own > 0 || rows(self.hosts, name).any(|row| !row.is_record());
+            let has_address = own > 0
+                || rows(self.hosts, name).any(|row| !row.is_record())
+                || !short.completed(self.hosts, name.as_str()).is_empty();
             file.name(name.as_str(), &port, if has_address { MARK } else { "" });
         }
         if file.has_settings && (self.local_hosts || has_wildcards) {
-            self.add_hosts(&mut file);
+            self.add_hosts(&mut file, &short, all_aliases);
         }
         file.text
     }
 
     /// Adds the hosts whose other types dnsmasq would forward. Most hosts cost only a comparison of their domain.
-    fn add_hosts(&self, file: &mut File<'_>) {
-        let (mut last_name, mut last_domain, mut is_forwarded, mut count) = ("", "", false, 0);
-        for (name, row) in self.hosts.zone_rows("") {
-            let text = name.as_str();
-            let is_host = row.address().is_some_and(|it| !it.ip().is_unspecified());
-            let Some((_, domain)) = text.split_once('.').filter(|_| is_host) else {
+    fn add_hosts(&self, file: &mut File<'_>, short: &ShortNames, aliases: &[Alias<'_>]) {
+        let (mut last_domain, mut is_forwarded, mut added) = ("", false, BTreeSet::new());
+        let hosts = self.hosts.zone_rows("");
+        let hosts = hosts.filter_map(|(name, row)| Some((name, row.address()?)));
+        let all = hosts.chain(aliases.iter().map(|it| (it.name, it.address)));
+        for (name, address) in all.filter(|(_, address)| !address.ip().is_unspecified()) {
+            let completed = || Some((name.as_str(), short.domain(address)?.as_str()));
+            let Some((label, domain)) = name.as_str().split_once('.').or_else(completed) else {
                 continue;
             };
             if domain != last_domain {
                 (last_domain, is_forwarded) = (domain, self.forwards(file.below(domain), file));
             }
             if is_forwarded
-                && std::mem::replace(&mut last_name, text) != text
-                && !is_top_of_public_domain(text)
-                && file.at(text, false).is_empty()
-                && rows(self.hosts, name).all(|row| !row.is_record())
+                && let Ok(name) = Hostname::stored(&format!("{label}.{domain}"))
+                && !is_top_of_public_domain(name.as_str())
+                && file.at(name.as_str(), false).is_empty()
+                && rows(self.hosts, &name).all(|row| !row.is_record())
+                && added.insert(name.clone())
             {
-                file.name(text, "", "");
-                count += 1;
-                if count == NAMES_MAX {
+                file.name(name.as_str(), "", "");
+                if added.len() == NAMES_MAX {
                     return;
                 }
             }
@@ -126,16 +135,12 @@ impl Routes<'_> {
 }
 
 /// The plain CNAME records whose chain ends at a host, once for each address, in the order of the records.
-pub fn aliases(hosts: &Projection) -> Vec<Alias<'_>> {
+pub fn aliases<'a>(hosts: &'a Projection, short: &ShortNames) -> Vec<Alias<'a>> {
     let mut aliases = Vec::new();
-    for row in enabled_records(hosts).filter(|row| !row.data.is_wildcard()) {
-        let chain = std::iter::successors(cname_target(row), |name| {
-            cname_target(rows(hosts, name).next()?)
-        });
-        let Some(end) = chain.take(CNAMES_MAX).last() else {
-            continue;
-        };
-        aliases.extend(rows(hosts, &end).filter_map(|host| {
+    let is_alias = |row: &&Host| row.data.kind() == RecordType::CNAME && !row.data.is_wildcard();
+    for row in enabled_records(hosts).filter(is_alias) {
+        let ends = short.hosts(hosts, row.hostname.as_str());
+        aliases.extend(ends.into_iter().filter_map(|host| {
             let address = host.address()?;
             Some(Alias {
                 address,
@@ -268,11 +273,6 @@ fn rows<'a>(hosts: &'a Projection, name: &Hostname) -> impl Iterator<Item = &'a 
         _ => Vec::new(),
     };
     rows.into_iter().map(|row| &**row)
-}
-
-fn cname_target(row: &Host) -> Option<Hostname> {
-    let record = row.record().filter(|it| it.kind() == RecordType::CNAME);
-    record?.target()
 }
 
 /// Whether a name has no dot or seems to be a registered domain, whose MX and SOA must stay visible.

@@ -3,8 +3,9 @@
 //! Names are text here: lower case, labels joined by dots, no final dot. The root is the empty text.
 
 use crate::reverse;
+use crate::short_names::ShortNames;
 use hosts::failover::Site;
-use hosts::{Host, Hostname, InvalidHostname, Projection, Revision};
+use hosts::{Host, Hostname, InvalidHostname, Lookup, Projection, Revision};
 use leases::Names;
 use std::fmt;
 use std::str::FromStr;
@@ -30,6 +31,7 @@ pub struct View {
     /// All rows: the TTL of a name depends on the checks of its hidden hosts, too.
     all: Projection,
     leases: Arc<Names>,
+    short_names: Arc<ShortNames>,
     serial: u32,
 }
 
@@ -132,6 +134,7 @@ impl View {
             visible: projection.visible(site),
             all: projection.clone(),
             leases: Arc::default(),
+            short_names: Arc::default(),
             serial: projection.serial(),
         }
     }
@@ -140,6 +143,16 @@ impl View {
     #[must_use]
     pub fn with_leases(self, leases: Arc<Names>) -> Self {
         Self { leases, ..self }
+    }
+
+    /// The same view with the names that the resolver completes. Only unsigned queries see them.
+    #[must_use]
+    pub fn with_short_names(self, short_names: ShortNames) -> Self {
+        let short_names = Arc::new(short_names);
+        Self {
+            short_names,
+            ..self
+        }
     }
 
     /// The same view with another serial, for a secondary that would not accept the true one.
@@ -169,6 +182,11 @@ impl View {
 
     pub(crate) const fn visible(&self) -> &Projection {
         &self.visible
+    }
+
+    /// The rows that a device gets for a name.
+    pub(crate) fn lookup(&self, name: &str) -> Lookup<'_> {
+        self.short_names.lookup(&self.visible, name)
     }
 
     /// Whether generated records make `name` exist: a zone, or the reverse name of a host, is at or below it.

@@ -10,7 +10,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
 
-use hosts::{Hostname, Network, Projection, RecordName, RecordType, Timestamp};
+use hosts::{Address, Hostname, Network, Projection, RecordName, RecordType, Timestamp};
 
 use crate::file::Source;
 use crate::list::{Entry, List};
@@ -59,6 +59,7 @@ pub(crate) struct Input<'a> {
     pub(crate) members: &'a BTreeMap<u64, String>,
     pub(crate) omissions: &'a Omissions,
     pub(crate) records: &'a Projection,
+    pub(crate) completed: &'a dyn Fn(&Hostname) -> Vec<Address>,
     pub(crate) now: Now,
 }
 
@@ -266,16 +267,13 @@ impl<'a> Rules<'a> {
         records.retain(|it| {
             it.enabled && (it.address().is_some() || it.data.kind() == RecordType::CNAME)
         });
-        if records
-            .iter()
-            .any(|it| it.address().is_some_and(|it| it.ip() == address))
-        {
+        let mut held: Vec<_> = records.iter().map(|it| it.address()).collect();
+        held.extend((self.input.completed)(name).into_iter().map(Some));
+        if held.iter().flatten().any(|it| it.ip() == address) {
             return Some(Unused::Kept);
         }
-        if let Some(record) = records.first() {
-            return Some(Unused::Record {
-                address: record.address(),
-            });
+        if let Some(&address) = held.first() {
+            return Some(Unused::Record { address });
         }
         let (list, entry) = self.owners.get(name)?;
         let node = list.node().clone();

@@ -9,7 +9,7 @@ use std::net::Ipv4Addr;
 use std::sync::Arc;
 
 use hosts::failover::Site;
-use hosts::{Hostname, Network, Projection, sha256};
+use hosts::{Address, Hostname, Network, Projection, sha256};
 
 use crate::containers::Containers;
 use crate::file::LeaseFile;
@@ -288,6 +288,17 @@ impl Table {
 
     /// Applies the rules for names to all lists, as of the last [`Table::tick`].
     pub fn names(&self, records: &Projection, now: Now) -> Names {
+        self.names_beside(records, &|_| Vec::new(), now)
+    }
+
+    /// The same beside a resolver that completes short names. `completed` gets a name, and returns the addresses that it
+    /// has in this way.
+    pub fn names_beside(
+        &self,
+        records: &Projection,
+        completed: &dyn Fn(&Hostname) -> Vec<Address>,
+        now: Now,
+    ) -> Names {
         let own = self.current.entries.iter().map(|it| (&self.current, it));
         let others = self.others.values().map(|(list, _)| list);
         let others = others.flat_map(|list| list.live(now.instant()).map(move |it| (list, it)));
@@ -297,6 +308,7 @@ impl Table {
             members: &self.members,
             omissions: &self.omissions,
             records,
+            completed,
             now,
         };
         Names::new(&input, own.chain(others).collect(), self.own.sources())

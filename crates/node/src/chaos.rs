@@ -107,6 +107,14 @@ impl Network for Redirects {
         self.tcp.look_up(address)
     }
 
+    fn exchange<'a>(
+        &'a self,
+        to: SocketAddr,
+        datagram: &'a [u8],
+    ) -> BoxFuture<'a, io::Result<Vec<u8>>> {
+        self.tcp.exchange(to, datagram)
+    }
+
     fn listen<'a>(&'a self, address: &'a str) -> BoxFuture<'a, io::Result<Box<dyn Listener>>> {
         self.tcp.listen(address)
     }

@@ -17,7 +17,7 @@ use cluster::backoff::Backoff;
 use compare::{Comparer, options};
 use differences::Wanted;
 use dns::check::{Ask, Check, Path, asked};
-use dns::compare::NAMES_MAX;
+use dns::compare::{Compared, NAMES_MAX};
 use dns::query::Answer;
 use dns::samples::Sample;
 use futures::future::{join, join_all, try_join};
@@ -221,14 +221,14 @@ impl Rounds<'_> {
         let (mut check, avoided) = (mem::take(&mut self.check), self.task.avoided());
         let job = move || {
             check.choose_sample(Vec::new(), &avoided);
-            (
-                check,
-                paths.samples(&view, options(found.as_ref()), &failed),
-            )
+            let revision = check.begin();
+            let names: BTreeSet<_> = check.queries().into_iter().map(|it| it.name).collect();
+            let present = names.into_iter().map(|name| Compared::new(&view, name));
+            let samples = paths.samples(&view, options(found.as_ref()), &failed);
+            (check, revision, present.collect::<Vec<_>>(), samples)
         };
-        let (check, samples) = run_blocking(comparer.work, job).await?;
+        let (check, revision, present, samples) = run_blocking(comparer.work, job).await?;
         self.check = check;
-        let revision = self.check.begin();
         let (queries, replies) = self.ask(&samples).await?;
 
         let (mut wrong, mut right, mut single) = (BTreeMap::new(), BTreeSet::new(), None);
@@ -239,8 +239,15 @@ impl Rounds<'_> {
             Some(Err(cause)) if is_local || matches!(cause, NoAnswer::Connect(_)) => Err(cause),
             _ => Ok(Answer::default()),
         };
+        // A name can keep a removed address through a wildcard, a lease or a short name.
+        let judge = |query: &Ask, answer: Answer| {
+            let confirms =
+                |it: &Compared| it.name == query.name && it.confirms(query.kind, &answer);
+            let mismatch = self.check.judge(query, &answer);
+            mismatch.filter(|_| !present.iter().any(confirms))
+        };
         for query in &queries {
-            match answer(query.is_in_file).map(|answer| self.check.judge(query, &answer)) {
+            match answer(query.is_in_file).map(|answer| judge(query, answer)) {
                 Err(cause) => _ = wrong.insert(Path::Resolver, cause.to_string()),
                 Ok(Some(it)) if it.is_of_file => _ = wrong.insert(Path::HostsFile, it.to_string()),
                 Ok(other) => single = single.or(other),

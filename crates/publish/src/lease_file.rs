@@ -10,6 +10,7 @@ use std::io::Read as _;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use dns::ShortNames;
 use dns::routes::{Alias, aliases};
 use hosts::{Projection, Revision};
 use parking_lot::Mutex;
@@ -125,9 +126,10 @@ impl LeaseFile {
         &self,
         files: &dyn Files,
         hosts: &Projection,
+        short: &ShortNames,
     ) -> Result<bool, String> {
         let line = |it: &Alias<'_>| format!("{} {} {}\n", it.address, it.first, it.name);
-        let mut text: String = aliases(hosts).iter().map(line).collect();
+        let mut text: String = aliases(hosts, short).iter().map(line).collect();
         if !text.is_empty() {
             text.insert_str(0, ALIASES_HEADER);
         }

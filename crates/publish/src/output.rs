@@ -283,7 +283,7 @@ impl Output {
         }
     }
 
-    /// Updates only the servers file, whatever the state of the hosts file is.
+    /// Updates only the servers file and the aliases, whatever the state of the hosts file is.
     pub(super) async fn update_servers(
         &mut self,
         projection: Arc<Projection>,
@@ -293,19 +293,31 @@ impl Output {
             return Ok(());
         };
         let (files, site) = (self.files.clone(), self.options.site.clone());
-        let (is_published, before) = (self.rendering.is_some(), servers.failure.clone());
+        let is_published = self.rendering.is_some();
+        let alias_file = self.options.alias_file.clone().filter(|_| is_published);
+        let before = [servers.failure.clone(), self.aliases_failure.clone()];
         let job = move || {
-            let is_written = servers.is_due(&*files, cause)
-                && servers.update(&*files, &projection.visible(site.as_ref()), is_published);
-            (servers, is_written)
+            if !servers.is_due(&*files, cause) {
+                return (servers, false, None);
+            }
+            let (hosts, short) = (projection.visible(site.as_ref()), servers.short_names());
+            let is_written = servers.update(&*files, &hosts, is_published);
+            let aliases = alias_file.map(|it| it.set_aliases(&*files, &hosts, &short));
+            (servers, is_written || aliases == Some(Ok(true)), aliases)
         };
-        let (servers, is_written) = blocking(self.options.work, job).await?;
-        if is_written || servers.failure != before {
+        let (servers, is_written, aliases) = blocking(self.options.work, job).await?;
+        if let Some(aliases) = aliases {
+            self.aliases_failure = aliases.err();
+        }
+        let after = [servers.failure.clone(), self.aliases_failure.clone()];
+        if is_written || after != before {
             self.published.send_modify(|now| {
                 now.writes += u64::from(is_written);
-                now.warnings.retain(|text| Some(text) != before.as_ref());
-                let failure = servers.failure.clone();
-                now.warnings.extend(failure.inspect(|text| warn!("{text}")));
+                now.warnings
+                    .retain(|text| before.iter().flatten().all(|old| old != text));
+                let failures = after.into_iter().flatten();
+                now.warnings
+                    .extend(failures.inspect(|text| warn!("{text}")));
             });
         }
         self.servers = Some(servers);
@@ -418,7 +430,11 @@ impl Output {
             let has_routes = servers
                 .as_mut()
                 .is_some_and(|it| it.update(files, hosts, true));
-            let aliases = alias_file.map_or(Ok(false), |it| it.set_aliases(files, hosts));
+            let short = servers
+                .as_ref()
+                .map(Writer::short_names)
+                .unwrap_or_default();
+            let aliases = alias_file.map_or(Ok(false), |it| it.set_aliases(files, hosts, &short));
             let result = attempt.run(&mut last);
             let names = has_reader.then(|| attempt.names());
             (

@@ -9,6 +9,7 @@ use std::mem;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use dns::ShortNames;
 use dns::dnsmasq::{Settings, is_included};
 use dns::routes::HEADER;
 use raft_store::blocking::run_blocking;
@@ -116,6 +117,11 @@ impl ResolverSettings {
         let mut named = self.settings.values("servers-file");
         named.any(|named| Path::new(named) == path)
     }
+}
+
+/// How the dnsmasq beside a node completes short names.
+pub fn short_names(found: Option<&ResolverSettings>) -> ShortNames {
+    found.map_or_else(ShortNames::default, |it| ShortNames::of(&it.settings))
 }
 
 /// The settings of the dnsmasq with this directory in /proc.

@@ -8,6 +8,7 @@ use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use dns::ShortNames;
 use dns::routes::{self, Routes};
 use hosts::error_chain::chain;
 use hosts::{Hostname, Projection};
@@ -15,7 +16,7 @@ use tokio::sync::watch;
 use tokio::time::{Instant, sleep_until, timeout};
 
 use super::lease_file::has_bytes;
-use super::resolver_settings::ResolverSettings;
+use super::resolver_settings::{ResolverSettings, short_names};
 use super::{FileMark, Files, current_file};
 use crate::limits::{SETTINGS_CHECK, SETTINGS_WAIT};
 
@@ -116,11 +117,19 @@ impl Writer {
         written == Ok(true)
     }
 
-    fn render(&self, hosts: &Projection) -> String {
-        let file = &self.file;
-        let found = file.settings.borrow().clone();
+    /// The completion that the lines assume. The aliases must have the same.
+    pub(super) fn short_names(&self) -> ShortNames {
+        short_names(self.settings().as_deref())
+    }
+
+    fn settings(&self) -> Option<Arc<ResolverSettings>> {
+        let found = self.file.settings.borrow().clone();
         // A rule that was not read would be passed over.
-        let found = found.filter(|it| it.problem.is_none() && it.has_servers_file(&file.path));
+        found.filter(|it| it.problem.is_none() && it.has_servers_file(&self.file.path))
+    }
+
+    fn render(&self, hosts: &Projection) -> String {
+        let (file, found) = (&self.file, self.settings());
         let routes = Routes {
             hosts,
             port: file.server,

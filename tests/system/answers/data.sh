@@ -8,6 +8,8 @@ cat >/run/data.hosts <<'HOSTS'
 10.0.0.8 pi.internal
 10.0.0.10 test.apps.lan
 10.0.0.11 git.corp.example.net
+10.0.0.20 tv
+10.0.0.21 printer
 HOSTS
 cat >/run/data.zone <<'RECORDS'
 *.home.example.com. IN A 10.0.0.9
@@ -17,6 +19,8 @@ backup.lan. IN CNAME nas.lan.
 cloud.example.com. IN CNAME nas.lan.
 files. IN CNAME nas.lan.
 work.lan. IN CNAME laptop.lan.
+media.lan. IN CNAME tv.lan.
+*.films.lan. IN CNAME tv.lan.
 docs.lan. IN CNAME www.example.net.
 _acme-challenge.cert.apps.lan. IN TXT x
 storage.lan. IN TXT rack

@@ -1,7 +1,7 @@
 //! The steps with which wildcards and other records reach a real dnsmasq and a real Unbound.
 
 use super::{
-    ADD, APPLY, AS_UPGRADED, FILES, INIT, LINES, Machine, UNDO, follows_changes, has,
+    ADD, APPLY, AS_UPGRADED, FILES, INIT, LEASE, LINES, Machine, UNDO, follows_changes, has,
     serves_wildcards, with_dnsmasq,
 };
 
@@ -141,4 +141,70 @@ fn another_resolver_gets_a_port_and_a_rule() {
             "127.0.0.1:5301 answers tv.lan with 192.168.1.7.",
         ],
     );
+}
+
+/// A machine whose dnsmasq completes short names with `lan`.
+fn with_short_names() -> Machine {
+    let machine = Machine::boot();
+    machine.run(&format!(
+        "printf '%s\\n' no-resolv domain=lan expand-hosts >/etc/dnsmasq.conf; systemctl restart dnsmasq
+         {LEASE}
+         {INIT} --connect"
+    ));
+    machine
+}
+
+#[test]
+fn the_completed_name_belongs_to_the_short_host_while_dnsmasq_completes_it() {
+    let machine = with_short_names();
+    let answers = |query: &str, expected: &str| {
+        machine.until(&format!(
+            "[ \"$(dig @127.0.0.1 +short {query} | xargs)\" = '{expected}' ]"
+        ));
+    };
+    answers("laptop.lan", "192.168.1.120");
+    machine.run("router-hosts host add laptop 192.168.1.8 --wait");
+    answers("laptop.lan", "192.168.1.8");
+    let added = machine.json("router-hosts record add work.lan CNAME laptop.lan -f json");
+    assert!(
+        added["warnings"].as_array().is_none_or(Vec::is_empty),
+        "{added}"
+    );
+    machine.run("router-hosts record add '*.lan' fd00::9");
+    answers("other.lan AAAA", "fd00::9");
+    answers("laptop.lan AAAA", "");
+    answers("work.lan", "192.168.1.8");
+    let explained = machine.run("router-hosts explain laptop.lan -f table");
+    has(&explained, &["the host laptop, by `expand-hosts` on attic"]);
+    assert!(
+        !explained.contains("fd00::9") && !explained.contains("192.168.1.120"),
+        "{explained}"
+    );
+
+    machine.run("sed -i /expand-hosts/d /etc/dnsmasq.conf; systemctl restart dnsmasq");
+    answers("laptop.lan", "192.168.1.120");
+    answers("work.lan", "laptop.lan. 192.168.1.120");
+}
+
+#[test]
+fn a_wait_ends_when_a_device_gets_the_right_answer() {
+    let machine = with_short_names();
+    let change = |line: &str| machine.run(&format!("router-hosts {line} --wait=answering"));
+    change("host add proxy.lan 10.0.0.9");
+    change("record add '*.web.lan' CNAME proxy.lan");
+    // With only this answer in its cache, dnsmasq 2.90 has no address over TCP.
+    machine.run("dig @127.0.0.1 a.web.lan AAAA");
+    let explained = machine.json("router-hosts explain a.web.lan -f json");
+    let comparison = &explained["nodes"][0]["comparison"];
+    assert!(
+        comparison["name"] == "a.web.lan" && comparison["cause"].is_null(),
+        "{comparison}"
+    );
+
+    // Each name keeps its address: by a wildcard, a lease, and completion.
+    change("host add wiki.web.lan 10.0.0.9");
+    change("host delete wiki.web.lan");
+    change("host add laptop.lan 192.168.1.120");
+    change("host delete laptop.lan");
+    change("host update proxy.lan --hostname proxy");
 }

@@ -90,6 +90,7 @@ fn a_difference_has_the_first_cause_that_fits() {
         ("*.apps.lan", "* NXDOMAIN", "no servers file\nserver=/*.lan/127.0.0.1#5300", OwnData, false),
         ("docs.lan", "", "", NoTarget, true),
         ("gone.lan", "", "", NoTarget, true),
+        ("gone.lan", "A -", "", NoTarget, true),
         ("home", "", "", AliasAtTop, false),
         ("deleted.lan", "A 10.0.0.6", "", OwnData, false),
     ];

@@ -32,7 +32,10 @@ fn lines(rows: &str, settings: &str) -> String {
 
 fn alias_lines(rows: &str) -> Vec<String> {
     let line = |it: &Alias<'_>| format!("{} {} {}", it.address, it.first, it.name);
-    aliases(&projection(rows)).iter().map(line).collect()
+    aliases(&projection(rows), &ShortNames::default())
+        .iter()
+        .map(line)
+        .collect()
 }
 
 #[test]
@@ -139,7 +142,7 @@ fn the_numbers_of_local_hosts_and_aliases_are_limited() {
     let text = file(&hosts, Some("local=/lan/"), true);
     assert_eq!(text.matches(".example.com/\n").count(), NAMES_MAX);
     // A name has all its addresses or none, and then no mark.
-    assert_eq!(aliases(&hosts).len(), 100 * 101);
+    assert_eq!(aliases(&hosts, &ShortNames::default()).len(), 100 * 101);
     assert_eq!(text.matches(MARK).count(), 100);
 }
 
@@ -196,4 +199,14 @@ fn the_text_of_a_record_is_in_no_file() {
             "{name}"
         );
     }
+}
+
+#[test]
+fn a_completed_name_gets_the_lines_of_a_host() {
+    let rows = "*.lan AAAA fd00::9; tv A 10.0.0.1; tv AAAA fd00::1; tv.lan A 10.0.0.1; pc A 10.0.0.2; pc.lan TXT a;\
+                films CNAME pc.lan";
+    assert_eq!(
+        lines(rows, "expand-hosts\ndomain=lan"),
+        "/*.lan/P /pc.lan/P! /*.pc.lan/P /films/P! /*.films/# /tv.lan/ /*.tv.lan/P /films.lan/ /*.films.lan/P"
+    );
 }

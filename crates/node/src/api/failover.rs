@@ -7,7 +7,7 @@ use super::hosts::HostsApi;
 use super::warnings::{UNKNOWN_SITE, warning};
 use crate::probes::Observers;
 use hosts::failover::{FailoverCommand, FailoverRejection, Mode, SetFailover, Site};
-use hosts::{Command, Consequence, EditCounts, FormatLevel, Hostname, Outcome, Projection};
+use hosts::{Command, Consequence, EditCounts, FormatLevel, Host, Hostname, Outcome, Projection};
 use leases::{Row, Source, Unused};
 use monitoring::Handles;
 use monitoring::cluster_status::machines::vacant_sites;
@@ -21,6 +21,7 @@ use proto::failover::{
     ShowFailoverRequest, ShowFailoverResponse,
 };
 use proto::v1::Warning;
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use tonic::{Code, Request, Status};
 
@@ -106,7 +107,10 @@ impl FailoverService for FailoverApi {
         let consistency = parsed(Consistency::from_wire(consistency))?;
         let view = self.hosts.view(&call.metadata, consistency).await?;
         let hosts = &view.projection;
+        let completed = self.hosts.short_names().completed(hosts, name.as_str());
         let of_records = records.then(|| hosts.explain_records(&name)).flatten();
+        // Wildcards have no part in a completed name.
+        let of_records = of_records.filter(|it| completed.is_empty() || it.why == "record");
         let names = self
             .hosts
             .leases
@@ -114,7 +118,8 @@ impl FailoverService for FailoverApi {
             .map(|it| Arc::clone(&it.borrow().names));
         let mut leases: Vec<_> = names.iter().flat_map(|names| names.rows()).collect();
         leases.retain(|row| row.name == name || row.node_name.as_ref() == Some(&name));
-        if hosts.named(&name).is_empty() && of_records.is_none() && leases.is_empty() {
+        let is_host = !hosts.named(&name).is_empty() || !completed.is_empty();
+        if !is_host && of_records.is_none() && leases.is_empty() {
             let unknown = hosts::HostLookupError::Unknown { name };
             return Err(grpc_status::lookup_failed(&unknown));
         }
@@ -122,7 +127,9 @@ impl FailoverService for FailoverApi {
         let has_host = hosts.named(&name).iter().any(|host| host.enabled);
         let nodes = members.iter().map(|node| {
             let mut answer = answer_of(node.clone(), hosts, &name);
-            if let Some(answer) = answer.answer.as_mut().filter(|_| !has_host) {
+            if let Some(answer) = answer.answer.as_mut().filter(|_| !completed.is_empty()) {
+                add_completed(answer, node, hosts, &completed, &self.hosts.name);
+            } else if let Some(answer) = answer.answer.as_mut().filter(|_| !has_host) {
                 let of_lease = answer_of_lease(&leases, &name, node, &members);
                 let of_records = of_records.as_ref().map(Answer::from);
                 // A lease that gives the address wins over records, and one that does not loses.
@@ -297,6 +304,32 @@ fn answer_of(node: NodeStatus, hosts: &Projection, name: &Hostname) -> NodeAnswe
     NodeAnswer {
         answer: own.or_else(|| Some((&hosts.explain(name, site?.as_ref())).into())),
         node: Some(node),
+    }
+}
+
+/// Adds the addresses that `node` publishes of the hosts whose short name the dnsmasq of the node `asked` completes.
+fn add_completed(
+    answer: &mut Answer,
+    node: &NodeStatus,
+    hosts: &Projection,
+    completed: &[&Arc<Host>],
+    asked: &str,
+) {
+    let addresses = completed.iter().filter_map(|host| host.address());
+    let addresses: BTreeSet<_> = addresses.map(|address| address.to_string()).collect();
+    let names: BTreeSet<_> = completed.iter().map(|host| &host.hostname).collect();
+    for name in names {
+        let Some(mut found) = answer_of(node.clone(), hosts, name).answer else {
+            continue;
+        };
+        let is_new = |it: &String| addresses.contains(it) && !answer.addresses.contains(it);
+        found.addresses.retain(is_new);
+        if answer.addresses.is_empty() {
+            *answer = found;
+        } else {
+            answer.addresses.append(&mut found.addresses);
+        }
+        answer.explanation += &format!("; the host {name}, by `expand-hosts` on {asked}");
     }
 }
 

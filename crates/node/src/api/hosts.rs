@@ -16,6 +16,7 @@ use crate::limits;
 use cluster::forward::Router;
 use cluster::leader::EditSessions;
 use cluster::reads::Reads;
+use dns::ShortNames;
 use hosts::Revision;
 use hosts::failover::Site;
 use hosts::memory::ImportRoom;
@@ -24,6 +25,7 @@ use monitoring::cluster_status::StatusCollector;
 use monitoring::watchers::Watchers;
 use publish::Published;
 use publish::hooks::HookReport;
+use publish::resolver_settings::{ResolverSettings, short_names};
 use raft_store::Applied;
 use raft_store::disk::Work;
 use std::sync::Arc;
@@ -59,6 +61,7 @@ pub struct HostsApi {
     pub(super) work: Work,
     /// The leases that this node knows, if it has the table `[leases]`.
     pub(crate) leases: Option<Receiver<Shown>>,
+    settings: Receiver<Option<Arc<ResolverSettings>>>,
 }
 
 /// The parts that the service uses.
@@ -88,6 +91,8 @@ pub struct HostsParts<'a> {
     pub status: Arc<StatusCollector>,
     /// The memory limit of the node in bytes.
     pub memory: Option<u64>,
+    /// The settings of the dnsmasq beside the node.
+    pub settings: Receiver<Option<Arc<ResolverSettings>>>,
 }
 
 impl HostsApi {
@@ -106,6 +111,7 @@ impl HostsApi {
             closing,
             status,
             memory,
+            settings,
         }: HostsParts<'_>,
     ) -> Self {
         let (started, response_metadata) = (Instant::now(), ResponseMetadata::of(name));
@@ -129,8 +135,14 @@ impl HostsApi {
             streams: ResponseStreams::new(work),
             stream_limits: StreamLimits::default(),
             leases: None,
+            settings,
             work,
         }
+    }
+
+    /// How the resolver beside this node completes short names.
+    pub(super) fn short_names(&self) -> ShortNames {
+        short_names(self.settings.borrow().as_deref())
     }
 
     /// The memory that this node has for an import now.

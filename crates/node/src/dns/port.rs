@@ -13,7 +13,7 @@ use monitoring::resolver::{PORT_WAITING, ResolverState};
 use monitoring::secondaries::Secondaries;
 use parking_lot::Mutex;
 use proto::cluster::DnsPort;
-use publish::resolver_settings::ResolverSettings;
+use publish::resolver_settings::{ResolverSettings, short_names};
 use raft_store::Applied;
 use raft_store::blocking::run_on_thread;
 use raft_store::disk::Work;
@@ -71,6 +71,7 @@ pub(crate) struct Inputs {
     pub(crate) applied: watch::Receiver<Arc<Applied>>,
     pub(crate) own: watch::Receiver<Own>,
     pub(crate) leases: watch::Receiver<Arc<Names>>,
+    pub(crate) settings: watch::Receiver<Option<Arc<ResolverSettings>>>,
 }
 
 /// Where the port reports.
@@ -171,15 +172,17 @@ impl Port {
     /// The view of the newest state that this node has applied, with its own verdicts and its newest leases.
     pub(super) fn view(&self) -> Arc<View> {
         let mut newest = self.newest.lock();
-        let has_decided = matches!(newest.inputs.own.has_changed(), Ok(true));
-        if has_decided || matches!(newest.inputs.applied.has_changed(), Ok(true)) {
+        let is_outdated = matches!(newest.inputs.own.has_changed(), Ok(true))
+            || matches!(newest.inputs.settings.has_changed(), Ok(true));
+        if is_outdated || matches!(newest.inputs.applied.has_changed(), Ok(true)) {
             let own = newest.inputs.own.borrow_and_update().clone();
             let applied = Arc::clone(&newest.inputs.applied.borrow_and_update());
-            if has_decided || !Arc::ptr_eq(&applied.projection, &newest.applied.projection) {
+            if is_outdated || !Arc::ptr_eq(&applied.projection, &newest.applied.projection) {
                 let zones = self.config.zones.clone();
                 let view = View::new(&applied.projection.served(&own), self.site.as_ref(), zones);
                 let leases = Arc::clone(&newest.inputs.leases.borrow());
-                newest.view = Arc::new(view.with_leases(leases));
+                let short = short_names(newest.inputs.settings.borrow_and_update().as_deref());
+                newest.view = Arc::new(view.with_leases(leases).with_short_names(short));
             }
             newest.applied = applied;
         }

@@ -3,11 +3,13 @@
 use super::watch::Found;
 use super::{Leases, State, send_if_differs};
 use cluster::tasks::PartResult;
-use hosts::Timestamp;
+use dns::ShortNames;
+use hosts::{Hostname, Timestamp};
 use leases::{Counts, Names};
 use proto::cluster::LeaseStatus;
 use publish::Published;
 use publish::lease_file::LeaseFileState;
+use publish::resolver_settings::{ResolverSettings, short_names};
 use raft_store::Applied;
 use raft_store::blocking::run_blocking;
 use std::mem;
@@ -20,6 +22,7 @@ use tokio::time::sleep;
 pub(crate) struct Outputs {
     pub(crate) applied: Receiver<Arc<Applied>>,
     pub(crate) published: Receiver<Published>,
+    pub(crate) settings: Receiver<Option<Arc<ResolverSettings>>>,
     /// The content of the second file; `None` until the leases are known after a start.
     pub(crate) text: Sender<Option<String>>,
     /// The writer of that file reports here. Without a file, nothing does.
@@ -55,6 +58,7 @@ impl Outputs {
             next: None,
         };
         let (mut file, mut was_known) = (self.file.subscribe(), false);
+        let mut short = ShortNames::default();
         loop {
             let (mut state, now) = (leases.lock().await, leases.now());
             let due = state.table.tick(now);
@@ -64,14 +68,25 @@ impl Outputs {
             let published = self.published.borrow_and_update().clone();
             let outdated = records.advance(&self.applied, &published);
             let is_known = was_known || leases.knows_enough(&state);
-            let is_due = due.names || !outdated.is_empty() || is_known != was_known;
+            let is_configured = matches!(self.settings.has_changed(), Ok(true));
+            if is_configured {
+                short = short_names(self.settings.borrow_and_update().as_deref());
+            }
+            let is_due =
+                due.names || is_configured || !outdated.is_empty() || is_known != was_known;
             was_known = is_known;
             if is_due {
-                let records = Arc::clone(&records.in_file);
+                let (records, short) = (Arc::clone(&records.in_file), short.clone());
                 let derive = move || {
                     // The last owner of a large state frees it.
                     drop(outdated);
-                    let names = state.table.names(&records.projection, now);
+                    let completed = |name: &Hostname| {
+                        let hosts = short.completed(&records.projection, name.as_str());
+                        hosts.iter().filter_map(|host| host.address()).collect()
+                    };
+                    let names = state
+                        .table
+                        .names_beside(&records.projection, &completed, now);
                     (is_known.then(|| names.file()), Arc::new(names), state)
                 };
                 let (text, names);

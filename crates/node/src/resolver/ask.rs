@@ -1,10 +1,12 @@
-//! Asks a resolver over TCP (RFC 7766).
+//! Asks a resolver over TCP (RFC 7766), and confirms an empty answer over UDP, as a device asks.
 //!
 //! Each query has its own connection: dnsmasq serves a connection in a child process, which keeps the names that it had
-//! at its start.
+//! at its start. UDP is not the first choice: while a query from before a reload waits for a silent upstream server,
+//! dnsmasq forwards all equal ones, too, also those of devices.
 
 use cluster::network::{Io, Network};
-use dns::query::{Answer, QueryError, Question};
+use dns::query::{Answer, QueryError, Question, is_truncated};
+use dns::rcode;
 use hosts::{Hostname, RecordType};
 use std::io;
 use std::net::SocketAddr;
@@ -32,7 +34,7 @@ pub enum NoAnswer {
 /// Timeout of a connection, and of its reply. dnsmasq answers nothing while it reads a large file: the caller repeats.
 const ANSWER_TIME: Duration = Duration::from_secs(2);
 
-/// The id of every query. It is the only one on its connection.
+/// The id of every query. It is the only one on its connection or port.
 const ID: u16 = 1;
 
 /// Asks for one type of a name.
@@ -53,6 +55,27 @@ pub async fn ask(
         Ok(Err(_)) => Err(NoAnswer::Closed(name.clone())),
         Err(_) => Err(NoAnswer::Silent(name.clone())),
     }
+}
+
+/// As [`ask`], for a name that may have data. Over TCP, dnsmasq 2.90 gives none if it has cached a CNAME without the data
+/// of its target. So UDP decides after an empty answer, which stands if that brings no complete reply.
+pub(super) async fn ask_confirming(
+    network: &dyn Network,
+    resolver: SocketAddr,
+    name: &Hostname,
+    kind: RecordType,
+) -> Result<Answer, NoAnswer> {
+    let first = ask(network, resolver, name, kind).await?;
+    if !first.data.is_empty() || !matches!(first.code, Some(rcode::NOERROR | rcode::NXDOMAIN)) {
+        return Ok(first);
+    }
+    let second = async {
+        let question = Question::records(ID, name, kind).ok()?;
+        let reply = timeout(ANSWER_TIME, network.exchange(resolver, question.bytes())).await;
+        let reply = reply.ok()?.ok().filter(|reply| !is_truncated(reply))?;
+        question.answer(&reply).ok()
+    };
+    Ok(second.await.unwrap_or(first))
 }
 
 /// Opens a connection, which shows that the resolver runs.

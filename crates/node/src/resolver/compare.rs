@@ -1,6 +1,6 @@
 //! Asks the resolver of this machine and the DNS port the same questions. `dns::compare` judges the answers.
 
-use super::ask::{NoAnswer, ask};
+use super::ask::{NoAnswer, ask, ask_confirming};
 use cluster::backoff::Backoff;
 use cluster::network::Network;
 use dns::check::{Path, asked};
@@ -15,7 +15,7 @@ use hosts::{Hostname, Names, RecordName, RecordType, Revision};
 use monitoring::resolver::ResolverState;
 use proto::cluster::{ComparedAnswer, ComparedName};
 use publish::Work;
-use publish::resolver_settings::ResolverSettings;
+use publish::resolver_settings::{ResolverSettings, short_names};
 use raft_store::Applied;
 use raft_store::blocking::run_blocking;
 use std::collections::BTreeSet;
@@ -64,7 +64,7 @@ pub(crate) struct Queries {
     pub(super) failing: parking_lot::Mutex<BTreeSet<Path>>,
 }
 
-/// Pi-hole refuses all programs on its machine after 1,000 queries in a minute.
+/// Pi-hole refuses all programs on its machine after 1,000 queries in a minute. A turn can take two.
 const QUERY_INTERVAL: Duration = Duration::from_millis(200);
 
 /// The queries that may be sent at once after a quiet time: those of one comparison.
@@ -215,7 +215,10 @@ impl Comparer {
                     Some(last_turn) => timeout_at(last_turn, turn).await.ok()?,
                     None => turn.await,
                 };
-                Some(ask(&*self.network, address, &name, row.kind).await)
+                Some(match row.cluster.has_records() {
+                    true => ask_confirming(&*self.network, address, &name, row.kind).await,
+                    false => ask(&*self.network, address, &name, row.kind).await,
+                })
             });
             let answers: Option<Vec<_>> = join_all(answers).await.into_iter().collect();
             failing.extend(self.queries.failing.lock().iter());
@@ -264,9 +267,10 @@ impl Comparer {
         let applied = Arc::clone(&self.applied.borrow());
         let (leases, site) = (Arc::clone(&self.leases.borrow()), self.site.clone());
         let (zones, own) = (self.zones.clone(), self.own.borrow().clone());
+        let short = short_names(self.settings.borrow().as_deref());
         let view = move || {
             let view = View::new(&applied.projection.served(&own), site.as_ref(), zones);
-            (applied, view.with_leases(leases))
+            (applied, view.with_leases(leases).with_short_names(short))
         };
         run_blocking(self.work, view).await
     }
@@ -286,7 +290,7 @@ impl Comparer {
         kind: RecordType,
     ) -> Result<Answer, NoAnswer> {
         self.turn().await;
-        ask(&*self.network, address, name, kind).await
+        ask_confirming(&*self.network, address, name, kind).await
     }
 
     /// Whether the resolver may be Pi-hole. A plain dnsmasq and a secondary have no rate limit.

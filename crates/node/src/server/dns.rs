@@ -37,6 +37,7 @@ pub(super) fn build(
             applied: core.handles.applied.clone(),
             own: file.own.subscribe(),
             leases,
+            settings: file.settings.subscribe(),
         },
         Reports {
             status,

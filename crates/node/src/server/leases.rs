@@ -36,6 +36,7 @@ impl LeaseParts {
             outputs: Outputs {
                 applied: core.handles.applied.clone(),
                 published: file.published.subscribe(),
+                settings: file.settings.subscribe(),
                 text: watch::Sender::default(),
                 file: file.lease_file.clone(),
                 names: watch::Sender::default(),

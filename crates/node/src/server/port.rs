@@ -95,6 +95,7 @@ impl Apis {
             closing: closing.clone(),
             status: Arc::clone(cluster),
             memory: core.memory.bytes(),
+            settings: file.settings.subscribe(),
         });
         Self {
             hosts: hosts.clone(),

@@ -223,3 +223,22 @@ async fn files_that_cannot_be_written_do_not_hold_back_the_hosts_file() {
         "{text}"
     );
 }
+
+#[tokio::test(start_paused = true)]
+async fn the_alias_of_a_completed_name_follows_the_settings() {
+    let files = Arc::new(MemoryFiles::new());
+    let history = history(&["tv A 10.0.0.3", "films.lan CNAME tv.lan"]);
+    let node = Node::start(files.clone(), Path::new("/"), &history, true);
+    settle().await;
+    for (option, aliases) in [("expand-hosts", "10.0.0.3 tv films.lan"), ("", "")] {
+        let writes = node.publisher.now().writes;
+        node.settings.send_replace(Some(Arc::new(ResolverSettings {
+            settings: Settings::of_file(&format!("servers-file=/servers\ndomain=lan\n{option}")),
+            ..ResolverSettings::default()
+        })));
+        settle().await;
+        pass(Duration::from_secs(2)).await;
+        assert_eq!(lines(&files, "/second"), aliases);
+        assert_eq!(node.publisher.now().writes, writes + 1);
+    }
+}

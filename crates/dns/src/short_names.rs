@@ -1,0 +1,189 @@
+//! The names that dnsmasq makes of short ones: with `expand-hosts` and `domain=lan`, it answers `tv.lan` for each line of
+//! a hosts file that has `tv`. The domain can depend on the address (dnsmasq(8), `--domain`).
+//!
+//! A completed name has the hosts of the short name, beside its own rows. No wildcard covers it, and no lease gets it.
+
+use crate::dnsmasq::Settings;
+use hosts::limits::CNAMES_MAX;
+use hosts::{Address, Host, Hostname, Lookup, Network, Projection, RecordType};
+use std::sync::Arc;
+
+/// The domains with which a resolver completes short names. The default completes none.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct ShortNames {
+    /// The first rule that has an address applies.
+    rules: Vec<(Hostname, Scope)>,
+}
+
+/// The addresses of a `domain` option.
+#[derive(Copy, Clone, PartialEq, Eq, Debug)]
+enum Scope {
+    All,
+    Network(Network),
+    Range(Address, Address),
+}
+
+type Rows<'a> = Vec<&'a Arc<Host>>;
+
+impl ShortNames {
+    /// Leaves out `domain=#` and the domains of interfaces, which the settings alone do not determine.
+    pub fn of(settings: &Settings) -> Self {
+        if !settings.has("expand-hosts") {
+            return Self::default();
+        }
+        let mut rules: Vec<_> = settings.values("domain").filter_map(rule).collect();
+        // A later option wins, and one with addresses wins over one without.
+        rules.reverse();
+        let general = rules.iter().find(|it| it.1 == Scope::All).cloned();
+        rules.retain(|it| it.1 != Scope::All);
+        rules.extend(general);
+        Self { rules }
+    }
+
+    /// The domain of the short names of an address.
+    pub fn domain(&self, address: Address) -> Option<&Hostname> {
+        let found = self.rules.iter().find(|(_, scope)| match *scope {
+            Scope::All => true,
+            Scope::Network(network) => network.contains(address),
+            Scope::Range(first, last) => (first..=last).contains(&address),
+        });
+        found.map(|(domain, _)| domain)
+    }
+
+    /// The enabled hosts whose addresses `name` gets by completion: those of its first label, also behind CNAME records,
+    /// which the second hosts file has as aliases.
+    pub fn completed<'a>(&self, hosts: &'a Projection, name: &str) -> Rows<'a> {
+        self.completed_within(hosts, name, CNAMES_MAX)
+    }
+
+    /// As [`Projection::lookup`], with the completed names. A CNAME stays alone at its name.
+    pub fn lookup<'a>(&self, hosts: &'a Projection, name: &str) -> Lookup<'a> {
+        self.lookup_within(hosts, name, CNAMES_MAX)
+    }
+
+    /// The hosts of a name, or of the name at which its CNAME records end. No wildcard counts.
+    pub(crate) fn hosts<'a>(&self, hosts: &'a Projection, name: &str) -> Rows<'a> {
+        self.hosts_within(hosts, name, CNAMES_MAX)
+    }
+
+    fn completed_within<'a>(&self, hosts: &'a Projection, name: &str, cnames: usize) -> Rows<'a> {
+        let (label, domain) = name.split_once('.').unwrap_or_default();
+        if self.rules.iter().all(|(it, _)| it.as_str() != domain) {
+            return Vec::new();
+        }
+        let mut rows = self.hosts_within(hosts, label, cnames);
+        rows.retain(|row| {
+            let own = row.address().and_then(|address| self.domain(address));
+            own.is_some_and(|own| own.as_str() == domain)
+        });
+        rows
+    }
+
+    fn lookup_within<'a>(&self, hosts: &'a Projection, name: &str, cnames: usize) -> Lookup<'a> {
+        let stored = hosts.lookup(name);
+        if matches!(&stored, Lookup::Rows(rows) if cname_target(rows).is_some()) {
+            return stored;
+        }
+        let mut completed = self.completed_within(hosts, name, cnames);
+        if completed.is_empty() {
+            return stored;
+        }
+        if let Lookup::Rows(own) = stored {
+            completed.extend(own);
+            hosts::sort::by(&mut completed, |a, b| a.data.cmp(&b.data));
+            completed.dedup_by(|a, b| a.data == b.data);
+        }
+        Lookup::Rows(completed)
+    }
+
+    /// Follows at most `cnames` CNAME records.
+    fn hosts_within<'a>(&self, hosts: &'a Projection, name: &str, cnames: usize) -> Rows<'a> {
+        let Lookup::Rows(mut rows) = self.lookup_within(hosts, name, cnames) else {
+            return Vec::new();
+        };
+        if let Some(target) = cname_target(&rows).filter(|_| cnames > 0) {
+            return self.hosts_within(hosts, target.as_str(), cnames - 1);
+        }
+        rows.retain(|row| !row.is_record());
+        rows
+    }
+}
+
+/// Parses `DOMAIN`, `DOMAIN,NETWORK[,local]` or `DOMAIN,FIRST,LAST`.
+fn rule(value: &str) -> Option<(Hostname, Scope)> {
+    let mut parts = value.split(',').map(str::trim);
+    let domain = Hostname::parse(parts.next()?).ok()?;
+    let scope = match (parts.next(), parts.next()) {
+        (None, _) => Scope::All,
+        (Some(network), None | Some("local")) => Scope::Network(network.parse().ok()?),
+        (Some(first), Some(last)) => {
+            Scope::Range(Address::parse(first).ok()?, Address::parse(last).ok()?)
+        }
+    };
+    Some((domain, scope))
+}
+
+fn cname_target(rows: &[&Arc<Host>]) -> Option<Hostname> {
+    let record = rows.first()?.record();
+    record.filter(|it| it.kind() == RecordType::CNAME)?.target()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::answer::tests::projection;
+
+    #[test]
+    fn the_domain_is_that_of_the_last_option_with_the_address() {
+        let options = "domain=old\ndomain=one,10.0.1.0/24,local\ndomain=two,10.0.1.100,10.0.1.250\n\
+                       domain=single,10.0.2.5\ndomain=six,fd00::/64\ndomain=LAN\ndomain=guest,eth1\n";
+        let with = ShortNames::of(&Settings::of_file(&format!("{options}expand-hosts")));
+        for (address, domain) in [
+            ("10.0.0.1", "lan"),
+            ("10.0.1.1", "one"),
+            ("10.0.1.200", "two"),
+            ("10.0.2.5", "single"),
+            ("fd00::1", "six"),
+            ("fd01::1", "lan"),
+        ] {
+            let found = with.domain(Address::parse(address).unwrap());
+            assert_eq!(found.unwrap().as_str(), domain, "{address}");
+        }
+        for options in [options, "expand-hosts"] {
+            let without = ShortNames::of(&Settings::of_file(options));
+            assert_eq!(without, ShortNames::default());
+        }
+    }
+
+    #[test]
+    fn a_completed_name_has_the_hosts_of_the_short_one_and_no_wildcard() {
+        let hosts = projection(
+            "*.lan A 10.0.0.9; tv A 10.0.0.1; tv A 10.0.1.1; off old A 10.0.0.2; nas A 10.0.0.3; nas.lan A 10.0.0.3;\
+             nas.lan A 10.0.0.4; films CNAME tv.lan; loop CNAME loop.lan; note TXT a; pc A 10.0.0.5; pc.lan CNAME nas",
+        );
+        let options = "expand-hosts\ndomain=lan\ndomain=iot.lan,10.0.1.0/24";
+        let short = ShortNames::of(&Settings::of_file(options));
+        for (name, expected) in [
+            ("tv.lan", "10.0.0.1"),
+            ("tv.iot.lan", "10.0.1.1"),
+            ("nas.lan", "10.0.0.3 10.0.0.4"),
+            ("films.lan", "10.0.0.1"),
+            ("pc.lan", "CNAME"),
+            ("old.lan", "*"),
+            ("loop.lan", "*"),
+            ("note.lan", "*"),
+            ("tv.home", ""),
+        ] {
+            let text = |row: &&Arc<Host>| match row.address() {
+                Some(address) => address.to_string(),
+                None => row.data.kind().to_string(),
+            };
+            let found = match short.lookup(&hosts, name) {
+                Lookup::Rows(rows) => rows.iter().map(text).collect::<Vec<_>>().join(" "),
+                Lookup::Wildcard(_) => "*".to_owned(),
+                Lookup::Empty | Lookup::Absent => String::new(),
+            };
+            assert_eq!(found, expected, "{name}");
+        }
+    }
+}
