@@ -147,6 +147,7 @@ impl HostsApi {
             );
         let leases = self.leases.as_ref().filter(|_| !is_short);
         let leases = leases.map(|shown| Arc::clone(&shown.borrow().names));
+        let short = (!is_short).then(|| self.short_names());
         let hosts = Arc::clone(&after);
         let find = move || {
             let previous = kept.as_ref().map(|(previous, _)| *previous);
@@ -155,8 +156,13 @@ impl HostsApi {
                 _ => Projection::clone(&seen),
             });
             let changed = kept.map_or_else(|| hosts.changed_since(&seen).into(), |it| it.1);
-            let is_leased = |name: &str| leases.iter().any(|it| it.address(name).is_some());
-            let mut found = consequences(&before, &hosts, &changed, &is_leased);
+            let is_answered = |name: &str| {
+                leases.iter().any(|it| it.address(name).is_some())
+                    || short
+                        .iter()
+                        .any(|it| !it.completed(&hosts, name).is_empty())
+            };
+            let mut found = consequences(&before, &hosts, &changed, &is_answered);
             if let Some(file) = file {
                 file(&before, &hosts, &mut found);
             }
@@ -213,8 +219,8 @@ impl Warnings {
             ));
         }
         for (key, text) in others.chain(of_failover.into_iter().map(|it| (WARNING, it))) {
-            let text = text.parse();
-            let text = text.expect("addresses, hostnames and sites have no control characters");
+            let text = text.replace(char::is_control, " ").parse();
+            let text = text.expect("metadata may have all other characters");
             response.metadata_mut().append(key, text);
         }
         response
