@@ -14,6 +14,7 @@ use crate::records::dns::Attributes;
 use crate::records::{Records, WhyLeftOut};
 use crate::text::statements;
 use crate::yaml::{self, LIST, Level};
+use crate::zone_file::is_in;
 use crate::{unreadable, zone_file};
 
 pub(crate) fn recognises(text: &str) -> bool {
@@ -165,8 +166,8 @@ fn add_subdomains(records: &mut Records, line: u32, name: &str, answer: &str) {
     records.wildcard_instead(name, answer);
 }
 
-/// Adds each name in the target domain of a rewrite under the other domain, too. A rewrite is listed if that gives no
-/// name, or one that the file has already.
+/// Adds each name in the target domain of a rewrite under the other domain, too, and a wildcard if a name covers the whole
+/// target. A rewrite is listed if that gives no name, or one that the file has already.
 fn add_rewrites(
     records: &mut Records,
     rewrites: &[(u32, String, String)],
@@ -191,6 +192,21 @@ fn add_rewrites(
     }
     let defined = records.names();
     let mut is_complete = BTreeMap::new();
+    for (target, rewrites) in &by_target {
+        let covering = answers.iter().filter(|it| is_in(target, it.1.as_str()));
+        let nearest = covering.map(|it| &it.1).max_by_key(|it| it.as_str().len());
+        for (_, _, answer) in answers.iter().filter(|it| Some(&it.1) == nearest) {
+            for (index, line, domain) in rewrites {
+                let is_free = Hostname::parse(domain).is_ok_and(|it| !defined.contains(&it));
+                is_complete.insert(*index, is_free);
+                if is_free {
+                    let record = format!("*.{domain}: {answer}");
+                    records.leave_out(*line, &record, WhyLeftOut::Wildcard);
+                    records.wildcard_instead(domain, answer);
+                }
+            }
+        }
+    }
     for (_, name, answer) in answers {
         let parents = name
             .as_str()

@@ -66,7 +66,7 @@ pub enum ContentError {
     /// It is in the own format of a spreadsheet program.
     #[error("it is a spreadsheet: save it as CSV")]
     Spreadsheet,
-    /// No format recognises it, and no line is one of a hosts file. The note is about the first line.
+    /// No format recognises it, and no line is one of a hosts file. The note is about one line.
     #[error("its format is unknown, and no line is that of a hosts file")]
     UnknownFormat(Note),
     /// It has invalid lines, or cannot be read at all.
@@ -306,7 +306,7 @@ impl Content {
                             && by_suffix == FileFormat::Hosts
                             && format::has_no_host(&file)
                         {
-                            return Err(ContentError::UnknownFormat(Note::of_fault(*place, fault)));
+                            return Err(format::unknown(&file, Note::of_fault(*place, fault)));
                         }
                         // Without the file: its content is that of no other format.
                         return Err(rejected(by_suffix, b"", &errors));
@@ -462,7 +462,7 @@ impl Content {
             invalid(format!("it cannot be read as {format}"), note.into())
         };
         let mut migrated =
-            crate::read_part(program, &file, existing, options.take, room).map_err(unreadable)?;
+            crate::read_part(program, &file, existing, options, room).map_err(unreadable)?;
         let may_repeat_hosts = migrated.has_reverse_records && options.take == Take::All;
         let has_unknown_targets = migrated.has_unknown_targets() || may_repeat_hosts;
         let records = match options.take {
@@ -497,8 +497,12 @@ impl Content {
         })?;
         let mut content = Self::new(text.into_bytes(), FileFormat::Hosts, &parsed);
         content.warnings = origin.translate(content.warnings);
-        if let Some(line) = migrated.reservation {
-            let message = WarningKind::Reservations.to_string();
+        let once = [
+            (migrated.host_ttl, HOST_TTL.to_owned()),
+            (migrated.reservation, WarningKind::Reservations.to_string()),
+        ];
+        for (line, message) in once {
+            let Some(line) = line else { continue };
             content
                 .warnings
                 .shown
@@ -542,6 +546,9 @@ impl Content {
         }
     }
 }
+
+const HOST_TTL: &str =
+    "the TTLs of addresses are not imported: set one with `host update NAME --ttl SECONDS`";
 
 /// Whether parsing stopped at the maximum of hosts, which also applies if invalid lines are skipped.
 fn has_too_many_hosts(errors: &ParseErrors) -> bool {

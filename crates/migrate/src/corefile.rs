@@ -40,6 +40,7 @@ pub(crate) fn records(text: &str) -> Result<Records, (u32, ParseFault)> {
     let snippets: BTreeSet<_> = blocks.iter().filter_map(Block::snippet).collect();
     for (index, block) in blocks.iter().enumerate() {
         let is_root = block.zones().next().is_none() || block.zones().any(str::is_empty);
+        let mut taken = template::Taken::default();
         for plugin in &block.plugins {
             if records.is_rejected() {
                 return Ok(records);
@@ -57,7 +58,7 @@ pub(crate) fn records(text: &str) -> Result<Records, (u32, ParseFault)> {
                 }
                 _ if !is_for_all(&plugin.head) => WhyLeftOut::SomeClients,
                 ["template", ..] => {
-                    template::add(&mut records, block, plugin);
+                    template::add(&mut records, block, plugin, &mut taken);
                     continue;
                 }
                 ["rewrite", "stop" | "continue", ref rule @ ..] | ["rewrite", ref rule @ ..] => {

@@ -257,6 +257,12 @@ impl Reader {
         if addresses.is_empty() {
             return self.leave_out(setting, WhyLeftOut::NoAddress);
         }
+        if setting
+            .words()
+            .any(|word| !word.is_empty() && is_ttl(&word))
+        {
+            self.records.host_ttl.get_or_insert(setting.line);
+        }
         // dnsmasq keeps the last address of each family.
         let last = |v6: bool| addresses.iter().rfind(|word| word.contains(':') == v6);
         for address in &addresses {

@@ -52,6 +52,12 @@ pub enum WhyLeftOut {
     /// Another record of the file defines the same name, and the program answers only from that.
     #[error("the program answers from another record of the same name")]
     Overridden,
+    /// The program accepts it, and no query gets its answer.
+    #[error("the program never gives this answer: {0}")]
+    Unused(&'static str),
+    /// It is imported without its exceptions.
+    #[error("its exceptions in `denyallow` are not imported: those names get the answer, too")]
+    Exceptions,
     /// It refers to a file that may define further hosts.
     #[error("it refers to other files: import the hosts in them, too")]
     OtherFile,

@@ -89,7 +89,11 @@ pub fn read_beside(
     file: &[u8],
     existing: Existing<'_>,
 ) -> Result<Migrated, (u32, ParseFault)> {
-    read_part(program, file, existing, Take::All, ImportRoom::UNLIMITED)
+    let options = Options {
+        take: Take::All,
+        ..Options::default()
+    };
+    read_part(program, file, existing, options, ImportRoom::UNLIMITED)
 }
 
 /// As [`read_beside`]. With [`Take::Records`], aliases and reverse names do not become a part of hosts.
@@ -97,7 +101,7 @@ fn read_part(
     program: Program,
     file: &[u8],
     existing: Existing<'_>,
-    take: Take,
+    options: Options,
     mut room: ImportRoom,
 ) -> Result<Migrated, (u32, ParseFault)> {
     let mut records = if program == Program::PiHole && archive::is_archive(file) {
@@ -122,10 +126,13 @@ fn read_part(
             text::check_config_size(file.len())?;
         }
         room = memory::after_text(room, &text)?;
-        program.records(&text)?
+        match program {
+            Program::NamesFirst if options.from.is_some() => names_first::records(&text, true),
+            _ => program.records(&text)?,
+        }
     };
     records.room = Some(room);
-    records.finish(existing, take)
+    records.finish(existing, options.take)
 }
 
 /// Rejects a file. The reason may quote it, so its length is limited, and it is printed on one line.

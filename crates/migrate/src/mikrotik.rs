@@ -152,9 +152,8 @@ fn add(records: &mut Records, line: u32, command: &str, entry: &str, disabled: b
             .find(|(key, _)| *key == wanted)
             .map(|(_, value)| value)
     };
-    let is_host = address.is_some() && !subdomains && pattern.is_empty();
     records.attributes = Attributes {
-        ttl: (!is_host).then(|| field("ttl")?.parse().ok()).flatten(),
+        ttl: field("ttl").and_then(|ttl| ttl.parse().ok()),
         comment: comment.as_deref().and_then(one_line),
     };
     let why = match (&name, kind.as_str()) {

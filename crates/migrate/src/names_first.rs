@@ -39,19 +39,49 @@ pub(crate) fn recognises(text: &str) -> bool {
     valid > odd || has_dot
 }
 
-pub(crate) fn records(text: &str) -> Records {
+/// With `is_named`, the user has named the format, so several words need no dots to be names.
+pub(crate) fn records(text: &str, is_named: bool) -> Records {
     let mut records = Records::default();
     for (line, text) in entries(text) {
-        match split(text) {
-            _ if records.is_rejected() => break,
-            (names, address, comment) if is_address(address) && are_names(&names) => {
+        if records.is_rejected() {
+            break;
+        }
+        let (mut names, address, comment) = split(text);
+        let other_family = names
+            .pop_if(|it| Address::parse(it).is_ok() && it.contains(':') != address.contains(':'));
+        if is_address(address) && are_names(&names) || is_named && may_be_entry(text) {
+            for address in other_family.into_iter().chain([address]) {
                 records.host(line, address, &names, Some(comment));
             }
-            _ => records.leave_out(line, text, NO_ENTRY),
+        } else if may_be_entry(text) {
+            records.leave_out(line, text, WhyLeftOut::Syntax(SHORT_NAMES));
+        } else {
+            records.leave_out(line, text, NO_ENTRY);
         }
     }
     records
 }
+
+/// The first line that is an entry only if the user names the format.
+pub(crate) fn line_with_short_names(text: &str) -> Option<u32> {
+    let found = entries(text).find(|(_, it)| may_be_entry(it) && !are_names(&split(it).0));
+    found.map(|(line, _)| line)
+}
+
+/// Whether a line has words before an address, and is neither a command nor has a cell with blanks before a tab.
+fn may_be_entry(line: &str) -> bool {
+    let (names, address, _) = split(line);
+    let text = line.split('#').next().unwrap_or_default().trim();
+    let mut cells = text.rsplit('\t').skip(1);
+    is_address(address)
+        && names.first().is_some_and(|first| !COMMANDS.contains(first))
+        && !cells.any(|cell| cell.trim().contains(char::is_whitespace))
+}
+
+/// The first words of commands of routers that define a name.
+const COMMANDS: [&str; 6] = ["add", "dns", "ip", "ipv6", "set", "uci"];
+
+pub(crate) const SHORT_NAMES: &str = "several names before an address need dots: if each word is a name, import the file with `--from names-first`";
 
 const NO_ENTRY: WhyLeftOut =
     WhyLeftOut::Syntax("it is not one name, or several with dots, and then an address");
@@ -66,12 +96,12 @@ pub(crate) fn is_address(word: &str) -> bool {
 fn are_names(words: &[&str]) -> bool {
     let labels = words
         .iter()
-        .filter_map(|word| Some(word.split_once('.')?.0));
+        .filter_map(|word| Some(word.split_once('.')?.0.to_lowercase()));
     words.len() < 2 || {
         let labels: BTreeSet<_> = labels.collect();
         words
             .iter()
-            .all(|word| word.contains('.') || labels.contains(word))
+            .all(|word| word.contains('.') || labels.contains(&word.to_lowercase()))
     }
 }
 

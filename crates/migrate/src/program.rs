@@ -95,7 +95,7 @@ impl Program {
             Self::Blocky => Format { name: "blocky", recognises: blocky::recognises, records: blocky::records },
             Self::CoreDns => Format { name: "coredns", recognises: corefile::recognises, records: corefile::records },
             Self::UniFi => Format { name: "unifi", recognises: unifi::recognises, records: unifi::records },
-            Self::NamesFirst => Format { name: "names-first", recognises: names_first::recognises, records: |text| Ok(names_first::records(text)) },
+            Self::NamesFirst => Format { name: "names-first", recognises: names_first::recognises, records: |text| Ok(names_first::records(text, false)) },
         }
     }
 

@@ -34,6 +34,8 @@ pub struct Migrated {
     pub left_out_total: usize,
     /// The first line that reserves an address in a DHCP server.
     pub(crate) reservation: Option<u32>,
+    /// The first line that gives a host a TTL, which is not imported.
+    pub(crate) host_ttl: Option<u32>,
     pub(crate) has_aliases: bool,
     /// Whether it has reverse names that none of its hosts has.
     pub(crate) has_reverse_records: bool,
@@ -115,6 +117,8 @@ pub(crate) struct Records {
     pub(crate) room: Option<ImportRoom>,
     /// As in [`Migrated`].
     pub(crate) reservation: Option<u32>,
+    /// As in [`Migrated`].
+    pub(crate) host_ttl: Option<u32>,
     kinds: Kinds,
     /// The number of invalid records among those left out.
     invalid: usize,
@@ -203,6 +207,9 @@ impl Records {
         }
         if valid.is_empty() {
             return;
+        }
+        if self.attributes.ttl.is_some() {
+            self.host_ttl.get_or_insert(line);
         }
         let owned = |name: &Hostname| self.owners.get(&(address, name.clone())).copied();
         let index = valid.iter().find_map(owned).unwrap_or(self.hosts.len());
@@ -425,6 +432,7 @@ impl Records {
             left_out: self.left_out,
             left_out_total: self.left_out_total,
             reservation: self.reservation,
+            host_ttl: self.host_ttl,
             has_aliases,
             has_reverse_records,
             candidates,

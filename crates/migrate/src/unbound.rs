@@ -214,14 +214,19 @@ impl<'a> Reader<'a> {
     fn local_data(&mut self, line: u32, text: &str, record: &str) {
         let mut words = record.split_whitespace();
         let name = words.next().unwrap_or_default();
+        if name.starts_with("*.") {
+            let why = "`*` is no wildcard in `local-data`; to get one, use `record add`";
+            return self.records.leave_out(line, text, WhyLeftOut::Unused(why));
+        }
         // Time to live and class are optional, in any order.
         let is_ttl = |word: &str| word.starts_with(|c: char| c.is_ascii_digit());
         let kind = words.find(|word| !is_ttl(word) && !word.eq_ignore_ascii_case("IN"));
         let data = words.next().unwrap_or_default();
         let kind = kind.unwrap_or_default().to_ascii_uppercase();
-        // Most lines are hosts, which take no TTL from this file.
+        // Most lines are hosts without a TTL, which need not be parsed again.
+        let has_ttl = record.split_whitespace().rev().skip(1).any(is_ttl);
         self.records.attributes = match kind.as_str() {
-            "A" | "AAAA" => Attributes::default(),
+            "A" | "AAAA" if !has_ttl => Attributes::default(),
             _ => zone_file::attributes_of_line(record),
         };
         match kind.as_str() {

@@ -136,7 +136,7 @@ fn unquoted(word: &str) -> &str {
 }
 
 const NO_REVERSE_ORIGIN: &str = "the name of the reverse zone is not in the file: add it at the beginning, such as `$ORIGIN 1.168.192.in-addr.arpa.` for the network 192.168.1.0/24";
-const NO_ORIGIN: &str = "the name of the zone is not in the file: add the line `$ORIGIN home.lan.`, with its name, at the beginning";
+const NO_ORIGIN: &str = "the name of the zone is not in the file: add the line `$ORIGIN home.lan.`, with its name, at the beginning; for complete names such as `nas.lan`, `$ORIGIN .`";
 
 /// The TTL of a record on one line.
 pub(crate) fn attributes_of_line(line: &str) -> Attributes {
@@ -282,7 +282,7 @@ fn is_only_a_host(server: &str, text: &str) -> bool {
 }
 
 /// Whether a full name is that of a zone, or below it.
-fn is_in(name: &str, zone: &str) -> bool {
+pub(crate) fn is_in(name: &str, zone: &str) -> bool {
     let name = without_dot(name).to_ascii_lowercase();
     let before = name.strip_suffix(zone);
     before.is_some_and(|before| before.is_empty() || before.ends_with('.'))

@@ -154,11 +154,12 @@ impl FieldTexts<'_> {
 }
 
 /// Parses the addresses of a column for IPv6, each once. Words without a colon, such as `yes`, are not meant as one.
+/// An address with a zone, such as `fe80::1%eth0`, is of use only on its own machine.
 fn parse_ipv6(texts: &[&str], skipped: &mut Vec<&'static str>) -> Result<Vec<Address>, ParseFault> {
     let words = texts.iter().flat_map(|text| text.split(separates_names));
     let (mut addresses, mut seen, mut has_other) = (Vec::new(), BTreeSet::new(), false);
     for word in words.map(trim).filter(|word| !NO_NAME.contains(word)) {
-        if word.contains(':') {
+        if word.contains(':') && !word.contains('%') {
             let address = parse_address(word)?;
             addresses.extend(seen.insert(address).then_some(address));
         } else {
@@ -169,21 +170,31 @@ fn parse_ipv6(texts: &[&str], skipped: &mut Vec<&'static str>) -> Result<Vec<Add
     Ok(addresses)
 }
 
-/// Completes a name without a dot. The domain is skipped if it is invalid, or if the name has another one.
+/// Completes a name without a dot. A domain that begins with the name is the full name. The domain is skipped if it is
+/// invalid, a workgroup or a Boolean, or if the name has another one.
 fn in_domain(name: Hostname, domain: &str, skipped: &mut Vec<&'static str>) -> Hostname {
     let domain = trim(domain).trim_matches('.');
     if NO_NAME.contains(&domain) {
         return name;
     }
     let (label, _) = name.as_str().split_once('.').unwrap_or((name.as_str(), ""));
-    match parse_name(&format!("{label}.{domain}")) {
-        Ok(full) if label == name.as_str() || full == name => full,
+    let is_workgroup = WORKGROUPS.iter().any(|it| it.eq_ignore_ascii_case(domain));
+    let is_domain = !is_workgroup && parse_bool(DOMAIN, domain).is_err();
+    let full = match parse_name(domain) {
+        Ok(full) if full.as_str().split('.').next() == Some(label) => Ok(full),
+        _ => parse_name(&format!("{label}.{domain}")),
+    };
+    match full {
+        Ok(full) if full == name || is_domain && label == name.as_str() => full,
         _ => {
             skipped.push(DOMAIN);
             name
         }
     }
 }
+
+/// What Windows reports as the domain of a computer that has none.
+const WORKGROUPS: [&str; 3] = ["workgroup", "mshome", "arbeitsgruppe"];
 
 /// What device lists have in place of an unknown name.
 const NO_NAME: [&str; 6] = ["", "-", "--", "–", "—", "*"];

@@ -158,3 +158,28 @@ fn a_column_for_the_domain_completes_short_names() {
         assert_eq!(warnings, ["these fields are not imported: `domain`"]);
     }
 }
+
+#[test]
+fn the_column_for_the_domain_may_have_the_full_name_or_no_domain() {
+    for (name, domain, expected, warnings) in [
+        ("Media", "media.home.lan", "media.home.lan", 0),
+        ("nas.lan", "NAS.lan.", "nas.lan", 0),
+        ("nas", "nas2.lan", "nas.nas2.lan", 0),
+        ("nas.lan", "nas.home.arpa", "nas.lan", 1),
+        ("PC1", "WORKGROUP", "pc1", 1),
+        ("tv", "yes", "tv", 1),
+    ] {
+        let text = format!("Name,IP,Domain\n{name},10.0.0.5,{domain}\n");
+        let (hosts, found) = read(FileFormat::Csv, &text);
+        assert_eq!(hosts, [format!("10.0.0.5 {expected} ")]);
+        assert_eq!(found.len(), warnings, "{text}");
+    }
+}
+
+#[test]
+fn an_address_with_a_zone_in_the_column_for_ipv6_is_only_a_warning() {
+    let text = "Hostname,IPv4,IPv6\npc,10.0.0.6,fe80::1%eth0 fd00::6\n";
+    let (hosts, warnings) = read(FileFormat::Csv, text);
+    assert_eq!(hosts, ["10.0.0.6 pc ", "fd00::6 pc "]);
+    assert_eq!(warnings, ["these fields are not imported: `ipv6`"]);
+}

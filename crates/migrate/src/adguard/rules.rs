@@ -51,7 +51,12 @@ pub(super) fn add<'a>(
         let why = match Rule::parse(text) {
             Ok(rule) if !rule.is_positive() => Some(WhyLeftOut::OtherRecord),
             Ok(rule) if exceptions.cancel(&rule) => Some(WhyLeftOut::Disabled),
-            Ok(rule) => rule.add(*line, &answers, records),
+            Ok(rule) => {
+                if rule.has_exceptions {
+                    records.leave_out(*line, text, WhyLeftOut::Exceptions);
+                }
+                rule.add(*line, &answers, records)
+            }
             Err(why) => Some(why),
         };
         if let Some(why) = why {
@@ -118,6 +123,8 @@ struct Rule<'a> {
     is_bad: bool,
     /// `important`: only an important exception cancels it.
     is_important: bool,
+    /// `denyallow`: it does not apply to some domains.
+    has_exceptions: bool,
 }
 
 /// The names that a rule matches.
@@ -184,6 +191,7 @@ impl<'a> Rule<'a> {
             is_exception: exception.is_some(),
             is_bad: modifier("badfilter").is_some(),
             is_important: modifier("important").is_some(),
+            has_exceptions: modifier("denyallow").is_some(),
         })
     }
 

@@ -2,9 +2,10 @@
 
 use std::str::FromStr;
 
-use hosts::format::{FileFormat, Invalid, ParseFault, parse, parse_within, plain_text};
+use hosts::format::{FileFormat, Invalid, ParseFault, Place, parse, parse_within, plain_text};
 use hosts::memory::ImportRoom;
 
+use super::{ContentError, Note};
 use crate::limits::DETECTED_BYTES_MAX;
 use crate::text::statements;
 use crate::{Program, UnknownProgram, names_first};
@@ -94,6 +95,20 @@ pub(super) fn has_no_host(file: &[u8]) -> bool {
     };
     let text = plain_text(file.get(..DETECTED_BYTES_MAX).unwrap_or(file));
     text.is_ok_and(|text| !statements(&text).any(is_host))
+}
+
+/// The error for a file of no format. `first` is about its first line; a line that `--from` makes valid is named instead.
+pub(super) fn unknown(file: &[u8], first: Note) -> ContentError {
+    let text = plain_text(file.get(..DETECTED_BYTES_MAX).unwrap_or(file)).ok();
+    let line = text.and_then(|text| names_first::line_with_short_names(&text));
+    ContentError::UnknownFormat(match line {
+        Some(line) => Note::new(
+            Place::line(line),
+            &first.reason,
+            names_first::SHORT_NAMES.to_owned(),
+        ),
+        None => first,
+    })
 }
 
 /// Whether a file is XLSX, ODS or XLS: by its container, and the name of a part in that.

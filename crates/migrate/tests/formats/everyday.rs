@@ -253,3 +253,176 @@ fn a_rule_of_coredns_or_blocky_is_imported_or_names_what_to_add() {
         &[(unused, &[], &["2: home: example.org: it is a rule"])],
     );
 }
+
+/// The records of a file, and the messages about what is left out.
+fn records_and_listed(text: &str) -> (Vec<String>, Vec<String>) {
+    let content = read(text).unwrap();
+    let records = content
+        .records
+        .iter()
+        .map(|it| format!("{} {}", it.name(), it.data));
+    let listed = content
+        .summary
+        .omitted
+        .shown
+        .into_iter()
+        .map(|it| it.message);
+    (records.collect(), listed.collect())
+}
+
+#[test]
+fn a_rewrite_of_blocky_to_a_mapped_domain_gives_a_wildcard() {
+    for (target, address) in [
+        ("ex.lan", "10.0.0.1"),
+        ("a.ex.lan", "10.0.0.1"),
+        ("nas.ex.lan", "10.0.0.2"),
+    ] {
+        let (mut records, listed) = records_and_listed(&format!(
+            "customDNS:\n  rewrite:\n    home.lan: {target}\n  mapping:\n    ex.lan: 10.0.0.1\n    nas.ex.lan: 10.0.0.2\n"
+        ));
+        records.retain(|it| it.starts_with("*.home.lan"));
+        assert_eq!(records, [format!("*.home.lan {address}")]);
+        assert_eq!(listed, [""; 0]);
+    }
+}
+
+#[test]
+fn several_short_names_need_the_name_of_the_format() {
+    const WAY_OUT: &str =
+        "need dots: if each word is a name, import the file with `--from names-first`";
+    let Err(ContentError::UnknownFormat(note)) =
+        read("tv.lan 10.0.0.7\nnas files 10.0.0.5\npc desk 10.0.0.6\n")
+    else {
+        panic!("the format was guessed");
+    };
+    assert!(
+        note.place.line == 2 && note.message.contains(WAY_OUT),
+        "{note:?}"
+    );
+    let one = "tv.lan 10.0.0.7\npc desk 10.0.0.6\n";
+    assert!(records_and_listed(one).1[0].contains(WAY_OUT));
+    let options = Options {
+        from: "names-first".parse().ok(),
+        ..Options::default()
+    };
+    let text = format!("{one}Living Room TV\t10.0.0.8\nset host-name a.lan inet 10.0.0.9\n");
+    let content = Content::read("-", text.into(), options).unwrap();
+    let hosts = read("10.0.0.7 tv.lan\n10.0.0.6 pc desk\n").unwrap().bytes;
+    let words = |bytes| str::from_utf8(bytes).unwrap().split_whitespace();
+    assert!(words(&content.bytes).eq(words(&hosts)));
+    assert_eq!(content.summary.omitted.total, 2);
+}
+
+#[test]
+fn names_before_addresses_ignore_case_and_may_have_both_families() {
+    crate::check(
+        Program::NamesFirst,
+        &[
+            ("NAS.lan nas 10.0.0.7", &["10.0.0.7 nas.lan nas"], &[]),
+            (
+                "pc.lan 10.0.0.6 fd00::6",
+                &["10.0.0.6 pc.lan", "fd00::6 pc.lan"],
+                &[],
+            ),
+        ],
+    );
+}
+
+#[test]
+fn the_ttls_of_addresses_cause_one_warning() {
+    for (text, lines) in [
+        (
+            "$ORIGIN lan.\na A 10.0.0.1\nb 3600 IN A 10.0.0.2\nc 60 A 10.0.0.3",
+            &[3][..],
+        ),
+        (
+            "$ORIGIN lan.\n* 60 A 10.0.0.1\nb 60 TXT b\na A 10.0.0.1",
+            &[],
+        ),
+        (
+            "local-data: \"a.lan A 10.0.0.1\"\nlocal-data: \"b.lan 300 A 10.0.0.2\"",
+            &[2],
+        ),
+        (
+            "/ip dns static\nadd address=10.0.0.1 name=a.lan ttl=5m",
+            &[2],
+        ),
+        (
+            "host-record=a.lan,10.0.0.1\nhost-record=b.lan,10.0.0.2,300",
+            &[2],
+        ),
+    ] {
+        let warnings = read(text).unwrap().warnings.shown;
+        let found: Vec<_> = warnings.iter().map(|it| it.place.line).collect();
+        assert_eq!(found, lines, "{text}");
+        assert!(warnings.iter().all(|it| it.message.contains("--ttl")));
+    }
+}
+
+#[test]
+fn the_exceptions_of_an_adguard_rule_are_listed() {
+    let (records, listed) = records_and_listed(
+        "schema_version: 29\nuser_rules:\n  - '||da.lan^$dnsrewrite=10.0.0.4,denyallow=x.da.lan'\n",
+    );
+    assert_eq!(records, ["*.da.lan 10.0.0.4"]);
+    assert!(
+        matches!(&listed[..], [one] if one.contains("its exceptions")),
+        "{listed:?}"
+    );
+}
+
+#[test]
+fn the_hint_for_pasted_records_keeps_their_names() {
+    let text = "nas.lan A 10.0.0.5\nwww.lan CNAME nas.lan\n";
+    let (_, message) = crate::rejected(Program::Zone, text);
+    assert!(message.ends_with("`nas.lan`, `$ORIGIN .`"), "{message}");
+    let (hosts, _) = crate::read(Program::Zone, format!("$ORIGIN .\n{text}"));
+    assert_eq!(hosts, ["10.0.0.5 nas.lan www.lan"]);
+}
+
+#[test]
+fn a_template_that_never_answers_is_listed() {
+    let template = |head: &str, option: &str, address: &str| {
+        format!("template {head} {{\n{option}\nanswer \"{{{{ .Name }}}} 60 IN A {address}\"\n}}\n")
+    };
+    let only_b = "match ^b[.]a[.]lan[.]$";
+    let falls = format!("{only_b}\nfallthrough");
+    for (earlier, head, option, why) in [
+        (
+            Some(("IN A a.lan", "")),
+            "IN A x.a.lan",
+            "",
+            Some("an earlier"),
+        ),
+        (
+            Some(("ANY ANY a.lan", "")),
+            "IN A a.lan",
+            "",
+            Some("an earlier"),
+        ),
+        (
+            Some(("IN A a.lan", only_b)),
+            "IN A x.a.lan",
+            "",
+            Some("an earlier"),
+        ),
+        (Some(("IN A a.lan", &falls)), "IN A x.a.lan", "", None),
+        (Some(("IN A x.a.lan", "")), "IN A a.lan", "", None),
+        (Some(("IN AAAA a.lan", "")), "IN A a.lan", "", None),
+        (None, "IN A ex.lan", only_b, Some("outside the zones")),
+        (None, "IN A a.org", "", Some("outside the zones")),
+        (None, "CH A a.lan", "", Some("its class")),
+        (None, "IN A a.lan", "rcode NXDOMAIN", Some("it blocks")),
+    ] {
+        let earlier = earlier.map(|(head, option)| template(head, option, "10.0.0.2"));
+        let last = template(head, option, "10.0.0.3");
+        let text = format!("lan:53 {{\n{}{last}}}\n", earlier.unwrap_or_default());
+        let (hosts, listed) = crate::read(Program::CoreDns, &text);
+        let is_imported = hosts.iter().any(|it| it.starts_with("10.0.0.3"));
+        assert_eq!(is_imported, why.is_none(), "{text}");
+        assert!(
+            why.is_none_or(|why| listed.iter().any(|it| it.contains(why))),
+            "{text}"
+        );
+    }
+}

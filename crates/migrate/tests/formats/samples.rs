@@ -103,7 +103,7 @@ const SAMPLES: [(Program, &str, &[&str], &[&str]); 12] = [
         &[
             "15: local-data: \"home.lan. IN MX 10 nas.home.lan.\": a hosts file has only",
             "16: local-data: 'nas.home.lan. IN TXT \"files; photos\"': a hosts file has only",
-            "17: 192.168.1.10 *.apps.home.lan.: a hosts file has no wildcards",
+            "17: local-data: \"*.apps.home.lan. IN A 192.168.1.10\": the program never gives this answer",
             "20: 192.168.1.99 old.home.lan: a hosts file has only names and addresses",
             "22: local-zone: \"camera.home.lan\" redirect: only the name itself was imported",
             "24: local-zone: \"ads.example.net\" always_nxdomain: it blocks a name",

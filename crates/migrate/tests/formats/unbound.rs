@@ -32,7 +32,7 @@ fn other_records_are_listed() {
         ),
         (
             "local-data: \"*.lan. A 10.0.0.5\"",
-            "3: 10.0.0.5 *.lan.: a hosts file has no wildcards",
+            "3: local-data: \"*.lan. A 10.0.0.5\": the program never gives this answer",
         ),
         ("local-data: \"b.lan A\"", "3: b.lan: ``"),
         (
