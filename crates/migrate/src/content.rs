@@ -125,8 +125,8 @@ pub struct Content {
     lines: Option<Vec<Place>>,
     /// The original file, if it has aliases or reverse names: what they become depends on the existing hosts and records.
     unresolved: Option<(Program, Vec<u8>, Options)>,
-    /// Whether it has aliases or reverse names whose targets may be among the existing hosts.
-    has_unknown_targets: bool,
+    /// Why an exact import rejects it.
+    exact_error: Option<ContentError>,
     /// The fields whose keys its records lack; `None` unless it is JSON that lists the records, possibly none.
     absent_of_records: Option<Absent>,
     /// The fields whose columns its hosts lack.
@@ -349,7 +349,7 @@ impl Content {
             take: Take::Hosts,
             lines: None,
             unresolved: None,
-            has_unknown_targets: false,
+            exact_error: None,
             absent_of_records: None,
             absent: parsed
                 .rows
@@ -380,11 +380,20 @@ impl Content {
         }
     }
 
+    /// The same file, if it can be imported in this mode.
+    ///
+    /// # Errors
+    /// The import is exact, and the file of another program has invalid entries that are not skipped: the import would delete
+    /// their hosts and records.
+    pub fn for_mode(mut self, mode: ConflictMode) -> Result<Self, ContentError> {
+        let error = self.exact_error.take().filter(|_| mode.is_exact());
+        error.map_or(Ok(self), Err)
+    }
+
     /// Whether [`Self::beside`] needs the existing hosts, besides the existing records.
     pub fn needs_hosts(&self, mode: ConflictMode) -> bool {
         // An exact import of hosts deletes those that are not in the file.
-        self.unresolved.is_some()
-            && (self.take == Take::Records || (self.has_unknown_targets && !mode.is_exact()))
+        self.unresolved.is_some() && (self.take == Take::Records || !mode.is_exact())
     }
 
     /// The fields that existing hosts keep, and that an earlier version would clear.
@@ -454,7 +463,7 @@ impl Content {
         }
         let existing = Existing {
             hosts: existing,
-            may_change: mode != ConflictMode::Strict,
+            mode,
         };
         let unreadable = |(line, fault)| {
             let format = ImportFormat::Program(program).words();
@@ -464,11 +473,11 @@ impl Content {
         let mut migrated =
             crate::read_part(program, &file, existing, options, room).map_err(unreadable)?;
         let may_repeat_hosts = migrated.has_reverse_records && options.take == Take::All;
-        let has_unknown_targets = migrated.has_unknown_targets() || may_repeat_hosts;
         let records = match options.take {
             Take::Hosts => Vec::new(),
             Take::Records | Take::All => migrated.take_records().map_err(unreadable)?,
         };
+        migrated.change_aliases(existing, &records);
         // This is the format of `record export`, in which no line is foreign.
         let invalid_records = match (options.take, program) {
             (Take::Records, Program::Zone) => skipped(invalid_lines(&mut migrated), options)?,
@@ -532,7 +541,12 @@ impl Content {
             content.summary.hosts += by_id.len();
         }
         content.lines = Some(lines);
-        content.has_unknown_targets = has_unknown_targets;
+        let shown = migrated.invalid().take(LISTED_MAX);
+        let invalid_entries = Notes {
+            shown: shown.map(|entry| omitted(entry, options.take)).collect(),
+            total: migrated.invalid().count(),
+        };
+        content.exact_error = skipped(invalid_entries, options).err();
         content.unresolved =
             (migrated.has_aliases || may_repeat_hosts).then_some((program, file, options));
         Ok(content)
@@ -611,7 +625,7 @@ fn omitted(LeftOut { line, record, why }: &LeftOut, take: Take) -> Note {
         WhyLeftOut::InvalidRecord(_) => "INVALID_RECORD",
         WhyLeftOut::NotAlone(_) => "CNAME_CONFLICT",
         WhyLeftOut::Disabled => "DISABLED",
-        WhyLeftOut::Exists | WhyLeftOut::ReverseOfHost => "EXISTS",
+        WhyLeftOut::Exists | WhyLeftOut::OtherTarget | WhyLeftOut::ReverseOfHost => "EXISTS",
         _ => "NOT_SUPPORTED",
     };
     let why = match take {
@@ -623,12 +637,7 @@ fn omitted(LeftOut { line, record, why }: &LeftOut, take: Take) -> Note {
 
 /// Takes the invalid lines out of those that are left out.
 fn invalid_lines(migrated: &mut Migrated) -> Notes {
-    let is_invalid = |one: &mut LeftOut| {
-        matches!(
-            one.why,
-            WhyLeftOut::Invalid(_) | WhyLeftOut::InvalidRecord(_) | WhyLeftOut::Syntax(_)
-        )
-    };
+    let is_invalid = |one: &mut LeftOut| one.why.is_invalid();
     let lines: Vec<_> = migrated.left_out.extract_if(.., is_invalid).collect();
     migrated.left_out_total -= lines.len();
     let shown = lines

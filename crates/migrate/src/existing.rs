@@ -5,22 +5,52 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use hosts::format::{Place, Row};
 use hosts::limits::ALIASES_MAX;
-use hosts::{Address, Aliases, Host, Hostname, RecordType};
+use hosts::{Address, Aliases, ConflictMode, Host, Hostname, RecordType};
 
+use crate::changed_aliases::ChangedAliases;
 use crate::limits::ALIAS_NAMES_MAX;
 use crate::records::{Alias, AliasesOf, Records, reverse_address};
 
 /// The hosts that exist before an import.
-#[derive(Copy, Clone, Debug, Default)]
+#[derive(Copy, Clone, Debug)]
 pub struct Existing<'a> {
     /// The hosts and the records. Disabled hosts are not targets of aliases, and the name of a
     /// CNAME does not become an alias.
     pub hosts: &'a [Host],
-    /// Whether they may get further aliases. If not, the aliases become new hosts with the same address.
-    pub may_change: bool,
+    /// What the import does with them.
+    pub mode: ConflictMode,
+}
+
+impl Default for Existing<'_> {
+    fn default() -> Self {
+        Self {
+            hosts: &[],
+            mode: ConflictMode::Skip,
+        }
+    }
 }
 
 impl<'a> Existing<'a> {
+    /// Whether the hosts may get further aliases. If not, the aliases become new hosts with the same address.
+    fn may_change(self) -> bool {
+        self.mode != ConflictMode::Strict
+    }
+
+    /// Whether an existing alias or CNAME record gets the target of the file.
+    pub(crate) const fn retargets(self) -> bool {
+        matches!(
+            self.mode,
+            ConflictMode::Move | ConflictMode::Replace | ConflictMode::ReplaceLine
+        )
+    }
+
+    /// The target of each CNAME record.
+    pub(crate) fn cname_targets(self) -> BTreeMap<&'a Hostname, Hostname> {
+        self.records(RecordType::CNAME)
+            .filter_map(|row| Some((&row.hostname, row.record()?.target()?)))
+            .collect()
+    }
+
     /// The records of a type, without wildcards.
     fn records(self, kind: RecordType) -> impl Iterator<Item = &'a Host> {
         let is_wanted = move |row: &&Host| row.data.kind() == kind && !row.data.is_wildcard();
@@ -46,10 +76,7 @@ impl<'a> Existing<'a> {
 
     /// Takes out the aliases that exist as CNAME records with the same target.
     pub(crate) fn take_cnames(self, aliases: &mut Vec<Alias>) -> Vec<Alias> {
-        let targets: BTreeMap<_, _> = self
-            .records(RecordType::CNAME)
-            .filter_map(|row| Some((&row.hostname, row.record()?.target()?)))
-            .collect();
+        let targets = self.cname_targets();
         aliases
             .extract_if(.., |alias| targets.get(&alias.name) == Some(&alias.target))
             .collect()
@@ -72,7 +99,12 @@ impl<'a> Existing<'a> {
     /// ids. Aliases that such a host cannot take are added to `records`.
     ///
     /// A host that already has its aliases is returned, too, so that a repeated import is the same request.
-    pub(crate) fn resolve(self, aliases_of: &mut AliasesOf, records: &mut Records) -> Vec<Row> {
+    pub(crate) fn resolve(
+        self,
+        aliases_of: &mut AliasesOf,
+        changes: &ChangedAliases,
+        records: &mut Records,
+    ) -> Vec<Row> {
         let mut taken = BTreeSet::new();
         for host in self.hosts {
             taken.extend(host.names().map(|name| (&host.data, name)));
@@ -92,7 +124,8 @@ impl<'a> Existing<'a> {
             .iter()
             .filter(|host| host.enabled && !host.is_record())
         {
-            let found = leading_to(host, aliases_of);
+            let stays = |name: &&Hostname| !(self.retargets() && changes.leaves(name, host.id));
+            let found = leading_to(host.names().filter(stays).collect(), aliases_of);
             let Some(line) = found.iter().map(|alias| alias.line).min() else {
                 continue;
             };
@@ -111,13 +144,13 @@ impl<'a> Existing<'a> {
                 if !taken.insert((&host.data, name)) || records.has(&address, name.as_str()) {
                     continue;
                 }
-                if self.may_change && aliases.len() < ALIASES_MAX {
+                if self.may_change() && aliases.len() < ALIASES_MAX {
                     aliases.push(name.clone());
                 } else {
                     records.host(*line, &address, &[name.as_str()], None);
                 }
             }
-            if self.may_change {
+            if self.may_change() {
                 let aliases = Aliases::new(aliases).expect("aliases are added up to the maximum");
                 let mut fields = host.fields.clone();
                 fields.aliases = aliases;
@@ -136,8 +169,7 @@ impl<'a> Existing<'a> {
 }
 
 /// The aliases of the names of a host, and the aliases of those, in the order of the file.
-fn leading_to<'a>(host: &'a Host, aliases_of: &'a AliasesOf) -> Vec<&'a Alias> {
-    let mut targets: Vec<&Hostname> = host.names().collect();
+fn leading_to<'a>(mut targets: Vec<&'a Hostname>, aliases_of: &'a AliasesOf) -> Vec<&'a Alias> {
     let mut visited = BTreeSet::new();
     let mut found = Vec::new();
     while let Some(target) = targets.pop() {

@@ -92,6 +92,9 @@ pub enum WhyLeftOut {
     /// An alias that exists in the form that the import does not write.
     #[error("it exists already, as an alias of its target or as a CNAME record")]
     Exists,
+    /// An alias that exists with another target, which the import keeps.
+    #[error("the name exists with another target: `import --conflict move` gives it this one")]
+    OtherTarget,
     /// A reverse name that the nodes derive from a host.
     #[error("an existing host gives this reverse name already")]
     ReverseOfHost,
@@ -122,6 +125,14 @@ impl From<InvalidHostname> for WhyLeftOut {
 }
 
 impl WhyLeftOut {
+    /// Whether the entry is wrong, and not only of a kind that is not imported.
+    pub(crate) const fn is_invalid(&self) -> bool {
+        matches!(
+            self,
+            Self::Invalid(_) | Self::InvalidRecord(_) | Self::Syntax(_)
+        )
+    }
+
     /// The reason if DNS records are imported, too, so that the limits of a hosts file are not the cause.
     pub(crate) fn beside_records(&self) -> String {
         let words = match self {

@@ -12,6 +12,7 @@
 mod adguard;
 mod archive;
 mod blocky;
+mod changed_aliases;
 mod config_xml;
 mod content;
 mod corefile;

@@ -12,9 +12,10 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use hosts::format::{ParseFault, Place, Row};
 use hosts::limits::{ALIASES_MAX, COMMENT_BYTES_MAX, IMPORT_ROWS_MAX, RECORDS_MAX};
 use hosts::memory::ImportRoom;
-use hosts::{Address, Aliases, Comment, Host, HostFields, Hostname};
+use hosts::{Address, Aliases, Comment, ConflictMode, Host, HostFields, Hostname};
 
 use self::dns::{Attributes, Candidate, Entry};
+use crate::changed_aliases::ChangedAliases;
 use crate::existing::Existing;
 pub(crate) use crate::left_out::{LeftOut, WhyLeftOut};
 use crate::limits::{ALIAS_NAMES_MAX, INVALID_MAX, LEFT_OUT_MAX, NAMES_MAX, RECORD_CHARS_MAX};
@@ -37,6 +38,7 @@ pub struct Migrated {
     /// The first line that gives a host a TTL, which is not imported.
     pub(crate) host_ttl: Option<u32>,
     pub(crate) has_aliases: bool,
+    pub(crate) changed_aliases: ChangedAliases,
     /// Whether it has reverse names that none of its hosts has.
     pub(crate) has_reverse_records: bool,
     candidates: Vec<Candidate>,
@@ -48,12 +50,6 @@ impl Migrated {
         let mut kinds = Kinds::default();
         let left_out = self.left_out.iter();
         left_out.filter(move |record| kinds.count(&record.why) <= max)
-    }
-
-    /// Whether an alias is left out because no host has its target.
-    pub fn has_unknown_targets(&self) -> bool {
-        let mut left_out = self.left_out.iter();
-        left_out.any(|record| matches!(record.why, WhyLeftOut::UnknownTarget(_)))
     }
 }
 
@@ -385,6 +381,23 @@ impl Records {
         for alias in existing.take_cnames(&mut self.aliases) {
             self.cname(alias, WhyLeftOut::Exists);
         }
+        let keeps_targets = take != Take::Records && existing.mode == ConflictMode::Skip;
+        let cnames = existing.cname_targets();
+        let (mut changed_aliases, mut of_records) = (ChangedAliases::default(), Vec::new());
+        if keeps_targets || (take != Take::Records && existing.retargets()) {
+            // A CNAME record stays one, whatever its target is now.
+            of_records.extend(
+                self.aliases
+                    .extract_if(.., |it| cnames.contains_key(&it.name)),
+            );
+            changed_aliases = ChangedAliases::find(&self.aliases, existing, |address, name| {
+                self.owners.contains_key(&(address, name.clone()))
+            });
+            let stays = |it: &mut Alias| keeps_targets && changed_aliases.is_outdated(&it.name);
+            for alias in self.aliases.extract_if(.., stays).collect::<Vec<_>>() {
+                self.other_target(&alias);
+            }
+        }
         let (mut unknown, changed) = if take == Take::Records {
             for alias in existing.take_aliases(&mut self.aliases) {
                 let record = format!("{} {}", alias.name, alias.target);
@@ -393,13 +406,21 @@ impl Records {
             (std::mem::take(&mut self.aliases), Vec::new())
         } else {
             let mut unknown = self.resolve_aliases();
-            let changed = existing.resolve(&mut unknown, &mut self);
+            let changed = existing.resolve(&mut unknown, &changed_aliases, &mut self);
             (unknown.into_values().flatten().collect(), changed)
         };
+        unknown.append(&mut of_records);
         self.complete_targets(&mut unknown, existing);
         for alias in unknown {
-            let why = WhyLeftOut::UnknownTarget(alias.target.to_string());
-            self.cname(alias, why);
+            match cnames.get(&alias.name) {
+                Some(target) if *target == alias.target => self.cname(alias, WhyLeftOut::Exists),
+                Some(_) if keeps_targets => self.other_target(&alias),
+                Some(_) => self.cname(alias, WhyLeftOut::OtherTarget),
+                None => {
+                    let why = WhyLeftOut::UnknownTarget(alias.target.to_string());
+                    self.cname(alias, why);
+                }
+            }
         }
         if let Some(rejected) = self.rejected.take() {
             return Err(rejected);
@@ -434,6 +455,7 @@ impl Records {
             reservation: self.reservation,
             host_ttl: self.host_ttl,
             has_aliases,
+            changed_aliases,
             has_reverse_records,
             candidates,
         };
@@ -464,6 +486,12 @@ impl Records {
         self.leave_out(alias.line, &record, why);
         self.attributes = alias.attributes;
         self.instead(alias.name.as_str(), "CNAME", alias.target.as_str());
+    }
+
+    /// Leaves out an alias whose name keeps its present target.
+    fn other_target(&mut self, alias: &Alias) {
+        let record = format!("{} {}", alias.name, alias.target);
+        self.leave_out(alias.line, &record, WhyLeftOut::OtherTarget);
     }
 
     /// Adds a name to a host, unless a host with the same address has it.

@@ -99,6 +99,12 @@ impl Step<'_> {
                              a host to keep its address"
                         );
                         warnings.push(("HIDES_WILDCARD", message));
+                    } else if let Some(family) = self.lost_family(name, &rows, &wildcard) {
+                        let message = format!(
+                            "{name} exists now, so {wildcard} no longer gives it an {family} address. Add {name} as a \
+                             host with an {family} address to keep one"
+                        );
+                        warnings.push(("HIDES_WILDCARD", message));
                     }
                 }
                 None if !row.data.kind().gives_address()
@@ -121,6 +127,23 @@ impl Step<'_> {
             }
         }
         warnings
+    }
+
+    /// The address family that a new name with `rows` lacks, and had from `wildcard`. A CNAME is meant to answer as its target.
+    fn lost_family(
+        self,
+        name: &str,
+        rows: &[&Arc<Host>],
+        wildcard: &RecordName,
+    ) -> Option<&'static str> {
+        let has = |rows: &[&Arc<Host>], kind| rows.iter().any(|row| row.data.kind() == kind);
+        let covering = self.after.wildcard_of(wildcard.hostname.as_str());
+        let mut families = [(RecordType::A, "IPv4"), (RecordType::AAAA, "IPv6")].into_iter();
+        let (_, family) = families.find(|(kind, _)| has(&covering, *kind) && !has(rows, *kind))?;
+        let is_lost = !has(rows, RecordType::CNAME)
+            && !(self.is_leased)(name)
+            && self.before.hiding_row(name).is_none();
+        is_lost.then_some(family)
     }
 
     /// The records that no longer lead to an address through one of the `lost` names, also by way of CNAME records.

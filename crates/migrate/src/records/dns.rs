@@ -10,7 +10,7 @@ use hosts::limits::RECORDS_MAX;
 use hosts::{Comment, HostFields, Hostname, RecordName, RecordType, Ttl};
 
 use super::{Migrated, Records};
-use crate::{WhyLeftOut, unreadable};
+use crate::{LeftOut, WhyLeftOut, unreadable};
 
 /// The optional fields of the entry that is being read.
 #[derive(Clone, Debug, Default)]
@@ -143,6 +143,15 @@ impl Migrated {
     /// Whether some entries that are left out are valid records.
     pub fn has_records(&self) -> bool {
         self.candidates.iter().any(|one| one.record.is_ok())
+    }
+
+    /// The invalid entries among those left out. One that is invalid as a host may be a valid record.
+    pub(crate) fn invalid(&self) -> impl Iterator<Item = &LeftOut> {
+        let valid = self.candidates.iter().filter(|one| one.record.is_ok());
+        let valid: BTreeSet<_> = valid.filter_map(|one| one.entry.listed).collect();
+        let entries = self.left_out.iter().enumerate();
+        let invalid = entries.filter(move |(at, it)| it.why.is_invalid() && !valid.contains(at));
+        invalid.map(|(_, entry)| entry)
     }
 
     /// Takes the records, in the order of the file. Their entries are no longer left out, unless a part is invalid.

@@ -1,7 +1,7 @@
 //! Aliases whose targets are existing hosts.
 
 use hosts::limits::ALIASES_MAX;
-use hosts::{Address, Aliases, Host, HostFields, Hostname, Revision, Timestamp};
+use hosts::{Address, Aliases, ConflictMode, Host, HostFields, Hostname, Revision, Timestamp};
 use migrate::{Existing, Migrated};
 
 use crate::listed;
@@ -26,7 +26,11 @@ fn host(line: &str) -> Host {
 /// The changed hosts, the new ones, and what is left out.
 fn read(text: &str, hosts: &[Host], may_change: bool) -> [Vec<String>; 3] {
     let program = migrate::detect(text.as_bytes()).unwrap();
-    let existing = Existing { hosts, may_change };
+    let mode = match may_change {
+        true => ConflictMode::Skip,
+        false => ConflictMode::Strict,
+    };
+    let existing = Existing { hosts, mode };
     let migrated = migrate::read_beside(program, text.as_bytes(), existing).unwrap();
     let (new, left_out) = listed(&migrated);
     let mut only_changed = Migrated::default();

@@ -9,10 +9,10 @@ use hosts::{
     Address, Aliases, Command, Comment, ConflictMode, Decision, Host, HostFields, Hostname,
     ImportRow, Projection, RequestId, Revision, Stamp, Tag, Tags, Timestamp, decide,
 };
-use migrate::{Content, Options, Take};
+use migrate::{Content, ContentError, Options, Take};
 use test_support::{SeededRng, seed};
 
-use ConflictMode::{Exact, Replace, Skip};
+use ConflictMode::{Exact, Move, Replace, Skip};
 
 const NOW: Timestamp = Timestamp::from_millis(1_795_197_600_000);
 
@@ -140,6 +140,119 @@ fn a_reverse_zone_adds_only_the_names_that_no_existing_host_gives() {
             format!("{first}{others}"),
             "{take:?} {mode:?}"
         );
+    }
+}
+
+/// The hosts with their names, and the records.
+fn lines(cluster: &Cluster) -> String {
+    let line = |row: &HostFields| {
+        let names: Vec<_> = row.names().map(Hostname::as_str).collect();
+        format!("{} {}", names.join(" "), row.data)
+    };
+    let lines: Vec<_> = cluster.rows().iter().map(line).collect();
+    lines.join(", ")
+}
+
+const TWO_HOSTS: &str = "host-record=a,10.0.0.1\nhost-record=b,10.0.0.2\n";
+
+#[test]
+fn an_alias_gets_its_new_target_unless_existing_names_are_skipped() {
+    let targets = [
+        ("a", "a www w2 10.0.0.1, b 10.0.0.2"),
+        ("b", "a 10.0.0.1, b www w2 10.0.0.2"),
+        ("ex.org", "a 10.0.0.1, b 10.0.0.2, w2 www., www ex.org."),
+    ];
+    for hosts in ["", TWO_HOSTS] {
+        let file = |target| format!("{hosts}cname=www,{target}\ncname=w2,www\n");
+        for (old, before) in targets {
+            for (new, after) in targets {
+                for mode in [Skip, Move, Replace] {
+                    let case = format!("{hosts}{old} to {new}, {mode:?}");
+                    let mut cluster = Cluster::default();
+                    cluster.import("-", TWO_HOSTS, Skip);
+                    cluster.import("-", file(old), Skip);
+                    assert_eq!(lines(&cluster), before, "{case}");
+                    cluster.import("-", file(new), mode);
+                    let expected = match (mode, old) {
+                        (Skip, _) => before.to_owned(),
+                        (_, "ex.org") => before.replace("ex.org", new),
+                        _ => after.to_owned(),
+                    };
+                    assert_eq!(lines(&cluster), expected, "{case}");
+                    assert!(!cluster.import("-", file(new), mode), "{case}");
+                }
+            }
+        }
+    }
+}
+
+#[test]
+fn an_alias_that_keeps_its_target_is_listed() {
+    for old in ["a", "ex.org"] {
+        let mut cluster = Cluster::default();
+        cluster.import("-", format!("{TWO_HOSTS}cname=www,{old}\n"), Skip);
+        let rows = cluster.0.hosts().chain(cluster.0.records());
+        let existing: Vec<_> = rows.map(|row| Host::clone(row)).collect();
+        let content = Content::read("-", b"cname=www,b\n".into(), Options::default()).unwrap();
+        let omitted = content.beside(&existing, Skip).unwrap().summary.omitted;
+        assert_eq!(omitted.total, 1);
+        let message = &omitted.shown[0].message;
+        assert!(
+            message.starts_with("`www b`: the name exists with another target"),
+            "{message}"
+        );
+    }
+}
+
+#[test]
+fn a_host_that_moves_gets_and_loses_aliases_and_keeps_its_fields() {
+    let mut cluster = Cluster::default();
+    let csv = "ip,name,aliases,tags\n10.0.0.1,a,own www,home\n10.0.0.2,b,,\n";
+    cluster.import("a.csv", csv, Skip);
+    let file = "host-record=a,10.0.0.11\ncname=www,b\ncname=new,a\n";
+    cluster.import("-", file, Move);
+    assert_eq!(lines(&cluster), "a own new 10.0.0.11, b www 10.0.0.2");
+    assert_eq!(cluster.rows()[0].tags.iter().count(), 1);
+}
+
+#[test]
+fn a_host_keeps_an_alias_whose_new_record_is_not_imported() {
+    let mut cluster = Cluster::default();
+    cluster.import("-", "10.0.0.1 a www\n", Skip);
+    assert!(!cluster.run(&cluster.command("-", b"cname=www,ex.org\n", Take::Hosts, Move)));
+}
+
+#[test]
+fn an_exact_import_rejects_invalid_entries_unless_they_are_skipped() {
+    let read = |text: &str, take, invalid, mode| {
+        let from = None;
+        let content = Content::read(
+            "-",
+            text.into(),
+            Options {
+                from,
+                invalid,
+                take,
+            },
+        );
+        content.unwrap().for_mode(mode)
+    };
+    for take in [Take::All, Take::Hosts] {
+        for text in [
+            "nas.lan 10.0.0.5\npc.lan 10.0.0.256\ntv.lan 10.0.0.7\n",
+            "$ORIGIN lan.\npc A 10.0.0.6.\nnas A 10.0.0.5\n",
+        ] {
+            let Err(ContentError::Invalid { lines, .. }) = read(text, take, Invalid::Reject, Exact)
+            else {
+                panic!("{text}");
+            };
+            assert_eq!((lines.total, lines.shown[0].place.line), (1, 2), "{text}");
+            assert!(read(text, take, Invalid::Skip, Exact).is_ok(), "{text}");
+            assert!(read(text, take, Invalid::Reject, Replace).is_ok(), "{text}");
+        }
+        let valid =
+            "host-record=a.lan,10.0.0.1\nserver=/corp/10.1.1.1\nptr-record=_http._tcp.lan,a.lan\n";
+        assert!(read(valid, take, Invalid::Reject, Exact).is_ok());
     }
 }
 

@@ -174,7 +174,8 @@ async fn read(
     };
     let name = options.name.clone().unwrap_or_else(|| "the file".into());
     let shown = escaped(&name);
-    let job = move || Content::read_within(&name, file, reading, room);
+    let job =
+        move || Content::read_within(&name, file, reading, room).and_then(|it| it.for_mode(mode));
     let content = convert(call, &shown, turn, job).await?;
     if !content.needs_records(mode) {
         return Ok(content);

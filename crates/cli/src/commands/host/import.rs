@@ -67,6 +67,7 @@ pub(in crate::commands) async fn run(
         true => ConflictMode::Exact,
         false => conflict.into(),
     };
+    content = content.for_mode(mode).map_err(refused)?;
     let existing = existing_for(&content, mode, client).await?;
     if !existing.is_empty() {
         content = content.beside(&existing, mode).map_err(refused)?;

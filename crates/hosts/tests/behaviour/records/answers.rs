@@ -219,6 +219,12 @@ fn unexpected_effects_of_a_new_row_get_a_warning() {
         ("a.web.apps.lan A 10.0.0.8", hides),
         ("*.web.apps.lan A 10.0.0.8", hides),
         ("web.apps.lan A 10.0.0.8", ""),
+        (
+            "web.apps.lan AAAA fd00::8",
+            "HIDES_WILDCARD web.apps.lan exists now, so *.apps.lan no longer gives it an IPv4 address",
+        ),
+        ("db.apps.lan AAAA fd00::8", ""),
+        ("web.apps.lan CNAME nas.lan", ""),
         ("_acme-challenge.db.apps.lan TXT token", ""),
         ("_acme-challenge.apps.lan TXT token", ""),
         ("*.apps.lan AAAA fd00::9", ""),
