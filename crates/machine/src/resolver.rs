@@ -18,7 +18,7 @@ mod plan;
 mod report;
 pub(crate) mod switch;
 mod unbound;
-mod upstream;
+pub(crate) mod upstream;
 pub(crate) mod withdraw;
 
 pub use find::Kind;

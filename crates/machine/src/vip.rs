@@ -1,16 +1,20 @@
 //! The virtual addresses of this machine, which keepalived holds. Nothing here needs a node or a majority.
 
 mod admission;
+mod counters;
 mod dhcp;
 mod keepalived;
 mod mistakes;
+mod process;
 mod questions;
 mod rank;
 mod report;
 mod rounds;
 mod service;
+mod watchdog;
 
-pub use keepalived::{become_keepalived, run};
+pub use keepalived::run;
+pub use process::become_keepalived;
 pub use report::{VipAdded, VipRemoved};
 
 use crate::User;

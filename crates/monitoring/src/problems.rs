@@ -34,7 +34,7 @@ pub(crate) use leader::takes_part;
 pub use saved_hosts::SAVED_ON;
 pub(crate) use survey::Survey;
 pub(crate) use vacancies::{SITES_MAX, missing_site};
-pub use vip::{CLAIMED_RANK, VIP_STOPPED};
+pub use vip::{CLAIMED_RANK, FULL_RANK, VIP_HANGS, VIP_STOPPED};
 
 use crate::alarms::AlarmKind;
 use identity::uri_name::ClusterId;
@@ -96,7 +96,9 @@ enum Cause {
     VipHolders,
     VipUnanswered,
     VipClaimed,
+    VipLoss,
     VipUnfit,
+    VipLoop,
     VipUpstream,
     VipAlone,
     VipSites,

@@ -5,6 +5,7 @@
 //! | `FORMED` | the node belongs to a formed cluster; the lineage of its log | `formation` |
 //! | `FORMER` | the index of the last recovery or restore, and the members before it | `renew` |
 //! | `REMOVED` | the cluster has removed the node, so it does not start; not empty: another node has superseded it | this module |
+//! | `REVOKED` | the node has ended because members refuse its certificate; only `vip run` reads it | this module, `server::vip` |
 //! | `RESTORING/` | a restore is incomplete; it has the future `MEMBER` | `setup::restore` |
 //! | `STARTING` | a start is in its first minute | `server::start_mark` |
 //! | `MEMBER` | the place in the cluster, after `cluster init` or `cluster join` | `config::member_file` |
@@ -59,6 +60,9 @@ const FORMER_BYTES_MAX: usize = 64 << 10;
 /// Name of the marker of a node that its cluster has removed, in the data directory.
 pub const REMOVED: &str = "REMOVED";
 
+/// Name of the marker of a node whose certificate is revoked. A node that was off at its removal learns only that.
+pub const REVOKED: &str = "REVOKED";
+
 /// Name of the directory that marks an incomplete restore.
 pub(crate) const RESTORING: &str = "RESTORING";
 
@@ -99,7 +103,7 @@ pub const PKI: &str = "pki";
 pub(crate) const SAVED_HOSTS: &str = "saved-hosts-";
 
 /// What a node deletes when it leaves its cluster. Saved hosts stay, and the directory may have files of others, too.
-pub(crate) const ENTRIES: [&str; 17] = [
+pub(crate) const ENTRIES: [&str; 18] = [
     REPLACED,
     MEMBER,
     "raft",
@@ -116,6 +120,7 @@ pub(crate) const ENTRIES: [&str; 17] = [
     FORMER,
     FORMED,
     RESTORING,
+    REVOKED,
     REMOVED,
 ];
 
@@ -247,7 +252,12 @@ fn superseded(disk: &dyn Disk, directory: &Path) -> FormationError {
 /// Returns the error with which an excluded node ends. A removal is recorded durably.
 pub(crate) fn leave(disk: &dyn Disk, directory: &Path, why: Exclusion) -> FormationError {
     match why {
-        Exclusion::Revoked => return FormationError::Revoked,
+        Exclusion::Revoked => {
+            if let Err(cause) = write_marker(disk, directory, REVOKED) {
+                tracing::warn!(%cause, directory = %directory.display(), "cannot save that the certificate is revoked");
+            }
+            return FormationError::Revoked;
+        }
         // Not recorded: it may start when the other process is gone.
         Exclusion::Copy => {
             let directory = directory.to_owned();

@@ -5,14 +5,14 @@
 pub mod findings;
 pub mod vrrp;
 
-use findings::{Finding, Findings};
+use findings::{Finding, Findings, Proof};
 use if_addrs::{IfAddr, Ifv4Addr};
 use proto::cluster::{VirtualAddress, virtual_address::State};
 use rustix::io::Errno;
 use rustix::process::{Pid, test_kill_process};
 use serde::{Deserialize, Serialize};
 use std::io::{ErrorKind, Read as _};
-use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::num::NonZeroU8;
 use std::path::{Path, PathBuf};
 use std::{env, fs};
@@ -26,13 +26,17 @@ pub const RUNTIME_DIRECTORY: &str = "/var/run/router-hosts-vip";
 /// The addresses of one machine, such as one for each VLAN.
 pub const ADDRESSES_MAX: usize = 8;
 
+/// The age of findings, in seconds, above which they prove nothing, and above which the service hangs.
+const LAPSED_SECONDS: u64 = 4;
+const HUNG_SECONDS: u64 = 10;
+
 /// One address in the file. Each field is safe in the configuration of keepalived.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
 pub struct Vip {
     /// The address.
     pub address: Ipv4Addr,
-    /// The interface whose network has it.
+    /// The interface whose network had it at `vip add`. It is only preferred: see [`Vip::lan`].
     pub interface: String,
     /// The id of VRRP.
     pub router_id: NonZeroU8,
@@ -143,22 +147,65 @@ impl Vip {
             .chain(self.ipv6.map(IpAddr::V6))
     }
 
+    /// The interface that is now in the network of the address, with the machine's own address there.
+    pub fn lan<'a>(&self, interfaces: &'a Interfaces) -> Option<(&'a str, Ipv4Addr)> {
+        let all = interfaces.lans_of(self.address);
+        let (name, own) = all.min_by_key(|(name, _)| *name != self.interface)?;
+        Some((name, own.ip))
+    }
+
+    /// The machine's own address in the network of the second address. Without one, it cannot ask that address.
+    pub fn own_ipv6(&self, interfaces: &Interfaces) -> Option<Ipv6Addr> {
+        let second = self.ipv6.filter(|ip| !ip.is_unicast_link_local())?;
+        let (name, _) = self.lan(interfaces)?;
+        interfaces.0.iter().find_map(|it| match &it.addr {
+            IfAddr::V6(own) if it.name == name && own.ip != second => {
+                (own.ip & own.netmask == second & own.netmask).then_some(own.ip)
+            }
+            _ => None,
+        })
+    }
+
+    /// The state of a service that runs. Only a fit machine has no cause.
     fn state(&self, interfaces: &Interfaces, found: Option<&Finding>) -> (State, String) {
-        let Some((_, own)) = interfaces.lan_of(self.address) else {
+        let Some((name, own)) = self.lan(interfaces) else {
             let cause = format!("{} has no address in that network", self.interface);
             return (State::Unfit, cause);
         };
-        match found {
-            None => {
-                let cause = "the service router-hosts-vip runs with earlier settings or an earlier version: restart it";
-                (State::Unspecified, cause.to_owned())
+        let Some(found) = found else {
+            let cause = "the service router-hosts-vip runs with earlier settings or an earlier version: restart it";
+            return (State::Unspecified, cause.to_owned());
+        };
+        let times = findings::uptime_seconds().zip(found.written);
+        let age = times.map_or(0, |(now, written)| now.saturating_sub(written));
+        let is_here = interfaces.have(self.address.into());
+        let role = if is_here {
+            State::Holds
+        } else {
+            State::Standby
+        };
+        let silent = |ip: IpAddr| {
+            let address = SocketAddr::new(ip, 53);
+            format!("the resolver does not answer at {address}")
+        };
+        let lacks_ipv6 = (findings::IPV4_ONLY..findings::ANSWERING).contains(&found.rank);
+        let silent_ipv6 = self.own_ipv6(interfaces).filter(|_| lacks_ipv6);
+        match (found.keepalived, silent_ipv6) {
+            _ if age > HUNG_SECONDS => (State::Stopped, monitoring::VIP_HANGS.to_owned()),
+            _ if !interfaces.is_up(name) => (State::Unfit, format!("{name} has no link")),
+            _ if found.rank == findings::SILENT => (State::Unfit, silent(own.into())),
+            (_, Some(own)) => (State::Unfit, silent(own.into())),
+            (Some(Proof::Fails), _) if is_here => {
+                (State::Stopped, "its keepalived sends nothing".to_owned())
             }
-            Some(found) if found.rank == findings::SILENT => {
-                let cause = format!("the resolver does not answer at {}:53", own.ip);
+            (Some(Proof::Fails), _) => {
+                let cause = format!("its keepalived hears no holder on {name}");
                 (State::Unfit, cause)
             }
-            Some(_) if interfaces.have(self.address.into()) => (State::Holds, String::new()),
-            Some(_) => (State::Standby, String::new()),
+            (proof, _) if proof == Some(Proof::Lapsed) || age > LAPSED_SECONDS => {
+                (role, "not proven for some seconds".to_owned())
+            }
+            _ => (role, String::new()),
         }
     }
 }
@@ -178,17 +225,23 @@ pub fn states(all: &[Vip]) -> Vec<VirtualAddress> {
             }
             None => (State::Stopped, monitoring::VIP_STOPPED.into()),
         };
+        let found = found.cloned().unwrap_or_default();
+        let lan = vip.lan(&interfaces);
         VirtualAddress {
             address: vip.address.to_string(),
-            interface: vip.interface.clone(),
+            interface: lan.map_or(&*vip.interface, |(name, _)| name).to_owned(),
             ipv6: vip.ipv6.map(|ip| ip.to_string()).unwrap_or_default(),
             is_here: interfaces.have(vip.address.into()),
             state: state.into(),
+            proven: cause.is_empty() && found.keepalived == Some(Proof::Works),
             cause,
             seconds: 0,
-            rank: found.map_or(0, |it| it.rank.into()),
-            unanswered: found.is_some_and(|it| it.unanswered),
-            upstream_answers: found.and_then(|it| it.upstream_answers),
+            unfit_seconds: 0,
+            rank: found.rank.into(),
+            unanswered: found.unanswered,
+            upstream_answers: found.upstream_answers,
+            loss_percent: found.loss_percent.map_or(0, u32::from),
+            upstream_servers: Vec::from_iter(found.upstream_servers.iter().map(IpAddr::to_string)),
             router_id: vip.router_id.get().into(),
             prefer: vip.prefer,
             no_upstream_check: vip.no_upstream_check,
@@ -252,7 +305,11 @@ impl Interfaces {
 
     /// The interface whose network has `ip` as the address of a device, with the machine's own address there.
     pub fn lan_of(&self, ip: Ipv4Addr) -> Option<(&str, &Ifv4Addr)> {
-        self.0.iter().find_map(|it| {
+        self.lans_of(ip).next()
+    }
+
+    fn lans_of(&self, ip: Ipv4Addr) -> impl Iterator<Item = (&str, &Ifv4Addr)> {
+        self.0.iter().filter_map(move |it| {
             let IfAddr::V4(own) = &it.addr else {
                 return None;
             };

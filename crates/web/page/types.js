@@ -53,7 +53,7 @@
  *   resolver?: { state: string, problem: string | null, answered_revision: number, path?: string, differences?: Comparison[],
  *   settings_problem?: string },
  *   leases?: { own: number, sources: string[], problem: string | null, warnings: string[] },
- *   vips?: { address: string, interface: string, state: string, cause: string | null, rank?: number | null, unanswered?: boolean }[],
+ *   vips?: { address: string, interface: string, state: string, cause: string | null, rank?: number | null, unanswered?: boolean, proven?: boolean }[],
  *   alone?: { since: string | null }, web_url?: string, web_problem?: string, behind?: number, round_trip_ms?: number, flush_ms?: number,
  *   silent_since?: string }} Member
  * @typedef {{ state: string, held_by: string | null, seen_at: string | null, problem: string | null,

@@ -66,12 +66,17 @@ impl Lan {
 
     /// Starts the service on each machine without `vip add`, which would refuse some of the resolvers.
     fn start(&self) {
+        self.start_with("");
+    }
+
+    /// The same with a further line in `vip.toml`.
+    fn start_with(&self, line: &str) {
         for machine in &self.machines {
-            machine.run(
+            machine.run(&format!(
                 "mkdir /etc/router-hosts; file=/etc/router-hosts/vip.toml
-                printf '[[vip]]\\naddress = \"192.168.1.53\"\\ninterface = \"eth0\"\\nrouter_id = 53\\n' >$file
-                nice -n -10 router-hosts vip run --config $file >>/var/lib/log 2>&1 </dev/null &",
-            );
+                printf '[[vip]]\\naddress = \"192.168.1.53\"\\ninterface = \"eth0\"\\nrouter_id = 53\\n{line}\\n' >$file
+                nice -n -10 router-hosts vip run --config $file >>/var/lib/log 2>&1 </dev/null &"
+            ));
             until(machine, &has_rank(164));
             until(&self.machines[A], HOLDS);
         }
@@ -200,6 +205,8 @@ fn side_by_side(scenarios: &[(&str, fn())]) {
 macro_rules! named {
     ($($scenario:ident),* $(,)?) => { &[$((stringify!($scenario), $scenario)),*] };
 }
+
+mod changes;
 
 #[test]
 fn the_address_is_on_the_best_machine() {

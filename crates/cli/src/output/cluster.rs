@@ -39,7 +39,10 @@ impl Report for NodeRemoved {
             1 => "1 voter is left".to_owned(),
             voters => format!("{voters} voters are left"),
         };
-        format!("removed {}: {left}\n", self.removed.name)
+        format!(
+            "removed {}: {left}\nIf its machine still runs, run `router-hosts cluster leave` there.\n",
+            self.removed.name
+        )
     }
 
     fn csv(&self) -> Vec<Vec<String>> {

@@ -83,7 +83,10 @@ fn a_removal_that_leaves_no_spare_voter_needs_a_confirmation() {
         json!({ "removed": { "id": 2, "name": "n2" }, "voters": 1 })
     );
     let table = bench.run("cluster remove 2 -y -f table").stdout;
-    assert_eq!(table, "removed n2: 1 voter is left\n");
+    assert_eq!(
+        table,
+        "removed n2: 1 voter is left\nIf its machine still runs, run `router-hosts cluster leave` there.\n"
+    );
     let csv = bench.run("cluster remove n2 -y -f csv").stdout;
     assert_eq!(csv, "id,name\n2,n2\n");
 }

@@ -1,5 +1,6 @@
-//! Finds the domains in which the private upstream servers of a dnsmasq seem to have names.
+//! Finds the upstream servers of a dnsmasq, and the domains in which the private ones seem to have names.
 
+use super::find::Resolver;
 use super::settings::text;
 use dns::dnsmasq::{Settings, resolv_conf};
 use dns::local_domain::{Served, is_private_server};
@@ -20,22 +21,34 @@ const SERVERS_MAX: usize = 4;
 /// How long a server in the own network has for its answer.
 const ANSWER_TIME: Duration = Duration::from_secs(1);
 
-/// For each private upstream server: the search domains of this machine, and the domain of the server's own name.
-/// `own` is the address of the dnsmasq itself.
-pub(super) async fn served(settings: &Settings, own: SocketAddr) -> Vec<Served> {
+/// The upstream servers of the dnsmasq that runs on this machine; none for another resolver. Blocks on files.
+pub(crate) fn present() -> BTreeSet<SocketAddr> {
+    let found = Resolver::find(None).filter(|it| it.kind.is_dnsmasq() && !it.is_in_container);
+    found.map_or_else(BTreeSet::new, |it| servers(&it.settings).0)
+}
+
+/// The upstream servers, and the text of the files in which dnsmasq looks for them.
+fn servers(settings: &Settings) -> (BTreeSet<SocketAddr>, String) {
     let mut files: Vec<_> = settings.values("resolv-file").collect();
     if files.is_empty() {
         files.push(RESOLV_CONF);
     }
-    let read = |file: &&str| text(Path::new(file)) + "\n";
-    let upstream: String = files.iter().map(read).collect();
+    let upstream: String = files.into_iter().map(read).collect();
     let listed = resolv_conf(&upstream, "nameserver").filter(|_| !settings.has("no-resolv"));
     let listed = listed.filter_map(|ip| Some(SocketAddr::new(ip.parse().ok()?, 53)));
-    let servers = settings.servers().chain(listed);
-    let servers: BTreeSet<_> = servers
-        .filter(|one| *one != own && is_private_server(one.ip()))
-        .collect();
-    let all = read(&RESOLV_CONF) + &upstream;
+    (settings.servers().chain(listed).collect(), upstream)
+}
+
+fn read(file: &str) -> String {
+    text(Path::new(file)) + "\n"
+}
+
+/// For each private upstream server: the search domains of this machine, and the domain of the server's own name.
+/// `own` is the address of the dnsmasq itself.
+pub(super) async fn served(settings: &Settings, own: SocketAddr) -> Vec<Served> {
+    let (mut servers, upstream) = servers(settings);
+    servers.retain(|one| *one != own && is_private_server(one.ip()));
+    let all = read(RESOLV_CONF) + &upstream;
     let searched = resolv_conf(&all, "search").chain(resolv_conf(&all, "domain"));
     let searched: Vec<_> = searched
         .filter_map(|domain| Hostname::parse(domain).ok())

@@ -1,18 +1,18 @@
 //! Configures and supervises an instance of keepalived that has only the virtual addresses. ADR 49 has the reason for each line.
 
-use super::read;
-use super::rounds::{Rounds, rank_file};
+use super::process::{CONFIGURATION, Keepalived, failed, log, runtime_file};
+use super::rounds::{Rounds, every, rank_file};
+use super::{counters, read, watchdog};
 use crate::system;
 use client::client_files::unusable;
 use client::command::in_one_thread;
 use hosts::shell::{Shell, Task};
 use node::vip::{self, Interfaces, RUNTIME_DIRECTORY, Vip, findings::Findings};
 use reports::failure::{Failure, reasons};
-use rustix::process::{Pid, Signal, getppid, kill_process};
-use std::os::unix::process::CommandExt as _;
+use std::fs;
+use std::net::{IpAddr, Ipv4Addr};
 use std::path::{Path, PathBuf};
-use std::process::{self, Command};
-use std::{env, fs, io};
+use std::process::Command;
 use tokio::signal::unix::{SignalKind, signal};
 
 /// Runs `vip run` until SIGTERM or SIGINT; with `clean_up`, only removes the addresses.
@@ -35,84 +35,121 @@ pub fn run(path: &Path, clean_up: bool) -> Result<(), Failure> {
             path.display()
         )));
     }
-    let text = configuration(&all, old_version(&find()?).is_some());
-    let file = runtime_file(CONFIGURATION);
-    let written = fs::create_dir_all(RUNTIME_DIRECTORY).and_then(|()| fs::write(&file, text));
-    written.map_err(|cause| unusable(&file, &cause))?;
-    let ended = in_one_thread(supervise(&Rounds::new(&all, path)?));
+    let is_old = old_version(&find()?).is_some();
+    fs::create_dir_all(RUNTIME_DIRECTORY)
+        .map_err(|cause| unusable(Path::new(RUNTIME_DIRECTORY), &cause))?;
+    let ended = in_one_thread(supervise(&all, is_old, &Rounds::new(&all, path)?));
     let removed = fs::remove_file(Findings::path());
     ended.and(release(&all))?;
     removed.map_err(|cause| unusable(&Findings::path(), &cause))
 }
 
 /// Runs keepalived beside the rounds. If one of them ends, so does the other: keepalived must not use an old rank.
-async fn supervise(rounds: &Rounds<'_>) -> Result<(), Failure> {
-    let failed =
-        |cause: io::Error| Failure::of(reasons::VIP, format!("cannot run keepalived: {cause}"));
+async fn supervise(all: &[Vip], is_old: bool, rounds: &Rounds<'_>) -> Result<(), Failure> {
     let mut terminate = signal(SignalKind::terminate()).map_err(failed)?;
     let mut interrupt = signal(SignalKind::interrupt()).map_err(failed)?;
-    let mut command = tokio::process::Command::new(env::current_exe().map_err(failed)?);
-    command.args(["vip", "keepalived", &process::id().to_string()]);
-    // In its own group, keepalived gets no Ctrl-C.
-    let mut child = command.process_group(0).spawn().map_err(failed)?;
+    let mut running = None;
     let ended = tokio::select! {
         _ = terminate.recv() => Ok(()),
         _ = interrupt.recv() => Ok(()),
         ended = rounds.run() => ended,
-        status = child.wait() => {
-            let message = format!("keepalived has ended: {}", status.map_err(failed)?);
-            return Err(Failure::of(reasons::VIP, message));
-        }
+        ended = watchdog::feed() => ended,
+        ended = keep_running(all, is_old, rounds, &mut running) => ended,
     };
-    if let Some(id) = child.id().and_then(|id| Pid::from_raw(id.try_into().ok()?)) {
-        kill_process(id, Signal::TERM).map_err(|cause| failed(cause.into()))?;
+    match &mut running {
+        Some(keepalived) => keepalived.stop().await.and(ended),
+        None => ended,
     }
-    child.wait().await.map_err(failed)?;
-    ended
 }
 
-/// Replaces this process by a keepalived that ends with the process `parent`, also after `kill -9`. Only a process itself
-/// can ask the kernel for that, and code between fork and exec would be unsafe.
-pub fn become_keepalived(parent: i32) -> Result<(), Failure> {
-    let keepalived = find()?;
-    #[cfg(target_os = "linux")]
-    rustix::process::set_parent_process_death_signal(Some(Signal::TERM))
-        .map_err(|cause| unusable(&keepalived, &io::Error::from(cause)))?;
-    if Pid::as_raw(getppid()) != parent {
-        return Err(Failure::usage(
-            "only `router-hosts vip run` starts this command",
-        ));
+/// Reads the counters of keepalived, and starts it again if it hangs or the machine has changed. Returns if it ends.
+async fn keep_running(
+    all: &[Vip],
+    is_old: bool,
+    rounds: &Rounds<'_>,
+    running: &mut Option<Keepalived>,
+) -> Result<(), Failure> {
+    let mut layout = Layout::of(all).follow(all, &Interfaces::list());
+    let mut ticks = every(counters::INTERVAL);
+    loop {
+        let Some(keepalived) = running else {
+            if rounds.rests() {
+                ticks.tick().await;
+                continue;
+            }
+            let file = runtime_file(CONFIGURATION);
+            fs::write(&file, configuration(&layout.all, is_old))
+                .map_err(|cause| unusable(&file, &cause))?;
+            *running = Some(Keepalived::start()?);
+            rounds.note_start();
+            ticks.reset();
+            continue;
+        };
+        tokio::select! {
+            _ = ticks.tick() => {}
+            ended = keepalived.ended() => return Err(ended),
+        }
+        let hangs = rounds.note_counters(keepalived.counters(all.len())?.as_ref());
+        let present = layout.follow(all, &Interfaces::list());
+        if hangs {
+            log("keepalived gives no counters, so it is started again");
+            keepalived.kill()?;
+        } else if rounds.rests() {
+            log(
+                "this machine was removed from its cluster, so keepalived stops: run `router-hosts cluster leave`",
+            );
+        } else if present != layout {
+            log("an interface or its address has changed, so keepalived is started again");
+        } else {
+            continue;
+        }
+        keepalived.stop().await?;
+        (*running, layout) = (None, present);
+        release(all)?;
     }
-    let mut command = Command::new(&keepalived);
-    command.args(["--dont-fork", "--vrrp", "--log-console", "--no-syslog"]);
-    for (flag, name) in [
-        ("--use-file", CONFIGURATION),
-        ("--pid", "keepalived.pid"),
-        ("--vrrp_pid", "vrrp.pid"),
-    ] {
-        command.arg(flag).arg(runtime_file(name));
-    }
-    Err(unusable(&keepalived, &command.exec()))
 }
 
-const CONFIGURATION: &str = "keepalived.conf";
+/// What keepalived takes from the machine at its start: for each address, the interface and the own address there.
+#[derive(Clone, PartialEq, Eq)]
+struct Layout {
+    all: Vec<Vip>,
+    own: Vec<Option<Ipv4Addr>>,
+}
 
-fn runtime_file(name: &str) -> PathBuf {
-    Path::new(RUNTIME_DIRECTORY).join(name)
+impl Layout {
+    fn of(all: &[Vip]) -> Self {
+        Self {
+            all: all.to_vec(),
+            own: vec![None; all.len()],
+        }
+    }
+
+    /// The layout for these interfaces. An address without a network stays where it is, and keepalived waits for it.
+    fn follow(&self, settings: &[Vip], interfaces: &Interfaces) -> Self {
+        let mut new = self.clone();
+        for ((vip, own), set) in new.all.iter_mut().zip(&mut new.own).zip(settings) {
+            if let Some((name, ip)) = set.lan(interfaces) {
+                (vip.interface, *own) = (name.to_owned(), Some(ip));
+            }
+        }
+        // The name of an interface may not be safe in the configuration.
+        match new == *self || vip::text(&new.all).is_ok() {
+            true => new,
+            false => self.clone(),
+        }
+    }
 }
 
 /// Removes those of the addresses that this machine has. keepalived leaves them after `kill -9`, also after its next start.
 pub(super) fn release(all: &[Vip]) -> Result<(), Failure> {
-    let interfaces = Interfaces::list();
-    for vip in all {
-        for ip in vip.addresses().filter(|ip| interfaces.have(*ip)) {
-            // With this length, the command matches no permanent address.
-            let address = format!("{ip}/{}", if ip.is_ipv4() { 32 } else { 128 });
-            let removed = system::run(&["ip", "address", "del", &address, "dev", &vip.interface]);
-            // A keepalived that is ending may have been faster.
-            if removed.is_err() && Interfaces::list().have(ip) {
-                return removed;
-            }
+    let is_shared = |ip: IpAddr| all.iter().flat_map(Vip::addresses).any(|it| it == ip);
+    for (ip, interface) in Interfaces::list().all().filter(|(ip, _)| is_shared(*ip)) {
+        // With this length, the command matches no permanent address.
+        let address = format!("{ip}/{}", if ip.is_ipv4() { 32 } else { 128 });
+        let removed = system::run(&["ip", "address", "del", &address, "dev", interface]);
+        // A keepalived that is ending may have been faster.
+        if removed.is_err() && Interfaces::list().have(ip) {
+            return removed;
         }
     }
     Ok(())

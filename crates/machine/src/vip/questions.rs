@@ -1,11 +1,12 @@
 //! The DNS queries that tell whether a resolver answers, and whether its upstream server does (ADR 49).
 
+use std::future::pending;
 use std::hash::{BuildHasher as _, RandomState};
 use std::io::{self, ErrorKind};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::time::Duration;
 use tokio::net::UdpSocket;
-use tokio::time::{Instant, timeout, timeout_at};
+use tokio::time::{Instant, sleep, timeout, timeout_at};
 
 /// Asks one resolver again and again. Each resolver answers one of the questions without its upstream server.
 #[derive(Debug)]
@@ -108,24 +109,41 @@ impl Asker {
     }
 }
 
-/// Whether the resolver at `address` gets an answer from its upstream server. The random label defeats caches.
+/// Whether the resolver at `address` gets an answer from its upstream server.
+///
+/// AdGuard Home drops queries above a rate for each client network, so a busy device can cost this one. A second query
+/// therefore comes from the loopback network. Over TCP it would prove too little: dnsmasq then forwards over TCP, too.
 pub(super) async fn upstream_answers(address: SocketAddr) -> bool {
+    let second = async {
+        sleep(ATTEMPT_TIME).await;
+        let answers = ask_upstream(address, Some(Ipv4Addr::LOCALHOST.into())).await;
+        match answers {
+            Ok(true) => answers,
+            // A resolver may refuse that network, or be unable to reply to it.
+            _ => pending().await,
+        }
+    };
+    let either = async {
+        tokio::select! {
+            answers = ask_upstream(address, None) => answers,
+            answers = second => answers,
+        }
+    };
+    matches!(timeout(UPSTREAM_TIME, either).await, Ok(Ok(true)))
+}
+
+/// Sends one query, whose random label defeats caches.
+async fn ask_upstream(address: SocketAddr, from: Option<IpAddr>) -> io::Result<bool> {
     let label = format!("{:016x}", RandomState::new().hash_one(()));
     let (before, after) = (
         b"ru\x01\0\0\x01\0\0\0\0\0\0\x10",
         b"\x07example\x03com\0\0\x01\0\x01",
     );
-    let exchange = async {
-        let socket = connect(address, None).await?;
-        socket
-            .send(&[before, label.as_bytes(), after].concat())
-            .await?;
-        receive(&socket).await
-    };
-    matches!(
-        timeout(UPSTREAM_TIME, exchange).await,
-        Ok(Ok((_, NOERROR | NXDOMAIN)))
-    )
+    let socket = connect(address, from).await?;
+    socket
+        .send(&[before, label.as_bytes(), after].concat())
+        .await?;
+    Ok(matches!(receive(&socket).await?, (_, NOERROR | NXDOMAIN)))
 }
 
 /// Devices drop a response from another address, and so does a connected socket.

@@ -7,7 +7,7 @@
 mod tests;
 
 use node::vip::Vip;
-use node::vip::findings::{CLAIMED, Finding, SILENT};
+use node::vip::findings::{ANSWERING, CLAIMED, Finding, IPV4_ONLY, SILENT};
 use std::time::{Duration, Instant};
 
 /// What the port for health checks says.
@@ -18,6 +18,8 @@ pub(super) struct NodeHealth {
     pub(super) runs: bool,
     pub(super) has_right_names: bool,
     pub(super) is_current: bool,
+    /// Whether the node has noted that it is no member any more. No port tells that.
+    pub(super) is_removed: bool,
 }
 
 /// The results of one round, which takes a second.
@@ -28,6 +30,9 @@ pub(super) struct Round {
     pub(super) resolver_answers: bool,
     /// `None` if the address was not asked.
     pub(super) address_answers: Option<bool>,
+    /// The same two results over IPv6; `None` without a second address, or without an own address in its network.
+    pub(super) resolver_answers_ipv6: Option<bool>,
+    pub(super) ipv6_answers: Option<bool>,
 }
 
 /// The state of the rule.
@@ -42,6 +47,10 @@ pub(super) struct Ranking {
     holds: bool,
     /// The rounds in a row in which the own resolver has answered.
     answers: u8,
+    /// The answers that the own resolver must yet give over IPv6, after a miss.
+    ipv6_due: u8,
+    /// Whether another machine has answered at the address in the last round.
+    is_served: bool,
     /// The rounds in a row in which the own resolver has answered, and the address has not.
     misses: u8,
     /// The beginning of the claim.
@@ -82,7 +91,13 @@ impl Ranking {
             },
             unanswered: self.misses >= MISSES,
             upstream_answers: settled.and_then(|it| it.works),
+            ..Finding::default()
         }
+    }
+
+    /// Whether this machine was removed from its cluster, and another one answers at the address.
+    pub(super) const fn is_replaced(&self) -> bool {
+        self.node.is_removed && self.is_served
     }
 
     /// The rank without a claim. Each term outweighs all later ones.
@@ -103,10 +118,11 @@ impl Ranking {
             ),
         ];
         let points = terms.iter().map(|(points, has)| points * u8::from(*has));
-        if self.is_answering() {
-            100 + points.sum::<u8>()
-        } else {
-            SILENT
+        match points.sum::<u8>() {
+            _ if !self.is_answering() => SILENT,
+            _ if self.node.is_removed => REMOVED,
+            points if self.ipv6_due > 0 => IPV4_ONLY + points / 4,
+            points => ANSWERING + points,
         }
     }
 
@@ -136,14 +152,22 @@ impl Ranking {
         } else {
             0
         };
-        self.update(now, |it| it.answers = answers);
+        let ipv6_due = match round.resolver_answers_ipv6 {
+            Some(false) => 2,
+            _ => self.ipv6_due.saturating_sub(1),
+        };
+        self.update(now, |it| (it.answers, it.ipv6_due) = (answers, ipv6_due));
         let has_fallen = self.fell.is_some_and(|at| now < at + FALL_TIME);
         if self.holds && !round.holds && !has_fallen {
             // The other machine may have claimed the address. Without a pause, two deaf machines would take turns at once.
             self.no_claim_before = Some(now + PAUSE_AFTER_LOSS);
         }
         self.holds = round.holds;
+        // A machine that could not serve the second address itself must not claim for it.
+        let misses_ipv6 = round.ipv6_answers == Some(false) && ipv6_due == 0;
         let address_answers = round.address_answers.filter(|_| !round.holds);
+        self.is_served = address_answers == Some(true);
+        let address_answers = address_answers.map(|answers| answers && !misses_ipv6);
         let is_miss = address_answers == Some(false) && self.is_answering();
         self.misses = if is_miss {
             self.misses.saturating_add(1)
@@ -153,7 +177,7 @@ impl Ranking {
         if address_answers == Some(true) {
             (self.claim, self.no_claim_before) = (None, None);
         }
-        let may_claim = self.no_claim_before.is_none_or(|at| now >= at);
+        let may_claim = !self.node.is_removed && self.no_claim_before.is_none_or(|at| now >= at);
         match self.claim {
             Some(since) if !self.holds && now >= since + CLAIM_TIME => self.claim = None,
             Some(since) if now >= since + CLAIMED_TIME => {
@@ -198,6 +222,9 @@ impl Ranking {
         });
     }
 }
+
+/// The rank of a removed machine whose resolver answers. Its names are old, so it beats only silent resolvers.
+const REMOVED: u8 = 50;
 
 /// The rank at the beginning of a claim, which beats an earlier claim. 255 would mean "owner" in VRRP.
 const CLAIMING: u8 = 250;

@@ -1,29 +1,43 @@
 //! The loop of `vip run`: asks the resolver, the addresses and the node, and writes the ranks for keepalived.
 
+use super::counters::{Counters, Sample};
+use super::process::log;
 use super::questions::{Asker, upstream_answers};
 use super::rank::{NodeHealth, Ranking, Round};
+use crate::resolver::upstream;
 use client::client_files::unusable;
 use client::health_port;
-use futures::future::{OptionFuture, join, try_join_all};
+use futures::future::{OptionFuture, try_join_all};
 use node::config::Config;
-use node::vip::findings::Findings;
+use node::data_dir::{REMOVED, REVOKED};
+use node::vip::findings::{Finding, Findings, uptime_seconds};
 use node::vip::{Interfaces, RUNTIME_DIRECTORY, Vip};
 use reports::failure::{Failure, reasons};
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::fs;
-use std::net::{Ipv4Addr, SocketAddr};
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
+use tokio::task::spawn_blocking;
 use tokio::time::{Interval, MissedTickBehavior, interval, timeout};
 
 /// The state that the parts of the loop share.
 pub(super) struct Rounds<'a> {
-    all: Vec<(&'a Vip, RefCell<Ranking>)>,
+    all: Vec<Address<'a>>,
     node_config: PathBuf,
-    /// The port of the node for health checks; `None` if it is off.
-    health: Option<String>,
+    upstream_servers: RefCell<Vec<IpAddr>>,
+    /// Whether other machines have replaced this one, which was removed. It stays so until the machine joins again.
+    rests: Cell<bool>,
     written: RefCell<Findings>,
+    /// Whether the last findings could not be written.
+    is_unwritable: Cell<bool>,
+}
+
+struct Address<'a> {
+    vip: &'a Vip,
+    ranking: RefCell<Ranking>,
+    counters: RefCell<Counters>,
 }
 
 /// The file that keepalived adds to its priority 1.
@@ -34,96 +48,161 @@ pub(super) fn rank_file(address: Ipv4Addr) -> PathBuf {
 impl<'a> Rounds<'a> {
     /// Writes the lowest rank for each address of the file at `path`.
     pub(super) fn new(all: &'a [Vip], path: &Path) -> Result<Self, Failure> {
-        let node_config = path.with_file_name("node.toml");
-        // A node that is set up later has the default port. One with invalid settings does not run.
-        let health =
-            Config::load(&node_config).map_or(Some(health_port::ADDRESS.into()), |it| it.health);
-        let on_loopback = |listen: String| match listen.parse::<SocketAddr>() {
-            Ok(any) if any.ip().is_unspecified() => format!("127.0.0.1:{}", any.port()),
-            _ => listen,
+        let address = |vip| Address {
+            vip,
+            ranking: Ranking::new(vip).into(),
+            counters: RefCell::default(),
         };
         let rounds = Self {
-            all: all
-                .iter()
-                .map(|vip| (vip, Ranking::new(vip).into()))
-                .collect(),
-            node_config,
-            health: health.map(on_loopback),
+            all: all.iter().map(address).collect(),
+            node_config: path.with_file_name("node.toml"),
+            upstream_servers: RefCell::default(),
+            rests: Cell::default(),
             written: RefCell::default(),
+            is_unwritable: Cell::default(),
         };
         rounds.write().map(|()| rounds)
     }
 
-    /// Runs until a file cannot be written.
+    /// Runs until a rank cannot be written.
     pub(super) async fn run(&self) -> Result<(), Failure> {
-        let all = self.all.iter().map(|(vip, ranking)| async {
-            tokio::try_join!(
-                self.follow_address(vip, ranking),
-                self.follow_upstream(vip, ranking)
-            )
+        let all = self.all.iter().map(|it| async {
+            tokio::try_join!(self.follow_address(it), self.follow_upstream(it))
         });
-        tokio::try_join!(self.follow_node(), try_join_all(all)).map(drop)
+        tokio::try_join!(self.follow_node(), self.follow_servers(), try_join_all(all)).map(drop)
     }
 
-    async fn follow_address(&self, vip: &Vip, ranking: &RefCell<Ranking>) -> Result<(), Failure> {
-        let (mut resolver, mut holder) = (Asker::of_own(vip.pihole), Asker::of_holder(vip.pihole));
+    /// Whether keepalived must not run.
+    pub(super) fn rests(&self) -> bool {
+        self.rests.get()
+    }
+
+    /// Notes that keepalived starts.
+    pub(super) fn note_start(&self) {
+        for it in &self.all {
+            it.counters.borrow_mut().note_start();
+        }
+    }
+
+    /// Notes a look at the counters, and returns whether keepalived hangs. On a full file system it cannot write them.
+    pub(super) fn note_counters(&self, sample: Option<&Sample>) -> bool {
+        for (n, it) in self.all.iter().enumerate() {
+            let found = sample.and_then(|sample| Some((sample.at, *sample.counts.get(n)?)));
+            it.counters.borrow_mut().note_look(found);
+        }
+        !self.is_unwritable.get() && self.all.iter().any(|it| it.counters.borrow().hangs())
+    }
+
+    async fn follow_address(
+        &self,
+        Address { vip, ranking, .. }: &Address<'_>,
+    ) -> Result<(), Failure> {
+        let [mut own, mut own_ipv6] = [vip.pihole; 2].map(Asker::of_own);
+        let [mut holder, mut holder_ipv6] = [vip.pihole; 2].map(Asker::of_holder);
         let (mut ticks, mut interfaces) = (every(ROUND), Interfaces::list());
         loop {
             ticks.tick().await;
-            let own = own_resolver(vip, &interfaces).map(|own| resolver.ask(own, None));
+            if self.rests() {
+                continue;
+            }
+            let (lan, ipv6) = (vip.lan(&interfaces), vip.own_ipv6(&interfaces));
             // Without a link, a miss says nothing about the holder.
-            let stands_by =
-                !interfaces.have(vip.address.into()) && interfaces.is_up(&vip.interface);
-            let shared = stands_by.then(|| holder.ask((vip.address, 53).into(), None));
-            let (own, shared) = join(OptionFuture::from(own), OptionFuture::from(shared)).await;
+            let stands_by = !interfaces.have(vip.address.into())
+                && lan.is_some_and(|(name, _)| interfaces.is_up(name));
+            let second = vip.ipv6.filter(|_| stands_by && ipv6.is_some());
+            let (resolver_answers, resolver_answers_ipv6, address_answers, ipv6_answers) = tokio::join!(
+                answers(&mut own, lan.map(|(_, ip)| ip.into())),
+                answers(&mut own_ipv6, ipv6.map(IpAddr::V6)),
+                answers(&mut holder, stands_by.then_some(vip.address.into())),
+                answers(&mut holder_ipv6, second.map(IpAddr::V6)),
+            );
             interfaces = Interfaces::list();
             let round = Round {
                 holds: interfaces.have(vip.address.into()),
-                resolver_answers: matches!(own, Some(Ok(()))),
-                address_answers: shared.map(|it| it.is_ok()),
+                resolver_answers: resolver_answers == Some(true),
+                address_answers,
+                resolver_answers_ipv6,
+                ipv6_answers,
             };
             ranking.borrow_mut().note_round(Instant::now(), round);
             self.write()?;
         }
     }
 
-    async fn follow_upstream(&self, vip: &Vip, ranking: &RefCell<Ranking>) -> Result<(), Failure> {
+    async fn follow_upstream(
+        &self,
+        Address { vip, ranking, .. }: &Address<'_>,
+    ) -> Result<(), Failure> {
         let mut ticks = every(ROUND);
         loop {
             ticks.tick().await;
-            let is_due = ranking.borrow().is_upstream_due(Instant::now());
-            if is_due && let Some(own) = own_resolver(vip, &Interfaces::list()) {
-                let answers = upstream_answers(own).await;
+            let is_due = !self.rests() && ranking.borrow().is_upstream_due(Instant::now());
+            if is_due && let Some((_, own)) = vip.lan(&Interfaces::list()) {
+                let answers = upstream_answers((own, 53).into()).await;
                 ranking.borrow_mut().note_upstream(Instant::now(), answers);
                 self.write()?;
             }
         }
     }
 
-    async fn follow_node(&self) -> Result<(), Failure> {
-        let Some(address) = &self.health else {
-            return Ok(());
-        };
-        let mut ticks = every(NODE_INTERVAL);
+    /// Reads the upstream servers of the resolver each minute, and at each tick while they may be a loop.
+    async fn follow_servers(&self) -> Result<(), Failure> {
+        let (mut ticks, mut next) = (every(SERVERS_TICK), Instant::now());
         loop {
             ticks.tick().await;
-            let answer = timeout(NODE_TIME, health_port::ask(address, "/healthz?current")).await;
-            let answer = answer.ok().and_then(Result::ok).unwrap_or_default();
-            let health = health_of(&answer, self.node_config.exists());
-            for (_, ranking) in &self.all {
-                ranking.borrow_mut().note_node(Instant::now(), health);
+            let is_suspect = |Address { vip, ranking, .. }: &Address<'_>| {
+                let servers = self.upstream_servers.borrow();
+                vip.addresses().any(|ip| servers.contains(&ip))
+                    || ranking.borrow().finding(Instant::now()).upstream_answers == Some(false)
+            };
+            if Instant::now() >= next || self.all.iter().any(is_suspect) {
+                let servers = beside(upstream::present).await?.into_iter();
+                let servers = servers.filter(|it| it.port() == 53).map(|it| it.ip());
+                self.upstream_servers
+                    .replace(servers.take(SERVERS_MAX).collect());
+                next = Instant::now() + SERVERS_INTERVAL;
             }
-            self.write()?;
         }
     }
 
-    /// Writes the files whose content has changed.
+    /// The node's files are read while it does not answer: only a start applies another port, and a removal ends it.
+    async fn follow_node(&self) -> Result<(), Failure> {
+        let (mut ticks, mut files) = (every(NODE_INTERVAL), NodeFiles::default());
+        loop {
+            ticks.tick().await;
+            let mut answer = String::new();
+            if let Some(address) = &files.health {
+                let asked = timeout(NODE_TIME, health_port::ask(address, "/healthz?current"));
+                answer = asked.await.ok().and_then(Result::ok).unwrap_or_default();
+            }
+            let health = health_of(&answer, &files);
+            for it in &self.all {
+                it.ranking.borrow_mut().note_node(Instant::now(), health);
+            }
+            let is_replaced = self.all.iter().all(|it| it.ranking.borrow().is_replaced());
+            self.rests
+                .set(is_replaced || (self.rests() && files.is_removed));
+            self.write()?;
+            if !health.runs || files.is_removed {
+                let path = self.node_config.clone();
+                files = beside(move || NodeFiles::read(&path)).await?;
+            }
+        }
+    }
+
+    /// Writes the files whose content has changed. The date of the findings does so each second.
     fn write(&self) -> Result<(), Failure> {
-        let now = Instant::now();
-        let all = self
-            .all
-            .iter()
-            .map(|(vip, it)| (vip.address, it.borrow().finding(now)));
+        let (now, written) = (Instant::now(), uptime_seconds());
+        let all = self.all.iter().map(|it| {
+            let finding = Finding {
+                written,
+                keepalived: it.counters.borrow().proof(),
+                loss_percent: it.counters.borrow().loss_percent(),
+                upstream_servers: self.upstream_servers.borrow().clone(),
+                ..it.ranking.borrow().finding(now)
+            };
+            (it.vip.address, finding)
+        });
         let new = Findings(all.collect());
         let old = self.written.replace(new.clone());
         if new == old {
@@ -136,22 +215,81 @@ impl<'a> Rounds<'a> {
         }
         let text =
             toml::to_string(&new).map_err(|cause| Failure::of(reasons::VIP, cause.to_string()))?;
-        replace(&Findings::path(), &text)
+        // The ranks are still right, so the addresses stay. The node reports the old date.
+        let failure = replace(&Findings::path(), &text).err();
+        let is_known = self.is_unwritable.replace(failure.is_some());
+        if let Some(failure) = failure.filter(|_| !is_known) {
+            log(&failure.message);
+        }
+        Ok(())
     }
 }
 
-fn own_resolver(vip: &Vip, interfaces: &Interfaces) -> Option<SocketAddr> {
-    Some((interfaces.lan_of(vip.address)?.1.ip, 53).into())
+/// Whether a resolver answers at `ip`, if there is one.
+async fn answers(asker: &mut Asker, ip: Option<IpAddr>) -> Option<bool> {
+    let asked = OptionFuture::from(ip.map(|ip| asker.ask((ip, 53).into(), None)));
+    asked.await.map(|it| it.is_ok())
+}
+
+/// Reads files in another thread, so that a slow disk delays no round.
+async fn beside<T: Send + 'static>(
+    read: impl FnOnce() -> T + Send + 'static,
+) -> Result<T, Failure> {
+    let done = spawn_blocking(read).await;
+    done.map_err(|cause| Failure::of(reasons::VIP, format!("cannot read settings: {cause}")))
+}
+
+/// What the files of the node say.
+struct NodeFiles {
+    /// Whether the machine has a node whose state can be asked.
+    is_expected: bool,
+    /// The port for health checks; `None` if it is off or not yet known.
+    health: Option<String>,
+    is_removed: bool,
+}
+
+impl Default for NodeFiles {
+    fn default() -> Self {
+        Self {
+            is_expected: true,
+            health: None,
+            is_removed: false,
+        }
+    }
+}
+
+impl NodeFiles {
+    fn read(path: &Path) -> Self {
+        // A node that is being set up has the default port. One with invalid settings does not start.
+        let Ok(config) = Config::load(path) else {
+            return Self {
+                is_expected: path.exists(),
+                health: Some(health_port::ADDRESS.into()),
+                is_removed: false,
+            };
+        };
+        let on_loopback = |listen: String| match listen.parse::<SocketAddr>() {
+            Ok(any) if any.ip().is_unspecified() => format!("127.0.0.1:{}", any.port()),
+            _ => listen,
+        };
+        let markers = [REMOVED, REVOKED].map(|name| config.data_dir.join(name));
+        Self {
+            is_expected: config.health.is_some(),
+            health: config.health.map(on_loopback),
+            is_removed: markers.iter().any(|it| it.exists()),
+        }
+    }
 }
 
 /// Reads an answer of the port for health checks, which has a line for each check that fails.
-fn health_of(answer: &str, is_expected: bool) -> NodeHealth {
+fn health_of(answer: &str, files: &NodeFiles) -> NodeHealth {
     let (head, body) = answer.split_once("\r\n\r\n").unwrap_or_default();
     let is_known = matches!(head.split(' ').nth(1), Some("200" | "503"));
     let failed = body.lines().filter_map(|line| line.split_once(" failed: "));
     let (old, wrong): (Vec<_>, Vec<_>) = failed.partition(|(name, _)| *name == "current");
     NodeHealth {
-        is_expected,
+        is_expected: files.is_expected,
+        is_removed: files.is_removed,
         runs: head.starts_with("HTTP/"),
         has_right_names: is_known && wrong.is_empty(),
         is_current: is_known && old.is_empty(),
@@ -167,13 +305,17 @@ fn replace(path: &Path, text: &str) -> Result<(), Failure> {
         .map_err(|cause| unusable(path, &cause))
 }
 
-fn every(period: Duration) -> Interval {
+pub(super) fn every(period: Duration) -> Interval {
     let mut ticks = interval(period);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
     ticks
 }
 
 const ROUND: Duration = Duration::from_secs(1);
+
+const SERVERS_TICK: Duration = Duration::from_secs(10);
+const SERVERS_INTERVAL: Duration = Duration::from_mins(1);
+const SERVERS_MAX: usize = 8;
 
 /// A node that stops waits 2 s for this interval and for keepalived.
 const NODE_INTERVAL: Duration = Duration::from_millis(500);

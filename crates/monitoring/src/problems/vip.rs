@@ -6,6 +6,7 @@ use hosts::shell::{Shell, Task};
 use proto::cluster::virtual_address::State;
 use proto::cluster::{NodeStatus, VirtualAddress};
 use std::collections::BTreeMap;
+use std::net::SocketAddr;
 
 /// How long a state lasts before it counts: a move, and the start of keepalived, are over by then.
 const SETTLED_SECONDS: u64 = 10;
@@ -19,6 +20,12 @@ const UNCHECKED_SECONDS: u64 = 120;
 
 /// The lowest rank of a machine that claims an address, because the address did not answer.
 pub const CLAIMED_RANK: u8 = 240;
+
+/// The rank of a machine without a fault.
+pub const FULL_RANK: u8 = 220;
+
+/// The cause that a machine reports if the findings of its service are old.
+pub const VIP_HANGS: &str = "the service router-hosts-vip hangs, or cannot write to /var/run";
 
 /// The cause that a machine reports if only its service is stopped.
 pub const VIP_STOPPED: &str = "the service router-hosts-vip does not run";
@@ -61,8 +68,11 @@ pub(super) fn problems(survey: &Survey) -> Vec<Problem<'_>> {
             .collect();
         let is_known = all_answer && !address.is_empty() && settled().count() == machines.len();
         if holders.len() > 1 || (holders.is_empty() && is_known) {
-            all.push(wrong_holders(address, &holders));
-        } else if let Some(problem) = unanswered(address, &machines, nodes) {
+            all.push(wrong_holders(address, &holders, &machines));
+        } else if let Some(problem) = unanswered(address, &machines, nodes)
+            .or_else(|| loss(address, &machines))
+            .or_else(|| silent_holder(survey, address, &machines))
+        {
             all.push(problem);
         } else if let ([(node, vip)], true) = (&*machines, is_known) {
             // Without another resolver at the site, no command can end this; `doctor` names the risk.
@@ -74,15 +84,18 @@ pub(super) fn problems(survey: &Survey) -> Vec<Problem<'_>> {
                 problem.adding(format!(": run `{}` on another node", add_command(vip)))
             }));
         }
-        let unable =
-            settled().filter(|(_, it)| matches!(it.state(), State::Unfit | State::Stopped));
+        let unable = machines.iter().copied().filter(|(_, it)| {
+            matches!(it.state(), State::Unfit | State::Stopped)
+                && it.seconds.max(it.unfit_seconds) >= SETTLED_SECONDS
+        });
         all.extend(
             unable.filter_map(|(node, vip)| {
                 Some(unfit(nodes.iter().find(|it| it.name == node)?, vip))
             }),
         );
     }
-    all.extend(nodes.iter().filter_map(|node| upstream(node, nodes)));
+    let forwarding = |node| forwarding_loop(node, nodes).or_else(|| upstream(node, nodes));
+    all.extend(nodes.iter().filter_map(forwarding));
     all
 }
 
@@ -174,7 +187,9 @@ fn unanswered<'a>(
         let found = machines.iter().find(|(_, it)| test(it));
         found.map(|(node, _)| *node)
     };
-    let advice = |node| format!("check the firewall and the listening addresses of {node}");
+    let second = machines.iter().find(|(_, it)| !it.ipv6.is_empty());
+    let also = second.map_or_else(String::new, |(_, it)| format!(", also for {}", it.ipv6));
+    let advice = |node| format!("check the firewall and the listening addresses of {node}{also}");
     let claims = |it: &VirtualAddress| it.rank >= CLAIMED_RANK.into();
     let asks_in_vain = |it: &VirtualAddress| it.unanswered && it.seconds >= SETTLED_SECONDS;
     let problem = if let Some(node) = find(&asks_in_vain) {
@@ -208,6 +223,49 @@ fn unanswered<'a>(
     let ends = answers_again(address);
     let alarm = (AlarmKind::Vip, "", Reporter::Leader);
     Some(problem.announces(alarm, ends).about(address))
+}
+
+/// A standby misses advertisements of the holder. Neither can tell whose link is bad.
+fn loss<'a>(address: &'a str, machines: &[Machine<'a>]) -> Option<Problem<'a>> {
+    let misses = |it: &VirtualAddress| !it.is_here && it.loss_percent > 0;
+    let (node, vip) = machines.iter().find(|(_, it)| misses(it))?;
+    let holder = machines.iter().find(|(_, it)| it.is_here);
+    let fact = format!(
+        "{} % of the packets from {} to {node} are lost, so devices may miss answers at {address}",
+        vip.loss_percent,
+        holder.map_or("the holder", |(name, _)| name)
+    );
+    let remedy = Remedy::by_hand("check the cables and the switch ports of both");
+    let problem = Cause::VipLoss.degrades(fact, remedy).advised(": ");
+    let alarm = (AlarmKind::Vip, "", Reporter::Leader);
+    let ends = format!("The machines of {address} report no lost packets any more.");
+    Some(problem.announces(alarm, ends).about(address))
+}
+
+/// A standby with the full rank hears a holder whose node is silent. That takes a claim, or a service that hangs.
+/// The silent node has its own alarm.
+fn silent_holder<'a>(
+    survey: &Survey,
+    address: &str,
+    machines: &[Machine<'_>],
+) -> Option<Problem<'a>> {
+    let is_outranked = |it: &VirtualAddress| {
+        it.proven && it.rank >= FULL_RANK.into() && it.seconds >= SETTLED_SECONDS
+    };
+    let (standby, _) = machines.iter().find(|(_, it)| is_outranked(it))?;
+    let is_silent = |id| survey.nodes.iter().any(|it| it.id == id && !it.reachable);
+    let rows = survey.machines.iter().filter(|row| is_silent(row.node));
+    let rows = rows.filter(|row| row.addresses.iter().any(|it| it.address == address));
+    let names = Vec::from_iter(rows.map(|row| &*row.name)).join(" or ");
+    let mut reports = survey.nodes.iter().flat_map(|it| &it.vips);
+    if names.is_empty() || reports.any(|it| it.address == address && it.is_here) {
+        return None;
+    }
+    let fact = format!("{names} keeps {address} without its node, so devices may get old names");
+    let remedy = Remedy::ByHand(format!(
+        "check the firewall of {standby}, then restart the service router-hosts-vip on {names}"
+    ));
+    Some(Cause::VipClaimed.degrades(fact, remedy).advised(": "))
 }
 
 fn answers_again(address: &str) -> String {
@@ -279,6 +337,38 @@ pub(super) fn machine_end(case: &Case<'_>, node: &NodeStatus) -> Option<String> 
     }
 }
 
+/// The resolver of `node` forwards to its own virtual address, or to a member that forwards back. DHCP causes that when
+/// it gives the machines the DNS server of the devices.
+fn forwarding_loop<'a>(node: &'a NodeStatus, nodes: &[NodeStatus]) -> Option<Problem<'a>> {
+    let forwards = |from: &NodeStatus, ip: &str| {
+        let mut servers = from.vips.iter().flat_map(|it| &it.upstream_servers);
+        servers.any(|it| it == ip)
+    };
+    let asks = |from: &NodeStatus, to: &NodeStatus| {
+        let address = to.address.parse::<SocketAddr>();
+        address.is_ok_and(|it| forwards(from, &it.ip().to_string()))
+    };
+    let mut shared = node.vips.iter().flat_map(|it| [&it.address, &it.ipv6]);
+    let is_partner = |it: &&NodeStatus| it.id != node.id && asks(node, it) && asks(it, node);
+    let target = match shared.find(|ip| forwards(node, ip)) {
+        Some(ip) => format!("its own virtual address {ip}"),
+        None => format!(
+            "{}, which forwards back",
+            nodes.iter().find(is_partner)?.name
+        ),
+    };
+    let name = &*node.name;
+    let fact = format!("the resolver of {name} forwards to {target}, so public names can fail");
+    let remedy = Remedy::by_hand(
+        "give it a fixed upstream server, in dnsmasq with `no-resolv` and `server=IP`, and restart it",
+    );
+    let problem = Cause::VipLoop.degrades(fact, remedy).advised(": ");
+    let alarm = (AlarmKind::Vip, name, Reporter::Leader);
+    let ends = format!("The resolver of {name} forwards in no loop any more.");
+    let problem = problem.announces(alarm, ends).capitalized();
+    Some(problem.about("upstream"))
+}
+
 /// The resolver of `node` gets no answers from upstream. That is its own fault only if a holder at its site gets some:
 /// a standby asks too rarely to be evidence.
 fn upstream<'a>(node: &'a NodeStatus, nodes: &[NodeStatus]) -> Option<Problem<'a>> {
@@ -309,9 +399,13 @@ fn upstream<'a>(node: &'a NodeStatus, nodes: &[NodeStatus]) -> Option<Problem<'a
     )
 }
 
-/// No node holds `address`, or several do.
-fn wrong_holders<'a>(address: &'a str, holders: &[&str]) -> Problem<'a> {
+/// No node holds `address`, or several do. A proven standby hears a holder.
+fn wrong_holders<'a>(address: &'a str, holders: &[&str], machines: &[Machine<'_>]) -> Problem<'a> {
     let (fact, remedy) = match holders {
+        [] if machines.iter().any(|(_, it)| it.proven) => (
+            format!("{address} is held by a machine that is no node, so devices may get old names"),
+            "run `router-hosts cluster leave` on a removed machine, or `router-hosts vip remove IP` on another one",
+        ),
         [] => (
             format!("{address} is held by no node, so devices get no answers"),
             "see `router-hosts vip list`",
@@ -336,19 +430,20 @@ fn unfit<'a>(status: &'a NodeStatus, vip: &'a VirtualAddress) -> Problem<'a> {
     } else {
         &vip.address
     };
-    let sentence = match vip.is_here && vip.state() == State::Unfit {
-        true => format!(
+    let sentence = match (vip.is_here, vip.state()) {
+        (true, State::Unfit) => format!(
             "{node} holds {address}, but {}, and no machine is better",
             vip.cause
         ),
-        false => format!("{node} cannot take {address}: {}", vip.cause),
+        (true, _) => format!("{node} holds {address}, but {}", vip.cause),
+        (false, _) => format!("{node} cannot take {address}: {}", vip.cause),
     };
     let alarm = (AlarmKind::Vip, node, Reporter::Node);
     let ends = format!("{node} can take {address} again.");
     let stopped = resolver::stopped(status).filter(|_| vip.state() == State::Unfit);
     let remedy = match (&stopped, &*vip.cause) {
         (Some(start), _) => Remedy::by_hand(start),
-        (None, VIP_STOPPED) => restart(status),
+        (None, VIP_STOPPED | VIP_HANGS) => restart(status),
         (None, _) => Remedy::ByHand(format!("correct that on {node}")),
     };
     let problem = Cause::VipUnfit.degrades(sentence, remedy);

@@ -1,14 +1,18 @@
 //! Reports the virtual addresses of this machine, and lets them move before the node stops.
 
 use crate::config::Config;
+use crate::data_dir::REVOKED;
 use crate::seams::Seams;
 use crate::vip;
 use cluster::tasks::Tasks;
 use proto::cluster::{VirtualAddress, virtual_address::State};
 use raft_store::blocking::run_blocking;
 use raft_store::disk::Work;
+use std::collections::BTreeMap;
+use std::io::ErrorKind;
 use std::path::PathBuf;
 use std::time::Duration;
+use std::{fs, mem};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
@@ -17,6 +21,12 @@ use tokio_util::sync::CancellationToken;
 type Status = watch::Sender<Option<Vec<(VirtualAddress, Instant)>>>;
 
 const INTERVAL: Duration = Duration::from_secs(2);
+
+/// How long a machine must be fit before its earlier faults are forgotten.
+const FIT_TIME: Duration = Duration::from_secs(10);
+
+/// Members refuse a revoked certificate long before a node has run for this time.
+const ACCEPTED_TIME: Duration = Duration::from_secs(30);
 
 /// How long a node that stops waits until its addresses have moved.
 const HAND_OVER_TIME: Duration = Duration::from_secs(2);
@@ -53,15 +63,32 @@ impl HandOver {
 /// Spawns the task that reports, unless the machine is simulated.
 pub(super) fn spawn(tasks: &mut Tasks, config: &Config, seams: &Seams, status: Status) {
     let (path, work) = (config.path.with_file_name(vip::FILE), seams.store.work);
+    let marker = config.data_dir.join(REVOKED);
     if seams.kernel_files.is_some() {
         tasks.spawn("vip", |stop| async move {
-            stop.run_until_cancelled(follow(path, work, status)).await;
+            let both = async { tokio::join!(follow(path, work, status), unmark(marker, work)) };
+            stop.run_until_cancelled(both).await;
             Ok(())
         });
     }
 }
 
+/// Deletes the marker of a revocation after the node has got another certificate, so that `vip run` ranks it as a member.
+async fn unmark(marker: PathBuf, work: Work) {
+    sleep(ACCEPTED_TIME).await;
+    let remove = move || match fs::remove_file(&marker) {
+        Err(cause) if cause.kind() != ErrorKind::NotFound => {
+            tracing::warn!(%cause, marker = %marker.display(), "cannot delete the marker");
+        }
+        _ => {}
+    };
+    if let Err(error) = run_blocking(work, remove).await {
+        tracing::warn!(%error, "cannot delete the marker of a revocation");
+    }
+}
+
 async fn follow(path: PathBuf, work: Work, status: Status) {
+    let mut faults = Faults::default();
     loop {
         let path = path.clone();
         let look = move || match vip::read(&path) {
@@ -73,16 +100,13 @@ async fn follow(path: PathBuf, work: Work, status: Status) {
             }],
         };
         match run_blocking(work, look).await {
-            Ok(now) => status.send_modify(|known| {
-                let unranked = |it: &VirtualAddress| VirtualAddress {
-                    rank: 0,
-                    ..it.clone()
-                };
+            Ok(mut now) => status.send_modify(|known| {
+                faults.count(&mut now);
                 let since = |it: &VirtualAddress| {
                     known
                         .iter()
                         .flatten()
-                        .find(|(old, _)| unranked(old) == unranked(it))
+                        .find(|(old, _)| lasting(old) == lasting(it))
                         .map_or_else(Instant::now, |(_, since)| *since)
                 };
                 *known = Some(now.into_iter().map(|it| (it.clone(), since(&it))).collect());
@@ -90,5 +114,61 @@ async fn follow(path: PathBuf, work: Work, status: Status) {
             Err(error) => tracing::warn!(%error, "cannot look at the virtual addresses"),
         }
         sleep(INTERVAL).await;
+    }
+}
+
+/// The part of a report whose change begins a new state. A standby that reaches the full rank may be about to take over.
+fn lasting(report: &VirtualAddress) -> VirtualAddress {
+    VirtualAddress {
+        rank: (!report.is_here && report.rank >= u32::from(monitoring::FULL_RANK)).into(),
+        unfit_seconds: 0,
+        loss_percent: 0,
+        upstream_servers: Vec::new(),
+        ..report.clone()
+    }
+}
+
+/// For each address with a recent fault: how long the machine has been unfit in all, and how long it has been fit since.
+/// A fault that comes and goes, or changes its cause, so adds up.
+#[derive(Default)]
+struct Faults(BTreeMap<String, (Duration, Duration)>);
+
+impl Faults {
+    /// Adds the look of one [`INTERVAL`], and sets `unfit_seconds`.
+    fn count(&mut self, reports: &mut [VirtualAddress]) {
+        let before = mem::take(&mut self.0);
+        for report in reports {
+            let (unfit, fit) = match (before.get(&report.address), report.cause.is_empty()) {
+                (None, false) => (Duration::ZERO, Duration::ZERO),
+                (Some(&(unfit, _)), false) => (unfit + INTERVAL, Duration::ZERO),
+                (Some(&(unfit, fit)), true) if fit < FIT_TIME => (unfit, fit + INTERVAL),
+                (_, true) => continue,
+            };
+            report.unfit_seconds = unfit.as_secs();
+            self.0.insert(report.address.clone(), (unfit, fit));
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn faults_add_up_until_the_machine_has_been_fit_for_ten_seconds() {
+        // A letter is a look with that cause, and a space is one without a cause.
+        for (looks, seconds) in [
+            ("a", 0),
+            ("ababab", 10),
+            ("a b  c     d", 6),
+            ("abc      d", 0),
+        ] {
+            let (mut faults, mut reports) = (Faults::default(), [VirtualAddress::default()]);
+            for look in looks.chars() {
+                reports[0].cause = look.to_string().trim().to_owned();
+                faults.count(&mut reports);
+            }
+            assert_eq!(reports[0].unfit_seconds, seconds, "{looks}");
+        }
     }
 }

@@ -4,11 +4,17 @@ use super::RUNTIME_DIRECTORY;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::fs;
-use std::net::Ipv4Addr;
+use std::net::{IpAddr, Ipv4Addr};
 use std::path::{Path, PathBuf};
 
 /// The rank of a machine whose resolver does not answer.
 pub const SILENT: u8 = 10;
+
+/// The lowest rank of a machine whose resolver answers only over IPv4, although the address has a second one.
+pub const IPV4_ONLY: u8 = 60;
+
+/// The lowest rank of a machine whose resolver answers.
+pub const ANSWERING: u8 = 100;
 
 pub use monitoring::CLAIMED_RANK as CLAIMED;
 
@@ -17,7 +23,7 @@ pub use monitoring::CLAIMED_RANK as CLAIMED;
 pub struct Findings(pub BTreeMap<Ipv4Addr, Finding>);
 
 /// The findings for one address.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
 pub struct Finding {
     /// The priority in VRRP.
     pub rank: u8,
@@ -25,6 +31,35 @@ pub struct Finding {
     pub unanswered: bool,
     /// Whether the resolver gets answers from its upstream server; `None` if that is unknown, or changing.
     pub upstream_answers: Option<bool>,
+    /// The [`uptime_seconds`] at the writing. The service of version 0.4 gives none.
+    pub written: Option<u64>,
+    /// `None` until keepalived has given counters.
+    pub keepalived: Option<Proof>,
+    /// The share of lost advertisements, if it is too high.
+    pub loss_percent: Option<u8>,
+    /// The servers to which the resolver forwards, if they are known.
+    #[serde(default)]
+    pub upstream_servers: Vec<IpAddr>,
+}
+
+/// What the counters of keepalived show.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Proof {
+    /// It receives or sends advertisements.
+    Works,
+    /// It has not done so for some seconds, as while it starts.
+    Lapsed,
+    /// It has not done so for 10 s.
+    Fails,
+}
+
+/// The seconds since the boot: a clock that all processes share, and that nobody sets.
+pub fn uptime_seconds() -> Option<u64> {
+    #[cfg(target_os = "linux")]
+    return u64::try_from(rustix::system::sysinfo().uptime).ok();
+    #[cfg(not(target_os = "linux"))]
+    None
 }
 
 impl Findings {

@@ -112,7 +112,7 @@ fn address(status: &Status, machines: &[Machine<'_>], group: &DnsGroup<'_>) -> O
     };
     let lacking: Vec<_> = machines.iter().filter(lacks).collect();
     let (level, text) = match (&group.machines[..], lacking.is_empty()) {
-        ([_], _) if machines.iter().any(|it| !it.is_known) => return None,
+        ([_], _) if group.is_uncertain || machines.iter().any(|it| !it.is_known) => return None,
         ([only], false) => (
             Level::Risk,
             format!("Only {} can hold {address}", only.name()),

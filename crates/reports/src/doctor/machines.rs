@@ -1,11 +1,14 @@
 //! The machines of a cluster, and those that can replace each other for devices.
 
 use super::Outcome;
-use crate::status::{NodeStatus, ResolverState, Status};
+use crate::status::{NodeStatus, ResolverState, Status, Vip};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The first record format with rows. From it on, a machine without a row has no site, resolver or address.
 const ROWS_FORMAT: u32 = 14;
+
+/// The rank of a machine whose resolver does not answer.
+const SILENT_RANK: u32 = 10;
 
 /// A member: its report, or the row of its machine while it is silent.
 pub(super) struct Machine<'a> {
@@ -45,10 +48,9 @@ impl<'a> Machine<'a> {
         self.node.published.iter().any(|file| !file.path.is_empty())
     }
 
-    /// The state of a virtual address on this machine, if it reports one.
-    fn state_of(&self, address: &str) -> Option<&'static str> {
-        let vip = self.node.vips.iter().find(|it| it.address == address);
-        vip.map(|it| it.state)
+    /// The report of this machine on a virtual address.
+    fn vip(&self, address: &str) -> Option<&'a Vip> {
+        self.node.vips.iter().find(|it| it.address == address)
     }
 }
 
@@ -58,6 +60,8 @@ pub(super) struct DnsGroup<'a> {
     /// The site, if other sites have groups of their own.
     pub(super) site: Option<&'a str>,
     pub(super) machines: Vec<&'a Machine<'a>>,
+    /// Whether the machines may share a LAN with those of another site: only a silent one could tell.
+    pub(super) is_uncertain: bool,
 }
 
 impl<'a> DnsGroup<'a> {
@@ -72,11 +76,15 @@ impl<'a> DnsGroup<'a> {
             let sites = Self::by_site(Some(address), sharing.clone());
             // Each LAN has its own holder. A standby without a holder at its site hears the holder of another site.
             match sites.len() > 1 && !sites.iter().any(Self::only_stands_by) {
-                true => all.extend(sites),
+                true => all.extend(sites.into_iter().map(|site| Self {
+                    is_uncertain: site.may_hear_another_site(),
+                    ..site
+                })),
                 false => all.push(Self {
                     address: Some(address),
                     site: None,
                     machines: sharing.collect(),
+                    is_uncertain: false,
                 }),
             }
         }
@@ -95,15 +103,22 @@ impl<'a> DnsGroup<'a> {
             address,
             site,
             machines,
+            is_uncertain: false,
         };
         sites.into_iter().map(group).collect()
     }
 
     fn only_stands_by(&self) -> bool {
-        let state = |it: &&Machine<'_>| it.state_of(self.address?);
+        let state = |it: &&Machine<'_>| Some(it.vip(self.address?)?.state);
         let mut states = self.machines.iter().map(state);
         states.clone().any(|it| it == Some("standby"))
             && states.all(|it| it.is_some_and(|it| it != "holds"))
+    }
+
+    fn may_hear_another_site(&self) -> bool {
+        let vip = |it: &&Machine<'a>| it.vip(self.address?);
+        let mut reports = self.machines.iter().filter_map(vip);
+        self.machines.iter().any(|it| !it.node.reachable) && !reports.any(|it| it.is_here)
     }
 
     /// Whether one of the machines has this site.
@@ -118,7 +133,10 @@ impl<'a> DnsGroup<'a> {
         let outcomes: Vec<_> = left.map(|it| self.on(it)).collect();
         let best = [Outcome::Continues, Outcome::Unknown];
         let best = best.into_iter().find(|it| outcomes.contains(it));
-        best.unwrap_or(Outcome::Ends)
+        best.unwrap_or(match self.is_uncertain {
+            true => Outcome::Unknown,
+            false => Outcome::Ends,
+        })
     }
 
     fn on(&self, machine: &Machine<'_>) -> Outcome {
@@ -132,9 +150,14 @@ impl<'a> DnsGroup<'a> {
                 _ => Outcome::Unknown,
             };
         };
-        match machine.state_of(address) {
-            Some("holds" | "standby") => Outcome::Continues,
-            Some("unfit" | "stopped") => Outcome::Ends,
+        let Some(vip) = machine.vip(address) else {
+            return Outcome::Unknown;
+        };
+        match vip.state {
+            "holds" => Outcome::Continues,
+            "standby" if vip.proven => Outcome::Continues,
+            // A holder whose service hangs, or that lacks IPv6, may still answer.
+            "unfit" | "stopped" if !vip.is_here || vip.rank == Some(SILENT_RANK) => Outcome::Ends,
             _ => Outcome::Unknown,
         }
     }

@@ -12,6 +12,8 @@ fn node(name: &str, site: &str, vip: Option<State>) -> pb::NodeStatus {
     let vip = vip.map(|state| pb::VirtualAddress {
         address: VIP.into(),
         state: state.into(),
+        is_here: state == State::Holds,
+        proven: true,
         ..Default::default()
     });
     let mut node = pb::NodeStatus {
@@ -214,6 +216,38 @@ fn an_address_on_one_of_three_boxes_gets_a_command_with_its_options() {
         assert_eq!(commands(&shared), [format!("{add} [c]")]);
         assert_eq!(shared.todo[0].level, Level::Suggestion);
     }
+}
+
+#[test]
+fn only_a_proven_standby_counts_and_a_holder_with_a_fault_may_answer() {
+    for (state, is_here, rank, outcome) in [
+        (State::Standby, false, 220, Outcome::Unknown),
+        (State::Stopped, true, 220, Outcome::Unknown),
+        (State::Unfit, true, 10, Outcome::Ends),
+    ] {
+        let mut second = node("b", "", Some(state));
+        let vip = &mut second.vips[0];
+        (vip.proven, vip.is_here, vip.rank) = (false, is_here, rank);
+        let status = status(1, vec![node("a", "", Some(State::Holds)), second], None);
+        assert_eq!(doctor(&status).failures[0].dns[0].outcome, outcome);
+    }
+}
+
+#[test]
+fn a_silent_box_with_its_own_site_may_be_in_the_lan_of_the_others() {
+    let nodes = vec![
+        node("a", "", Some(State::Holds)),
+        node("b", "", Some(State::Standby)),
+        silent("c"),
+    ];
+    let mut status = status(0, nodes, None);
+    status.machines = vec![row("c", Some("garden"))];
+    let doctor = doctor(&status);
+    assert_eq!(
+        cells(&doctor)[3],
+        "c (down),continue,stays,unknown,continue"
+    );
+    assert_eq!((doctor.has_ended, doctor.todo), (false, Vec::new()));
 }
 
 #[test]

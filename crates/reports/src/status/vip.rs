@@ -18,12 +18,14 @@ pub struct Vip {
     pub ipv6: Option<String>,
     /// `holds`, `standby`, `unfit`, `stopped` or `unknown`.
     pub state: &'static str,
-    /// Why the machine is unfit or stopped, or why its state is unknown.
+    /// Why the machine is unfit or stopped, why its state is unknown, or why its proof has lapsed.
     pub cause: Option<String>,
-    /// The machine with the highest rank holds the address: 10 without a resolver, 100 to 224 with one, 240 or 250 by a claim.
+    /// The machine with the highest rank holds the address: 10 without a resolver, 60 to 91 without IPv6, else 100 to 224; 240 or 250 by a claim.
     pub rank: Option<u32>,
     /// Whether the machine stands by, and gets no answers from the address.
     pub unanswered: bool,
+    /// Whether its keepalived hears the holder, or sends as the holder. A machine before version 0.5 is never proven.
+    pub proven: bool,
     /// Whether the machine has the address. An unfit one keeps it while no machine is better.
     #[serde(skip)]
     pub is_here: bool,
@@ -45,6 +47,7 @@ impl From<pb::VirtualAddress> for Vip {
             cause: some(message.cause),
             rank: Some(message.rank).filter(|rank| *rank > 0),
             unanswered: message.unanswered,
+            proven: message.proven,
             is_here: message.is_here,
         }
     }
@@ -82,7 +85,8 @@ impl<'a> Vips<'a> {
             let parts = lines.entry(&vip.address).or_default();
             match vip.state {
                 "holds" => parts.insert(0, format!("{node} holds it")),
-                "standby" => parts.push(format!("{node} stands by")),
+                "standby" if vip.proven => parts.push(format!("{node} stands by")),
+                "standby" => parts.push(format!("{node} stands by, not proven")),
                 state => parts.push(format!("{node} is {state}")),
             }
         }
@@ -118,6 +122,9 @@ impl Report for Vips<'_> {
             .fixed("RANK", |it| or(it.vip.rank.as_ref(), "-"))
             .flowing("NOTE", |it| match it.vip.unanswered {
                 true => "gets no answers from the address".to_owned(),
+                false if it.vip.state == "standby" && !it.vip.proven => {
+                    or(it.vip.cause.as_ref(), "not proven")
+                }
                 false => or(it.vip.cause.as_ref(), ""),
             })
             .text(page);

@@ -69,9 +69,9 @@ const ToDo = ({ todo }) => html`
 /** @param {{ nodes: Member[] }} props */
 function Addresses({ nodes }) {
   const shared = nodes.flatMap((node) => (node.vips ?? []).map((vip) => ({ node: node.name, ...vip })));
-  const rows = shared.map(({ node, address, interface: port, state: role, cause, rank, unanswered }) => {
+  const rows = shared.map(({ node, address, interface: port, state: role, cause, rank, unanswered, proven }) => {
     const problem = cause ? capital(cause) : unanswered && 'Gets no answers from the address';
-    const state = html`<${State} tone=${problem ? 'warn' : role === 'holds' ? 'ok' : 'wait'}>${problem || (role === 'holds' ? 'Holds it' : 'Stands by')}<//>`;
+    const state = html`<${State} tone=${problem ? 'warn' : role === 'holds' ? 'ok' : 'wait'}>${problem || (role === 'holds' ? 'Holds it' : proven === false ? 'Stands by, not proven' : 'Stands by')}<//>`;
     return { key: node + address, cells: [address || '–', node, port, String(rank ?? '–'), state] };
   });
   const servers = shared.length ? [...new Set(shared.map((it) => it.address).filter(Boolean))] : nodes.filter((node) => node.resolver).map((node) => node.address.replace(/:\d+$/, ''));

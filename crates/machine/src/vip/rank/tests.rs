@@ -10,6 +10,10 @@ struct Faults {
     /// Its firewall drops the queries of other machines.
     firewall: bool,
     upstream: bool,
+    is_removed: bool,
+    /// Its resolver does not answer over IPv6, or its firewall drops those queries.
+    resolver_ipv6: bool,
+    firewall_ipv6: bool,
     /// How many of "is current", "has right names" and "runs" its node lacks.
     node: u8,
 }
@@ -64,6 +68,8 @@ impl Lan {
     fn moves_in_a_second(&mut self) -> bool {
         self.now += Duration::from_secs(1);
         let (now, old, answers) = (self.now, self.holder, self.answers());
+        let held = self.machines[old].1;
+        let ipv6_answers = answers && !held.resolver_ipv6 && !held.firewall_ipv6;
         for (n, (ranking, faults)) in self.machines.iter_mut().enumerate() {
             let [is_current, has_right_names, runs] = [1, 2, 3].map(|it| faults.node < it);
             ranking.note_node(
@@ -73,6 +79,7 @@ impl Lan {
                     runs,
                     has_right_names,
                     is_current,
+                    is_removed: faults.is_removed,
                 },
             );
             let (holds, resolver_answers) = (n == old, !faults.resolver);
@@ -83,6 +90,8 @@ impl Lan {
                     holds,
                     resolver_answers,
                     address_answers,
+                    resolver_answers_ipv6: Some(resolver_answers && !faults.resolver_ipv6),
+                    ipv6_answers: (!holds).then_some(ipv6_answers),
                 },
             );
             if ranking.is_upstream_due(now) {
@@ -147,6 +156,35 @@ fn a_claim_beats_a_preference_and_is_repeated_at_once_after_its_hour() {
 }
 
 #[test]
+fn a_removed_machine_claims_nothing_and_beats_only_a_silent_resolver() {
+    let mut lan = Lan::of(&[false, false]);
+    (lan.faults(0).is_removed, lan.faults(0).node) = (true, 3);
+    *lan.faults(1) = Faults {
+        firewall: true,
+        upstream: true,
+        resolver_ipv6: true,
+        node: 3,
+        ..Faults::default()
+    };
+    assert_eq!(lan.run(400), [1]);
+    assert!(!lan.machines[0].0.is_replaced());
+    lan.faults(1).firewall = false;
+    lan.run(1);
+    assert!(lan.machines[0].0.is_replaced());
+    lan.faults(1).resolver = true;
+    assert_eq!(lan.run(10), [1]);
+}
+
+#[test]
+fn ipv6_leads_to_a_claim_only_by_a_machine_that_answers_over_it() {
+    let mut lan = Lan::of(&[false, false]);
+    (lan.faults(0).firewall_ipv6, lan.faults(1).resolver_ipv6) = (true, true);
+    assert_eq!((lan.run(60).len(), lan.rank(1)), (0, 90));
+    lan.faults(1).resolver_ipv6 = false;
+    assert_eq!((lan.run(60), lan.rank(1)), (vec![5], 240));
+}
+
+#[test]
 fn two_deaf_machines_take_turns_once_a_minute() {
     let mut lan = Lan::of(&[false, false]);
     (lan.faults(0).firewall, lan.faults(1).firewall) = (true, true);
@@ -182,6 +220,7 @@ fn any_faults() -> impl Strategy<Value = Faults> {
         firewall,
         upstream,
         node,
+        ..Faults::default()
     })
 }
 

@@ -39,6 +39,17 @@ pub(super) const ROWS: &[Row] = &[
     },
     Row {
         problem: "VipHolders",
+        cause: |s| {
+            vips(s, &[State::Standby, State::Standby]);
+            node(s, 2).vips[0].proven = true;
+        },
+        verdict: "degraded",
+        explanation: "10.0.0.53 is held by a machine that is no node, so devices may get old names: run `router-hosts cluster \
+            leave` on a removed machine, or `router-hosts vip remove IP` on another one",
+        alarms: &["VIP by Leader"],
+    },
+    Row {
+        problem: "VipHolders",
         cause: |s| vips(s, &[State::Holds, State::Holds]),
         verdict: "degraded",
         explanation: "10.0.0.53 is held by n1 and n2: permit VRRP, IP protocol 112, in the firewall",
@@ -46,7 +57,11 @@ pub(super) const ROWS: &[Row] = &[
     },
     Row {
         problem: "VipUnfit",
-        cause: |s| vips(s, &[State::Holds, State::Stopped]),
+        cause: |s| {
+            vips(s, &[State::Holds, State::Stopped]);
+            let changing = &mut node(s, 2).vips[0];
+            (changing.seconds, changing.unfit_seconds) = (0, 10);
+        },
         verdict: "degraded",
         explanation: "n2 cannot take 10.0.0.53: why",
         alarms: &["VIP n2 by Node"],
@@ -91,6 +106,43 @@ pub(super) const ROWS: &[Row] = &[
         explanation: "n2 took 10.0.0.53 because n1 did not answer there: check the firewall and the listening addresses of n1, \
             then restart the service router-hosts-vip on n2",
         alarms: &["VIP by Leader"],
+    },
+    Row {
+        problem: "VipClaimed",
+        cause: |s| {
+            vips(s, &[State::Standby]);
+            let standby = &mut node(s, 1).vips[0];
+            (standby.proven, standby.rank) = (true, 220);
+            s.machines = vec![row(3, "n3")];
+            silence(s, 3);
+            s.silent_since.insert(3, NOW);
+        },
+        verdict: "degraded",
+        explanation: "n3 has been unreachable since 2026-11-20T18:00:00.000Z; n3 keeps 10.0.0.53 without its node, so \
+            devices may get old names: check the firewall of n1, then restart the service router-hosts-vip on n3",
+        alarms: &["NODE_SILENT n3 by Leader"],
+    },
+    Row {
+        problem: "VipLoss",
+        cause: |s| {
+            vips(s, &[State::Holds, State::Standby]);
+            node(s, 2).vips[0].loss_percent = 9;
+        },
+        verdict: "degraded",
+        explanation: "9 % of the packets from n1 to n2 are lost, so devices may miss answers at 10.0.0.53: check the cables \
+            and the switch ports of both",
+        alarms: &["VIP by Leader"],
+    },
+    Row {
+        problem: "VipLoop",
+        cause: |s| {
+            upstreams(s, 0);
+            node(s, 2).vips[0].upstream_servers = vec!["10.0.0.53".into()];
+        },
+        verdict: "degraded",
+        explanation: "the resolver of n2 forwards to its own virtual address 10.0.0.53, so public names can fail: give it a \
+            fixed upstream server, in dnsmasq with `no-resolv` and `server=IP`, and restart it",
+        alarms: &["VIP n2 by Leader"],
     },
     Row {
         problem: "VipUpstream",
@@ -222,6 +274,22 @@ pub(super) fn row(node: u64, name: &str) -> proto::cluster::Machine {
         }],
         vacant: node > 3,
         ..Default::default()
+    }
+}
+
+#[test]
+fn two_members_that_forward_to_each_other_are_a_loop_and_a_chain_is_none() {
+    for (second, loops) in [("10.0.0.1", 2), ("10.0.0.9", 0)] {
+        let survey = survey(|s| {
+            vips(s, &[State::Holds, State::Standby]);
+            for (id, server) in [(1, "10.0.0.2"), (2, second)] {
+                node(s, id).address = format!("10.0.0.{id}:50051");
+                node(s, id).vips[0].upstream_servers = vec![server.into()];
+            }
+        });
+        let all = survey.problems();
+        let found = all.iter().filter(|it| it.cause == Cause::VipLoop);
+        assert_eq!(found.count(), loops);
     }
 }
 

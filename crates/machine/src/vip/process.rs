@@ -1,0 +1,164 @@
+//! The processes of one run of keepalived: their start, their counters, their log and their end.
+
+use super::counters::{self, Sample};
+use super::keepalived::find;
+use client::client_files::unusable;
+use node::vip::RUNTIME_DIRECTORY;
+use reports::failure::{Failure, reasons};
+use rustix::io::Errno;
+use rustix::process::{Pid, Signal, getppid, kill_process, kill_process_group};
+use std::io::{self, BufRead as _, BufReader, ErrorKind, PipeReader, Write as _};
+use std::os::unix::process::CommandExt as _;
+use std::path::{Path, PathBuf};
+use std::process::{self, Command};
+use std::time::{Duration, Instant};
+use std::{env, fs};
+use tokio::process::Child;
+use tokio::task::{JoinHandle, spawn_blocking};
+use tokio::time::timeout;
+
+/// A keepalived with its VRRP process.
+pub(super) struct Keepalived {
+    child: Child,
+    /// The id of the child, and of its process group.
+    id: Pid,
+    /// Passes the log on, until all processes have ended.
+    log: Option<JoinHandle<()>>,
+    /// When it was last asked for its counters.
+    asked: Option<Instant>,
+}
+
+impl Keepalived {
+    /// Starts it with the file [`CONFIGURATION`].
+    pub(super) fn start() -> Result<Self, Failure> {
+        [PID, VRRP_PID, COUNTERS].into_iter().try_for_each(remove)?;
+        let (reader, writer) = io::pipe().map_err(failed)?;
+        let mut command = tokio::process::Command::new(env::current_exe().map_err(failed)?);
+        command.args(["vip", "keepalived", &process::id().to_string()]);
+        // In its own group, keepalived gets no Ctrl-C.
+        let child = command.process_group(0).stderr(writer).spawn();
+        let child = child.map_err(failed)?;
+        let id = child.id().and_then(|id| Pid::from_raw(id.try_into().ok()?));
+        Ok(Self {
+            child,
+            id: id.ok_or_else(|| failed(Errno::SRCH))?,
+            log: Some(spawn_blocking(move || pass_on(reader))),
+            asked: None,
+        })
+    }
+
+    /// Waits until it ends by itself.
+    pub(super) async fn ended(&mut self) -> Failure {
+        let status = self.child.wait().await;
+        let message = |status| Failure::of(reasons::VIP, format!("keepalived has ended: {status}"));
+        status.map_or_else(failed, message)
+    }
+
+    /// The counters that it has written for its `instances` since the last call. Asks for the next ones.
+    pub(super) fn counters(&mut self, instances: usize) -> Result<Option<Sample>, Failure> {
+        let text = fs::read_to_string(runtime_file(COUNTERS)).unwrap_or_default();
+        let counts = Some(counters::parse(&text)).filter(|it| it.len() == instances);
+        let sample = self.asked.zip(counts);
+        remove(COUNTERS)?;
+        // Before this file exists, the signal could end the process.
+        if runtime_file(VRRP_PID).exists() {
+            kill_process(self.id, Signal::USR2).map_err(failed)?;
+            self.asked = Some(Instant::now());
+        }
+        Ok(sample.map(|(at, counts)| Sample { at, counts }))
+    }
+
+    /// Ends its processes at once. They leave the addresses on the interface.
+    pub(super) fn kill(&self) -> Result<(), Failure> {
+        match kill_process_group(self.id, Signal::KILL) {
+            Ok(()) | Err(Errno::SRCH) => Ok(()),
+            Err(cause) => Err(failed(cause)),
+        }
+    }
+
+    /// Lets it hand the addresses over, and waits for its end.
+    pub(super) async fn stop(&mut self) -> Result<(), Failure> {
+        if self.child.id().is_some() {
+            kill_process(self.id, Signal::TERM).map_err(failed)?;
+            if timeout(STOP_TIME, self.child.wait()).await.is_err() {
+                self.kill()?;
+            }
+            self.child.wait().await.map_err(failed)?;
+        }
+        // The VRRP process can outlive its parent, and keeps the log open until then.
+        if let Some(log) = self.log.take()
+            && timeout(LOG_TIME, log).await.is_err()
+        {
+            self.kill()?;
+        }
+        Ok(())
+    }
+}
+
+/// Copies the log of keepalived, without the line that it writes with its counters.
+fn pass_on(reader: PipeReader) {
+    for line in BufReader::new(reader).split(b'\n').map_while(Result::ok) {
+        let line = String::from_utf8_lossy(&line);
+        if !line.contains("Printing VRRP stats") {
+            log(&line);
+        }
+    }
+}
+
+/// Writes a line to the log of the service. A log that is closed is no reason to give up the addresses.
+pub(super) fn log(line: &str) {
+    io::stderr().write_all(format!("{line}\n").as_bytes()).ok();
+}
+
+/// Replaces this process by a keepalived that ends with the process `parent`, also after `kill -9`. Only a process itself
+/// can ask the kernel for that, and code between fork and exec would be unsafe.
+pub fn become_keepalived(parent: i32) -> Result<(), Failure> {
+    let keepalived = find()?;
+    #[cfg(target_os = "linux")]
+    rustix::process::set_parent_process_death_signal(Some(Signal::TERM))
+        .map_err(|cause| unusable(&keepalived, &io::Error::from(cause)))?;
+    if Pid::as_raw(getppid()) != parent {
+        return Err(Failure::usage(
+            "only `router-hosts vip run` starts this command",
+        ));
+    }
+    let mut command = Command::new(&keepalived);
+    command.args(["--dont-fork", "--vrrp", "--log-console", "--no-syslog"]);
+    for (flag, name) in [
+        ("--use-file", CONFIGURATION),
+        ("--pid", PID),
+        ("--vrrp_pid", VRRP_PID),
+    ] {
+        command.arg(flag).arg(runtime_file(name));
+    }
+    // It writes its counters to that directory. Only `vip run` talks to systemd.
+    command.env("TMPDIR", RUNTIME_DIRECTORY);
+    command.env_remove("NOTIFY_SOCKET");
+    Err(unusable(&keepalived, &command.exec()))
+}
+
+pub(super) fn failed(cause: impl Into<io::Error>) -> Failure {
+    let message = format!("cannot run keepalived: {}", cause.into());
+    Failure::of(reasons::VIP, message)
+}
+
+pub(super) fn runtime_file(name: &str) -> PathBuf {
+    Path::new(RUNTIME_DIRECTORY).join(name)
+}
+
+fn remove(name: &str) -> Result<(), Failure> {
+    let file = runtime_file(name);
+    match fs::remove_file(&file) {
+        Err(cause) if cause.kind() != ErrorKind::NotFound => Err(unusable(&file, &cause)),
+        _ => Ok(()),
+    }
+}
+
+pub(super) const CONFIGURATION: &str = "keepalived.conf";
+const PID: &str = "keepalived.pid";
+const VRRP_PID: &str = "vrrp.pid";
+const COUNTERS: &str = "keepalived.stats";
+
+/// keepalived itself waits 5 s for its VRRP process.
+const STOP_TIME: Duration = Duration::from_secs(6);
+const LOG_TIME: Duration = Duration::from_secs(2);

@@ -1,0 +1,189 @@
+//! Machines that change while the service runs, and standbys that could not take the address.
+
+use std::time::Instant;
+
+use super::*;
+
+const SERVICE: &str = "$(cat /run/router-hosts-vip.pid)";
+
+#[test]
+fn the_service_follows_its_machine() {
+    side_by_side(named![
+        a_standby_follows_its_address_into_a_bridge,
+        the_rank_follows_the_port_for_health_checks,
+        a_removed_machine_gives_up_the_address_until_it_joins_again,
+        a_firewall_for_ipv6_leads_to_a_claim,
+        a_rate_limit_for_the_lan_is_no_dead_upstream_server,
+    ]);
+}
+
+#[test]
+fn a_machine_that_could_not_take_the_address_is_a_problem() {
+    side_by_side(named![
+        a_keepalived_that_hangs_is_reported_and_started_again,
+        a_standby_without_a_link_is_unfit,
+        a_service_that_hangs_or_keeps_ending_is_reported,
+        lost_packets_and_a_forwarding_loop_are_reported,
+    ]);
+}
+
+impl Lan {
+    /// Waits until the first node finds no problem, and `doctor` says that DNS stays without that node.
+    #[track_caller]
+    fn until_proven(&self) {
+        self.until_dns_without_a("stays");
+        self.until_status_has(A, "\"healthy\"");
+    }
+
+    #[track_caller]
+    fn until_dns_without_a(&self, outcome: &str) {
+        let row = format!("router-hosts doctor -f table | grep -E '^n11 +[a-z]+ .*{outcome}'");
+        until(&self.machines[A], &format!("sleep 1; {row}"));
+    }
+
+    /// Lets a fault begin on a machine, and waits for these words in the status.
+    #[track_caller]
+    fn reports(&self, place: usize, fault: &str, words: &str) {
+        self.run(place, fault);
+        let start = Instant::now();
+        self.until_status_has(A, words);
+        eprintln!("{words}: after {:.0?}", start.elapsed());
+    }
+}
+
+fn a_standby_follows_its_address_into_a_bridge() {
+    let lan = Lan::started("");
+    lan.run(
+        B,
+        "ip link add br0 up type bridge; ip address del 192.168.1.12/24 dev eth0
+        ip link set eth0 master br0; ip address add 192.168.1.12/24 dev br0",
+    );
+    lan.run(A, "ip link set eth0 down");
+    lan.answers_from(B);
+}
+
+fn the_rank_follows_the_port_for_health_checks() {
+    let lan = Lan::with_nodes(2);
+    lan.run(
+        A,
+        "printf '[health]\\nlisten = \"192.168.1.11:8054\"\\n' >>/etc/router-hosts/node.toml
+        systemctl stop router-hosts",
+    );
+    until(&lan.machines[A], &has_rank(164));
+    lan.run(A, "systemctl restart router-hosts");
+    until(&lan.machines[A], &has_rank(220));
+}
+
+fn a_removed_machine_gives_up_the_address_until_it_joins_again() {
+    const RESTS: &str = "[ ! -e /run/router-hosts-vip/keepalived.pid ]";
+    let lan = Lan::with_nodes(3);
+    // B sees its removal. C is off, and finds its certificate revoked when it returns.
+    lan.run(C, "systemctl stop router-hosts");
+    lan.run(A, "router-hosts cluster remove n13 --yes");
+    let removed = lan.run(A, "router-hosts cluster remove n12 --yes -f table");
+    lan.run(C, "systemctl restart router-hosts");
+    for machine in &lan.machines[B..] {
+        until(machine, RESTS);
+    }
+    assert!(removed.contains("cluster leave"), "{removed}");
+    lan.answers_from(A);
+
+    let invitation = lan.machines[A].json("router-hosts cluster invite")["token"].to_string();
+    lan.run(B, &format!("router-hosts cluster join {invitation} --yes"));
+    lan.until_dns_without_a("stays");
+    lan.run(C, RESTS);
+}
+
+fn a_firewall_for_ipv6_leads_to_a_claim() {
+    let lan = Lan::of(&[""; 2]);
+    for (machine, number) in lan.machines.iter().chain([&lan.device]).zip([11, 12, 99]) {
+        machine.run(&format!("ip address add fd00::{number}/64 dev eth0 nodad"));
+    }
+    lan.start_with("ipv6 = \"fd00::53\"");
+    let device = DEVICE
+        .replace("type=", "socket.AF_INET6, ")
+        .replace("192.168.1.53", "fd00::53");
+    // The device that asks over IPv4 writes to the deleted file from now on.
+    lan.device.run(&format!("rm /tmp/answers; {device}"));
+    lan.answers_from(A);
+    lan.run(
+        A,
+        "nft 'add table ip6 test; add chain ip6 test input { type filter hook input priority 0; }
+        add rule ip6 test input iifname eth0 udp dport 53 drop'",
+    );
+    eprintln!("IPv6 firewall: longest gap {:.2} s", assert_claim(&lan));
+}
+
+fn a_rate_limit_for_the_lan_is_no_dead_upstream_server() {
+    let lan = Lan::of(&[""]);
+    // Of the queries of the service, the one for the upstream server has this length.
+    lan.block(A, "ip saddr 192.168.1.0/24 udp dport 53 udp length 54");
+    lan.start();
+}
+
+fn a_keepalived_that_hangs_is_reported_and_started_again() {
+    let lan = Lan::with_nodes(2);
+    lan.until_proven();
+    let hang = "while [ ! -e /tmp/over ]; do kill -STOP $(cat /run/router-hosts-vip/vrrp.pid) || true; sleep 0.1; done";
+    lan.reports(
+        B,
+        &format!("({hang}) >/dev/null 2>&1 </dev/null &"),
+        "n12 cannot take 192.168.1.53: its keepalived hears no holder on eth0",
+    );
+    lan.until_dns_without_a("ends");
+    lan.run(B, "touch /tmp/over");
+    lan.until_proven();
+    lan.run(A, "! grep 'VRRP stats' /var/lib/log; ip link set eth0 down");
+    lan.answers_from(B);
+}
+
+fn a_standby_without_a_link_is_unfit() {
+    let lan = Lan::with_nodes(2);
+    for (machine, number) in lan.machines.iter().zip(11..) {
+        machine.run(&format!(
+            "ip link add eth1 up link eth0 type macvlan; ip address add 10.1.0.{number}/24 dev eth1
+            router-hosts vip add 10.1.0.54"
+        ));
+    }
+    lan.reports(
+        B,
+        "ip link set eth1 down",
+        "n12 cannot take 10.1.0.54: eth1 has no link",
+    );
+    lan.until_dns_without_a("ends");
+}
+
+fn a_service_that_hangs_or_keeps_ending_is_reported() {
+    let lan = Lan::with_nodes(2);
+    lan.reports(
+        A,
+        &format!("kill -STOP {SERVICE}"),
+        "n11 holds 192.168.1.53, but the service router-hosts-vip hangs",
+    );
+    lan.run(A, &format!("kill -CONT {SERVICE}"));
+    lan.until_proven();
+    let again = "while :; do timeout 3 router-hosts vip run --config /etc/router-hosts/vip.toml || sleep 1; done";
+    lan.reports(
+        B,
+        &format!("systemctl stop router-hosts-vip; ({again}) >/dev/null 2>&1 </dev/null &"),
+        "n12 cannot take 192.168.1.53",
+    );
+}
+
+fn lost_packets_and_a_forwarding_loop_are_reported() {
+    let lan = Lan::with_nodes(2);
+    lan.reports(
+        B,
+        "nft add rule ip test input ip protocol 112 numgen inc mod 4 0 drop",
+        "of the packets from n11 to n12 are lost",
+    );
+    // As after DHCP has given the machine the DNS server of the devices.
+    lan.reports(
+        A,
+        &format!(
+            "sed -i '/no-resolv/d; /^server=/d' /etc/dnsmasq.conf; echo nameserver 192.168.1.53 >/etc/resolv.conf
+            {RESTART_RESOLVER}"
+        ),
+        "the resolver of n11 forwards to its own virtual address 192.168.1.53",
+    );
+}
