@@ -9,7 +9,7 @@
 #
 # `--without-cgroups` leaves out the trials and the tests of a small node, which need control groups of version 1.
 # ROUTER_HOSTS_RELEASED is the path of the last released program, for the upgrades, and ROUTER_HOSTS_FAULTY the path of version
-# 0.3.0, whose faults the household must find. ROUTER_HOSTS_PROFILE=dev uses the build of `cargo test`,
+# 0.3.0 or 0.4.0, whose faults the household must find. ROUTER_HOSTS_PROFILE=dev uses the build of `cargo test`,
 # which runs fewer seeds in the same time.
 #
 # Exit status 1: a campaign failed. 3: none failed, but the machine lacks something for a campaign or a part of it.

@@ -1,9 +1,10 @@
-//! A year of a household: a seed chooses what the owner does and what fails, and seven invariants hold after each step.
+//! A year of a household: a seed chooses what the owner does and what fails, and eight invariants hold after each step.
 //!
 //! Each box has the real program, dnsmasq and keepalived. The test uses only the command line, so the program can be a
 //! release. tests/README.md has the variables.
 
 mod choice;
+mod device;
 mod expected;
 mod house;
 mod invariants;
@@ -12,6 +13,8 @@ mod model;
 mod network;
 mod owner;
 mod steps;
+mod trouble;
+mod wiring;
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -47,10 +50,13 @@ fn a_household_keeps_its_invariants() {
 /// Runs a list, or draws steps and then repairs what is left.
 fn live(dir: &Path) {
     let path = |variable| env::var_os(variable).map(|it| fs::canonicalize(it).unwrap());
-    let read = |list| steps::parse(&fs::read_to_string(list).unwrap()).unwrap();
-    let list = path("ROUTER_HOSTS_LIST").map(read);
-    // The default is a short run with two boxes, a power cut, an upgrade and a removal.
-    let seed = number("ROUTER_HOSTS_SEED", 159);
+    let text = match path("ROUTER_HOSTS_LIST") {
+        Some(list) => Some(fs::read_to_string(list).unwrap()),
+        None if env::var_os("ROUTER_HOSTS_SEED").is_some() => None,
+        None => Some(include_str!("household/lists/default").to_owned()),
+    };
+    let list = text.map(|it| steps::parse(&it).unwrap());
+    let seed = number("ROUTER_HOSTS_SEED", 0);
     let mut rng = SeededRng::new(seed, "household");
     let (shape, listed, drawn) = match list {
         Some((shape, steps)) => (shape, steps, 0),
@@ -59,8 +65,9 @@ fn live(dir: &Path) {
     let program = path("ROUTER_HOSTS_BINARY").unwrap_or(env!("CARGO_BIN_EXE_router-hosts").into());
     let pairs =
         Pairs::new(env::var_os("ROUTER_HOSTS_PAIRS").map_or(dir.join("pairs"), PathBuf::from));
-    // Version 0.3 cannot set up two sites with its command line.
-    let released = path("ROUTER_HOSTS_FIRST_BINARY").filter(|_| shape != Shape::Sites);
+    // Version 0.3 cannot set up two sites with its command line, and the later shapes are untried with it.
+    let released =
+        path("ROUTER_HOSTS_FIRST_BINARY").filter(|_| matches!(shape, Shape::Pair | Shape::Trio));
     let mut house = House::new(shape, dir, &program, released.as_deref());
     let mut taken = Vec::<Step>::new();
 
@@ -75,12 +82,12 @@ fn live(dir: &Path) {
         let mut repairs = model.faults.iter().map(|&it| Step::Repair(it));
         let step = match listed.get(taken.len()) {
             Some(&step) => step,
-            None if taken.len() < drawn => choice::draw(&mut rng, model, last, &pairs.covered()),
+            None if taken.len() < drawn => choice::draw(&mut rng, &house, last, &pairs.covered()),
             None if drawn == 0 || model.faults.is_empty() => break,
             None => repairs.find(|&it| model.permits(it)).unwrap(),
         };
         let new = choice::pairs(model, last, step);
-        eprintln!("{:<28}# {} s", step.to_string(), BEGUN.elapsed().as_secs());
+        eprintln!("{:<32}# {} s", step.to_string(), BEGUN.elapsed().as_secs());
         taken.push(step);
         result = house.live_through(step).inspect(|()| pairs.cover(&new));
     }
@@ -107,7 +114,7 @@ fn live(dir: &Path) {
 
 /// Consecutive seeds take the shapes in turn.
 fn shape_of(seed: u64) -> Shape {
-    Shape::ALL[usize::try_from(seed % 3).unwrap()]
+    Shape::ALL[usize::try_from(seed % 6).unwrap()]
 }
 
 static BEGUN: LazyLock<Instant> = LazyLock::new(Instant::now);

@@ -5,7 +5,8 @@
 #   lists    each list in lists/ must pass
 #   upgrades only the lists named upgrad*
 #   seeds    new seeds from ROUTER_HOSTS_SEED on, with 40 steps each, begin for MINUTES
-#   proof    with version 0.3.0 in ROUTER_HOSTS_FAULTY, lists must reveal five faults, and seeds three of them
+#   known    with version 0.3.0 or 0.4.0 in ROUTER_HOSTS_FAULTY, each list that names a fault of that version must reveal it
+#   proof    the same, and seeds must find three of these faults
 # Households with the name upgraded-* or upgrading-* are set up with the program in ROUTER_HOSTS_RELEASED, if that is set.
 # ROUTER_HOSTS_JOBS households (4) run side by side. The logs and the covered pairs are in ROUTER_HOSTS_LOGS.
 set -u
@@ -28,31 +29,35 @@ report() {
     for log in "${ran[@]}"; do
         grep -aq '^test result: ok' "$log" || { echo "FAILED: $log" && sed -n '/panicked at/,$p' "$log" && status=1; }
     done
-    for shape in pair trio sites; do
+    for shape in pair trio sites duo dual dhcp; do
         sed -n "s/.* s: $shape: \([0-9]*\) steps.*/\1/p" "${ran[@]}" | awk -v shape=$shape '{ n += $1 } END { print shape ": " n + 0 " steps" }'
     done
 }
-# The faults of 0.3.0 that the households of `ran` have found. The list of each has a pattern for the failure and the last step.
+# The known faults that the households of `ran` have found. The list of each has a pattern for the failure and the last step.
 found() {
     for list in "${faults[@]}"; do
         for log in "${ran[@]}"; do
             sed -n '/panicked at/,/^ROUTER_HOSTS_LIST/p' "$log" | tr '\n' ' ' |
-                grep -qE "$(sed -n 's/^# 0.3.0: //p' "$list") +ROUTER_HOSTS_LIST" && basename "$list" && break
+                grep -qE "$(sed -n "s/^# $version: //p" "$list") +ROUTER_HOSTS_LIST" && basename "$list" && break
         done
     done
 }
-proof() {
-    local old=ROUTER_HOSTS_BINARY=$ROUTER_HOSTS_FAULTY seed=$first
-    mapfile -t faults < <(grep -l '^# 0.3.0: ' "$lists"/*)
+known() {
+    old=ROUTER_HOSTS_BINARY=$ROUTER_HOSTS_FAULTY version=$("$ROUTER_HOSTS_FAULTY" --version | cut -d ' ' -f 2)
+    mapfile -t faults < <(grep -l "^# $version: " "$lists"/*)
     for list in "${faults[@]}"; do run "old-${list##*/}" "$old" ROUTER_HOSTS_LIST="$list"; done
     wait
-    echo "lists have revealed: $(found | xargs)"
-    [ "$(found | wc -l)" = 5 ] || return
+    echo "lists have revealed, of ${#faults[@]} faults of version $version: $(found | xargs)"
+    [ ${#faults[@]} -gt 0 ] && [ "$(found | wc -l)" = ${#faults[@]} ]
+}
+proof() {
+    local seed=$first
     ran=()
     rm -f "$logs/old-pairs"
     while [ "$(found | wc -l)" -lt 3 ] && [ ${#ran[@]} -lt 60 ]; do
-        # Version 0.3 cannot set up two sites with its command line.
-        ((++seed % 3 == 2)) || run "old-$seed" "$old" ROUTER_HOSTS_SEED=$seed ROUTER_HOSTS_STEPS=40 ROUTER_HOSTS_PAIRS="$logs/old-pairs"
+        # Version 0.3 gets only a pair or a trio.
+        ((++seed % 6 > 1)) && [ "$version" = 0.3.0 ] && continue
+        run "old-$seed" "$old" ROUTER_HOSTS_SEED="$seed" ROUTER_HOSTS_STEPS=40 ROUTER_HOSTS_PAIRS="$logs/old-pairs"
     done
     wait
     echo "${#ran[@]} seeds have found: $(found | xargs)"
@@ -70,13 +75,16 @@ for part; do
     seeds)
         for ((seed = first, end = SECONDS + minutes * 60; SECONDS < end; seed++)); do
             name=$seed
-            ((seed % 2 == 0 || seed % 3 == 2)) || name=upgraded-$seed
+            ((seed % 6 > 1 || seed / 6 % 2 == 0)) || name=upgraded-$seed
             run "$name" ROUTER_HOSTS_SEED=$seed ROUTER_HOSTS_STEPS=40 ROUTER_HOSTS_PAIRS="$logs/pairs"
         done
         report
         echo "$(sort -u "$logs/pairs" | wc -l) pairs are covered"
         ;;
-    proof) if [ -z "${ROUTER_HOSTS_FAULTY:-}" ]; then echo "not run: needs ROUTER_HOSTS_FAULTY"; else proof || status=1; fi ;;
+    known | proof)
+        [ -n "${ROUTER_HOSTS_FAULTY:-}" ] || { echo "not run: needs ROUTER_HOSTS_FAULTY" && continue; }
+        known && { [ "$part" = known ] || proof; } || status=1
+        ;;
     *) echo "$part is no part" >&2 && exit 2 ;;
     esac
 done

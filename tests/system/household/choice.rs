@@ -7,6 +7,7 @@ use std::path::PathBuf;
 
 use test_support::SeededRng;
 
+use super::house::House;
 use super::model::Model;
 use super::steps::{Fault, Step};
 
@@ -38,20 +39,47 @@ impl Pairs {
 }
 
 pub(crate) fn pairs(model: &Model, last: Option<Step>, step: Step) -> BTreeSet<String> {
-    let earlier = model.faults.iter().map(|&it| Step::Begin(it)).chain(last);
+    let begin = |&it| {
+        model
+            .kind(it)
+            .map_or(Step::Begin(it), |kind| Step::Trouble(it, kind))
+    };
+    let earlier = model.faults.iter().map(begin).chain(last);
     let pair = |first: Step| format!("{}, {}", first.kind(), step.kind());
     earlier.map(pair).collect()
 }
 
-/// Draws a kind by its weight, and then one of its steps.
+/// Cashes a promise, or draws a kind by its weight, and then one of its steps.
 pub(crate) fn draw(
     rng: &mut SeededRng,
-    model: &Model,
+    house: &House,
     last: Option<Step>,
     covered: &BTreeSet<String>,
 ) -> Step {
-    // Version 0.3 lacks `--take-over`, and the commands that the scripts of the package run.
-    let is_new = |it| matches!(it, Step::Replace(_) | Step::Begin(Fault::Uninstalled(_)));
+    let model = &house.model;
+    let has_harmed = matches!(
+        last,
+        Some(Step::Begin(_) | Step::Trouble(..) | Step::Alter(..))
+    );
+    if has_harmed && model.faults.len() < FAULTS_MAX && rng.pick(&[true, false]) {
+        let loss = house
+            .dispensable_holder()
+            .map(|it| Step::Begin(Fault::Power(it)));
+        if let Some(loss) = loss.filter(|&it| model.permits(it)) {
+            return loss;
+        }
+    }
+    // Version 0.3 lacks `--take-over`, `config set`, and the commands that the scripts of the package run. It also has
+    // the faults of 0.4, which would hide its own.
+    let is_new = |it| {
+        matches!(
+            it,
+            Step::Replace(_)
+                | Step::Alter(..)
+                | Step::Trouble(..)
+                | Step::Begin(Fault::Uninstalled(_) | Fault::Removed(_))
+        )
+    };
     let is_possible = |&it: &Step| model.permits(it) && (model.is_recent || !is_new(it));
     let mut kinds = BTreeMap::<_, Vec<_>>::new();
     for step in Step::all().into_iter().filter(is_possible) {
@@ -73,6 +101,7 @@ fn weight(model: &Model, step: Step) -> usize {
         Step::Begin(_) if model.faults.len() >= FAULTS_MAX => 0,
         Step::Recover(_) => 30,
         Step::Repair(_) | Step::Begin(Fault::Power(_)) => 6,
+        Step::Renew | Step::Begin(Fault::Cable(_)) => 8,
         Step::Night if model.has(Fault::Folder) => 8,
         Step::Begin(_) | Step::Reboot(_) | Step::Night => 2,
         _ => 1,

@@ -1,11 +1,14 @@
 //! What the manual promises in a state of the model: the answers of a device, and the alarms on the phone.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 use super::model::{Entry, Model, Names};
 use super::network::Alarm;
 use super::steps::Fault::{self, *};
-use super::steps::{FAILOVER, Name, Place, Server, Shape, WILDCARDS, names};
+use super::steps::{
+    Alteration, FAILOVER, HOSTS, Kind, Name, Place, Server, Shape, Step, WILDCARDS, names,
+};
 
 /// The answer for a name without an address.
 pub(crate) const NO_ADDRESS: &str = "no address";
@@ -59,31 +62,86 @@ impl Model {
 
     /// Whether a device gets replies from the resolver at this place.
     pub(crate) fn replies(&self, place: Place) -> bool {
-        self.is_on(place) && !self.has_any(place, &[Resolver, Link, Firewall])
+        self.is_on(place) && !self.has_any(place, &[Resolver, Link, Cable, Firewall])
     }
 
     pub(crate) fn has_upstream(&self, place: Place) -> bool {
         !self.has(Internet) && !self.has(Upstream(place))
     }
 
+    /// Whether the box can serve the devices of this network.
+    fn is_fit(&self, place: Place, lan: u8) -> bool {
+        self.boxes[place].is_member
+            && self.shape.lan(place) == lan
+            && self.replies(place)
+            && !self.has_any(place, &[Keepalived, Uninstalled])
+    }
+
     /// The boxes of which one serves the device in this network. One address has one holder, so the device gets what the
     /// best boxes have in common: virtual-address.md, "When the address moves".
     pub(crate) fn best_boxes(&self, lan: u8) -> Vec<Place> {
-        let is_fit = |&it: &Place| {
-            self.shape.lan(it) == lan
-                && self.replies(it)
-                && !self.has_any(it, &[Keepalived, Uninstalled])
-        };
         let rank = |it| {
             let runs = self.runs(it);
             let is_right = runs && !self.has(Settings(it));
             let is_current = is_right && self.majority.contains(&it);
             (self.has_upstream(it), runs, is_right, is_current)
         };
-        let fit = || self.members().filter(is_fit);
+        let fit = || self.members().filter(|&it| self.is_fit(it, lan));
         let best = fit().map(rank).max();
         let may_hold = |&it: &Place| Some(rank(it)) == best || self.boxes[it].may_claim;
-        fit().filter(may_hold).collect()
+        // A service in trouble may keep its rank.
+        let troubled = match self.trouble {
+            Some((Keepalived(it), _)) if lan == 1 && best.is_some() => Some(it),
+            _ => None,
+        };
+        fit().filter(may_hold).chain(troubled).collect()
+    }
+
+    /// The answers that the device may get for its name during a step from `before` to this model: none is older than
+    /// that of a box that may hold the address. While ranks change, that is each member; a removed box only without them.
+    pub(crate) fn fresh_answers(&self, before: &Self, step: Step) -> &[String] {
+        let mut known = BTreeSet::new();
+        for model in [before, self] {
+            let holders = match model.best_boxes(1) {
+                best if best.is_empty() => model.shape.places().collect(),
+                best if !step.may_move_address() && model.trouble.is_none() => best,
+                _ => model.members().collect(),
+            };
+            known.extend(
+                holders
+                    .iter()
+                    .flat_map(|&it| &model.boxes[it].answers[HOSTS[0]]),
+            );
+        }
+        let oldest = self.history.iter().position(|it| known.contains(it));
+        &self.history[oldest.unwrap()..]
+    }
+
+    /// The longest time without an answer during a step from `before` to this model: benchmarks.md, "Virtual address".
+    /// It needs a box that the step leaves alone.
+    pub(crate) fn gap_max(&self, before: &Self, step: Step) -> Option<Duration> {
+        let (millis, restarted) = match step {
+            // virtual-address.md, "Limits": a box that blocks DNS can keep the address for a minute.
+            _ if before.members().any(|it| before.has(Firewall(it))) => return None,
+            _ if [before, self].iter().any(|it| it.has_bad_link()) => return None,
+            Step::Restore => return None,
+            Step::Alter(what, _) if what != Alteration::Listen => return None,
+            Step::Begin(Firewall(_)) | Step::Trouble(Firewall(_), _) => (6000, None),
+            Step::Begin(Power(_) | Link(_) | Cable(_)) => (1000, None),
+            Step::Reboot(it) | Step::Replace(it) => (1000, Some(it)),
+            Step::Upgrade(it) => (2500, Some(it)),
+            _ => (2500, None),
+        };
+        let stays =
+            |&it: &Place| before.is_fit(it, 1) && self.is_fit(it, 1) && Some(it) != restarted;
+        let is_promised =
+            before.is_recent && before.desk().is_some() && before.majority.iter().any(stays);
+        is_promised.then(|| Duration::from_millis(millis))
+    }
+
+    /// Whether the link of a box to the devices of the virtual address works in part. No status may then be healthy.
+    pub(crate) fn has_bad_link(&self) -> bool {
+        matches!(self.trouble, Some((Link(it) | Cable(it), _)) if self.shape.lan(it) == 1)
     }
 
     /// The answers that the resolver at this place may give; `None` if the manual promises none.
@@ -112,10 +170,11 @@ impl Model {
     pub(crate) fn sign(&self, fault: Fault) -> Option<Sign> {
         let (kind, words) = match fault {
             _ if fault.place().is_some_and(|it| !self.boxes[it].is_member) => return None,
+            _ if !self.is_lasting(fault) => return None,
             Power(it) | Node(it) | Link(it) | Uninstalled(it) => ("NODE_SILENT", self.name(it)),
             Resolver(it) | Settings(it) => ("RESOLVER_WRONG", self.name(it)),
-            Keepalived(it) => ("VIP", self.name(it)),
-            Folder if self.shape == Shape::Pair && self.members().count() == 2 => {
+            Keepalived(it) | Cable(it) => ("VIP", self.name(it)),
+            Folder if self.shape.has_vote_file() && self.members().count() == 2 => {
                 ("THIRD_VOTE", String::new())
             }
             Web(it) if self.data.names.drained != Some(it) => {
@@ -126,6 +185,14 @@ impl Model {
         Some(Sign { kind, words })
     }
 
+    /// Whether the fault is one lasting problem. A service of the address that keeps ending is never fit for long.
+    fn is_lasting(&self, fault: Fault) -> bool {
+        matches!(
+            (fault, self.kind(fault)),
+            (_, None | Some(Kind::Hung)) | (Keepalived(_), Some(Kind::Crashing))
+        )
+    }
+
     /// The alarms that must be open, because a node sees the problem and reaches the receiver.
     pub(crate) fn needed_alarms(&self) -> Vec<Sign> {
         let sign = |kind, words: &str| Sign {
@@ -134,7 +201,7 @@ impl Model {
         };
         let has_leader = self.desk().is_some();
         let is_seen = |fault: &&Fault| match **fault {
-            Resolver(it) | Settings(it) | Keepalived(it) => self.speaks(it),
+            Resolver(it) | Settings(it) | Keepalived(it) | Cable(it) => self.speaks(it),
             Folder => self.majority.len() == 2 && self.alone.is_none(),
             Web(_) => has_leader,
             _ => false,
@@ -173,8 +240,8 @@ impl Model {
             "NO_QUORUM" => self.members().any(|it| self.is_missing(it)),
             "RESOLVER_WRONG" => node.is_some_and(|it| self.has_any(it, &[Resolver, Settings])),
             "HOOK_FAILS" => node.is_some_and(|it| self.has(Resolver(it))),
-            "VIP" => has_vacancy || anywhere(&[Resolver, Keepalived, Firewall, Upstream]),
-            "THIRD_VOTE" => self.shape == Shape::Pair && self.has(Folder),
+            "VIP" => has_vacancy || anywhere(&[Resolver, Keepalived, Cable, Firewall, Upstream]),
+            "THIRD_VOTE" => self.shape.has_vote_file() && self.has(Folder),
             "ADDRESS_DOWN" => troubled.any(|it| alarm.text.contains(&self.shape.web_address(it))),
             "NAME_MOVED" | "NAME_DOWN" => troubled.next().is_some(),
             "BACKUP_MISSING" => self.lacks_backup,
@@ -195,6 +262,18 @@ impl Model {
                 }
                 _ => missing.any(|it| self.name(it) == alarm.node),
             }
+    }
+}
+
+impl Step {
+    /// False for the steps that change no rank.
+    pub(crate) fn may_move_address(self) -> bool {
+        use Step::*;
+        let changes_names = matches!(
+            self,
+            Add(_) | Change(_) | Delete(_) | Move(_) | Undo | Rollback
+        );
+        !changes_names && !matches!(self, Drain(_) | Resume | Snapshot | Night | Wait)
     }
 }
 

@@ -5,11 +5,13 @@ use std::os::unix::fs::{PermissionsExt as _, symlink};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
+use super::device::Device;
 use super::machine::Machine;
 use super::model::{Group, Model};
 use super::network::{self, INTERNET, Phone, firewall, shell};
 use super::steps::Fault::{self, *};
 use super::steps::{Place, Shape};
+use super::trouble::Trouble;
 
 pub(crate) struct House {
     pub(crate) model: Model,
@@ -19,6 +21,8 @@ pub(crate) struct House {
     /// `None` without power.
     pub(crate) machines: Vec<Option<Machine>>,
     pub(crate) phone: Phone,
+    pub(crate) device: Device,
+    pub(crate) trouble: Option<Trouble>,
     /// The revision of the last change of names.
     pub(crate) revision: u64,
     /// The backups that the share has ever had, the oldest first.
@@ -48,6 +52,8 @@ impl House {
             outdated: shape.places().filter(|_| released.is_some()).collect(),
             machines: shape.places().map(|_| None).collect(),
             phone: network::build(shape),
+            device: Device::default(),
+            trouble: None,
             revision: 0,
             backups: Vec::new(),
             first_answers: Vec::new(),
@@ -69,7 +75,9 @@ impl House {
         for place in places.clone().filter(|&it| !model.is_on(it)) {
             if let Some(machine) = &self.machines[place] {
                 machine.run("systemctl freeze router-hosts")?;
-                shell(&format!("ip link set dev {} down", model.name(place)));
+                for cable in model.cables(Link(place)) {
+                    shell(&format!("ip link set dev {cable} down"));
+                }
             }
         }
         let mut booted = Vec::new();
@@ -77,8 +85,7 @@ impl House {
             if !model.is_on(place) {
                 *machine = None;
             } else if machine.is_none() {
-                let (name, lan) = (model.name(place), model.shape.lan(place));
-                *machine = Some(Machine::boot(&self.dir, &name, lan, &model.address(place)));
+                *machine = Some(Machine::boot(&self.dir, model, place));
                 booted.push(place);
             }
         }
@@ -86,14 +93,15 @@ impl House {
             Internet => Some(format!("ip daddr {INTERNET} th dport 53 drop")),
             Upstream(it) => Some(format!(
                 "iifname lan{} ip saddr {} ip daddr {INTERNET} th dport 53 drop",
-                model.shape.lan(it),
-                model.address(it)
+                model.shape.uplink(it),
+                model.node_address(it)
             )),
             Web(it) => Some(format!("ip daddr {} drop", model.shape.web_address(it))),
-            Tunnel => Some(TUNNEL_CUT.to_owned()),
             _ => None,
         });
-        shell(&firewall(&rules.collect::<Vec<_>>(), &[]));
+        let [mut arriving, leaving] = self.drops(&[Tunnel]);
+        arriving.extend(rules);
+        shell(&firewall("faults", &arriving, &leaving));
         for place in places.filter(|&it| model.is_on(it)) {
             self.wire_box(place)?;
         }
@@ -103,16 +111,18 @@ impl House {
         Ok(())
     }
 
+    /// The rules for those of these faults of links that are present and plain: for arriving packets, and for leaving ones.
+    fn drops(&self, faults: &[Fault]) -> [Vec<String>; 2] {
+        [0, 1].map(|way| {
+            let present = faults.iter().filter(|&&it| self.model.has_plain(it));
+            let packets = present.flat_map(|&it| self.model.packets(it)[way].clone());
+            packets.map(|it| it + " drop").collect()
+        })
+    }
+
     fn wire_box(&self, place: Place) -> Result<(), String> {
         let model = &self.model;
-        let (mut arriving, mut leaving) = (Vec::new(), Vec::new());
-        if model.has(Firewall(place)) {
-            arriving.push("iifname eth0 th dport 53 drop".to_owned());
-        }
-        for end in ["sport", "dport"].iter().filter(|_| model.has(Port(place))) {
-            arriving.push(format!("iifname eth0 tcp {end} 50051 drop"));
-            leaving.push(format!("oifname eth0 tcp {end} 50051 drop"));
-        }
+        let [arriving, leaving] = self.drops(&[Firewall(place), Port(place)]);
         // Nodes refuse a folder on a disk of their machine.
         let mount = match model.has_folder(place) {
             true => {
@@ -121,9 +131,19 @@ impl House {
             false => "[ ! -d /mnt/nas/vote ] || umount --lazy /mnt/nas",
         };
         self.on(place)
-            .run(&(firewall(&arriving, &leaving) + mount))?;
-        let state = if model.has(Link(place)) { "down" } else { "up" };
-        shell(&format!("ip link set dev {} {state}", model.name(place)));
+            .run(&(firewall("faults", &arriving, &leaving) + mount))?;
+        let pulled = [Link(place), Cable(place)]
+            .into_iter()
+            .filter(|&it| model.has_plain(it));
+        let pulled: Vec<_> = pulled.flat_map(|it| model.cables(it)).collect();
+        for cable in model.cables(Link(place)) {
+            let state = if pulled.contains(&cable) {
+                "down"
+            } else {
+                "up"
+            };
+            shell(&format!("ip link set dev {cable} {state}"));
+        }
         Ok(())
     }
 
@@ -169,18 +189,19 @@ impl House {
         self.on(fault.place().unwrap()).run(&script).map(drop)
     }
 
-    /// Counts the falls of the web servers that a repaired fault may have caused. Each doubles the wait of 30 s.
-    pub(crate) fn count_falls(&mut self, repaired: Fault) {
+    /// Counts the falls of the web servers that a fault may have caused. Each doubles the wait of 30 s.
+    pub(crate) fn count_falls(&mut self, fault: Fault) {
         let model = &self.model;
-        let servers = match repaired {
+        let servers = match fault {
             Web(it) => it..it + 1,
             Tunnel => 0..2,
+            Link(_) if model.is_unsteady() => 0..2,
             // A box that decides without its cable finds both dead.
             Link(it) if model.shape == Shape::Sites || model.majority == [it].into() => 0..2,
             _ => 0..0,
         };
         for (falls, back) in &mut self.falls[servers] {
-            *falls += 1;
+            *falls += if model.is_unsteady() { 6 } else { 1 };
             // The test itself waits for the first return.
             if *falls > 1 {
                 let wait = (15 << (*falls).min(6)).min(600);
@@ -194,7 +215,7 @@ impl House {
     }
 }
 
-fn unit(fault: Fault) -> Option<(Place, &'static str)> {
+pub(crate) fn unit(fault: Fault) -> Option<(Place, &'static str)> {
     match fault {
         Node(it) => Some((it, "router-hosts")),
         Resolver(it) => Some((it, "dnsmasq")),
@@ -216,6 +237,3 @@ fn package(script: &str, action: &str) -> String {
 
 /// Without the package, these units do not start.
 const PACKAGE_UNITS: &str = "/var/lib/broken/router-hosts /var/lib/broken/router-hosts-vip";
-
-const TUNNEL_CUT: &str =
-    "iifname lan1 ip daddr 192.168.2.0/24 drop\niifname lan2 ip daddr 192.168.1.0/24 drop";

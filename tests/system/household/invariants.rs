@@ -1,4 +1,4 @@
-//! The seven invariants, which docs/reliability.md lists. After each step, the test waits until all of them hold at once.
+//! The eight invariants, which docs/reliability.md lists. After each step, the test waits until all of them hold at once.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicU32, Ordering};
@@ -6,14 +6,16 @@ use std::time::{Duration, Instant};
 use std::{fs, thread};
 
 use serde_json::Value;
+use test_support::number;
 
+use super::device::{is_address, longest_gap};
 use super::house::House;
 use super::model::{Group, Model};
-use super::network::{NO_REPLY, PUBLIC_ANSWER, VIRTUAL_ADDRESS, ask, open};
+use super::network::{NO_REPLY, PUBLIC_ANSWER, VIRTUAL_ADDRESSES, ask, open};
 use super::note;
 use super::owner::KEEP;
 use super::steps::Fault::*;
-use super::steps::{FAILOVER, Place, Step, names};
+use super::steps::{FAILOVER, HOSTS, Place, Shape, Step, names};
 
 const ANSWERS: &str = "1, the device gets the answers";
 const HEALTHY: &str = "2, healthy is true";
@@ -22,18 +24,22 @@ const PHONE: &str = "4, the phone agrees";
 pub(crate) const NO_LOSS: &str = "5, nothing is lost";
 const DOCTOR: &str = "6, doctor was right";
 const REMOVAL: &str = "7, a removal leaves nothing";
+const ALWAYS: &str = "8, the device is served all the time";
 
 /// The longest wait of the manual is 60 s, after which an alarm takes up to 30 s to end. The rest is for a loaded machine.
-const LIMIT: Duration = Duration::from_secs(150);
+const LIMIT_SECONDS: u64 = 150;
+/// What a loaded machine may add to a gap of the manual.
+const SLACK_SECONDS: u64 = 5;
 /// How long a problem lasts before the owner runs its remedy.
 const PATIENCE: Duration = Duration::from_secs(12);
 
-/// Returns the last error after [`LIMIT`].
+/// Returns the last error after the time limit.
 pub(crate) fn until<T>(mut poll: impl FnMut() -> Result<T, String>) -> Result<T, String> {
+    let limit = Duration::from_secs(number("ROUTER_HOSTS_LIMIT", LIMIT_SECONDS));
     let begun = Instant::now();
     loop {
         match poll() {
-            Err(_) if begun.elapsed() < LIMIT => {
+            Err(_) if begun.elapsed() < limit => {
                 thread::sleep((begun.elapsed() / 4).clamp(POLL / 8, POLL));
             }
             result => return result,
@@ -81,6 +87,13 @@ fn warnings(value: &Value) -> Vec<&Value> {
     own.chain(list(value).iter().flat_map(warnings)).collect()
 }
 
+/// What a device has got for [`asked_names`].
+struct Got {
+    lan: u8,
+    server: String,
+    answers: Vec<String>,
+}
+
 /// What was so before a step.
 struct Before {
     model: Model,
@@ -97,6 +110,9 @@ impl House {
             format!("the model does not permit `{step}` here")
         })?;
         let mut before = self.before();
+        if let Some(desk) = self.informant().filter(|_| step.may_move_address()) {
+            until(|| self.sound_boxes_can_take_address(desk))?;
+        }
         if let Step::Begin(Power(place) | Link(place)) = step {
             before.forecast = self.forecast(place)?;
         }
@@ -104,6 +120,9 @@ impl House {
             self.count_falls(fault);
         }
         self.model.apply(step);
+        if let Step::Trouble(fault, _) = step {
+            self.count_falls(fault);
+        }
         for place in before.model.members() {
             let (name, group) = (before.model.name(place), &before.model.majority);
             if group.len() > 1 && group.contains(&place) {
@@ -117,11 +136,46 @@ impl House {
         if step == Step::Restore {
             before.messages = 0;
         }
-        self.settle(&before)
+        all([
+            self.settle(&before),
+            self.served_all_the_time(&before.model, step),
+        ])
     }
 
     pub(crate) fn begin_to_live(&mut self) -> Result<(), String> {
-        self.settle(&self.before())
+        self.settle(&self.before())?;
+        self.device.switch_on();
+        Ok(())
+    }
+
+    /// Checks the answers that the device has got since the step before.
+    fn served_all_the_time(&self, before: &Model, step: Step) -> Result<(), String> {
+        let slack = Duration::from_secs(number("ROUTER_HOSTS_SLACK", SLACK_SECONDS));
+        let (fresh, gap_max) = (
+            self.model.fresh_answers(before, step),
+            self.model.gap_max(before, step),
+        );
+        all(self.device.take().into_iter().map(|(server, got)| {
+            let old = Vec::from_iter(
+                got.iter()
+                    .filter(|it| is_address(it) && !fresh.contains(it)),
+            );
+            ensure(old.is_empty(), || {
+                let (name, count) = (HOSTS[0], old.len());
+                format!(
+                    "{ALWAYS}: {server} gave {count} old answers for {name}, such as {}",
+                    old[0]
+                )
+            })?;
+            let (gap, Some(gap_max)) = (longest_gap(&got), gap_max) else {
+                return Ok(());
+            };
+            let text = format!("{server} gave no answer for {gap:?}; the manual has {gap_max:?}");
+            if !gap.is_zero() {
+                note(&text);
+            }
+            ensure(gap <= gap_max + slack, || format!("{ALWAYS}: {text}"))
+        }))
     }
 
     fn before(&self) -> Before {
@@ -167,7 +221,9 @@ impl House {
     /// The majority of the model. After a race for the vote file, the boxes tell who has won.
     fn majority(&self) -> Result<Group, String> {
         let mut groups = self.model.majorities();
-        if groups.len() > 1 {
+        if self.model.is_unsteady() {
+            groups.truncate(1);
+        } else if groups.len() > 1 {
             let statuses = self.statuses();
             let has_won = |&it: &Place| {
                 let mut own = statuses.iter().filter(|(place, _)| *place == it);
@@ -193,18 +249,29 @@ impl House {
 
     fn all_hold(&self, before: &Before, statuses: &[(Place, Value)]) -> Result<(), String> {
         let model = &self.model;
-        let device = |lan| match lan {
-            1 => (lan, answers(VIRTUAL_ADDRESS)),
-            _ => (lan, answers(&model.address(2))),
+        let shared = VIRTUAL_ADDRESSES.map(|it| (1, it.to_owned()));
+        let direct = (model.shape == Shape::Sites).then(|| (2, model.address(2)));
+        let got = |(lan, server): (u8, String)| Got {
+            lan,
+            answers: answers(&server),
+            server,
         };
-        let devices: Vec<_> = model.shape.lans().map(device).collect();
+        let devices: Vec<_> = shared.into_iter().chain(direct).map(got).collect();
         let numbered = |name: &str, result: Result<(), String>| {
             result.map_err(|violation| format!("{name}: {violation}"))
         };
         let mut results = Vec::new();
-        for (lan, got) in &devices {
-            results.push(numbered(ANSWERS, self.serves_device(*lan, got)));
-            results.push(numbered(HEALTHY, self.healthy_is_true(*lan, got, statuses)));
+        for got in &devices {
+            results.push(numbered(ANSWERS, self.serves_device(got)));
+            results.push(numbered(HEALTHY, self.healthy_is_true(got, statuses)));
+            results.push(numbered(
+                DOCTOR,
+                self.doctor_was_right_about_dns(before, got),
+            ));
+        }
+        results.push(numbered(HEALTHY, self.reports_bad_link(statuses)));
+        if model.is_unsteady() {
+            return all(results);
         }
         results.push(numbered(DEGRADED, self.degraded_is_true(statuses)));
         results.push(numbered(PHONE, self.phone_agrees(before)));
@@ -213,12 +280,12 @@ impl House {
         numbered(ANSWERS, self.boxes_answer())?;
         numbered(DEGRADED, self.has_no_warning(statuses))?;
         numbered(NO_LOSS, self.has_all_changes())?;
-        numbered(DOCTOR, self.doctor_was_right(before, &devices))?;
+        numbered(DOCTOR, self.doctor_was_right_about_changes(before))?;
         numbered(REMOVAL, self.removal_leaves_nothing())
     }
 
-    fn serves_device(&self, lan: u8, got: &[String]) -> Result<(), String> {
-        let model = &self.model;
+    fn serves_device(&self, got: &Got) -> Result<(), String> {
+        let (model, lan, server, got) = (&self.model, got.lan, &got.server, &got.answers);
         let best = model.best_boxes(lan);
         let all =
             |test: &dyn Fn(Place) -> bool| !best.is_empty() && best.iter().all(|&it| test(it));
@@ -231,13 +298,13 @@ impl House {
                     .is_some_and(|it| it.is_subset(right))
             };
             ensure(!all(&has_it) || right.contains(got), || {
-                format!("in network {lan}, {name} is {got} instead of {right:?}")
+                format!("at {server}, {name} is {got} instead of {right:?}")
             })?;
         }
         let public = got.last().unwrap();
         ensure(
             !all(&|it| model.has_upstream(it)) || public == PUBLIC_ANSWER,
-            || format!("in network {lan}, a public name is {public}"),
+            || format!("at {server}, a public name is {public}"),
         )
     }
 
@@ -258,13 +325,8 @@ impl House {
         Ok(())
     }
 
-    fn healthy_is_true(
-        &self,
-        lan: u8,
-        got: &[String],
-        statuses: &[(Place, Value)],
-    ) -> Result<(), String> {
-        let model = &self.model;
+    fn healthy_is_true(&self, got: &Got, statuses: &[(Place, Value)]) -> Result<(), String> {
+        let (model, lan, server, got) = (&self.model, got.lan, &got.server, &got.answers);
         let right = model.answers(&model.data.names, lan);
         let wrong = names()
             .zip(got)
@@ -272,11 +334,18 @@ impl House {
         let healthy = statuses.iter().find(|(_, it)| it["verdict"] == "healthy");
         match wrong.zip(healthy) {
             Some(((name, got), (place, _))) if !model.hides_firewall(lan) => Err(format!(
-                "in network {lan}, {name} is {got}, and {} says healthy",
+                "at {server}, {name} is {got}, and {} says healthy",
                 model.name(*place)
             )),
             _ => Ok(()),
         }
+    }
+
+    fn reports_bad_link(&self, statuses: &[(Place, Value)]) -> Result<(), String> {
+        let is_healthy = statuses.iter().any(|(_, it)| it["verdict"] == "healthy");
+        ensure(!self.model.has_bad_link() || !is_healthy, || {
+            "a link is bad, and a box says healthy".to_owned()
+        })
     }
 
     /// The boxes agree with the model about the majority, and without a fault they have no problem.
@@ -334,8 +403,12 @@ impl House {
         let is_warning = |it: &&Value| it["level"] == "problem" || it["level"] == "warning";
         let mut warnings = list(&report["todo"]).iter().filter(is_warning);
         let is_fine = warnings.all(|it| self.is_about_waiting(&it["text"]));
-        // The only box in Paris is critical.
-        let critical = self.model.shape.lans().count() - 1;
+        let critical = match self.model.shape {
+            // The only box in Paris.
+            Shape::Sites => 1,
+            Shape::Duo => 2,
+            _ => 0,
+        };
         let is_safe = report["critical"].as_array().map(Vec::len) == Some(critical);
         ensure(is_fine && is_safe, || format!("doctor says {report}"))
     }
@@ -428,12 +501,30 @@ impl House {
         })
     }
 
-    /// The row of `doctor` for this box, from a box of the majority.
+    /// A box of the majority that has `doctor`.
+    fn informant(&self) -> Option<Place> {
+        self.model.desk().filter(|_| self.model.is_recent)
+    }
+
+    /// The holder of the address, if `doctor` promises that DNS stays without it.
+    pub(crate) fn dispensable_holder(&self) -> Option<Place> {
+        let mut on = self.model.members().filter(|&it| self.model.is_on(it));
+        let holder = on.find(|&it| self.has_address(it))?;
+        let row = self.forecast(holder).ok()??;
+        let stays = |it: &Value| it["address"].is_string() && it["outcome"] == "continues";
+        list(&row["dns"]).iter().any(stays).then_some(holder)
+    }
+
+    fn has_address(&self, place: Place) -> bool {
+        let addresses = self.on(place).output("ip address").text;
+        VIRTUAL_ADDRESSES.iter().any(|it| addresses.contains(it))
+    }
+
+    /// The row of `doctor` for this box.
     fn forecast(&self, place: Place) -> Result<Option<Value>, String> {
-        let Some(desk) = self.model.desk().filter(|_| self.model.is_recent) else {
+        let Some(desk) = self.informant() else {
             return Ok(None);
         };
-        until(|| self.sound_boxes_can_take_address(desk))?;
         let report = self.on(desk).output("router-hosts doctor");
         let mut rows = list(&report.json["failures"]).iter();
         let row = rows.find(|it| it["name"] == self.model.name(place));
@@ -441,10 +532,10 @@ impl House {
         Ok(Some(row.ok_or_else(lack)?.clone()))
     }
 
-    /// `doctor` describes one moment, so keepalived must not be starting at that moment.
+    /// `doctor` and the gaps of the manual count on a standby, so keepalived must not be starting.
     fn sound_boxes_can_take_address(&self, desk: Place) -> Result<(), String> {
         let (model, status) = (&self.model, self.on(desk).output("router-hosts status"));
-        let is_sound = |&&it: &&Place| !model.has_any(it, &[Keepalived, Resolver, Firewall]);
+        let is_sound = |&&it: &&Place| !model.has_any(it, &[Keepalived, Resolver, Cable, Firewall]);
         let names = model.majority.iter().filter(is_sound);
         let names: Vec<_> = names.map(|&it| model.name(it)).collect();
         let nodes = list(&status.json["nodes"]).iter();
@@ -459,11 +550,7 @@ impl House {
         })
     }
 
-    fn doctor_was_right(
-        &self,
-        before: &Before,
-        devices: &[(u8, Vec<String>)],
-    ) -> Result<(), String> {
+    fn doctor_was_right_about_changes(&self, before: &Before) -> Result<(), String> {
         let (model, Some(row)) = (&self.model, &before.forecast) else {
             return Ok(());
         };
@@ -473,26 +560,35 @@ impl House {
         ensure(
             row["changes"] == if changes { "continues" } else { "ends" },
             || format!("a change succeeds: {changes}, after {row}"),
-        )?;
-        for way in list(&row["dns"]) {
-            let lan = if way["address"].is_null() { 2 } else { 1 };
-            let Some((_, got)) = devices.iter().find(|(it, _)| *it == lan) else {
-                continue;
-            };
+        )
+    }
+
+    fn doctor_was_right_about_dns(&self, before: &Before, got: &Got) -> Result<(), String> {
+        let (model, Some(row)) = (&self.model, &before.forecast) else {
+            return Ok(());
+        };
+        let (lan, server, got) = (got.lan, &got.server, &got.answers[0]);
+        let mut ways = list(&row["dns"])
+            .iter()
+            .filter(|it| it["address"].is_null() == (lan == 2));
+        ways.try_for_each(|way| {
             // doctor.md, "Limits": it sees no firewall of a standby, and counts a box without a node as failed.
-            let mut boxes = model.members().filter(|&it| model.shape.lan(it) == lan);
-            let is_right = match (way["outcome"].as_str(), got[0] != NO_REPLY) {
+            let mut boxes = model
+                .shape
+                .places()
+                .filter(|&it| model.shape.lan(it) == lan);
+            let is_right = match (way["outcome"].as_str(), got != NO_REPLY) {
                 (Some("continues"), false) => boxes.any(|it| model.has(Firewall(it))),
                 (Some("ends"), true) => {
-                    boxes.any(|it| model.replies(it) && !before.model.majority.contains(&it))
+                    model.trouble.is_some()
+                        || boxes.any(|it| model.replies(it) && !before.model.majority.contains(&it))
                 }
                 _ => true,
             };
             ensure(is_right, || {
-                format!("the device gets {}, after {row}", got[0])
-            })?;
-        }
-        Ok(())
+                format!("at {server}, the device gets {got}, after {row}")
+            })
+        })
     }
 
     fn removal_leaves_nothing(&self) -> Result<(), String> {
@@ -501,11 +597,12 @@ impl House {
         let removed = model.members().filter(|&it| model.has(Uninstalled(it)));
         removed.filter(is_asked).try_for_each(|place| {
             let (got, first) = (answers(&model.address(place)), &self.first_answers);
-            let addresses = self.on(place).output("ip address").text;
-            ensure(
-                got == *first && !addresses.contains(VIRTUAL_ADDRESS),
-                || format!("it answers {got:?} instead of {first:?}, and has {addresses}"),
-            )
+            ensure(got == *first, || {
+                format!("it answers {got:?} instead of {first:?}")
+            })?;
+            ensure(!self.has_address(place), || {
+                "it has a virtual address".to_owned()
+            })
         })
     }
 }

@@ -6,10 +6,13 @@ use std::process::{Child, Command, Stdio};
 
 use serde_json::Value;
 
+use super::model::Model;
 use super::network::shell;
+use super::steps::{Fault, Place};
 
 pub(crate) struct Machine {
     name: String,
+    cables: Vec<String>,
     unshare: Child,
 }
 
@@ -22,45 +25,47 @@ pub(crate) struct Printed {
 }
 
 impl Machine {
-    /// Starts a box without its services. Its cable is the interface with its name, which is still down.
-    pub(crate) fn boot(house: &Path, name: &str, lan: u8, address: &str) -> Self {
+    /// Starts a box without its services. Its cables are still down.
+    pub(crate) fn boot(house: &Path, model: &Model, place: Place) -> Self {
+        let name = model.name(place);
         let mut unshare = Command::new("unshare")
             .args(["--mount", "--net", "--uts", "--pid", "--fork"])
             .args(["--mount-proc", "sh", "-c", include_str!("boot"), "boot"])
-            .args([&house.join(name), house, Path::new(name)])
+            .args([&house.join(&name), house, Path::new(&name)])
+            .arg(model.shape.to_string())
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
             .spawn()
             .unwrap();
         let mut lines = BufReader::new(unshare.stdout.take().unwrap()).lines();
         assert_eq!(lines.next().unwrap().unwrap(), "ready");
-        let number: u8 = address.rsplit('.').next().unwrap().parse().unwrap();
-        shell(&format!(
-            "ip link add name {name} master lan{lan} type veth \
-            peer name eth0 address 02:00:00:00:0{lan}:{number:02x} netns {}",
-            unshare.id()
-        ));
-        let name = name.to_owned();
-        let machine = Self { name, unshare };
-        let routed = machine.output(&format!(
-            "ip address add {address}/24 dev eth0; ip link set eth0 up
-            ip route add default via 192.168.{lan}.1"
-        ));
+        shell(&model.plug(place, unshare.id()));
+        let cables = model.cables(Fault::Link(place));
+        let machine = Self {
+            name,
+            cables,
+            unshare,
+        };
+        let routed = machine.output(&model.configure(place, None));
         assert!(routed.succeeded, "{}", routed.text);
         machine
     }
 
-    pub(crate) fn output(&self, script: &str) -> Printed {
+    pub(crate) fn command(&self, script: &str) -> Command {
         let id = self.unshare.id().to_string();
-        let output = Command::new("nsenter")
+        let mut command = Command::new("nsenter");
+        command
             .args(["--mount", "--net", "--uts", "--target", &id])
             .arg(format!("--pid=/proc/{id}/ns/pid_for_children"))
             .args(["timeout", "150", "sh", "-euc", script])
             .env_clear()
             .env("PATH", "/run/tools:/usr/sbin:/usr/bin:/sbin:/bin")
-            .env("HOME", "/nonexistent")
-            .output()
-            .unwrap();
+            .env("HOME", "/nonexistent");
+        command
+    }
+
+    pub(crate) fn output(&self, script: &str) -> Printed {
+        let output = self.command(script).output().unwrap();
         let mut values = serde_json::Deserializer::from_slice(&output.stdout).into_iter();
         Printed {
             succeeded: output.status.success(),
@@ -81,7 +86,9 @@ impl Machine {
 impl Drop for Machine {
     /// Cuts the power. The cable goes first, because the kernel would tell the other boxes of each closed connection.
     fn drop(&mut self) {
-        shell(&format!("ip link delete dev {}", self.name));
+        for cable in &self.cables {
+            shell(&format!("ip link delete dev {cable}"));
+        }
         // This closes its standard input first.
         self.unshare.wait().unwrap();
     }

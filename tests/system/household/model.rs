@@ -4,7 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::steps::Fault::{self, *};
 use super::steps::Step::{self, *};
-use super::steps::{FAILOVER, HOSTS, Name, Place, Server, Shape, WILDCARDS, letter};
+use super::steps::{
+    Alteration, FAILOVER, HOSTS, Kind, Name, Place, Server, Shape, WILDCARDS, letter,
+};
 
 #[derive(Clone)]
 pub(crate) struct Model {
@@ -12,6 +14,10 @@ pub(crate) struct Model {
     /// False for version 0.3, which lacks `doctor` and `--take-over`.
     pub(crate) is_recent: bool,
     pub(crate) faults: BTreeSet<Fault>,
+    /// The present fault that is not plain. The model counts on its process or link as little as with the plain kind.
+    pub(crate) trouble: Option<(Fault, Kind)>,
+    /// Each address that the name of the [`Device`](super::device::Device) has had, the oldest first.
+    pub(crate) history: Vec<String>,
     /// What the cluster has acknowledged.
     pub(crate) data: Data,
     /// What the newest backup has.
@@ -38,7 +44,8 @@ pub(crate) type Group = BTreeSet<Place>;
 pub(crate) struct BoxState {
     /// How many boxes this place has had.
     pub(crate) generation: u8,
-    /// False after another box was recovered.
+    pub(crate) alterations: BTreeSet<Alteration>,
+    /// False after its removal, and after another box was recovered.
     pub(crate) is_member: bool,
     /// It has acknowledged changes that the recovered box lacked, and must save them: recovery.md, "Former nodes".
     pub(crate) has_lost_changes: bool,
@@ -75,6 +82,7 @@ impl Model {
     pub(crate) fn new(shape: Shape) -> Self {
         let first = BoxState {
             generation: 1,
+            alterations: BTreeSet::new(),
             is_member: true,
             has_lost_changes: false,
             known: Data::default(),
@@ -86,6 +94,8 @@ impl Model {
             shape,
             is_recent: true,
             faults: BTreeSet::new(),
+            trouble: None,
+            history: Vec::new(),
             data: Data::default(),
             saved: Data::default(),
             undone: None,
@@ -111,6 +121,22 @@ impl Model {
         self.faults.contains(&fault)
     }
 
+    pub(crate) fn has_plain(&self, fault: Fault) -> bool {
+        self.has(fault) && self.kind(fault).is_none()
+    }
+
+    pub(crate) fn kind(&self, fault: Fault) -> Option<Kind> {
+        self.trouble.filter(|it| it.0 == fault).map(|it| it.1)
+    }
+
+    /// Whether a node may come and go. The model then knows neither the majority nor the alarms.
+    pub(crate) fn is_unsteady(&self) -> bool {
+        matches!(
+            self.trouble,
+            Some((Link(_) | Port(_) | Tunnel, _) | (Node(_), Kind::Crashing) | (_, Kind::Full))
+        )
+    }
+
     pub(crate) fn has_any(&self, place: Place, faults: &[fn(Place) -> Fault]) -> bool {
         faults.iter().any(|fault| self.has(fault(place)))
     }
@@ -119,9 +145,8 @@ impl Model {
         format!("{}{}", letter(place), self.boxes[place].generation)
     }
 
-    pub(crate) fn address(&self, place: Place) -> String {
-        let number = 100 + 50 * place + usize::from(self.boxes[place].generation % 50);
-        format!("192.168.{}.{number}", self.shape.lan(place))
+    pub(crate) fn is_altered(&self, place: Place, what: Alteration) -> bool {
+        self.boxes[place].alterations.contains(&what)
     }
 
     pub(crate) fn site(&self, lan: u8) -> Option<&'static str> {
@@ -168,6 +193,7 @@ impl Model {
         let is_there = |place| self.shape.places().contains(&place);
         let is_usable = |it| is_there(it) && self.is_on(it);
         match step {
+            _ if !self.knows_result(step) => false,
             // A list with a check needs a node at its site.
             Add(name) | Change(name) if FAILOVER.contains(&name) && self.has(Site) => false,
             Add(name) => changes && !exists(name),
@@ -186,6 +212,9 @@ impl Model {
             Snapshot => changes,
             Rollback => changes && self.data.snapshot.is_some(),
             Night | Wait => true,
+            Alter(_, it) => is_there(it) && self.faults.is_empty(),
+            Renew => self.shape == Shape::Dhcp && self.faults.is_empty(),
+            Trouble(fault, _) => self.faults.is_empty() && self.permits(Begin(fault)),
             Reboot(it) => is_usable(it),
             Upgrade(it) => is_usable(it) && !self.has_any(it, &[Node, Keepalived, Uninstalled]),
             Replace(it) => is_there(it) && !(it == 2 && self.has(Site)) && self.admits(it),
@@ -199,7 +228,11 @@ impl Model {
             }
             Restore => !self.has(Folder) && !self.has(Tunnel),
             Begin(fault) if self.has(fault) || !fault.place().is_none_or(is_usable) => false,
-            Begin(Keepalived(it)) if self.shape.lan(it) == 2 => false,
+            Begin(Keepalived(it) | Removed(it)) if self.shape.lan(it) == 2 => false,
+            Begin(Removed(_)) => self.faults.is_empty(),
+            Begin(Cable(_)) => self.shape == Shape::Dual,
+            // These would take away the fixed upstream server, too.
+            Begin(Settings(_) | Uninstalled(_)) if self.shape == Shape::Dhcp => false,
             Begin(Node(it) | Resolver(it) | Keepalived(it)) => !self.has(Uninstalled(it)),
             Begin(Settings(it)) => !self.has_any(it, &[Resolver, Uninstalled]),
             Begin(Uninstalled(it)) => !self.has_any(it, &[Node, Resolver, Keepalived, Settings]),
@@ -215,6 +248,25 @@ impl Model {
             Repair(Uninstalled(it)) => self.is_on(it),
             Repair(Site) => self.runs(2),
             Repair(_) => true,
+        }
+    }
+
+    /// Beside a trouble or a removed box, the model knows the result of only a few steps. That fault is repaired last.
+    fn knows_result(&self, step: Step) -> bool {
+        let removal = self.faults.iter().find(|it| matches!(it, Removed(_)));
+        let Some(&first) = self.trouble.as_ref().map(|it| &it.0).or(removal) else {
+            return true;
+        };
+        let is_other = |it| first.place() != Some(it);
+        match step {
+            Wait => true,
+            Repair(fault) => fault != first || self.faults.len() == 1,
+            Begin(Power(it)) => is_other(it),
+            _ if self.is_unsteady() => false,
+            Begin(Node(it)) => is_other(it) || first == Keepalived(it),
+            Begin(Resolver(it)) => is_other(it),
+            Begin(Internet) | Add(_) | Change(_) | Delete(_) => true,
+            _ => false,
         }
     }
 
@@ -269,7 +321,11 @@ impl Model {
             Undo => *names = self.undone.take().unwrap(),
             Snapshot => self.data.snapshot = Some((format!("state-{number}"), before.clone())),
             Rollback => *names = self.data.snapshot.clone().unwrap().1,
-            Night | Wait => {}
+            Night | Wait | Renew => {}
+            Alter(what, it) => {
+                let all = &mut self.boxes[it].alterations;
+                *all = &*all ^ &[what].into();
+            }
             Reboot(it) | Upgrade(it) => {
                 self.majority.remove(&it);
                 self.boxes[it].may_lag |= step == Reboot(it);
@@ -289,14 +345,28 @@ impl Model {
                 self.shape.places().for_each(|it| self.renew(it));
                 self.data = self.saved.clone();
             }
-            Begin(fault) => drop(self.faults.insert(fault)),
+            Begin(fault) => {
+                self.faults.insert(fault);
+                if let Removed(it) = fault {
+                    self.boxes[it].is_member = false;
+                    // The box may have had the daily backup.
+                    self.lacks_backup = true;
+                }
+            }
+            Trouble(fault, kind) => {
+                self.faults.insert(fault);
+                self.trouble = Some((fault, kind));
+            }
             Repair(fault) => {
                 self.faults.remove(&fault);
-                if let Power(it) = fault {
+                self.trouble.take_if(|it| it.0 == fault);
+                if let Power(it) | Removed(it) = fault {
                     self.boxes[it].is_member = true;
                 }
             }
         }
+        self.history
+            .push(self.data.names.entries[HOSTS[0]].address());
         match step {
             Recover(_) | Restore => (self.undone, self.alone) = (None, None),
             // These are two changes each.
@@ -313,6 +383,7 @@ impl Model {
     fn renew(&mut self, place: Place) {
         self.faults.retain(|fault| fault.place() != Some(place));
         self.boxes[place].generation += 1;
+        self.boxes[place].alterations.clear();
         self.boxes[place].is_member = true;
     }
 
@@ -325,7 +396,7 @@ impl Model {
         let mut groups: Vec<Group> = match self.alone {
             _ if members == 1 => vec![running().collect()],
             _ if 2 * connected.len() > members => vec![connected],
-            _ if self.shape != Shape::Pair => vec![],
+            _ if !self.shape.has_vote_file() => vec![],
             Some(it) if self.can_use_vote(it) => {
                 vec![running().filter(|&other| other == it).collect()]
             }
@@ -349,7 +420,7 @@ impl Model {
     /// Gives the data to the boxes of the majority, which is one of [`Self::majorities`].
     pub(crate) fn settle(&mut self, majority: Group) {
         self.has_forgotten_vote = self.alone.is_some_and(|it| !self.can_use_vote(it));
-        if self.shape == Shape::Pair && self.members().count() == 2 {
+        if self.shape.has_vote_file() && self.members().count() == 2 {
             match majority.len() {
                 1 => self.alone = majority.first().copied(),
                 2 if !self.has(Folder) => self.alone = None,

@@ -1,7 +1,7 @@
 //! What surrounds the boxes: the router, the upstream server, two web servers, the phone and the device. All are in the
 //! network namespace of the test, which has no way out.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::{TcpListener, TcpStream, UdpSocket};
 use std::process::Command;
@@ -19,6 +19,7 @@ use super::expected::NO_ADDRESS;
 use super::steps::Shape;
 
 pub(crate) const VIRTUAL_ADDRESS: &str = "192.168.1.53";
+pub(crate) const VIRTUAL_ADDRESSES: [&str; 2] = [VIRTUAL_ADDRESS, "fd00:1::53"];
 /// The upstream server, and the receiver of alarms.
 pub(crate) const INTERNET: &str = "10.9.0.1";
 /// What the upstream server answers for each name outside of `lan`.
@@ -29,16 +30,18 @@ pub(crate) const NO_REPLY: &str = "no reply";
 pub(crate) fn build(shape: Shape) -> Phone {
     shell(&format!(
         "ip link set lo up; ip address add {INTERNET} dev lo; echo 1 >/proc/sys/net/ipv4/ip_forward
+        echo 0 >/proc/sys/net/ipv6/conf/default/accept_dad
         dnsmasq -C /dev/null --pid-file -u nobody -zRh -a {INTERNET} --local=/lan/ --address=/com/{PUBLIC_ANSWER}"
     ));
-    for lan in shape.lans() {
+    for lan in BTreeSet::from_iter(shape.lans().chain([shape.uplink(0)])) {
         shell(&format!(
-            "ip link add lan{lan} address 02:00:00:00:0{lan}:01 up type bridge
-            ip address add 192.168.{lan}.1/24 dev lan{lan}"
+            "ip link add lan{lan} address 02:00:00:00:0{lan}:01 up type bridge mcast_snooping 0
+            ip address add 192.168.{lan}.1/24 dev lan{lan}
+            ip address add fd00:{lan}::1/64 dev lan{lan} nodad"
         ));
     }
     for server in 0..2 {
-        let (address, lan) = (shape.web_address(server), shape.lan(2 * server));
+        let (address, lan) = (shape.web_address(server), shape.uplink(2 * server));
         shell(&format!("ip address add {address}/24 dev lan{lan}"));
         let listener = TcpListener::bind((address, 80)).unwrap();
         thread::spawn(move || listener.incoming().for_each(drop));
@@ -55,23 +58,28 @@ pub(crate) fn build(shape: Shape) -> Phone {
     phone
 }
 
-#[track_caller]
-pub(crate) fn shell(script: &str) {
+/// A script for the router.
+pub(crate) fn router(script: &str) -> Command {
     let mut command = Command::new("sh");
     command.env("PATH", "/usr/sbin:/usr/bin:/sbin:/bin");
-    let status = command.args(["-euc", script]).status().unwrap();
-    assert!(status.success(), "{script}");
+    command.args(["-euc", script]);
+    command
 }
 
-/// A script that replaces the firewall of a machine by these rules for arriving and for leaving packets.
-pub(crate) fn firewall(arriving: &[String], leaving: &[String]) -> String {
+#[track_caller]
+pub(crate) fn shell(script: &str) {
+    assert!(router(script).status().unwrap().success(), "{script}");
+}
+
+/// A script that replaces a table of a machine's firewall by these rules for arriving and for leaving packets.
+pub(crate) fn firewall(table: &str, arriving: &[String], leaving: &[String]) -> String {
     format!(
         "nft -f - <<END
-        table ip faults
-        delete table ip faults
-        table ip faults {{
+        table inet {table}
+        delete table inet {table}
+        table inet {table} {{
             chain arriving {{ type filter hook prerouting priority 0;\n{}\n}}
-            chain leaving {{ type filter hook output priority 0;\n{}\n}}
+            chain leaving {{ type filter hook postrouting priority 0;\n{}\n}}
         }}\nEND\n",
         arriving.join("\n"),
         leaving.join("\n")
@@ -80,9 +88,17 @@ pub(crate) fn firewall(arriving: &[String], leaving: &[String]) -> String {
 
 /// Asks a server once for the IPv4 addresses of these names; for a wildcard, of a name below it.
 pub(crate) fn ask(server: &str, names: &[&str]) -> Vec<String> {
-    let socket = UdpSocket::bind("0.0.0.0:0").unwrap();
+    ask_within(server, names, Duration::from_secs(1))
+}
+
+pub(crate) fn ask_within(server: &str, names: &[&str], limit: Duration) -> Vec<String> {
+    let any = if server.contains(':') {
+        "::"
+    } else {
+        "0.0.0.0"
+    };
+    let socket = UdpSocket::bind((any, 0)).unwrap();
     socket.connect((server, 53)).unwrap();
-    let limit = Duration::from_secs(1);
     socket.set_read_timeout(Some(limit)).unwrap();
     let mut answers = vec![NO_REPLY.to_owned(); names.len()];
     let mut exchange = || -> io::Result<()> {

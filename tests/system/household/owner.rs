@@ -9,9 +9,10 @@ use serde_json::Value;
 use super::house::{House, installation};
 use super::invariants::{NO_LOSS, asked_names, list, until};
 use super::model::Model;
-use super::network::{INTERNET, VIRTUAL_ADDRESS, ask};
+use super::network::{INTERNET, VIRTUAL_ADDRESS, VIRTUAL_ADDRESSES, ask};
 use super::steps::Step::{self, *};
-use super::steps::{FAILOVER, Fault, HOSTS, Name, Place, Shape, WILDCARDS};
+use super::steps::{Alteration, FAILOVER, Fault, HOSTS, Name, Place, Shape, WILDCARDS};
+use super::trouble;
 
 /// The number of backups that the schedule keeps. It is above the default, and a run soon reaches it.
 pub(crate) const KEEP: usize = 18;
@@ -29,7 +30,8 @@ impl House {
         }
         for place in self.model.shape.places() {
             if self.model.shape.lan(place) == 1 {
-                let add = format!("router-hosts vip add {VIRTUAL_ADDRESS}");
+                let [ipv4, ipv6] = VIRTUAL_ADDRESSES;
+                let add = format!("router-hosts vip add {ipv4} --ipv6 {ipv6}");
                 self.on(place).run(&add)?;
             }
         }
@@ -104,14 +106,22 @@ impl House {
     fn options(&self, place: Place) -> String {
         match self.model.site(self.model.shape.lan(place)) {
             Some(site) => format!("--connect --site {site}"),
-            None => format!("--connect {}", self.vote()),
+            None => self.options_without_site(place),
+        }
+    }
+
+    fn options_without_site(&self, place: Place) -> String {
+        let options = format!("--connect {}", self.vote());
+        match self.model.shape {
+            Shape::Dual => format!("{options} --address {}", self.model.node_address(place)),
+            _ => options,
         }
     }
 
     fn vote(&self) -> &'static str {
-        match self.model.shape {
-            Shape::Pair => "--vote /mnt/nas/vote",
-            Shape::Trio | Shape::Sites => "",
+        match self.model.shape.has_vote_file() {
+            true => "--vote /mnt/nas/vote",
+            false => "",
         }
     }
 
@@ -133,8 +143,34 @@ impl House {
     pub(crate) fn take(&mut self, step: Step, before: &Model) -> Result<(), String> {
         let desk_without = |place| *before.majority.iter().find(|&&it| it != place).unwrap();
         match step {
+            Begin(Fault::Removed(it)) => {
+                let remove = format!("router-hosts cluster remove {} --yes", before.name(it));
+                self.on(desk_without(it)).run(&remove)?;
+            }
             Begin(fault) => self.begin(fault)?,
-            Repair(Fault::Power(it)) if !before.boxes[it].is_member => {
+            Trouble(fault, kind) => {
+                let trouble = trouble::Trouble::begin(self, fault, kind);
+                thread::sleep(NOTICE_TIME);
+                match trouble.has_ended() {
+                    true => trouble.end()?,
+                    false => self.trouble = Some(trouble),
+                }
+            }
+            Repair(fault) if before.kind(fault).is_some() => {
+                self.trouble.take().unwrap().end()?;
+                self.wire()?;
+            }
+            Alter(what, it) => self.alter(what, it, before)?,
+            Renew => {
+                let renew = format!(
+                    "sed -i 's/^nameserver .*/nameserver {VIRTUAL_ADDRESS}/' /etc/resolv.conf"
+                );
+                for place in self.model.members() {
+                    self.on(place).run(&renew)?;
+                }
+                thread::sleep(NOTICE_TIME);
+            }
+            Repair(Fault::Power(it) | Fault::Removed(it)) if !before.boxes[it].is_member => {
                 self.wire()?;
                 self.join(desk_without(it), it, "", &format!("--yes {}", self.vote()))?;
                 if before.boxes[it].has_lost_changes {
@@ -157,7 +193,7 @@ impl House {
                 self.wire()?;
                 let (invite, options) = match before.boxes[it].is_member {
                     true => {
-                        let options = format!("--connect {}", self.vote());
+                        let options = self.options_without_site(it);
                         (format!("--replaces {}", before.name(it)), options)
                     }
                     false => (String::new(), self.options(it)),
@@ -178,6 +214,29 @@ impl House {
         Ok(())
     }
 
+    /// Changes the machine, and tells its node as operating.md says.
+    fn alter(&self, what: Alteration, place: Place, before: &Model) -> Result<(), String> {
+        let (model, machine) = (&self.model, self.on(place));
+        machine.run(&match what {
+            Alteration::Listen => {
+                let listen =
+                    ["127.0.0.1:8054", "0.0.0.0:8055"][usize::from(model.is_altered(place, what))];
+                format!(
+                    r#"sed -i '/^\[health]/,/^listen/d' /etc/router-hosts/node.toml
+                    printf '[health]\nlisten = "{listen}"\n' >>/etc/router-hosts/node.toml
+                    router-hosts config check; systemctl restart router-hosts"#
+                )
+            }
+            _ => model.configure(place, Some(before)),
+        })?;
+        let address = model.node_address(place);
+        if address != before.node_address(place) {
+            machine.run(&format!("router-hosts config set address {address}"))?;
+        }
+        thread::sleep(NOTICE_TIME);
+        Ok(())
+    }
+
     /// The command that gives the cluster the data of the model.
     fn command(&self, step: Step, before: &Model) -> String {
         let model = &self.model;
@@ -191,7 +250,7 @@ impl House {
                     let site = ["", "berlin", "paris"][usize::from(lan)];
                     let mode = match model.shape {
                         Shape::Sites => format!("--site {site} --autonomous"),
-                        Shape::Pair | Shape::Trio => String::new(),
+                        _ => String::new(),
                     };
                     format!("failover set {name} --to {first} --to {second} --check tcp:80 {mode}")
                 };
@@ -285,7 +344,8 @@ impl House {
             return running().map(|it| (it, delete.to_owned())).collect();
         }
         let is_shut = model.members().any(|it| model.has(Fault::Firewall(it)));
-        let is_old_claim = text.contains("did not answer there") && !is_shut;
+        let is_old_claim =
+            text.contains("did not answer there") && !is_shut && model.trouble.is_none();
         if !model.faults.is_empty() && !is_old_claim {
             return Vec::new();
         }
@@ -303,6 +363,9 @@ impl House {
         Vec::from_iter(place.zip(command.map(str::to_owned)))
     }
 }
+
+/// A box that cannot take the address is a problem within this time. Until then, the invariants would hold by mere delay.
+const NOTICE_TIME: Duration = Duration::from_secs(20);
 
 /// What systemd runs for the timer of the daily backup.
 const TIMER: &str =

@@ -15,6 +15,12 @@ pub(crate) enum Shape {
     Trio,
     /// `a` and `b` are in Berlin. `c` is in Paris, where the device asks it directly.
     Sites,
+    /// A pair without a vote file.
+    Duo,
+    /// A pair with two interfaces each: one to the devices, and one for all else.
+    Dual,
+    /// A pair that gets its addresses and its upstream server by DHCP.
+    Dhcp,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -41,9 +47,47 @@ pub(crate) enum Step {
     Restore,
     /// Nothing happens for as long as a wrong end of an alarm takes to arrive.
     Wait,
+    /// The owner changes the machine; the same step changes it back.
+    Alter(Alteration, Place),
+    /// The boxes renew their leases, and get the virtual address as their DNS server, as all devices do.
+    Renew,
+    /// The plain kind of a fault: a process has ended, or a link is cut.
     Begin(Fault),
+    /// Another kind of a fault. It is the first of the present faults.
+    Trouble(Fault, Kind),
     /// A box that was given up joins again when its power is back.
     Repair(Fault),
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Alteration {
+    Address,
+    /// The name of the interface.
+    Name,
+    /// The interface becomes the port of a bridge, which gets its addresses.
+    Bridge,
+    /// `listen` in the table `[health]`.
+    Listen,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Kind {
+    /// SIGSTOP.
+    Hung,
+    /// SIGSTOP for the children: the service of the address runs, and keepalived does not.
+    Stuck,
+    /// The process is killed every few seconds.
+    Crashing,
+    /// The process restarts without space in `/run`.
+    Full,
+    /// The link works only one way: nothing arrives.
+    Deaf,
+    /// The link loses 10 % in each direction.
+    Lossy,
+    /// The link is cut for 3 s of every 6.
+    Flapping,
+    /// Only IPv6 is blocked.
+    Ipv6,
 }
 
 /// A fault lasts until its repair, also through a reboot.
@@ -56,6 +100,8 @@ pub(crate) enum Fault {
     Keepalived(Place),
     /// The cable: the box loses the folder, too.
     Link(Place),
+    /// Of two cables, the one to the devices.
+    Cable(Place),
     /// Only the port of the nodes.
     Port(Place),
     /// Port 53.
@@ -69,6 +115,8 @@ pub(crate) enum Fault {
     /// The lines of `dns connect` are gone.
     Settings(Place),
     Uninstalled(Place),
+    /// `cluster remove` for a box that stays on. It joins again at the repair.
+    Removed(Place),
     /// The link between the sites.
     Tunnel,
     /// The box in Paris has the site of Rome.
@@ -89,10 +137,21 @@ pub(crate) fn letter(place: Place) -> char {
 }
 
 impl Shape {
-    pub(crate) const ALL: [Self; 3] = [Self::Pair, Self::Trio, Self::Sites];
+    pub(crate) const ALL: [Self; 6] = [
+        Self::Pair,
+        Self::Trio,
+        Self::Sites,
+        Self::Duo,
+        Self::Dual,
+        Self::Dhcp,
+    ];
 
     pub(crate) fn places(self) -> std::ops::Range<Place> {
-        0..if self == Self::Pair { 2 } else { 3 }
+        0..2 + usize::from(matches!(self, Self::Trio | Self::Sites))
+    }
+
+    pub(crate) fn has_vote_file(self) -> bool {
+        matches!(self, Self::Pair | Self::Dual | Self::Dhcp)
     }
 
     /// The number of the network with this place.
@@ -100,19 +159,31 @@ impl Shape {
         1 + u8::from(self == Self::Sites && place == 2)
     }
 
+    /// The number of the network in which its node is.
+    pub(crate) fn uplink(self, place: Place) -> u8 {
+        if self == Self::Dual {
+            3
+        } else {
+            self.lan(place)
+        }
+    }
+
+    /// The networks with devices.
     pub(crate) fn lans(self) -> std::ops::RangeInclusive<u8> {
         1..=self.lan(2)
     }
 
     pub(crate) fn web_address(self, server: Server) -> String {
-        format!("192.168.{}.2{}", self.lan(2 * server), server + 1)
+        format!("192.168.{}.2{}", self.uplink(2 * server), server + 1)
     }
 }
 
 impl Step {
     pub(crate) fn all() -> Vec<Self> {
-        use {Fault::*, Step::*};
-        let mut all = vec![Resume, Undo, Snapshot, Rollback, Night, Restore, Wait];
+        use {Alteration::*, Fault::*, Step::*};
+        let mut all = vec![
+            Resume, Undo, Snapshot, Rollback, Night, Restore, Wait, Renew,
+        ];
         let mut faults = vec![Blackout, Internet, Folder, Tunnel, Site, Web(0), Web(1)];
         all.extend([Drain(0), Drain(1)]);
         all.extend(names().flat_map(|name| [Add, Change, Delete, Move].map(|it| it(name))));
@@ -120,6 +191,11 @@ impl Step {
             all.extend([Reboot, Upgrade, Replace, Recover].map(|it| it(place)));
             faults.extend([Power, Node, Resolver, Keepalived, Link].map(|it| it(place)));
             faults.extend([Port, Firewall, Upstream, Settings, Uninstalled].map(|it| it(place)));
+            faults.extend([Cable(place), Removed(place)]);
+            all.extend([Address, Name, Bridge, Listen].map(|it| Alter(it, place)));
+        }
+        for &fault in &faults {
+            all.extend(fault.kinds().iter().map(|&kind| Trouble(fault, kind)));
         }
         all.extend(faults.into_iter().flat_map(|it| [Begin(it), Repair(it)]));
         all
@@ -146,8 +222,21 @@ impl Fault {
         match self {
             Power(it) | Node(it) | Resolver(it) | Keepalived(it) | Link(it) | Port(it) => Some(it),
             Firewall(it) | Upstream(it) | Settings(it) | Uninstalled(it) => Some(it),
+            Cable(it) | Removed(it) => Some(it),
             Site => Some(2),
             Blackout | Internet | Web(_) | Folder | Tunnel => None,
+        }
+    }
+
+    /// Its kinds beside the plain one.
+    fn kinds(self) -> &'static [Kind] {
+        use {Fault::*, Kind::*};
+        match self {
+            Node(_) | Resolver(_) => &[Hung, Crashing, Full],
+            Keepalived(_) => &[Hung, Crashing, Full, Stuck],
+            Link(_) | Cable(_) | Port(_) | Tunnel => &[Deaf, Lossy, Flapping],
+            Firewall(_) => &[Ipv6],
+            _ => &[],
         }
     }
 }
@@ -175,8 +264,12 @@ impl fmt::Display for Step {
             }
             Drain(server) => write!(f, "{verb} web{}", server + 1),
             Begin(fault) => write!(f, "fault {fault}"),
+            Trouble(fault, kind) => write!(f, "fault {fault} {}", word(&kind)),
+            Alter(what, it) => write!(f, "{verb} {} {}", word(&what), letter(it)),
             Repair(fault) => write!(f, "{verb} {fault}"),
-            Resume | Undo | Snapshot | Rollback | Night | Restore | Wait => f.write_str(&verb),
+            Resume | Undo | Snapshot | Rollback | Night | Restore | Wait | Renew => {
+                f.write_str(&verb)
+            }
         }
     }
 }
