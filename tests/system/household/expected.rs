@@ -99,12 +99,12 @@ impl Model {
 
     /// The answers that the device may get for its name during a step from `before` to this model: none is older than
     /// that of a box that may hold the address. While ranks change, that is each member; a removed box only without them.
-    pub(crate) fn fresh_answers(&self, before: &Self, step: Step) -> &[String] {
+    pub(crate) fn fresh_answers(&self, before: &Self, ranks_change: bool) -> &[String] {
         let mut known = BTreeSet::new();
         for model in [before, self] {
             let holders = match model.best_boxes(1) {
                 best if best.is_empty() => model.shape.places().collect(),
-                best if !step.may_move_address() && model.trouble.is_none() => best,
+                best if !ranks_change && model.trouble.is_none() => best,
                 _ => model.members().collect(),
             };
             known.extend(

@@ -31,6 +31,8 @@ pub(crate) struct House {
     pub(crate) first_answers: Vec<String>,
     /// For each box, the last time at which it was in a majority with another one.
     pub(crate) last_contacts: Vec<Instant>,
+    /// When all boxes have noticed the last change of an upstream server.
+    pub(crate) upstream_noticed: Instant,
     /// For each web server: how often it may have fallen, and when it is back in use at the latest.
     falls: [(u32, Instant); 2],
 }
@@ -58,6 +60,7 @@ impl House {
             backups: Vec::new(),
             first_answers: Vec::new(),
             last_contacts: shape.places().map(|_| Instant::now()).collect(),
+            upstream_noticed: Instant::now(),
             falls: [(0, Instant::now()); 2],
         }
     }
@@ -99,9 +102,8 @@ impl House {
             Web(it) => Some(format!("ip daddr {} drop", model.shape.web_address(it))),
             _ => None,
         });
-        let [mut arriving, leaving] = self.drops(&[Tunnel]);
-        arriving.extend(rules);
-        shell(&firewall("faults", &arriving, &leaving));
+        let arriving: Vec<_> = rules.chain(self.drops(&[Tunnel]).concat()).collect();
+        shell(&firewall("faults", &arriving, &[]));
         for place in places.filter(|&it| model.is_on(it)) {
             self.wire_box(place)?;
         }

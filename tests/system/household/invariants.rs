@@ -30,6 +30,8 @@ const ALWAYS: &str = "8, the device is served all the time";
 const LIMIT_SECONDS: u64 = 150;
 /// What a loaded machine may add to a gap of the manual.
 const SLACK_SECONDS: u64 = 5;
+/// The boxes notice a change of their upstream server within this time, each at another moment.
+const UPSTREAM_TIME: Duration = Duration::from_secs(40);
 /// How long a problem lasts before the owner runs its remedy.
 const PATIENCE: Duration = Duration::from_secs(12);
 
@@ -110,7 +112,8 @@ impl House {
             format!("the model does not permit `{step}` here")
         })?;
         let mut before = self.before();
-        if let Some(desk) = self.informant().filter(|_| step.may_move_address()) {
+        let needs_standby = step.may_move_address() && !matches!(step, Step::Repair(_));
+        if let Some(desk) = self.informant().filter(|_| needs_standby) {
             until(|| self.sound_boxes_can_take_address(desk))?;
         }
         if let Step::Begin(Power(place) | Link(place)) = step {
@@ -119,6 +122,10 @@ impl House {
         if let Step::Repair(fault) = step {
             self.count_falls(fault);
         }
+        if let Step::Begin(Internet | Upstream(_)) | Step::Repair(Internet | Upstream(_)) = step {
+            self.upstream_noticed = Instant::now() + UPSTREAM_TIME;
+        }
+        let ranks_change = step.may_move_address() || Instant::now() < self.upstream_noticed;
         self.model.apply(step);
         if let Step::Trouble(fault, _) = step {
             self.count_falls(fault);
@@ -138,7 +145,7 @@ impl House {
         }
         all([
             self.settle(&before),
-            self.served_all_the_time(&before.model, step),
+            self.served_all_the_time(&before.model, step, ranks_change),
         ])
     }
 
@@ -149,10 +156,15 @@ impl House {
     }
 
     /// Checks the answers that the device has got since the step before.
-    fn served_all_the_time(&self, before: &Model, step: Step) -> Result<(), String> {
+    fn served_all_the_time(
+        &self,
+        before: &Model,
+        step: Step,
+        ranks_change: bool,
+    ) -> Result<(), String> {
         let slack = Duration::from_secs(number("ROUTER_HOSTS_SLACK", SLACK_SECONDS));
         let (fresh, gap_max) = (
-            self.model.fresh_answers(before, step),
+            self.model.fresh_answers(before, ranks_change),
             self.model.gap_max(before, step),
         );
         all(self.device.take().into_iter().map(|(server, got)| {

@@ -79,7 +79,7 @@ pub(crate) fn firewall(table: &str, arriving: &[String], leaving: &[String]) -> 
         delete table inet {table}
         table inet {table} {{
             chain arriving {{ type filter hook prerouting priority 0;\n{}\n}}
-            chain leaving {{ type filter hook postrouting priority 0;\n{}\n}}
+            chain leaving {{ type filter hook output priority 0;\n{}\n}}
         }}\nEND\n",
         arriving.join("\n"),
         leaving.join("\n")

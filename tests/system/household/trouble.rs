@@ -96,8 +96,11 @@ fn commands(house: &House, fault: Fault, kind: Kind) -> [Command; 2] {
             };
             let [arriving, leaving] = house.model.packets(fault).map(rules);
             let leaving = if kind == Deaf { &[][..] } else { &leaving };
-            let table = |arriving, leaving| firewall("trouble", arriving, leaving);
-            [table(&arriving, leaving), table(&[], &[])]
+            let harm = match fault {
+                Tunnel => firewall("trouble", &[&arriving[..], leaving].concat(), &[]),
+                _ => firewall("trouble", &arriving, leaving),
+            };
+            [harm, firewall("trouble", &[], &[])]
         }
     };
     scripts.map(|script| match fault.place() {

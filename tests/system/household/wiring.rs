@@ -101,7 +101,8 @@ impl Model {
         [format!("{}/24", self.address(place)), ipv6]
     }
 
-    /// What nftables must match for a fault of a link: in arriving packets, and in leaving ones.
+    /// What nftables must match for a fault of a link: in arriving packets, and in leaving ones. Both
+    /// directions of the tunnel arrive at the router.
     pub(crate) fn packets(&self, fault: Fault) -> [Vec<String>; 2] {
         let both = |rests: &[&str]| {
             ["iifname", "oifname"]
