@@ -84,7 +84,8 @@ impl Model {
             self.prefixes(place)
                 .map(|it| format!("address add {it} dev {interface} {lease}")),
         );
-        if self.shape == Shape::Dual && before.is_none() {
+        if self.shape == Shape::Dual {
+            lines.push("-4 address flush dev eth1".to_owned());
             lines.push("link set eth1 up".to_owned());
             lines.push(format!(
                 "address add {}/24 dev eth1",
