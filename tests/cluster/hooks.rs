@@ -76,6 +76,8 @@ command = "D=${ROUTER_HOSTS_FILE%/*}; [ -e $D/go ] || sleep 1000; echo $ROUTER_H
         .try_add("nas.lan", "10.0.0.7", &["--wait=published"]);
     let revision = added.json()["revision"].as_u64().unwrap();
     fs::write(cluster.node_dir("n1").join("go"), "").unwrap();
+    // The second hosts file would run the hook once more, some time after each start.
+    cluster.configure("n1", "[leases]\n", "[leases]\npath = \"\"\n");
     cluster.restart(["n1"]);
     cluster.until_hooks_ran(revision);
     assert_eq!(lines(&cluster, "n1/told"), [revision.to_string()]);
