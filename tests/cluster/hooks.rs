@@ -46,7 +46,7 @@ fn a_hanging_hook_delays_no_write_and_is_killed_at_its_timeout() {
 default_timeout = "300ms"
 [[hooks.on_success]]
 name = "hangs"
-command = "echo $$ > ${ROUTER_HOSTS_FILE%/*}/shell; sleep 1000"
+command = "echo $$ >> ${ROUTER_HOSTS_FILE%/*}/shells-$ROUTER_HOSTS_REVISION; sleep 1000"
 "#;
     let cluster = Cluster::with(1, hangs);
     let added = cluster
@@ -57,8 +57,9 @@ command = "echo $$ > ${ROUTER_HOSTS_FILE%/*}/shell; sleep 1000"
     assert_eq!(status.node("n1").hooks[0].result, "timed_out");
     let words = "n1: the hook `hangs` failed at revision";
     assert!(status.explanation.contains(words), "{status:?}");
-    let shell = lines(&cluster, "n1/shell").pop().unwrap();
-    let shell = rustix::process::Pid::from_raw(shell.to_string().parse().unwrap());
+    // The hook may be running again by now.
+    let shells = lines(&cluster, &format!("n1/shells-{revision}"));
+    let shell = rustix::process::Pid::from_raw(shells[0].parse().unwrap());
     let signalled = rustix::process::test_kill_process(shell.unwrap());
     assert_eq!(signalled, Err(rustix::io::Errno::SRCH));
 }
