@@ -58,18 +58,21 @@ pub async fn ask(
 }
 
 /// As [`ask`], for a name that may have data. Over TCP, dnsmasq 2.90 gives none if it has cached a CNAME without the data
-/// of its target. So UDP decides after an empty answer, which stands if that brings no complete reply.
+/// of its target. So UDP decides after an empty answer, which stands if that brings no complete reply. That query
+/// waits for `turn`.
 pub(super) async fn ask_confirming(
     network: &dyn Network,
     resolver: SocketAddr,
     name: &Hostname,
     kind: RecordType,
+    turn: impl Future<Output = ()>,
 ) -> Result<Answer, NoAnswer> {
     let first = ask(network, resolver, name, kind).await?;
     if !first.data.is_empty() || !matches!(first.code, Some(rcode::NOERROR | rcode::NXDOMAIN)) {
         return Ok(first);
     }
     let second = async {
+        timeout(ANSWER_TIME, turn).await.ok()?;
         let question = Question::records(ID, name, kind).ok()?;
         let reply = timeout(ANSWER_TIME, network.exchange(resolver, question.bytes())).await;
         let reply = reply.ok()?.ok().filter(|reply| !is_truncated(reply))?;

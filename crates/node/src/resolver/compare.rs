@@ -64,7 +64,7 @@ pub(crate) struct Queries {
     pub(super) failing: parking_lot::Mutex<BTreeSet<Path>>,
 }
 
-/// Pi-hole refuses all programs on its machine after 1,000 queries in a minute. A turn can take two.
+/// Pi-hole refuses all programs on its machine after 1,000 queries in a minute.
 const QUERY_INTERVAL: Duration = Duration::from_millis(200);
 
 /// The queries that may be sent at once after a quiet time: those of one comparison.
@@ -216,7 +216,9 @@ impl Comparer {
                     None => turn.await,
                 };
                 Some(match row.cluster.has_records() {
-                    true => ask_confirming(&*self.network, address, &name, row.kind).await,
+                    true => {
+                        ask_confirming(&*self.network, address, &name, row.kind, self.turn()).await
+                    }
                     false => ask(&*self.network, address, &name, row.kind).await,
                 })
             });
@@ -290,7 +292,7 @@ impl Comparer {
         kind: RecordType,
     ) -> Result<Answer, NoAnswer> {
         self.turn().await;
-        ask_confirming(&*self.network, address, name, kind).await
+        ask_confirming(&*self.network, address, name, kind, self.turn()).await
     }
 
     /// Whether the resolver may be Pi-hole. A plain dnsmasq and a secondary have no rate limit.
