@@ -181,7 +181,8 @@ fn in_each_state(machine: &Machine, rows: &[Row], pid_file: &str) {
             let wrong = |(row, answer): (&Row, String)| {
                 let (name, kind) = (row.name, row.kind);
                 let right = if runs { row.answer } else { row.down };
-                let is_right = answer == right || (right == "?" && answer != device::TIMEOUT);
+                let is_right = right.split('|').any(|it| it == answer)
+                    || (right == "?" && answer != device::TIMEOUT);
                 (!is_right).then(|| format!("\n{name} {kind}: {answer} instead of {right}"))
             };
             let answers = rows.iter().zip(device::ask(machine, &queries));
