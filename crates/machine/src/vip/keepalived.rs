@@ -1,6 +1,6 @@
 //! Configures and supervises an instance of keepalived that has only the virtual addresses. ADR 49 has the reason for each line.
 
-use super::process::{CONFIGURATION, Keepalived, failed, log, runtime_file};
+use super::process::{CONFIGURATION, Keepalived, failed, runtime_file};
 use super::rounds::{Rounds, every, rank_file};
 use super::{counters, read, watchdog};
 use crate::system;
@@ -15,8 +15,8 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use tokio::signal::unix::{SignalKind, signal};
 
-/// Runs `vip run` until SIGTERM or SIGINT; with `clean_up`, only removes the addresses.
-pub fn run(path: &Path, clean_up: bool) -> Result<(), Failure> {
+/// Runs `vip run` until SIGTERM or SIGINT; with `clean_up`, only removes the addresses. `log` gets each line of the log.
+pub fn run(path: &Path, clean_up: bool, log: fn(&str)) -> Result<(), Failure> {
     system::require_linux("a virtual address")?;
     let all = read(path)?;
     if vip::is_running() {
@@ -38,7 +38,7 @@ pub fn run(path: &Path, clean_up: bool) -> Result<(), Failure> {
     let is_old = old_version(&find()?).is_some();
     fs::create_dir_all(RUNTIME_DIRECTORY)
         .map_err(|cause| unusable(Path::new(RUNTIME_DIRECTORY), &cause))?;
-    let ended = in_one_thread(supervise(&all, is_old, &Rounds::new(&all, path)?));
+    let ended = in_one_thread(supervise(&all, is_old, &Rounds::new(&all, path, log)?));
     let removed = fs::remove_file(Findings::path());
     ended.and(release(&all))?;
     removed.map_err(|cause| unusable(&Findings::path(), &cause))
@@ -70,7 +70,7 @@ async fn keep_running(
     running: &mut Option<Keepalived>,
 ) -> Result<(), Failure> {
     let mut layout = Layout::of(all).follow(all, &Interfaces::list());
-    let mut ticks = every(counters::INTERVAL);
+    let (mut ticks, log) = (every(counters::INTERVAL), rounds.log);
     loop {
         let Some(keepalived) = running else {
             if rounds.rests() {
@@ -80,7 +80,7 @@ async fn keep_running(
             let file = runtime_file(CONFIGURATION);
             fs::write(&file, configuration(&layout.all, is_old))
                 .map_err(|cause| unusable(&file, &cause))?;
-            *running = Some(Keepalived::start()?);
+            *running = Some(Keepalived::start(log)?);
             rounds.note_start();
             ticks.reset();
             continue;

@@ -7,7 +7,7 @@ use node::vip::RUNTIME_DIRECTORY;
 use reports::failure::{Failure, reasons};
 use rustix::io::Errno;
 use rustix::process::{Pid, Signal, getppid, kill_process, kill_process_group};
-use std::io::{self, BufRead as _, BufReader, ErrorKind, PipeReader, Write as _};
+use std::io::{self, BufRead as _, BufReader, ErrorKind, PipeReader};
 use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
 use std::process::{self, Command};
@@ -30,7 +30,7 @@ pub(super) struct Keepalived {
 
 impl Keepalived {
     /// Starts it with the file [`CONFIGURATION`].
-    pub(super) fn start() -> Result<Self, Failure> {
+    pub(super) fn start(log: fn(&str)) -> Result<Self, Failure> {
         [PID, VRRP_PID, COUNTERS].into_iter().try_for_each(remove)?;
         let (reader, writer) = io::pipe().map_err(failed)?;
         let mut command = tokio::process::Command::new(env::current_exe().map_err(failed)?);
@@ -42,7 +42,7 @@ impl Keepalived {
         Ok(Self {
             child,
             id: id.ok_or_else(|| failed(Errno::SRCH))?,
-            log: Some(spawn_blocking(move || pass_on(reader))),
+            log: Some(spawn_blocking(move || pass_on(reader, log))),
             asked: None,
         })
     }
@@ -96,18 +96,13 @@ impl Keepalived {
 }
 
 /// Copies the log of keepalived, without the line that it writes with its counters.
-fn pass_on(reader: PipeReader) {
+fn pass_on(reader: PipeReader, log: fn(&str)) {
     for line in BufReader::new(reader).split(b'\n').map_while(Result::ok) {
         let line = String::from_utf8_lossy(&line);
         if !line.contains("Printing VRRP stats") {
             log(&line);
         }
     }
-}
-
-/// Writes a line to the log of the service. A log that is closed is no reason to give up the addresses.
-pub(super) fn log(line: &str) {
-    io::stderr().write_all(format!("{line}\n").as_bytes()).ok();
 }
 
 /// Replaces this process by a keepalived that ends with the process `parent`, also after `kill -9`. Only a process itself

@@ -1,7 +1,6 @@
 //! The loop of `vip run`: asks the resolver, the addresses and the node, and writes the ranks for keepalived.
 
 use super::counters::{Counters, Sample};
-use super::process::log;
 use super::questions::{Asker, upstream_answers};
 use super::rank::{NodeHealth, Ranking, Round};
 use crate::resolver::upstream;
@@ -26,6 +25,8 @@ use tokio::time::{Interval, MissedTickBehavior, interval, timeout};
 pub(super) struct Rounds<'a> {
     all: Vec<Address<'a>>,
     node_config: PathBuf,
+    /// Writes a line to the log of the service.
+    pub(super) log: fn(&str),
     upstream_servers: RefCell<Vec<IpAddr>>,
     /// Whether other machines have replaced this one, which was removed. It stays so until the machine joins again.
     rests: Cell<bool>,
@@ -47,7 +48,7 @@ pub(super) fn rank_file(address: Ipv4Addr) -> PathBuf {
 
 impl<'a> Rounds<'a> {
     /// Writes the lowest rank for each address of the file at `path`.
-    pub(super) fn new(all: &'a [Vip], path: &Path) -> Result<Self, Failure> {
+    pub(super) fn new(all: &'a [Vip], path: &Path, log: fn(&str)) -> Result<Self, Failure> {
         let address = |vip| Address {
             vip,
             ranking: Ranking::new(vip).into(),
@@ -56,6 +57,7 @@ impl<'a> Rounds<'a> {
         let rounds = Self {
             all: all.iter().map(address).collect(),
             node_config: path.with_file_name("node.toml"),
+            log,
             upstream_servers: RefCell::default(),
             rests: Cell::default(),
             written: RefCell::default(),
@@ -219,7 +221,7 @@ impl<'a> Rounds<'a> {
         let failure = replace(&Findings::path(), &text).err();
         let is_known = self.is_unwritable.replace(failure.is_some());
         if let Some(failure) = failure.filter(|_| !is_known) {
-            log(&failure.message);
+            (self.log)(&failure.message);
         }
         Ok(())
     }

@@ -5,6 +5,7 @@ use crate::args::own_node::vip::{Change, Keepalived, Place};
 use client::command::{ended, log, output_without_settings};
 use client::flags::Global;
 use machine::vip::{self, Add, Settings};
+use std::io::{self, Write as _};
 use std::process::ExitCode;
 
 pub(in crate::commands) fn change(command: Change, global: &Global) -> ExitCode {
@@ -46,7 +47,7 @@ pub(in crate::commands) fn change(command: Change, global: &Global) -> ExitCode 
 
 pub(in crate::commands) fn keepalived(command: Keepalived, global: &Global) -> ExitCode {
     let result = match command {
-        Keepalived::Run { config, clean_up } => vip::run(&config, clean_up),
+        Keepalived::Run { config, clean_up } => vip::run(&config, clean_up, service_log),
         Keepalived::Child { parent } => vip::become_keepalived(parent),
         Keepalived::Check {
             address,
@@ -55,4 +56,9 @@ pub(in crate::commands) fn keepalived(command: Keepalived, global: &Global) -> E
         } => vip::check(address, beside, pihole),
     };
     ended(&output_without_settings(global), result)
+}
+
+/// Writes a line to the log of the service. A log that is closed is no reason to give up the addresses.
+fn service_log(line: &str) {
+    io::stderr().write_all(format!("{line}\n").as_bytes()).ok();
 }
