@@ -61,7 +61,8 @@ fn each_way_of_a_change_gives_its_warning() {
             "{done:?}"
         );
     }
-    let many: String = (0..12).map(|n| format!("fe80::{n} h{n}.lan\n")).collect();
+    // Outside of the wildcard, whose IPv4 addresses these names would lose with a further warning.
+    let many: String = (0..12).map(|n| format!("fe80::{n} h{n}.net\n")).collect();
     let file = cluster.scratch("many.hosts");
     fs::write(&file, many).unwrap();
     let imported = cli.line(&format!("import {}", file.display())).json();
