@@ -13,6 +13,7 @@ mod certificates;
 mod clocks;
 mod disk_errors;
 mod disk_space;
+mod dns_port;
 mod dns_records;
 mod exactly_once;
 mod failover_api;

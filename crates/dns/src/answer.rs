@@ -15,6 +15,7 @@
 //! Neither does the completed name of a host ([`crate::ShortNames`]).
 
 use crate::codes::{class, kind, opcode, rcode};
+use crate::index::Index;
 use crate::request::{HEADER_BYTES, Header, NAME_BYTES_MAX, Request};
 use crate::response::{GENERATED_TTL, LEASE_TTL, Owner, Rdata, Response, UDP_BYTES_MAX};
 use crate::reverse;
@@ -74,6 +75,17 @@ const PLAIN_UDP_BYTES_MAX: u16 = 512;
 
 /// Answers the request in `bytes`. Replaces the content of `out` with the response, if there is a single one.
 pub fn answer<'a>(bytes: &'a [u8], view: &'a View, asker: Asker, out: &mut Vec<u8>) -> Outcome<'a> {
+    answer_with(bytes, view, None, asker, out)
+}
+
+/// `index` is that of `view`.
+pub(crate) fn answer_with<'a>(
+    bytes: &'a [u8],
+    view: &'a View,
+    index: Option<&Index>,
+    asker: Asker,
+    out: &mut Vec<u8>,
+) -> Outcome<'a> {
     out.clear();
     let Some(header) = Header::read(bytes) else {
         return Outcome::Ignored;
@@ -89,7 +101,7 @@ pub fn answer<'a>(bytes: &'a [u8], view: &'a View, asker: Asker, out: &mut Vec<u
         (opcode::QUERY | opcode::UPDATE, None) => rcode::FORMERR,
         (_, Some(request)) if request.edns.is_some_and(|edns| edns.version > 0) => rcode::BADVERS,
         (opcode::UPDATE, Some(_)) => return Outcome::Deferred,
-        (opcode::QUERY, Some(request)) => match query(request, view, asker, out) {
+        (opcode::QUERY, Some(request)) => match query(request, view, index, asker, out) {
             Ok(outcome) => return outcome,
             Err(code) => code,
         },
@@ -117,6 +129,7 @@ pub fn error_reply(bytes: &[u8], rcode: u16, out: &mut Vec<u8>) -> bool {
 fn query<'a>(
     request: Request<'a>,
     view: &'a View,
+    index: Option<&Index>,
     asker: Asker,
     out: &mut Vec<u8>,
 ) -> Result<Outcome<'a>, u16> {
@@ -145,6 +158,7 @@ fn query<'a>(
     let bytes_max = usize::from(bytes_max).saturating_sub(asker.verified.unwrap_or(0));
     let mut search = Search {
         view,
+        index,
         is_signed: asker.verified.is_some(),
         wanted,
         is_loopback: asker.is_loopback,
@@ -164,6 +178,7 @@ fn query<'a>(
 /// Collects the records for one question.
 struct Search<'a> {
     view: &'a View,
+    index: Option<&'a Index>,
     /// Clients of updates must see only the stored rows, which their prerequisites are checked against.
     is_signed: bool,
     wanted: u16,
@@ -176,6 +191,8 @@ struct Search<'a> {
 struct Node<'a> {
     /// Its own rows, or those of the wildcard that covers it.
     rows: Vec<&'a Arc<Host>>,
+    /// Its rows, if the index has them. The other fields are empty then.
+    indexed: &'a [Arc<Host>],
     /// The target of its generated PTR record.
     reverse: Option<&'a Hostname>,
     /// The A or PTR record of a lease.
@@ -230,6 +247,12 @@ impl<'a> Search<'a> {
 
     /// `None` if the name does not exist.
     fn node(&self, name: &str) -> Option<Node<'a>> {
+        if let Some(indexed) = self.index.and_then(|index| index.rows(name)) {
+            return Some(Node {
+                indexed,
+                ..Node::default()
+            });
+        }
         let visible = self.view.visible();
         let found = match self.is_signed {
             true => visible.lookup(name),
@@ -247,8 +270,8 @@ impl<'a> Search<'a> {
         let leased = self.leased(name, address, own_rows);
         let mut node = Node {
             rows,
-            reverse: None,
             leased,
+            ..Node::default()
         };
         if !exists && (leased.is_some() || self.view.generates(name)) {
             // The name exists without stored rows, so no wildcard covers it.
@@ -310,7 +333,12 @@ impl<'a> Search<'a> {
             return Step::Done(code);
         }
         let kind_of = |row: &Host| row.data.kind().number();
-        let rows = node.rows.iter().map(|row| &***row);
+        let rows = node
+            .rows
+            .iter()
+            .copied()
+            .chain(node.indexed)
+            .map(|row| &**row);
         let chosen = match self.wanted {
             _ if node.is_alias() => kind::CNAME,
             kind::ANY => rows.clone().map(kind_of).min().unwrap_or(kind::ANY),
@@ -339,7 +367,7 @@ impl<'a> Search<'a> {
 
 impl Node<'_> {
     const fn has_records(&self) -> bool {
-        !self.rows.is_empty() || self.leased.is_some()
+        !self.rows.is_empty() || !self.indexed.is_empty() || self.leased.is_some()
     }
 
     /// Whether it has a CNAME record, which is alone at its name.

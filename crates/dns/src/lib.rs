@@ -3,6 +3,7 @@
 //! | Module | Task |
 //! |---|---|
 //! | [`answer()`] | answers a request as an authoritative server, from a [`View`] |
+//! | [`Index`] | the same answers, with one hash lookup for the name of a host |
 //! | [`Transfer`], [`notify`] | the messages for secondaries |
 //! | [`tsig`], [`update`] | verifies and signs messages; parses dynamic updates |
 //! | [`query`] | encodes a question, and decodes the reply |
@@ -21,6 +22,7 @@ pub mod check;
 mod codes;
 pub mod compare;
 pub mod dnsmasq;
+mod index;
 pub mod local_domain;
 pub mod query;
 mod request;
@@ -37,6 +39,7 @@ mod zone;
 
 pub use answer::{Asker, Outcome, PORT_SAMPLE_ADDRESS, Transport, answer, error_reply};
 pub use codes::rcode;
+pub use index::Index;
 pub use response::UDP_BYTES_MAX;
 pub use short_names::ShortNames;
 pub use transfer::{SecondaryResponse, Transfer, is_transfer, notify, serial_query};

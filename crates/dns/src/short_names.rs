@@ -50,6 +50,10 @@ impl ShortNames {
         found.map(|(domain, _)| domain)
     }
 
+    pub(crate) fn domains(&self) -> impl Iterator<Item = &str> {
+        self.rules.iter().map(|(domain, _)| domain.as_str())
+    }
+
     /// The enabled hosts whose addresses `name` gets by completion: those of its first label, also behind CNAME records,
     /// which the second hosts file has as aliases.
     pub fn completed<'a>(&self, hosts: &'a Projection, name: &str) -> Rows<'a> {
@@ -68,7 +72,7 @@ impl ShortNames {
 
     fn completed_within<'a>(&self, hosts: &'a Projection, name: &str, cnames: usize) -> Rows<'a> {
         let (label, domain) = name.split_once('.').unwrap_or_default();
-        if self.rules.iter().all(|(it, _)| it.as_str() != domain) {
+        if self.domains().all(|it| it != domain) {
             return Vec::new();
         }
         let mut rows = self.hosts_within(hosts, label, cnames);

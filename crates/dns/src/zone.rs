@@ -174,6 +174,10 @@ impl View {
         &self.leases
     }
 
+    pub(crate) fn short_names(&self) -> &ShortNames {
+        &self.short_names
+    }
+
     pub(crate) const fn visible(&self) -> &Projection {
         &self.visible
     }

@@ -1,8 +1,8 @@
 //! The DNS port, on nodes with the table `[dns]`.
 //!
-//! It has one thread with a runtime of its own, so no load on it delays a heartbeat. The crate `dns` makes the answers,
-//! from the newest state that this node has applied. An address that cannot be opened is reported and retried, and never
-//! stops the node.
+//! It has a thread with a runtime of its own, and a thread for each UDP socket, so no load on it delays a heartbeat. The
+//! crate `dns` makes the answers, from the newest state that this node has applied. An address that cannot be opened is
+//! reported and retried, and never stops the node.
 //!
 //! ```text
 //! port ──► udp, tcp ──► dns::answer

@@ -503,6 +503,11 @@ impl Cluster {
         in_time(ended.join_next()).await.unwrap().unwrap()
     }
 
+    /// Aborts the task of node `id`.
+    pub(crate) fn abort(&mut self, id: u64) {
+        self.running.remove(&id).unwrap().ended.abort_all();
+    }
+
     /// Ends node `id` in such a way that the others notice nothing but its silence: it can neither transfer leadership
     /// nor give the third vote back.
     pub(crate) async fn lose(&mut self, id: u64) {

@@ -8,14 +8,14 @@ use hosts::failover::{Policy, Site};
 use hosts::{Command, ConflictMode, Decision, HostFields, Projection, Revision, Stamp, Timestamp};
 use hosts_formats::hosts_file;
 
-const LAN: Asker = Asker {
+pub(crate) const LAN: Asker = Asker {
     transport: Transport::Udp,
     is_allowed: true,
     is_loopback: false,
     may_transfer: false,
     verified: None,
 };
-const LOOPBACK: Asker = Asker {
+pub(crate) const LOOPBACK: Asker = Asker {
     is_loopback: true,
     ..LAN
 };
@@ -26,20 +26,32 @@ const SECONDARY: Asker = Asker {
 };
 
 pub(crate) fn apply(projection: &mut Projection, command: &Command) {
+    try_apply(projection, command).unwrap();
+}
+
+pub(crate) fn try_apply(
+    projection: &mut Projection,
+    command: &Command,
+) -> Result<(), hosts::Rejection> {
     let revision = projection.revision().get() + 1;
+    let by = match command {
+        Command::Judge(_) => "node:1",
+        _ => "admin:alice",
+    };
     let stamp = Stamp {
         at: Timestamp::from_millis(revision),
         clock: None,
-        by: "editor:alice".parse().unwrap(),
+        by: by.parse().unwrap(),
         from: None,
         request: format!("r{revision}").parse().unwrap(),
         since: None,
         fingerprint: command.fingerprint(),
         seed: u128::from(revision) << 64,
     };
-    if let Decision::Commit(change) = hosts::decide(projection, command, stamp).unwrap() {
-        projection.apply(Revision::new(revision), &change).unwrap();
+    if let Decision::Commit(change) = hosts::decide(projection, command, stamp)? {
+        projection.apply(Revision::new(revision), &change)?;
     }
+    Ok(())
 }
 
 /// Rows as `NAME TYPE DATA`, separated by `;`. A row may begin with a TTL, or with `off`.
@@ -63,7 +75,7 @@ pub(crate) fn projection(rows: &str) -> Projection {
     projection
 }
 
-fn zones() -> Zones {
+pub(crate) fn zones() -> Zones {
     let names = [
         "lan",
         "a.b.lan",
@@ -78,7 +90,7 @@ fn view(rows: &str) -> View {
     View::new(&projection(rows), None, zones())
 }
 
-fn query(question: &str) -> Message {
+pub(crate) fn query(question: &str) -> Message {
     let (name, kind) = question.split_once(' ').unwrap();
     let mut message = Message::new(7, MessageType::Query, OpCode::Query);
     let kind = match kind {

@@ -4,7 +4,7 @@ use super::{Port, tcp, udp};
 use dns::{Asker, Outcome, Transport, View, rcode};
 use monitoring::http::DnsCounts;
 use std::io;
-use std::net::SocketAddr;
+use std::net::{SocketAddr, UdpSocket};
 use std::sync::Arc;
 use tokio::task::yield_now;
 use tokio::time::timeout;
@@ -19,7 +19,7 @@ pub(super) struct Exchange {
 }
 
 pub(super) enum Channel {
-    Udp(udp::Socket, udp::Client),
+    Udp(Arc<UdpSocket>, udp::Client),
     Tcp(tcp::Stream),
 }
 
@@ -49,7 +49,10 @@ impl Exchange {
 
     /// The view of the newest state that this node has applied.
     pub(super) fn view(&self) -> Arc<View> {
-        self.port.view_for(self.source)
+        let view = self.port.view();
+        self.port
+            .interim_view(&view, self.source)
+            .map_or(view, Arc::new)
     }
 
     pub(super) fn counts(&self) -> &DnsCounts {
@@ -84,7 +87,7 @@ impl Exchange {
     /// Sends one message.
     pub(super) async fn send(&mut self, message: &[u8]) -> io::Result<()> {
         match &mut self.channel {
-            Channel::Udp(socket, client) => client.send(socket.get_ref(), message),
+            Channel::Udp(socket, client) => client.send(socket, message),
             Channel::Tcp(stream) => stream.send(message).await,
         }
     }

@@ -11,7 +11,6 @@ use monitoring::resolver::Wrong;
 use monitoring::secondaries::Secondary;
 use node_config::config::DnsConfig;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
-use std::sync::Arc;
 use std::time::Duration;
 use std::{fmt, io};
 use tokio::net::UdpSocket;
@@ -66,17 +65,11 @@ fn is_local(config: &DnsConfig, to: SocketAddr) -> bool {
 }
 
 impl Port {
-    /// The newest view, with the serial that `source` gets.
-    pub(super) fn view_for(&self, source: SocketAddr) -> Arc<View> {
-        let (view, source) = (self.view(), Address::new(source.ip()));
-        let interim = self.interim_serials.lock();
-        match interim
-            .iter()
-            .find(|(to, _)| Address::new(to.ip()) == source)
-        {
-            Some((_, serial)) => Arc::new(View::clone(&view).with_serial(*serial)),
-            None => view,
-        }
+    /// `view` with the serial that `source` gets, if that is another one.
+    pub(super) fn interim_view(&self, view: &View, source: SocketAddr) -> Option<View> {
+        let (all, source) = (self.interim_serials.lock(), Address::new(source.ip()));
+        let (_, serial) = all.iter().find(|(to, _)| Address::new(to.ip()) == source)?;
+        Some(view.clone().with_serial(*serial))
     }
 
     /// Follows one secondary. `newest` has the serial and the revision of the node.

@@ -2,7 +2,7 @@
 
 use super::{Signed, notify, tcp, udp};
 use cluster::tasks::PartResult;
-use dns::{Asker, Transport, View};
+use dns::{Asker, Index, Transport, View};
 use futures::future::{join, join_all, join5};
 use hosts::failover::{Own, Site};
 use hosts::{Address, Revision};
@@ -11,11 +11,11 @@ use monitoring::http::DnsCounts;
 use monitoring::resolver::{PORT_WAITING, ResolverState};
 use monitoring::secondaries::{Secondaries, Secondary};
 use node_config::config::{AllowedNetworks, Config, DnsConfig};
-use parking_lot::Mutex;
+use parking_lot::{MappedMutexGuard, Mutex, MutexGuard};
 use proto::cluster::DnsPort;
 use publish::resolver_settings::{ResolverSettings, short_names};
 use raft_store::Applied;
-use raft_store::blocking::run_on_thread;
+use raft_store::blocking::{drop_on_thread, run_on_thread};
 use raft_store::disk::Work;
 use std::future::pending;
 use std::io;
@@ -24,7 +24,8 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::net::TcpListener;
 use tokio::runtime;
-use tokio::sync::{Semaphore, watch};
+use tokio::sync::{Notify, Semaphore, watch};
+use tokio::task::yield_now;
 use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
 
@@ -50,6 +51,8 @@ pub struct Port {
     addresses: watch::Sender<Vec<Option<Result<SocketAddr, String>>>>,
     dnsmasq: Dnsmasq,
     newest: Mutex<Newest>,
+    /// Notified when a change has left the index incomplete.
+    index_due: Notify,
     /// When the next refusal may be logged.
     quiet_until: Mutex<Instant>,
 }
@@ -62,10 +65,10 @@ pub struct Dnsmasq {
     pub settings: watch::Receiver<Option<Arc<ResolverSettings>>>,
 }
 
-/// The view of the last state that was asked for.
+/// The view of the last state that was asked for, with its index.
 struct Newest {
-    view: Arc<View>,
-    /// Dropped after the view, so that a large state is freed on another thread.
+    index: Index,
+    /// Dropped after the index, so that a large state is freed on another thread.
     applied: Arc<Applied>,
     inputs: Inputs,
 }
@@ -94,6 +97,9 @@ pub struct Reports {
 
 /// The transfers that run at once. Each keeps one revision in memory.
 const TRANSFERS_MAX: usize = 2;
+
+/// The steps with which the index is filled while queries wait: about 0.1 ms.
+const FILL_STEPS: usize = 128;
 
 /// Time between two attempts to open an address.
 const RETRY_INTERVAL: Duration = Duration::from_secs(5);
@@ -155,10 +161,11 @@ impl Port {
             addresses: watch::Sender::new(vec![None; config.listen.len()]),
             dnsmasq,
             newest: Mutex::new(Newest {
-                view,
+                index: Index::new(view),
                 applied,
                 inputs,
             }),
+            index_due: Notify::new(),
             quiet_until: Mutex::new(Instant::now()),
             config,
         }
@@ -170,7 +177,7 @@ impl Port {
     /// The thread or its runtime cannot be started, or the thread has panicked.
     pub async fn run(self, stop: CancellationToken) -> PartResult {
         let stop = stop.child_token();
-        // The thread also ends if this task is aborted.
+        // The threads also end if this task is aborted.
         let _guard = stop.clone().drop_guard();
         let serve = move || {
             let runtime = runtime::Builder::new_current_thread()
@@ -184,6 +191,11 @@ impl Port {
 
     /// The view of the newest state that this node has applied, with its own verdicts and its newest leases.
     pub(super) fn view(&self) -> Arc<View> {
+        Arc::clone(self.index().view())
+    }
+
+    /// The index of [`Port::view`]. All other answers wait while it is held.
+    pub(super) fn index(&self) -> MappedMutexGuard<'_, Index> {
         let mut newest = self.newest.lock();
         let is_outdated = matches!(newest.inputs.own.has_changed(), Ok(true))
             || matches!(newest.inputs.settings.has_changed(), Ok(true));
@@ -195,15 +207,42 @@ impl Port {
                 let view = View::new(&applied.projection.served(&own), self.site.as_ref(), zones);
                 let leases = Arc::clone(&newest.inputs.leases.borrow());
                 let short = short_names(newest.inputs.settings.borrow_and_update().as_deref());
-                newest.view = Arc::new(view.with_leases(leases).with_short_names(short));
+                let view = view.with_leases(leases).with_short_names(short);
+                self.set_view(&mut newest.index, view);
             }
             newest.applied = applied;
         }
         if matches!(newest.inputs.leases.has_changed(), Ok(true)) {
             let leases = Arc::clone(&newest.inputs.leases.borrow_and_update());
-            newest.view = Arc::new(View::clone(&newest.view).with_leases(leases));
+            let view = View::clone(newest.index.view()).with_leases(leases);
+            self.set_view(&mut newest.index, view);
         }
-        Arc::clone(&newest.view)
+        MutexGuard::map(newest, |newest| &mut newest.index)
+    }
+
+    fn set_view(&self, index: &mut Index, view: View) {
+        if let Some(old) = index.follow(Arc::new(view)) {
+            drop_on_thread(Work::Threads, old);
+        }
+        if !index.fill(FILL_STEPS) {
+            self.index_due.notify_one();
+        }
+    }
+
+    /// Completes the index after a large change, in turns with the queries. Never returns.
+    async fn fill_index(&self) {
+        let step = || {
+            let mut newest = self.newest.lock();
+            let is_complete = newest.index.fill(FILL_STEPS);
+            MutexGuard::unlock_fair(newest);
+            is_complete
+        };
+        loop {
+            self.index_due.notified().await;
+            while !step() {
+                yield_now().await;
+            }
+        }
     }
 
     /// What `source` may do without a signature.
@@ -251,7 +290,7 @@ impl Port {
             join_all(addresses),
             secondaries,
             self.follow_routers(&serial),
-            self.follow(&serial),
+            join(self.follow(&serial), self.fill_index()),
             self.report_rebind_protection(),
         )
         .await;
@@ -337,8 +376,8 @@ impl Port {
     /// Opens an address as soon as that is possible, and answers there. Never returns.
     async fn listen(self: &Arc<Self>, index: usize, address: SocketAddr) {
         loop {
-            match open(address).await {
-                Ok((socket, listener, address)) => {
+            match open(self, address).await {
+                Ok((_udp, listener, address)) => {
                     tracing::info!(%address, "the DNS port is open");
                     let is_named = |(_, server): &(_, SocketAddr)| {
                         let is_any =
@@ -349,7 +388,7 @@ impl Port {
                         self.dnsmasq.is_port_open.send_replace(true);
                     }
                     self.report(index, Ok(address));
-                    join(udp::serve(self, socket), tcp::serve(self, listener)).await;
+                    tcp::serve(self, listener).await;
                 }
                 Err(cause) => {
                     let problem = format!("the DNS port {address} is not open: {cause}");
@@ -384,14 +423,17 @@ impl Port {
     }
 }
 
-/// Binds UDP and TCP to one port, and returns their address.
-async fn open(address: SocketAddr) -> io::Result<(udp::Socket, TcpListener, SocketAddr)> {
+/// Binds UDP and TCP to one port, starts the thread for UDP, and returns their address.
+async fn open(
+    port: &Arc<Port>,
+    address: SocketAddr,
+) -> io::Result<(udp::Thread, TcpListener, SocketAddr)> {
     let mut attempts = 1;
     loop {
         let socket = UdpSocket::bind(address)?;
         let bound = socket.local_addr()?;
         match TcpListener::bind(bound).await {
-            Ok(listener) => return Ok((udp::register(socket)?, listener, bound)),
+            Ok(listener) => return Ok((udp::Thread::start(port, socket)?, listener, bound)),
             Err(_) if address.port() == 0 && attempts < FREE_PORT_ATTEMPTS => attempts += 1,
             Err(cause) => return Err(cause),
         }

@@ -1,7 +1,7 @@
-//! Answers datagrams.
+//! Answers datagrams, on a thread for each socket.
 //!
-//! The waiting queries are read and answered first, and the responses are then sent together: the client wakes up once for
-//! all of them. The buffers are used again.
+//! The thread blocks until a request arrives, takes all that wait, and sends their responses together. It looks for a newer
+//! state once for each such batch, after it has received it. Updates and signed requests become tasks on the port's runtime.
 
 mod client;
 
@@ -9,117 +9,146 @@ pub(super) use client::Client;
 
 use super::Port;
 use super::exchange::{Channel, Exchange};
+use client::{BATCH, Requests};
 use dns::{Outcome, Transport, rcode};
+use rustix::net::{Shutdown, shutdown};
 use std::io::{self, ErrorKind};
-use std::net::UdpSocket;
+use std::net::{IpAddr, UdpSocket};
 use std::sync::Arc;
-use tokio::io::Interest;
-use tokio::io::unix::AsyncFd;
-use tokio::task::{JoinSet, yield_now};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::thread::{self, JoinHandle};
+use std::time::Duration;
+use tokio::runtime::Handle;
+use tokio::task::JoinSet;
 
-/// A socket that the runtime watches for requests only. With tokio's own, each response would wake the thread again.
-pub(super) type Socket = Arc<AsyncFd<UdpSocket>>;
-
-/// The most datagrams between two turns of the other tasks.
-const BATCH: usize = 32;
-
-/// The longest request. A longer one is cut, and so is malformed.
-const REQUEST_BYTES_MAX: usize = 4096;
+/// The owner of the thread of a socket. Dropping it ends the thread, and waits for that.
+pub(super) struct Thread {
+    socket: Arc<UdpSocket>,
+    is_stopped: Arc<AtomicBool>,
+    handle: Option<JoinHandle<()>>,
+}
 
 /// The most updates and signed requests of one address in progress. Further ones get SERVFAIL.
 const DEFERRED_MAX: usize = 64;
 
-#[expect(
-    deprecated,
-    reason = "the replacement is `unsafe`; its condition holds, because the socket owns its descriptor"
-)]
-pub(super) fn register(socket: UdpSocket) -> io::Result<Socket> {
-    socket.set_nonblocking(true)?;
-    if client::has_choice(&socket) {
-        client::report_addresses(&socket)?;
+/// How often the thread looks for a stop on systems where `shutdown` does not wake it.
+const STOP_INTERVAL: Duration = Duration::from_millis(100);
+
+impl Thread {
+    /// Call it on the runtime of the port.
+    pub(super) fn start(port: &Arc<Port>, socket: UdpSocket) -> io::Result<Self> {
+        socket.set_read_timeout(cfg!(not(target_os = "linux")).then_some(STOP_INTERVAL))?;
+        if client::has_choice(&socket) {
+            client::report_addresses(&socket)?;
+        }
+        let (socket, is_stopped) = (Arc::new(socket), Arc::default());
+        let server = Server {
+            port: Arc::clone(port),
+            socket: Arc::clone(&socket),
+            is_stopped: Arc::clone(&is_stopped),
+            runtime: Handle::current(),
+        };
+        let thread = thread::Builder::new().name("dns-udp".into());
+        Ok(Self {
+            socket,
+            is_stopped,
+            handle: Some(thread.spawn(move || server.serve())?),
+        })
     }
-    AsyncFd::with_interest(socket, Interest::READABLE).map(Arc::new)
 }
 
-/// Answers requests until the runtime ends.
-pub(super) async fn serve(port: &Arc<Port>, socket: Socket) {
-    let mut server = Server {
-        port,
-        socket: &socket,
-        deferred: JoinSet::new(),
-    };
-    let mut request = vec![0; REQUEST_BYTES_MAX];
-    let mut responses = vec![Vec::new(); BATCH];
-    let mut receivers = Vec::with_capacity(BATCH);
-    let has_choice = client::has_choice(socket.get_ref());
-    while let Ok(mut ready) = socket.readable().await {
-        let mut is_drained = false;
-        for _ in 0..BATCH {
-            match client::receive(socket.get_ref(), has_choice, &mut request) {
-                Ok((length, client)) => {
-                    let room = request
-                        .get(..length)
-                        .zip(responses.get_mut(receivers.len()));
-                    if room.is_some_and(|(bytes, out)| server.answer(bytes, client, out)) {
-                        receivers.push(client);
-                    }
-                }
-                Err(error) if error.kind() == ErrorKind::WouldBlock => {
-                    is_drained = true;
-                    break;
-                }
+impl Drop for Thread {
+    fn drop(&mut self) {
+        self.is_stopped.store(true, Ordering::SeqCst);
+        // Linux wakes the thread, although it reports that the socket is not connected.
+        let _not_connected = shutdown(&self.socket, Shutdown::Read);
+        if self.handle.take().is_some_and(|it| it.join().is_err()) {
+            tracing::error!("the thread `dns-udp` has panicked");
+        }
+    }
+}
+
+struct Server {
+    port: Arc<Port>,
+    socket: Arc<UdpSocket>,
+    is_stopped: Arc<AtomicBool>,
+    runtime: Handle,
+}
+
+impl Server {
+    fn serve(&self) {
+        let mut requests = Requests::new(client::has_choice(&self.socket));
+        let mut deferred = JoinSet::new();
+        let (mut responses, mut receivers) = (vec![Vec::new(); BATCH], Vec::with_capacity(BATCH));
+        while !self.is_stopped.load(Ordering::SeqCst) {
+            match requests.receive(&self.socket) {
+                Ok(()) => self.answer(&requests, &mut deferred, &mut receivers, &mut responses),
+                Err(error) if error.kind() == ErrorKind::WouldBlock => {}
                 Err(error) => tracing::debug!(%error, "cannot receive a DNS request"),
             }
-        }
-        send(socket.get_ref(), &receivers, &responses);
-        receivers.clear();
-        match is_drained {
-            true => ready.clear_ready(),
-            false => yield_now().await,
+            send(&self.socket, &receivers, &responses);
+            receivers.clear();
         }
     }
-}
 
-struct Server<'a> {
-    port: &'a Arc<Port>,
-    socket: &'a Socket,
-    deferred: JoinSet<()>,
-}
-
-impl Server<'_> {
-    /// Returns whether `out` has a response.
-    fn answer(&mut self, bytes: &[u8], client: Client, out: &mut Vec<u8>) -> bool {
-        let view = self.port.view_for(client.source);
-        let asker = self.port.asker(client.source, Transport::Udp);
-        let code = match dns::answer(bytes, &view, asker, out) {
-            Outcome::Answered(code) => code,
-            Outcome::Ignored | Outcome::Transfer(_) => return false,
-            Outcome::Deferred => {
-                if self.defer(bytes, client) || !asker.is_allowed {
-                    return false;
+    /// Adds a receiver for each response that it writes.
+    fn answer(
+        &self,
+        requests: &Requests,
+        deferred: &mut JoinSet<()>,
+        receivers: &mut Vec<Client>,
+        responses: &mut [Vec<u8>],
+    ) {
+        let (port, index) = (&self.port, self.port.index());
+        // Most batches are from one resolver.
+        let mut last = None::<(IpAddr, _, _)>;
+        for (bytes, client) in requests.iter() {
+            let (source, Some(out)) = (client.source, responses.get_mut(receivers.len())) else {
+                return;
+            };
+            last.take_if(|(ip, ..)| *ip != source.ip());
+            let (_, asker, interim) = last.get_or_insert_with(|| {
+                let asker = port.asker(source, Transport::Udp);
+                (source.ip(), asker, port.interim_view(index.view(), source))
+            });
+            let outcome = match interim {
+                None => index.answer(bytes, *asker, out),
+                Some(view) => dns::answer(bytes, view, *asker, out),
+            };
+            let code = match outcome {
+                Outcome::Answered(code) => code,
+                Outcome::Ignored | Outcome::Transfer(_) => continue,
+                Outcome::Deferred => {
+                    if self.defer(deferred, bytes, client) || !asker.is_allowed {
+                        continue;
+                    }
+                    dns::error_reply(bytes, rcode::SERVFAIL, out);
+                    rcode::SERVFAIL
                 }
-                dns::error_reply(bytes, rcode::SERVFAIL, out);
-                rcode::SERVFAIL
-            }
-        };
-        self.port.counts.query(code);
-        true
+            };
+            port.counts.query(code);
+            receivers.push(client);
+        }
     }
 
     /// Starts the task for an update or a signed request, unless there are too many.
-    fn defer(&mut self, bytes: &[u8], client: Client) -> bool {
-        while self.deferred.try_join_next().is_some() {}
-        if self.deferred.len() >= DEFERRED_MAX {
+    fn defer(&self, deferred: &mut JoinSet<()>, bytes: &[u8], client: Client) -> bool {
+        while deferred.try_join_next().is_some() {}
+        if deferred.len() >= DEFERRED_MAX {
             return false;
         }
-        let (port, bytes) = (Arc::clone(self.port), bytes.to_vec());
-        let (source, channel) = (client.source, Channel::Udp(Arc::clone(self.socket), client));
-        self.deferred.spawn(async move {
+        let (port, bytes) = (Arc::clone(&self.port), bytes.to_vec());
+        let (source, channel) = (
+            client.source,
+            Channel::Udp(Arc::clone(&self.socket), client),
+        );
+        let task = async move {
             let mut exchange = Exchange::new(Arc::clone(&port), source, channel);
             if let Err(error) = port.signed.handle(&bytes, &mut exchange).await {
                 tracing::debug!(%source, %error, "cannot send a DNS response");
             }
-        });
+        };
+        deferred.spawn_on(task, &self.runtime);
         true
     }
 }
@@ -127,7 +156,7 @@ impl Server<'_> {
 /// Sends each response to its receiver. One that cannot be sent is dropped: the client asks again.
 fn send(socket: &UdpSocket, receivers: &[Client], responses: &[Vec<u8>]) {
     #[cfg(target_os = "linux")]
-    if receivers.iter().all(|to| to.asked.is_none()) {
+    if receivers.len() > 1 && receivers.iter().all(|to| to.asked.is_none()) {
         return send_at_once(socket, receivers, responses);
     }
     for (to, bytes) in receivers.iter().zip(responses) {
@@ -153,7 +182,7 @@ fn send_at_once(socket: &UdpSocket, receivers: &[Client], responses: &[Vec<u8>])
     let mut messages: Vec<_> = messages.collect();
     let mut done = 0;
     while let Some(rest) = messages.get_mut(done..).filter(|rest| !rest.is_empty()) {
-        done += sendmmsg(socket, rest, SendFlags::empty()).unwrap_or_else(|error| {
+        done += sendmmsg(socket, rest, SendFlags::DONTWAIT).unwrap_or_else(|error| {
             tracing::debug!(%error, "cannot send a DNS response");
             1
         });

@@ -1,13 +1,31 @@
-//! Receives a datagram, and responds from the address to which it was sent: ip(7), RFC 3542.
+//! Receives datagrams, and responds from the address to which each was sent: ip(7), RFC 3542.
 //!
 //! A socket at `0.0.0.0` or `[::]` would respond from the address that the route selects, and the client would drop that.
 
 use nix::libc::{in_pktinfo, in6_pktinfo};
 use nix::sys::socket::{ControlMessage, ControlMessageOwned, MsgFlags, SockaddrStorage};
-use nix::sys::socket::{recvmsg, sendmsg, setsockopt, sockopt};
-use std::io::{self, ErrorKind, IoSlice, IoSliceMut};
+use nix::sys::socket::{RecvMsg, sendmsg, setsockopt, sockopt};
+use rustix::net::{SendFlags, sendto};
+use std::io::{self, IoSlice, IoSliceMut};
 use std::net::{Ipv6Addr, SocketAddr, UdpSocket};
 use std::os::fd::AsRawFd as _;
+
+/// The last batch of datagrams of a socket. The buffers are used again.
+pub(super) struct Requests {
+    buffers: Vec<u8>,
+    /// The length and the sender for each buffer in use.
+    received: Vec<Option<(usize, Client)>>,
+    #[cfg(target_os = "linux")]
+    headers: nix::sys::socket::MultiHeaders<SockaddrStorage>,
+    #[cfg_attr(not(target_os = "linux"), expect(dead_code))]
+    has_choice: bool,
+}
+
+/// The most datagrams of one system call.
+pub(super) const BATCH: usize = 32;
+
+/// The longest request. A longer one is cut, and so is malformed.
+const REQUEST_BYTES_MAX: usize = 4096;
 
 /// The sender of a request.
 #[derive(Clone, Copy)]
@@ -24,7 +42,7 @@ pub(super) enum Asked {
     V6(in6_pktinfo),
 }
 
-/// Whether the socket has several addresses to respond from. Only Linux is known to report them as [`receive`] expects.
+/// Whether the socket has several addresses to respond from. Only Linux is known to report them as [`Client::of`] expects.
 pub(super) fn has_choice(socket: &UdpSocket) -> bool {
     cfg!(target_os = "linux") && socket.local_addr().is_ok_and(|it| it.ip().is_unspecified())
 }
@@ -37,54 +55,104 @@ pub(super) fn report_addresses(socket: &UdpSocket) -> io::Result<()> {
     Ok(setsockopt(socket, sockopt::Ipv4PacketInfo, &true)?)
 }
 
-/// Returns the length and the sender of the next datagram. `ask` is [`has_choice`] of the socket.
-pub(super) fn receive(
-    socket: &UdpSocket,
-    ask: bool,
-    out: &mut [u8],
-) -> io::Result<(usize, Client)> {
-    if !ask {
-        let ((length, source), asked) = (socket.recv_from(out)?, None);
-        return Ok((length, Client { source, asked }));
+impl Requests {
+    pub(super) fn new(has_choice: bool) -> Self {
+        Self {
+            buffers: vec![0; BATCH * REQUEST_BYTES_MAX],
+            received: Vec::with_capacity(BATCH),
+            #[cfg(target_os = "linux")]
+            headers: nix::sys::socket::MultiHeaders::preallocate(BATCH, None),
+            has_choice,
+        }
     }
-    let mut control = nix::cmsg_space!(in_pktinfo, in6_pktinfo);
-    let (fd, mut parts) = (socket.as_raw_fd(), [IoSliceMut::new(out)]);
-    let got = recvmsg::<SockaddrStorage>(fd, &mut parts, Some(&mut control), MsgFlags::empty())?;
-    let source = got.address.and_then(|address| {
-        let ipv4 = address.as_sockaddr_in().map(|it| (*it).into());
-        ipv4.or_else(|| address.as_sockaddr_in6().map(|it| (*it).into()))
-    });
-    let source = source.ok_or(ErrorKind::InvalidData)?;
-    let asked = got.cmsgs()?.find_map(|message| match message {
-        // The kernel sends from `ipi_spec_dst`, which is an address of the machine also after a broadcast.
-        ControlMessageOwned::Ipv4PacketInfo(mut info) => {
-            info.ipi_ifindex = 0;
-            Some(Asked::V4(info))
-        }
-        ControlMessageOwned::Ipv6PacketInfo(mut info) => {
-            let ip = Ipv6Addr::from(info.ipi6_addr.s6_addr);
-            if !ip.is_unicast_link_local() {
-                info.ipi6_ifindex = 0;
+
+    /// Blocks until there is a datagram, and takes all that wait. Other systems than Linux take one.
+    pub(super) fn receive(&mut self, socket: &UdpSocket) -> io::Result<()> {
+        let (fd, mut buffers) = (
+            socket.as_raw_fd(),
+            self.buffers.chunks_mut(REQUEST_BYTES_MAX),
+        );
+        let mut next = || [IoSliceMut::new(buffers.next().unwrap_or_default())];
+        #[cfg(target_os = "linux")]
+        let mut parts: [_; BATCH] = std::array::from_fn(|_| next());
+        #[cfg(target_os = "linux")]
+        let all = {
+            use nix::sys::socket::{MultiHeaders, recvmmsg};
+            if self.has_choice {
+                // The kernel cuts the room for control messages to what it has used, and nix does not restore it.
+                let control = nix::cmsg_space!(in_pktinfo, in6_pktinfo);
+                self.headers = MultiHeaders::preallocate(BATCH, Some(control));
             }
-            // A group cannot be a source, and an IPv4 datagram has both messages.
-            (!ip.is_multicast() && ip.to_ipv4_mapped().is_none()).then_some(Asked::V6(info))
-        }
-        _ => None,
-    });
-    Ok((got.bytes, Client { source, asked }))
+            recvmmsg(
+                fd,
+                &mut self.headers,
+                &mut parts,
+                MsgFlags::MSG_WAITFORONE,
+                None,
+            )?
+        };
+        #[cfg(not(target_os = "linux"))]
+        let mut parts = next();
+        #[cfg(not(target_os = "linux"))]
+        let all = [nix::sys::socket::recvmsg(
+            fd,
+            &mut parts,
+            None,
+            MsgFlags::empty(),
+        )?]
+        .into_iter();
+        self.received.clear();
+        self.received
+            .extend(all.map(|got| Some((got.bytes, Client::of(&got)?))));
+        Ok(())
+    }
+
+    pub(super) fn iter(&self) -> impl Iterator<Item = (&[u8], Client)> {
+        let all = self
+            .received
+            .iter()
+            .zip(self.buffers.chunks(REQUEST_BYTES_MAX));
+        all.filter_map(|(got, buffer)| {
+            got.and_then(|(length, from)| Some((buffer.get(..length)?, from)))
+        })
+    }
 }
 
 impl Client {
-    /// Sends one response.
+    /// `None` for an empty datagram: that after a stop has no sender.
+    fn of(got: &RecvMsg<'_, '_, SockaddrStorage>) -> Option<Self> {
+        let address = got.address.as_ref().filter(|_| got.bytes > 0)?;
+        let ipv4 = address.as_sockaddr_in().map(|it| (*it).into());
+        let source = ipv4.or_else(|| address.as_sockaddr_in6().map(|it| (*it).into()))?;
+        let asked = got.cmsgs().ok()?.find_map(|message| match message {
+            // The kernel sends from `ipi_spec_dst`, which is an address of the machine also after a broadcast.
+            ControlMessageOwned::Ipv4PacketInfo(mut info) => {
+                info.ipi_ifindex = 0;
+                Some(Asked::V4(info))
+            }
+            ControlMessageOwned::Ipv6PacketInfo(mut info) => {
+                let ip = Ipv6Addr::from(info.ipi6_addr.s6_addr);
+                if !ip.is_unicast_link_local() {
+                    info.ipi6_ifindex = 0;
+                }
+                // A group cannot be a source, and an IPv4 datagram has both messages.
+                (!ip.is_multicast() && ip.to_ipv4_mapped().is_none()).then_some(Asked::V6(info))
+            }
+            _ => None,
+        });
+        Some(Self { source, asked })
+    }
+
+    /// Sends one response, and never waits for room.
     pub(in crate::dns) fn send(&self, socket: &UdpSocket, bytes: &[u8]) -> io::Result<()> {
         let control = match &self.asked {
-            None => return socket.send_to(bytes, self.source).map(drop),
+            None => return Ok(sendto(socket, bytes, SendFlags::DONTWAIT, &self.source).map(drop)?),
             Some(Asked::V4(info)) => ControlMessage::Ipv4PacketInfo(info),
             Some(Asked::V6(info)) => ControlMessage::Ipv6PacketInfo(info),
         };
         let (fd, to) = (socket.as_raw_fd(), SockaddrStorage::from(self.source));
         let parts = [IoSlice::new(bytes)];
-        sendmsg(fd, &parts, &[control], MsgFlags::empty(), Some(&to))?;
+        sendmsg(fd, &parts, &[control], MsgFlags::MSG_DONTWAIT, Some(&to))?;
         Ok(())
     }
 }
