@@ -25,7 +25,6 @@ use std::time::Duration;
 use tokio::net::TcpListener;
 use tokio::runtime;
 use tokio::sync::{Notify, Semaphore, watch};
-use tokio::task::yield_now;
 use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
 
@@ -98,8 +97,11 @@ pub struct Reports {
 /// The transfers that run at once. Each keeps one revision in memory.
 const TRANSFERS_MAX: usize = 2;
 
-/// The steps with which the index is filled while queries wait: about 0.1 ms.
-const FILL_STEPS: usize = 128;
+/// The steps with which the index is filled while queries wait: about 0.3 ms.
+const FILL_STEPS: usize = 256;
+
+/// The pause after these steps. Without it, a busy machine would often interrupt the thread while that holds the index.
+const FILL_PAUSE: Duration = Duration::from_millis(1);
 
 /// Time between two attempts to open an address.
 const RETRY_INTERVAL: Duration = Duration::from_secs(5);
@@ -231,16 +233,10 @@ impl Port {
 
     /// Completes the index after a large change, in turns with the queries. Never returns.
     async fn fill_index(&self) {
-        let step = || {
-            let mut newest = self.newest.lock();
-            let is_complete = newest.index.fill(FILL_STEPS);
-            MutexGuard::unlock_fair(newest);
-            is_complete
-        };
         loop {
             self.index_due.notified().await;
-            while !step() {
-                yield_now().await;
+            while !self.newest.lock().index.fill(FILL_STEPS) {
+                sleep(FILL_PAUSE).await;
             }
         }
     }
