@@ -10,7 +10,7 @@ use futures::{FutureExt as _, StreamExt as _, TryFutureExt as _, TryStreamExt as
 use prost::{EncodeError, Message};
 use std::pin::Pin;
 use std::task::{Context, Poll};
-use tonic::codec::{DecodeBuf, Decoder, EncodeBuf, Encoder};
+use tonic::codec::{BufferSettings, DecodeBuf, Decoder, EncodeBuf, Encoder};
 use tonic::server::{ServerStreamingService, UnaryService};
 use tonic::{Request, Response, Status};
 
@@ -39,6 +39,10 @@ impl Encoder for Codec {
     fn encode(&mut self, message: Outgoing, buffer: &mut EncodeBuf<'_>) -> Result<(), Status> {
         message.0(buffer).map_err(|cause| Status::internal(cause.to_string()))
     }
+
+    fn buffer_settings(&self) -> BufferSettings {
+        small_buffer()
+    }
 }
 
 impl Decoder for Codec {
@@ -48,6 +52,16 @@ impl Decoder for Codec {
     fn decode(&mut self, buffer: &mut DecodeBuf<'_>) -> Result<Option<Bytes>, Status> {
         Ok(Some(buffer.copy_to_bytes(buffer.remaining())))
     }
+
+    fn buffer_settings(&self) -> BufferSettings {
+        small_buffer()
+    }
+}
+
+/// Most messages are short, and the allocator has a fast path up to 1 KiB. tonic would allocate 8 KiB for each direction.
+/// A stream still sends pieces of 32 KiB.
+fn small_buffer() -> BufferSettings {
+    BufferSettings::new(1024, 32 * 1024)
 }
 
 /// A message of any type, which encodes itself.

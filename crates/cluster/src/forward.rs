@@ -5,6 +5,8 @@
 //! retries. That is safe: a request id is applied once, and each attempt carries a log index from before the first
 //! one. A change that was never appended is refused as unavailable; one that may have been appended is reported as
 //! unknown, never as refused.
+//!
+//! The steps that a write at the leader does not take are boxed. Each call allocates and copies its whole future.
 
 mod error;
 mod fence_retries;
@@ -171,7 +173,9 @@ impl Forwarder {
                 Some(leader) if leader == self.id => self.propose(write, since, deadline).await,
                 // While calls fail fast, a change is sent only to a leader that a majority confirms: this one may be
                 // long gone.
-                Some(leader) if !wait.retries && !self.leads(leader, wait.until).await => {
+                Some(leader)
+                    if !wait.retries && !Box::pin(self.leads(leader, wait.until)).await =>
+                {
                     Ok(Attempt::NoLeader)
                 }
                 Some(leader) => {
@@ -185,7 +189,8 @@ impl Forwarder {
                     encoded = Some(command.clone());
                     failpoint::FORWARD.reach();
                     self.forwarded.fetch_add(1, Relaxed);
-                    let call = self.peers.forward(leader, write, since, command, deadline);
+                    let call =
+                        Box::pin(self.peers.forward(leader, write, since, command, deadline));
                     let called = tokio::select! {
                         called = call => called,
                         () = deposed(&self.raft, leader) => Err(CallError::Unanswered(
@@ -202,7 +207,7 @@ impl Forwarder {
                 // the current read index.
                 Attempt::Done(Err(Rejection::RequestForgotten { .. })) if new && !in_flight => {
                     new = false;
-                    match self.read_index(deadline).await {
+                    match Box::pin(self.read_index(deadline)).await {
                         Ok(index) => since = Revision::new(index),
                         Err(ReadError::NoLeader(missing)) => {
                             return Err(WriteError::NoLeader(missing));
@@ -229,7 +234,7 @@ impl Forwarder {
                     wait.extend(deadline);
                 }
             }
-            if !wait.pause(&self.raft, leader).await {
+            if !Box::pin(wait.pause(&self.raft, leader)).await {
                 self.leader_presence.not_found(wait);
                 let missing = WriteError::NoLeader(self.missing());
                 return Err(final_error(missing, in_flight, since));

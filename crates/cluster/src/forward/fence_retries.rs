@@ -59,7 +59,7 @@ impl Forwarder {
         };
         match other_attempts {
             Some(since) if outcome.as_ref().err().is_none_or(WriteError::is_refusal) => {
-                let earlier = self.withdraw(write, since, deadline).await?;
+                let earlier = Box::pin(self.withdraw(write, since, deadline)).await?;
                 earlier.map_or(outcome, Ok)
             }
             _ => outcome,

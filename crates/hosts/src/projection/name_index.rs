@@ -19,7 +19,14 @@ pub(super) struct FromEnd<S>(pub(super) S);
 
 impl<S: AsRef<str> + Eq> Ord for FromEnd<S> {
     fn cmp(&self, other: &Self) -> Ordering {
-        let (own, other) = (self.0.as_ref().as_bytes(), other.0.as_ref().as_bytes());
+        let (mut own, mut other) = (self.0.as_ref().as_bytes(), other.0.as_ref().as_bytes());
+        // Most names end in the same domain, which is skipped in words.
+        while let (Some((a, end)), Some((b, other_end))) =
+            (own.split_last_chunk::<8>(), other.split_last_chunk())
+            && end == other_end
+        {
+            (own, other) = (a, b);
+        }
         let mut pairs = own.iter().rev().zip(other.iter().rev());
         match pairs.find(|(a, b)| a != b) {
             // The dot sorts before all other bytes.
@@ -196,6 +203,32 @@ mod tests {
     use super::*;
     use crate::host::{HostFields, HostId};
     use crate::value::{Revision, Timestamp};
+
+    #[test]
+    fn names_are_ordered_by_their_labels_from_the_end() {
+        let domains = [
+            "lan",
+            "home.arpa",
+            "home-arpa",
+            "site.home.arpa",
+            "site.example.arpa",
+        ];
+        let starts = ["", "a", "a.", "a-", "b.a.", "printer.", "sprinter."];
+        let names = starts.map(|start| domains.map(|domain| format!("{start}{domain}")));
+        let labels = |name: &str| {
+            let labels = name.rsplit('.').map(|label| label.bytes().rev().collect());
+            labels.collect::<Vec<Vec<u8>>>()
+        };
+        for a in names.as_flattened() {
+            for b in names.as_flattened() {
+                assert_eq!(
+                    FromEnd(a).cmp(&FromEnd(b)),
+                    labels(a).cmp(&labels(b)),
+                    "{a} {b}"
+                );
+            }
+        }
+    }
 
     #[test]
     fn an_index_keeps_few_replaced_rows_and_finds_each_present_one() {

@@ -64,9 +64,9 @@ impl AccessService for AccessApi {
             Ok(command) if command.is_own() => Permission::Read,
             _ => Permission::Manage,
         };
-        let (mut call, _) = Call::open(request, need)?;
+        let (call, _) = Call::open(request, need)?;
         let command = TrustCommand::Login(command.map_err(|error| grpc_status::invalid(&error))?);
-        let answer = self.trust.write(&mut call, command).await?;
+        let answer = self.trust.write(&call, command).await?;
         let Outcome::Trust(TrustOutcome::Login(changed)) = &answer.outcome else {
             return Err(grpc_status::internal("the leader's answer is not a login"));
         };
@@ -88,7 +88,7 @@ impl AccessService for AccessApi {
         let (api, metadata) = (&self.trust.hosts, request.metadata().clone());
         let mut view = api.view(&metadata, Consistency::Linearizable).await?;
         if create && !has_complete_root(&view.projection) {
-            let (mut call, _) = Call::open(request, Permission::Manage)?;
+            let (call, _) = Call::open(request, Permission::Manage)?;
             let (mut authorities, ca) = (open_certificates(&view.projection), self.ca.clone());
             let new = run_blocking(api.work, move || {
                 if authorities.is_empty() {
@@ -98,7 +98,7 @@ impl AccessService for AccessApi {
             });
             let new = new.await.map_err(grpc_status::internal)?;
             let command = TrustCommand::SetWebRoot(Arc::new(new.map_err(grpc_status::internal)?));
-            self.trust.write(&mut call, command).await?;
+            self.trust.write(&call, command).await?;
             // Another admin may have been first.
             view = api.view(&metadata, Consistency::Linearizable).await?;
         }

@@ -6,9 +6,12 @@ use super::auth::{self, Permission};
 use super::streaming::AnswerStream;
 use super::{grpc_status, metadata};
 use cluster::accept::Connection;
-use hosts::{Actor, EditToken};
+use hosts::{Actor, EditToken, Sha256};
+use identity::uri_name::Principal;
 use node_config::limits;
 use proto::convert::{InvalidMessage, edit_token};
+use proto::metadata::CALLER;
+use std::net::IpAddr;
 use tokio::time::Instant;
 use tonic::metadata::MetadataMap;
 use tonic::{Extensions, Request, Response, Status};
@@ -66,6 +69,23 @@ impl Call {
     pub(super) fn in_session(self, token: Option<&str>) -> Result<Self, Status> {
         let token = parsed(edit_token(token))?;
         Ok(Self { token, ..self })
+    }
+
+    /// The address of the caller, and the hash of its public key. A node that forwards a call names them; earlier versions
+    /// name no key.
+    pub(super) fn origin(&self) -> (Option<IpAddr>, Option<Sha256>) {
+        let Self {
+            connection,
+            metadata,
+            ..
+        } = self;
+        match connection.caller.principal {
+            Principal::Node(_) if metadata.contains_key(CALLER) => (
+                metadata::caller_address(metadata),
+                metadata::caller_key(metadata),
+            ),
+            _ => (Some(connection.remote.ip()), connection.key),
+        }
     }
 
     /// The deadline of a step that begins now.

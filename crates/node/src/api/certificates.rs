@@ -5,8 +5,8 @@ mod list;
 
 use super::auth::{Permission, caller, check_certificate, connection};
 use super::call::{Call, CallResult};
+use super::grpc_status;
 use super::hosts::HostsApi;
-use super::{grpc_status, leader_proxy};
 use cluster::Handles;
 use hosts::error_chain::chain;
 use hosts::trust::{TrustCommand, node_identity};
@@ -163,18 +163,13 @@ impl CertificateService for CertificateApi {
 
 impl CertificateApi {
     /// Changes the trust table for the caller, and answers with an empty message.
-    async fn change<T: Default>(&self, mut call: Call, command: TrustCommand) -> CallResult<T> {
-        let answer = self.write(&mut call, command).await?;
+    async fn change<T: Default>(&self, call: Call, command: TrustCommand) -> CallResult<T> {
+        let answer = self.write(&call, command).await?;
         Ok(self.hosts.respond_at(T::default(), answer.revision))
     }
 
     /// Changes the trust table for the caller.
-    pub(super) async fn write(
-        &self,
-        call: &mut Call,
-        command: TrustCommand,
-    ) -> Result<Answer, Status> {
-        leader_proxy::describe(&call.connection, call.metadata.as_mut());
+    pub(super) async fn write(&self, call: &Call, command: TrustCommand) -> Result<Answer, Status> {
         self.hosts.write(call, Command::Trust(command)).await
     }
 

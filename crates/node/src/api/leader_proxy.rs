@@ -1,6 +1,6 @@
 //! Forwards edit-session calls to the leader, which holds the sessions.
 //!
-//! A follower forwards such a call unchanged, adds the name of the original caller, and returns the answer. There is at
+//! A follower forwards such a call unchanged, adds the name, address and key of the original caller, and returns the answer. There is at
 //! most one hop. The leader checks the permissions again, and a majority confirms its leadership before it answers, so
 //! its answer about a session is current.
 
@@ -17,7 +17,7 @@ use futures::{FutureExt as _, StreamExt as _, stream};
 use hosts::Revision;
 use hosts::failover::Site;
 use http_body_util::{BodyExt as _, BodyStream, Limited, StreamBody};
-use identity::uri_name::{Caller, Principal};
+use identity::uri_name::Caller;
 use node_config::limits;
 use proto::convert::{SessionUse, has_token};
 use proto::metadata::{CALLER, FROM, KEY, SITE};
@@ -84,8 +84,7 @@ where
         self.service.poll_ready(cx)
     }
 
-    fn call(&mut self, mut request: Request<Body>) -> Self::Future {
-        add_caller(&mut request);
+    fn call(&mut self, request: Request<Body>) -> Self::Future {
         let session_use = SessionUse::method(request.uri().path());
         if session_use == SessionUse::Never {
             return self.service.call(request).boxed();
@@ -120,7 +119,7 @@ impl ToLeader {
             }
         }
         let metadata = MetadataMap::from_headers(head.headers.clone());
-        let routed = self.in_session(head, body, &metadata).await;
+        let routed = Box::pin(self.in_session(head, body, &metadata)).await;
         let routed = routed.map_err(|status| unknown_if_repeated(status, &metadata));
         routed.unwrap_or_else(|status| Routed::Answered(status.into_http()))
     }
@@ -192,14 +191,17 @@ pub(super) async fn forward_call(
     head: Parts,
     body: Body,
 ) -> Result<Response<Body>, Status> {
-    let key = head.extensions.get().and_then(|by: &Connection| by.key);
+    let connection: &Connection = head.extensions.get().ok_or_else(no_identity)?;
     let mut headers = head.headers;
-    let name = HeaderValue::try_from(caller.actor().to_string());
-    headers.insert(CALLER, name.map_err(grpc_status::internal)?);
     headers.remove(KEY);
-    if let Some(key) = key {
-        let key = HeaderValue::try_from(key.to_string());
-        headers.insert(KEY, key.map_err(grpc_status::internal)?);
+    let about = [
+        (CALLER, caller.actor().to_string()),
+        (FROM, connection.remote.ip().to_string()),
+    ];
+    let key = connection.key.map(|key| (KEY, key.to_string()));
+    for (name, text) in about.into_iter().chain(key) {
+        let value = HeaderValue::try_from(text).map_err(grpc_status::internal)?;
+        headers.insert(name, value);
     }
     let mut request = Request::new(without_empty_frames(body));
     *request.method_mut() = head.method;
@@ -228,35 +230,10 @@ pub(super) fn unknown_if_repeated(status: Status, metadata: &MetadataMap) -> Sta
     }
 }
 
-/// Adds the address of the caller to the metadata of a call, for the history, and the hash of its key, for the leader.
-pub(super) fn add_caller(request: &mut Request<Body>) {
-    let connection: Option<Connection> = request.extensions().get().cloned();
-    if let Some(connection) = connection {
-        describe(&connection, request.headers_mut());
-    }
-}
-
 /// Adds the site of this node to the metadata of a call that it forwards, unless the caller has named one.
 pub(super) fn add_site(headers: &mut HeaderMap, site: Option<&Site>) {
     let site = HeaderValue::try_from(Site::text_of(site)).expect("a site is visible ASCII");
     headers.entry(SITE).or_insert(site);
-}
-
-/// Adds the address and the hash of the key at the other end of `connection` to the metadata of a call. For a forwarded
-/// call the first node has added them.
-pub(super) fn describe(connection: &Connection, headers: &mut HeaderMap) {
-    if matches!(connection.caller.principal, Principal::Node(_)) && headers.contains_key(CALLER) {
-        return;
-    }
-    headers.remove(KEY);
-    let key = connection.key.map(|key| (KEY, key.to_string()));
-    for (name, text) in key
-        .into_iter()
-        .chain([(FROM, connection.remote.ip().to_string())])
-    {
-        let value = HeaderValue::try_from(text).expect("digits, letters, dots and colons");
-        headers.insert(name, value);
-    }
 }
 
 /// Whether a method has a long request or response, which the client may leave half read or half sent.

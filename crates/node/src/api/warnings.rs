@@ -13,7 +13,6 @@ use cluster::limits::CATCH_UP_TIME_MAX;
 use hosts::limits::LISTED_MAX;
 use hosts::{Consequences, Difference, Projection, Revision, consequences};
 use monitoring::cluster_status::machines::hosts_by_site;
-use proto::convert::Consistency;
 use proto::metadata::{CONSEQUENCE, REQUEST_ID, WARNING};
 use proto::v1;
 use raft_store::blocking::{drop_on_thread, run_blocking};
@@ -45,8 +44,11 @@ pub(super) type OfFile = Box<dyn FnOnce(&Projection, &Projection, &mut Consequen
 impl HostsApi {
     /// The hosts of the edit session, or those that this node has applied; none after an error.
     pub(super) async fn hosts_here(&self, call: &Call) -> Arc<Projection> {
-        let view = self.select_view(call, Consistency::Local, None);
-        Arc::clone(&view.await.unwrap_or_default().projection)
+        let view = match call.token {
+            None => Ok(self.reads.local()),
+            Some(token) => Box::pin(self.view_of_session(call, token)).await,
+        };
+        Arc::clone(&view.unwrap_or_default().projection)
     }
 
     /// Notes the state before the change of `call` is sent.
@@ -121,9 +123,14 @@ impl HostsApi {
         deadline: Instant,
     ) -> Option<Arc<Projection>> {
         if let Some(token) = call.token {
-            let view = self.view_of_session(call, token).await.ok()?;
+            let view = Box::pin(self.view_of_session(call, token)).await.ok()?;
             return Some(Arc::clone(&view.projection));
         }
+        let here = self.reads.local();
+        if here.projection.revision() >= revision {
+            return Some(Arc::clone(&here.projection));
+        }
+        drop(here);
         let left = deadline.saturating_duration_since(Instant::now());
         let limit = CATCH_UP_TIME_MAX.min(left / 4);
         let mut applied = self.reads.follow();

@@ -46,11 +46,12 @@ impl HostsApi {
         command: Arc<Command>,
     ) -> Result<WriteRequest, Status> {
         let Call { by, metadata, .. } = call;
+        let (from, key) = call.origin();
         Ok(WriteRequest {
             command,
             by: by.clone(),
-            from: metadata::caller_address(metadata),
-            key: metadata::caller_key(metadata),
+            from,
+            key,
             request: metadata::request_id(metadata, &*self.clock)?,
             since: self.since(metadata)?,
             fingerprint: None,
@@ -64,9 +65,18 @@ impl HostsApi {
         write_request: WriteRequest,
         deadline: Instant,
     ) -> Result<Answer, WriteError> {
-        let Some(token) = token else {
-            return self.forwarder.write(write_request, deadline).await;
-        };
+        match token {
+            None => self.forwarder.write(write_request, deadline).await,
+            Some(token) => Box::pin(self.stage(token, write_request, deadline)).await,
+        }
+    }
+
+    async fn stage(
+        &self,
+        token: EditToken,
+        write_request: WriteRequest,
+        deadline: Instant,
+    ) -> Result<Answer, WriteError> {
         let WriteRequest {
             command,
             by,

@@ -179,9 +179,6 @@ impl Apis {
         let hosts = LeaderProxy::new(hosts, &self.hosts);
         let failover = FailoverServiceServer::new(self.failover.clone())
             .max_decoding_message_size(limits::CLIENT_MESSAGE_BYTES_MAX);
-        // These have no sessions, but their changes need the address and the key of the caller.
-        let history = LeaderProxy::new(history, &self.hosts);
-        let failover = LeaderProxy::new(failover, &self.hosts);
         let cluster = ClusterServiceServer::new(self.cluster.clone())
             .max_decoding_message_size(limits::SMALL_REQUEST_BYTES_MAX);
         let certificates = CertificateServiceServer::new(self.certificates.clone())

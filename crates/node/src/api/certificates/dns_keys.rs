@@ -16,7 +16,7 @@ use tokio::time::Instant;
 use tonic::{Code, Status};
 
 impl CertificateApi {
-    pub(super) async fn create_key(&self, mut call: Call, name: &str) -> CallResult<DnsKey> {
+    pub(super) async fn create_key(&self, call: Call, name: &str) -> CallResult<DnsKey> {
         let name: KeyName = name.parse().map_err(|error| grpc_status::invalid(&error))?;
         let deadline = metadata::deadline(&call.metadata, limits::JOIN_TIME);
         let founded = self.enrolment.found(deadline).await;
@@ -30,7 +30,7 @@ impl CertificateApi {
             name: name.clone(),
             salt: Sha256::of(random.map(u128::to_le_bytes).concat()),
         };
-        let answer = self.write(&mut call, issue).await?;
+        let answer = self.write(&call, issue).await?;
         // A retry gets the salt of its first attempt.
         let salt = match &answer.outcome {
             Outcome::Trust(TrustOutcome::KeyIssued(pinned_key)) => pinned_key.key,

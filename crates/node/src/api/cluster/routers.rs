@@ -6,7 +6,7 @@ mod warnings;
 use super::ClusterApi;
 use crate::api::auth::Permission;
 use crate::api::call::{Call, CallResult};
-use crate::api::{grpc_status, leader_proxy};
+use crate::api::grpc_status;
 use cluster::network::Network;
 use hosts::trust::{Router, RouterKey, Setting, SettingChange, TrustCommand};
 use hosts::{Address, Command};
@@ -42,7 +42,7 @@ impl ClusterApi {
         &self,
         request: Request<AddRouterRequest>,
     ) -> CallResult<AddRouterResponse> {
-        let (mut call, new) = Call::open(request, Permission::Manage)?;
+        let (call, new) = Call::open(request, Permission::Manage)?;
         let view = self
             .hosts
             .view_reaching(&call.metadata, Consistency::Linearizable, None);
@@ -58,7 +58,6 @@ impl ClusterApi {
         if let Some(login) = &mut router.login {
             login.key = identity::router_key::generate().map_err(grpc_status::internal)?;
         }
-        leader_proxy::describe(&call.connection, call.metadata.as_mut());
         let mut write = self.hosts.write_request(&call, Arc::new(put(&router)))?;
         write.fingerprint = Some(fingerprint);
         let written = self.hosts.submit(None, write, call.deadline()).await;
@@ -97,7 +96,7 @@ impl ClusterApi {
         &self,
         request: Request<RemoveRouterRequest>,
     ) -> CallResult<RemoveRouterResponse> {
-        let (mut call, RemoveRouterRequest { name }) = Call::open(request, Permission::Manage)?;
+        let (call, RemoveRouterRequest { name }) = Call::open(request, Permission::Manage)?;
         // Without a majority the row stays, so the receiver must stay, too.
         let view = self
             .hosts
@@ -113,7 +112,6 @@ impl ClusterApi {
             true => self.uninstall(router).await,
             false => RemoveRouterResponse::default(),
         };
-        leader_proxy::describe(&call.connection, call.metadata.as_mut());
         let command = Command::Trust(TrustCommand::Configure(router.removal()));
         let answer = self.hosts.write(&call, command).await?;
         Ok(self.hosts.respond_at(response, answer.revision))

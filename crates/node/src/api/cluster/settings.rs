@@ -3,7 +3,7 @@
 use super::{ClusterApi, invalid};
 use crate::api::auth::Permission;
 use crate::api::call::{Call, CallResult};
-use crate::api::{grpc_status, leader_proxy};
+use crate::api::grpc_status;
 use cluster::Handles;
 use futures::future::join_all;
 use hosts::trust::{
@@ -39,7 +39,7 @@ impl ClusterApi {
         &self,
         request: Request<ChangeSettingRequest>,
     ) -> CallResult<ChangeSettingResponse> {
-        let (mut call, ChangeSettingRequest { change }) = Call::open(request, Permission::Manage)?;
+        let (call, ChangeSettingRequest { change }) = Call::open(request, Permission::Manage)?;
         let mut response = ChangeSettingResponse::default();
         let change = match change.ok_or_else(|| invalid("the change is missing or unknown"))? {
             Change::Add(new) => {
@@ -66,7 +66,6 @@ impl ClusterApi {
                 }
             }
         };
-        leader_proxy::describe(&call.connection, call.metadata.as_mut());
         let command = Command::Trust(TrustCommand::Configure(change));
         let answer = self.hosts.write(&call, command).await?;
         Ok(self.hosts.respond_at(response, answer.revision))

@@ -92,12 +92,12 @@ impl HostsApi {
         request: RequestId,
         host: HostFields,
     ) -> Result<String, Status> {
-        let metadata = &call.metadata;
+        let (metadata, (from, key)) = (&call.metadata, call.origin());
         let write_request = WriteRequest {
             command: Arc::new(Command::AddHost(host)),
             by: call.by.clone(),
-            from: metadata::caller_address(metadata),
-            key: metadata::caller_key(metadata),
+            from,
+            key,
             request,
             since: self.since(metadata)?,
             fingerprint: None,

@@ -285,7 +285,7 @@ impl HostsService for HostsApi {
                 token,
                 rebase: message.rebase,
             },
-            from: metadata::caller_address(&call.metadata),
+            from: call.origin().0,
             request: metadata::request_id(&call.metadata, &*self.clock)?,
             since: Some(first),
             fingerprint: None,

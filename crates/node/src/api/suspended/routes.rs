@@ -1,7 +1,7 @@
 //! Answers, forwards or refuses a call by the path of its method. A new method or service needs no line here.
 
 use super::SuspendedNode;
-use crate::api::leader_proxy::{add_caller, add_site, forward_call, unknown_if_repeated};
+use crate::api::leader_proxy::{add_site, forward_call, unknown_if_repeated};
 use crate::api::{auth, metadata};
 use cluster::accept::Connection;
 use cluster::limits::PEER_MESSAGE_BYTES_MAX;
@@ -93,7 +93,6 @@ impl SuspendedNode {
             .forwarded_streams();
         let deadline = metadata::deadline(metadata, IMPORT_TIME);
         let since = metadata::request_since(metadata)?.unwrap_or(Revision::new(self.last_index));
-        add_caller(&mut request);
         add_site(request.headers_mut(), self.site.as_ref());
         let (head, body) = request.into_parts();
         forward_call(leader, caller, since, deadline, head, body).await
