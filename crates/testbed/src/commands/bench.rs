@@ -218,16 +218,17 @@ fn generate(lines: u32, seed: u64) -> Result<(), Failure> {
     client::output::written(bench::generate::write(lines, seed, &mut out))
 }
 
-/// Runs a command on a runtime with several threads, because it has many calls in flight.
+/// Runs a command that has many calls in flight. On up to two cores, a second thread would only add context switches.
 fn in_threads<T>(command: impl Future<Output = Result<T, Failure>>) -> Result<T, Failure> {
-    let runtime = tokio::runtime::Builder::new_multi_thread()
-        .enable_all()
-        .build()
-        .map_err(|cause| {
-            Failure::of(
-                reasons::RUNTIME,
-                format!("cannot start the async runtime: {cause}"),
-            )
-        })?;
+    let mut builder = match std::thread::available_parallelism().map_or(1, usize::from) {
+        ..=2 => tokio::runtime::Builder::new_current_thread(),
+        _ => tokio::runtime::Builder::new_multi_thread(),
+    };
+    let runtime = builder.enable_all().build().map_err(|cause| {
+        Failure::of(
+            reasons::RUNTIME,
+            format!("cannot start the async runtime: {cause}"),
+        )
+    })?;
     runtime.block_on(command)
 }
