@@ -1,5 +1,6 @@
 //! The DNS port: processor time for an answer beside dnsmasq and Knot, the delay of a change, and memory.
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::net::{SocketAddr, UdpSocket};
 use std::process::Command;
@@ -22,7 +23,7 @@ const TURNS: usize = 5;
 /// The rate of the turns in which a server waits for most queries.
 const STEADY: u32 = 5000;
 
-/// `ROUTER_HOSTS_NAMES` and `ROUTER_HOSTS_SECONDS` set the size of the zone and the length of a turn.
+/// `ROUTER_HOSTS_NAMES` and `ROUTER_HOSTS_SECONDS` set the size of the larger zone and the length of a turn.
 pub(crate) fn dns() {
     let names = number("ROUTER_HOSTS_NAMES", 100_000);
     let seconds = number("ROUTER_HOSTS_SECONDS", 3);
@@ -30,23 +31,23 @@ pub(crate) fn dns() {
     let without = restart(&ours, "");
     let with = restart(&ours, "[dns]\nzones = ['test']\nlisten = ['127.0.0.1:0']\n");
     let nodes = addresses(&ours);
-    write_files(&ours, names);
-    ours.import(&ours.scratch("hosts"), &[]);
-    let peers = [Peer::dnsmasq(&ours), Peer::knot(&ours)];
-    let mut servers = vec![("router-hosts", nodes[0], ours.process("n1"))];
-    servers.extend(peers.iter().map(|peer| {
-        (
-            peer.name,
-            peer.address,
-            peer.daemon.process.id().to_string(),
-        )
-    }));
-    for (_, address, _) in &servers {
-        until_answers(*address, &format!("host-{}.test", names - 1));
-    }
-    let before_load = resident(&ours, "n1");
-    for rate in [None, Some(STEADY)] {
-        in_turns(&ours, &servers, seconds, rate);
+    let mut before_load = 0;
+    for names in BTreeSet::from([names.min(1000), names]) {
+        write_files(&ours, names);
+        ours.import(&ours.scratch("hosts"), &[]);
+        let peers = [Peer::dnsmasq(&ours), Peer::knot(&ours)];
+        let mut servers = vec![("router-hosts", nodes[0], ours.process("n1"))];
+        servers.extend(peers.iter().map(|peer| {
+            let process = peer.daemon.process.id().to_string();
+            (peer.name, peer.address, process)
+        }));
+        for (_, address, _) in &servers {
+            until_answers(*address, &format!("host-{}.test", names - 1));
+        }
+        before_load = resident(&ours, "n1");
+        for rate in [None, Some(STEADY)] {
+            in_turns(&ours, &servers, names, seconds, rate);
+        }
     }
     head("Resident memory of the DNS port", &["what", "KiB"]);
     let added = with
@@ -113,6 +114,7 @@ fn write_files(ours: &Ours, names: usize) {
 fn in_turns(
     ours: &Ours,
     servers: &[(&str, SocketAddr, String)],
+    names: usize,
     seconds: usize,
     rate: Option<u32>,
 ) {
@@ -129,7 +131,7 @@ fn in_turns(
         format!("{rate} queries per second")
     });
     head(
-        &format!("dnsperf with {load}: medians of {TURNS} turns"),
+        &format!("dnsperf with {names} names and {load}: medians of {TURNS} turns"),
         &[
             "server",
             "answers per second",
