@@ -5,7 +5,7 @@ use std::fs;
 use std::net::TcpListener;
 use std::path::PathBuf;
 use std::process::{Command, Stdio};
-use std::sync::Once;
+use std::sync::{Arc, Once};
 use std::time::{Duration, Instant};
 
 use hosts::Timestamp;
@@ -24,6 +24,9 @@ use crate::channel::connect;
 use crate::load;
 use crate::ours::Latency;
 
+/// The most connections to one member.
+pub(crate) const CONNECTIONS: usize = 8;
+
 /// Prints the version of etcd.
 static VERSION: Once = Once::new();
 
@@ -31,9 +34,8 @@ static VERSION: Once = Once::new();
 pub(crate) struct Etcd {
     /// The leader is the last.
     members: Vec<Process>,
-    leader: Channel,
-    follower: Channel,
-    all: Vec<Channel>,
+    /// The connections to each member, in the same order.
+    channels: Vec<Vec<Channel>>,
     _dir: TempDir,
 }
 
@@ -105,34 +107,36 @@ impl Etcd {
         let mut members: Vec<_> = (0..3)
             .map(|n| member(n, &files, &cluster, ports[n], ports[n + 3]))
             .collect();
-        let (mut leader, mut follower, mut all) = (None, None, Vec::new());
-        for (n, port) in ports[..3].iter().enumerate() {
-            let (channel, is_leader) = until_led(&format!("127.0.0.1:{port}"), &files).await;
-            match is_leader {
-                true => leader = Some((n, channel.clone())),
-                false => follower = Some(channel.clone()),
-            }
-            all.push(channel);
+        let (mut leader, mut channels) = (None, vec![Vec::new(); 3]);
+        for n in (0..3).cycle().take(3 * CONNECTIONS) {
+            let (channel, is_leader) = until_led(&format!("127.0.0.1:{}", ports[n]), &files).await;
+            leader = leader.or(is_leader.then_some(n));
+            channels[n].push(channel);
         }
-        let (n, leader) = leader.unwrap();
-        members.swap(n, 2);
+        members.swap(leader.unwrap(), 2);
+        channels.swap(leader.unwrap(), 2);
         Some(Self {
             members,
-            leader,
-            follower: follower.unwrap(),
-            all,
+            channels,
             _dir: dir,
         })
     }
 
-    /// Measures writes of `writers` tasks. Key and value have about the size of a host.
-    pub(crate) async fn writes(&self, writers: usize, via: &str, time: Duration) -> Latency {
-        let channel = match via {
-            "leader" => self.leader.clone(),
-            _ => self.follower.clone(),
+    /// Measures writes of `writers` tasks, at the leader or at both followers. Key and value have about the size of a host.
+    pub(crate) async fn writes(
+        &self,
+        writers: usize,
+        via: &str,
+        connections: usize,
+        time: Duration,
+    ) -> Latency {
+        let members = match via {
+            "leader" => self.channels[2..].to_vec(),
+            _ => self.channels[..2].to_vec(),
         };
+        let members = Arc::new(members);
         load::closed(writers, time, move |task, number| {
-            let channel = channel.clone();
+            let channel = members[task % members.len()][task / members.len() % connections].clone();
             async move {
                 let put = Put {
                     key: format!("hosts/bench-{task}-{number}.test").into_bytes(),
@@ -146,7 +150,7 @@ impl Etcd {
         .await
     }
 
-    /// The ids of the processes.
+    /// The ids of the processes; the leader is the last.
     pub(crate) fn processes(&self) -> [String; 3] {
         [0, 1, 2].map(|n| self.members[n].id().to_string())
     }
@@ -161,7 +165,7 @@ impl Etcd {
                 key: b"hosts/gap.test".to_vec(),
                 value: b"198.18.0.1".to_vec(),
             };
-            let write = call::<_, Answer>(self.follower.clone(), "/etcdserverpb.KV/Put", put);
+            let write = call::<_, Answer>(self.channels[0][0].clone(), "/etcdserverpb.KV/Put", put);
             if let Ok(Ok(_)) = tokio::time::timeout(Duration::from_millis(20), write).await {
                 return killed.elapsed().as_secs_f64() * 1e3;
             }
@@ -169,10 +173,15 @@ impl Etcd {
     }
 
     /// Measures linearizable reads of one key, by `readers` tasks, spread over all members.
-    pub(crate) async fn reads(&self, readers: usize, time: Duration) -> Latency {
-        let all = self.all.clone();
+    pub(crate) async fn reads(
+        &self,
+        readers: usize,
+        connections: usize,
+        time: Duration,
+    ) -> Latency {
+        let all = Arc::new(self.channels.clone());
         load::closed(readers, time, move |task, number| {
-            let channel = all[(task + number) % all.len()].clone();
+            let channel = all[(task + number) % 3][task / 3 % connections].clone();
             async move {
                 let range = Range {
                     key: format!("hosts/bench-0-{}.test", number % 1000).into_bytes(),

@@ -13,6 +13,10 @@
     reason = "a benchmark stops at the first error, and prints its results"
 )]
 
+// The client for etcd has the allocator of `router-hosts bench`.
+#[cfg(jemalloc)]
+#[path = "../../src/allocator.rs"]
+mod allocator;
 mod channel;
 mod deleted;
 mod dns_port;

@@ -73,8 +73,7 @@ pub(crate) fn idle() {
         ],
     );
     for n in 0..3 {
-        #[expect(clippy::cast_precision_loss, reason = "ticks of a minute")]
-        let share = (cpu_later[n] - cpu[n]) as f64 / 100.0 / time.as_secs_f64() * 100.0;
+        let share = (cpu_later[n] - cpu[n]).div_duration_f64(time) * 100.0;
         row(&[
             Ours::NODES[n].to_owned(),
             format!("{:.1} KiB", kib(data[n])),
@@ -107,16 +106,17 @@ fn written(ours: &Ours) -> Vec<u64> {
     Ours::NODES.into_iter().map(of).collect()
 }
 
-/// Processor time of each node, in ticks of 10 ms.
-fn processor(ours: &Ours) -> Vec<u64> {
-    let of = |name| {
-        let stat = fs::read_to_string(format!("/proc/{}/stat", ours.process(name))).unwrap();
-        // Fields 14 and 15 of proc_pid_stat(5), counted after the program's name, which may contain spaces.
-        let after = stat.rsplit_once(") ").unwrap().1;
-        let fields: Vec<&str> = after.split(' ').collect();
-        fields[11].parse::<u64>().unwrap() + fields[12].parse::<u64>().unwrap()
-    };
-    Ours::NODES.into_iter().map(of).collect()
+fn processor(ours: &Ours) -> [Duration; 3] {
+    Ours::NODES.map(|node| processor_time(&ours.process(node)))
+}
+
+/// The processor time of a process, in steps of 10 ms.
+pub(crate) fn processor_time(process: &str) -> Duration {
+    let stat = fs::read_to_string(format!("/proc/{process}/stat")).unwrap();
+    // Fields 14 and 15 of proc_pid_stat(5), counted after the program's name, which may contain spaces.
+    let after = stat.rsplit_once(") ").unwrap().1;
+    let ticks = after.split(' ').skip(11).take(2);
+    Duration::from_millis(ticks.map(|it| 10 * it.parse::<u64>().unwrap()).sum())
 }
 
 /// Resident memory of a node, in KiB.

@@ -1,16 +1,16 @@
 //! Writes and reads under load, compared with etcd.
 
+use std::thread::sleep;
 use std::time::Duration;
 
-use tokio::runtime::Runtime;
+use tokio::runtime::{Builder, Runtime};
 
-use crate::etcd::Etcd;
+use crate::etcd::{CONNECTIONS, Etcd};
 use crate::ours::{Latency, Ours};
-use crate::quiet::{mib, number};
+use crate::quiet::{mib, number, processor_time};
 use crate::{head, ms, percentile, row};
 
-const TIME: &str = "5s";
-const TIME_ETCD: Duration = Duration::from_secs(5);
+const TIME: Duration = Duration::from_secs(5);
 
 const VIA: [&str; 2] = ["leader", "follower"];
 
@@ -24,58 +24,71 @@ const COLUMNS: [&str; 7] = [
     "max",
 ];
 
-/// Runs each load on our cluster and directly afterwards on etcd, so that both find the machine in the same state.
+/// The client for etcd has the threads of `router-hosts bench`.
+fn runtime() -> Runtime {
+    let mut builder = match std::thread::available_parallelism().unwrap().get() {
+        ..=2 => Builder::new_current_thread(),
+        _ => Builder::new_multi_thread(),
+    };
+    builder.enable_all().build().unwrap()
+}
+
+/// Runs readers on our cluster and directly afterwards on etcd, so that both find the machine in the same state.
 /// Measures the disk before and after.
 pub(crate) fn load() {
     let ours = Ours::start();
-    let runtime = Runtime::new().unwrap();
+    let runtime = runtime();
     let etcd = runtime.block_on(Etcd::start());
     warm(&ours, &runtime, etcd.as_ref());
     head("Load", &COLUMNS);
     flush(&ours);
-    for (writers, via) in [
-        (1, "leader"),
-        (1, "follower"),
-        (32, "leader"),
-        (32, "follower"),
-        (128, "leader"),
-        (128, "follower"),
-    ] {
-        let operation = format!("{writers} writers via {via}");
-        let count = writers.to_string();
-        let args = ["--writers", &count, "--readers", "0", "--via", via];
-        let args = [&args[..], &["--for", TIME]].concat();
-        line(&operation, "router-hosts", &ours.bench("add", &args));
-        ours.run(&["bench", "clean"]);
-        if let Some(etcd) = &etcd {
-            line(
-                &operation,
-                "etcd",
-                &runtime.block_on(etcd.writes(writers, via, TIME_ETCD)),
-            );
-        }
-    }
     ours.fill(1_000);
     for readers in [1, 128] {
-        let operation = format!("{readers} linearizable readers");
-        let count = readers.to_string();
-        let args = ["--writers", "0", "--readers", &count, "--for", TIME];
-        line(&operation, "router-hosts", &ours.bench("get", &args));
-        if let Some(etcd) = &etcd {
-            line(
-                &operation,
-                "etcd",
-                &runtime.block_on(etcd.reads(readers, TIME_ETCD)),
+        for connections in [1, CONNECTIONS].into_iter().filter(|it| *it <= readers) {
+            let operation = format!("{readers} linearizable readers, {connections} × connected");
+            let args = format!(
+                "--writers 0 --readers {readers} --connections {connections} --for {TIME:?}"
             );
+            let latency = ours.bench("get", &Vec::from_iter(args.split(' ')));
+            line(&operation, "router-hosts", &latency);
+            if let Some(etcd) = &etcd {
+                let reads = etcd.reads(readers, connections, TIME);
+                line(&operation, "etcd", &runtime.block_on(reads));
+            }
         }
     }
     flush(&ours);
 }
 
+/// What one turn of writers gets.
+#[derive(Clone, Copy)]
+struct Turn {
+    per_second: f64,
+    /// The processor time of the leader's process for one change, in µs.
+    leader_time: f64,
+}
+
+/// Runs `write` with one connection, and for many writers also with eight. Returns the faster turn.
+fn better(writers: usize, leader: &str, time: Duration, write: impl Fn(usize) -> Latency) -> Turn {
+    let turn = |connections| {
+        let before = processor_time(leader);
+        let per_second = write(connections).per_second;
+        let used = processor_time(leader) - before;
+        Turn {
+            per_second,
+            leader_time: used.div_duration_f64(time) * 1e6 / per_second,
+        }
+    };
+    let turns = [1, CONNECTIONS].into_iter().filter(|it| *it <= writers);
+    let turns = turns.map(turn);
+    let best = turns.max_by(|a, b| a.per_second.total_cmp(&b.per_second));
+    best.unwrap()
+}
+
 /// Compares the rate of writers in short turns: with a cluster that has 100,000 hosts, with earlier programs and with etcd.
 /// Other load on the machine changes a rate at once, so the median of the ratios counts.
 pub(crate) fn turns() {
-    let runtime = Runtime::new().unwrap();
+    let runtime = runtime();
     let etcd = runtime.block_on(Etcd::start());
     let (ours, full) = (Ours::start(), Ours::start());
     full.fill(100_000);
@@ -89,38 +102,60 @@ pub(crate) fn turns() {
     let names = Vec::from_iter(names.chain(etcd.iter().map(|_| "etcd")));
     head(
         "Writers, in turns",
-        &["writers", "cluster", "per second", "this program to it"],
+        &[
+            "writers",
+            "cluster",
+            "per second",
+            "this program to it",
+            "leader's time",
+            "this program to it",
+        ],
     );
     for (writers, turns, seconds) in [(1, 9, 1), (32, 5, 2), (128, 5, 2)] {
-        let (count, time) = (writers.to_string(), format!("{seconds}s"));
+        let time = Duration::from_secs(seconds);
         let turn = |via| {
-            let args = ["--writers", &count, "--readers", "0", "--for", &time];
-            let args = [&args[..], &["--via", via]].concat();
-            let mut rates = Vec::new();
+            let mut turn = Vec::new();
             for (_, cluster) in &clusters {
-                rates.push(cluster.bench("add", &args).per_second);
+                let leader = cluster.process(&cluster.leader());
+                turn.push(better(writers, &leader, time, |connections| {
+                    let args = format!("--writers {writers} --readers 0 --for {seconds}s --via {via} --connections {connections}");
+                    cluster.bench("add", &Vec::from_iter(args.split(' ')))
+                }));
                 cluster.run(&["bench", "clean"]);
+                // The nodes write their files, which must not slow the next cluster.
+                sleep(Duration::from_millis(500));
             }
-            let time = Duration::from_secs(seconds);
-            let of_etcd = etcd.iter().map(|etcd| etcd.writes(writers, via, time));
-            rates.extend(of_etcd.map(|writes| runtime.block_on(writes).per_second));
-            rates
+            turn.extend(etcd.iter().map(|etcd| {
+                better(writers, &etcd.processes()[2], time, |connections| {
+                    runtime.block_on(etcd.writes(writers, via, connections, time))
+                })
+            }));
+            turn
         };
         let all = Vec::from_iter((0..turns).map(|_| VIA.map(turn)));
         for (way, via) in VIA.iter().enumerate() {
             for (at, name) in names.iter().enumerate() {
-                // The row of this program has its ratio to the rate at the leader.
+                // The row of this program has its ratio to the turn at the leader.
                 let base = if at == 0 { 0 } else { way };
-                let mut rates = Vec::from_iter(all.iter().map(|turn| turn[way][at]));
-                let ratios = all.iter().map(|turn| turn[way][0] / turn[base][at]);
-                let mut ratios = Vec::from_iter(ratios);
-                let [median, min, max] = [0.5, 0.0, 1.0].map(|it| percentile(&mut ratios, it));
+                let cells = |figure: fn(Turn) -> f64, unit| {
+                    let mut values = Vec::from_iter(all.iter().map(|turn| figure(turn[way][at])));
+                    let ratios = all
+                        .iter()
+                        .map(|turn| figure(turn[way][0]) / figure(turn[base][at]));
+                    let mut ratios = Vec::from_iter(ratios);
+                    let [median, min, max] = [0.5, 0.0, 1.0].map(|it| percentile(&mut ratios, it));
+                    [
+                        format!("{:.0}{unit}", percentile(&mut values, 0.5)),
+                        format!("{median:.2} ({min:.2} to {max:.2})"),
+                    ]
+                };
+                let what = [format!("{writers} via {via}"), (*name).to_owned()];
                 row(&[
-                    format!("{count} via {via}"),
-                    (*name).to_owned(),
-                    format!("{:.0}", percentile(&mut rates, 0.5)),
-                    format!("{median:.2} ({min:.2} to {max:.2})"),
-                ]);
+                    what,
+                    cells(|it| it.per_second, ""),
+                    cells(|it| it.leader_time, " µs"),
+                ]
+                .concat());
             }
         }
     }
@@ -144,7 +179,7 @@ fn warm(ours: &Ours, runtime: &Runtime, etcd: Option<&Etcd>) {
     ours.bench("add", &args);
     ours.run(&["bench", "clean"]);
     if let Some(etcd) = etcd {
-        runtime.block_on(etcd.writes(1, "leader", Duration::from_secs(2)));
+        runtime.block_on(etcd.writes(1, "leader", 1, Duration::from_secs(2)));
     }
 }
 
