@@ -189,7 +189,7 @@ node=
 
 # --- Clusters of `cluster init` and `cluster join`.
 
-# The rows of record formats 13 and 14, which upgrade.sh cannot make with an earlier release. The alarms go to loopback.
+# The rows of record formats 13 to 15, which upgrade.sh cannot make with an earlier release. The alarms go to loopback.
 fill_newest() {
     python3 -c 'from http.server import *
 class Accept(BaseHTTPRequestHandler):
@@ -222,6 +222,7 @@ HTTPServer(("127.0.39.31", 19080), Accept).serve_forever()' &
     router-hosts failover resume 192.168.7.77
     router-hosts host delete "$(router-hosts host search 192.168.7.78 | jq -r '.[0].id')"
     echo '192.168.7.31 tv.home.arpa' | router-hosts host import - --conflict move
+    router-hosts host update printer.home.arpa --mac 00:00:5e:00:53:01
     until_status '(.machines | length) == (.nodes | length)'
     # The last backup is a note.
     mkdir -p "$work/backups"
@@ -232,6 +233,7 @@ questions_newest() {
     questions_joined
     ask host list --filter name:own.home.arpa
     ask host list --filter name:strict.home.arpa
+    ask host get printer.home.arpa
     cut='{machines}'
     ask status
     cut='map({name, after_seconds, summary})'
@@ -265,8 +267,12 @@ router-hosts cert revoke stolen
 fill
 fill_joined
 fill_newest
+# Nothing answers at this address, so the pair, which must become healthy, has no router.
+router-hosts router add 127.0.39.41 --kind openwrt --name hall --print
 until_status '[.nodes[].published_revision] | unique | length == 1'
 questions_newest >"$release/joined.jsonl"
+cut='map({name, kind, address, site})'
+ask router list >>"$release/joined.jsonl"
 stop TERM
 prolong "$joined"
 
