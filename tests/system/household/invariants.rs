@@ -1,4 +1,4 @@
-//! The eight invariants, which docs/reliability.md lists. After each step, the test waits until all of them hold at once.
+//! The eight invariants, which tests/guarantees.md lists. After each step, the test waits until all of them hold at once.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicU32, Ordering};
