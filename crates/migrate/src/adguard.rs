@@ -1,6 +1,7 @@
 //! DNS rewrites and filter rules of `AdGuard` Home: its configuration `AdGuardHome.yaml`, and the answer of its API to
 //! `/control/rewrite/list`, which is JSON and therefore also YAML.
 
+pub(crate) mod leases;
 mod rules;
 
 use std::collections::BTreeSet;
@@ -87,6 +88,9 @@ fn has_rewrites_and_tabs(text: &str) -> bool {
 }
 
 pub(crate) fn records(text: &str) -> Result<Records, (u32, ParseFault)> {
+    if let Some(records) = leases::records(text) {
+        return Ok(records);
+    }
     let mut reader = Reader::default();
     yaml::walk(text, |levels, event, line| reader.read(levels, event, line))?;
     Ok(reader.finish())

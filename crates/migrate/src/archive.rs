@@ -1,4 +1,4 @@
-//! Files in archives: zip, and tar compressed with gzip. They are unpacked in memory only, up to a limit.
+//! Files in archives: zip, and tar with or without gzip. They are unpacked in memory only, up to a limit.
 
 use std::io::{self, Read};
 
@@ -17,7 +17,12 @@ pub(crate) struct Member {
 
 /// Whether a file is an archive, by its first bytes.
 pub(crate) fn is_archive(file: &[u8]) -> bool {
-    is_zip(file) || file.starts_with(b"\x1f\x8b")
+    is_zip(file) || is_plain_tar(file) || file.starts_with(b"\x1f\x8b")
+}
+
+/// The first header has this mark after the name of the link, which ends with NUL.
+fn is_plain_tar(file: &[u8]) -> bool {
+    file.get(256..262) == Some(b"\0ustar")
 }
 
 fn is_zip(file: &[u8]) -> bool {
@@ -84,7 +89,11 @@ fn unzip(file: &[u8], needed: fn(&str) -> bool, bytes_left: &mut usize) -> io::R
 fn untar(file: &[u8], needed: fn(&str) -> bool, bytes_left: &mut usize) -> io::Result<Files> {
     // Files that are not needed are unpacked, too.
     let limit = u64::try_from(UNPACKED_BYTES_MAX).unwrap_or(u64::MAX);
-    let mut archive = tar::Archive::new(GzDecoder::new(file).take(limit));
+    let bytes: Box<dyn Read> = match is_plain_tar(file) {
+        true => Box::new(file),
+        false => Box::new(GzDecoder::new(file)),
+    };
+    let mut archive = tar::Archive::new(bytes.take(limit));
     let files = files_of_tar(&mut archive, needed, bytes_left);
     if archive.into_inner().limit() == 0 {
         return Err(too_large());

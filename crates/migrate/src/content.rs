@@ -26,8 +26,8 @@ use thiserror::Error;
 
 use crate::memory::FILE_COPIES;
 use crate::{
-    Existing, LeftOut, Migrated, Program, ReservationCounts, WhyLeftOut, archive, journals, pihole,
-    text, zone_file,
+    Existing, LeftOut, Migrated, Program, ReservationCounts, WhyLeftOut, adguard, archive,
+    journals, pihole, text, zone_file,
 };
 pub use format::ImportFormat;
 use format::{detect, json_or_csv};
@@ -286,6 +286,10 @@ impl Content {
             None if by_suffix == FileFormat::Csv && journals::is_kea_file(&file) => {
                 (ImportFormat::Program(Program::Kea), None)
             }
+            // As other JSON, this file would make a reservation of each lease.
+            None if adguard::leases::is_file(&file) => {
+                (ImportFormat::Program(Program::AdGuardHome), None)
+            }
             // Any other file that fits its suffix is never taken for another.
             None => match parse_within(by_suffix, &file, Invalid::Reject, room) {
                 // A file with only comments fits every format.
@@ -337,7 +341,14 @@ impl Content {
                     None => parse_within(format, &file, invalid, room)
                         .map_err(|errors| rejected(format, &file, &errors))?,
                 };
-                Self::new(file, format, &parsed)
+                let mut content = Self::new(file, format, &parsed);
+                if format == FileFormat::Hosts
+                    && let Some(note) = mac_as_alias(&parsed)
+                {
+                    content.warnings.shown.insert(0, note);
+                    content.warnings.total += 1;
+                }
+                content
             }
         };
         content.summary.format = format.as_str();
@@ -501,6 +512,19 @@ impl Content {
 const HOST_TTL: &str =
     "the TTLs of addresses are not imported: set one with `host update NAME --ttl SECONDS`";
 
+/// The warning for the first alias that looks like a MAC address: the file may be a table with a column of them.
+fn mac_as_alias(parsed: &Parsed) -> Option<Note> {
+    parsed.rows.iter().find_map(|row| {
+        let mut aliases = row.host.aliases.iter();
+        let alias = aliases.find(|it| Mac::parse(it.as_str()).is_ok())?;
+        let message = format!(
+            "`{alias}` becomes an alias, as does each MAC address in a hosts file: for reservations, import CSV with \
+             the columns ip, name and mac"
+        );
+        Some(Note::new(row.place, "WARNING", message))
+    })
+}
+
 /// Whether parsing stopped at the maximum of hosts, which also applies if invalid lines are skipped.
 fn has_too_many_hosts(errors: &ParseErrors) -> bool {
     let last = errors.shown.last();
@@ -564,7 +588,7 @@ fn omitted(LeftOut { line, record, why }: &LeftOut, take: Take) -> Note {
         WhyLeftOut::Invalid(fault) => fault.reason(),
         WhyLeftOut::InvalidRecord(_) => "INVALID_RECORD",
         WhyLeftOut::NotAlone(_) => "CNAME_CONFLICT",
-        WhyLeftOut::Disabled => "DISABLED",
+        WhyLeftOut::Disabled | WhyLeftOut::Ignores => "DISABLED",
         WhyLeftOut::Exists | WhyLeftOut::OtherTarget | WhyLeftOut::ReverseOfHost => "EXISTS",
         _ => "NOT_SUPPORTED",
     };

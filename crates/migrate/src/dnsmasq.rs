@@ -3,6 +3,7 @@
 //! If several settings define a name, dnsmasq answers from the first kind of these: `host-record`, `dhcp-host` (while
 //! the device has a lease), `address`. The records are added in this order, so that the reverse names are the same, too.
 
+mod devices;
 mod dns;
 mod domains;
 mod ethers;
@@ -15,11 +16,11 @@ use std::net::IpAddr;
 use hosts::limits::{FILE_LINE_BYTES_MAX, IMPORT_ROWS_MAX};
 use hosts_formats::ParseFault;
 
+use self::devices::{Device, LastEntries, Later};
 use self::domains::Domains;
 use crate::known::Known;
 use crate::leases;
 use crate::limits::NAMES_MAX;
-use crate::records::reservations::{Reservation, SERVER_OFF};
 use crate::records::{Records, WhyLeftOut, completed};
 use crate::text::{Fit, fits, statements};
 
@@ -35,7 +36,7 @@ pub(crate) fn records(text: &str) -> Records {
     if leases::recognises(text) {
         return leases::records(text);
     }
-    if host_file::recognises(text) {
+    if host_file::has_form(text) {
         return host_file::records(text);
     }
     if ethers::recognises(text) {
@@ -131,6 +132,7 @@ where
         defined: needs_kinds.then(|| HashMap::with_capacity(hosts)),
         aliases: HashSet::new(),
         short: Vec::new(),
+        last_entries: LastEntries::of(named("dhcp-host")),
     };
     if let Some(domain) = &reader.domains.default {
         reader.records.domain = Some(domain.clone());
@@ -145,6 +147,9 @@ where
     reader.records.domain = None;
     reader.records
 }
+
+/// The name of a setting for an entry that another program does not pass to dnsmasq. It is only listed.
+pub(crate) const DISABLED: &str = "(disabled)";
 
 /// A setting. The value has no quotes and no comment.
 #[derive(Clone)]
@@ -248,6 +253,7 @@ struct Reader {
     aliases: HashSet<String>,
     /// Short names, which may be completed if nothing else defines the long one.
     short: Vec<(u32, IpAddr, String)>,
+    last_entries: LastEntries,
 }
 
 impl Reader {
@@ -292,28 +298,23 @@ impl Reader {
     }
 
     fn dhcp_host(&mut self, setting: &Setting<'_>) {
-        let mut entry = Reservation {
-            line: setting.line,
-            text: &setting.text,
-            inactive: setting.is_off.then_some(SERVER_OFF),
-            ..Reservation::default()
-        };
-        for word in setting.words() {
-            let bracketed = word
-                .strip_prefix('[')
-                .and_then(|word| word.strip_suffix(']'));
-            match bracketed {
-                Some(suffix) if suffix.starts_with("::") || suffix.contains('/') => {
-                    entry.has_suffix = true;
-                }
-                Some(address) => entry.addresses.push(address),
-                None if word.starts_with("tag:") => entry.inactive = Some("it depends on a tag"),
-                None if is_host_option(word) => entry.has_options = true,
-                None if word.contains(':') => entry.macs.push(ethernet_address(word)),
-                None if is_address(word) => entry.addresses.push(word),
-                None if word == "ignore" => return self.leave_out(setting, WhyLeftOut::Disabled),
-                None => entry.name = Some(word),
+        let device = Device::parse(setting);
+        let later = self.last_entries.displacing(&device);
+        let mut entry = device.entry;
+        if device.is_ignored {
+            return self.leave_out(setting, WhyLeftOut::Ignores);
+        }
+        match later {
+            Some(Later::Everywhere(line)) => {
+                return self.leave_out(setting, WhyLeftOut::Displaced(line));
             }
+            Some(Later::InItsSubnet) => entry.inactive = Some("a later one has its MAC"),
+            None => {}
+        }
+        if !device.other_names.is_empty() {
+            let why = WhyLeftOut::Unused("of several names in an entry, dnsmasq takes the last");
+            self.records
+                .leave_out(setting.line, &device.other_names.join(" "), why);
         }
         if entry.has_suffix && entry.addresses.is_empty() {
             self.leave_out(setting, WhyLeftOut::UnknownAddress);
@@ -388,6 +389,8 @@ impl Reader {
             "txt-record" | "mx-host" | "srv-host" | "naptr-record" | "caa-record" | "dns-rr"
             | "synth-domain" | "auth-zone" | "localmx" | "selfmx" => WhyLeftOut::OtherRecord,
             "rev-server" => WhyLeftOut::Forwarder,
+            DISABLED => WhyLeftOut::Disabled,
+            "domain" if domains::is_of_interface(setting) => WhyLeftOut::DomainOfInterface,
             "interface-name" | "dynamic-host" => WhyLeftOut::UnknownAddress,
             "addn-hosts" | "hostsdir" | "dhcp-hostsfile" | "dhcp-hostsdir" | "conf-file"
             | "conf-dir" | "servers-file" | "read-ethers" | "conf-script" => WhyLeftOut::OtherFile,

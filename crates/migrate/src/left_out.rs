@@ -40,6 +40,17 @@ pub enum WhyLeftOut {
     /// It is disabled in the program.
     #[error("it is disabled")]
     Disabled,
+    /// It makes a DHCP server give a device no address.
+    #[error("it makes the DHCP server ignore a device: keep it there")]
+    Ignores,
+    /// It is a reservation that a later one for the same device displaces.
+    #[error("the entry on line {0} has the same MAC, and dnsmasq prefers the later one")]
+    Displaced(u32),
+    /// It gives a domain to the devices of an interface, whose addresses are not in the file.
+    #[error(
+        "the names of these devices do not get the domain: write their subnet, as in `domain=DOMAIN,10.0.0.0/24`"
+    )]
+    DomainOfInterface,
     /// It is a static mapping of a DHCP server, and the DNS server does not answer for them.
     #[error("the program uses the name for DHCP only, not for DNS")]
     Unregistered,

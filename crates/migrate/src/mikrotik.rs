@@ -4,6 +4,7 @@
 //! The table that `print` writes without these words shortens long names, so its entries are left out.
 
 use std::borrow::Cow;
+use std::collections::BTreeSet;
 use std::net::IpAddr;
 
 use hosts::limits::FILE_LINE_BYTES_MAX;
@@ -11,7 +12,7 @@ use hosts_formats::ParseFault;
 
 use crate::known::Known;
 use crate::records::dns::{Attributes, quoted};
-use crate::records::reservations::Reservation;
+use crate::records::reservations::{Reservation, SERVER_OFF};
 use crate::records::{Records, WhyLeftOut, one_line};
 use crate::text::{Fit, fits, statements};
 
@@ -60,7 +61,8 @@ pub(crate) fn records(text: &str) -> Records {
     let table = is_table(text);
     // Without a menu, the text is the output of `print`.
     let mut in_static = text.lines().all(|line| menu(line).is_none());
-    let mut in_leases = false;
+    let (mut in_leases, mut in_servers) = (false, false);
+    let mut disabled_servers = BTreeSet::new();
     for (line, command) in commands(text) {
         if records.is_rejected() {
             break;
@@ -70,10 +72,19 @@ pub(crate) fn records(text: &str) -> Records {
             continue;
         }
         let (is_leases, entry) =
-            below(&command, LEASES).unwrap_or((in_leases, command.trim_start()));
+            below(&command, &LEASES).unwrap_or((in_leases, command.trim_start()));
         in_leases = is_leases;
         if let Some(entry) = entry.strip_prefix("add ").filter(|_| in_leases) {
-            add_lease(&mut records, line, entry);
+            add_lease(&mut records, line, entry, &disabled_servers);
+        }
+        let (is_servers, entry) =
+            below(&command, &SERVERS).unwrap_or((in_servers, command.trim_start()));
+        // Other words are menus below this one.
+        if command.trim_start().starts_with('/') {
+            in_servers = is_servers && (entry.is_empty() || entry.starts_with("add "));
+        }
+        if in_servers && fields(entry).any(|(key, value)| key == "disabled" && value == "yes") {
+            disabled_servers.extend(fields(entry).find(|(key, _)| *key == "name").map(|it| it.1));
         }
         let rest = match menu(&command) {
             Some((is_static, rest)) => {
@@ -119,10 +130,11 @@ pub(crate) fn records(text: &str) -> Records {
     records
 }
 
+const SERVERS: [&str; 2] = ["ip", "dhcp-server"];
 const LEASES: [&str; 3] = ["ip", "dhcp-server", "lease"];
 
 /// Adds a static lease. It has no name, so the host of its address gets the MAC.
-fn add_lease(records: &mut Records, line: u32, entry: &str) {
+fn add_lease(records: &mut Records, line: u32, entry: &str, disabled_servers: &BTreeSet<String>) {
     let (mut addresses, mut lease) = (Vec::new(), Reservation::default());
     for (key, value) in fields(entry) {
         match (key, value.as_str()) {
@@ -130,6 +142,9 @@ fn add_lease(records: &mut Records, line: u32, entry: &str) {
             ("mac-address", _) => lease.macs.push(value),
             ("disabled" | "block-access", "yes") => {
                 lease.inactive = Some("it is disabled or blocks the device")
+            }
+            ("server", name) if disabled_servers.contains(name) => {
+                lease.inactive = Some(SERVER_OFF)
             }
             // RouterOS copies the client id from the dynamic lease.
             ("client-id" | "comment" | "server", _) | (_, "" | "no") => {}
@@ -281,11 +296,11 @@ fn is_numbered(command: &str) -> bool {
 /// The rest of a command after the path of a menu, and whether that is the menu of static entries. `None` without a
 /// path.
 fn menu(command: &str) -> Option<(bool, &str)> {
-    below(command, ["ip", "dns", "static"])
+    below(command, &["ip", "dns", "static"])
 }
 
 /// As [`menu`], for the menu with this path.
-fn below<'a>(command: &'a str, path: [&str; 3]) -> Option<(bool, &'a str)> {
+fn below<'a>(command: &'a str, path: &[&str]) -> Option<(bool, &'a str)> {
     let mut rest = command.trim_start().strip_prefix('/')?;
     for word in path {
         let separators = |c: char| c == '/' || c.is_whitespace();

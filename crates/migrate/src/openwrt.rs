@@ -225,6 +225,7 @@ fn settings(section: &Section, expanded: Option<&str>) -> Vec<Setting<'static>> 
                 format!("{},{}", names.join(","), joined(&["ip"])),
             )
         }
+        "host" if !section.is("enable", true) => one(dnsmasq::DISABLED, String::new()),
         "host" => one("dhcp-host", device(section)),
         "hostrecord" => one("host-record", joined(&["name", "ip"])),
         "cname" => one("cname", joined(&["cname", "target"])),
@@ -272,9 +273,6 @@ fn device(section: &Section) -> String {
     words.extend(section.get("hostid").map(|suffix| format!("[::{suffix}]")));
     let time = section.get("leasetime").filter(|it| is_lease_time(it));
     words.extend(time.map(str::to_owned));
-    if !section.is("enable", true) {
-        words.push("ignore".to_owned());
-    }
     words.join(",")
 }
 

@@ -1,6 +1,6 @@
 //! Configuration files of unbound (`unbound.conf(5)`).
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, HashMap};
 
 use hosts::limits::FILE_LINE_BYTES_MAX;
 use hosts_formats::ParseFault;
@@ -53,19 +53,23 @@ const DISTINCTIVE: [&str; 6] = [
 ];
 
 pub(crate) fn records(text: &str) -> Records {
-    let mut reader = read(text, BTreeSet::new());
-    // The tags of a zone may follow its records.
-    if !reader.tagged.is_empty() {
-        reader = read(text, reader.tagged);
+    let reader = read(text, Reader::default());
+    // The kind and the tags of a zone may follow its records.
+    let may_hide_data = reader.has_data && reader.zones.values().any(|hides| *hides);
+    if reader.tagged.is_empty() && !may_hide_data {
+        return reader.records;
     }
-    reader.records
-}
-
-fn read(text: &str, tagged: BTreeSet<String>) -> Reader<'_> {
-    let mut reader = Reader {
-        tagged,
+    drop(reader.records);
+    let again = Reader {
+        tagged: reader.tagged,
+        zones: reader.zones,
+        is_second_pass: true,
         ..Reader::default()
     };
+    read(text, again).records
+}
+
+fn read<'a>(text: &'a str, mut reader: Reader<'a>) -> Reader<'a> {
     for (line, text) in (1..).zip(text.lines()) {
         if reader.records.is_rejected() {
             break;
@@ -91,6 +95,11 @@ struct Reader<'a> {
     open: Option<Attribute<'a>>,
     /// The zones that exist only for clients with a tag.
     tagged: BTreeSet<String>,
+    /// Whether each zone hides its local data.
+    zones: HashMap<String, bool>,
+    has_data: bool,
+    /// Whether `zones` is complete.
+    is_second_pass: bool,
 }
 
 struct Attribute<'a> {
@@ -165,6 +174,9 @@ impl<'a> Reader<'a> {
             "access-control-tag-data" | "interface-tag-data" | "local-zone-override" => {
                 WhyLeftOut::SomeClients
             }
+            "local-data" if self.is_hidden(value) => {
+                WhyLeftOut::Unused("the kind of its `local-zone` ignores local data")
+            }
             "local-data" => return self.local_data(line, &text(), value),
             "local-data-ptr" => {
                 let mut words = value.split_whitespace();
@@ -174,7 +186,7 @@ impl<'a> Reader<'a> {
                 self.records.attributes = Attributes::default();
                 return self.records.reverse(line, address, name);
             }
-            "local-zone" => match plain.next().unwrap_or_default() {
+            "local-zone" => match self.zone(value, plain.next().unwrap_or_default()) {
                 "redirect" | "inform_redirect" => {
                     self.records
                         .leave_out(line, &text(), WhyLeftOut::Subdomains);
@@ -195,23 +207,33 @@ impl<'a> Reader<'a> {
         self.records.leave_out(line, &text(), why);
     }
 
+    /// Notes a zone, and returns its kind. Of two with the same name, the last counts.
+    fn zone<'k>(&mut self, name: &str, kind: &'k str) -> &'k str {
+        if !self.is_second_pass && kind != "nodefault" {
+            let hides = kind.starts_with("always_") && kind != "always_null" || kind == "block_a";
+            self.zones.insert(first_name(name), hides);
+        }
+        kind
+    }
+
+    /// Whether the closest zone of the name at the start of a value hides local data.
+    fn is_hidden(&self, value: &str) -> bool {
+        self.is_second_pass
+            && zones_of(&first_name(value))
+                .filter_map(|zone| self.zones.get(zone))
+                .last()
+                == Some(&true)
+    }
+
     /// Whether the name at the start of a value is in a zone with tags.
     fn is_tagged(&self, value: &str) -> bool {
-        if self.tagged.is_empty() {
-            return false;
-        }
-        let name = value.split_whitespace().next().unwrap_or_default();
-        let name = name.trim_end_matches('.').to_ascii_lowercase();
-        let parents = name
-            .rmatch_indices('.')
-            .filter_map(|(at, _)| name.get(at + 1..));
-        // No valid name has more labels.
-        let mut zones = parents.take(127).chain([name.as_str(), ""]);
-        zones.any(|zone| self.tagged.contains(zone))
+        !self.tagged.is_empty()
+            && zones_of(&first_name(value)).any(|zone| self.tagged.contains(zone))
     }
 
     /// Adds a record such as `nas.lan. 3600 IN A 10.0.0.5`.
     fn local_data(&mut self, line: u32, text: &str, record: &str) {
+        self.has_data = true;
         let mut words = record.split_whitespace();
         let name = words.next().unwrap_or_default();
         if name.starts_with("*.") {
@@ -239,6 +261,20 @@ impl<'a> Reader<'a> {
             }
         }
     }
+}
+
+/// The name at the start of a value, in lower case and without a final dot.
+fn first_name(value: &str) -> String {
+    let name = value.split_whitespace().next().unwrap_or_default();
+    name.trim_end_matches('.').to_ascii_lowercase()
+}
+
+/// The zones that may contain a name, from the root to the name itself.
+fn zones_of(name: &str) -> impl Iterator<Item = &str> {
+    let dots = name.rmatch_indices('.');
+    let parents = dots.filter_map(|(at, _)| name.get(at + 1..));
+    // No valid name has more labels.
+    [""].into_iter().chain(parents.take(127)).chain([name])
 }
 
 /// Whether an attribute defines local names.

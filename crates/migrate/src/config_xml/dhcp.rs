@@ -1,7 +1,7 @@
 //! Names and addresses that the DHCP servers of a firewall give: static mappings of ISC DHCP and Kea, and reservations of
 //! Dnsmasq.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
 use roxmltree::Node;
@@ -18,6 +18,10 @@ impl Reader<'_> {
     pub(super) fn mappings(&mut self, service: Option<Service>, running: Option<Service>) {
         let system = child(self.config, "system").map_or("", |system| text(system, "domain"));
         let has_kea = text(self.config, "dhcpbackend") != "isc";
+        let ports = child(self.config, "interfaces");
+        let ports = ports.iter().flat_map(Node::children);
+        let disabled = ports.filter(|port| !is_set(*port, "enable"));
+        let disabled: BTreeSet<_> = disabled.map(|port| port.tag_name().name()).collect();
         for (server, address, kea) in [("dhcpd", "ipaddr", "kea"), ("dhcpdv6", "ipaddrv6", "kea6")]
         {
             let kea = child(self.config, kea);
@@ -27,6 +31,7 @@ impl Reader<'_> {
             for interface in interfaces.iter().flat_map(Node::children) {
                 let domain = [text(interface, "domain"), system];
                 let is_enabled = is_set(interface, "enable");
+                let is_on = is_enabled && !disabled.contains(interface.tag_name().name());
                 let at_start = policy(interface, "earlydnsregpolicy").unwrap_or(at_start);
                 let with_lease = policy(interface, "dnsregpolicy").unwrap_or(with_lease);
                 for mapping in interface
@@ -37,7 +42,7 @@ impl Reader<'_> {
                     let by_kea = has_kea && (at_start || with_lease && is_enabled);
                     let service = service.filter(|_| is_enabled);
                     let service = service.or(running.filter(|_| by_kea));
-                    self.mapping(mapping, address, domain, service, is_enabled);
+                    self.mapping(mapping, address, domain, service, is_on);
                 }
             }
         }

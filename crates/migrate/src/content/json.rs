@@ -108,7 +108,7 @@ pub(super) fn split(file: &[u8]) -> Result<Option<Split>, ContentError> {
         };
         rest = rest.get(values.byte_offset()..).unwrap_or_default();
         let letters = raw.chars().filter(|c| !c.is_whitespace());
-        if list.is_some() && letters.eq(Export::NO_RECORDS.chars()) {
+        if letters.eq(Export::NO_RECORDS.chars()) {
             has_none = true;
             continue;
         }

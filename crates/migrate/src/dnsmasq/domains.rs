@@ -52,10 +52,16 @@ impl Domains {
     }
 }
 
-/// The first and the last address of `10.0.0.0/24` or `10.0.0.1,10.0.0.9`.
+/// Whether a setting limits its domain by something else than addresses.
+pub(super) fn is_of_interface(setting: &Setting<'_>) -> bool {
+    let mut words = setting.words().skip(1);
+    (words.next()).is_some_and(|from| range(from, words.next()).is_none())
+}
+
+/// The first and the last address of `10.0.0.0/24`, `10.0.0.1,10.0.0.9` or `10.0.0.1`.
 fn range(from: &str, to: Option<&str>) -> Option<(IpAddr, IpAddr)> {
     let Some((network, bits)) = from.split_once('/') else {
-        return Some((from.parse().ok()?, to?.parse().ok()?));
+        return Some((from.parse().ok()?, to.unwrap_or(from).parse().ok()?));
     };
     let bits: u32 = bits.parse().ok()?;
     match network.parse().ok()? {

@@ -2,12 +2,19 @@
 
 use hosts::Mac;
 
+use super::devices::is_name;
 use super::{add, is_address};
 use crate::records::Records;
 use crate::text::{Fit, fits, statements};
 
-/// Whether a text is such a file. CSV has the same lines, but begins with the names of its columns.
+/// Whether a text is such a file. One with two names in a line is rather a table without the names of its columns.
 pub(super) fn recognises(text: &str) -> bool {
+    let has_two_names = |line| words(line).filter(|word| is_name(word)).nth(1).is_some();
+    has_form(text) && !statements(text).any(has_two_names)
+}
+
+/// Whether a text can be read as such a file. CSV has the same lines, but begins with the names of its columns.
+pub(super) fn has_form(text: &str) -> bool {
     let first = statements(text).next();
     first.is_some_and(|line| fit(line) != Fit::Odd) && fits(statements(text).map(fit))
 }
@@ -22,12 +29,16 @@ pub(super) fn records(text: &str) -> Records {
     add(records, settings.iter().map(|(at, it)| (*at, it.as_str())))
 }
 
-fn fit(line: &str) -> Fit {
+fn words(line: &str) -> impl Iterator<Item = &str> + Clone {
     let value = line.split('#').next().unwrap_or_default();
-    let mut words = value.split(',').map(str::trim);
+    value.split(',').map(str::trim)
+}
+
+fn fit(line: &str) -> Fit {
+    let mut words = words(line);
     let is_other = |word: &str| word.contains([' ', '\t', '=', '"']);
     let is_mac = |word: &str| word.contains(':') && Mac::parse(word).is_ok();
-    if !value.contains(',') || words.clone().any(is_other) {
+    if words.clone().nth(1).is_none() || words.clone().any(is_other) {
         Fit::Odd
     } else if words.clone().any(is_mac) {
         Fit::Distinctive

@@ -1,6 +1,6 @@
 //! Gives each reserved address one MAC, and that to one host. The rest of a reservation is listed.
 //!
-//! The leader checks the MACs against each other and against the cluster.
+//! The leader checks the MACs against the cluster.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -149,14 +149,20 @@ impl Records {
         }
     }
 
-    /// Gives each entry without an address the first IPv4 address of its name: in the file, or else among `others`.
+    /// Gives each entry without an address the only IPv4 address of its name: in the file, or else among `others`.
     fn find_addresses<'a>(&mut self, others: impl Iterator<Item = &'a Host>) {
         let entries = std::mem::take(&mut self.reservations.by_name);
         let names = entries.iter().filter_map(|(_, it)| it.name.clone());
         let mut found: BTreeMap<_, _> = names.map(|name| (name, None)).collect();
+        // dnsmasq takes the first address in its files, whose order is not known here.
+        let mut ambiguous = BTreeSet::new();
         let mut offer = |name: &Hostname, at: usize, address: Option<Address>| {
-            if let Some(first @ None) = found.get_mut(name) {
-                *first = address.filter(|it| it.ip().is_ipv4()).map(|it| (at, it));
+            let address = address.filter(|it| it.ip().is_ipv4());
+            if let Some((first, address)) = found.get_mut(name).zip(address) {
+                let (first_at, first) = *first.get_or_insert((at, address));
+                if first != address && (first_at == 0) == (at == 0) {
+                    ambiguous.insert(name.clone());
+                }
             }
         };
         for (number, host) in (1..).zip(&self.hosts) {
@@ -169,6 +175,9 @@ impl Records {
         }
         for (hosts_before, entry) in entries {
             match entry.name.as_ref().and_then(|name| *found.get(name)?) {
+                _ if entry.name.as_ref().is_some_and(|it| ambiguous.contains(it)) => {
+                    self.not_reserved(entry.line, &entry.text, SEVERAL_ADDRESSES);
+                }
                 // Later hosts are from `address`, which DHCP does not use.
                 Some((number, address)) if number <= hosts_before => self.keep_at(address, entry),
                 _ => self.not_reserved(entry.line, &entry.text, NO_ADDRESS),
@@ -185,21 +194,31 @@ impl Records {
         let firsts = self.hosts.iter().enumerate().rev();
         let first_of: BTreeMap<_, _> = firsts.map(|(at, host)| (host.address, at)).collect();
         let mut others = BTreeMap::<_, &Host>::new();
-        let is_plain =
-            |host: &&Host| host.enabled && host.policy.is_none() && existing.may_change();
+        let is_plain = |host: &&Host| host.enabled && host.policy.is_none();
         for host in existing.hosts.iter().filter(is_plain) {
             let rank = |it: &Host| (it.mac.is_none(), it.created, it.id);
             let first = others.entry(host.address()).or_insert(host);
             *first = std::cmp::min_by_key(*first, host, |it| rank(it));
         }
         self.find_addresses(existing.hosts.iter().filter(is_plain));
-        for (address, entry) in std::mem::take(&mut self.reservations.by_address) {
+        let mut entries = Vec::from_iter(std::mem::take(&mut self.reservations.by_address));
+        hosts::sort::by_key(&mut entries, |(_, entry)| entry.line);
+        let mut given = BTreeSet::new();
+        for (address, entry) in entries {
             let (line, text) = (entry.line, &entry.text);
+            if given.contains(&entry.mac) {
+                self.not_reserved(line, text, "an earlier one has its MAC");
+                continue;
+            }
             let own = entry
                 .name
                 .and_then(|name| self.owners.get(&(address, name)));
             let mut index = own.or(first_of.get(&address)).copied();
             if let (None, Some(host)) = (index, others.get(&Some(address))) {
+                if !existing.may_change() {
+                    self.not_reserved(line, text, "`--conflict strict` changes no existing host");
+                    continue;
+                }
                 index = Some(self.hosts.len());
                 let names: Vec<_> = host.names().map(Hostname::as_str).collect();
                 let comment = host.comment.as_ref().map(Comment::as_str);
@@ -210,6 +229,7 @@ impl Records {
                 continue;
             };
             host.mac = Some(entry.mac);
+            given.insert(entry.mac);
             self.reservations.counts.read += 1;
             if !entry.rest.is_empty() {
                 self.reservations.counts.partly += 1;
@@ -224,6 +244,7 @@ impl Records {
 }
 
 const NO_ADDRESS: &str = "it has no address, and no host has its name";
+const SEVERAL_ADDRESSES: &str = "it has no address, and its name has several";
 
 /// The reason for an entry of a server that does not run.
 pub(crate) const SERVER_OFF: &str = "its DHCP server is off";

@@ -195,3 +195,12 @@ fn a_node_converts_only_the_files_that_it_has_room_for() {
         assert!(read(large).is_err_and(|error| error.is_no_room()), "{name}");
     }
 }
+
+#[test]
+fn an_archive_is_read_after_gunzip_too() {
+    let packed = tar_gz(&[("custom.list", b"10.0.0.5 nas.lan\n")]);
+    let mut tar = Vec::new();
+    std::io::copy(&mut flate2::read::GzDecoder::new(&*packed), &mut tar).unwrap();
+    assert_eq!(migrate::detect(&tar), Some(Program::PiHole));
+    assert_eq!(read(Program::PiHole, tar).0, ["10.0.0.5 nas.lan"]);
+}

@@ -164,7 +164,9 @@ fn other_records_are_listed() {
             (
                 "dhcp-host=02:00:00:00:00:05,nas,10.0.0.5,ignore",
                 &[],
-                &["1: dhcp-host=02:00:00:00:00:05,nas,10.0.0.5,ignore: it is disabled"],
+                &[
+                    "1: dhcp-host=02:00:00:00:00:05,nas,10.0.0.5,ignore: it makes the DHCP server ignore",
+                ],
             ),
             (
                 "dhcp-host=id:01:02,nas,[::5]",
@@ -266,4 +268,20 @@ fn a_lease_has_a_name_or_is_listed() {
             &["2: 0 02:00:00:00:00:06 10.0.0.6 * *: it has no name"],
         )],
     );
+}
+
+#[test]
+fn a_domain_applies_to_its_addresses_or_is_listed() {
+    for (scope, host, listed) in [
+        (
+            "eth1",
+            "10.0.0.1 a.lan a",
+            &["2: domain=iot.lan,eth1: the names of these devices"][..],
+        ),
+        ("10.0.0.1", "10.0.0.1 a.iot.lan a", &[]),
+        ("10.0.0.0/24,local", "10.0.0.1 a.iot.lan a", &[]),
+    ] {
+        let text = format!("domain=lan\ndomain=iot.lan,{scope}\ndhcp-host=2:0:0:0:0:1,10.0.0.1,a");
+        check(Program::Dnsmasq, &[(&text, &[host], listed)]);
+    }
 }

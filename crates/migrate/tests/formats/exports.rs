@@ -47,8 +47,14 @@ impl Cluster {
         true
     }
 
-    /// The command that a client and a node make of a file.
-    fn command(&self, name: &str, file: &[u8], take: Take, mode: ConflictMode) -> Command {
+    /// What a client makes of a file.
+    pub(crate) fn content(
+        &self,
+        name: &str,
+        file: &[u8],
+        take: Take,
+        mode: ConflictMode,
+    ) -> Content {
         let options = Options {
             take,
             ..Options::default()
@@ -61,6 +67,12 @@ impl Cluster {
             }
             content = content.beside(&existing, mode).unwrap();
         }
+        content
+    }
+
+    /// The command that a client and a node make of a file.
+    fn command(&self, name: &str, file: &[u8], take: Take, mode: ConflictMode) -> Command {
+        let content = self.content(name, file, take, mode);
         let rows = parse(content.format, &content.bytes, Invalid::Reject)
             .unwrap()
             .rows;
@@ -504,4 +516,17 @@ fn an_empty_field_is_cleared_and_an_alias_may_get_a_row_of_its_own() {
         after("Name,IP\ncamera.lan,10.0.0.4\ncam.lan,10.0.0.4\n"),
         ["cam.lan [0] ", "camera.lan door.lan [1] old"]
     );
+}
+
+#[test]
+fn the_item_for_no_records_counts_outside_a_list_too() {
+    let (host, none) = (r#"{"ip":"10.0.0.1","name":"a.lan"}"#, Export::NO_RECORDS);
+    for (file, rows) in [(none.to_owned(), 0), (format!("{host}\n{none}\n"), 1)] {
+        let mut cluster = Cluster::default();
+        cluster.import("-", "txt-record=a.lan,x", Skip);
+        assert!(cluster.rows()[0].is_record());
+        cluster.import("a.json", &file, Exact);
+        assert_eq!(cluster.rows().len(), rows, "{file}");
+        assert!(!cluster.rows().iter().any(HostFields::is_record));
+    }
 }

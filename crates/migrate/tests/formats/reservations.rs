@@ -1,9 +1,9 @@
 //! Reservations of DHCP servers: which host gets the MAC, what is listed, and what a second import does.
 
-use hosts::ConflictMode::{Exact, Move, Replace, Skip};
+use hosts::ConflictMode::{Exact, Move, Replace, Skip, Strict};
 use hosts::HostFields;
 use hosts_formats::FileFormat;
-use migrate::{Content, ContentError, Options, Program};
+use migrate::{Content, ContentError, Options, Program, Take};
 
 use crate::exports::Cluster;
 
@@ -59,13 +59,17 @@ fn a_line_of_dnsmasq_gives_one_mac_and_lists_the_rest() {
         ("id:M5,nas,10.0.0.5", "nas", &["no MAC"]),
         ("nas,10.0.0.5", "nas", &["no MAC"]),
         // For dnsmasq, this is a name.
-        ("00-00-5e-00-53-05,nas,10.0.0.5", "nas", &["no MAC"]),
+        (
+            "00-00-5e-00-53-05,nas,10.0.0.5",
+            "nas",
+            &["takes the last", "no MAC"],
+        ),
         ("00:00:5e:*:*:*,nas,10.0.0.5", "nas", &[INVALID]),
         ("06-M5,nas,10.0.0.5", "nas", &[INVALID]),
         ("11:22:33:44:55:66,nas,10.0.0.5", "nas", &[INVALID]),
         ("00:00:00:00:00:00,nas,10.0.0.5", "nas", &[INVALID]),
         ("M5,tag:wired,nas,10.0.0.5", "nas", &["depends on a tag"]),
-        ("M5,nas,10.0.0.5,ignore", "", &["disabled"]),
+        ("M5,nas,10.0.0.5,ignore", "", &["keep it there"]),
         ("M5,10.0.0.5", "", &[NO_HOST]),
         ("M5,nas", "", &["no host has its name"]),
         ("M5,nas,10.0.0.5,[::5]", "nas=M5", &["its other addresses"]),
@@ -304,17 +308,23 @@ fn an_existing_host_gets_a_mac_by_its_address_or_name_or_when_it_moves() {
 
 #[test]
 fn a_repeated_or_invalid_mac_rejects_no_file() {
-    for file in [
-        "dhcp-host=M5,a,10.0.0.1\ndhcp-host=M5,b,10.0.0.2\ndhcp-host=0:0,c,10.0.0.3\ndhcp-host=M6,d,10.0.0.1\n\
+    for (file, hosts) in [
+        (
+            "dhcp-host=M5,a,10.0.0.1\ndhcp-host=M5,b,10.0.0.2\ndhcp-host=0:0,c,10.0.0.3\ndhcp-host=M6,d,10.0.0.1\n\
          dhcp-host=M7,e,[fd00::5]",
-        "name,ip,mac\na,10.0.0.1,M5\nb,10.0.0.2,M5\nc,10.0.0.3,0:0\nd,10.0.0.1,M6\ne,fd00::5,M7",
+            "a b=M5 c d=M6 e",
+        ),
+        (
+            "name,ip,mac\na,10.0.0.1,M5\nb,10.0.0.2,M5\nc,10.0.0.3,0:0\nd,10.0.0.1,M6\ne,fd00::5,M7",
+            "a=M5 b c d e",
+        ),
     ] {
         for mode in [Skip, Replace, Exact] {
             let mut cluster = Cluster::default();
             let content = Content::read("-", expanded(file).into(), Options::default());
             content.unwrap().for_mode(mode).unwrap();
             cluster.import("-", expanded(file), mode);
-            assert_eq!(shown(&cluster.rows()), "a=M5 b c d e", "{file} {mode:?}");
+            assert_eq!(shown(&cluster.rows()), hosts, "{file} {mode:?}");
         }
     }
 }
@@ -333,4 +343,117 @@ fn an_earlier_version_gets_a_hosts_file_and_the_user_a_warning() {
         panic!("{:?}", content.warnings);
     };
     assert!(warning.place.line == 2 && warning.message.contains("earlier version"));
+}
+
+#[test]
+fn the_last_entry_of_a_mac_counts_in_dnsmasq() {
+    const LATER: &str = "prefers the later one";
+    for (second, hosts, reasons) in [
+        ("M5,10.0.0.2,NAS", "nas=M5", &[LATER][..]),
+        ("M5,10.0.0.1,tv", "tv=M5", &[LATER]),
+        ("M5,ignore", "", &[LATER, "keep it there"]),
+        ("M5,set:kids", "", &[LATER, "no name"]),
+        (
+            "M5,10.9.0.1,iot",
+            "nas iot=M5",
+            &["a later one has its MAC"],
+        ),
+        ("M5,[fd00::1],nas", "nas=M5 nas", &["no IPv4 address"]),
+        ("M5,tag:guests,ignore", "nas=M5", &["keep it there"]),
+    ] {
+        let text = format!("dhcp-host=M5,10.0.0.1,nas\ndhcp-host={second}");
+        check(Program::Dnsmasq, &text, hosts, reasons);
+    }
+    let toml =
+        "[dns]\nhosts = []\n[dhcp]\nactive = true\nhosts = ['M5,10.0.0.1,nas', 'M5,10.0.0.1,tv']";
+    check(Program::PiHole, toml, "tv=M5", &[LATER]);
+    let host = "config host; option name nas; option mac M5; option ip";
+    let uci = format!("{host} 10.0.0.1\n{host} 10.0.0.2; option enable 0");
+    check(Program::OpenWrt, &uci, "nas=M5", &["it is disabled"]);
+    let text = "dhcp-host=M5,ignore\ndhcp-host=M5,10.0.0.1,nas";
+    check(Program::Dnsmasq, text, "nas=M5", &["keep it there"]);
+}
+
+#[test]
+fn a_table_without_column_names_is_no_host_file_of_dnsmasq() {
+    for file in [
+        "nas,10.0.0.1,M1,Synology\npc,10.0.0.3,M3,",
+        "M1,10.0.0.1,nas,true",
+    ] {
+        let error = Content::read("a.csv", expanded(file).into(), Options::default());
+        let error = format!("{:?}", error.unwrap_err());
+        assert!(error.contains("must name the columns"), "{error}");
+    }
+    let reasons = &["takes the last"];
+    check(Program::Dnsmasq, "M1,10.0.0.1,nas,tv", "tv=M1", reasons);
+}
+
+#[test]
+fn an_entry_that_needs_an_existing_host_is_listed_with_the_true_reason() {
+    let mut cluster = Cluster::default();
+    cluster.import("-", "10.0.0.9 pc\n10.0.0.2 pc\n10.0.0.5 nas", Skip);
+    for (value, mode, reason) in [
+        ("M5,pc", Skip, "its name has several"),
+        ("M5,nas", Strict, "changes no existing host"),
+        ("M5,10.0.0.5", Strict, "changes no existing host"),
+        ("M5,tv", Strict, "no host has its name"),
+    ] {
+        let file = expanded(&format!("dhcp-host={value}"));
+        let summary = cluster
+            .content("-", file.as_bytes(), Take::All, mode)
+            .summary;
+        assert_eq!((summary.hosts, summary.reservations.left_out), (0, 1));
+        let listed = &summary.omitted.shown[0].message;
+        assert!(listed.ends_with(reason), "{listed}");
+    }
+    let text = "dhcp-host=M5,pc\nhost-record=pc,10.0.0.9\nhost-record=pc,10.0.0.2";
+    check(Program::Dnsmasq, text, "pc pc", &["its name has several"]);
+}
+
+#[test]
+fn a_mac_is_reserved_once_and_not_by_a_server_that_is_off() {
+    for (state, hosts, reason) in [
+        ("yes", "old pc=M5", "is off"),
+        ("no", "old=M5 pc", "has its MAC"),
+    ] {
+        let text = format!(
+            "/ip dhcp-server\nadd name=lan\nadd disabled={state} name=old\n/ip dhcp-server option\nadd disabled=yes name=lan\n\
+             /ip dhcp-server lease\nadd address=10.9.0.5 mac-address=M5 server=old\n\
+             add address=10.0.0.5 mac-address=M5 server=lan\n\
+             /ip dns static\nadd address=10.9.0.5 name=old\nadd address=10.0.0.5 name=pc"
+        );
+        check(Program::MikroTik, &text, hosts, &[reason]);
+    }
+    for (state, hosts, reasons) in [("", "nas", &["is off"][..]), ("<enable/>", "nas=M5", &[])] {
+        let text = format!(
+            "<pfsense><interfaces><opt1>{state}</opt1></interfaces><dhcpd><opt1><enable/><staticmap><mac>M5</mac>\
+             <ipaddr>10.0.0.5</ipaddr><hostname>nas</hostname></staticmap></opt1></dhcpd>\
+             <unbound><enable/><regdhcpstatic/></unbound></pfsense>"
+        );
+        check(Program::PfSense, &text, hosts, reasons);
+    }
+}
+
+#[test]
+fn only_a_static_lease_of_adguard_home_is_a_reservation() {
+    let file = r#"{"version":1,"leases":[
+        {"mac":"M1","expires":"2023-12-30T05:38:43Z","hostname":"guest","ip":"10.0.0.1","static":false},
+        {"mac":"M2","expires":"","hostname":"nas","ip":"10.0.0.2","static":true},
+        {"mac":"M3","expires":"2023-12-30T05:38:43Z","hostname":"","ip":"10.0.0.3","static":false}]}"#;
+    for name in ["leases.json", "-"] {
+        let mut cluster = Cluster::default();
+        cluster.import(name, expanded(file), Skip);
+        assert_eq!(shown(&cluster.rows()), "guest nas=M2");
+    }
+    let (_, listed) = crate::read(Program::AdGuardHome, expanded(file));
+    assert_eq!(listed, ["4: 10.0.0.3: it has no name"]);
+}
+
+#[test]
+fn a_mac_among_the_names_of_a_hosts_file_gets_a_warning() {
+    for (names, warnings) in [("nas\t00-00-5e-00-53-05", 1), ("nas files", 0)] {
+        let file = format!("10.0.0.5\t{names}");
+        let content = Content::read("-", file.into(), Options::default()).unwrap();
+        assert_eq!(content.warnings.total, warnings, "{names}");
+    }
 }

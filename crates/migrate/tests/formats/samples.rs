@@ -31,7 +31,7 @@ const SAMPLES: [(Program, &str, &[&str], &[&str]); 12] = [
             "19: dhcp-host=02:00:00:00:00:30,02:00:00:00:00:31,laptop,192.168.1.30,45m # docked …: only one MAC",
             "20: dhcp-host=id:01:02:03:04,set:media,tv,192.168.1.40,[fd00:1::40]: the reservation is not imported",
             "21: dhcp-host=02:00:00:00:00:50,set:guest: it has no name",
-            "22: dhcp-host=02:00:00:00:00:51,ignore: it is disabled",
+            "22: dhcp-host=02:00:00:00:00:51,ignore: it makes the DHCP server ignore a device",
             "29: shop.home.lan shop.example.com: `shop.example.com` has no address in this file",
             "30: /apps.home.lan/192.168.1.10: only the name itself was imported",
             "31: /camera.home.lan/192.168.1.60: only the name itself was imported",

@@ -117,3 +117,32 @@ fn any_white_space_separates_attributes_and_values() {
     let left_out = ["1: 'b.lan A 10.0.0.6': it cannot be read"];
     check(Program::Unbound, &[(text, &["10.0.0.5 a.lan"], &left_out)]);
 }
+
+#[test]
+fn the_closest_zone_decides_whether_local_data_is_answered() {
+    for (zones, is_answered) in [
+        ("local-zone: B.lan. always_transparent", false),
+        ("local-zone: . always_nxdomain", false),
+        ("local-zone: x.b.lan always_nodata", false),
+        ("local-zone: b.lan always_null", true),
+        ("local-zone: b.lan refuse", true),
+        ("local-zone: c.lan always_refuse", true),
+        (
+            "local-zone: b.lan transparent local-zone: lan always_refuse",
+            true,
+        ),
+        (
+            "local-zone: b.lan always_refuse local-zone: b.lan transparent",
+            true,
+        ),
+    ] {
+        let text = format!("local-data: 'x.b.lan A 10.0.0.1'\n{zones}");
+        let (hosts, left_out) = crate::read(Program::Unbound, text);
+        let is_listed = left_out.iter().any(|it| it.ends_with("ignores local data"));
+        assert_eq!(
+            (hosts.len(), is_listed),
+            (usize::from(is_answered), !is_answered),
+            "{zones}"
+        );
+    }
+}
