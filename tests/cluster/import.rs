@@ -150,6 +150,33 @@ fn an_import_counts_the_reservations_and_names_the_next_step_and_a_different_mac
 }
 
 #[test]
+fn a_mac_that_an_import_cannot_set_or_remove_is_drift_and_a_deleted_one_is_named() {
+    let cluster = Cluster::of(1);
+    let (cli, file) = (cluster.via_any(), cluster.scratch("file"));
+    let import = |text: &str, options: &[&str]| {
+        fs::write(&file, text.replace('M', "dhcp-host=00:00:5e:00:53:0")).unwrap();
+        cli.run(&[&["import", file.to_str().unwrap()], options].concat())
+    };
+    let both = "M1,nas,10.0.0.1\nM2,tv,10.0.0.2\n";
+    import(both, &[]).json();
+    let check = ["--exact", "--check"];
+    assert_eq!(import(both, &check).json()["warnings_total"], 0);
+    for (tv, reason) in [("M1", "MAC_LEFT_OUT"), ("M2", "MAC_KEPT")] {
+        let text = format!("host-record=nas,10.0.0.1\n{tv},tv,10.0.0.2\n");
+        let ended = import(&text, &check);
+        assert_eq!(ended.status, 3, "{}", ended.stderr);
+        assert!(ended.stdout.contains(reason), "{}", ended.stdout);
+    }
+    let taken = import("M1,pc,10.0.0.3\n", &["--dry-run"]).json();
+    assert_eq!(taken["omitted"][0]["reason"], "MAC_LEFT_OUT", "{taken}");
+    let unchanged = import("10.0.0.1 nas\n10.0.0.2 tv\n", &check).json();
+    assert_eq!(unchanged["warnings_total"], 0);
+    let renamed = import("10.0.0.1 storage\n10.0.0.2 tv\n", &["--exact"]).json();
+    assert_eq!(renamed["warnings_total"], 1, "{renamed}");
+    assert_eq!(renamed["warnings"][0]["reason"], "MAC_DELETED");
+}
+
+#[test]
 fn an_alias_keeps_its_form_and_new_records_get_their_warnings() {
     let cluster = Cluster::of(1);
     let cli = cluster.via_any();

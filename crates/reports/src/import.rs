@@ -175,6 +175,20 @@ impl Changes {
 }
 
 impl FileContent {
+    /// Lists the reservations whose MAC the node has left out, so that they stay in their DHCP server.
+    fn omit_macs(&mut self, warnings: &[FileLine]) {
+        let is_of_one = |it: &&FileLine| it.line > 0 && it.reason == Consequence::MAC_LEFT_OUT;
+        for warning in warnings.iter().filter(is_of_one) {
+            let counts = &mut self.reservations;
+            counts.read = counts.read.saturating_sub(1);
+            counts.partly = counts.partly.min(counts.read);
+            counts.left_out += 1;
+            let at = self.omitted.partition_point(|it| it.line <= warning.line);
+            self.omitted.insert(at, warning.clone());
+            self.omitted_total += 1;
+        }
+    }
+
     /// The detected format, and the lines that were left out.
     fn table(&self) -> String {
         let Self {
@@ -236,6 +250,10 @@ impl Imported {
         let lines = |lines, total| FileLines::from_wire(lines, total).in_original(content);
         let left_out = lines(summary.lines, summary.lines_total);
         let warnings = lines(summary.warnings, summary.warnings_total).without_invalid(content);
+        let mut file = FileContent::from(&content.summary);
+        if content.is_converted() {
+            file.omit_macs(&warnings.shown);
+        }
         let report = Self {
             dry_run: matches!(at, Imports::DryRun { .. }),
             processed: summary.processed,
@@ -250,7 +268,7 @@ impl Imported {
             warnings_total: warnings.total,
             records: None,
             are_records: false,
-            content: (&content.summary).into(),
+            content: file,
             changes: changes.map(Changes),
         };
         report.with_records(content, summary.records.unwrap_or_default().into())
@@ -268,6 +286,12 @@ impl Imported {
     pub fn lacks_macs(&self) -> bool {
         let is_about_all = |it: &FileLine| it.line == 0 && it.reason == Consequence::MAC_LEFT_OUT;
         self.warnings.iter().any(is_about_all)
+    }
+
+    /// Whether the node warns of a host whose MAC address is not that of the file, even after the import.
+    pub fn has_other_macs(&self) -> bool {
+        let mut reasons = self.warnings.iter().map(|it| it.reason.as_str());
+        reasons.any(|it| matches!(it, Consequence::MAC_LEFT_OUT | "MAC_KEPT"))
     }
 
     /// Adds the warnings of the file, in front of those of the node.
@@ -316,7 +340,7 @@ impl Report for Imported {
             changes: _, // on standard error, as those of `edit`
         } = self;
         let mut text = content.table();
-        let rows = if *are_records { "records" } else { "hosts" };
+        let rows = counted(processed, if *are_records { "record" } else { "host" });
         let records = records
             .as_ref()
             .map(|records| records.words(at))
@@ -327,11 +351,11 @@ impl Report for Imported {
         };
         text.push_str(&match at {
             Imports::Done(done) => format!(
-                "imported {processed} {rows}: {created} created, {updated} updated{deleted}, {skipped} skipped{records}{}",
+                "imported {rows}: {created} created, {updated} updated{deleted}, {skipped} skipped{records}{}",
                 done.tail(page)
             ),
             Imports::DryRun { revision, .. } => format!(
-                "dry run at revision {revision}: of {processed} {rows}, {created} would be created, \
+                "dry run at revision {revision}: of {rows}, {created} would be created, \
                  {updated} updated{deleted}, {skipped} skipped{records}\n"
             ),
         });

@@ -1,7 +1,7 @@
 //! The DNS records in the report of an import.
 
 use super::{Imported, Imports};
-use hosts::RecordCounts;
+use hosts::{RecordCounts, counted};
 use migrate::{Content, Take};
 use serde::Serialize;
 
@@ -69,9 +69,10 @@ impl ImportedRecords {
             (_, 0) => String::new(),
             _ => format!(", {deleted} deleted"),
         };
+        let records = counted(processed, "record");
         let begin = match at {
-            Imports::Done(_) => format!("{processed} records: {created} created"),
-            Imports::DryRun { .. } => format!("of {processed} records, {created} would be created"),
+            Imports::Done(_) => format!("{records}: {created} created"),
+            Imports::DryRun { .. } => format!("of {records}, {created} would be created"),
         };
         format!("; {begin}, {updated} updated{deleted}, {skipped} skipped")
     }

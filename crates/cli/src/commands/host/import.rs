@@ -123,7 +123,8 @@ pub(in crate::commands) async fn run(
         old_member,
     };
     if dry_run || check {
-        let changed = import.try_out(delete_all, client, output).await?;
+        let report = import.try_out(delete_all, client, output).await?;
+        let changed = report.changed();
         if check && changed > 0 {
             let message = format!(
                 "an import of {} would change {}",
@@ -131,6 +132,15 @@ pub(in crate::commands) async fn run(
                 counted(changed, "name")
             );
             return Err(Failure::of(reasons::WOULD_CHANGE, message));
+        }
+        if check && report.has_other_macs() {
+            let message = format!(
+                "the MAC addresses of the cluster differ from {}",
+                import.name
+            );
+            return Err(Failure::of(reasons::WOULD_CHANGE, message).hint(
+                "an import does not change that: correct the file, or the hosts that the warnings name, with `router-hosts host update`",
+            ));
         }
         note_other();
         return Ok(());
@@ -264,13 +274,13 @@ impl FileImport {
         })
     }
 
-    /// Reports the changes that the import would make, and returns their number.
+    /// Reports the changes that the import would make, and returns that report.
     async fn try_out(
         &self,
         delete_all: bool,
         client: &mut Client,
         output: &Output,
-    ) -> Result<usize, Failure> {
+    ) -> Result<Imported, Failure> {
         let changes_max = match output.format() {
             Format::Json => IMPORT_ROWS_MAX,
             Format::Table | Format::Csv => SHOWN_MAX,
@@ -315,9 +325,9 @@ impl FileImport {
         {
             to_stderr(&changes.lines(report.changed(), output.colors_errors()));
         }
-        let changed = report.changed();
-        output.report(&report.with_warnings(&FileLines::from(&self.content.warnings)))?;
-        Ok(changed)
+        let report = report.with_warnings(&FileLines::from(&self.content.warnings));
+        output.report(&report)?;
+        Ok(report)
     }
 
     /// On a terminal, shows the rows that would undo changes after their export, and asks whether to import the file.

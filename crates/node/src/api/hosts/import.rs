@@ -452,7 +452,7 @@ impl ReceivedImport {
         let (versions, is_list) = (Arc::clone(&self.versions), self.is_list);
         Box::new(move |before, after, found| {
             let _permit = permit;
-            if let Command::ImportHosts { rows, .. } = &*command {
+            if let Command::ImportHosts { rows, mode, .. } = &*command {
                 let file = ImportedFile {
                     before,
                     after,
@@ -461,6 +461,7 @@ impl ReceivedImport {
                     is_list,
                 };
                 file.add_to(found);
+                macs::add_unlisted(file, *mode, found);
             }
         })
     }
@@ -506,9 +507,14 @@ impl ReceivedImport {
             .map(|it| import_line(NO_LINE, Consequence::MAC_LEFT_OUT, it));
         let invalid = self.invalid.shown.iter().map(invalid_line);
         let mut warnings: Vec<_> = sites.chain(macs).chain(invalid).chain(found).collect();
-        // Clients ask before an outdated row is imported, so other warnings must not displace it.
-        let is_other = |it: &v1::ImportLine| it.reason != Consequence::OUTDATED_ROW;
-        hosts::sort::by_key(&mut warnings, |it| (is_other(it), it.line));
+        // Clients ask before an outdated row is imported, and take a MAC that differs for drift, so other warnings must
+        // not displace these.
+        let rank = |it: &v1::ImportLine| match it.reason.as_str() {
+            Consequence::OUTDATED_ROW => 0,
+            Consequence::MAC_LEFT_OUT | macs::MAC_KEPT => 1,
+            _ => 2,
+        };
+        hosts::sort::by_key(&mut warnings, |it| (rank(it), it.line));
         warnings.truncate(LISTED_MAX);
         hosts::sort::by_key(&mut warnings, |it| (it.line, it.record));
         warnings

@@ -1,11 +1,15 @@
-//! Leaves the MAC addresses out of an import that may not set them. Its hosts are imported as without them.
+//! Leaves the MAC addresses out of an import that may not set them. Its hosts are imported as without them. Also
+//! finds the reservations that an exact import keeps or ends although its file does not say so.
 
 use crate::api::call::Call;
 use crate::api::grpc_status;
 use crate::api::hosts::HostsApi;
-use hosts::{FormatLevel, ImportRow, Projection, Role, counted};
+use hosts::{
+    ConflictMode, Consequences, FormatLevel, ImportRow, ImportedFile, Projection, Role, counted,
+};
 use monitoring::cluster_status::usable_format;
 use raft_store::blocking::run_blocking;
+use std::collections::BTreeSet;
 use tonic::Status;
 
 impl HostsApi {
@@ -60,4 +64,43 @@ fn leave_out(row: &mut ImportRow, hosts: &Projection) -> bool {
     let by_name = || hosts.host(hosts.owner(row.host.address()?, &row.host.hostname)?);
     let host = row.id.and_then(|id| hosts.host(id)).or_else(by_name);
     (mac.is_some() || clears) && mac != host.and_then(|host| host.mac)
+}
+
+/// A host keeps a MAC address that the file of a DHCP server no longer has.
+pub(super) const MAC_KEPT: &str = "MAC_KEPT";
+
+/// Adds the warnings of an exact import about reservations that its file lacks.
+pub(super) fn add_unlisted(file: ImportedFile<'_>, mode: ConflictMode, found: &mut Consequences) {
+    if !mode.is_exact() || file.rows.is_empty() {
+        return;
+    }
+    let listed = file.rows.iter().filter_map(|row| row.host.reservation());
+    let listed: BTreeSet<_> = listed.collect();
+    if listed.is_empty() && !file.rows.iter().any(|row| row.clears_mac) {
+        let deleted = file
+            .before
+            .hosts()
+            .filter(|it| it.mac.is_some() && file.after.host(it.id).is_none());
+        for (host, (mac, address)) in deleted.filter_map(|it| Some((it, it.reservation()?))) {
+            let message = format_args!(
+                "the reservation of {address} for {mac} is deleted with this host. If the device has a new name or \
+                 address, run `host update NAME --mac {mac}` after the import"
+            );
+            found.add("MAC_DELETED", host, message);
+        }
+    } else if mode == ConflictMode::ExactLine {
+        let hosts = file.rows.iter().filter(|row| row.host.mac.is_none());
+        let hosts =
+            hosts.filter_map(|row| file.after.owner(row.host.address()?, &row.host.hostname));
+        for host in hosts.filter_map(|id| file.after.host(id)) {
+            if let Some((mac, _)) = host.reservation().filter(|it| !listed.contains(it)) {
+                let message = format_args!(
+                    "{} keeps the MAC address {mac}, which the file does not give it: remove it with `host update {} \
+                     --clear-mac`",
+                    host.hostname, host.id
+                );
+                found.add(MAC_KEPT, host, message);
+            }
+        }
+    }
 }
