@@ -8,7 +8,13 @@ if grep -qs '^# router-hosts wrote this unit' "$own" || sha256sum "$own" 2>/dev/
     old=$(sed -n 's/^ExecStart=\([^ ]*\).*/\1/p' "$own")
     rm "$own"
     if [ "$old" != /usr/bin/router-hosts ]; then
-        echo "The service runs /usr/bin/router-hosts from now on. Delete the old program, which your shell may find first: $old"
+        # The units of the virtual address and of the daily backup name the program, too.
+        pattern=$(printf %s "$old" | sed 's/[][\\.*^$@]/\\&/g')
+        for unit in "${own%.service}"-*.service; do
+            [ -z "$old" ] || [ ! -f "$unit" ] || [ -L "$unit" ] ||
+                sed -i "s@^\([A-Za-z]*=[-\"]\?\)$pattern\([ \"]\|\$\)@\1/usr/bin/router-hosts\2@" "$unit"
+        done
+        echo "The services run /usr/bin/router-hosts from now on. Delete the old program, which your shell may find first: $old"
     fi
 elif [ -f "$own" ]; then
     echo "The unit of this package has no effect, because $own hides it. Delete that file if you do not need it, then run:"
