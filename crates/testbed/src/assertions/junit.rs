@@ -26,11 +26,28 @@ pub(crate) struct Case<'a> {
     pub(crate) verdict: &'a Result<(), Failure>,
 }
 
-/// Checks before a long run that a test can be added to `path`.
+/// Enters a test as unfinished, until [`add`] has its result. So a test that is killed, or outlasts its script, is an error.
 ///
 /// # Errors
-/// The file is not a report of this module, or its directory does not exist.
-pub(crate) fn check(path: &Path) -> Result<(), Failure> {
+/// As [`add`], or the directory does not exist.
+pub(crate) fn begin(path: &Path, command: &'static str, name: &str) -> Result<(), Failure> {
+    check(path)?;
+    change(path, |suites| suites + &unfinished(command, name))
+}
+
+fn unfinished(command: &'static str, name: &str) -> String {
+    let message = "it has not ended: a script must `wait` for a test that it starts with &";
+    test_suite(&Case {
+        command,
+        name,
+        time: Duration::ZERO,
+        problems: None,
+        verdict: &Err(Failure::of(reasons::INTERRUPTED, message)),
+    })
+}
+
+/// Checks that `path` is a report of this module or absent, and that its directory exists.
+fn check(path: &Path) -> Result<(), Failure> {
     existing(path)?;
     let folder = directory(path);
     File::open(folder).map(drop).map_err(|cause| {
@@ -99,7 +116,8 @@ fn existing(path: &Path) -> Result<String, Failure> {
                 "{} is not a report of `router-hosts assert` or `chaos run`",
                 path.display()
             ),
-        )),
+        )
+        .hint("give --junit a file that no other program writes, or delete this one")),
     }
 }
 
@@ -108,6 +126,13 @@ fn existing(path: &Path) -> Result<String, Failure> {
 /// # Errors
 /// The file cannot be read or written, or is not a report of this module. It is unchanged then.
 pub(crate) fn add(path: &Path, case: &Case<'_>) -> Result<(), Failure> {
+    let begun = unfinished(case.command, case.name);
+    change(path, |suites| {
+        suites.replacen(&begun, "", 1) + &test_suite(case)
+    })
+}
+
+fn change(path: &Path, edit: impl FnOnce(String) -> String) -> Result<(), Failure> {
     let failed = |cause: io::Error| {
         let message = format!("cannot write {}: {cause}", path.display());
         Failure::of(reasons::OUTPUT_FILE, message)
@@ -115,7 +140,7 @@ pub(crate) fn add(path: &Path, case: &Case<'_>) -> Result<(), Failure> {
     // Serializes commands that add to the same report. Locks the directory, because the file itself is replaced.
     let lock = File::open(directory(path)).map_err(failed)?;
     lock.lock().map_err(failed)?;
-    let text = format!("{}{}{TAIL}", existing(path)?, test_suite(case));
+    let text = edit(existing(path)?) + TAIL;
     // Not flushed: a CI report need not survive a power cut.
     replace(path, text.as_bytes()).map(drop).map_err(failed)
 }
@@ -194,6 +219,21 @@ mod tests {
         added(&path, "stopped", None, Err(stopped));
         let written = fs::read_to_string(&path).unwrap();
         assert_eq!(written, include_str!("junit.golden.xml"));
+    }
+
+    #[cfg(feature = "dev")]
+    #[test]
+    fn a_test_that_has_begun_is_an_error_until_it_has_its_result() {
+        let dir = tempfile::tempdir().unwrap();
+        let path = dir.path().join("report.xml");
+        begin(&path, "assert", "queried").unwrap();
+        begin(&path, "assert", "queried").unwrap();
+        added(&path, "queried", Some(&[]), Ok(()));
+        assert!(require_passed(&path).is_err());
+        added(&path, "queried", Some(&[]), Ok(()));
+        require_passed(&path).unwrap();
+        let written = fs::read_to_string(&path).unwrap();
+        assert_eq!(written.matches("<testcase ").count(), 2);
     }
 
     #[test]

@@ -216,7 +216,10 @@ async fn evaluate(
         #[cfg(feature = "dev")]
         AssertCommand::Queried(args) => Assertion::Queried(args.assertion(dir, global)?),
     };
-    junit.as_deref().map(junit::check).transpose()?;
+    let name = name.unwrap_or_else(|| assertion.to_string());
+    if let Some(path) = &junit {
+        junit::begin(path, "assert", &name)?;
+    }
     let report = assertions::check(&assertion, within, local, settings, global.timeout).await;
     let verdict = match &report {
         #[cfg(feature = "dev")]
@@ -226,10 +229,9 @@ async fn evaluate(
         Err(failure) => Err(failure.clone()),
     };
     if let Some(path) = &junit {
-        let own = assertion.to_string();
         let case = Case {
             command: "assert",
-            name: name.as_deref().unwrap_or(&own),
+            name: &name,
             time: began.elapsed(),
             problems: report.as_ref().ok().map(|report| &*report.problems),
             verdict: &verdict,

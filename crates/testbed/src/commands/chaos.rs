@@ -274,15 +274,17 @@ async fn execute(args: ChaosArgs, limit: Option<Duration>, output: &Output) -> R
                 let steps = chaos::draw(seed, time);
                 return output.report(&ChaosPlan::of(seed, time, &steps));
             }
-            junit.as_deref().map(junit::check).transpose()?;
+            let name = name.unwrap_or_else(|| format!("chaos run --seed {seed}"));
+            if let Some(path) = &junit {
+                junit::begin(path, "chaos", &name)?;
+            }
             let began = Instant::now();
             let report = run_plan(&chaos::directory(dir)?, seed, time, limit, output).await;
             let verdict = report.as_ref().map_err(Failure::clone).and_then(verdict);
             if let Some(path) = &junit {
-                let own = format!("chaos run --seed {seed}");
                 let case = Case {
                     command: "chaos",
-                    name: name.as_deref().unwrap_or(&own),
+                    name: &name,
                     time: began.elapsed(),
                     problems: report.as_ref().ok().map(|report| &*report.problems),
                     verdict: &verdict,
