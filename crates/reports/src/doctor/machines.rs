@@ -140,7 +140,11 @@ impl<'a> DnsGroup<'a> {
         let outcomes: Vec<_> = left.map(|it| self.on(it)).collect();
         let best = [Outcome::Continues, Outcome::Unknown];
         let best = best.into_iter().find(|it| outcomes.contains(it));
-        best.unwrap_or(match self.is_uncertain {
+        // A site that is only cut off still answers its devices.
+        let may_be_cut_off = self.site.is_some()
+            && self.machines.iter().all(|it| !it.node.reachable)
+            && self.machines.iter().any(|it| !lost(it));
+        best.unwrap_or(match self.is_uncertain || may_be_cut_off {
             true => Outcome::Unknown,
             false => Outcome::Ends,
         })

@@ -322,6 +322,19 @@ fn an_address_that_only_a_former_box_had_has_ended() {
 }
 
 #[test]
+fn the_dns_of_a_silent_site_is_unknown() {
+    let paris = pb::NodeStatus {
+        reachable: false,
+        ..node("c", "paris", None)
+    };
+    let nodes = vec![node("a", "berlin", None), node("b", "berlin", None), paris];
+    let doctor = doctor(&status(0, nodes, None));
+    assert!(!doctor.has_ended, "{:?}", doctor.danger);
+    let in_paris = |row: usize| doctor.failures[row].dns[1].outcome;
+    assert_eq!([0, 2].map(in_paris), [Outcome::Unknown, Outcome::Ends]);
+}
+
+#[test]
 fn each_of_two_sites_has_its_own_dns_and_its_own_lists() {
     let nodes = |in_paris| {
         vec![
