@@ -12,8 +12,9 @@ export PATH="$PATH:/usr/sbin:/sbin" LC_ALL=C
 umask 022
 home=/etc/router-hosts-copy run=/var/run/router-hosts-copy
 id='' kind='' dir='' leases='' domain=''
+# The setup asks for the options of dnsmasq before it installs anything.
 # shellcheck source=/dev/null
-. $home/settings
+[ "${1:-}" = options ] || . $home/settings
 hosts=$dir/router-hosts-copy names=$dir/router-hosts-copy-leases first_id=$id
 reserved=$home/reservations/router-hosts
 # dnsmasq ignores a file whose name begins with a dot.
@@ -121,25 +122,54 @@ files() {
 texts() { files "$@" | while read -r file; do awk 1 "$file"; done; }
 
 # paths KEYS: the paths that these options in $settings name.
-paths() { echo "$settings" | sed -nE "s@^($1)=(/[A-Za-z0-9_./,*~-]*).*@\2@p" | sort -u; }
+paths() { echo "$settings" | sed -nE "s@^($1)=\"?(/[A-Za-z0-9_./,*~-]*).*@\2@p" | sort -u; }
+
+# options PATH...: the options that concern DHCP, without the spaces that dnsmasq allows around their names.
+options() {
+    texts "$@" |
+        sed -nE 's/^[[:space:]]*((conf-(file|dir)|dhcp-(range|host|leasefile)|read-ethers|domain)[a-z-]*)[[:space:]]*(=?)[[:space:]]*/\1\5/p'
+}
+
+# Sets $settings to the options of dnsmasq, and $sources to their paths. An included file can include others.
+# shellcheck disable=SC2086 # lists of paths
+read_settings() {
+    # OpenWrt restarts dnsmasq itself if it generates other settings, so they are no source.
+    settings=$(options /var/etc/dnsmasq.conf.*) sources=''
+    found='/etc/dnsmasq.conf /etc/dnsmasq.d,.dpkg-dist,.dpkg-old,.dpkg-new'
+    set -f
+    while [ -n "$found" ]; do
+        settings=$(options $found; echo "$settings") sources="$sources $found" found=''
+        for path in $(paths 'conf-file|conf-dir'); do
+            case "$sources " in *" $path "*) ;; *) found="$found $path" ;; esac
+        done
+    done
+}
+
+# is_unread PID_FILE PATH...: whether the settings differ from those with which dnsmasq has started. A later time alone does
+# not tell, because an editor changes that of the directory. So the sum is noted while no time is later.
+# shellcheck disable=SC3013 # ash and dash have -nt
+is_unread() {
+    pid_file=$1
+    shift
+    [ -e "$pid_file" ] || return
+    start="$(date -r "$pid_file" +%s) $(cat "$pid_file") $(texts "$@" | sha256sum)"
+    [ "$start" != "$(cat $run/start 2>/dev/null)" ] || return
+    for file in $(files "$@"; for path; do echo "${path%%,*}"; done); do
+        [ ! "$file" -nt "$pid_file" ] || return 0
+    done
+    echo "$start" >$run/start
+    return 1
+}
 
 # The ranges and the reservations of the user, if dnsmasq serves DHCP.
-# shellcheck disable=SC2046,SC3013 # lists of paths; ash and dash have -nt
+# shellcheck disable=SC2046,SC2086,SC3013 # lists of paths; ash and dash have -nt
 dhcp() (
-    options='^(conf-(file|dir)|dhcp-(range|host|leasefile)|read-ethers)'
-    # OpenWrt restarts dnsmasq itself if it generates other settings.
-    generated=$(texts /var/etc/dnsmasq.conf.*)
     pid_file=/var/run/dnsmasq.pid
     for file in /var/run/dnsmasq/*.pid; do [ ! -e "$file" ] || [ "$pid_file" -nt "$file" ] || pid_file=$file; done
-    set -f -- /etc/dnsmasq.conf /etc/dnsmasq.d,.dpkg-dist,.dpkg-old,.dpkg-new
-    settings=$({ texts "$@"; echo "$generated"; } | grep -E "$options")
-    set -- "$@" $(paths 'conf-file|conf-dir')
-    settings=$(echo "$settings"; shift 2; texts "$@" | grep -E "$options")
+    read_settings
     case $settings in *dhcp-range=*) ;; *) return ;; esac
     case $settings in *"dhcp-hostsfile=${reserved%/*}"*) [ ! -d ${reserved%/*} ] || echo reserves ;; esac
-    for file in $(files "$@"; for path; do echo "${path%%,*}"; done); do
-        if [ -e "$pid_file" ] && [ "$file" -nt "$pid_file" ]; then echo restart && break; fi
-    done
+    ! is_unread "$pid_file" $sources || echo restart
     {
         echo "$settings" | grep -E '^dhcp-(range|leasefile)='
         echo "$settings" | grep ^dhcp-host=
@@ -159,6 +189,7 @@ state() {
     echo ok
 }
 
+if [ "${1:-}" = options ]; then read_settings && echo "$settings"; exit; fi
 mkdir -p $run "$dir"
 trap 'rm -f "$new"' EXIT
 case ${1:-} in

@@ -54,11 +54,11 @@ restart_dnsmasq() {
 
 fail_without_dns() { fail "its dnsmasq has not started again, so its DNS and DHCP are down: see its log there, and start it"; }
 
-# setting KEY FILE...
+# setting KEY FILE...: its first value in the files, or else in $options.
 setting() {
     key=$1
     shift
-    cat "$@" 2>/dev/null | sed -n "s,^$key=\([A-Za-z0-9_./-]*\).*,\1,p" | head -n 1
+    { cat "$@" 2>/dev/null; printf '\n%s\n' "$options"; } | sed -n "s,^$key=\([A-Za-z0-9_./-]*\).*,\1,p" | head -n 1
 }
 
 find_dnsmasq() {
@@ -76,12 +76,24 @@ find_dnsmasq() {
         [ -n "$conf" ] || [ -e "$1" ] || fail "its dnsmasq has no $1: let it forward with --kind other"
         conf=${conf:-$1}
     fi
-    has_dhcp=''
-    ! grep -qs ^dhcp-range= "$@" /etc/dnsmasq.conf || has_dhcp=1
+    options=$(sh -c "${receiver:?}" receiver options) has_dhcp=''
+    case $options in *dhcp-range=*) has_dhcp=1 ;; esac
     # OpenWrt has one such option.
     [ "$kind" != openwrt ] || case $(uci -q get "$option") in '' | "$reserved") ;; *) has_dhcp='' ;; esac
     domain=$(setting domain "$@") leases=$(setting dhcp-leasefile "$@")
     [ -n "$leases" ] || leases=$(ls /var/lib/dnsmasq/dnsmasq.leases 2>/dev/null) || leases=/var/lib/misc/dnsmasq.leases
+}
+
+# Sets $keys to a file in which sshd looks for the keys of root: the usual one if possible, or else the first.
+find_sshd_keys() {
+    client=${SSH_CLIENT:-192.0.2.1} root=~root
+    listed=$(sshd -T -C "user=root,host=${client%% *},addr=${client%% *}" 2>/dev/null | sed -n 's/^authorizedkeysfile //p' |
+        tr ' ' '\n' | sed "s,%h,$root,g; s,%u,root,g; s,%U,0,g; /^none\$/!s,^[^/],$root/&,")
+    [ -n "$listed" ] && ! echo "$listed" | grep -qxF "$keys" || return 0
+    keys=$(echo "$listed" | head -n 1)
+    case $keys in none | *[!A-Za-z0-9_./-]*)
+        fail "its sshd has AuthorizedKeysFile $keys: add .ssh/authorized_keys to that option, and reload sshd"
+    esac
 }
 
 # A machine may have both servers. That of this login counts.
@@ -92,7 +104,8 @@ find_ssh_server() {
         pid=$(sed -n 's/^PPid:.//p' "/proc/$pid/status")
     done
     [ -n "$server" ] || ! pidof dropbear >/dev/null || server=dropbear
-    keys=~root/.ssh/authorized_keys
+    earlier_keys=$keys keys=~root/.ssh/authorized_keys
+    [ "$server" = dropbear ] || find_sshd_keys
     [ "$kind $server" != 'openwrt dropbear' ] || keys=/etc/dropbear/authorized_keys
     host_key=$(if [ "$server" = dropbear ]; then
         dropbearkey -y -f /etc/dropbear/dropbear_ed25519_host_key
@@ -116,7 +129,7 @@ set_option() { [ -z "$has_dhcp" ] || { mkdir -p $reserved && uci set "$option=$r
 # The lines for a dnsmasq on another system.
 our_lines() { echo "addn-hosts=$dir" && [ -z "$has_dhcp" ] || echo "dhcp-hostsfile=$reserved # $name"; }
 
-add_lines() { { [ -z "$has_dhcp" ] || mkdir -p $reserved; } && add_line "$conf" "$(our_lines)"; }
+add_lines() { { [ -z "$has_dhcp" ] || mkdir -p $reserved; } && { has_settings || add_line "$conf" "$(our_lines)"; }; }
 
 has_settings() {
     if [ "$kind" = openwrt ]; then
@@ -144,6 +157,7 @@ write_files() {
         printf '%s\n' "${setup:?}" | put $home/setup &&
         printf '%s\n' "${receiver:?}" | put $home/receiver && chmod 755 $home/receiver &&
         if [ "$kind" = openwrt ]; then write_start_script && set_option; else add_lines; fi &&
+        { [ "$earlier_keys" = "$keys" ] || ! grep -qs "$ours" "$earlier_keys" || remove_line "$earlier_keys"; } &&
         add_line "$keys" "command=\"$home/receiver\",no-port-forwarding,no-agent-forwarding,no-X11-forwarding,no-pty $1 $name"
 }
 
