@@ -69,7 +69,7 @@ fn unbound_in_a_chroot_answers_with_the_printed_clauses_also_without_a_node() {
         lines_with(&printed, "auth-zone")
     );
     let file = dir.join("unbound.conf");
-    fs::write(&file, config).unwrap();
+    fs::write(&file, &config).unwrap();
     let start = || Daemon::start("unbound", &["-d", "-c", file.to_str().unwrap()]);
     let unbound = start();
     let added = cli.line(&add).json();
@@ -78,6 +78,7 @@ fn unbound_in_a_chroot_answers_with_the_printed_clauses_also_without_a_node() {
         (&json!("nas.lan"), &json!([]))
     );
     assert_eq!(listed(&cli).len(), 1);
+    cli.add("tv.lan", "10.0.0.6");
     cli.line("host update nas.lan --ip 10.0.0.8 --wait=answering")
         .json();
     wait_for("Unbound has saved the zone", || {
@@ -87,7 +88,19 @@ fn unbound_in_a_chroot_answers_with_the_printed_clauses_also_without_a_node() {
 
     cluster.stop();
     drop(unbound);
+    // The firewall enters a lease in this way, and it wins.
+    fs::write(
+        &file,
+        config + "server:\n local-data: 'tv.lan. 60 A 10.0.0.133'\n",
+    )
+    .unwrap();
     let _unbound = start();
+    wire::until_answers(
+        router,
+        "tv.lan",
+        RecordType::A,
+        &["tv.lan. 60 A 10.0.0.133"],
+    );
     wire::until_answers(
         router,
         "nas.lan",
@@ -204,11 +217,9 @@ fn the_json_api_adds_a_router_without_ssh_once_and_removes_it() {
         "{fritzbox}"
     );
     let gate = new("routeros");
-    for _ in 0..2 {
-        assert!(
-            lines_with(&web.post("/routers", &gate).json(200), "type=FWD").contains("name=lan")
-        );
-    }
+    let steps = web.post("/routers", &gate).json(200)["steps"].to_string();
+    assert!(steps.contains("clear `use-doh-server`"), "{steps}");
+    assert!(lines_with(&web.post("/routers", &gate).json(200), "type=FWD").contains("name=lan"));
     web.post("/routers", &new("unifi"))
         .refused(409, "ROUTER_EXISTS");
     let all = web.get("/routers").json(200);
@@ -329,12 +340,34 @@ fn the_printed_command_opens_the_port_of_a_node_without_a_resolver() {
         ));
         assert!(said.contains(problem), "{said}");
     }
-    let add = "router-hosts router add 192.168.1.1 --kind pfsense --print -f json";
+    let add = "router-hosts router add 192.168.1.1 --kind opnsense --print -f json";
     node.run(lines_with(&node.json(add), "dns connect").trim_start_matches("sudo "));
     node.until("dig @192.168.1.11 -p 5300 +short nas.lan | grep 192.168.1.8");
     let printed = node.json(add);
     assert!(!printed.to_string().contains("dns connect"), "{printed}");
-    assert!(lines_with(&printed, "auth-zone").contains("primary: 192.168.1.11@5300"));
+    let clauses = lines_with(&printed, "auth-zone");
+    assert!(clauses.contains("primary: 192.168.1.11@5300"));
+
+    // OPNsense does not restart Unbound with clauses that were pasted in part.
+    needs::programs(&["unbound-checkconf"]);
+    let restart = lines_with(&printed, "configctl")
+        .replace("/usr/local/etc/unbound.opnsense.d", "/tmp")
+        .replace("/var/unbound", "/tmp/unbound");
+    let paste = |text: &str| {
+        format!(
+            r#"mkdir -p /tmp/unbound/etc; configctl() {{ echo "$@"; }}
+            printf '%s\n' server: 'username: ""' 'include: /tmp/unbound/etc/*.conf' >/tmp/unbound/unbound.conf
+            echo '{text}' >/tmp/router-hosts.conf
+            {restart} || echo stopped"#
+        )
+    };
+    let cut = clauses.strip_suffix("ed: no").unwrap();
+    let said = node.run(&paste(cut));
+    assert!(
+        said.starts_with("stopped\n") && said.contains("unknown keyword"),
+        "{said}"
+    );
+    assert!(node.run(&paste(&clauses)).ends_with("\nunbound restart\n"));
 }
 
 #[test]

@@ -21,11 +21,17 @@ pub struct SetupStep {
 }
 
 const OPNSENSE_FILE: &str = "/usr/local/etc/unbound.opnsense.d/router-hosts.conf";
-const OPNSENSE_RESTART: &str = "configctl unbound check && configctl unbound restart";
+/// Unbound reads this copy, which OPNsense makes only at a start.
+const OPNSENSE_COPY: &str = "/var/unbound/etc/router-hosts.conf";
+/// `configctl unbound check` succeeds also after a fault.
+const OPNSENSE_RESTART: &str =
+    "cd /var/unbound && unbound-checkconf /var/unbound/unbound.conf && configctl unbound restart";
 const PFSENSE_FIELD: &str = "Services > DNS Resolver > General Settings > Custom options";
 const UNIFI_MENU: &str = "Settings > Policy Table (before Network 9.4: Policy Engine > DNS)";
 const ROUTEROS_REMOVAL: &str = "/ip dns static remove [find comment=router-hosts]";
 const ROUTEROS_FLUSH: &str = "/ip dns cache flush";
+const ROUTEROS_DOH: &str = "RouterOS may ignore these entries while it uses DNS over HTTPS. If the names do not resolve, \
+    set `servers` and clear `use-doh-server` under /ip dns";
 
 /// Stands for an IP address, before the name of the node.
 const PLACEHOLDER: &str = "IP-OF-";
@@ -98,7 +104,9 @@ pub fn removal(kind: Option<RouterKind>) -> SetupStep {
     match kind {
         Some(RouterKind::OpnSense) => step(
             "Run in the shell of OPNsense",
-            format!("rm -f {OPNSENSE_FILE} /var/unbound/router-hosts-*.zone\n{OPNSENSE_RESTART}"),
+            format!(
+                "rm -f {OPNSENSE_FILE} {OPNSENSE_COPY} /var/unbound/router-hosts-*.zone\n{OPNSENSE_RESTART}"
+            ),
         ),
         Some(RouterKind::PfSense) => advice(format!(
             "In pfSense, delete the lines of router-hosts under {PFSENSE_FIELD}"
@@ -176,7 +184,10 @@ fn secondary(kind: RouterKind, router: &pb::Router, nodes: &[&NodeStatus]) -> Ve
                 format!("In the shell of OPNsense, write into {OPNSENSE_FILE}"),
                 clauses.trim_end(),
             ),
-            step("Run there", OPNSENSE_RESTART),
+            step(
+                "Run there. If it shows a fault, correct the file, and run it again",
+                format!("cp {OPNSENSE_FILE} {OPNSENSE_COPY} && {OPNSENSE_RESTART}"),
+            ),
         ],
         _ => vec![
             step(
@@ -223,6 +234,7 @@ fn forwarding(
             }),
         ),
     });
+    steps.extend((kind == Some(RouterKind::RouterOs)).then(|| advice(ROUTEROS_DOH)));
     let takes_one = matches!(kind, Some(RouterKind::UniFi | RouterKind::RouterOs));
     steps.extend(single_server(nodes, "The names end").filter(|_| takes_one && nodes.len() > 1));
     steps
