@@ -185,7 +185,10 @@ pub(crate) async fn withdraw_settings() -> Result<Connection, Failure> {
     };
     let mut withdrawn =
         change_additions(&node, Additions::withdrawn, ConnectionState::Withdrawn).await?;
-    withdrawn.notes.extend(address_notes(&node));
+    // The removal of a package has stopped that service.
+    if node_config::vip::is_running() {
+        withdrawn.notes.extend(address_notes(&node));
+    }
     Ok(withdrawn)
 }
 

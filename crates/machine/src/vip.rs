@@ -1,10 +1,12 @@
 //! The virtual addresses of this machine, which keepalived holds. Nothing here needs a node or a majority.
 
 mod admission;
+mod arp;
 mod counters;
 mod dhcp;
 mod keepalived;
 mod mistakes;
+mod obstacles;
 mod process;
 mod rank;
 mod report;
@@ -28,6 +30,7 @@ use client::settings::SYSTEM_DIRECTORY;
 use client::signals::Interrupt;
 use client::{Client, atomic_file};
 use hosts::FormatLevel;
+use monitoring::VIP_FILTERED;
 use node_config::vip::questions::Asker;
 use node_config::vip::vrrp::Listener;
 use node_config::vip::{self, Interfaces, Vip};
@@ -254,6 +257,12 @@ pub fn add<P>(
             "cannot test whether the id of VRRP is free: {cause}"
         )),
     }
+    let rule = in_one_thread(async { Ok(obstacles::rule(address, own).await) })?;
+    warnings.extend(rule.map(|rule| {
+        format!(
+            "{VIP_FILTERED} `{rule}`: permit port 53 for the destination {address} before that rule"
+        )
+    }));
     let others = Vec::from_iter(nodes.iter().filter(|it| !is_own_node(it, &interfaces)));
     warnings.extend(mistakes::of_ipv6(&new, &others, &interfaces));
     if nodes.is_empty() && !settings.has_node() {

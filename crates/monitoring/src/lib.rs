@@ -22,4 +22,7 @@ pub mod secondaries;
 pub mod watchers;
 
 pub use board::{NodeFacts, StatusBoard, WebState};
-pub use problems::{CLAIMED_RANK, FULL_RANK, SAVED_ON, VIP_HANGS, VIP_STOPPED, talks_in_lan};
+pub use problems::{
+    CLAIMED_RANK, FULL_RANK, SAVED_ON, VIP_FILTERED, VIP_HANGS, VIP_MISROUTED, VIP_SHARED,
+    VIP_STOPPED, talks_in_lan,
+};

@@ -38,7 +38,10 @@ pub(crate) use list::{Origins, listed, verdict};
 pub use saved_hosts::SAVED_ON;
 pub(crate) use survey::Survey;
 pub(crate) use vacancies::{SITES_MAX, missing_site};
-pub use vip::{CLAIMED_RANK, FULL_RANK, VIP_HANGS, VIP_STOPPED, talks_in_lan};
+pub use vip::{
+    CLAIMED_RANK, FULL_RANK, VIP_FILTERED, VIP_HANGS, VIP_MISROUTED, VIP_SHARED, VIP_STOPPED,
+    talks_in_lan,
+};
 
 use crate::alarms::AlarmKind;
 use identity::uri_name::ClusterId;

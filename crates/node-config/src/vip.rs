@@ -10,6 +10,7 @@ pub mod witness;
 
 use findings::{Finding, Findings, Proof};
 use if_addrs::{IfAddr, Ifv4Addr};
+use monitoring::{VIP_FILTERED, VIP_MISROUTED, VIP_SHARED};
 use proto::cluster::{VirtualAddress, virtual_address::State};
 use rustix::io::Errno;
 use rustix::process::{Pid, test_kill_process};
@@ -203,6 +204,9 @@ impl Vip {
             _ if found.rank == findings::SILENT => (State::Unfit, silent(own.into())),
             (_, Some(own)) => (State::Unfit, silent(own.into())),
             _ if let Some(cause) = deaf => (State::Unfit, cause.clone()),
+            _ if let Some(route) = &found.stray_route => {
+                (State::Unfit, format!("{VIP_MISROUTED} `{route}`"))
+            }
             (Some(Proof::Fails), _) if is_here => {
                 (State::Stopped, "its keepalived sends nothing".to_owned())
             }
@@ -212,6 +216,12 @@ impl Vip {
             }
             (proof, _) if proof == Some(Proof::Lapsed) || age > LAPSED_SECONDS => {
                 (role, "not proven for some seconds".to_owned())
+            }
+            _ if is_here && let Some(mac) = &found.other_owner => {
+                (State::Unfit, format!("{VIP_SHARED} {mac}"))
+            }
+            _ if !is_here && let Some(rule) = &found.unequal_rule => {
+                (role, format!("{VIP_FILTERED} `{rule}`"))
             }
             _ => (role, String::new()),
         }
@@ -237,7 +247,8 @@ pub fn states(all: &[Vip]) -> Vec<VirtualAddress> {
         let lan = vip.lan(&interfaces);
         let own = lan.map(|(_, ip)| ip.to_string()).into_iter();
         let own = own.chain(vip.own_ipv6(&interfaces).map(|ip| ip.to_string()));
-        let takes_part = cause.is_empty() && found.keepalived == Some(Proof::Works);
+        let is_fit = cause.is_empty() || cause.starts_with(VIP_FILTERED);
+        let takes_part = is_fit && found.keepalived == Some(Proof::Works);
         VirtualAddress {
             address: vip.address.to_string(),
             interface: lan.map_or(&*vip.interface, |(name, _)| name).to_owned(),
@@ -245,7 +256,7 @@ pub fn states(all: &[Vip]) -> Vec<VirtualAddress> {
             is_here: interfaces.have(vip.address.into()),
             state: state.into(),
             takes_part,
-            proven: takes_part,
+            proven: takes_part && cause.is_empty(),
             own_addresses: own.collect(),
             cause,
             rank: found.rank.into(),

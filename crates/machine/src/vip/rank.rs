@@ -45,6 +45,8 @@ pub(super) struct Ranking {
     prefers: bool,
     /// `None` with `--no-upstream-check`.
     upstream: Option<Upstream>,
+    /// Whether a route keeps the answers from some devices.
+    is_misrouted: bool,
     node: NodeHealth,
     /// Whether the names were current once since the node's start.
     was_current: bool,
@@ -120,7 +122,8 @@ impl Ranking {
                 64,
                 self.upstream
                     .as_ref()
-                    .is_none_or(|it| it.works == Some(true)),
+                    .is_none_or(|it| it.works == Some(true))
+                    && !self.is_misrouted,
             ),
             (32, self.node.runs),
             (16, self.node.has_right_names),
@@ -175,6 +178,10 @@ impl Ranking {
             it.was_current = node.runs && (it.was_current || node.is_current);
             it.node = node;
         });
+    }
+
+    pub(super) fn note_route(&mut self, now: Instant, is_misrouted: bool) {
+        self.update(now, |it| it.is_misrouted = is_misrouted);
     }
 
     pub(super) fn note_round(&mut self, now: Instant, round: Round) {

@@ -43,7 +43,7 @@ impl Report for VipAdded {
             ..
         } = self;
         let mut text = format!(
-            "This machine can take {address} on {interface}, and {resolver} answers at it.\n"
+            "This machine can take {address} on {interface}, and {resolver} listens at it.\n"
         );
         if !self.is_running {
             let config = shell_word(&self.config.to_string_lossy());

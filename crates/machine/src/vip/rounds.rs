@@ -1,7 +1,9 @@
 //! The loop of `vip run`: asks the resolver, the addresses and the node, and writes the ranks for keepalived.
 
 use super::admission::listening_problem;
+use super::arp::Probe;
 use super::counters::{Counters, Sample};
+use super::obstacles;
 use super::rank::{NodeHealth, Ranking, Round};
 use crate::resolver::{find::Resolver, upstream};
 use client::client_files::unusable;
@@ -20,7 +22,7 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 use tokio::task::spawn_blocking;
-use tokio::time::{Interval, MissedTickBehavior, interval, timeout};
+use tokio::time::{Interval, MissedTickBehavior, interval, sleep, timeout};
 
 /// The state that the parts of the loop share.
 pub(super) struct Rounds<'a> {
@@ -40,7 +42,8 @@ struct Address<'a> {
     vip: &'a Vip,
     ranking: RefCell<Ranking>,
     counters: RefCell<Counters>,
-    listening_problem: RefCell<Option<String>>,
+    /// What the slow checks have found.
+    found: RefCell<Finding>,
 }
 
 /// The file that keepalived adds to its priority 1.
@@ -55,7 +58,7 @@ impl<'a> Rounds<'a> {
             vip,
             ranking: Ranking::new(vip).into(),
             counters: RefCell::default(),
-            listening_problem: RefCell::default(),
+            found: RefCell::default(),
         };
         let rounds = Self {
             all: all.iter().map(address).collect(),
@@ -72,7 +75,12 @@ impl<'a> Rounds<'a> {
     /// Runs until a rank cannot be written.
     pub(super) async fn run(&self) -> Result<(), Failure> {
         let all = self.all.iter().map(|it| async {
-            tokio::try_join!(self.follow_address(it), self.follow_upstream(it))
+            tokio::try_join!(
+                self.follow_address(it),
+                self.follow_upstream(it),
+                self.follow_owners(it),
+                self.follow_obstacles(it)
+            )
         });
         tokio::try_join!(
             self.follow_node(),
@@ -161,6 +169,59 @@ impl<'a> Rounds<'a> {
         }
     }
 
+    /// Looks for another owner of a held address. Several probes must agree: in a move, two machines have it for a moment.
+    async fn follow_owners(&self, Address { vip, found, .. }: &Address<'_>) -> Result<(), Failure> {
+        let (mut ticks, mut against, address) = (every(PROBE_INTERVAL), 0, vip.address);
+        let mut has_failed = false;
+        loop {
+            ticks.tick().await;
+            let interfaces = Interfaces::list();
+            let Some((name, _)) = vip
+                .lan(&interfaces)
+                .filter(|_| interfaces.have(address.into()))
+            else {
+                (found.borrow_mut().other_owner, against) = (None, 0);
+                continue;
+            };
+            let name = name.to_owned();
+            let probe = beside(move || Probe::send(&name, address)).await?;
+            sleep(ROUND).await;
+            let owner = beside(|| probe.map(Probe::owner)).await?;
+            if let (Err(cause), false) = (&owner, has_failed) {
+                (self.log)(&format!(
+                    "cannot test whether another device has {address}: {cause}"
+                ));
+            }
+            has_failed = owner.is_err();
+            let (owner, known) = (
+                owner.unwrap_or_default(),
+                &mut found.borrow_mut().other_owner,
+            );
+            against = (against + 1) * u8::from(owner.is_some() != known.is_some());
+            if against == PROBES {
+                (*known, against) = (owner, 0);
+            }
+        }
+    }
+
+    async fn follow_obstacles(&self, it: &Address<'_>) -> Result<(), Failure> {
+        let mut ticks = every(OBSTACLES_INTERVAL);
+        loop {
+            ticks.tick().await;
+            if let Some((_, own)) = it.vip.lan(&Interfaces::list()) {
+                let (route, rule) = (
+                    obstacles::route(it.vip).await,
+                    obstacles::rule(it.vip.address, own).await,
+                );
+                it.ranking
+                    .borrow_mut()
+                    .note_route(Instant::now(), route.is_some());
+                let mut found = it.found.borrow_mut();
+                (found.stray_route, found.unequal_rule) = (route, rule);
+            }
+        }
+    }
+
     /// Reads the settings of the resolver after its restart and each minute; more often while they may be a loop.
     async fn follow_settings(&self) -> Result<(), Failure> {
         let (mut ticks, mut read) = (every(SOCKETS_INTERVAL), None::<(Instant, Vec<String>)>);
@@ -190,8 +251,7 @@ impl<'a> Rounds<'a> {
             self.upstream_servers.replace(servers);
             for it in &self.all {
                 let problem = |ip| listening_problem(resolver.as_ref()?, ip);
-                it.listening_problem
-                    .replace(it.vip.addresses().find_map(problem));
+                it.found.borrow_mut().listening_problem = it.vip.addresses().find_map(problem);
             }
             read = Some((Instant::now(), sockets));
         }
@@ -226,12 +286,16 @@ impl<'a> Rounds<'a> {
     fn write(&self) -> Result<(), Failure> {
         let (now, written) = (Instant::now(), uptime_seconds());
         let all = self.all.iter().map(|it| {
+            let found = it.found.borrow().clone();
             let finding = Finding {
                 written,
                 keepalived: it.counters.borrow().proof(),
                 loss_percent: it.counters.borrow().loss_percent(),
                 upstream_servers: self.upstream_servers.borrow().clone(),
-                listening_problem: it.listening_problem.borrow().clone(),
+                listening_problem: found.listening_problem,
+                other_owner: found.other_owner,
+                stray_route: found.stray_route,
+                unequal_rule: found.unequal_rule,
                 ..it.ranking.borrow().finding(now)
             };
             (it.vip.address, finding)
@@ -358,6 +422,9 @@ pub(super) fn every(period: Duration) -> Interval {
 
 const ROUND: Duration = Duration::from_secs(1);
 
+const PROBE_INTERVAL: Duration = Duration::from_secs(3);
+const PROBES: u8 = 3;
+const OBSTACLES_INTERVAL: Duration = Duration::from_secs(10);
 const SOCKETS_INTERVAL: Duration = Duration::from_secs(2);
 const LOOP_INTERVAL: Duration = Duration::from_secs(10);
 const SETTINGS_INTERVAL: Duration = Duration::from_mins(1);

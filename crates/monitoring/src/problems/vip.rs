@@ -30,6 +30,14 @@ pub const VIP_HANGS: &str = "the service router-hosts-vip hangs, or cannot write
 /// The cause that a machine reports if only its service is stopped.
 pub const VIP_STOPPED: &str = "the service router-hosts-vip does not run";
 
+/// The beginnings of the causes that end with a MAC, a route, and a rule of the firewall.
+pub const VIP_SHARED: &str = "another device has that address, too, with the MAC";
+/// See [`VIP_SHARED`].
+pub const VIP_MISROUTED: &str = "some devices get no answers from it, because of its route";
+/// See [`VIP_SHARED`].
+pub const VIP_FILTERED: &str =
+    "it is not confirmed that devices would get answers, because the firewall has the rule";
+
 /// A node with its report on one address.
 type Machine<'a> = (&'a str, &'a VirtualAddress);
 
@@ -46,6 +54,18 @@ pub(super) fn problems(survey: &Survey) -> Vec<Problem<'_>> {
             if vip.state() == State::Unspecified && vip.seconds >= SETTLED_SECONDS {
                 let sentence = format!("{}: {}", node.name, vip.cause);
                 all.push(Cause::VipUnfit.remarks(sentence, restart(node)));
+            }
+            if vip.cause.starts_with(VIP_FILTERED) {
+                let (name, address) = (&node.name, &vip.address);
+                let fact = format!("{name} stands by for {address}, but {}", vip.cause);
+                let remedy = format!(
+                    "on {name}, permit port 53 for the destination {address} before that rule"
+                );
+                all.push(
+                    Cause::VipUnfit
+                        .remarks(fact, Remedy::ByHand(remedy))
+                        .advised(": "),
+                );
             }
             groups
                 .entry((&*vip.address, &*heard.unwrap_or(node).site))
@@ -537,7 +557,7 @@ fn unfit<'a>(status: &'a NodeStatus, vip: &'a VirtualAddress) -> Problem<'a> {
         &vip.address
     };
     let sentence = match (vip.is_here, vip.state()) {
-        (true, State::Unfit) => format!(
+        (true, State::Unfit) if !vip.cause.starts_with(VIP_SHARED) => format!(
             "{node} holds {address}, but {}, and no machine is better",
             vip.cause
         ),
@@ -551,6 +571,12 @@ fn unfit<'a>(status: &'a NodeStatus, vip: &'a VirtualAddress) -> Problem<'a> {
     let remedy = match (&start, &*vip.cause) {
         (Some(start), _) => Remedy::by_hand(start),
         (None, VIP_STOPPED | VIP_HANGS) => restart(status),
+        (None, cause) if cause.starts_with(VIP_SHARED) => Remedy::ByHand(format!(
+            "give that device another address, and keep {address} out of the range of the DHCP server"
+        )),
+        (None, cause) if cause.starts_with(VIP_MISROUTED) => Remedy::ByHand(format!(
+            "on {node}, delete that route, or give its VPN or bridge addresses outside of the LAN"
+        )),
         (None, _) => Remedy::ByHand(format!("correct that on {node}")),
     };
     let problem = Cause::VipUnfit.degrades(sentence, remedy);

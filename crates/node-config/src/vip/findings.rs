@@ -45,6 +45,12 @@ pub struct Finding {
     pub upstream_servers: Vec<IpAddr>,
     /// Why the resolver would not listen at the address, and what to do.
     pub listening_problem: Option<String>,
+    /// The MAC of another device that has the address, while this machine holds it.
+    pub other_owner: Option<String>,
+    /// A route that leads a part of the network elsewhere.
+    pub stray_route: Option<String>,
+    /// A rule of the firewall that may block queries to the address, but not those to the own address.
+    pub unequal_rule: Option<String>,
 }
 
 /// What the counters of keepalived show.

@@ -3,7 +3,7 @@
 
 use super::questions::Asker;
 use futures::future::join_all;
-use monitoring::{CLAIMED_RANK, talks_in_lan};
+use monitoring::{CLAIMED_RANK, VIP_SHARED, talks_in_lan};
 use proto::cluster::{NodeStatus, VirtualAddress, virtual_address::State};
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -37,6 +37,10 @@ impl Witness {
         nodes: &[NodeStatus],
     ) {
         let others = others(report, own, nodes);
+        // Two nodes that hold the address are a problem with another remedy.
+        if report.cause.starts_with(VIP_SHARED) && others.iter().any(|(_, it)| it.is_here) {
+            (report.state, report.cause) = (State::Holds.into(), String::new());
+        }
         // The results of a machine with a fault say nothing about the others.
         let asked = others.iter().filter(|_| report.takes_part);
         let asked =

@@ -166,7 +166,8 @@ impl Faults {
     fn count(&mut self, reports: &mut [VirtualAddress]) {
         let before = mem::take(&mut self.0);
         for report in reports {
-            let (unfit, fit) = match (before.get(&report.address), report.cause.is_empty()) {
+            let is_fit = report.cause.is_empty() || report.takes_part;
+            let (unfit, fit) = match (before.get(&report.address), is_fit) {
                 (None, false) => (Duration::ZERO, Duration::ZERO),
                 (Some(&(unfit, _)), false) => (unfit + INTERVAL, Duration::ZERO),
                 (Some(&(unfit, fit)), true) if fit < FIT_TIME => (unfit, fit + INTERVAL),

@@ -8,6 +8,8 @@ fn other_machines_see_what_devices_would_get() {
         a_standby_behind_a_firewall_is_unfit,
         a_standby_that_would_not_listen_is_unfit,
         a_firewall_for_tcp_is_reported,
+        a_second_owner_is_reported_with_its_mac,
+        a_route_moves_the_address_and_a_rule_for_the_own_address_is_no_proof,
         a_sound_machine_wins_the_claim_and_names_the_earlier_holder,
         a_resolver_without_a_check_loses_the_address,
         a_restored_cluster_takes_the_address_from_a_machine_without_a_node,
@@ -58,6 +60,42 @@ fn a_firewall_for_tcp_is_reported() {
     assert_eq!(lan.moves(), 0);
 }
 
+fn a_second_owner_is_reported_with_its_mac() {
+    let lan = Lan::with_nodes(1);
+    let warned = lan.run(
+        A,
+        "router-hosts host add tv.lan 192.168.1.53 --mac 00:00:5e:00:53:01 2>&1",
+    );
+    assert!(warned.contains("is the virtual address"), "{warned}");
+    let mac = lan
+        .device
+        .run("ip address add 192.168.1.53/32 dev eth0; ip -br link show eth0 | awk '{ print $3 }'");
+    lan.until_status_has(
+        A,
+        &format!("has that address, too, with the MAC {}", mac.trim()),
+    );
+    lan.until_status_has(A, "give that device another address");
+    lan.device.run("ip address del 192.168.1.53/32 dev eth0");
+    lan.until_status_has(A, "\"healthy\"");
+}
+
+fn a_route_moves_the_address_and_a_rule_for_the_own_address_is_no_proof() {
+    let lan = Lan::with_nodes(2);
+    lan.block(B, "ip daddr != 192.168.1.12 udp dport 53");
+    lan.until_status_has(A, "n12 stands by for 192.168.1.53, but it is not confirmed");
+    lan.until_dns_without_a("unknown");
+    lan.run(
+        B,
+        "nft insert rule ip test input ip daddr 192.168.1.53 udp dport 53 accept",
+    );
+    lan.reports(
+        A,
+        "ip route add blackhole 192.168.1.96/28",
+        "its route `blackhole 192.168.1.96/28`",
+    );
+    lan.answers_from(B);
+}
+
 fn a_sound_machine_wins_the_claim_and_names_the_earlier_holder() {
     let lan = Lan::with_nodes(3);
     lan.run(C, "systemctl stop router-hosts");
@@ -99,4 +137,10 @@ fn a_restored_cluster_takes_the_address_from_a_machine_without_a_node() {
     until(&lan.machines[A], &has_rank(164));
     lan.run(B, ADD);
     lan.answers_from(B);
+    let withdraw = "router-hosts dns withdraw -f table";
+    lan.run(
+        A,
+        &format!("{withdraw} | grep 'still shares'; systemctl stop router-hosts-vip"),
+    );
+    assert!(!lan.run(A, withdraw).contains("still shares"));
 }

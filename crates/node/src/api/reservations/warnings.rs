@@ -41,7 +41,7 @@ pub(in crate::api) fn warn(
             continue;
         }
         let all = servers.outcomes(host);
-        warn_of_address(found, host, &all, &reports, leases);
+        warn_of_address(found, host, &all, &reports, leases, after);
         warn_of_servers(found, host, &all);
         for at in all.iter().filter(|it| it.report.needs_restart()) {
             outdated.entry(&at.report.name).or_insert(host);
@@ -101,6 +101,7 @@ fn warn_of_address(
     all: &[AtServer<'_>],
     machines: &[DhcpServer],
     leases: &Names,
+    after: &Projection,
 ) {
     let (Some((mac, address)), name) = (pair(host), &host.hostname) else {
         return;
@@ -112,7 +113,14 @@ fn warn_of_address(
         found.add("ADDRESS_LEASED", host, message);
     }
     let has_it = |it: &&DhcpServer| it.is_for(host) && it.addresses.contains(&IpAddr::V4(address));
-    if let Some(DhcpServer { name: machine, .. }) = machines.iter().find(has_it)
+    let owner = machines.iter().find(has_it);
+    if owner.is_some() && after.machines().iter().any(|it| it.has(address)) {
+        let message = format!(
+            "{address} is the virtual address at which devices ask for names: if {mac} gets it, their lookups fail; choose a \
+             free address for {name}"
+        );
+        found.add("ADDRESS_OF_MACHINE", host, message);
+    } else if let Some(DhcpServer { name: machine, .. }) = owner
         && !leases.grants_of(address).iter().any(|it| it.mac == mac)
     {
         let message = format!(

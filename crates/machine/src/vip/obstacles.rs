@@ -1,0 +1,176 @@
+//! Finds routes and firewall rules of this machine that would cost devices their answers, although nodes get theirs.
+
+use node_config::vip::{Interfaces, Vip};
+use std::fs;
+use std::net::Ipv4Addr;
+use tokio::process::Command;
+
+/// A route that leads a part of the network of `vip` away from its interface.
+pub(super) async fn route(vip: &Vip) -> Option<String> {
+    let interfaces = Interfaces::list();
+    let ((name, own), (_, lan)) = (vip.lan(&interfaces)?, interfaces.lan_of(vip.address)?);
+    let network = format!("{}/{}", lan.ip & lan.netmask, lan.prefixlen);
+    let routes = output(&format!("ip -4 route show table all root {network}")).await;
+    let proxy = fs::read_to_string(format!("/proc/sys/net/ipv4/conf/{name}/proxy_arp"));
+    let is_proxy = proxy.is_ok_and(|it| it.trim() == "1");
+    for (route, first, device) in strays(&routes, &network, name).take(ROUTES_MAX) {
+        // A macvlan is in the same LAN, and proxy ARP extends the LAN. No rule may lead to the table of a route.
+        if let Some(device) = device {
+            let link = output(&format!("ip link show dev {device}")).await;
+            if is_proxy || link.contains(&format!("@{name}:")) {
+                continue;
+            }
+        }
+        let used = output(&format!("ip route get {first} from {own}")).await;
+        if after(&used, "dev") == device {
+            return Some(route.to_owned());
+        }
+    }
+    None
+}
+
+/// The routes that leave `network`, each with an address and its interface. One address at another interface is that of
+/// a container or a peer.
+fn strays<'a>(
+    routes: &'a str,
+    network: &'a str,
+    interface: &'a str,
+) -> impl Iterator<Item = (&'a str, Ipv4Addr, Option<&'a str>)> {
+    routes.lines().map(str::trim).filter_map(move |route| {
+        let (first, last) = route.split(' ').take(2).find_map(range)?;
+        let ip = Ipv4Addr::from_bits(first.to_bits() + u32::from(first < last));
+        let kind = route.split(' ').next()?;
+        if matches!(kind, "blackhole" | "unreachable" | "prohibit") {
+            return Some((route, ip, None));
+        }
+        let device = after(route, "dev").filter(|it| *it != interface && first < last)?;
+        let direct = format!("{network} dev {device} ");
+        let is_in_lan = |it: &str| it.starts_with(&direct) && it.contains(" src ");
+        (!routes.lines().any(is_in_lan)).then_some((route, ip, Some(device)))
+    })
+}
+
+/// A rule of the firewall by which queries to `address` may fare worse than those to the `own` address. No query can test
+/// that before the machine holds the address.
+pub(super) async fn rule(address: Ipv4Addr, own: Ipv4Addr) -> Option<String> {
+    let nft = unequal_rule(&output("nft -s -t list ruleset").await, address, own);
+    nft.or(unequal_rule(&output("iptables-save").await, address, own))
+}
+
+/// Only rules that match one of the two addresses count. A named set is taken to have just the own one.
+fn unequal_rule(rules: &str, address: Ipv4Addr, own: Ipv4Addr) -> Option<String> {
+    let (mut is_input, mut only_own) = (true, None);
+    for rule in rules.lines().map(str::trim) {
+        let text = rule.to_lowercase().replace(", ", ",").replace("{ ", "");
+        let text = text.replace("! -d ", "-d !").replace("!= ", "!");
+        let value = |keys: &[&str]| keys.iter().find_map(|key| after(&text, key));
+        if let Some(chain) = value(&["chain", "hook", "-a"]) {
+            is_input = !["forward", "output", "postrouting"]
+                .iter()
+                .any(|it| chain.contains(it));
+        }
+        let has = |words: &[&str]| text.split([' ', ',']).any(|it| words.contains(&it));
+        let ports = value(&["dport", "--dport", "--dports"]);
+        let is_dns = ports.is_none_or(|it| it.split(',').any(|port| port == "53"))
+            && (has(&["udp"]) || !has(&["tcp", "icmp", "ip6", "ether"]));
+        let Some(list) = value(&["daddr", "-d"]).filter(|_| is_input && is_dns) else {
+            continue;
+        };
+        let matches = |ip| {
+            let has_ip = |it: &str| match range(it) {
+                Some((first, last)) => (first..=last).contains(&ip),
+                None => it.starts_with('@') && ports.is_some() && ip == own,
+            };
+            list.trim_start_matches('!').split(',').any(has_ip) != list.starts_with('!')
+        };
+        let passes = has(&["accept", "jump", "goto"]);
+        match (matches(address), matches(own)) {
+            (true, false) if has(&["drop", "reject"]) => return Some(rule.to_owned()),
+            (true, _) if passes && (ports.is_some() || !matches(own)) => return None,
+            (false, true) if passes => only_own = only_own.or(Some(rule)),
+            _ => {}
+        }
+    }
+    only_own.map(str::to_owned)
+}
+
+/// The ends of an address, a network or a range.
+fn range(text: &str) -> Option<(Ipv4Addr, Ipv4Addr)> {
+    if let Some((first, last)) = text.split_once('-') {
+        return first.parse().ok().zip(last.parse().ok());
+    }
+    let (ip, length) = text.split_once('/').unwrap_or((text, "32"));
+    let rest = u32::MAX.checked_shr(length.parse().ok()?).unwrap_or(0);
+    let first: Ipv4Addr = ip.parse().ok()?;
+    Some((first, first | Ipv4Addr::from_bits(rest)))
+}
+
+fn after<'a>(text: &'a str, key: &str) -> Option<&'a str> {
+    text.split_whitespace().skip_while(|it| *it != key).nth(1)
+}
+
+/// What a command prints. A machine without the program has no such rules.
+async fn output(command: &str) -> String {
+    let mut words = command.split(' ');
+    let mut program = Command::new(words.next().unwrap_or_default());
+    program.env("PATH", "/usr/sbin:/usr/bin:/sbin:/bin");
+    let ended = program.args(words).kill_on_drop(true).output().await;
+    ended.map_or_else(
+        |_| String::new(),
+        |it| String::from_utf8_lossy(&it.stdout).into(),
+    )
+}
+
+const ROUTES_MAX: usize = 8;
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_route_strays_if_it_drops_packets_or_takes_a_range_out_of_the_lan() {
+        let routes = "10.0.0.0/24 dev eth0 src 10.0.0.2\n10.0.0.0/24 dev wlan0 src 10.0.0.3\n10.0.0.8/29 dev wlan0\n\
+            10.0.0.16/28 via 10.0.0.1 dev eth0\n10.0.0.7 dev wg0\nlocal 10.0.0.2 dev lo table local\n\
+            unreachable 10.0.0.9\n10.0.0.96/28 dev tun0 table 52";
+        let found = strays(routes, "10.0.0.0/24", "eth0").map(|(_, ip, to)| (ip.octets()[3], to));
+        assert_eq!(Vec::from_iter(found), [(9, None), (97, Some("tun0"))]);
+    }
+
+    #[test]
+    fn a_rule_counts_if_it_treats_queries_to_the_virtual_address_worse() {
+        for (rules, counts) in [
+            (
+                "ip daddr != 10.0.0.2 meta l4proto { tcp, udp } th dport 53 drop",
+                true,
+            ),
+            (
+                "ip daddr { 10.0.0.2, 10.0.0.9 } udp dport { 53, 67 } accept",
+                true,
+            ),
+            ("ip daddr @own udp dport 53 accept", true),
+            (
+                "ip daddr 10.0.0.48/28 reject\nip daddr 10.0.0.53 accept",
+                true,
+            ),
+            (
+                "-A INPUT ! -d 10.0.0.2/32 -p udp -m udp --dport 53 -j DROP",
+                true,
+            ),
+            ("-A in -d 10.0.0.2/32 -j ACCEPT", true),
+            (
+                "-A in -d 10.0.0.2/32 -j ACCEPT\n-A in -d 10.0.0.53/32 -j ACCEPT",
+                false,
+            ),
+            ("ip daddr 10.0.0.0/24 udp dport 53 accept", false),
+            ("ip daddr 10.0.0.2 udp dport 123 accept", false),
+            ("ip daddr != 10.0.0.2 udp dport 53 dnat to 10.0.0.2", false),
+            (
+                "chain forward_lan {\nip daddr != 10.0.0.2 udp dport 53 drop",
+                false,
+            ),
+        ] {
+            let found = unequal_rule(rules, [10, 0, 0, 53].into(), [10, 0, 0, 2].into());
+            assert_eq!(found.is_some(), counts, "{rules}");
+        }
+    }
+}
