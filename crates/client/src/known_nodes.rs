@@ -113,9 +113,16 @@ fn is_old(path: &Path) -> bool {
 }
 
 /// The `current` nodes. Those that were known before stay in their order, because the first one is the nearest.
+/// If one address has gone and one has come, the node has probably moved, and keeps its place.
 fn in_order(known: &[Endpoint], current: &[Endpoint]) -> Vec<Endpoint> {
     let kept = known.iter().filter(|node| current.contains(node));
     let new = current.iter().filter(|node| !known.contains(node));
+    if let [moved] = Vec::from_iter(new.clone())[..]
+        && known.len() == current.len()
+    {
+        let now = |node| if current.contains(node) { node } else { moved };
+        return known.iter().map(now).cloned().collect();
+    }
     kept.chain(new).cloned().collect()
 }
 
@@ -134,7 +141,8 @@ mod tests {
         for (known, current, expected) in [
             (&["c"][..], &["a", "b", "c"][..], &["c", "a", "b"][..]),
             (&["c", "a"], &["a", "c"], &["c", "a"]),
-            (&["c", "a"], &["a", "d"], &["a", "d"]),
+            (&["c", "a"], &["a", "d"], &["d", "a"]),
+            (&["c", "b", "a"], &["a", "d"], &["a", "d"]),
             (&["a"], &[], &[]),
         ] {
             assert_eq!(in_order(&nodes(known), &nodes(current)), nodes(expected));
