@@ -105,7 +105,7 @@ fn missing(survey: &Survey) -> Option<Problem<'_>> {
             let remedy = match lacking.is_empty() {
                 true => Remedy::anywhere(VOTE_ADD).noting("correct that first"),
                 false => Remedy::anywhere(&[VOTE_ADD, &named].concat())
-                    .noting("mount that folder on both machines first"),
+                    .noting("it needs that folder on both machines: mount it where it is missing"),
             };
             Cause::ThirdVoteMissing
                 .degrades(fact(&cause), remedy)
