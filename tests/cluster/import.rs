@@ -167,6 +167,14 @@ fn a_mac_that_an_import_cannot_set_or_remove_is_drift_and_a_deleted_one_is_named
         assert_eq!(ended.status, 3, "{}", ended.stderr);
         assert!(ended.stdout.contains(reason), "{}", ended.stdout);
     }
+    let last = import(
+        "host-record=nas,10.0.0.1\nhost-record=tv,10.0.0.2\n",
+        &check,
+    );
+    assert_eq!(last.status, 3, "{}", last.stderr);
+    assert!(last.stdout.contains("MAC_KEPT"), "{}", last.stdout);
+    let leases = "0 00:00:5e:00:53:01 10.0.0.1 nas *\n0 00:00:5e:00:53:02 10.0.0.2 tv *\n";
+    assert_eq!(import(leases, &check).json()["warnings_total"], 0);
     let taken = import("M1,pc,10.0.0.3\n", &["--dry-run"]).json();
     assert_eq!(taken["omitted"][0]["reason"], "MAC_LEFT_OUT", "{taken}");
     let unchanged = import("10.0.0.1 nas\n10.0.0.2 tv\n", &check).json();

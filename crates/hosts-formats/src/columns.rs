@@ -58,8 +58,11 @@ impl Columns {
         let mut columns = Vec::new();
         let mut skipped = Vec::new();
         let mut chosen: BTreeMap<Column, (usize, usize, &str)> = BTreeMap::new();
-        for (place, name) in names.enumerate() {
-            let known = known_name(name);
+        let names = Vec::from_iter(names);
+        // A lease of Kea is no reservation.
+        let has_leases = names.contains(&"valid_lifetime");
+        for (place, name) in names.into_iter().enumerate() {
+            let known = known_name(name).filter(|_| !(has_leases && name == "hwaddr"));
             columns.push(match known {
                 Some((
                     _,
@@ -301,6 +304,8 @@ const NAMES: &[(&str, Column)] = &[
     ("updatedat", Column::Ignored),
     ("mac", Column::Mac),
     ("macaddress", Column::Mac),
+    ("hwaddr", Column::Mac),
+    ("hwaddress", Column::Mac),
     ("macadresse", Column::Mac),
     ("adressemac", Column::Mac),
     ("direcciónmac", Column::Mac),
@@ -313,6 +318,12 @@ mod tests {
 
     fn columns(names: &str) -> Columns {
         Columns::named(names.split(',')).unwrap()
+    }
+
+    #[test]
+    fn a_hardware_address_is_a_mac_except_in_a_lease_file() {
+        assert_eq!(columns("hwaddr,hw_address").columns, [Some(Column::Mac); 2]);
+        assert_eq!(columns("hwaddr,valid_lifetime").columns, [None; 2]);
     }
 
     #[test]

@@ -78,6 +78,8 @@ impl Consequence {
     pub const STAY_ENDS: &'static str = "STAY_ENDS";
     /// A host of an imported file has not got its MAC address.
     pub const MAC_LEFT_OUT: &'static str = "MAC_LEFT_OUT";
+    /// A host keeps a MAC address that the file of a DHCP server no longer has.
+    pub const MAC_KEPT: &'static str = "MAC_KEPT";
     const LOST_CHECK: &'static str = "LOST_CHECK";
     const LOST_AUTONOMY: &'static str = "LOST_AUTONOMY";
     /// A list loses its check or its autonomy.

@@ -27,7 +27,10 @@ pub enum MacRejection {
     #[error("{name} cannot have both a MAC address and a failover")]
     Failover { name: Hostname },
     /// The host `other` has this pair, and the changed host has only one part of it.
-    #[error("{name} conflicts with host {other}, which reserves {address} for {mac}")]
+    #[error("{name} conflicts with {} for {mac}", match name == other {
+        true => format!("the host of the same name at {address}, which reserves that address"),
+        false => format!("host {other}, which reserves {address}"),
+    })]
     Taken {
         name: Hostname,
         other: Hostname,

@@ -9,12 +9,13 @@ mod fence;
 mod format;
 mod json;
 mod notes;
+mod wording;
 
 use std::collections::BTreeMap;
 use std::path::Path;
 
 use hosts::error_chain::chain;
-use hosts::limits::{LISTED_MAX, TEXT_BYTES_MAX};
+use hosts::limits::TEXT_BYTES_MAX;
 use hosts::memory::ImportRoom;
 use hosts::{
     Absent, Comment, ConflictMode, Host, HostFields, HostId, Hostname, Mac, RecordImport, Tag,
@@ -26,13 +27,13 @@ use thiserror::Error;
 
 use crate::memory::FILE_COPIES;
 use crate::{
-    Existing, LeftOut, Migrated, Program, ReservationCounts, WhyLeftOut, adguard, archive,
-    journals, pihole, text, zone_file,
+    Existing, Program, ReservationCounts, adguard, archive, journals, pihole, text, zone_file,
 };
 pub use format::ImportFormat;
-use format::{detect, json_or_csv};
+use format::detect;
 use notes::Origin;
 pub use notes::{Note, Notes};
+use wording::{invalid, mac_as_alias, rejected, skipped};
 
 /// How a file is read.
 #[derive(Copy, Clone, PartialEq, Eq, Debug, Default)]
@@ -147,6 +148,9 @@ pub struct Content {
     pub has_lifetimes: bool,
     /// Whether a host has a MAC address.
     pub has_macs: bool,
+    /// Whether it is the file of a DHCP server, with or without reservations. After [`Self::for_mode`], only if the
+    /// import is exact.
+    pub lists_macs: bool,
     /// Warnings about accepted lines.
     pub warnings: Notes,
     /// What the file contains.
@@ -247,7 +251,7 @@ impl Content {
             self.bytes.clear();
             self.warnings = Notes::default();
             self.absent = Absent::default();
-            self.has_macs = false;
+            (self.has_macs, self.lists_macs) = (false, false);
             self.summary.reservations = ReservationCounts::default();
         }
         self
@@ -391,6 +395,7 @@ impl Content {
                 .iter()
                 .any(|row| row.host.ttl.is_some() || row.host.expires.is_some()),
             has_macs: parsed.rows.iter().any(|row| row.host.mac.is_some()),
+            lists_macs: false,
             warnings: Notes {
                 shown: warnings.collect(),
                 total: parsed.warnings_total,
@@ -410,6 +415,7 @@ impl Content {
     /// The import is exact, and the file of another program has invalid entries that are not skipped: the import would delete
     /// their hosts and records.
     pub fn for_mode(mut self, mode: ConflictMode) -> Result<Self, ContentError> {
+        self.lists_macs &= mode.is_exact();
         let error = self.exact_error.take().filter(|_| mode.is_exact());
         error.map_or(Ok(self), Err)
     }
@@ -424,7 +430,7 @@ impl Content {
         let is_json_for_lines = self.has_macs && self.is_converted();
         match mode {
             ConflictMode::Replace if is_json_for_lines => ConflictMode::ReplaceLine,
-            ConflictMode::Exact if is_json_for_lines => ConflictMode::ExactLine,
+            ConflictMode::Exact if is_json_for_lines || self.lists_macs => ConflictMode::ExactLine,
             _ => mode,
         }
     }
@@ -434,7 +440,7 @@ impl Content {
     /// # Errors
     /// As [`Self::beside`].
     pub fn without_reservations(mut self) -> Result<Self, ContentError> {
-        self.has_macs = false;
+        (self.has_macs, self.lists_macs) = (false, false);
         self.beside(&[], ConflictMode::Skip)
     }
 
@@ -495,6 +501,7 @@ impl Content {
             ImportRoom::UNLIMITED,
         )?
         .only(self.take);
+        content.lists_macs = self.lists_macs;
         content.summary.format = self.summary.format;
         content.summary.detected = self.summary.detected;
         Ok(content)
@@ -509,57 +516,10 @@ impl Content {
     }
 }
 
-const HOST_TTL: &str =
-    "the TTLs of addresses are not imported: set one with `host update NAME --ttl SECONDS`";
-
-/// The warning for the first alias that looks like a MAC address: the file may be a table with a column of them.
-fn mac_as_alias(parsed: &Parsed) -> Option<Note> {
-    parsed.rows.iter().find_map(|row| {
-        let mut aliases = row.host.aliases.iter();
-        let alias = aliases.find(|it| Mac::parse(it.as_str()).is_ok())?;
-        let message = format!(
-            "`{alias}` becomes an alias, as does each MAC address in a hosts file: for reservations, import CSV with \
-             the columns ip, name and mac"
-        );
-        Some(Note::new(row.place, "WARNING", message))
-    })
-}
-
 /// Whether parsing stopped at the maximum of hosts, which also applies if invalid lines are skipped.
 fn has_too_many_hosts(errors: &ParseErrors) -> bool {
     let last = errors.shown.last();
     last.is_some_and(|last| matches!(last.fault, ParseFault::TooManyRows | ParseFault::NoRoom))
-}
-
-/// The error for a file with invalid lines.
-fn rejected(format: FileFormat, file: &[u8], errors: &ParseErrors) -> ContentError {
-    let is_binary = |error: &&ParseError| matches!(error.fault, ParseFault::Nul);
-    if let Some(first) = errors.shown.iter().find(is_binary) {
-        // In a binary file, line numbers mean little: one error is enough.
-        let first = Note::of_fault(first.place, &first.fault);
-        return invalid("it is not a text file".to_owned(), first.into());
-    }
-    ContentError::Invalid {
-        why: count_of(errors),
-        lines: errors.into(),
-        is_other_format: format == FileFormat::Hosts && json_or_csv(file).is_some(),
-    }
-}
-
-fn count_of(errors: &ParseErrors) -> String {
-    let rest = errors.unchecked_rest();
-    match errors.total {
-        1 => format!("1 line is not valid{rest}"),
-        total => format!("{total} lines are not valid{rest}"),
-    }
-}
-
-const fn invalid(why: String, lines: Notes) -> ContentError {
-    ContentError::Invalid {
-        why,
-        lines,
-        is_other_format: false,
-    }
 }
 
 /// A host as an object of JSON.
@@ -580,47 +540,6 @@ fn json_object(id: Option<HostId>, host: &HostFields, mac: Option<Mac>) -> serde
         keys.insert("mac".to_owned(), mac.to_string().into());
     }
     object
-}
-
-/// A record of another program that is not imported, or only in part.
-fn omitted(LeftOut { line, record, why }: &LeftOut, take: Take) -> Note {
-    let reason = match why {
-        WhyLeftOut::Invalid(fault) => fault.reason(),
-        WhyLeftOut::InvalidRecord(_) => "INVALID_RECORD",
-        WhyLeftOut::NotAlone(_) => "CNAME_CONFLICT",
-        WhyLeftOut::Disabled | WhyLeftOut::Ignores => "DISABLED",
-        WhyLeftOut::Exists | WhyLeftOut::OtherTarget | WhyLeftOut::ReverseOfHost => "EXISTS",
-        _ => "NOT_SUPPORTED",
-    };
-    let why = match take {
-        Take::Hosts => chain(why),
-        Take::Records | Take::All => why.beside_records(),
-    };
-    Note::new(Place::line(*line), reason, format!("`{record}`: {why}"))
-}
-
-/// Takes the invalid lines out of those that are left out.
-fn invalid_lines(migrated: &mut Migrated) -> Notes {
-    let is_invalid = |one: &mut LeftOut| one.why.is_invalid();
-    let lines: Vec<_> = migrated.left_out.extract_if(.., is_invalid).collect();
-    migrated.left_out_total -= lines.len();
-    let shown = lines
-        .iter()
-        .take(LISTED_MAX)
-        .map(|line| omitted(line, Take::Records));
-    Notes {
-        shown: shown.collect(),
-        total: lines.len(),
-    }
-}
-
-/// Rejects a file with invalid records, unless they are skipped.
-fn skipped(lines: Notes, options: Options) -> Result<Notes, ContentError> {
-    match (lines.total, options.invalid) {
-        (0, _) | (_, Invalid::Skip) => Ok(lines),
-        (1, Invalid::Reject) => Err(invalid("1 record is not valid".to_owned(), lines)),
-        (total, Invalid::Reject) => Err(invalid(format!("{total} records are not valid"), lines)),
-    }
 }
 
 #[cfg(test)]

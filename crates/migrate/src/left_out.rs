@@ -58,9 +58,7 @@ pub enum WhyLeftOut {
     #[error("the reservation is not imported, because {0}")]
     NotReserved(&'static str),
     /// It is a reservation with more than one MAC and one IPv4 address.
-    #[error(
-        "only one MAC and its IPv4 address can be imported: keep the entry in the DHCP server for {0}"
-    )]
+    #[error("it is imported only in part: keep the entry in the DHCP server for {0}")]
     PartlyReserved(String),
     /// It has no address.
     #[error("it has no address")]

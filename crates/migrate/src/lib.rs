@@ -105,6 +105,7 @@ fn read_part(
     options: Options,
     mut room: ImportRoom,
 ) -> Result<Migrated, (u32, ParseFault)> {
+    let mut lists_macs = true;
     let mut records = if program == Program::PiHole && archive::is_archive(file) {
         let members = archive::members(file, pihole::needs)?;
         if members.is_empty() {
@@ -127,13 +128,16 @@ fn read_part(
             text::check_config_size(file.len())?;
         }
         room = memory::after_text(room, &text)?;
+        lists_macs = program.lists_macs(&text);
         match program {
             Program::NamesFirst if options.from.is_some() => names_first::records(&text, true),
             _ => program.records(&text)?,
         }
     };
     records.room = Some(room);
-    records.finish(existing, options.take)
+    let mut migrated = records.finish(existing, options.take)?;
+    migrated.lists_macs = lists_macs;
+    Ok(migrated)
 }
 
 /// Rejects a file. The reason may quote it, so its length is limited, and it is printed on one line.

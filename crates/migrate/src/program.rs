@@ -112,6 +112,18 @@ impl Program {
         )
     }
 
+    /// Whether this text is of a kind that has the reservations of the program, if there are any.
+    pub(crate) fn lists_macs(self, text: &str) -> bool {
+        match self {
+            Self::OpenWrt | Self::OpnSense | Self::PfSense => true,
+            Self::Dnsmasq => !crate::leases::recognises(text),
+            Self::PiHole => pihole::recognises(text),
+            Self::MikroTik => text.contains("dhcp-server"),
+            Self::AdGuardHome => adguard::leases::is_file(text.as_bytes()),
+            _ => false,
+        }
+    }
+
     pub(crate) fn recognises(self, text: &str) -> bool {
         (self.format().recognises)(text)
     }

@@ -37,6 +37,8 @@ pub struct Migrated {
     pub left_out_total: usize,
     /// Whether it has a MAC for an address, which may be that of an existing host.
     pub(crate) has_macs: bool,
+    /// Whether its format has reservations, so that a host without a MAC has none.
+    pub(crate) lists_macs: bool,
     pub(crate) reservations: ReservationCounts,
     /// The first line that gives a host a TTL, which is not imported.
     pub(crate) host_ttl: Option<u32>,
@@ -464,6 +466,7 @@ impl Records {
             left_out: self.left_out,
             left_out_total: self.left_out_total,
             has_macs,
+            lists_macs: false,
             reservations: self.reservations.counts,
             host_ttl: self.host_ttl,
             has_aliases,

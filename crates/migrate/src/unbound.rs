@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeSet, HashMap};
 
+use hosts::Address;
 use hosts::limits::FILE_LINE_BYTES_MAX;
 use hosts_formats::ParseFault;
 
@@ -163,7 +164,7 @@ impl<'a> Reader<'a> {
                 self.clause = key;
                 return;
             }
-            _ if is_record(key) && (self.clause == "view" || self.is_tagged(value)) => {
+            _ if is_record(key) && (self.clause == "view" || self.is_tagged(key, value)) => {
                 WhyLeftOut::SomeClients
             }
             "local-zone-tag" => {
@@ -174,11 +175,12 @@ impl<'a> Reader<'a> {
             "access-control-tag-data" | "interface-tag-data" | "local-zone-override" => {
                 WhyLeftOut::SomeClients
             }
-            "local-data" if self.is_hidden(value) => {
+            "local-data" | "local-data-ptr" if self.is_hidden(key, value) => {
                 WhyLeftOut::Unused("the kind of its `local-zone` ignores local data")
             }
             "local-data" => return self.local_data(line, &text(), value),
             "local-data-ptr" => {
+                self.has_data = true;
                 let mut words = value.split_whitespace();
                 let address = words.next().unwrap_or_default();
                 // A time to live may precede the name.
@@ -216,19 +218,19 @@ impl<'a> Reader<'a> {
         kind
     }
 
-    /// Whether the closest zone of the name at the start of a value hides local data.
-    fn is_hidden(&self, value: &str) -> bool {
+    /// Whether the closest zone of an attribute's name hides local data.
+    fn is_hidden(&self, key: &str, value: &str) -> bool {
         self.is_second_pass
-            && zones_of(&first_name(value))
+            && zones_of(&owner(key, value))
                 .filter_map(|zone| self.zones.get(zone))
                 .last()
                 == Some(&true)
     }
 
-    /// Whether the name at the start of a value is in a zone with tags.
-    fn is_tagged(&self, value: &str) -> bool {
+    /// Whether an attribute's name is in a zone with tags.
+    fn is_tagged(&self, key: &str, value: &str) -> bool {
         !self.tagged.is_empty()
-            && zones_of(&first_name(value)).any(|zone| self.tagged.contains(zone))
+            && zones_of(&owner(key, value)).any(|zone| self.tagged.contains(zone))
     }
 
     /// Adds a record such as `nas.lan. 3600 IN A 10.0.0.5`.
@@ -267,6 +269,13 @@ impl<'a> Reader<'a> {
 fn first_name(value: &str) -> String {
     let name = value.split_whitespace().next().unwrap_or_default();
     name.trim_end_matches('.').to_ascii_lowercase()
+}
+
+/// The name that an attribute defines: for `local-data-ptr`, the reverse name of its address.
+fn owner(key: &str, value: &str) -> String {
+    let name = first_name(value);
+    let address = (key == "local-data-ptr").then(|| Address::parse(&name).ok());
+    address.flatten().map_or(name, Address::reverse_name)
 }
 
 /// The zones that may contain a name, from the root to the name itself.

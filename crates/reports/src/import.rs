@@ -119,11 +119,16 @@ pub struct FileContent {
     pub omitted: Vec<FileLine>,
     /// Number of all such records.
     pub omitted_total: usize,
-    /// The reservations of another program.
-    #[serde(skip)]
+    /// Number of reservations read from another program.
+    #[serde(serialize_with = "number_read")]
+    #[schema(value_type = usize)]
     pub reservations: ReservationCounts,
     /// Lines that only concern the machine of the file, such as `127.0.0.1 localhost`.
     pub skipped_local: usize,
+}
+
+fn number_read<S: Serializer>(counts: &ReservationCounts, to: S) -> Result<S::Ok, S::Error> {
+    counts.read.serialize(to)
 }
 
 /// The commit of an import, or the revision on which a dry run is based.
@@ -291,7 +296,7 @@ impl Imported {
     /// Whether the node warns of a host whose MAC address is not that of the file, even after the import.
     pub fn has_other_macs(&self) -> bool {
         let mut reasons = self.warnings.iter().map(|it| it.reason.as_str());
-        reasons.any(|it| matches!(it, Consequence::MAC_LEFT_OUT | "MAC_KEPT"))
+        reasons.any(|it| matches!(it, Consequence::MAC_LEFT_OUT | Consequence::MAC_KEPT))
     }
 
     /// Adds the warnings of the file, in front of those of the node.

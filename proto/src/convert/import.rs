@@ -71,6 +71,9 @@ pub struct ImportOptions {
     pub unchanged_since: Option<hosts::Revision>,
     /// Whether it has hosts, records or both.
     pub scope: ImportScope,
+    /// Whether an exact import of lines names all MAC addresses of its hosts, even if it has none. It is sent as the
+    /// mode `exact-line`, which earlier nodes reject.
+    pub lists_macs: bool,
 }
 
 /// Bytes of the file in one message, as in clients of the earlier server.
@@ -102,7 +105,7 @@ impl ImportOptions {
             first.format = Some(self.format.to_string());
             let mode = match (self.format, self.mode) {
                 (FileFormat::Json, ConflictMode::ReplaceLine) => "replace-line",
-                (FileFormat::Json, ConflictMode::ExactLine) => "exact-line",
+                (_, ConflictMode::ExactLine) if self.lists_macs => "exact-line",
                 (_, mode) => conflict_mode_name(mode),
             };
             first.conflict_mode = Some(mode.to_owned());
@@ -175,6 +178,7 @@ impl TryFrom<&v1::ImportHostsRequest> for ImportOptions {
             dry_run: *dry_run == Some(true),
             list_changes: *list_changes == Some(true),
             unchanged_since: if_unchanged_since.map(hosts::Revision::new),
+            lists_macs: conflict_mode.as_deref() == Some("exact-line"),
             scope: match scope.as_str() {
                 "" | "hosts" => ImportScope::Hosts,
                 "records" => ImportScope::Records,

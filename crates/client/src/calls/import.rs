@@ -82,6 +82,7 @@ impl Client {
             list_changes: changes_max > 0,
             unchanged_since: file.unchanged_since,
             scope: ImportScope::of(file.records.as_ref()),
+            lists_macs: file.mode == ConflictMode::ExactLine,
         };
         let records = file.records.map(|records| records.rows);
         let mut chunks = options.messages(file.bytes.into(), &records.unwrap_or_default());

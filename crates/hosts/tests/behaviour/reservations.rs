@@ -136,6 +136,9 @@ fn a_conflict_names_the_other_host() {
             );
         }
     }
+    let same = add(&mut world, reserved("10.0.0.3 a.lan", 1)).unwrap_err();
+    let other = "a.lan conflicts with the host of the same name at 10.0.0.1, which";
+    assert!(same.to_string().starts_with(other), "{same}");
     for line in [
         "fd00::1 c.lan",
         "!fd00::1 c.lan",

@@ -2,10 +2,8 @@
 
 use super::format::ImportFormat;
 use super::notes::{Note, Notes, Origin};
-use super::{
-    Content, ContentError, HOST_TTL, Options, Take, count_of, invalid, invalid_lines, json_object,
-    omitted, skipped,
-};
+use super::wording::{HOST_TTL, count_of, invalid, invalid_lines, omitted, skipped};
+use super::{Content, ContentError, Options, Take, json_object};
 use crate::{Existing, Program};
 use hosts::limits::{LISTED_MAX, TEXT_BYTES_MAX};
 use hosts::memory::ImportRoom;
@@ -121,7 +119,7 @@ impl Content {
             total: migrated.invalid().count(),
         };
         content.exact_error = skipped(invalid_entries, options).err();
-        content.has_macs = has_macs;
+        (content.has_macs, content.lists_macs) = (has_macs, migrated.lists_macs);
         let depends_on_hosts = migrated.has_aliases || may_repeat_hosts || has_macs;
         content.unresolved = depends_on_hosts.then_some((program, file, options));
         Ok(content)

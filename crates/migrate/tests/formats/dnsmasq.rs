@@ -23,7 +23,9 @@ fn names_are_those_that_dnsmasq_answers() {
             (
                 "domain=lan\ndhcp-host=02:00:00:00:00:05,nas,10.0.0.5,infinite",
                 &["10.0.0.5 nas.lan nas"],
-                &["2: dhcp-host=02:00:00:00:00:05,nas,10.0.0.5,infinite: only one MAC"],
+                &[
+                    "2: dhcp-host=02:00:00:00:00:05,nas,10.0.0.5,infinite: it is imported only in part",
+                ],
             ),
             (
                 "domain=lan\ndhcp-fqdn\ndhcp-host=2:0:0:0:0:5,nas.lan,10.0.0.5",

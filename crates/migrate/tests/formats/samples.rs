@@ -28,7 +28,7 @@ const SAMPLES: [(Program, &str, &[&str], &[&str]); 12] = [
         &[
             "8: server=9.9.9.9: a hosts file has only names and addresses",
             "9: server=/office.example/10.20.0.1: a hosts file has only names and addresses",
-            "19: dhcp-host=02:00:00:00:00:30,02:00:00:00:00:31,laptop,192.168.1.30,45m # docked …: only one MAC",
+            "19: dhcp-host=02:00:00:00:00:30,02:00:00:00:00:31,laptop,192.168.1.30,45m # docked …: it is imported only in part",
             "20: dhcp-host=id:01:02:03:04,set:media,tv,192.168.1.40,[fd00:1::40]: the reservation is not imported",
             "21: dhcp-host=02:00:00:00:00:50,set:guest: it has no name",
             "22: dhcp-host=02:00:00:00:00:51,ignore: it makes the DHCP server ignore a device",
@@ -72,7 +72,7 @@ const SAMPLES: [(Program, &str, &[&str], &[&str]); 12] = [
         &[
             "2: /apps.lan/192.168.1.10: only the name itself was imported",
             "2: server /office.example/10.20.0.1: a hosts file has only names and addresses",
-            "41: config host tv 192.168.1.40 02:00:00:00:00:40 02:00:00:00:00:41: only one MAC",
+            "41: config host tv 192.168.1.40 02:00:00:00:00:40 02:00:00:00:00:41: it is imported only in part",
             "47: config host 192.168.1.50 02:00:00:00:00:50: the reservation is not imported",
             "61: config srvhost _ipp._tcp.lan printer.lan: a hosts file has only names and addresses",
             "66: config mxhost lan nas.lan: a hosts file has only names and addresses",

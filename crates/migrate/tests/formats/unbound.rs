@@ -144,5 +144,13 @@ fn the_closest_zone_decides_whether_local_data_is_answered() {
             (usize::from(is_answered), !is_answered),
             "{zones}"
         );
+        let zones = zones.to_lowercase().replace("x.b.lan", "1.0.b.lan");
+        let zones = zones
+            .replace("b.lan", "0.10.lan")
+            .replace("lan", "in-addr.arpa");
+        let text = format!("local-data-ptr: '10.0.0.1 x.lan'\n{zones}");
+        let (_, left_out) = crate::read(Program::Unbound, text);
+        let is_listed = left_out.iter().any(|it| it.ends_with("ignores local data"));
+        assert_eq!(is_listed, !is_answered, "{zones}");
     }
 }

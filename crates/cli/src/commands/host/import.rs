@@ -68,7 +68,7 @@ pub(in crate::commands) async fn run(
     };
     content = content.for_mode(mode).map_err(refused)?;
     let mut old_member = None;
-    if content.has_macs {
+    if content.has_macs || content.lists_macs {
         match client.require_reservations().await {
             Err(old) if is_of_earlier_version(&old) && content.is_converted() => {
                 content = content.without_reservations().map_err(refused)?;

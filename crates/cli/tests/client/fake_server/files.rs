@@ -40,6 +40,7 @@ impl Service {
             dry_run,
             list_changes,
             scope: _,
+            lists_macs: _,
             unchanged_since: _,
         } = options.unwrap();
         let parsed = parse(format, &file, skipped).map_err(|e| invalid(&e))?;

@@ -60,6 +60,8 @@ pub(super) struct ReceivedImport {
     repeated: usize,
     /// Whether the file is the output of `host list`.
     is_list: bool,
+    /// See [`ImportOptions::lists_macs`].
+    lists_macs: bool,
     /// The warning that its MAC addresses are left out.
     without_macs: Option<String>,
     /// The permit to run an import on this node, held until the response and all jobs of the import have finished.
@@ -299,6 +301,7 @@ async fn receive(
         list_changes,
         unchanged_since,
         scope,
+        lists_macs,
     } = options;
     let left = room.after_rows(records.len());
     let records = match scope {
@@ -350,6 +353,7 @@ async fn receive(
         invalid,
         repeated,
         is_list,
+        lists_macs,
         without_macs,
         permit: Arc::new(permit),
     })
@@ -450,6 +454,7 @@ impl ReceivedImport {
     fn of_file(&self) -> OfFile {
         let (command, permit) = (Arc::clone(&self.command), Arc::clone(&self.permit));
         let (versions, is_list) = (Arc::clone(&self.versions), self.is_list);
+        let lists_macs = self.lists_macs;
         Box::new(move |before, after, found| {
             let _permit = permit;
             if let Command::ImportHosts { rows, mode, .. } = &*command {
@@ -461,7 +466,7 @@ impl ReceivedImport {
                     is_list,
                 };
                 file.add_to(found);
-                macs::add_unlisted(file, *mode, found);
+                macs::add_unlisted(file, *mode, lists_macs, found);
             }
         })
     }
@@ -511,7 +516,7 @@ impl ReceivedImport {
         // not displace these.
         let rank = |it: &v1::ImportLine| match it.reason.as_str() {
             Consequence::OUTDATED_ROW => 0,
-            Consequence::MAC_LEFT_OUT | macs::MAC_KEPT => 1,
+            Consequence::MAC_LEFT_OUT | Consequence::MAC_KEPT => 1,
             _ => 2,
         };
         hosts::sort::by_key(&mut warnings, |it| (rank(it), it.line));

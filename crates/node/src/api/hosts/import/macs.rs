@@ -5,7 +5,8 @@ use crate::api::call::Call;
 use crate::api::grpc_status;
 use crate::api::hosts::HostsApi;
 use hosts::{
-    ConflictMode, Consequences, FormatLevel, ImportRow, ImportedFile, Projection, Role, counted,
+    ConflictMode, Consequence, Consequences, FormatLevel, ImportRow, ImportedFile, Projection,
+    Role, counted,
 };
 use monitoring::cluster_status::usable_format;
 use raft_store::blocking::run_blocking;
@@ -66,11 +67,13 @@ fn leave_out(row: &mut ImportRow, hosts: &Projection) -> bool {
     (mac.is_some() || clears) && mac != host.and_then(|host| host.mac)
 }
 
-/// A host keeps a MAC address that the file of a DHCP server no longer has.
-pub(super) const MAC_KEPT: &str = "MAC_KEPT";
-
 /// Adds the warnings of an exact import about reservations that its file lacks.
-pub(super) fn add_unlisted(file: ImportedFile<'_>, mode: ConflictMode, found: &mut Consequences) {
+pub(super) fn add_unlisted(
+    file: ImportedFile<'_>,
+    mode: ConflictMode,
+    lists_macs: bool,
+    found: &mut Consequences,
+) {
     if !mode.is_exact() || file.rows.is_empty() {
         return;
     }
@@ -88,7 +91,8 @@ pub(super) fn add_unlisted(file: ImportedFile<'_>, mode: ConflictMode, found: &m
             );
             found.add("MAC_DELETED", host, message);
         }
-    } else if mode == ConflictMode::ExactLine {
+    }
+    if lists_macs {
         let hosts = file.rows.iter().filter(|row| row.host.mac.is_none());
         let hosts =
             hosts.filter_map(|row| file.after.owner(row.host.address()?, &row.host.hostname));
@@ -99,7 +103,7 @@ pub(super) fn add_unlisted(file: ImportedFile<'_>, mode: ConflictMode, found: &m
                      --clear-mac`",
                     host.hostname, host.id
                 );
-                found.add(MAC_KEPT, host, message);
+                found.add(Consequence::MAC_KEPT, host, message);
             }
         }
     }
