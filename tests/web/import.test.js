@@ -92,4 +92,10 @@ scenario('pasted lines are corrected and imported, and a backup points to the re
   await button(page, 'Import 1').click();
   await field(page, 'Search names').waitFor();
   assert.deepEqual((await hostsNamed('pasted.import.lan')).map((it) => [it.ip_address, ...it.aliases]), [['10.5.2.2', 'glued.lan']]);
+
+  await link(page, 'Import').click();
+  await field(page, 'Or paste lines').fill('dhcp-host=00:00:5e:00:53:40,cam.import.lan,10.5.2.40');
+  await button(page, 'Preview').click();
+  await sees(row(page, 'cam.import.lan'), 'MAC 00:00:5e:00:53:40');
+  await sees(page, '1 host, 1 reservation');
 });

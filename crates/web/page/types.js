@@ -86,7 +86,7 @@
  * @typedef {{ revision: number, format: string, processed: number, created: number, updated: number, deleted: number,
  *   skipped: number, records: Counts & { processed: number, skipped: number }, changes?: Difference[], invalid: FileLine[], invalid_total: number, omitted: FileLine[],
  *   omitted_total: number, left_out: FileLine[], left_out_total: number, warnings: FileLine[],
- *   warnings_total: number }} Imported
+ *   warnings_total: number, reservations: number }} Imported
  */
 
 export {};

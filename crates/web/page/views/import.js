@@ -84,6 +84,7 @@ export default function Import() {
   const isPasted = source?.name === PASTED;
   const changed = created + updated + deleted;
   const left = preview ? preview.invalid_total + preview.omitted_total : 0;
+  const reserved = preview?.reservations ? `, ${count(preview.reservations, 'reservation')}` : '';
   const invalid = (mode === 'exact' && preview?.invalid_total) || 0;
   return html`
     <section ...${dropping}>
@@ -106,7 +107,7 @@ export default function Import() {
         <div class="card">
           <div class="source">
             <span class="glyph"><${Icon} name="file" /></span>
-            <div><b>${source.name}</b><p>${preview ? `${FORMATS[preview.format] ?? preview.format}, ${amount(preview.processed, preview.records.processed)}` : count(source.bytes.size, 'byte')}</p></div>
+            <div><b>${source.name}</b><p>${preview ? `${FORMATS[preview.format] ?? preview.format}, ${amount(preview.processed, preview.records.processed)}${reserved}` : count(source.bytes.size, 'byte')}</p></div>
             <button class="small" disabled=${form.busy} onClick=${isPasted ? () => (setSource(undefined), setResult({})) : choose}>${isPasted ? 'Edit the text' : 'Choose another file'}</button>
             <div class="mode"><span>Existing names</span><${Segments} label="Existing names" options=${MODES} value=${mode} onChange=${(it) => form.busy || setMode(it)} /></div>
           </div>
@@ -183,7 +184,7 @@ function Preview({ preview, changed }) {
 }
 
 /** @param {Host} host */
-const aboutRow = (host) => [host.type, host.aliases.map((alias) => letters(host, alias)).join(', '), host.comment].filter(Boolean).join(' · ');
+const aboutRow = (host) => [host.type, host.aliases.map((alias) => letters(host, alias)).join(', '), host.mac && `MAC ${host.mac}`, host.comment].filter(Boolean).join(' · ');
 
 /** @param {string} result @param {FileLine[]} shown @param {number} total */
 const lines = (result, shown, total) => html`
