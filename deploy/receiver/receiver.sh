@@ -127,7 +127,7 @@ paths() { echo "$settings" | sed -nE "s@^($1)=\"?(/[A-Za-z0-9_./,*~-]*).*@\2@p" 
 # options PATH...: the options that concern DHCP, without the spaces that dnsmasq allows around their names.
 options() {
     texts "$@" |
-        sed -nE 's/^[[:space:]]*((conf-(file|dir)|dhcp-(range|host|leasefile)|read-ethers|domain)[a-z-]*)[[:space:]]*(=?)[[:space:]]*/\1\5/p'
+        sed -nE 's/^[[:space:]]*((conf-(file|dir)|dhcp-(range|host|leasefile)|read-ethers|domain|(except-|no-dhcp-|no-dhcpv4-)?interface)[a-z-]*)[[:space:]]*(=?)[[:space:]]*/\1\6/p'
 }
 
 # Sets $settings to the options of dnsmasq, and $sources to their paths. An included file can include others.
@@ -171,7 +171,7 @@ dhcp() (
     case $settings in *"dhcp-hostsfile=${reserved%/*}"*) [ ! -d ${reserved%/*} ] || echo reserves ;; esac
     ! is_unread "$pid_file" $sources || echo restart
     {
-        echo "$settings" | grep -E '^dhcp-(range|leasefile)='
+        echo "$settings" | grep -E '^(dhcp-(range|leasefile)|[a-z4-]*interface)='
         echo "$settings" | grep ^dhcp-host=
         texts $(paths 'dhcp-hostsfile|dhcp-hostsdir')
         case $settings in *read-ethers*) texts /etc/ethers ;; esac

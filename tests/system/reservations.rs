@@ -379,8 +379,16 @@ fn own_entries_are_deleted_without_a_gap_and_a_change_tells_which_win() {
     hall.run("/etc/init.d/dnsmasq restart");
     until_states(&attic, "hue.lan", json!(["written", "written"]));
 
+    // A node and a router read the interfaces in the same way.
+    attic.run("echo no-dhcp-interface=eth0 >>/etc/dnsmasq.conf; systemctl restart dnsmasq");
+    hall.run("echo ' no-dhcp-interface = eth0' >>/etc/dnsmasq.conf; /etc/init.d/dnsmasq restart");
+    until_states(&attic, "late.lan", json!(["unconfirmed", "unconfirmed"]));
+
     // No node is needed at the moment of the deletion.
-    let entry = format!("echo dhcp-host={},192.168.1.50 >>/etc/dnsmasq.conf", mac(4));
+    let entry = format!(
+        "sed -i /no-dhcp-interface/d /etc/dnsmasq.conf; echo dhcp-host={},192.168.1.50 >>/etc/dnsmasq.conf",
+        mac(4)
+    );
     attic.run(&format!("{entry}; systemctl restart dnsmasq"));
     hall.run(&format!("{entry}; /etc/init.d/dnsmasq restart"));
     until_states(&attic, "ap.lan", json!(["own", "own"]));

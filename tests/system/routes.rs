@@ -59,6 +59,15 @@ fn a_line_changes_only_the_answers_for_its_own_name() {
          99.0.0.10.in-addr.arpa PTR NOERROR nas.lan.; _ipp._tcp.lan PTR NOERROR p._ipp._tcp.lan.;\
          x.nas.lan A NXDOMAIN; x.work.lan A NXDOMAIN",
     );
+    // Neither a device nor the check of the node makes dnsmasq note that the target of a CNAME has no address.
+    machine.run("router-hosts record add shop.lan CNAME shop.example.net --wait=published");
+    answers(&machine, "shop.lan A NOERROR shop.example.net.");
+    let target = "dig +short @127.0.0.1 shop.example.net | grep -x 198.18.0.1";
+    machine.run(&format!(
+        "{target}; systemctl restart dnsmasq; dig +tcp @127.0.0.1 shop.lan; {target}
+        echo neg-ttl=60 >>/etc/dnsmasq.conf; systemctl restart dnsmasq
+        dig @127.0.0.1 shop.lan; router-hosts explain shop.lan | grep shop.example.net; {target}"
+    ));
     let aliases = machine.run(&format!("grep -v '^#' {SECOND_FILE}"));
     assert_eq!(aliases, "10.0.0.5 nas.lan files\n");
 

@@ -161,7 +161,7 @@ fn query<'a>(
         index,
         is_signed: asker.verified.is_some(),
         wanted,
-        is_loopback: asker.is_loopback,
+        asker,
         response: Response::to(&request, bytes_max, out),
     };
     let code = match is_sample {
@@ -182,7 +182,7 @@ struct Search<'a> {
     /// Clients of updates must see only the stored rows, which their prerequisites are checked against.
     is_signed: bool,
     wanted: u16,
-    is_loopback: bool,
+    asker: Asker,
     response: Response<'a>,
 }
 
@@ -234,13 +234,20 @@ impl<'a> Search<'a> {
             let node = self.node(target.as_str());
             let has_rows = node.as_ref().is_some_and(Node::has_records);
             let is_last = seen.len() + 1 == CNAMES_MAX && node.as_ref().is_some_and(Node::is_alias);
-            let zone = view.zones().answering(target.as_str(), self.is_loopback);
+            let zone = view
+                .zones()
+                .answering(target.as_str(), self.asker.is_loopback);
             // The zone `.` has no authority over the names of the Internet.
             let is_ours = has_rows || zone.is_some_and(|zone| !zone.is_root());
-            if is_loop || is_last || !is_ours {
-                return rcode::NOERROR;
+            let answers = self.response.answers();
+            step = match is_loop || is_last || !is_ours {
+                true => Step::Done(rcode::NOERROR),
+                false => self.step(target.as_str(), at, zone, node),
+            };
+            if self.response.answers() == answers {
+                let is_tcp = self.asker.transport == Transport::Tcp;
+                self.response.prevent_caching(at, is_tcp);
             }
-            step = self.step(target.as_str(), at, zone, node);
             seen.push(target);
         }
     }

@@ -2,6 +2,8 @@
 //!
 //! The parsers accept any text, and keep what they recognise.
 
+pub use leases::INTERFACE_OPTIONS;
+
 use hosts::Hostname;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::path::Path;
@@ -79,9 +81,9 @@ impl Settings {
         self.values(key).next().is_some()
     }
 
-    /// Whether dnsmasq serves DHCP. Otherwise it does not read its lease file.
+    /// Whether dnsmasq gives IPv4 addresses. Otherwise its lease file is left over.
     pub fn has_dhcp(&self) -> bool {
-        self.has("dhcp-range")
+        self.values("dhcp-range").any(leases::gives_addresses)
     }
 
     /// Whether dnsmasq reads this hosts file.

@@ -112,6 +112,15 @@ impl Question {
         Ok(Self { id, query, bytes })
     }
 
+    /// The same query with the flag CD, whose reply dnsmasq does not cache.
+    #[must_use]
+    pub fn uncached(mut self) -> Self {
+        if let Some(flags) = self.bytes.get_mut(3) {
+            *flags |= 0x10;
+        }
+        self
+    }
+
     /// The message, without the length that precedes it over TCP.
     pub fn bytes(&self) -> &[u8] {
         &self.bytes

@@ -19,8 +19,8 @@ pub(crate) struct Response<'a> {
     limit: usize,
     answers: u16,
     authorities: u16,
-    /// RA, or 0.
-    recursion: u16,
+    /// RA and CD.
+    flags: u16,
 }
 
 /// The owner of a record: `labels`, and then the name at an offset of the message.
@@ -67,6 +67,7 @@ const AUTHORITATIVE: u16 = 0x0400;
 const TRUNCATED: u16 = 0x0200;
 const RECURSION_DESIRED: u16 = 0x0100;
 const RECURSION_AVAILABLE: u16 = 0x0080;
+const CHECKING_DISABLED: u16 = 0x0010;
 /// The opcode and RD. An authoritative server clears CD (RFC 4035, section 3.1.6).
 const COPIED: u16 = 0x7900;
 
@@ -93,13 +94,18 @@ impl<'a> Response<'a> {
             limit: HEADER_BYTES,
             answers: 0,
             authorities: 0,
-            recursion: 0,
+            flags: 0,
         }
     }
 
     /// The bytes so far.
     pub(crate) fn len(&self) -> usize {
         self.out.len()
+    }
+
+    /// The number of answers so far.
+    pub(crate) const fn answers(&self) -> u16 {
+        self.answers
     }
 
     /// Adds a record to the answer section, and returns the offset of its data.
@@ -120,13 +126,30 @@ impl<'a> Response<'a> {
     /// Copies RD to RA. dnsmasq logs a warning about an upstream server without RA, and Pi-hole shows the warning.
     pub(crate) const fn offer_recursion(&mut self) {
         if self.header.flags & RECURSION_DESIRED != 0 {
-            self.recursion = RECURSION_AVAILABLE;
+            self.flags |= RECURSION_AVAILABLE;
+        }
+    }
+
+    /// Keeps a forwarder from caching a response that ends without data, at the CNAME whose target is at `target_at`.
+    ///
+    /// dnsmasq would note that the *target* has no data, and tell that to all devices, also for a name on the Internet.
+    /// Over UDP, it caches no response with CD. Over TCP, it ignores that flag, and gives the note the TTL of the CNAME.
+    pub(crate) fn prevent_caching(&mut self, target_at: usize, is_tcp: bool) {
+        if self.header.flags & RECURSION_DESIRED == 0 || self.is_too_long() {
+            return;
+        }
+        self.flags |= CHECKING_DISABLED;
+        if is_tcp
+            && self.authorities == 0
+            && let Some(ttl) = self.out.get_mut(target_at - 6..target_at - 2)
+        {
+            ttl.fill(0);
         }
     }
 
     /// Completes an authoritative response. If it is too long, it has no records and the flag TC.
     pub(crate) fn authoritative(mut self, rcode: u16) {
-        let mut flags = AUTHORITATIVE | self.recursion;
+        let mut flags = AUTHORITATIVE | self.flags;
         if self.is_too_long() {
             self.out.truncate(self.records_at);
             (self.answers, self.authorities) = (0, 0);

@@ -3,19 +3,24 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
 
+use hosts::Hostname;
+
 use crate::file::Mac;
 use crate::route::direct_prefix;
 
 /// The settings of one DHCP server. The default has no network and no entry.
 #[derive(Clone, Default, Debug)]
 pub struct DhcpSettings<'a> {
-    /// The first address and the mask of each.
-    networks: BTreeSet<(u32, u32)>,
+    /// The first address and the mask of each, with the option that may keep a device from being served there.
+    networks: BTreeMap<(u32, u32), Option<&'a str>>,
     lease_file: Option<&'a str>,
     entries: Vec<&'a str>,
     /// The first entry with each pattern, and with each address.
     by_mac: BTreeMap<Pattern, &'a str>,
     by_address: BTreeMap<Ipv4Addr, &'a str>,
+    /// Among the entries without a MAC that decide an address: the first with each name, and the first with a client id.
+    by_name: BTreeMap<String, &'a str>,
+    of_client_id: Option<&'a str>,
     /// The places of the wildcards in the patterns, the fewest first.
     wildcards: BTreeSet<(usize, [bool; 6])>,
 }
@@ -24,14 +29,26 @@ pub struct DhcpSettings<'a> {
 type Pattern = [Option<u8>; 6];
 
 impl<'a> DhcpSettings<'a> {
-    /// `text` has the options `dhcp-range`, `dhcp-leasefile` and `dhcp-host`, and then the lines of other files with
-    /// reservations. `routes` is `/proc/net/route`, for the ranges without a mask.
+    /// `text` has the options `dhcp-range`, `dhcp-leasefile`, `dhcp-host` and [`INTERFACE_OPTIONS`], and then the lines of
+    /// other files with reservations. `routes` is `/proc/net/route`, for the interface and the mask of a range.
     pub fn parse(text: &'a str, routes: &str) -> Self {
         let mut all = Self::default();
         let lines = text.lines().filter_map(|it| it.split('#').next());
-        for line in lines.map(str::trim).filter(|it| !it.is_empty()) {
+        let lines = lines.map(str::trim).filter(|it| !it.is_empty());
+        let is_of_interfaces = |line: &&str| INTERFACE_OPTIONS.contains(&key(line));
+        let (of_interfaces, lines): (Vec<_>, Vec<_>) = lines.partition(is_of_interfaces);
+        let mut last = None;
+        for line in lines {
             match line.split_once('=') {
-                Some(("dhcp-range", range)) => all.networks.extend(network(range, routes)),
+                Some(("dhcp-range", range)) => {
+                    last = network(range, routes);
+                    if let Some(network) = last {
+                        let condition = condition(line, network.0, routes, &of_interfaces);
+                        let first = all.networks.entry(network).or_insert(condition);
+                        *first = condition.and(*first);
+                    }
+                }
+                Some((CONDITION, option)) => all.networks.extend(last.map(|it| (it, Some(option)))),
                 Some(("dhcp-leasefile", path)) => all.lease_file = Some(path),
                 _ => all.add(line),
             }
@@ -50,13 +67,30 @@ impl<'a> DhcpSettings<'a> {
         if let Some(address) = fields(entry).find_map(|it| it.parse().ok()) {
             self.by_address.entry(address).or_insert(entry);
         }
+        let decides = |it: &str| it == "ignore" || it.parse::<Ipv4Addr>().is_ok();
+        if fields(entry).any(decides) && !fields(entry).any(|it| pattern(it).is_some()) {
+            let is_time = |it: &str| {
+                let number = it.strip_suffix(['s', 'm', 'h', 'd', 'w']).unwrap_or(it);
+                it == "infinite" || number.parse::<u32>().is_ok()
+            };
+            for field in fields(entry).filter(|it| !decides(it) && !is_time(it)) {
+                if field.starts_with("id:") && field != "id:*" {
+                    self.of_client_id.get_or_insert(entry);
+                }
+                let label = field.split('.').next().unwrap_or_default();
+                self.by_name
+                    .entry(label.to_ascii_lowercase())
+                    .or_insert(entry);
+            }
+        }
     }
 
     /// The text for another node, which needs no routes to parse it. It ends before [`TEXT_BYTES_MAX`].
     pub fn text(&self) -> String {
-        let ranges = self.networks.iter().map(|&(first, mask)| {
+        let ranges = self.networks.iter().map(|(&(first, mask), condition)| {
             let [first, mask] = [first, mask].map(Ipv4Addr::from_bits);
-            format!("dhcp-range={first},static,{mask}\n")
+            let condition = condition.map(|it| format!("{CONDITION}={it}\n"));
+            format!("dhcp-range={first},static,{mask}\n") + &condition.unwrap_or_default()
         });
         let file = self.lease_file.map(|it| format!("dhcp-leasefile={it}\n"));
         let entries = self.entries.iter().map(|it| format!("{it}\n"));
@@ -78,12 +112,27 @@ impl<'a> DhcpSettings<'a> {
         let is_edge = |&(first, mask): &(u32, u32)| {
             !mask > 1 && [first, first | !mask].contains(&address.to_bits())
         };
-        address.is_loopback() || self.networks.iter().any(is_edge)
+        address.is_loopback() || self.networks.keys().any(is_edge)
     }
 
     pub(crate) fn is_outside(&self, address: Ipv4Addr) -> bool {
-        let has = |&(first, mask): &(u32, u32)| address.to_bits() & mask == first;
-        self.serves() && !self.networks.iter().any(has)
+        self.serves() && self.conditions(address).next().is_none()
+    }
+
+    /// One for each network that has `address`.
+    fn conditions(&self, address: Ipv4Addr) -> impl Iterator<Item = Option<&'a str>> {
+        let networks = self.networks.iter();
+        let networks =
+            networks.filter(move |((first, mask), _)| address.to_bits() & mask == *first);
+        networks.map(|(_, condition)| *condition)
+    }
+
+    /// The option that can keep `address` from `mac`, depending on a tag, an interface or the client id of the device.
+    pub(crate) fn doubt(&self, mac: Mac, address: Ipv4Addr) -> Option<&'a str> {
+        let own = self.same_entry(mac, address);
+        let tagged = own.filter(|it| fields(it).any(|it| it.starts_with("tag:")));
+        let of_network = self.conditions(address).min().flatten();
+        of_network.or(tagged).or(self.of_client_id)
     }
 
     pub(crate) const fn lease_file(&self) -> Option<&'a str> {
@@ -99,14 +148,18 @@ impl<'a> DhcpSettings<'a> {
         })
     }
 
-    /// The entry that dnsmasq takes for `mac`, or else that with `address`.
-    pub(crate) fn entry(&self, mac: Mac, address: Ipv4Addr) -> Option<&'a str> {
+    /// The entry that dnsmasq takes for `mac`, or else that with `address`, or that for a device with the name of `host`.
+    pub(crate) fn entry(&self, mac: Mac, address: Ipv4Addr, host: &Hostname) -> Option<&'a str> {
         let of_mac = self.wildcards.iter().find_map(|(_, places)| {
             let mut bytes = mac.0.into_iter();
             let pattern = places.map(|is_any| bytes.next().filter(|_| !is_any));
             self.by_mac.get(&pattern)
         });
-        of_mac.or(self.by_address.get(&address)).copied()
+        let of_name = || self.by_name.get(host.as_str().split('.').next()?);
+        of_mac
+            .or(self.by_address.get(&address))
+            .or_else(of_name)
+            .copied()
     }
 }
 
@@ -142,6 +195,53 @@ fn pattern(field: &str) -> Option<Pattern> {
     Some(bytes.map(|byte| parts.next().filter(|it| *it != "*").map(|_| byte)))
 }
 
+/// Whether this value of `dhcp-range` gives IPv4 addresses: a range for IPv6 or for a proxy does not.
+pub fn gives_addresses(range: &str) -> bool {
+    network(range, "").is_some()
+}
+
+fn key(line: &str) -> &str {
+    line.split_once('=').unwrap_or_default().0
+}
+
+/// The option that limits the `range` of `network` to some devices, or keeps DHCP from the interfaces of that network.
+fn condition<'a>(
+    range: &'a str,
+    network: u32,
+    routes: &str,
+    options: &[&'a str],
+) -> Option<&'a str> {
+    let values = |line: &'a str| fields(line.split_once('=').unwrap_or_default().1);
+    let routes = routes
+        .lines()
+        .filter(|it| direct_prefix(it, network.into()).is_some());
+    let interfaces = Vec::from_iter(routes.filter_map(|it| it.split_ascii_whitespace().next()));
+    // dnsmasq sets these tags itself.
+    let is_set = |tag| tag == "known" || interfaces.contains(&tag);
+    if !values(range)
+        .filter_map(|it| it.strip_prefix("tag:"))
+        .all(is_set)
+    {
+        return Some(range);
+    }
+    let exclusion = |interface: &&str| {
+        let matches = |it: &str| {
+            it.strip_suffix('*')
+                .map_or(it == *interface, |it| interface.starts_with(it))
+        };
+        let has_it = |line: &&'a str| values(line).any(matches);
+        let of = |is_list| {
+            options
+                .iter()
+                .copied()
+                .filter(move |it| (key(it) == "interface") == is_list)
+        };
+        let unlisted = of(true).next().filter(|_| !of(true).any(|it| has_it(&it)));
+        of(false).find(has_it).or(unlisted)
+    };
+    interfaces.iter().map(exclusion).min().flatten()
+}
+
 /// Without a mask, dnsmasq takes that of the interface, and for a relayed network that of the class.
 fn network(range: &str, routes: &str) -> Option<(u32, u32)> {
     let mut addresses = fields(range).filter_map(|it| it.parse::<Ipv4Addr>().ok());
@@ -152,6 +252,17 @@ fn network(range: &str, routes: &str) -> Option<(u32, u32)> {
     let mask = written.unwrap_or(u32::MAX << (32 - routed.max().unwrap_or(of_class)));
     (!fields(range).any(|it| it == "proxy")).then_some((start.to_bits() & mask, mask))
 }
+
+/// The options that choose the interfaces for DHCP.
+pub const INTERFACE_OPTIONS: [&str; 4] = [
+    "interface",
+    "except-interface",
+    "no-dhcp-interface",
+    "no-dhcpv4-interface",
+];
+
+/// In [`DhcpSettings::text`], the key of the option that limits the range before it.
+const CONDITION: &str = "limited-by";
 
 const OPTION: &str = "dhcp-host=";
 

@@ -31,7 +31,7 @@ mod time;
 mod warnings;
 
 pub use containers::{ANSWER_BYTES_MAX, Containers, InvalidAnswer, parse_containers};
-pub use dhcp_settings::{DhcpSettings, quoted};
+pub use dhcp_settings::{DhcpSettings, INTERFACE_OPTIONS, gives_addresses, quoted};
 pub use dnsmasq::DnsmasqLine;
 pub use file::{
     End, FILE_BYTES_MAX, FileLease, InvalidFile, JournalEntry, LeaseFile, Mac, Source, parse,

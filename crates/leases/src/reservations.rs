@@ -4,8 +4,8 @@
 
 use std::net::Ipv4Addr;
 
-use hosts::Projection;
 use hosts::failover::Site;
+use hosts::{Hostname, Projection};
 
 use crate::dhcp_settings::{DhcpSettings, may_be_repeated, quoted};
 use crate::file::Mac;
@@ -32,7 +32,7 @@ pub enum Outcome<'a> {
     Written,
     /// It gives the address through this entry of its own.
     Own(&'a str),
-    /// Left out: a line would take the MAC from this entry, or be skipped for its address.
+    /// Left out: a line would take the device from this entry, or be skipped for its address.
     Overridden(&'a str),
     /// It has leased the address to another device. It gets the line, so that it renews that lease no more.
     Leased(&'a Grant),
@@ -45,8 +45,8 @@ pub enum Outcome<'a> {
 }
 
 impl<'a> Server<'a> {
-    /// The outcome of a reservation here.
-    pub fn outcome(&self, mac: Mac, address: Ipv4Addr) -> Outcome<'a> {
+    /// The outcome of the reservation of `host` here.
+    pub fn outcome(&self, mac: Mac, address: Ipv4Addr, host: &Hostname) -> Outcome<'a> {
         if self.settings.is_of_no_device(address) {
             return Outcome::NoDevice;
         }
@@ -54,7 +54,7 @@ impl<'a> Server<'a> {
             return Outcome::OtherNetwork;
         }
         let same = self.settings.same_entry(mac, address);
-        if let (None, Some(entry)) = (same, self.settings.entry(mac, address)) {
+        if let (None, Some(entry)) = (same, self.settings.entry(mac, address, host)) {
             return Outcome::Overridden(entry);
         }
         let grants = self.leases.grants_of(address).iter();
@@ -72,6 +72,13 @@ impl<'a> Server<'a> {
         }
     }
 
+    /// The option that may defeat a reservation, in a way that no file shows. A lease for the address ends the doubt.
+    pub fn doubt(&self, mac: Mac, address: Ipv4Addr) -> Option<&'a str> {
+        let confirms = |it: &Grant| it.mac == mac && *it.node == *self.name && !it.remembered;
+        let is_confirmed = self.leases.grants_of(address).iter().any(confirms);
+        self.settings.doubt(mac, address).filter(|_| !is_confirmed)
+    }
+
     /// How to free the address of `grant`.
     pub fn remedy(&self, grant: &Grant) -> String {
         let file = self.settings.lease_file();
@@ -86,12 +93,12 @@ impl<'a> Server<'a> {
         };
         for (mac, address, host) in hosts.reservations(self.site) {
             let (mac, name) = (Mac(mac.octets()), &host.hostname);
-            let outcome = self.outcome(mac, address);
+            let outcome = self.outcome(mac, address, name);
             let label = name.as_str().split('.').next().unwrap_or_default();
             // A repeated entry takes over at the moment at which the user deletes the first.
             let loses_nothing = match self.settings.same_entry(mac, address) {
                 Some(entry) => may_be_repeated(entry, label),
-                None => self.settings.entry(mac, address).is_none(),
+                None => self.settings.entry(mac, address, name).is_none(),
             };
             if loses_nothing && !matches!(outcome, Outcome::HeldBack(_) | Outcome::NoDevice) {
                 all.text += &format!("{mac},{address}\n");

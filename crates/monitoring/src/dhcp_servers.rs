@@ -20,7 +20,7 @@ pub struct DhcpServer {
     is_router: bool,
     /// Whether the report is current.
     answers: bool,
-    /// Whether it is known to serve DHCP; `None` if it has never reported.
+    /// Whether a running server has a lease file there; a router tells only by its settings. `None` if it has never reported.
     has_leases: Option<bool>,
     file: Option<ReservationFile>,
 }
@@ -39,7 +39,7 @@ impl StatusCollector {
                 addresses: vec![row.address.ip()],
                 is_router: true,
                 answers: copy.revision > 0 && copy.fault() == Fault::None,
-                has_leases: (copy.revision > 0 || !row.kind.is_copy()).then_some(copy.leases > 0),
+                has_leases: (copy.revision > 0 || !row.kind.is_copy()).then_some(false),
                 file: copy.reservations,
             }
         });
@@ -48,6 +48,7 @@ impl StatusCollector {
             let earlier = || view.others.get(&now.id)?.status.as_ref();
             let last = Some(now).filter(|it| it.reachable).or_else(earlier);
             let sources = last.iter().flat_map(|it| &it.leases);
+            let sources = sources.filter(|it| !it.is_left_over);
             let mut sources = sources.flat_map(|it| &it.sources);
             let own = now.address.parse().map(|it: SocketAddr| it.ip());
             let virtuals = now

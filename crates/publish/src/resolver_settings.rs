@@ -7,6 +7,7 @@ mod served;
 
 pub use served::served;
 
+use std::collections::BTreeSet;
 use std::fs::{self, File};
 use std::io::{self, ErrorKind, Read as _};
 use std::mem;
@@ -176,6 +177,7 @@ pub fn would_read(settings: &Settings, file: &Path) -> bool {
 /// The options of a dnsmasq that concern reservations, and the lines of its files with them, apart from the directory `ours`.
 pub fn dhcp_text(settings: &Settings, ours: Option<&Path>) -> String {
     let options = ["dhcp-range", "dhcp-leasefile", "dhcp-host"].into_iter();
+    let options = options.chain(dns::dnsmasq::INTERFACE_OPTIONS);
     let options = options.flat_map(|key| settings.values(key).map(move |it| [key, "=", it, "\n"]));
     let mut all = String::from_iter(options.flatten());
     let named = settings.values("dhcp-hostsfile");
@@ -204,7 +206,10 @@ pub fn dhcp_text(settings: &Settings, ours: Option<&Path>) -> String {
 
 /// Whether settings have changed since dnsmasq or Pi-hole wrote its process id: SIGHUP reads no options. The files that
 /// OpenWrt and Pi-hole generate do not count, because these restart dnsmasq if they change one.
-pub fn needs_restart(found: &ResolverSettings) -> bool {
+///
+/// `listed` has the files of the directories as dnsmasq has read them. The time of a directory alone does not tell of a
+/// deleted file, because the swap file of an editor changes it, too.
+pub fn needs_restart(found: &ResolverSettings, listed: &mut Option<BTreeSet<PathBuf>>) -> bool {
     let modified = |path: &Path| fs::metadata(path).and_then(|it| it.modified()).ok();
     let named = found.settings.values("pid-file").map(PathBuf::from);
     let of_service = fs::read_dir("/var/run/dnsmasq")
@@ -222,15 +227,17 @@ pub fn needs_restart(found: &ResolverSettings) -> bool {
         let entries = fs::read_dir(directory).into_iter().flatten().flatten();
         let entries =
             entries.filter(move |it| is_included(&it.file_name().to_string_lossy(), &filters));
-        // The directory tells of a deleted file.
-        let files = entries.take(SETTINGS_FILES_MAX).map(|it| it.path());
-        files.chain([directory.to_owned()])
+        entries.take(SETTINGS_FILES_MAX).map(|it| it.path())
     });
+    let included = BTreeSet::from_iter(included);
+    let is_later = |path: &Path| modified(path) > Some(started);
+    listed.take_if(|_| !directories(&found.settings).any(|(it, _)| is_later(it)));
+    if *listed.get_or_insert_with(|| included.clone()) != included {
+        return true;
+    }
     let files = found.settings.values("conf-file").map(PathBuf::from);
     let files = files.filter(|it| !it.starts_with(OPENWRT) && it != Path::new(PIHOLE));
-    files
-        .chain(included)
-        .any(|it| modified(&it) > Some(started))
+    files.chain(included).any(|it| is_later(&it))
 }
 
 /// The file in which dnsmasq looks for upstream servers by default.

@@ -22,7 +22,7 @@ pub struct ReservationState {
 pub struct ReservationServer {
     /// The name of the node or the router.
     pub name: String,
-    /// `written`, `own`, `pending`, `overridden`, `held_back`, `other_network`, `needs_restart`, `failed`, `not_connected` or `unknown`.
+    /// `written`, `own`, `pending`, `overridden`, `held_back`, `other_network`, `needs_restart`, `failed`, `not_connected`, `unconfirmed` or `unknown`.
     pub state: String,
     /// The same for people.
     pub detail: String,

@@ -255,7 +255,8 @@ impl Keeper<'_> {
                 (offer, report(&server, all))
             };
             let (offer, mut file) = run_blocking(handles.work, find).await?;
-            (file.is_unread, file.needs_restart) = (!state.reserves, state.needs_restart);
+            file.is_unread = !state.reserves || file.settings.is_empty();
+            file.needs_restart = state.needs_restart;
             let refusal = match state.reserves {
                 true => offer.deliver(session, &state.sums, last).await?,
                 false => None,

@@ -77,6 +77,8 @@ struct State {
     has_networks: bool,
     /// Whether a member has answered since the start.
     has_answer: bool,
+    /// Whether the kernel has shown that no program is at the port of DHCP.
+    is_port_closed: bool,
     /// The routers whose lists this node sends with its own, as long as it looks after them.
     routers: Vec<Weak<str>>,
 }
@@ -107,6 +109,7 @@ impl Leases {
             ip: None,
             has_networks: false,
             has_answer: false,
+            is_port_closed: false,
             routers: Vec::new(),
         };
         Self {
@@ -142,6 +145,7 @@ impl Leases {
         self.find_networks().await?;
         tokio::try_join!(
             self.follow_networks(),
+            self.follow_dhcp_port(),
             self.watch_files(),
             self.poll_containers(),
             self.exchange(),

@@ -11,11 +11,12 @@ use publish::resolver_settings::{ResolverSettings, dhcp_text, needs_restart, rea
 use publish::{Files, Published, Work, reservation_file};
 use raft_store::Applied;
 use raft_store::blocking::run_blocking;
+use std::collections::BTreeSet;
 use std::mem::replace;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::sync::{Notify, watch};
+use tokio::sync::{Mutex, Notify, watch};
 use tokio::time::sleep;
 
 /// The task.
@@ -61,13 +62,16 @@ impl ReservationWriter {
         _ = self.second_file.wait_for(Option::is_some).await;
         // An earlier process may have ended between its write and the hooks.
         let mut is_first = self.directory.is_some();
+        let listed = Arc::new(Mutex::new(None));
         loop {
             let hosts = Arc::clone(&self.applied.borrow_and_update().projection);
             let found = self.settings.borrow_and_update().clone();
             let leases = Arc::clone(&self.leases.borrow_and_update());
             let has_dhcp = found.as_ref().is_some_and(|it| it.settings.has_dhcp());
             let (is_ahead, writer) = (self.published.borrow().ahead, self.clone());
-            let update = move || writer.update(&hosts, found.as_deref(), &leases, is_ahead);
+            let mut listed = Arc::clone(&listed).lock_owned().await;
+            let update =
+                move || writer.update(&hosts, found.as_deref(), &leases, is_ahead, &mut listed);
             if self.directory.is_none() && !has_dhcp {
                 self.status.send_replace(None);
             } else if let Some((is_written, now)) = run_blocking(self.work, update).await? {
@@ -98,6 +102,7 @@ impl ReservationWriter {
         found: Option<&ResolverSettings>,
         leases: &Names,
         is_ahead: bool,
+        listed: &mut Option<BTreeSet<PathBuf>>,
     ) -> Option<(bool, ReservationFile)> {
         let (directory, revision) = (self.directory.as_deref(), hosts.revision().get());
         let exists = |it| matches!(self.files.mark(&reservation_file::path(it)), Ok(Some(_)));
@@ -123,7 +128,7 @@ impl ReservationWriter {
         let is_written = written == Ok(true);
         let state = ReservationFile {
             is_unread: !directory.is_some_and(is_read),
-            needs_restart: found.is_some_and(needs_restart),
+            needs_restart: found.is_some_and(|it| needs_restart(it, listed)),
             ..report(&server, all)
         };
         Some((is_written, with_result(state, revision, written.err())))

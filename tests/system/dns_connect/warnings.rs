@@ -129,17 +129,16 @@ fn a_problem_that_no_step_ends_is_named() {
 }
 
 #[test]
-fn the_lease_file_of_a_dhcp_server_that_is_off_fails_no_path() {
+fn the_lease_file_of_a_dhcp_server_that_is_off_gives_names_and_is_no_server() {
     let machine = connected("");
     machine.run("mkdir -p /var/lib/misc; echo '0 02:00:00:00:00:01 10.0.0.120 pixel *' >/var/lib/misc/dnsmasq.leases");
     machine.until("router-hosts lease list | grep pixel.lan");
     // A failing sample would leave the state `checking` after this change.
     machine.run("router-hosts host add nas.lan 10.0.0.7 --wait=answering");
     until_quiet(&machine);
-    has(
-        &machine.run("router-hosts explain pixel.lan"),
-        &["no longer serves DHCP"],
-    );
+    machine.until("dig +short @127.0.0.1 pixel.lan | grep -x 10.0.0.120");
+    machine.run("router-hosts host update nas.lan --mac 00:00:5e:00:53:01");
+    machine.until("router-hosts host get nas.lan -f table | grep 'no DHCP server gets it'");
 }
 
 #[test]

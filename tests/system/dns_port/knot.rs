@@ -79,10 +79,18 @@ fn generated_queries_get_the_responses_of_knot() {
     }
     let mut counts = BTreeMap::<String, usize>::new();
     for _ in 0..queries {
-        let (query, is_tcp) = (query(&mut rng, &origins, &rows), rng.below(20) == 0);
+        let (mut query, is_tcp) = (query(&mut rng, &origins, &rows), rng.below(20) == 0);
+        // Over TCP, RD can change the TTL of a CNAME.
+        query.metadata.recursion_desired &= !is_tcp;
         let [ours, mut knots] = [node, knot.address].map(|it| Response::of(it, &query, is_tcp));
         // In an authoritative response to loopback, a node copies RD to RA.
         knots.flags[3] = knots.flags[0] && knots.flags[2];
+        // With RD, a node keeps a forwarder from caching a chain that ends without data.
+        let is_open = !ours.chain.is_empty()
+            && ours.answers.len() == ours.chain.len()
+            && ![RecordType::CNAME, RecordType::ANY].contains(&query.queries[0].query_type());
+        assert_eq!(ours.flags[4], is_open && ours.flags[2], "{query:?}");
+        knots.flags[4] = ours.flags[4];
         let outcome = match Difference::between(&query, &ours, &knots) {
             _ if ours == knots => format!(
                 "equal, {:?}, {} answers",
@@ -91,7 +99,9 @@ fn generated_queries_get_the_responses_of_knot() {
             ),
             Some(difference) => format!("{difference:?}"),
             // A node does not compress the target of a CNAME record, and so may truncate a few bytes earlier.
-            None if !knots.chain.is_empty() && Response::of(node, &query, true) == knots => {
+            None if !knots.chain.is_empty()
+                && is_whole_over_tcp(node, query.clone(), knot.address) =>
+            {
                 "TruncatedEarlier".to_owned()
             }
             None => panic!("{query:?}\nours: {ours:#?}\nKnot: {knots:#?}"),
@@ -103,6 +113,12 @@ fn generated_queries_get_the_responses_of_knot() {
         .iter()
         .filter(|(outcome, _)| outcome.starts_with("equal"));
     assert!(equal.map(|(_, count)| count).sum::<usize>() > queries * 3 / 4);
+}
+
+/// Whether both servers give the same response to `query` without RD, the node over TCP.
+fn is_whole_over_tcp(node: SocketAddr, mut query: Message, knot: SocketAddr) -> bool {
+    query.metadata.recursion_desired = false;
+    Response::of(node, &query, true) == Response::of(knot, &query, false)
 }
 
 /// What is compared. The additional section is not: Knot adds the addresses of MX and SRV targets, and a node does not.

@@ -25,7 +25,10 @@ fn at(house: &House, node: usize, entries: &str) -> (String, bool, Reservations)
         settings: DhcpSettings::parse(&text, ""),
         leases: &leases,
     };
-    let outcome = format!("{:?}", server.outcome(NAS, ip(20)));
+    let outcome = format!(
+        "{:?}",
+        server.outcome(NAS, ip(20), &"nas.lan".parse().unwrap())
+    );
     let all = server.reservations(&house.records);
     let word = outcome.split('(').next().unwrap().to_owned();
     (word, all.text.ends_with(LINE), all)
@@ -57,12 +60,46 @@ fn own_entries_are_matched_as_dnsmasq_does_and_repeated_if_that_loses_nothing() 
         ("dhcp-host=02:00:00:*:*:*,set:kids", overridden),
         ("dhcp-host=id:01:02:00:00:00:00:01,10.0.0.87", overridden),
         ("dhcp-host=radio,10.0.0.20", overridden),
+        ("dhcp-host=NAS,10.0.0.61", overridden),
+        ("dhcp-host=2:0:0:0:0:2,nas,10.0.0.61", ("Written", true)),
     ] {
         assert_at(&house(), ATTIC, entries, expected);
     }
     let entries = "dhcp-host=2:*:*:*:*:*,set:a\ndhcp-host=2:0:0:0:0:*,set:b";
     let words = "`2:0:0:0:0:*,set:b` instead of 02:00:00:00:00:01,10.0.0.20 for nas.lan";
     assert_eq!(at(&house(), ATTIC, entries).2.differences, [words]);
+}
+
+#[test]
+fn an_option_that_depends_on_a_tag_an_interface_or_a_client_id_is_named_until_a_lease_confirms() {
+    let [network, mask] = [[10, 0, 0, 0], [255, 255, 255, 0]].map(u32::from_ne_bytes);
+    let routes = format!("eth0 {network:08X} 00000000 0001 0 0 0 {mask:08X} 0 0 0");
+    let doubt = |text: &str, leases: &Names| {
+        let text = DhcpSettings::parse(text, &routes).text();
+        let (name, site, settings) = ("attic", None, DhcpSettings::parse(&text, ""));
+        Server {
+            name,
+            site,
+            settings,
+            leases,
+        }
+        .doubt(NAS, ip(20))
+        .map(str::to_owned)
+    };
+    let mut house = house();
+    house.write(ATTIC, &house.line(ATTIC, 1, 20, "nas", HOUR));
+    let (tagged, none) = ("dhcp-range=tag:guest,10.0.0.5,10.0.0.9", Names::default());
+    assert_eq!(doubt(tagged, &none).unwrap(), tagged);
+    assert_eq!(doubt(&tagged.replace("guest", "eth0"), &none), None);
+    let harmful =
+        "dhcp-host=id:prn,10.0.0.61 no-dhcp-interface=eth0 except-interface=lo,eth* interface=eth1";
+    for option in harmful.split(' ') {
+        assert_eq!(doubt(&format!("{RANGE}{option}"), &none).unwrap(), option);
+        assert_eq!(doubt(&format!("{RANGE}{option}"), &house.names(SHED)), None);
+    }
+    let harmless =
+        "no-dhcp-interface=wan\ninterface=lo\ninterface=eth0\ndhcp-host=2:0:0:0:0:2,id:tv,10.0.0.2";
+    assert_eq!(doubt(&format!("{RANGE}{tagged}\n{harmless}"), &none), None);
 }
 
 #[test]
@@ -146,7 +183,7 @@ fn the_networks_come_from_the_ranges_and_the_routes_and_survive_the_report() {
     ] {
         for address in addresses.split(' ') {
             assert_eq!(
-                server.outcome(NAS, address.parse().unwrap()),
+                server.outcome(NAS, address.parse().unwrap(), &"nas".parse().unwrap()),
                 expected,
                 "{address}"
             );

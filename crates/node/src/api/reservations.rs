@@ -133,7 +133,7 @@ impl<'a> Servers<'a> {
             Some(AtServer {
                 report,
                 server,
-                outcome: server.outcome(mac, address),
+                outcome: server.outcome(mac, address, &host.hostname),
             })
         });
         all.collect()
@@ -143,6 +143,7 @@ impl<'a> Servers<'a> {
 impl AtServer<'_> {
     fn state(&self, host: &Host) -> ReservationServer {
         let left_out = |why: &str| format!("left out: {why}");
+        let doubt = pair(host).and_then(|(mac, address)| self.server.doubt(mac, address));
         let (state, detail) = match (self.report.obstacle(host), self.outcome) {
             (_, Outcome::OtherNetwork) => {
                 ("other_network", "it does not serve this network".into())
@@ -154,6 +155,15 @@ impl AtServer<'_> {
             ),
             // The report has only the first entries.
             _ if self.report.overrides(host) => ("overridden", left_out("its own entry wins")),
+            (_, Outcome::Own(_) | Outcome::Written) if doubt.is_some() => {
+                let option = quoted(doubt.unwrap_or_default());
+                (
+                    "unconfirmed",
+                    format!(
+                        "not confirmed: its setting {option} may keep the address from the device"
+                    ),
+                )
+            }
             (_, Outcome::Own(entry)) => ("own", format!("its own entry {}", quoted(entry))),
             (_, Outcome::NoDevice) => ("failed", left_out(NO_DEVICE)),
             (_, Outcome::Leased(_) | Outcome::HeldBack(_)) => (

@@ -44,6 +44,33 @@ impl Machine {
 }
 
 #[test]
+fn a_deleted_file_needs_a_restart_and_the_swap_file_of_an_editor_does_not() {
+    let machine = Machine::with(&[("/d/a", ""), ("/pid", "")]);
+    let [directory, file, pid] = ["d", "d/a", "pid"].map(|it| machine.root.path().join(it));
+    let options = format!(
+        "conf-dir={}\npid-file={}",
+        directory.display(),
+        pid.display()
+    );
+    let found = Reader::below(Path::new("/")).set(&options);
+    // Later than the start of any dnsmasq on this machine.
+    let touch = |path: &Path, hours| {
+        let time = std::time::SystemTime::now() + std::time::Duration::from_hours(hours);
+        File::open(path).unwrap().set_modified(time).unwrap();
+    };
+    let mut listed = None;
+    touch(&pid, 1);
+    machine.put("/d/.a.swp", "");
+    touch(&directory, 2);
+    assert!(!needs_restart(&found, &mut listed));
+    fs::remove_file(file).unwrap();
+    touch(&directory, 2);
+    assert!(needs_restart(&found, &mut listed));
+    touch(&pid, 3);
+    assert!(!needs_restart(&found, &mut listed));
+}
+
+#[test]
 fn the_set_that_names_the_servers_file_wins_over_one_that_reads_the_hosts_file() {
     let mut machine = Machine::with(&[(USUAL, "domain=usual\n")]);
     assert_eq!(machine.look(), None);

@@ -1,10 +1,10 @@
-//! Finds the IP address of this node, and its network: the default of `networks`.
+//! Finds the IP address of this node, and its network: the default of `networks`. Also looks for a DHCP server.
 
 use super::Leases;
 use cluster::tasks::PartResult;
 use raft_store::blocking::run_blocking;
 use std::fs::File;
-use std::io::Read as _;
+use std::io::{BufRead as _, BufReader, Read as _};
 use std::net::{IpAddr, SocketAddr, ToSocketAddrs as _};
 use std::path::Path;
 use std::time::Duration;
@@ -57,6 +57,18 @@ impl Leases {
             self.find_networks().await?;
         }
     }
+
+    /// Looks at the port of DHCP, while there is a lease file.
+    pub(super) async fn follow_dhcp_port(&self) -> PartResult {
+        while let Some(root) = self.kernel_files.clone() {
+            if !self.shown.borrow().names.sources().is_empty() {
+                let is_closed = run_blocking(self.work, move || is_port_closed(&root)).await?;
+                self.lock().await.is_port_closed = is_closed;
+            }
+            sleep(PORT_INTERVAL).await;
+        }
+        Ok(())
+    }
 }
 
 /// The IPv4 address of `host:port`. Debian gives the name of a machine a loopback address, which says nothing about its
@@ -64,6 +76,22 @@ impl Leases {
 fn look_up(address: &str) -> Option<IpAddr> {
     let mut ips = address.to_socket_addrs().ok()?.map(|it| it.ip());
     ips.find(|ip| ip.is_ipv4() && !ip.is_loopback())
+}
+
+/// Whether no socket has UDP port 67. Servers with raw sockets bind it, too. An unreadable table proves nothing.
+fn is_port_closed(root: &Path) -> bool {
+    let is_other = |line: String| {
+        !line
+            .split_ascii_whitespace()
+            .nth(1)
+            .is_some_and(|it| it.ends_with(":0043"))
+    };
+    let table = File::open(root.join("proc/net/udp"));
+    table.is_ok_and(|it| {
+        BufReader::new(it)
+            .lines()
+            .all(|line| line.is_ok_and(is_other))
+    })
 }
 
 /// The routing table below `root`; without one, only the address of the node counts.
@@ -80,6 +108,9 @@ pub(crate) fn routes(root: Option<&Path>) -> String {
 
 /// Time between two reads of the routes.
 const INTERVAL: Duration = Duration::from_secs(10);
+
+/// Time between two looks at the port of DHCP.
+const PORT_INTERVAL: Duration = Duration::from_secs(3);
 
 /// The size of 2,048 routes.
 const ROUTES_BYTES_MAX: u64 = 256 * 1024;

@@ -82,6 +82,9 @@ impl Outputs {
             was_known = is_known;
             if is_due {
                 let (records, short) = (Arc::clone(&records.in_file), short.clone());
+                let found = self.settings.borrow().clone();
+                let has_dhcp =
+                    found.is_none_or(|it| it.problem.is_some() || it.settings.has_dhcp());
                 let derive = move || {
                     // The last owner of a large state frees it.
                     drop(outdated);
@@ -89,9 +92,10 @@ impl Outputs {
                         let hosts = short.completed(&records.projection, name.as_str());
                         hosts.iter().filter_map(|host| host.address()).collect()
                     };
-                    let names = state
-                        .table
-                        .names_beside(&records.projection, &completed, now);
+                    let names =
+                        state
+                            .table
+                            .names_beside(&records.projection, &completed, has_dhcp, now);
                     (is_known.then(|| names.file()), Arc::new(names), state)
                 };
                 let (text, names);
@@ -114,6 +118,19 @@ impl Outputs {
                 () = sleep(INTERVAL) => {}
             }
         }
+    }
+
+    /// Whether the machine is known to give no addresses: its port of DHCP is closed, or dnsmasq is only a proxy there.
+    fn serves_no_dhcp(&self, leases: &Leases, state: &State) -> bool {
+        let Some(found) = self.settings.borrow().clone() else {
+            // A file that the user has named may be that of a server in a container.
+            return state.is_port_closed && leases.config.files.is_none();
+        };
+        let is_proxy = found
+            .settings
+            .values("dhcp-range")
+            .any(|it| it.contains("proxy"));
+        state.is_port_closed || (is_proxy && !found.settings.has_dhcp())
     }
 
     /// Updates what the API and the status show.
@@ -139,6 +156,7 @@ impl Outputs {
             sources: names.sources().iter().map(ToString::to_string).collect(),
             warnings: warnings.chain(names.warnings().iter().cloned()).collect(),
             problem,
+            is_left_over: self.serves_no_dhcp(leases, state),
         };
         let problem = status.problem.clone();
         let last = self.status.send_replace(Some(status)).unwrap_or_default();

@@ -7,7 +7,7 @@ use super::{Leases, Shown};
 use crate::copy::reply::Reply;
 use hosts::trust::{Router, RouterKind};
 use hosts::{Revision, Timestamp};
-use leases::{Names, Now, Settings, Table, default_network};
+use leases::{DhcpSettings, Names, Now, Settings, Table, default_network};
 use raft_store::blocking::run_blocking;
 use std::future::pending;
 use std::net::IpAddr;
@@ -25,7 +25,7 @@ pub(crate) struct RouterLeases {
     /// How many milliseconds the router's clock is ahead. The ends in its file are on that clock.
     lead: i64,
     /// Whether its dnsmasq answers its leases in the domain of this node.
-    has_domain: bool,
+    names_leases: bool,
     /// Its lease file in the last reply, and whether the table has that.
     file: Option<(String, bool)>,
     /// Why the last file was not used.
@@ -52,7 +52,7 @@ impl RouterLeases {
             address: router.address.ip(),
             table,
             lead: 0,
-            has_domain: false,
+            names_leases: false,
             file: None,
             invalid: None,
             has_read: false,
@@ -69,7 +69,8 @@ impl RouterLeases {
         if (lead - self.lead).abs() > CLOCK_ERROR_MAX {
             self.lead = lead;
         }
-        self.has_domain = state.domain.eq_ignore_ascii_case(config.domain.as_str());
+        let has_domain = state.domain.eq_ignore_ascii_case(config.domain.as_str());
+        self.names_leases = has_domain && DhcpSettings::parse(&state.dhcp, "").serves();
         let mut networks = config.networks.clone().unwrap_or_default();
         let network = default_network(&state.routes, self.address);
         networks.extend(Some(network).filter(|it| !networks.contains(it)));
@@ -150,7 +151,7 @@ impl RouterLeases {
 
     fn file_of(&self, names: &Names) -> String {
         let mut text = names.file();
-        let rows = names.rows().iter().filter(|_| !self.has_domain);
+        let rows = names.rows().iter().filter(|_| !self.names_leases);
         // A node leaves these to its dnsmasq.
         for row in rows.filter(|row| row.node == self.name && row.is_used() && !row.remembered) {
             text.extend(

@@ -47,8 +47,19 @@ pub async fn ask(
     name: &Hostname,
     kind: RecordType,
 ) -> Result<Answer, NoAnswer> {
+    ask_as(network, resolver, name, kind, |it| it).await
+}
+
+/// As [`ask`], with a changed query.
+pub(super) async fn ask_as(
+    network: &dyn Network,
+    resolver: SocketAddr,
+    name: &Hostname,
+    kind: RecordType,
+    change: fn(Question) -> Question,
+) -> Result<Answer, NoAnswer> {
     let unusable = |cause| NoAnswer::Unusable(name.clone(), cause);
-    let question = Question::records(ID, name, kind).map_err(unusable)?;
+    let question = change(Question::records(ID, name, kind).map_err(unusable)?);
     let connection = connect(network, resolver).await?;
     match timeout(ANSWER_TIME, exchange(connection, question.bytes())).await {
         Ok(Ok(reply)) => question.answer(&reply).map_err(unusable),

@@ -1,6 +1,6 @@
 //! Asks the resolver of this machine and the DNS port the same questions. `dns::compare` judges the answers.
 
-use super::ask::{NoAnswer, ask, ask_confirming};
+use super::ask::{NoAnswer, ask, ask_as, ask_confirming};
 use super::differences::Wanted;
 use cluster::backoff::Backoff;
 use cluster::network::Network;
@@ -248,6 +248,11 @@ impl Comparer {
                     None => turn.await,
                 };
                 Some(match row.cluster.has_records() {
+                    // dnsmasq would note that the target of the CNAME has no data.
+                    true if row.cluster.data.is_empty() => {
+                        let uncached = dns::query::Question::uncached;
+                        ask_as(&*self.network, address, &name, row.kind, uncached).await
+                    }
                     true => {
                         ask_confirming(&*self.network, address, &name, row.kind, self.turn()).await
                     }
