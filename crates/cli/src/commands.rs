@@ -257,7 +257,8 @@ fn run_with_client(
 
 /// Replaces the hint if a read failed because there is no majority.
 fn suggest_local_read(failure: Failure) -> Failure {
-    match failure.reason == reasons::NO_QUORUM_FOR_READ.reason() {
+    let has_leader = failure.message.contains(reports::failure::UNCALLED_LEADER);
+    match failure.reason == reasons::NO_QUORUM_FOR_READ.reason() && !has_leader {
         true => failure.hint(reasons::NO_QUORUM_FOR_READ.hint()),
         false => failure,
     }

@@ -433,7 +433,11 @@ impl Forwarder {
             false => (!self.peers.answers(voter)).then(|| name(voter)),
         });
         let unreachable = unreachable.collect();
+        let heard = metrics
+            .current_leader
+            .filter(|id| self.peers.only_hears(*id));
         UnreachableVoters {
+            heard: heard.and_then(|id| Some(self.peers.get(id)?.member())),
             unreachable,
             voters: voters.len(),
         }
@@ -502,6 +506,7 @@ mod tests {
             WriteError::NoLeader(UnreachableVoters {
                 unreachable: vec!["n2".into()],
                 voters: 3,
+                heard: None,
             }),
         ]
     }

@@ -11,6 +11,7 @@ mod last_heard;
 mod lineage;
 mod member_memory;
 mod network;
+mod partial_links;
 mod pre_vote;
 mod record_formats;
 mod removal;
@@ -25,6 +26,7 @@ pub use last_heard::OpenStream;
 pub use lineage::{lineage_bytes, lineage_from};
 use member_memory::ReportedMemory;
 pub use network::{Connection, Transport};
+use partial_links::Failures;
 use pre_vote::PreVotes;
 
 use crate::connect::{self, Addresses, Dialer, Pings, Timing};
@@ -94,6 +96,10 @@ pub struct Peer {
     /// The round trips of the last heartbeats that this node has sent as the leader.
     heartbeat_times: RoundTrips,
     heard: LastHeard,
+    /// Messages with entries or a snapshot that got no answer.
+    lost_entries: Failures,
+    /// Calls that failed while the peer's own messages arrived.
+    lost_calls: Failures,
     instances: Instances,
     /// That of this node, which the peer may refuse.
     removal: Arc<Removal>,
@@ -220,6 +226,8 @@ impl Peers {
             round_trips: RoundTrips::default(),
             heartbeat_times: RoundTrips::default(),
             heard: LastHeard::default(),
+            lost_entries: Failures::default(),
+            lost_calls: Failures::default(),
             instances: Instances::default(),
             removal: Arc::clone(&self.removal),
             calls: client(Pings::Always),
@@ -306,6 +314,7 @@ impl Peer {
     /// Records whether the peer answered.
     fn record_answer(&self, answered: bool) {
         self.answers.store(answered, Ordering::Relaxed);
+        self.note_call(answered);
         if !answered {
             // It may come back as an older version.
             self.format.forget();

@@ -1,6 +1,6 @@
 //! openraft with this node's types, and what callers need of it: the leader, the led term and read indexes.
 
-use crate::peers::Transport;
+use crate::peers::{Peers, Transport};
 use futures::future::BoxFuture;
 use openraft::errors::{LinearizableReadError, RaftError};
 use openraft::metrics::RaftServerMetrics;
@@ -71,6 +71,16 @@ pub async fn read_index(raft: &Raft) -> Result<u64, ReadIndexError> {
 /// The leader that this node knows of; it may have died since.
 pub fn known_leader(raft: &Raft) -> Option<u64> {
     raft.server_metrics().borrow_watched().current_leader
+}
+
+/// The members that lack entries of this leader, and take none although they answer its heartbeats.
+pub fn stalled_members(raft: &Raft, peers: &Peers) -> Vec<u64> {
+    let metrics = raft.metrics();
+    let metrics = metrics.borrow_watched();
+    let replicated = metrics.replication.iter().flatten();
+    let behind = replicated.filter(|(_, last)| last.map(|it| it.index) < metrics.last_log_index);
+    let behind = behind.map(|(id, _)| *id);
+    behind.filter(|id| peers.is_stalled(*id)).collect()
 }
 
 /// Waits until this node leads, and returns its term. `None`: Raft has ended.

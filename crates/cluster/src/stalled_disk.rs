@@ -3,11 +3,13 @@
 //! A flash card can do that for seconds, or for ever, without an error. The leader still sends heartbeats then, so the
 //! others elect no other one. But it cannot count itself for a majority, and two nodes accept no changes without it. So it
 //! lets another node lead, as before a stop. That node needs no answer of this one, which cannot flush a vote.
+//!
+//! A leader whose link loses its entries also keeps its heartbeats, and gives way, too.
 
 use crate::clock_skew::Clocks;
 use crate::leadership_transfer::{successor, transfer_to};
 use crate::peers::Peers;
-use crate::raft::Raft;
+use crate::raft::{Raft, lease, stalled_members, term_over};
 use crate::third_vote::ThirdVote;
 use openraft::async_runtime::WatchReceiver as _;
 use raft_store::StoreStats;
@@ -15,7 +17,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use third_vote::is_third_vote;
 use tokio::sync::watch;
-use tokio::time::sleep;
+use tokio::time::{sleep, timeout};
 
 /// After this time without an answer, a disk has stalled. Slow flash needs some 200 ms for the flush of a change, and longer
 /// for a full segment of the log, which has 4 MiB.
@@ -56,6 +58,9 @@ impl DiskWatch {
             let leads = metrics.borrow_watched().state.is_leader();
             has_transferred = stall(&self.store).is_some()
                 && (has_transferred || (leads && self.transfer().await));
+            if leads {
+                self.give_way().await;
+            }
             tokio::select! {
                 changed = metrics.changed() => if changed.is_err() {
                     return;
@@ -78,6 +83,33 @@ impl DiskWatch {
         );
         transfer_to(&self.raft, &self.peers, self.own, to).await;
         true
+    }
+
+    /// Lets the others elect a leader, if too few of them take the entries of this one. They lack its last entries, so a
+    /// transfer only ends the heartbeats, and this node would win the election if it took part.
+    async fn give_way(&self) {
+        let stalled = stalled_members(&self.raft, &self.peers);
+        let metrics = self.raft.server_metrics().borrow_watched().clone();
+        let voters: Vec<u64> = metrics.membership_config.voter_ids().collect();
+        let Some(to) = voters.iter().find(|id| stalled.contains(id)) else {
+            return;
+        };
+        // With a third vote, two are left: the other node could not take that vote while this one answers.
+        let taking = voters.iter().filter(|id| !stalled.contains(id));
+        if taking.count() > voters.len() / 2 || !self.others_are_majority() {
+            return;
+        }
+        tracing::error!(
+            ?stalled,
+            "the other nodes take no entries: giving up leadership; check the MTU of this machine's link"
+        );
+        self.raft.runtime_config().elect(false);
+        if self.raft.trigger().transfer_leader(*to).await.is_ok() {
+            let over = term_over(&self.raft, metrics.vote.leader_id.term);
+            let _timed_out = timeout(6 * lease(&self.raft), over).await;
+        }
+        self.peers.forget_stalls();
+        self.raft.runtime_config().elect(true);
     }
 
     /// Whether the voters that answer are a majority without this node. Otherwise it continues to lead, for reads.

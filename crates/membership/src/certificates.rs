@@ -134,6 +134,20 @@ impl Certificates {
         Arc::clone(&self.pinned_keys)
     }
 
+    /// Returns a function that tells why a start could not use the files as they are then. It blocks on the disk.
+    pub fn file_check(&self) -> impl FnMut() -> Option<String> + Send + use<> {
+        let (files, own, mut valid) = (self.files.clone(), self.own, self.seen.clone());
+        let (clock, pinned_keys) = (Arc::clone(&self.clock), Arc::clone(&self.pinned_keys));
+        move || {
+            let found = Some(FileMarks::of(&files)).filter(|it| *it != valid)?;
+            let error = load(&files, own, &clock, &pinned_keys).err();
+            if error.is_none() {
+                valid = found;
+            }
+            error.map(|error| chain(&error))
+        }
+    }
+
     /// Replaces the certificates when their files change. Other nodes are asked for the time and for a new certificate:
     /// those that `peers` knows then.
     ///

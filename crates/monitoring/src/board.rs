@@ -80,6 +80,8 @@ pub struct StatusBoard {
     pub saved_hosts: watch::Receiver<Vec<String>>,
     /// Former nodes: those that a recovery or a restore has left behind, and that do not stop.
     pub former_nodes: watch::Receiver<Vec<String>>,
+    /// Start files: why the node could not start again; empty if no such fault is known.
+    pub start_problem: watch::Receiver<String>,
     /// Hosts API: the clients that watch this node.
     pub sinks: Watchers,
     /// Store: the sizes on this node's disk, and the duration of flushes.

@@ -134,7 +134,14 @@ impl StatusCollector {
     }
 
     /// Adds what only this node knows to the states of all `nodes`. No leader is confirmed yet.
-    pub(crate) fn survey(&self, nodes: Vec<NodeStatus>) -> Survey {
+    pub(crate) fn survey(&self, mut nodes: Vec<NodeStatus>) -> Survey {
+        // The leader has not answered this time, so this node need not wait for further failures.
+        let is_silent = |id: &u64| nodes.iter().any(|it| it.id == *id && !it.reachable);
+        let leader = known_leader(&self.handles.raft).filter(is_silent);
+        let leader = leader.filter(|id| self.handles.peers.only_hears(*id));
+        if let Some(own) = nodes.iter_mut().find(|it| it.id == self.handles.id) {
+            own.uncalled_leader = leader.unwrap_or(0);
+        }
         let voters = self.handles.members.voters();
         let is_off = self.board.clocks.borrow().own_off_ms.is_some();
         let tls_time = self.handles.tls.borrow().now();
@@ -147,12 +154,10 @@ impl StatusCollector {
                 view.clocks_ahead_ms(),
             )
         };
+        let vacant = machines::vacant_sites(&applied.projection, &nodes);
         Survey {
-            outages: Outages::without(
-                &self.served(&applied.projection),
-                &machines::vacant_sites(&applied.projection, &nodes),
-                &nodes,
-            ),
+            outages: Outages::without(&self.served(&applied.projection), &vacant, &nodes),
+            site_only_names: machines::site_only_names(&applied.projection, &vacant),
             backup: self.backup_status(&applied.projection),
             is_backup_revoked: (applied.projection.backup_schedule())
                 .is_some_and(|it| applied.projection.is_revoked(&it.by)),

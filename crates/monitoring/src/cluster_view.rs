@@ -5,6 +5,8 @@
 use crate::cluster_status::third_vote::combined;
 use crate::cluster_status::{StatusCollector, overview};
 use crate::peer_monitor::{StaleFiles, UnreachablePeers};
+use crate::problems::is_blocked;
+use cluster::raft::known_leader;
 use hosts::{Projection, Revision};
 use proto::cluster::NodeStatus;
 use proto::peer::PeerStatus;
@@ -76,6 +78,18 @@ impl ClusterView {
 }
 
 impl StatusCollector {
+    /// Why changes fail although the leader has a majority for its heartbeats, as far as this node knows.
+    pub fn commit_problem(&self) -> Option<String> {
+        let id = known_leader(&self.handles.raft)?;
+        let leader = match id == self.handles.id {
+            true => self.own_status(),
+            false => self.board.view.borrow().others.get(&id)?.status.clone()?,
+        };
+        let why = "commits no changes: too few nodes take its entries; see `router-hosts status`";
+        is_blocked(&leader, &self.handles.members.voters())
+            .then(|| format!("leader {} {why}", leader.name))
+    }
+
     /// How many more voters may fail before changes stop, as far as this node knows. 0 if they have stopped.
     pub fn spare_voters(&self) -> usize {
         let voters = self.handles.members.voters();

@@ -100,6 +100,10 @@ impl LeaderContact {
         let voters = cluster.handles.members.voters();
         let leader = known_leader(&cluster.handles.raft);
         let is_heard = self.silence(&cluster.handles) == Duration::ZERO;
+        let is_uncalled = leader.is_some_and(|id| cluster.handles.peers.only_hears_for_long(id));
+        if is_uncalled || cluster.commit_problem().is_some() {
+            return false;
+        }
         let view = cluster.board.view.borrow();
         let leader = leader.and_then(|leader| view.others.get(&leader));
         let status = leader.and_then(|leader| leader.status.as_ref());

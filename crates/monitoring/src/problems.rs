@@ -16,6 +16,7 @@ mod ends;
 mod failover;
 mod files;
 mod leader;
+mod links;
 mod list;
 mod machine;
 mod members;
@@ -33,7 +34,7 @@ mod vacancies;
 mod vip;
 
 pub(crate) use failover::Outages;
-pub(crate) use leader::takes_part;
+pub(crate) use leader::{is_blocked, takes_part};
 pub(crate) use list::{Origins, listed, verdict};
 pub use saved_hosts::SAVED_ON;
 pub(crate) use survey::Survey;
@@ -76,6 +77,8 @@ enum Cause {
     ThirdVoteHeld,
     NotFollowing,
     CutOff,
+    Stalled,
+    LeaderUncalled,
     SlowLinks,
     FileUnwritable,
     FileStale,
@@ -95,6 +98,7 @@ enum Cause {
     ClockWrong,
     ClocksDiffer,
     DataInMemory,
+    FilesLost,
     NodeFault,
     StatesDiffer,
     HostsSaved,
@@ -118,6 +122,7 @@ enum Cause {
     VipVacant,
     SiteVacant,
     SiteUnknown,
+    SiteMissing,
     BackupMissing,
     DestinationFails,
     RouterWrong,

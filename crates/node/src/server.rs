@@ -28,6 +28,7 @@ mod resolver;
 mod schedule;
 mod shutdown;
 mod start;
+mod start_files;
 mod start_mark;
 mod suspended;
 mod vip;

@@ -100,6 +100,10 @@ impl Failure {
                 "the node runs an earlier version, which does not know this command",
             ),
             "" => Self::of(row, format!("the node answered {code:?} without a message")),
+            message if message.contains(UNCALLED_LEADER) => Self::of(row, message).hint(
+                "permit that port in the leader's firewall, or run `router-hosts config set address ADDRESS` on its \
+                 machine if its address has changed",
+            ),
             message => Self::of(row, message),
         };
         match reason {
@@ -111,6 +115,9 @@ impl Failure {
         }
     }
 }
+
+/// The words of a node that hears its leader, but cannot call it. The reason is `NO_QUORUM`, which earlier clients know.
+pub const UNCALLED_LEADER: &str = ", but cannot call it at ";
 
 /// Prepares foreign text for a message: escapes control characters, which could change the terminal's content, and cuts
 /// it after 160 characters.

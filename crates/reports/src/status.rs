@@ -110,6 +110,9 @@ pub struct NodeStatus {
     /// The newest record format that the node reads; 0 from earlier versions.
     #[serde(skip)]
     pub newest_format: u32,
+    /// Whether the leader cannot give it changes.
+    #[serde(skip)]
+    pub is_cut_off: bool,
     /// Whether its machine has sudo.
     #[serde(skip)]
     pub has_sudo: bool,
@@ -323,6 +326,8 @@ impl From<pb::StatusResponse> for Status {
                 .as_ref()
                 .and_then(|all| Some(all.silent_since.get(&node.id)?.to_string())),
             round_trip_ms: leader.and_then(|leader| leader.round_trips_ms.get(&node.id).copied()),
+            is_cut_off: leader
+                .is_some_and(|it| it.stalled.contains(&node.id) || it.unreached.contains(&node.id)),
             ..node
         };
         let mut status = Self {
@@ -360,6 +365,7 @@ pub(crate) fn node(message: pb::NodeStatus) -> NodeStatus {
         web_url: some(message.web_url),
         web_problem: some(message.web_problem),
         behind: None,
+        is_cut_off: false,
         silent_since: None,
         round_trip_ms: None,
         flush_ms: message.flush_ms,

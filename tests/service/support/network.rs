@@ -70,6 +70,12 @@ impl MemoryNetwork {
         self.isolate(&called(address));
     }
 
+    /// Stops each connection of the node at `address` at its next large piece of data, as a link with a small MTU does,
+    /// until [`Self::reconnect`].
+    pub(crate) fn hold_large_pieces(&self, address: &str) {
+        self.isolate(&narrow(address));
+    }
+
     /// Closes all connections between the node at `address` and other nodes. Data that was held back is lost.
     pub(crate) fn disconnect(&self, address: &str) {
         self.broken.send_modify(|all| {
@@ -90,6 +96,7 @@ impl MemoryNetwork {
             closed.send_modify(|all| {
                 all.remove(address);
                 all.remove(&called(address));
+                all.remove(&narrow(address));
             });
         }
     }
@@ -155,6 +162,11 @@ fn called(address: &str) -> String {
     format!("called {address}")
 }
 
+/// A name for the large pieces of an end.
+fn narrow(address: &str) -> String {
+    format!("narrow {address}")
+}
+
 /// A name for the connections that `from` opens to `to`.
 fn link(from: &str, to: &str) -> String {
     format!("{from} to {to}")
@@ -189,7 +201,10 @@ impl PausablePipe {
                 *pieces.entry(end.clone()).or_insert(0) += 1;
             }
             let ends = &self.ends;
-            let open = |cut: &BTreeSet<String>| !ends.iter().any(|end| cut.contains(end));
+            let holds = |cut: &BTreeSet<String>, end: &String| {
+                cut.contains(end) || (read > SMALL_BYTES_MAX && cut.contains(&narrow(end)))
+            };
+            let open = |cut: &BTreeSet<String>| !ends.iter().any(|end| holds(cut, end));
             if self.isolate.wait_for(open).await.is_err() {
                 return;
             }
@@ -252,6 +267,7 @@ impl fmt::Debug for MemoryNetwork {
 }
 
 const PIPE_BYTES: usize = 64 * 1024;
+const SMALL_BYTES_MAX: usize = 4096;
 const ARRIVALS_MAX: usize = 64;
 /// The address of all clients. A dual-stack socket reports it as an IPv6 address.
 pub(crate) const CLIENTS: Ipv4Addr = Ipv4Addr::new(10, 0, 0, 9);

@@ -1,6 +1,7 @@
 //! Why a write or a linearizable read failed.
 
 use hosts::{HostLookupError, Rejection, Revision, SessionError};
+use raft_store::raft::Member;
 use raft_store::record;
 
 /// Why a write failed.
@@ -76,12 +77,21 @@ pub struct UnreachableVoters {
     pub unreachable: Vec<String>,
     /// The number of all voters.
     pub voters: usize,
+    /// A leader whose heartbeats arrive, although the calls to it fail.
+    pub heard: Option<Member>,
 }
 
 impl std::fmt::Display for UnreachableVoters {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         if self.voters == 0 {
             return f.write_str("the cluster is not formed yet");
+        }
+        if let Some(Member { name, address }) = &self.heard {
+            // The client selects its hint by these words.
+            return write!(
+                f,
+                "this node hears leader {name}, but cannot call it at {address}"
+            );
         }
         let needed = self.voters / 2 + 1;
         if self.unreachable.is_empty() {

@@ -27,8 +27,7 @@ use tonic::{Status, Streaming};
 pub(super) struct Appends {
     peer: Arc<Peer>,
     route: Route,
-    /// Whether the stream carries only heartbeats, whose round trips are recorded.
-    is_timed: bool,
+    purpose: Purpose,
     /// How long each message may wait for its answer.
     answer_timeout: Duration,
     requests: mpsc::Sender<Envelope>,
@@ -75,16 +74,17 @@ impl Appends {
         let opened = timeout(answer_timeout, client.append(messages)).await;
         let replies = match opened {
             Ok(Ok(replies)) => replies,
-            Ok(Err(status)) => return Err(broken(&peer, &status)),
+            Ok(Err(status)) => return Err(broken(&peer, purpose, &status)),
             Err(_) => {
                 peer.record_answer(false);
+                peer.note_lost(purpose);
                 return Err(silent(answer_timeout));
             }
         };
         Ok(Self {
             peer,
             route,
-            is_timed: matches!(purpose, Purpose::Heartbeats),
+            purpose,
             answer_timeout,
             requests,
             accepts_repeats: replies.metadata().contains_key(ACCEPTS_REPEATS),
@@ -142,6 +142,7 @@ impl Appends {
                     let now = Instant::now();
                     if overdue.is_some_and(|overdue| overdue <= now) {
                         self.peer.record_answer(false);
+                        self.peer.note_lost(self.purpose);
                         return Err(silent(self.answer_timeout));
                     }
                     self.timer.as_mut().reset(overdue.unwrap_or(now + self.answer_timeout));
@@ -155,7 +156,7 @@ impl Appends {
                 // immediately.
                 return Err(NetworkError::from_string("the peer closed the stream").into());
             }
-            Err(status) => return Err(broken(&self.peer, &status)),
+            Err(status) => return Err(broken(&self.peer, self.purpose, &status)),
         };
         self.peer.record_answer(true);
         self.peer.note_raft_message();
@@ -166,8 +167,10 @@ impl Appends {
             );
         };
         self.unanswered_bytes -= sent.bytes;
-        if self.is_timed {
+        if self.purpose == Purpose::Heartbeats {
             self.peer.heartbeat_times.note(sent.at.elapsed());
+        } else if sent.last != sent.previous {
+            self.peer.lost_entries.clear();
         }
         if let Some(next) = self.unanswered.front_mut() {
             // The next message waited for this answer: its timeout starts now, because only a standstill counts.
@@ -212,8 +215,15 @@ fn heartbeat(request: &AppendEntriesRequest, envelope: &Envelope) -> Bytes {
     }
 }
 
-fn broken(peer: &Peer, status: &Status) -> openraft::errors::RPCError<TypeConfig> {
+fn broken(
+    peer: &Peer,
+    purpose: Purpose,
+    status: &Status,
+) -> openraft::errors::RPCError<TypeConfig> {
     peer.removal.note(status);
     peer.record_answer(is_from_peer(status));
+    if !is_from_peer(status) {
+        peer.note_lost(purpose);
+    }
     failed(status)
 }

@@ -62,6 +62,11 @@ impl Peer {
         let mut heard = self.heard.get();
         (heard.at, heard.gone_in) = (Some(Instant::now()), None);
     }
+
+    /// The time of that, if it is less than `time` ago.
+    pub(super) fn heard_within(&self, time: Duration) -> Option<Instant> {
+        self.heard.get().at.filter(|at| at.elapsed() < time)
+    }
 }
 
 impl Peers {

@@ -218,6 +218,10 @@ impl RaftNetworkV2<TypeConfig> for Connection {
         read.map_err(|cause| NetworkError::new(&cause))?;
         let sent = sent.map_err(|_| silent(time_limit))?;
         peer.record_answer(sent.is_ok());
+        match &sent {
+            Err(status) if !is_from_peer(status) => peer.note_lost(Purpose::Bulk),
+            _ => peer.lost_entries.clear(),
+        }
         let reply = sent.map_err(|status| failed(&status))?.into_inner().body;
         peer.note_raft_message();
         Ok(decoded(record::decode_snapshot_response(&reply))?)

@@ -44,7 +44,7 @@ impl StatusCollector {
 }
 
 /// The voters beyond a majority. One that reports a problem does not count: it may be unable to store or to lead.
-/// Neither does one that a leader cannot reach.
+/// Neither does one that a leader cannot reach, or that takes no entries.
 pub(crate) fn spare_voters(
     nodes: &[NodeStatus],
     voters: &[u64],
@@ -55,9 +55,9 @@ pub(crate) fn spare_voters(
             && node.reachable
             && node.problem.is_empty()
             && !node.loses_data
-            && nodes
-                .iter()
-                .all(|other| !other.unreached.contains(&node.id))
+            && nodes.iter().all(|other| {
+                !other.unreached.contains(&node.id) && !other.stalled.contains(&node.id)
+            })
             && !is_suspended(node)
     };
     let is_free = third_vote.is_some_and(|vote| vote.held_by == 0 && vote.problem.is_empty());

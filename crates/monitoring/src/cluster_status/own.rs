@@ -4,7 +4,7 @@ use super::{StatusCollector, hooks, sinks, third_vote};
 use crate::WebState;
 use crate::alarms::derive::told_ids;
 use crate::http::OwnNames;
-use cluster::raft::{ServerState, WatchReceiver as _, lease};
+use cluster::raft::{ServerState, WatchReceiver as _, lease, stalled_members};
 use cluster::stalled_disk::stall;
 use hosts::failover::Site;
 use hosts::{Timestamp, memory};
@@ -66,6 +66,7 @@ impl StatusCollector {
         };
         let leads = metrics.state == ServerState::Leader;
         let vips = self.vips_to_wire();
+        let start_problem = self.board.start_problem.borrow().clone();
         NodeStatus {
             web_url,
             web_problem,
@@ -82,6 +83,7 @@ impl StatusCollector {
             problem: self
                 .disk_problem()
                 .or_else(|| clock_problem.clone())
+                .or_else(|| Some(start_problem.clone()).filter(|it| !it.is_empty()))
                 .or(ahead)
                 .or(memory_problem)
                 .unwrap_or_default(),
@@ -119,6 +121,11 @@ impl StatusCollector {
             sinks_failing: count(failing.count()),
             sinks: sinks::to_wire(reports, &current_set.unwrap_or_default()),
             unreached: if leads { self.unreached() } else { Vec::new() },
+            stalled: stalled_members(&self.handles.raft, &self.handles.peers),
+            uncalled_leader: (metrics.current_leader)
+                .filter(|id| self.handles.peers.only_hears_for_long(*id))
+                .unwrap_or(0),
+            start_problem,
             // No flush ends on a stalled disk, so the durations of finished flushes do not show the stall.
             flush_ms: stall(&self.board.stats)
                 .or_else(|| self.board.stats.flush_time())

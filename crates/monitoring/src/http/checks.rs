@@ -60,14 +60,14 @@ pub(super) async fn live(node: &Node) -> Vec<Check> {
     ]
 }
 
-/// Whether the node answers linearizable reads, for which a majority is needed.
+/// Whether the node answers linearizable reads, for which a majority is needed, and the leader commits changes.
 pub(super) async fn ready(node: &Node) -> Vec<Check> {
     let deadline = Instant::now() + READY_TIME;
     let read = node.sources.reads.linearizable(deadline).await;
-    vec![Check::new(
-        "read",
-        read.err().map(|error| error.to_string()),
-    )]
+    let read = Check::new("read", read.err().map(|error| error.to_string()));
+    let commit = node.sources.cluster.commit_problem();
+    let commit = commit.map(|problem| Check::new("commit", Some(problem)));
+    [read].into_iter().chain(commit).collect()
 }
 
 /// Whether devices that ask this machine get the right names. It does not depend on a majority, unless the request

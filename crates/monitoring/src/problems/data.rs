@@ -15,6 +15,16 @@ pub(super) fn in_memory(status: &NodeStatus) -> Option<Problem<'_>> {
     Some(problem.announces((AlarmKind::DataInMemory, node, Reporter::Node), ends))
 }
 
+/// Files that the next start of a node needs are gone. Its data is then only in its memory.
+pub(super) fn lost_files(status: &NodeStatus) -> Option<Problem<'_>> {
+    let (node, cause) = (&*status.name, &status.start_problem);
+    let fact = (!cause.is_empty()).then(|| format!("{node}: {cause}"))?;
+    let problem = Cause::FilesLost.degrades(fact, Remedy::by_hand("put its files back"));
+    let alarm = (AlarmKind::DataInMemory, node, Reporter::Node);
+    let ends = format!("{node} has the files for its next start again.");
+    Some(problem.divided("; ").announces(alarm, ends).about("files"))
+}
+
 /// Nodes have different states at one log index or revision.
 pub(super) fn different_states(nodes: &[NodeStatus]) -> Option<Problem<'_>> {
     let (first, others) = nodes.split_first()?;

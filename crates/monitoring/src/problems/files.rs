@@ -20,6 +20,11 @@ pub(super) fn late<'a>(survey: &Survey, status: &'a NodeStatus) -> Option<Proble
             is_complete(node),
         ));
     }
+    // A stalled link is a problem of its own, with the same alarm.
+    let is_stalled = |leader: &NodeStatus| leader.stalled.contains(&status.id);
+    if status.problem.is_empty() && survey.nodes.iter().any(is_stalled) {
+        return None;
+    }
     let since = *survey.stale_since.get(&status.id)?;
     let sentence = format!("the hosts file of {node} lacks changes since {since}");
     let shown_from = since.as_millis().saturating_add(STALE_TOLERATED_MS);

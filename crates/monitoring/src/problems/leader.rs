@@ -1,6 +1,7 @@
 //! Whether a change of hosts can succeed now: it needs a leader that a majority confirms.
 
 use super::third_vote::why_stopped;
+use ::third_vote::is_third_vote;
 use cluster::members::is_suspended;
 use proto::cluster::{NodeStatus, Role, ThirdVote};
 
@@ -14,7 +15,13 @@ pub(super) fn working_leader<'a>(
 ) -> Result<&'a NodeStatus, String> {
     let working = nodes.iter().filter(|node| confirmed.contains(&node.id));
     if let Some(leader) = working.max_by_key(|node| node.term) {
-        return Ok(leader);
+        return match is_blocked(leader, voters) {
+            true => Err(format!(
+                "leader {} commits no changes: {EFFECT}",
+                leader.name
+            )),
+            false => Ok(leader),
+        };
     }
     let down: Vec<&str> = nodes
         .iter()
@@ -55,6 +62,16 @@ pub(super) fn working_leader<'a>(
             "an election is under way, or this node cannot reach the leader (no answer from {down})"
         ),
     })
+}
+
+/// Whether the voters that take no entries leave `leader` without a majority.
+pub(crate) fn is_blocked(leader: &NodeStatus, voters: &[u64]) -> bool {
+    let stores = |id: &&u64| match is_third_vote(**id) {
+        true => leader.vote_folder.iter().any(|it| it.held_by == leader.id),
+        false => !leader.stalled.contains(id) && !leader.unreached.contains(id),
+    };
+    voters.iter().any(|id| leader.stalled.contains(id))
+        && voters.iter().filter(stores).count() <= voters.len() / 2
 }
 
 /// Whether the node answers and can vote.

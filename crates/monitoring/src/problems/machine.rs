@@ -6,7 +6,7 @@ use cluster::stalled_disk::STALLED_AFTER;
 use proto::cluster::NodeStatus;
 use std::time::Duration;
 
-/// What a node that answers reports about itself, except for a wrong clock, which is a problem of its own.
+/// What a node that answers reports about itself, except for a wrong clock and lost files, which are problems of their own.
 pub(super) fn fault(status: &NodeStatus) -> Option<Problem<'_>> {
     let (node, cause) = (&*status.name, &*status.problem);
     let sentence = || format!("{node}: {cause}");
@@ -24,7 +24,8 @@ pub(super) fn fault(status: &NodeStatus) -> Option<Problem<'_>> {
                 ),
         );
     }
-    let is_new = !cause.is_empty() && cause != status.clock_problem;
+    let is_new =
+        !cause.is_empty() && cause != status.clock_problem && cause != status.start_problem;
     // The node ends its text with the remedy.
     let joint = ["; ", ": "]
         .into_iter()

@@ -1,7 +1,7 @@
 //! The problems of the leader and the members: who answers, who follows, and who votes.
 
-use super::leader::{ELECTION, WAY_OUT};
-use super::{AlarmKind, Cause, Effect, Problem, Remedy, Reporter, Survey};
+use super::leader::{ELECTION, WAY_OUT, is_blocked};
+use super::{AlarmKind, Cause, Effect, Problem, Remedy, Reporter, Survey, links};
 use ::third_vote::is_third_vote;
 use cluster::members::is_due;
 use hosts::Actor;
@@ -9,6 +9,19 @@ use proto::cluster::{NodeStatus, Role};
 
 pub(super) fn no_majority(survey: &Survey) -> Option<Problem<'_>> {
     let reason = survey.leader().err()?;
+    let alarm = (AlarmKind::NoQuorum, "", Reporter::Everyone);
+    let ends = "A leader has a majority of the nodes again, and hosts can be changed.".to_owned();
+    // The leader runs, so neither an election nor a recovery helps.
+    let (nodes, each) = (&survey.nodes, || survey.nodes.iter());
+    let blocked = each().filter(|it| is_blocked(it, &survey.voters));
+    let link = blocked.flat_map(|it| links::stalled(nodes, it)).next();
+    if let Some(link) = link.or_else(|| each().find_map(|it| links::uncalled(nodes, it))) {
+        let fact = link
+            .fact
+            .map(|it| format!("hosts cannot be changed here: {it}"));
+        let problem = Cause::NoMajority.problem(Effect::Stops, fact, link.remedy);
+        return Some(problem.advised(": ").announces(alarm, ends).capitalized());
+    }
     let (own, silent) = (survey.own_name(), survey.silent_names());
     let cause = reason.trim_end_matches(WAY_OUT).trim_end_matches("; ");
     let start = format!(
@@ -39,11 +52,7 @@ pub(super) fn no_majority(survey: &Survey) -> Option<Problem<'_>> {
         Cause::NoMajority
             .problem(Effect::Stops, Some(cause.to_owned()), remedy)
             .adding(advice)
-            .raises(
-                (AlarmKind::NoQuorum, "", Reporter::Everyone),
-                begins,
-                "A leader has a majority of the nodes again, and hosts can be changed.".to_owned(),
-            ),
+            .raises(alarm, begins, ends),
     )
 }
 

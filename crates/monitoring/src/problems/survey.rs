@@ -1,7 +1,7 @@
 //! What one node knows of the cluster at one moment, and the list of problems that follows from it: a pure function.
 
 use super::{
-    Outages, Problem, certificates, clocks, data, failover, files, leader, machine, members,
+    Outages, Problem, certificates, clocks, data, failover, files, leader, links, machine, members,
     resolver, routers, saved_hosts, settings, third_vote, vacancies, vip,
 };
 use cluster::clock_skew::TOLERANCE_MS;
@@ -55,6 +55,8 @@ pub(crate) struct Survey {
     pub(crate) routers: Vec<Router>,
     /// The number of enabled hosts of each site.
     pub(crate) hosts_by_site: BTreeMap<String, usize>,
+    /// The hostnames that only the nodes of sites answer, each with the number of these sites.
+    pub(crate) site_only_names: Vec<(String, usize)>,
 }
 
 impl Survey {
@@ -67,6 +69,8 @@ impl Survey {
         all.extend(third_vote::problems(self));
         all.extend(members::not_following(self));
         all.extend(each().flat_map(|leader| members::cut_off(self, leader)));
+        all.extend(each().flat_map(|leader| links::stalled(&self.nodes, leader)));
+        all.extend(each().filter_map(|node| links::uncalled(&self.nodes, node)));
         all.extend(members::slow_links(self));
         all.extend(each().filter_map(|node| files::late(self, node)));
         all.extend(each().flat_map(files::failed_hooks));
@@ -80,6 +84,7 @@ impl Survey {
         all.extend(each().filter_map(clocks::wrong));
         all.extend(clocks::different(self));
         all.extend(each().filter_map(data::in_memory));
+        all.extend(each().filter_map(data::lost_files));
         all.extend(data::different_states(&self.nodes));
         all.extend(each().filter_map(|node| saved_hosts::problem(&self.nodes, node)));
         all.extend(each().flat_map(data::former_nodes));

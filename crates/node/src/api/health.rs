@@ -79,17 +79,14 @@ pub(super) fn response(status: ServingStatus) -> HealthCheckResponse {
     }
 }
 
-/// Ready: this node answers linearizable reads.
+/// Ready: this node answers linearizable reads, and the leader commits changes.
 pub(super) async fn readiness(api: &HostsApi) -> v1::ReadinessResponse {
-    match api.reads.linearizable(Instant::now() + PROBE_TIME).await {
-        Ok(_) => v1::ReadinessResponse {
-            ready: true,
-            reason: String::new(),
-        },
-        Err(error) => v1::ReadinessResponse {
-            ready: false,
-            reason: error.to_string(),
-        },
+    let read = api.reads.linearizable(Instant::now() + PROBE_TIME).await;
+    let problem = read.err().map(|error| error.to_string());
+    let problem = problem.or_else(|| api.status.commit_problem());
+    v1::ReadinessResponse {
+        ready: problem.is_none(),
+        reason: problem.unwrap_or_default(),
     }
 }
 

@@ -41,6 +41,7 @@ pub(super) struct Senders {
     pub(super) web: watch::Sender<WebState>,
     pub(super) health_port_problem: watch::Sender<String>,
     pub(super) former_nodes: watch::Sender<Vec<String>>,
+    pub(super) start_problem: watch::Sender<String>,
 }
 
 /// Builds the collector of the status, and the sources of health checks and metrics around it.
@@ -89,6 +90,7 @@ pub(super) fn build(
         health_port_problem: senders.health_port_problem.subscribe(),
         saved_hosts: file.saved_hosts.subscribe(),
         former_nodes: senders.former_nodes.subscribe(),
+        start_problem: senders.start_problem.subscribe(),
         sinks: Watchers::default(),
         stats: core.stats.clone(),
     };

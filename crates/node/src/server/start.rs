@@ -151,6 +151,7 @@ impl Node {
         let mut tasks = Tasks::default();
         let collector = Arc::clone(&sources.cluster);
         let (port, port_closed) = apis.spawn(&mut tasks, &core, listener);
+        let file_check = certificates.file_check();
         members::spawn_certificates(
             &mut tasks,
             &core,
@@ -191,6 +192,13 @@ impl Node {
         if let Some(reservations) = reservations {
             tasks.try_until_stop("reservations", reservations.run());
         }
+        super::start_files::spawn(
+            &mut tasks,
+            &core,
+            &config,
+            file_check,
+            senders.start_problem,
+        );
 
         let serving = Serving {
             name: config.name,

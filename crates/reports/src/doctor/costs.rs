@@ -84,6 +84,7 @@ fn changes(status: &Status, machines: &[Machine<'_>], lost: Lost<'_>) -> Outcome
     let votes = |it: &&Machine<'_>| {
         matches!(it.node.role, "leader" | "voter")
             && it.node.problem.is_none()
+            && !it.node.is_cut_off
             && !it.node.memory.iter().any(|memory| memory.suspended)
     };
     let mut voters = machines.iter().filter(votes).filter(|it| lost(it));

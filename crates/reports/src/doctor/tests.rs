@@ -164,6 +164,14 @@ To do
 }
 
 #[test]
+fn only_the_voter_that_takes_no_entries_may_fail() {
+    let mut leader = plain("a");
+    (leader.role, leader.stalled) = (pb::Role::Leader.into(), vec![plain("c").id]);
+    let doctor = doctor(&status(0, vec![leader, plain("b"), plain("c")], None));
+    assert_eq!(doctor.critical, ["a", "b"]);
+}
+
+#[test]
 fn two_boxes_need_a_vote_file_which_helps_only_its_holder() {
     let pair = || vec![plain("a"), plain("b")];
     let without = doctor(&status(0, pair(), None));

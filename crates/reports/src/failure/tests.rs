@@ -461,6 +461,13 @@ fn an_answer_without_a_message_names_its_code() {
 }
 
 #[test]
+fn a_leader_that_is_heard_needs_no_recovery() {
+    let message = "no leader: this node hears leader attic, but cannot call it at a:1";
+    let failure = Failure::answered(Code::Unavailable, Some("NO_QUORUM"), message);
+    assert!(failure.hint.unwrap().contains("firewall"));
+}
+
+#[test]
 fn a_call_that_a_node_does_not_know_needs_an_upgrade() {
     let failure = Failure::answered(Code::Unimplemented, None, "");
     assert!(failure.message.contains("earlier version"), "{failure:?}");

@@ -120,6 +120,13 @@ pub(super) const ROWS: &[Row] = &[
         alarms: &["DATA_IN_MEMORY n2 by Node"],
     },
     Row {
+        problem: "FilesLost",
+        cause: |s| node(s, 2).start_problem = "it cannot start again: no key; put it back".into(),
+        verdict: "degraded",
+        explanation: "n2: it cannot start again: no key; put it back",
+        alarms: &["DATA_IN_MEMORY n2 by Node"],
+    },
+    Row {
         problem: "NodeFault",
         cause: |s| node(s, 2).problem = "it will not take part after its next start".into(),
         verdict: "degraded",

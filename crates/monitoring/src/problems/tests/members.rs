@@ -38,6 +38,22 @@ pub(super) const ROWS: &[Row] = &[
         alarms: &[],
     },
     Row {
+        problem: "Stalled",
+        cause: |s| (node(s, 1).stalled, s.stale_since) = (vec![3], [(3, after(-60))].into()),
+        verdict: "degraded",
+        explanation: "n3 takes no entries from leader n1, although heartbeats pass: check whether the link from n1 to n3 \
+                      loses large packets, and give both machines an MTU that it carries",
+        alarms: &["FILE_LATE n3 by Leader"],
+    },
+    Row {
+        problem: "LeaderUncalled",
+        cause: |s| (node(s, 3).uncalled_leader, node(s, 1).address) = (1, "a:1".into()),
+        verdict: "degraded",
+        explanation: "n3 hears leader n1, but cannot call it at a:1: permit that port in the firewall of n1, or run \
+                      `router-hosts config set address ADDRESS` there if its address has changed",
+        alarms: &[],
+    },
+    Row {
         problem: "NotFollowing",
         cause: |s| (s.own, s.followed) = (2, None),
         verdict: "degraded",
