@@ -12,7 +12,9 @@ use super::report::Report;
 use super::targets::Targets;
 use cluster::tasks::{PartResult, at};
 use futures::stream::{self, AbortHandle, Abortable, BoxStream, SelectAll, StreamExt as _};
-use hosts::failover::{Fault, Mode, Opinion, Own, Probe, Standing, Target, TargetState, Timing};
+use hosts::failover::{
+    Candidate, Fault, Mode, Opinion, Own, Probe, Standing, Target, TargetState, Timing,
+};
 use hosts::{Hostname, Projection};
 use monitoring::http::CheckCounts;
 use raft_store::Applied;
@@ -387,15 +389,25 @@ impl Series<'_> {
     }
 }
 
-/// The targets that can take the names of `target`, if all these names are autonomous. Any of their addresses may serve, so
-/// they need not wait for one that boots.
+/// The targets whose success ends the time that `target` has to boot. Any address of an autonomous name may serve, also one
+/// that was down before the start. A name that fails back has only the better addresses, to which it would return anyway.
 fn standbys(hosts: &Projection, target: &Target, state: &TargetState) -> Vec<Target> {
-    let users = state.hosts.iter();
-    if users.clone().any(|it| it.mode() != Some(Mode::Autonomous)) {
+    let mut modes = state.hosts.iter().map(|it| it.mode());
+    let is_autonomous = modes.clone().all(|it| it == Some(Mode::Autonomous));
+    if !modes.all(|it| matches!(it, Some(Mode::Autonomous | Mode::Failback))) {
         return Vec::new();
     }
-    let all = users.flat_map(|it| hosts.select(&it.hostname, target.site.as_ref()).candidates);
-    let usable = all.filter(|it| matches!(it.standing, Standing::Answer | Standing::Standby));
+    let place = |it: &Candidate| (it.priority.site.is_none(), it.priority.number);
+    let usable = state.hosts.iter().flat_map(|host| {
+        let selection = hosts.select(&host.hostname, target.site.as_ref());
+        let answer = selection.answer().map(place).min();
+        let all = selection.candidates.into_iter();
+        all.filter(move |it| match it.standing {
+            Standing::Answer | Standing::Standby => is_autonomous,
+            Standing::Down => is_autonomous || Some(place(it)) < answer,
+            Standing::Drained | Standing::Disabled | Standing::OtherSite => false,
+        })
+    });
     usable.filter_map(|it| it.target()).collect()
 }
 

@@ -371,13 +371,18 @@ async fn an_address_that_another_site_has_found_down_gets_no_minute() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn an_autonomous_name_gets_its_minute_only_without_a_healthy_standby() {
-    for (mode, standby, expected) in [
-        (Mode::Autonomous, Service::Accepts, 270),
-        (Mode::Autonomous, Service::Refuses, 60_000),
-        (Mode::Failback, Service::Accepts, 60_000),
+async fn a_target_gets_its_minute_only_while_no_address_answers_that_may_take_its_name() {
+    for (mode, order, has_fallen, standby, expected) in [
+        (Mode::Autonomous, [A, B], false, Service::Accepts, 270),
+        (Mode::Autonomous, [A, B], false, Service::Refuses, 60_000),
+        (Mode::Autonomous, [B, A], true, Service::Accepts, 270),
+        (Mode::Autonomous, [A, B], true, Service::Accepts, 270),
+        (Mode::Failback, [A, B], false, Service::Accepts, 60_000),
+        (Mode::Failback, [A, B], true, Service::Accepts, 60_000),
+        (Mode::Failback, [B, A], true, Service::Accepts, 270),
+        (Mode::STAY, [B, A], true, Service::Accepts, 60_000),
     ] {
-        let pools = [A, B].map(|address| vec![address.parse().unwrap()]);
+        let pools = order.map(|address| vec![address.parse().unwrap()]);
         let check = Check {
             probe: Probe::Tcp { port: 1 },
             timing: every(SECOND),
@@ -385,9 +390,16 @@ async fn an_autonomous_name_gets_its_minute_only_without_a_healthy_standby() {
         let set = SetFailover::new(name(), None, pools.into(), Some(check), mode);
         let mut names = Names::default();
         names.change(FailoverCommand::Set(set.unwrap()));
+        if has_fallen {
+            names.judge(vec![Judgement {
+                target: target(B, "tcp:1"),
+                fault: Some(Fault::Refused),
+                observations: Vec::new(),
+            }]);
+        }
         let mut node = Node::start(names, &[(A, Service::Refuses), (B, standby)]).await;
         let reported = node.until(A, Opinion::NeverUp(Fault::Refused)).await;
-        assert_eq!(reported, expected, "{mode:?} {standby:?}");
+        assert_eq!(reported, expected, "{mode:?} {order:?} {standby:?}");
     }
 }
 
