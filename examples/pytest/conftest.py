@@ -24,7 +24,7 @@ IS_SYSTEM_DNS = "ROUTER_HOSTS_DEV" in os.environ and os.environ.get("ROUTER_HOST
 
 
 def _flags(options: dict[str, object]) -> list[str]:
-    return [f"--{name.replace('_', '-')}={value}" for name, value in options.items()]
+    return [f"--{name.replace('_', '-')}" + ("" if value is True else f"={value}") for name, value in options.items()]
 
 
 class Cluster:
@@ -88,7 +88,7 @@ class Cluster:
     def assert_queried(self, name: str, **options: object) -> None:
         """Checks the number of queries of this test.
 
-        Options: `at_least=2`, `at_most=5`, `type="A"`, `result="noerror"`, `fault="servfail"`, `within="5s"`.
+        Options: `at_least=2`, `at_most=5`, `type="A"`, `answered=True`, `fault="servfail"`, `within="5s"`.
         """
         self.run("assert", "queried", name, *_flags({"since": self._since} | options))
 

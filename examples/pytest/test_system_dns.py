@@ -17,4 +17,4 @@ def test_the_program_asks_again_after_a_failed_lookup(cluster: Cluster) -> None:
     cluster.break_dns("db.lan", "refused", times=2)
     subprocess.run(["sh", "-c", COMMAND], check=True, timeout=60)
     cluster.assert_queried("db.lan", type="A", fault="refused")
-    cluster.assert_queried("db.lan", type="A", result="noerror")
+    cluster.assert_queried("db.lan", type="A", answered=True)

@@ -381,6 +381,33 @@ fn queries_are_selected_by_result_and_fault_and_a_limit_is_watched() {
         assert_eq!([lookup(), lookup()], ['0'; 2]);
     });
 
+    // A late or empty reply is no proof of an address, and an old answer that is still right is no fault.
+    let answered = |count| {
+        lab.ok(&format!(
+            "{queried} --answered --at-least {count} --at-most {count}"
+        ))
+    };
+    lab.ok("chaos dns db.lan --delay 10ms");
+    assert_eq!(lookup(), '0');
+    answered(4);
+    lab.ok("chaos heal");
+    lab.ok("chaos dns db.lan --stale");
+    assert_eq!(lookup(), '0');
+    answered(5);
+    lab.ok(&format!("{queried} --fault stale --at-most 0"));
+    assert!(
+        lab.ok("chaos heal")
+            .stderr
+            .contains("met the fault db.lan stale")
+    );
+    lab.ok("chaos dns db.lan --stale");
+    lab.ok("host update db.lan --ip fd00::9 --wait");
+    assert_eq!(lookup(), '0');
+    lab.ok(&format!("{queried} --fault stale"));
+    assert_eq!(lab.ok("chaos heal").stderr, "");
+    assert_eq!(lookup(), '0');
+    answered(5);
+
     // A query has its fault before its result.
     lab.ok("chaos dns db.lan --delay 1m");
     send_query(&ready, DB);

@@ -160,7 +160,7 @@ needs_a_retry() {
         ends 0 '^127.0.0.[39]$' root --require-faults --junit report.xml --run "$@"
         [ "$(grep -c '<failure' report.xml)" = 0 ]
         MY_PROGRAM='./lookup db.lan || true'
-        ends 1 '0 queries for db.lan with the result noerror' root --require-faults --junit report.xml --run "$@"
+        ends 1 '0 queries for db.lan with a record and no fault' root --require-faults --junit report.xml --run "$@"
         grep '<failure message="the command ended with exit status 1"' report.xml
     done
 }
@@ -170,11 +170,16 @@ retry_in_the_guide() {
     chmod 755 my-tests
     needs_a_retry sh dns-test.sh
 
+    # The late answer is sent after the client has given up.
+    sed 's/--refused --times 2/--delay 500ms/' dns-test.sh >late.sh
+    MY_PROGRAM='timeout 0.3 getent ahostsv4 db.lan; router-hosts assert queried db.lan --result noerror --within 1s || true'
+    ends 1 '0 queries for db.lan with a record and no fault' root --run sh late.sh
+
     # With each of these settings, one lookup of glibc would outlast the fault.
     printf 'search .\noptions attempts:3\n' >>/etc/resolv.conf
     MY_PROGRAM='getent hosts db.lan || true'
     for variable in RES_OPTIONS=attempts:3 LOCALDOMAIN=.; do
-        (export "${variable?}" && ends 1 '0 queries for db.lan with the result noerror' root --run sh dns-test.sh)
+        (export "${variable?}" && ends 1 '0 queries for db.lan with a record and no fault' root --run sh dns-test.sh)
         grep "runs without ${variable%=*}," log
     done
     grep 'runs without .search \.. of /etc/resolv.conf.* set LOCALDOMAIN' log
@@ -183,7 +188,7 @@ retry_in_the_guide() {
     # As in a container.
     echo 'nameserver 127.0.0.1' >/etc/resolv.conf
     RES_OPTIONS=attempts:3 router-hosts dev --nodes 1 --dns 127.0.0.1:53 --run sh dns-test.sh 2>&1 |
-        grep '0 queries for db.lan with the result noerror'
+        grep '0 queries for db.lan with a record and no fault'
     RES_OPTIONS=attempts:3 router-hosts dev --nodes 1 --dns 127.0.0.1:53 --detach --dir lab --exit-with $$ 2>log
     router-hosts dev stop --dir lab
     grep 'warning: RES_OPTIONS can hide a fault' log

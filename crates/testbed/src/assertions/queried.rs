@@ -22,6 +22,8 @@ pub(crate) struct Queried {
     pub(crate) result: Option<String>,
     /// Selects by the kind of a fault, or by `none`.
     pub(crate) fault: Option<String>,
+    /// Selects the queries that got a record without a fault.
+    pub(crate) answered: bool,
     pub(crate) at_least: usize,
     pub(crate) at_most: Option<usize>,
 }
@@ -76,6 +78,7 @@ impl Queried {
         let none = (query.result != "pending").then_some("none");
         let fault = query.fault.as_deref().or(none);
         !query.assertion
+            && (query.answered || !self.answered)
             && self
                 .result
                 .as_ref()
@@ -93,6 +96,15 @@ impl Queried {
                 .map(|it| format!(" with the result {it}")),
         );
         detail.extend(self.fault.iter().map(|it| format!(" with the fault {it}")));
+        detail.extend(self.answered.then_some(" with a record and no fault"));
+        let is_doubtful = count > 0
+            && list
+                .queries
+                .iter()
+                .all(|it| it.result == "noerror" && !it.answered);
+        if is_doubtful && self.result.is_some() {
+            detail += " (each empty or with a fault: see --answered)";
+        }
         let problem = match (self.at_most, list.queries.last()) {
             (Some(most), Some(last)) if count > most => Some(format!(
                 "{detail} instead of at most {most}; the last was for {}",
@@ -125,6 +137,7 @@ mod tests {
             result: "noerror".to_owned(),
             fault: None,
             assertion: false,
+            answered: true,
         };
         for (complete, at_least, at_most, expected) in [
             (true, 2, Some(2), None),
@@ -150,6 +163,7 @@ mod tests {
                 filter,
                 result: None,
                 fault: None,
+                answered: false,
                 at_least,
                 at_most,
             };

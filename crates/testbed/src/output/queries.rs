@@ -30,6 +30,9 @@ pub(crate) struct QueryReport {
     /// Whether `assert resolves` has sent the query.
     #[serde(default)]
     pub(crate) assertion: bool,
+    /// Whether the reply had a record of the type, and no fault affected the query.
+    #[serde(default)]
+    pub(crate) answered: bool,
 }
 
 impl QueryList {

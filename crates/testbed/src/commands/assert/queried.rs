@@ -12,12 +12,11 @@ use std::time::Duration;
 
 #[derive(Args, Debug)]
 #[command(after_help = "\
-A query that a fault affected counts; one that `assert resolves` sent does not. Most lookups send
-two, A and AAAA, and the C library repeats failed ones: select by --result to see that a program has
-asked again. `router-hosts chaos dns --queries` lists the queries. `dev` has 30s to answer.
+Queries of `assert resolves` do not count. Most lookups send two, A and AAAA. `noerror` can be empty
+or too late for the client. `chaos dns --queries` lists the queries. `dev` has 30s to answer.
 
 Examples:
-  router-hosts assert queried db.lan --type A --result noerror
+  router-hosts assert queried db.lan --type A --answered
   router-hosts assert queried db.lan --fault servfail --at-most 20 --within 5s
   router-hosts assert queried '*' --at-most 100 --since 10s")]
 pub(super) struct QueriedArgs {
@@ -43,6 +42,9 @@ pub(super) struct QueriedArgs {
         "nxdomain", "servfail", "refused", "timeout", "delay", "answer", "stale", "truncate", "none",
     ])]
     fault: Option<String>,
+    /// Only queries that got a record of their type, without a fault
+    #[arg(long, conflicts_with_all = ["result", "fault"])]
+    answered: bool,
     /// Only queries since then; an age such as 10s, or 2026-01-31T12:00:00Z
     #[arg(long, value_name = "TIME", value_parser = since_ms)]
     since: Option<u64>,
@@ -77,6 +79,7 @@ impl QueriedArgs {
             },
             result: self.result.map(|word| word.to_lowercase()),
             fault: self.fault.map(|word| word.to_lowercase()),
+            answered: self.answered,
             at_least,
             at_most: self.at_most,
         })

@@ -161,9 +161,16 @@ impl ActiveFault {
         if !self.is_in_share(question, is_assertion(query)) {
             return None;
         }
-        self.queries += 1;
-        self.is_met |= !is_assertion(query);
+        if self.fault.kind != DnsFaultKind::Stale {
+            self.count(is_assertion(query));
+        }
         Some((effect, self.fault.kind.word()))
+    }
+
+    /// Counts an affected query. An old answer affects one only if the present answer differs, which the proxy finds out.
+    pub(super) fn count(&mut self, is_assertion: bool) {
+        self.queries += 1;
+        self.is_met |= !is_assertion;
     }
 
     /// Counts a query, and decides whether the fault affects the query. An assertion takes its turn after all earlier

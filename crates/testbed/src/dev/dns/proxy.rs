@@ -19,7 +19,7 @@ use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 
 use super::fault::{ActiveFault, DnsFault, DnsFaultKind, Effect, STALE_TYPES, patterns, reply_to};
-use super::queries::{QueryFilter, QueryLog, is_assertion, name_text, result_of};
+use super::queries::{QueryFilter, QueryLog, has_record, is_assertion, name_text, result_of};
 use crate::dns_transport::{
     DATAGRAM_BYTES_MAX, ask_by_tcp, ask_by_udp, read_message, write_message,
 };
@@ -249,18 +249,48 @@ impl Proxy {
                 self.effect_on_targets(query, &forwarded.as_ref()?.0, transport, &mut tried)
             });
         }
-        let (effect, fault) = effect.unzip();
+        let (effect, mut fault) = effect.unzip();
+        if let (Some(Effect::Reply(old)), Some("stale"), Some(name)) =
+            (&effect, fault, tried.last())
+        {
+            if self.is_present(bytes, old).await {
+                fault = None;
+            } else if let Some(stale) = self.state.lock().faults.get_mut(name) {
+                stale.count(is_assertion);
+            }
+        }
         if let Some(number) = number {
-            self.state.lock().queries.end(number, "pending", fault);
+            self.state
+                .lock()
+                .queries
+                .end(number, "pending", fault, false);
         }
         let reply = self.reply(bytes, query, transport, effect, forwarded).await;
         if let Some(number) = number {
             let result = reply
                 .as_ref()
                 .map_or("unanswered", |(reply, _)| result_of(reply));
-            self.state.lock().queries.end(number, result, fault);
+            let has_record = reply.as_ref().is_some_and(|(reply, _)| has_record(reply));
+            self.state
+                .lock()
+                .queries
+                .end(number, result, fault, has_record);
         }
         reply
+    }
+
+    /// Whether `query` would get the code and the records of `old` without a fault, in any order and with any TTL.
+    async fn is_present(&self, query: &[u8], old: &Message) -> bool {
+        let covers = |a: &Message, b: &Message| {
+            (b.answers.iter()).all(|one| a.answers.iter().any(|it| it.data == one.data))
+        };
+        let reply = self.forward(query, Transport::Tcp).await;
+        let reply = reply.and_then(|(bytes, _)| Message::from_vec(&bytes).ok());
+        reply.is_some_and(|new| {
+            new.metadata.response_code == old.metadata.response_code
+                && covers(&new, old)
+                && covers(old, &new)
+        })
     }
 
     /// The reply after the effect of a fault; without an effect, the reply that is `forwarded`.

@@ -45,6 +45,7 @@ struct Entry {
     result: &'static str,
     fault: Option<&'static str>,
     is_assertion: bool,
+    has_record: bool,
 }
 
 impl QueryLog {
@@ -71,15 +72,22 @@ impl QueryLog {
             result: "pending",
             fault: None,
             is_assertion,
+            has_record: false,
         });
         self.dropped + self.entries.len() as u64 - 1
     }
 
     /// Sets the result and the fault of a query, unless the query was dropped.
-    pub(super) fn end(&mut self, number: u64, result: &'static str, fault: Option<&'static str>) {
+    pub(super) fn end(
+        &mut self,
+        number: u64,
+        result: &'static str,
+        fault: Option<&'static str>,
+        has_record: bool,
+    ) {
         let index = number.checked_sub(self.dropped);
         if let Some(entry) = index.and_then(|at| self.entries.get_mut(usize::try_from(at).ok()?)) {
-            (entry.result, entry.fault) = (result, fault);
+            (entry.result, entry.fault, entry.has_record) = (result, fault, has_record);
         }
     }
 
@@ -120,6 +128,7 @@ impl Entry {
             result: self.result.to_owned(),
             fault: self.fault.map(str::to_owned),
             assertion: self.is_assertion,
+            answered: self.has_record && self.result == "noerror" && self.fault.is_none(),
         }
     }
 }
@@ -152,6 +161,15 @@ pub(super) fn result_of(reply: &[u8]) -> &'static str {
         [_, _, _, flags, ..] => CODES.get(usize::from(flags & 0x0f)).unwrap_or(&"other"),
         _ => "other",
     }
+}
+
+/// Whether a reply has a record of the type that was asked. A CNAME alone is no address.
+pub(super) fn has_record(reply: &[u8]) -> bool {
+    Message::from_vec(reply).is_ok_and(|reply| {
+        let asked = reply.queries.first().map(Query::query_type);
+        let mut types = reply.answers.iter().map(|it| Some(it.record_type()));
+        types.any(|it| it == asked || asked == Some(RecordType::ANY))
+    })
 }
 
 /// RFC 1035, section 4.1.1.
@@ -218,8 +236,8 @@ mod tests {
             .map(|entry| entry.labels.len() + 32)
             .sum();
         assert!(log.entries.capacity() * size_of::<Entry>() + names < 5 << 20);
-        log.end(14_999, "refused", None);
-        log.end(15_001, "noerror", None);
+        log.end(14_999, "refused", None, false);
+        log.end(15_001, "noerror", None, true);
         let all = list(&log, "*", None, 14_999);
         assert_eq!(
             (all.queries.len(), all.dropped, all.complete),
