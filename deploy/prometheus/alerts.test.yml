@@ -126,6 +126,10 @@ tests:
       - { series: 'router_hosts_names_down{instance="cellar"}', values: "1x60" }
       - { series: 'router_hosts_target_up{instance="attic", address="10.0.0.7", check="tcp:5432"}', values: "1x9 0x50" }
       - { series: 'router_hosts_target_up{instance="attic", address="10.0.0.8", check="http:8008/primary"}', values: "0x60" }
+      - { series: 'router_hosts_target_passing{instance="attic", address="10.0.0.7", check="tcp:5432"}', values: "1x9 0x50" }
+      # It only waits for its return.
+      - { series: 'router_hosts_target_up{instance="attic", address="10.0.0.9", check="tcp:443"}', values: "0x60" }
+      - { series: 'router_hosts_target_passing{instance="attic", address="10.0.0.9", check="tcp:443"}', values: "0x3 1x56" }
     alert_rule_test:
       - { eval_time: 9m, alertname: RouterHostsNameDown, exp_alerts: [] }
       - eval_time: 10m

@@ -103,6 +103,10 @@ groups:
         expr: |
           min by (address, check, name, site) (router_hosts_target_up and on (instance) router_hosts:deciding)
           or max by (address, check, name, site) (router_hosts_target_up)
+      - record: router_hosts:target_passing
+        expr: |
+          min by (address, check, name, site) (router_hosts_target_passing and on (instance) router_hosts:deciding)
+          or max by (address, check, name, site) (router_hosts_target_passing)
       - alert: RouterHostsNameDown
         # Without the metrics of a leader, those of all nodes count.
         expr: |
@@ -126,6 +130,7 @@ groups:
         expr: |
           router_hosts:target_up{check!~".*/primary"} == 0
           unless on (address, check, name, site) router_hosts_target_drained == 1
+          unless router_hosts:target_passing == 1
         for: 5m
         labels: { severity: warning }
         annotations:

@@ -109,7 +109,7 @@ fn a_setting_restarts_the_node_and_a_failed_start_restores_the_file() {
     assert_eq!(text(), in_paris);
 
     second.restarts();
-    second.run("router-hosts config unset site --no-service");
+    second.run("router-hosts config unset site --no-service 2>&1 | grep 'hosts of paris'");
     second.run("router-hosts config set address 192.168.1.99 --forwarded --dir /etc/router-hosts");
     assert!(text().contains("advertise = \"192.168.1.99:50051\""));
     assert_eq!(second.restarts(), "");

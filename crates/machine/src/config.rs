@@ -94,6 +94,9 @@ pub async fn set(
             ),
         }));
     }
+    if let (Setting::Site(None), Some(site), false) = (setting, &config.site, config.is_witness) {
+        user.warn(&format!("this node loses the hosts of {site}. {NO_SITE}"));
+    }
     let (old, config) = (config.peer_address(), load(&path)?);
     if let (None, Setting::Address { .. }, Ok(own)) =
         (dir, setting, config.peer_address().parse::<SocketAddr>())
@@ -115,6 +118,10 @@ pub async fn set(
         restarted: service.is_some(),
     })
 }
+
+/// The cost of having no site in a cluster with sites.
+pub(crate) const NO_SITE: &str = "Without a site, it does not answer a name that exists only in sites; \
+    `router-hosts status` warns if there is one";
 
 /// Checks the file, and has the node run with it.
 async fn restart(path: &Path, service: Option<Service>) -> Result<(), Failure> {

@@ -297,6 +297,18 @@ async fn after_a_repair_a_node_keeps_the_address_that_has_recovered_during_the_c
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_node_without_a_site_lacks_a_name_until_that_has_a_list_without_a_site() {
+    let (cluster, _services) = with_sites(Cluster::planned(3), &["paris", "", "paris"]).await;
+    for (site, is_lacking) in [(PARIS, true), (None, false)] {
+        let list = (DB, site, Mode::Autonomous);
+        set_list(&cluster, 1, list, &[PRIMARY]).await.unwrap();
+        let warning = "n2 has no site, so it lacks db.lan:";
+        until(async || cluster.status(1).await.explanation.contains(warning) == is_lacking).await;
+    }
+    cluster.end().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn each_side_of_a_cut_reports_its_own_verdicts_and_not_the_old_ones_of_the_other_side() {
     let mut planned = Cluster::planned(3);
     planned.has_health = true;
@@ -328,10 +340,11 @@ async fn each_side_of_a_cut_reports_its_own_verdicts_and_not_the_old_ones_of_the
 
     let old = "(last known; no node of paris answers)";
     let moved = format!("db.lan in paris has moved to 10.0.0.8 {old}");
-    let link = "repair the link to paris if the address is there";
+    let local = "10.0.0.7 is down (tcp:5432: refused)";
     until(async || {
         let status = cluster.status(1).await;
-        status.explanation.contains(&moved) && format!("{:?}", status.overview).contains(link)
+        let blames_link = format!("{:?}", status.overview).contains("if the address is there");
+        status.explanation.contains(&moved) && status.explanation.contains(local) && !blames_link
     })
     .await;
     let names = show(&cluster, 1).await.names.into_iter();

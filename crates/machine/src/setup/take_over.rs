@@ -8,7 +8,7 @@ mod offers;
 use super::machine::{Machine, refused};
 use super::{Options, TakeOver, running};
 use crate::User;
-use crate::config::Setting;
+use crate::config::{NO_SITE, Setting};
 use client::atomic_file::directory;
 use client::output::shell_word;
 use client::signals::Interrupt;
@@ -142,7 +142,20 @@ impl Choice {
         user: &impl User,
     ) -> Self {
         let chosen = match Remembered::in_cluster(machine, config).await {
-            Ok(remembered) => Self::among(&remembered, &config.name, setup, false, user).await,
+            Ok(remembered) => {
+                let chosen = Self::among(&remembered, &config.name, setup, false, user).await;
+                let own = chosen
+                    .as_ref()
+                    .map_or(setup.site.as_ref(), |it| it.site(setup));
+                let has_sites = remembered.rows.iter().any(|(row, _)| row.site.is_some());
+                if has_sites && own.or(config.site.as_ref()).is_none() && !config.is_witness {
+                    let set = line(&placed(machine, ["config", "set", "site", "SITE"]));
+                    user.warn(&format!(
+                        "this node has no site, unlike others: run `{set}`. {NO_SITE}"
+                    ));
+                }
+                chosen
+            }
             Err(Failure { message, .. }) if setup.take_over == TakeOver::Ask => {
                 user.note(&format!(
                     "no member tells what other machines had: {message}"

@@ -53,6 +53,18 @@ pub fn hosts_by_site(hosts: &Projection) -> BTreeMap<String, usize> {
     counts
 }
 
+/// The hostnames that only the nodes of sites answer, each with the number of these sites. `vacant` ones do not count.
+pub(crate) fn site_only_names(hosts: &Projection, vacant: &[Site]) -> Vec<(String, usize)> {
+    let names = hosts.policy_names().into_iter().filter_map(|name| {
+        let is_answered = |site: Option<&Site>| hosts.select(name, site).answer().next().is_some();
+        let sites = hosts.sites_of(name).into_iter().flatten();
+        let sites = sites.filter(|it| !vacant.contains(it) && is_answered(Some(it)));
+        let count = sites.count();
+        (count > 0 && !is_answered(None)).then(|| (name.to_string(), count))
+    });
+    names.collect()
+}
+
 /// The sites of hosts that none of the `members` is known to have.
 pub fn vacant_sites(hosts: &Projection, members: &[NodeStatus]) -> Vec<Site> {
     let priorities = hosts.policy_hosts().flat_map(|host| host.priorities());

@@ -1,7 +1,7 @@
 //! The metrics of failover names, and the counters behind them.
 
 use super::exposition::Page;
-use crate::cluster_status::failover::is_unheard;
+use crate::cluster_status::failover::{is_unheard, recovery_wait};
 use hosts::Projection;
 use hosts::failover::{Fault, Site, Target};
 use parking_lot::Mutex;
@@ -36,6 +36,14 @@ impl CheckCounts {
         page.gauge("target_up", "The verdict on the target of a check.");
         for (target, state) in &targets {
             sample(page, target, state.is_up());
+        }
+        page.gauge(
+            "target_passing",
+            "Whether the target is up, or only waits for its return.",
+        );
+        for (target, state) in &targets {
+            let waits = || recovery_wait(nodes, target).is_some();
+            sample(page, target, state.is_up() || waits());
         }
         page.gauge(
             "target_drained",

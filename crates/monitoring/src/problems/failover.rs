@@ -97,9 +97,13 @@ impl Outages {
                 };
                 let down = selection.candidates.iter().filter(|it| !it.is_up());
                 let best = down.clone().min_by_key(|it| it.priority.number);
-                let left = best
-                    .and_then(Candidate::target)
-                    .map(|it| it.address.to_string());
+                // A check of another name may keep the address down, while that of this name passes.
+                let left = best.and_then(Candidate::target).and_then(|target| {
+                    let address = target.address.to_string();
+                    let waits = |it: &DeadAddress| it.address == address && it.wait.is_some();
+                    let fails = recovery_wait(nodes, &target).is_none();
+                    (fails || outages.addresses.iter().any(waits)).then_some(address)
+                });
                 let is_recovering = down.filter_map(Candidate::target).any(|target| {
                     recovery_wait(nodes, &target).is_some() && {
                         let then = hosts.select_assuming_up(hostname, site.as_ref(), &target);
@@ -312,7 +316,7 @@ fn dead_addresses(
         }
         is_same
     });
-    hosts::sort::by(&mut dead, |a, b| a.source.cmp(&b.source));
+    hosts::sort::by_key(&mut dead, |it| (it.wait.is_some(), it.source.clone()));
     dead
 }
 
@@ -409,6 +413,9 @@ impl Name {
             true => format!(
                 "{sentence}, and stays there: `router-hosts failover return {hostname}` moves it back."
             ),
+            false if self.is_recovering => {
+                format!("{sentence}; its first choice is up again, and waits for its return.")
+            }
             false => format!(
                 "{sentence}, because its first choice is down: `router-hosts failover show {hostname}` has the reasons."
             ),
@@ -441,12 +448,15 @@ impl DeadAddress {
             Some(seconds) => format!("{address} is up again, and can return in {seconds} s"),
             None => format!("{address} is down ({checks})"),
         };
+        // A machine that replies is neither off nor behind a broken link, although a node is silent.
+        let silence = [Fault::Timeout, Fault::Unreachable];
+        let is_off = silence.iter().any(|it| checks.ends_with(&it.to_string()));
         let remedy = match (wait, &self.unheard_site) {
             (Some(_), _) => Remedy::Wait,
             _ if hostnames.is_empty() => {
                 Remedy::by_hand("start its service before you use the address again")
             }
-            (_, Some(site)) => Remedy::ByHand(format!(
+            (_, Some(site)) if is_off => Remedy::ByHand(format!(
                 "repair the link to {site} if the address is there, or else start its service"
             )),
             // A drain needs a majority.
@@ -458,10 +468,7 @@ impl DeadAddress {
         let begins = format!("{sentence}: {remedy}.");
         let ends = format!("{address} is up again, or is no longer in use.");
         let problem = Cause::AddressDown.remarks(sentence, remedy);
-        // A machine that replies is not off, although its node is silent.
-        let is_off =
-            [Fault::Timeout, Fault::Unreachable].map(|it| checks.ends_with(&it.to_string()));
-        let silent = (self.silent_node.as_deref()).filter(|_| is_off.contains(&true));
+        let silent = (self.silent_node.as_deref()).filter(|_| is_off);
         let problem = problem.following(AlarmKind::NodeSilent, silent);
         let alarm = (AlarmKind::AddressDown, "", Reporter::Leader);
         match hostnames.is_empty() {

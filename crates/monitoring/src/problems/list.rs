@@ -84,7 +84,7 @@ struct Entry<'a> {
 impl Entry<'_> {
     /// The sentence of a group.
     fn count(&self) -> Option<String> {
-        let (count, words) = (self.all.len(), self.first.cause.plural()?);
+        let (count, words) = (self.all.len(), self.first.plural()?);
         (count > 1).then(|| format!("{count} {words}"))
     }
 }
@@ -99,7 +99,7 @@ fn entries<'a>(problems: &'a [Problem<'a>]) -> Vec<Entry<'a>> {
     let shown = problems.iter().filter(|it| it.fact.is_some());
     let mut shown = Vec::from_iter(shown.filter(is_shown));
     hosts::sort::by_key(&mut shown, |one| one.effect);
-    let runs = shown.chunk_by(|a, b| a.cause == b.cause && a.cause.plural().is_some());
+    let runs = shown.chunk_by(|a, b| a.plural().is_some() && a.plural() == b.plural());
     let groups =
         runs.flat_map(|run| run.chunks(if run.len() > SINGLE_MAX { run.len() } else { 1 }));
     let entries = groups.filter_map(|all| {
@@ -118,13 +118,16 @@ pub(super) fn all_answer(nodes: usize) -> String {
     }
 }
 
-impl Cause {
-    /// The words after the number of a group, if problems with this cause form one.
-    const fn plural(self) -> Option<&'static str> {
-        match self {
-            Self::NameDown => Some("names have no healthy address"),
-            Self::NameMoved => Some("names have moved"),
-            Self::AddressDown => Some("addresses are down"),
+impl Problem<'_> {
+    /// The words after the number of a group, if such problems form one.
+    fn plural(&self) -> Option<&'static str> {
+        match self.cause {
+            Cause::NameDown => Some("names have no healthy address"),
+            Cause::NameMoved => Some("names have moved"),
+            Cause::AddressDown if self.remedy == Remedy::Wait => {
+                Some("addresses are up again, and wait for their return")
+            }
+            Cause::AddressDown => Some("addresses are down"),
             _ => None,
         }
     }

@@ -1,4 +1,4 @@
-//! Virtual addresses and sites that no member has (ADR 54). A silent member counts with its row.
+//! Virtual addresses and sites that no member has (ADR 54), and members outside the sites. A silent member counts with its row.
 
 use super::{AlarmKind, Cause, Problem, Remedy, Reporter, Survey, resolver, vip};
 use proto::cluster::{Machine, NodeStatus};
@@ -37,7 +37,29 @@ pub(super) fn problems(survey: &Survey) -> Vec<Problem<'_>> {
     hosts::sort::by_key(&mut sites, |it| it.effect);
     sites.truncate(SITES_MAX);
     let addresses = addresses.filter_map(|address| missing_address(address, nodes, rows));
-    addresses.chain(sites).collect()
+    let outside = nodes.iter().filter_map(|node| outside_sites(survey, node));
+    addresses.chain(sites).chain(outside).collect()
+}
+
+/// A node without a site lacks names. If its site only has no hosts, as after a typo, the names of a single site are no loss.
+fn outside_sites<'a>(survey: &Survey, node: &NodeStatus) -> Option<Problem<'a>> {
+    let NodeStatus { name, site, .. } = node;
+    (resolver::has_file(node) && !survey.hosts_by_site.contains_key(site)).then_some(())?;
+    let names = survey.site_only_names.iter();
+    let mut lacking = names.filter(|(_, sites)| site.is_empty() || *sites > 1);
+    let (first, _) = lacking.next()?;
+    let more = match lacking.count() {
+        0 => String::new(),
+        count => format!(" and {}", hosts::counted(count, "other name")),
+    };
+    let fact = match site.is_empty() {
+        true => format!("{name} has no site, so it lacks {first}{more}"),
+        false => format!("{name} has the site {site} without hosts, so it lacks {first}{more}"),
+    };
+    let remedy = Remedy::ByHand(format!(
+        "run `router-hosts config set site SITE` on {name}, or add an address without a site"
+    ));
+    Some(Cause::SiteMissing.remarks(fact, remedy).advised(": "))
 }
 
 fn missing_address<'a>(

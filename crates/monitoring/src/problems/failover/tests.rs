@@ -123,6 +123,37 @@ fn an_address_that_works_again_has_its_wait_and_needs_nothing() {
 }
 
 #[test]
+fn targets_that_wait_are_not_counted_as_down_and_follow_no_other_check() {
+    let mut hosts = named(Mode::Failback, 6, None);
+    let mut web = hosts.hosts().next().unwrap().check().cloned().unwrap();
+    web.probe = "tcp:80".parse().unwrap();
+    let (name, pools) = ("web.lan".parse().unwrap(), vec![vec![address(1)]]);
+    let set = SetFailover::new(name, None, pools, Some(web), Mode::Failback).unwrap();
+    run(&mut hosts, &Command::Failover(FailoverCommand::Set(set)));
+    judge(&mut hosts, &[1, 2, 3, 4, 5], Some(Fault::Refused));
+    let mut leader = NodeStatus::default();
+    let waits = (1..=5).map(|last| (format!("10.0.0.{last} tcp:5432"), 26));
+    leader.recovery_seconds.extend(waits);
+    let survey = survey(|s| s.outages = Outages::without(&hosts, &[], &[leader]));
+    let end = "is down (tcp:80: refused); 4 addresses are up again, and wait for their return";
+    assert!(status(&survey).1.ends_with(end), "{:?}", status(&survey));
+    let moved = survey.outages.moved[0].moved();
+    assert_eq!(moved.follows, None);
+    assert!(moved.alarm.unwrap().begins.contains("is up again"));
+}
+
+#[test]
+fn only_a_silent_address_may_be_behind_a_broken_link() {
+    for (fault, expected) in [(Fault::Timeout, true), (Fault::Refused, false)] {
+        let mut hosts = named(Mode::Failback, 2, None);
+        judge(&mut hosts, &[1], Some(fault));
+        let mut dead = Outages::of(&hosts).addresses.remove(0);
+        dead.unheard_site = "paris".parse().ok();
+        assert_eq!(dead.down().remedy.to_string().contains("link"), expected);
+    }
+}
+
+#[test]
 fn a_name_that_stays_is_moved_until_it_returns_and_its_alarm_names_the_site() {
     let mut hosts = named(Mode::STAY, 2, Some("berlin"));
     judge(&mut hosts, &[1], Some(Fault::Timeout));

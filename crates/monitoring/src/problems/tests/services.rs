@@ -239,6 +239,22 @@ pub(super) const ROWS: &[Row] = &[
         alarms: &[],
     },
     Row {
+        problem: "SiteMissing",
+        cause: |s| {
+            (node(s, 1).site, node(s, 3).site) = ("berlin".into(), "berlni".into());
+            s.hosts_by_site = [("berlin".into(), 3)].into();
+            s.site_only_names = vec![("a.lan".into(), 1), ("b.lan".into(), 2)];
+            for one in &mut s.nodes {
+                one.published.get_or_insert_default().path = "/etc/hosts".into();
+            }
+        },
+        verdict: "healthy",
+        explanation: "all 3 nodes answer; n2 has no site, so it lacks a.lan and 1 other name: run `router-hosts config set site \
+            SITE` on n2, or add an address without a site; n3 has the site berlni without hosts, so it lacks b.lan: run \
+            `router-hosts config set site SITE` on n3, or add an address without a site",
+        alarms: &[],
+    },
+    Row {
         problem: "BackupMissing",
         cause: |s| {
             s.backup.problem = "the daily backup on n3 has failed: run `it` there".into();
