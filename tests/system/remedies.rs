@@ -127,8 +127,11 @@ const ADD: &str = "router-hosts vip add 192.168.1.53 --router-id 7 --no-upstream
 /// The groups mostly wait, so they run side by side, each in its own network.
 #[test]
 fn each_printed_command_ends_its_problem_and_deletes_nothing() {
-    Machine::boot().needs(&["keepalived", "bindfs"]);
-    let groups: [fn(&Switch); 10] = [
+    Machine::boot().needs(&["keepalived", "bindfs", "nft"]);
+    let groups: [fn(&Switch); 13] = [
+        foreign_entries,
+        dropped_datagrams,
+        a_private_hosts_file,
         optional_steps,
         the_own_name,
         resolvers,
@@ -162,6 +165,51 @@ fn resolvers(switch: &Switch) {
         router-hosts host add tv.lan 192.168.1.20 --mac 00:00:5e:00:53:01",
     );
     Printed::of("ReservationsUnread", "n12 lacks 1 reservation", &both).ends_it();
+}
+
+/// The names do not change, and the check has another one as its sample. Then DHCP names the box itself as DNS server.
+fn foreign_entries(switch: &Switch) {
+    let only = node(switch, 11, None, "--connect");
+    only.run(
+        "router-hosts host add tv.lan 10.0.0.6; router-hosts host add new.lan 10.0.0.7 --wait=answering
+        echo host-record=nas.lan,10.0.0.70 >/etc/dnsmasq.d/old; echo 10.0.0.71 tv.lan >>/etc/hosts
+        echo nameserver 192.168.1.11 >/etc/resolv.conf; echo >/etc/dnsmasq.conf; systemctl restart dnsmasq",
+    );
+    for words in [
+        "nas.lan differs on n11: /etc/dnsmasq.d/old gives",
+        "tv.lan differs on n11: /etc/hosts gives",
+        "n11 has no upstream server",
+    ] {
+        only.until(&format!("router-hosts status | grep '{words}'"));
+    }
+    for command in ["status", "explain nas.lan"] {
+        let table = only.run(&format!("router-hosts {command} -f table"));
+        assert!(!table.contains("right"), "{table}");
+    }
+}
+
+fn dropped_datagrams(switch: &Switch) {
+    let only = node(switch, 11, None, "--connect");
+    only.run("nft 'add table inet t; add chain inet t c { type filter hook input priority 0; }; add rule inet t c udp dport 5300 drop'");
+    only.fails(
+        "router-hosts record add w.lan TXT x --wait=answering",
+        &["over UDP"],
+    );
+    only.until("router-hosts status -f table | grep '^degraded.*over UDP'");
+    only.run("nft flush ruleset");
+    only.until("router-hosts status -f table | grep ^healthy");
+}
+
+fn a_private_hosts_file(switch: &Switch) {
+    let only = node(switch, 11, None, "--connect");
+    only.run("router-hosts host add tv.lan 10.0.0.6 --wait=answering; chmod 600 /etc/hosts; systemctl restart dnsmasq");
+    let remedy = Printed::of("ResolverWrong", "the mode of /etc/hosts", &[&only]);
+    only.fails(
+        "router-hosts dns connect --apply",
+        &["chmod a+r /etc/hosts"],
+    );
+    remedy.ends_it();
+    only.until("dig +short @127.0.0.1 tv.lan | grep 10.0.0.6");
 }
 
 /// The node checks its resolver, and has no DNS port for a record.

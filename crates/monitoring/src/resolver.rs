@@ -36,6 +36,12 @@ pub struct ResolverState {
     pub optional_steps: Vec<String>,
     /// The IP addresses to which dnsmasq forwards.
     pub upstream_servers: Vec<String>,
+    /// Whether dnsmasq serves no DHCP, and takes upstream servers from resolv.conf.
+    pub follows_resolv_conf: bool,
+    /// Whether that file names only this machine, or has lost its servers, and dnsmasq has no other.
+    pub lacks_upstream: bool,
+    /// The files of this node that not all users may read, by their paths. The resolver may be one who can.
+    pub unreadable: BTreeMap<Path, String>,
 }
 
 /// A wrong or missing answer.
@@ -64,6 +70,9 @@ impl ResolverState {
             missing_steps: Vec::new(),
             optional_steps: Vec::new(),
             upstream_servers: Vec::new(),
+            follows_resolv_conf: false,
+            lacks_upstream: false,
+            unreadable: BTreeMap::new(),
         }
     }
 
@@ -81,6 +90,7 @@ impl ResolverState {
 
     pub(crate) fn to_wire(&self) -> ResolverCheck {
         let (path, wrong) = self.wrong.first_key_value().unzip();
+        let file = path.and_then(|path| self.unreadable.get(path));
         let state = match (wrong, self.is_checking) {
             (Some(_), _) => resolver_check::State::Wrong,
             (None, true) => resolver_check::State::Checking,
@@ -99,6 +109,9 @@ impl ResolverState {
             missing_steps: self.missing_steps.clone(),
             optional_steps: self.optional_steps.clone(),
             upstream_servers: self.upstream_servers.clone(),
+            follows_resolv_conf: self.follows_resolv_conf,
+            lacks_upstream: self.lacks_upstream,
+            unreadable_file: file.cloned().unwrap_or_default(),
         }
     }
 
@@ -109,6 +122,9 @@ impl ResolverState {
         self.answered >= Some(revision) && !paths.any(|path| self.wrong.contains_key(&path))
     }
 }
+
+/// The end of a wrong answer that only a query over UDP gets.
+pub const ONLY_TCP: &str = " over UDP, as devices ask, but only over TCP";
 
 /// The problem of a DNS port before the node has tried to open it.
 pub const PORT_WAITING: &str =

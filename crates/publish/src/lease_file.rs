@@ -22,7 +22,7 @@ use tracing::{debug, error, info, warn};
 
 use super::backoff::WriteSchedule;
 use super::{FileMark, Files, Overwrite, PublishError, ReplaceError, Work, current_file, reached};
-use crate::limits::{LEASE_FILE_CHECK, LEASE_FILE_DEBOUNCE};
+use crate::limits::{FILE_CHECK, LEASE_FILE_DEBOUNCE};
 
 /// The file. Its clones write one after the other.
 #[derive(Clone, Debug)]
@@ -101,7 +101,7 @@ pub async fn run(
                 schedule.costly(result.as_ref().is_err_and(ReplaceError::is_costly));
                 schedule.ended(unnumbered, began, result.is_ok());
                 due = match &result {
-                    Ok(_) => Some(Instant::now() + LEASE_FILE_CHECK),
+                    Ok(_) => Some(Instant::now() + FILE_CHECK),
                     Err(_) => schedule.next(unnumbered),
                 };
                 report(&state, &file.path, &result);

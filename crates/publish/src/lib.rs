@@ -183,7 +183,7 @@ pub trait Turn: Debug + Send + Sync {
 
 impl PublishOptions {
     /// Options for a node of `cluster` with its hosts file at `path`: whole file, no comments, no site, at most one write
-    /// in 100 ms, a check every 30 s, work on a thread.
+    /// in 100 ms, a check every 2 s, work on a thread.
     pub fn new(path: PathBuf, cluster: ClusterId) -> Self {
         Self {
             path,
@@ -194,7 +194,7 @@ impl PublishOptions {
             log: None,
             cluster,
             debounce: Duration::from_millis(100),
-            check_every: Duration::from_secs(30),
+            check_every: limits::FILE_CHECK,
             work: Work::Threads,
             outdated: Arc::default(),
             durations: Arc::default(),

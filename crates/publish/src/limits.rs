@@ -31,8 +31,11 @@ pub(crate) const LEASE_HOOK_PAUSE: Duration = Duration::from_secs(5);
 /// Shortest time between two writes of the file with the names of leases, as for the hosts file.
 pub(crate) const LEASE_FILE_DEBOUNCE: Duration = Duration::from_millis(100);
 
-/// How often the metadata of that file are checked for changes by other programs, as for the hosts file.
-pub(crate) const LEASE_FILE_CHECK: Duration = Duration::from_secs(30);
+/// How often the metadata of that file and of the hosts file are checked for changes by other programs.
+pub(crate) const FILE_CHECK: Duration = Duration::from_secs(2);
+
+/// The pause before a failed write of the servers file or of the aliases is repeated: it reads all hosts.
+pub(crate) const OTHER_FILES_RETRY: Duration = Duration::from_secs(30);
 
 /// Delay before a hook that failed for a written file runs again: a resolver that was starting is ready by then. Each
 /// further delay is twice as long.

@@ -3,7 +3,7 @@
 //! A step reads the file, or renders and replaces it, off the async threads; the rest is bookkeeping. Decisions about
 //! hosts are made elsewhere.
 //!
-//! An idle node accesses the file only with one `stat` every 30 seconds, which detects changes by other programs. These
+//! An idle node accesses the file only with one `stat` every 2 seconds, which detects changes by other programs. These
 //! are overwritten and counted, except for lines outside the node's block. If a shared file changes between reading and
 //! renaming, the node reads it again. The hash of the whole file is calculated only when it is asked for.
 
@@ -19,7 +19,7 @@ use tokio::sync::watch;
 use tokio::time::{Instant, timeout};
 use tracing::{debug, error, info, warn};
 
-use crate::limits::{COMMIT_FLUSH_WAIT, SHADOWS_SHOWN};
+use crate::limits::{COMMIT_FLUSH_WAIT, OTHER_FILES_RETRY, SHADOWS_SHOWN};
 use raft_store::blocking::run_blocking;
 
 use super::attempt::{Attempt, AttemptResult, WriteFailure, Written};
@@ -45,6 +45,8 @@ pub(super) struct Output {
     offset: u32,
     schedule: WriteSchedule,
     next_check: Instant,
+    /// When a failed write of the servers file or of the aliases is repeated.
+    next_retry: Instant,
     /// Whether this process has seen a block in the file.
     had_block: bool,
     /// The warning about the last write, if that was made in place.
@@ -97,6 +99,7 @@ impl Output {
             offset,
             schedule: WriteSchedule::new(options.debounce),
             next_check: Instant::now() + options.check_every,
+            next_retry: Instant::now(),
             had_block: false,
             in_place: None,
             not_flushed: None,
@@ -248,8 +251,9 @@ impl Output {
         })
         .await?;
         let path = self.options.path.display();
+        let retries = self.other_failures().next().is_some() && Instant::now() >= self.next_retry;
         self.state = Some(match found {
-            Found::Untouched if self.other_failures().next().is_none() => state,
+            Found::Untouched if !retries => state,
             Found::Untouched | Found::Touched => FileState {
                 rendering: None,
                 ..state
@@ -409,6 +413,7 @@ impl Output {
             self.published.send_modify(|now| now.writes += 1);
         }
         self.aliases_failure = aliases.err();
+        self.next_retry = Instant::now() + OTHER_FILES_RETRY;
         // Without a notification: the result of the attempt follows at once.
         self.published.send_if_modified(|now| {
             now.entries = Some(entries);

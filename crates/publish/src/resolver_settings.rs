@@ -3,6 +3,7 @@
 //! `dns connect` reads those of the running process. A node may not see that process, so it looks for the set of files
 //! that names the node's own files, and reads it again when metadata change. All reading blocks, and is bounded.
 
+pub mod foreign;
 mod served;
 
 pub use served::served;
@@ -37,6 +38,8 @@ pub struct ResolverSettings {
     pub is_pihole: bool,
     /// The first file that is unreadable, too large or includes itself, and what to do, in one line.
     pub problem: Option<String>,
+    /// The values of `host-record`, each with its file.
+    pub host_records: Vec<(PathBuf, String)>,
 }
 
 /// The search for the settings that name the files of a node.
@@ -373,7 +376,11 @@ impl<'a> Reader<'a> {
             self.marks.pop();
         } else if !is_cut && self.bytes + text.len() <= SETTINGS_BYTES_MAX {
             self.bytes += text.len();
-            self.include(Settings::of_file(&text));
+            let settings = Settings::of_file(&text);
+            let records = settings.values("host-record");
+            let records = records.map(|it| (path.to_owned(), it.to_owned()));
+            self.found.host_records.extend(records);
+            self.include(settings);
         } else if !is_block_list(&text) {
             self.report(path, TOO_MUCH);
         }

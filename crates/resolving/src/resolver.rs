@@ -9,6 +9,7 @@ mod ask;
 pub mod compare;
 mod differences;
 mod examine;
+mod files;
 mod machine;
 mod router;
 #[cfg(test)]
@@ -253,7 +254,8 @@ impl Rounds<'_> {
         // Only a host needs no upstream server, so only its missing reply is a fault of the resolver.
         let mut answer = |is_local| match replies.next() {
             Some(Ok(answer)) => Ok(answer),
-            Some(Err(cause)) if is_local || matches!(cause, NoAnswer::Connect(_)) => Err(cause),
+            Some(Err(cause @ (NoAnswer::Connect(_) | NoAnswer::OnlyTcp(_)))) => Err(cause),
+            Some(Err(cause)) if is_local => Err(cause),
             _ => Ok(Answer::default()),
         };
         // A name can keep a removed address through a wildcard, a lease or a short name.
@@ -278,11 +280,24 @@ impl Rounds<'_> {
                     let source = if is_cached { FROM_CACHE } else { "" };
                     wrong.insert(Path::HostsFile, format!("{it}{source}"));
                 }
-                Ok((other, _)) => single = single.or(other),
+                Ok((other, _)) => single = single.or(other.map(|it| it.to_string())),
             }
         }
+        let is_record = |query: &Ask| {
+            let rows = present
+                .iter()
+                .filter(|it| it.name == query.name)
+                .flat_map(|it| &it.rows);
+            let mut rows = rows.filter(|row| row.kind == query.kind);
+            !query.is_in_file && rows.any(|row| row.cluster.has_records())
+        };
         for sample in samples {
             match answer(false).map(|answer| sample.judge(&answer, options(settings.as_ref()))) {
+                Err(cause @ NoAnswer::OnlyTcp(_)) => {
+                    // The answer over TCP for a changed record is none that devices get.
+                    single = single.or(queries.iter().any(is_record).then(|| cause.to_string()));
+                    wrong.insert(sample.path, cause.to_string());
+                }
                 Err(cause) => _ = wrong.insert(Path::Resolver, cause.to_string()),
                 Ok(Some(text)) => {
                     wrong.entry(sample.path).or_insert(text);
@@ -301,7 +316,7 @@ impl Rounds<'_> {
         self.report(wrong, revision, began);
         self.differing = (follows && single.is_some()).then(|| self.differing.unwrap_or(began));
         if follows && self.differing.is_none_or(|since| began >= since + GRACE) {
-            self.end(revision, single.map(|it| it.to_string()));
+            self.end(revision, single);
         }
         Ok(())
     }
@@ -312,14 +327,18 @@ impl Rounds<'_> {
         let (comparer, address) = (&self.task.comparer, self.task.state.borrow().address);
         let (mut queries, own) = (self.check.queries(), comparer.own_names());
         queries.retain(|query| asked(&query.name).is_some_and(|name| !own.contains(&name)));
+        // One host and the sample of the port show whether UDP arrives.
+        let host = queries.iter().find(|it| it.is_in_file);
         let names = queries
             .iter()
-            .filter_map(|it| Some((asked(&it.name)?, it.kind)));
-        let samples = samples.iter().map(|it| (it.name.clone(), RecordType::A));
+            .filter_map(|it| Some((asked(&it.name)?, it.kind, Some(it) == host)));
+        let samples = samples
+            .iter()
+            .map(|it| (it.name.clone(), RecordType::A, it.path == Path::Port));
         let all: Vec<_> = names.chain(samples).collect();
         let replies = join_all(
             all.iter()
-                .map(|(name, kind)| comparer.ask(address, name, *kind)),
+                .map(|(name, kind, needs_udp)| comparer.ask(address, name, *kind, *needs_udp)),
         );
         let connection = async {
             match all.is_empty() {

@@ -17,6 +17,7 @@ use hosts::{Address, Data, Hostname};
 use node_config::Environment;
 use reports::failure::{Failure, reasons};
 use std::net::SocketAddr;
+use std::os::unix::fs::MetadataExt as _;
 use std::path::Path;
 use std::time::Duration;
 use tokio::net::TcpStream;
@@ -126,7 +127,15 @@ impl<'a> Switch<'a> {
                 failed.join("; ")
             ),
         };
-        Failure::of(reasons::RESOLVER_SETUP, format!("{message}; {result}"))
+        let failure = Failure::of(reasons::RESOLVER_SETUP, format!("{message}; {result}"));
+        let file = &self.node.config.hosts_path;
+        match file.metadata().is_ok_and(|it| it.mode() & 0o004 == 0) {
+            true => failure.hint(format!(
+                "the resolver may be unable to read the hosts file: run `chmod a+r {}` as root, then the command again",
+                hosts::shell::word(&file.to_string_lossy())
+            )),
+            false => failure,
+        }
     }
 
     fn names(&self) -> Vec<String> {

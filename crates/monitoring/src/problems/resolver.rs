@@ -1,10 +1,10 @@
 //! The problems on the way from the nodes to their resolvers.
 
 use super::{AlarmKind, Cause, Problem, Remedy, Reporter};
-use crate::resolver::{Path, closed_port};
+use crate::resolver::{ONLY_TCP, Path, closed_port};
 use cluster::members::is_suspended;
 use dns::check::{EMPTY_CACHE, FROM_CACHE};
-use hosts::shell::Task;
+use hosts::shell::{Task, word};
 use proto::cluster::{NodeStatus, ResolverCheck, resolver_check};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -33,6 +33,7 @@ pub(super) fn problems(nodes: &[NodeStatus]) -> Vec<Problem<'_>> {
             let fact = format!("the resolver of {node} {fault}");
             until_connected(Cause::StepMissing, fact, status)
         }));
+        all.extend(no_upstream(status, check));
         for one in &check.differences {
             // A command is for one machine.
             let key = (&*one.problem, one.problem.contains(CONNECT).then_some(node));
@@ -60,6 +61,20 @@ pub(super) fn problems(nodes: &[NodeStatus]) -> Vec<Problem<'_>> {
         all.push(problem);
     }
     all
+}
+
+/// Only a remark, because a network may have no upstream server on purpose. A virtual address has a problem of its own.
+fn no_upstream<'a>(status: &NodeStatus, check: &ResolverCheck) -> Option<Problem<'a>> {
+    let mut shared = status.vips.iter().flat_map(|it| [&it.address, &it.ipv6]);
+    (check.lacks_upstream && !shared.any(|ip| check.upstream_servers.contains(ip))).then_some(())?;
+    let fact = format!(
+        "the resolver of {} has no upstream server, so public names fail (resolv.conf names no other machine)",
+        status.name
+    );
+    let task = Task::RunAsRoot(&["dns", "connect", "--apply", "--pin-upstream"]);
+    let remedy = Remedy::on_system(status, task, "give dnsmasq `no-resolv` and `server=IP`");
+    let remedy = remedy.noting("if that is intended, give dnsmasq only the line `no-resolv`");
+    Some(Cause::VipLoop.remarks(fact, remedy).advised(": "))
 }
 
 /// The end of the advice of a comparison whose cause `dns connect` removes. Nodes of all versions report these words.
@@ -113,9 +128,21 @@ fn port_closed<'a>(node: &'a str, cause: &str) -> Problem<'a> {
 
 /// A path from `node` to its resolver has failed for 5 s or longer.
 fn wrong<'a>(status: &'a NodeStatus, check: &ResolverCheck) -> Problem<'a> {
-    let node = &*status.name;
+    let (node, file) = (&*status.name, &*check.unreadable_file);
     let (next, remedy) = if check.problem.ends_with(FROM_CACHE) {
         (EMPTY_CACHE.to_owned(), Remedy::by_hand(EMPTY_CACHE))
+    } else if check.problem.ends_with(ONLY_TCP) {
+        let next = "let the firewall pass UDP to the resolver and to the DNS port of the node, also on loopback";
+        (next.to_owned(), Remedy::by_hand(next))
+    } else if !file.is_empty() {
+        let has_sudo = status.shell.as_ref().is_some_and(|it| it.has_sudo);
+        let sudo = if has_sudo { "sudo " } else { "" };
+        let remedy = Remedy::Run {
+            on: node.to_owned(),
+            command: format!("{sudo}chmod a+r {}", word(file)),
+            note: format!("if the command does not help, run `{CONNECT}"),
+        };
+        (remedy.to_string(), remedy)
     } else if check.path == Path::Port.to_string() {
         let next = format!("run `{CONNECT}; {ADGUARD}");
         (next, Remedy::connect(status).noting(ADGUARD))
@@ -123,7 +150,10 @@ fn wrong<'a>(status: &'a NodeStatus, check: &ResolverCheck) -> Problem<'a> {
         let next = format!("check that it runs, and run `{CONNECT}");
         (next, Remedy::connect(status))
     };
-    let wrong = format!("resolver of {node}, {}, {}", check.address, check.problem);
+    let mut wrong = format!("resolver of {node}, {}, {}", check.address, check.problem);
+    if !file.is_empty() {
+        wrong += &format!(", and the mode of {file} does not let all users read it");
+    }
     let path = match &*check.path {
         "" => String::new(),
         path => format!("path: {path}, "),

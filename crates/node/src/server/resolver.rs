@@ -3,9 +3,9 @@
 use super::core::Core;
 use super::hosts_file::HostsFile;
 use cluster::tasks::Tasks;
-use dns::Zones;
 use dns::dnsmasq::SYSTEM_HOSTS;
 use dns::samples::{Paths, Records};
+use dns::{Zones, check};
 use monitoring::resolver::ResolverState;
 use node_config::Environment;
 use node_config::config::Config;
@@ -69,7 +69,19 @@ pub(super) fn build(
         routers: Default::default(),
     });
     let own = config.peer_address().parse().map(|it: SocketAddr| it.ip());
+    let files = [
+        (check::Path::HostsFile, Some(config.hosts_path.clone())),
+        (
+            check::Path::SecondFile,
+            config.leases.as_ref().and_then(|it| it.path.clone()),
+        ),
+        (check::Path::Port, comparer.servers_file.clone()),
+    ];
+    let files = files
+        .into_iter()
+        .filter_map(|(path, file)| Some((path, file?)));
     let machine = environment.kernel_files.is_some().then(|| Machine {
+        files: files.collect(),
         address: own.ok().filter(|ip| !ip.is_loopback()),
         has_hook: config.hooks.iter().any(|it| it.event == Event::Success),
         needs_no_hostsfile: config.reservations.is_some()

@@ -79,10 +79,10 @@ async fn a_removed_or_changed_file_is_written_again() {
     lab.send("ours\n");
     sleep(SECOND).await;
     lab.files.remove(Path::new(PATH));
-    sleep(LEASE_FILE_CHECK).await;
+    sleep(FILE_CHECK).await;
     assert_eq!(lab.bytes().unwrap(), b"ours\n");
     lab.files.put(Path::new(PATH), b"mine\n");
-    sleep(LEASE_FILE_CHECK).await;
+    sleep(FILE_CHECK).await;
     assert_eq!(lab.bytes().unwrap(), b"ours\n");
     assert_eq!(lab.state().versions, 3);
 }

@@ -453,6 +453,17 @@ async fn names_that_also_occur_outside_the_block_are_a_warning() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn an_overwritten_file_has_its_block_again_within_two_seconds() {
+    let (files, history) = (with(SYSTEM), History::of(3));
+    let mut publisher = start(&files, &history);
+    publisher.until(|now| now.writes == 1).await;
+    files.put(Path::new(PATH), SYSTEM.as_bytes());
+    pass(Duration::from_millis(2100)).await;
+    assert_eq!(publisher.now().writes, 2);
+    publisher.stop().await;
+}
+
+#[tokio::test(start_paused = true)]
 async fn an_idle_node_writes_nothing_and_reads_nothing() {
     let (files, history) = (with(SYSTEM), History::of(3));
     let mut publisher = start(&files, &history);

@@ -83,8 +83,8 @@ async fn the_lines_follow_the_port_and_the_settings_and_each_write_makes_hooks_r
     let set = |text: &str, problem: Option<&str>| {
         node.settings.send_replace(Some(Arc::new(ResolverSettings {
             settings: Settings::of_file(text),
-            is_pihole: false,
             problem: problem.map(str::to_owned),
+            ..ResolverSettings::default()
         })));
     };
     assert_has("server=/a.lan/127.0.0.1#0", 1).await;

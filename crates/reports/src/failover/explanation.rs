@@ -96,6 +96,18 @@ impl Explanation {
             let mut answer = NodeAnswer::new(node, answer.map(Answer::from), revision);
             answer.not_compared = status::some(own.map_or(&absent, |it| &it.not_compared).clone());
             answer.comparison = own.and_then(|it| Some(it.names.first()?.clone().into()));
+            let mut rows = answer.comparison.iter().flat_map(|it| &it.answers);
+            if let Some(state) = answer
+                .dns
+                .as_mut()
+                .filter(|it| **it != ResolverState::Wrong)
+            {
+                if rows.any(|it| it.differs) {
+                    *state = ResolverState::Wrong;
+                }
+                // Other names that differ do not concern this one.
+                state.as_str().clone_into(&mut answer.dns_cell);
+            }
             answer.problem = answer
                 .problem
                 .clone()

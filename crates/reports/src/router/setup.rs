@@ -86,6 +86,19 @@ pub fn fritzbox(site: Option<&str>, status: &Status) -> Vec<SetupStep> {
     let Some(first) = servers.first() else {
         return vec![no_node()];
     };
+    let at_risk = |it: &&&NodeStatus| {
+        it.resolver
+            .as_ref()
+            .is_some_and(|it| it.follows_resolv_conf)
+    };
+    steps.extend(nodes.iter().filter(at_risk).map(|node| {
+        let text = format!(
+            "On {}, dnsmasq takes its upstream servers from resolv.conf. If DHCP writes that file, public names fail once \
+             DHCP gives out the nodes as DNS servers. To keep the present ones, first run there",
+            node.name
+        );
+        step(text, dns_connect(node, &["--apply", "--pin-upstream"]))
+    }));
     steps.push(step(
         "In the FRITZ!Box, open Home Network > Network > Network Settings > IP Addresses > IPv4, and enter as Local DNS \
          server",

@@ -30,6 +30,9 @@ pub struct Resolver {
     /// What `dns connect` would add to a dnsmasq that answers rightly without it.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub optional_steps: Vec<String>,
+    /// Whether dnsmasq serves no DHCP, and takes upstream servers from resolv.conf.
+    #[serde(skip)]
+    pub follows_resolv_conf: bool,
 }
 
 /// The result of the check.
@@ -71,12 +74,15 @@ impl ResolverState {
 }
 
 impl NodeStatus {
-    /// The cell of the column DNS: `right`, `checking`, `wrong for 14 s`, or `-` without a check.
+    /// The cell of the column DNS: `right`, `differs`, `checking`, `wrong for 14 s`, or `-` without a check.
     pub fn dns(&self) -> String {
         let Some(check) = &self.resolver else {
             return "-".to_owned();
         };
+        let mut causes = check.differences.iter().map(|it| it.cause.as_deref());
+        let has_foreign = causes.any(|it| matches!(it, Some("OWN_DATA" | "LOOPBACK_LINE")));
         match check.wrong_seconds {
+            None if has_foreign => "differs".to_owned(),
             Some(seconds) => format!("{} for {seconds} s", check.state.as_str()),
             None => check.state.as_str().to_owned(),
         }
@@ -102,6 +108,7 @@ impl From<pb::ResolverCheck> for Resolver {
             differences: message.differences.into_iter().map(Into::into).collect(),
             settings_problem: some(message.settings_problem),
             optional_steps: message.optional_steps,
+            follows_resolv_conf: message.follows_resolv_conf,
         }
     }
 }

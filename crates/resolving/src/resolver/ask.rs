@@ -1,4 +1,4 @@
-//! Asks a resolver over TCP (RFC 7766), and confirms an empty answer over UDP, as a device asks.
+//! Asks a resolver over TCP (RFC 7766), and confirms answers over UDP, as a device asks.
 //!
 //! Each query has its own connection: dnsmasq serves a connection in a child process, which keeps the names that it had
 //! at its start. UDP is not the first choice: while a query from before a reload waits for a silent upstream server,
@@ -8,6 +8,7 @@ use cluster::network::{Io, Network};
 use dns::query::{Answer, QueryError, Question, is_truncated};
 use dns::rcode;
 use hosts::{Hostname, RecordType};
+use monitoring::resolver::ONLY_TCP;
 use std::io;
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -26,6 +27,9 @@ pub enum NoAnswer {
     /// The connection ended before the reply.
     #[error("closes the connection without an answer for {}", .0.as_str())]
     Closed(Hostname),
+    /// A query over UDP gets no reply, or an error.
+    #[error("does not answer {}{ONLY_TCP}", .0.as_str())]
+    OnlyTcp(Hostname),
     /// The reply cannot be used.
     #[error("does not answer {}: {}", .0.as_str(), .1)]
     Unusable(Hostname, QueryError),
@@ -90,6 +94,26 @@ pub(super) async fn ask_confirming(
         question.answer(&reply).ok()
     };
     Ok(second.await.unwrap_or(first))
+}
+
+/// Repeats over UDP a query for an address that TCP has answered. dnsmasq asks the DNS port as it was asked itself.
+pub(super) async fn confirm_udp(
+    network: &dyn Network,
+    resolver: SocketAddr,
+    name: &Hostname,
+    kind: RecordType,
+) -> Result<(), NoAnswer> {
+    let question =
+        Question::records(ID, name, kind).map_err(|it| NoAnswer::Unusable(name.clone(), it))?;
+    // The name may have been deleted meanwhile.
+    let is_answer = |it: Answer| matches!(it.code, Some(rcode::NOERROR | rcode::NXDOMAIN));
+    match timeout(ANSWER_TIME, network.exchange(resolver, question.bytes())).await {
+        Ok(Ok(reply)) if is_truncated(&reply) || question.answer(&reply).is_ok_and(is_answer) => {
+            Ok(())
+        }
+        Ok(Err(cause)) if cause.kind() == io::ErrorKind::Unsupported => Ok(()),
+        _ => Err(NoAnswer::OnlyTcp(name.clone())),
+    }
 }
 
 /// Opens a connection, which shows that the resolver runs.

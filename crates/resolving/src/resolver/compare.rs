@@ -1,6 +1,6 @@
 //! Asks the resolver of this machine and the DNS port the same questions. `dns::compare` judges the answers.
 
-use super::ask::{NoAnswer, ask, ask_as, ask_confirming};
+use super::ask::{NoAnswer, ask, ask_as, ask_confirming, confirm_udp};
 use super::differences::Wanted;
 use cluster::backoff::Backoff;
 use cluster::network::Network;
@@ -20,7 +20,7 @@ use publish::Work;
 use publish::resolver_settings::{ResolverSettings, short_names};
 use raft_store::Applied;
 use raft_store::blocking::run_blocking;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::sync::{Arc, Weak};
@@ -80,6 +80,8 @@ pub struct Queries {
     open: Semaphore,
     /// The paths that have failed in the last attempt of the check.
     pub(super) failing: parking_lot::Mutex<BTreeSet<Path>>,
+    /// The names to which a file of the resolver gives another address, with that file.
+    pub(super) suspects: parking_lot::Mutex<BTreeMap<RecordName, PathBuf>>,
     /// When the last attempt of the check began, and its first wrong answer.
     pub(super) attempt: watch::Sender<Option<(Instant, Option<String>)>>,
     /// Makes the check begin an attempt.
@@ -118,6 +120,7 @@ impl Default for Queries {
             next: Mutex::new(Instant::now()),
             open: Semaphore::new(OPEN_MAX),
             failing: parking_lot::Mutex::default(),
+            suspects: parking_lot::Mutex::default(),
             attempt: watch::Sender::default(),
             again: Notify::new(),
             wanted: watch::Sender::default(),
@@ -296,6 +299,14 @@ impl Comparer {
             let advice = "start the cluster again with `router-hosts dev --dns 127.0.0.1:0`";
             name.problem = format!("there is no DNS port; {advice}");
         }
+        if compared.cause == Some(Cause::OwnData)
+            && let Some(file) = self.queries.suspects.lock().get(&compared.name)
+        {
+            name.problem = format!(
+                "{} gives the name another address; remove that entry, and restart the resolver",
+                file.display()
+            );
+        }
         let sees_no_settings = self.router.is_none() && self.settings.borrow().is_none();
         if sees_no_settings && compared.cause == Some(Cause::Forwarded) {
             FORWARDED_BY_HAND.clone_into(&mut name.problem);
@@ -335,15 +346,21 @@ impl Comparer {
         pihole.map_or_else(Vec::new, |it| own_names(&it.settings, &self.machine))
     }
 
-    /// Sends a query of the check when its turn has come.
+    /// Sends a query of the check when its turn has come. With `needs_udp`, data count only if UDP is answered, too.
     pub(super) async fn ask(
         &self,
         address: SocketAddr,
         name: &Hostname,
         kind: RecordType,
+        needs_udp: bool,
     ) -> Result<Answer, NoAnswer> {
         self.turn().await;
-        ask_confirming(&*self.network, address, name, kind, self.turn()).await
+        let answer = ask_confirming(&*self.network, address, name, kind, self.turn()).await?;
+        if needs_udp && !answer.data.is_empty() {
+            self.turn().await;
+            confirm_udp(&*self.network, address, name, kind).await?;
+        }
+        Ok(answer)
     }
 
     /// Whether the resolver may be Pi-hole. A plain dnsmasq and a secondary have no rate limit.

@@ -1,7 +1,8 @@
 //! Keeps the list of names that the resolver answers otherwise than the cluster, for the warnings of the status.
 //!
 //! It compares some of the changed names, and one name of each kind and domain after a start, changed settings or a
-//! repaired path. A name stays in the list until a comparison finds it equal.
+//! repaired path. A name stays in the list until a comparison finds it equal. A name to which a file gives another address
+//! is compared again and again, because the resolver may read that file at any time.
 
 use super::{GRACE, IDLE, ResolverCheck};
 use dns::compare::{Cause, Compared, NAMES_MAX};
@@ -58,7 +59,12 @@ impl ResolverCheck {
             changed.append(&mut undecided);
             let repeated = listed.iter().filter(|old| !changed.contains(&old.name));
             let repeated = repeated.take(if survey { NAMES_MAX } else { REPEATED_MAX });
-            let repeated = repeated.map(|old| old.name.clone()).collect();
+            let mut repeated = Vec::from_iter(repeated.map(|old| old.name.clone()));
+            let mut suspects = self.comparer.queries.suspects.lock().clone();
+            suspects.retain(|name, _| {
+                !changed.contains(name) && listed.iter().all(|old| old.name != *name)
+            });
+            repeated.extend(suspects.into_keys().take(REPEATED_MAX));
             let mut compared = self
                 .comparer
                 .compare(repeated, Duration::ZERO, None)

@@ -2,21 +2,26 @@
 
 use super::ResolverCheck;
 use dns::compare::is_blocked;
-use dns::dnsmasq::{SYSTEM_HOSTS, Settings};
+use dns::dnsmasq::{SYSTEM_HOSTS, Settings, resolv_conf};
 use dns::local_domain::{Safety, Served, examine};
 use dns::samples::Records;
+use futures::future::try_join;
+use nix::ifaddrs::getifaddrs;
 use publish::own_name;
-use publish::resolver_settings::{ResolverSettings, served, text, upstream_addresses};
+use publish::resolver_settings::{
+    ResolverSettings, listed_servers, served, text, upstream_addresses,
+};
 use raft_store::blocking::run_blocking;
+use std::collections::BTreeMap;
 use std::net::IpAddr;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::task::JoinError;
 use tokio::time::{Instant, sleep};
 
 /// What the settings of the node say about its machine.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Debug)]
 pub struct Machine {
     /// The address of the node, unless that is a name or a loopback address.
     pub address: Option<IpAddr>,
@@ -26,15 +31,23 @@ pub struct Machine {
     pub has_hook: bool,
     /// Whether a `dhcp-hostsfile` leaves nothing to add: the node writes reservations, or OpenWrt has only one such option.
     pub needs_no_hostsfile: bool,
+    /// The files that the node writes for the resolver, by their paths.
+    pub files: BTreeMap<dns::check::Path, PathBuf>,
 }
 
 impl ResolverCheck {
     /// Never returns, unless the machine is simulated or a thread panics.
     pub(super) async fn follow_machine(&self) -> Result<(), JoinError> {
-        let Some(machine) = self.machine else {
+        let Some(machine) = &self.machine else {
             return Ok(());
         };
-        let mut examined = None;
+        try_join(self.follow_files(machine), self.follow_steps(machine))
+            .await
+            .map(drop)
+    }
+
+    async fn follow_steps(&self, machine: &Machine) -> Result<(), JoinError> {
+        let (mut examined, mut had_upstream) = (None, false);
         loop {
             // The settings are read first.
             sleep(INTERVAL).await;
@@ -48,20 +61,31 @@ impl ResolverCheck {
                 self.state.send_modify(|it| it.optional_steps = steps);
                 examined = Some((found.clone(), revision, Instant::now() + NAMES_INTERVAL));
             }
+            let machine = machine.clone();
+            let follows = found
+                .as_ref()
+                .is_some_and(|it| !it.settings.has_dhcp() && !it.settings.has("no-resolv"));
             let look = move || {
+                let listed = found.as_ref().and_then(|it| only_listed(&it.settings));
+                let lacks =
+                    listed.map(|it| lacks_upstream(&it, &own_addresses(), &mut had_upstream));
                 let servers = found.iter().flat_map(|it| upstream_addresses(&it.settings));
                 let steps = Vec::from_iter(machine.wrong_own_name(found.as_deref()));
-                (steps, servers.map(|ip| ip.to_string()).collect())
+                let servers = servers.map(|ip| ip.to_string()).collect();
+                ((steps, servers, lacks == Some(true)), had_upstream)
             };
-            let now = run_blocking(self.comparer.work, look).await?;
-            self.state
-                .send_modify(|it| (it.missing_steps, it.upstream_servers) = now);
+            let now;
+            (now, had_upstream) = run_blocking(self.comparer.work, look).await?;
+            self.state.send_modify(|it| {
+                (it.missing_steps, it.upstream_servers, it.lacks_upstream) = now;
+                it.follows_resolv_conf = follows;
+            });
         }
     }
 
     async fn optional_steps(
         &self,
-        machine: Machine,
+        machine: &Machine,
         found: Option<Arc<ResolverSettings>>,
     ) -> Result<Vec<String>, JoinError> {
         let Some(found) = found else {
@@ -122,7 +146,7 @@ impl ResolverCheck {
 
 impl Machine {
     /// Pi-hole ignores the line with the name of its machine.
-    fn wrong_own_name(self, found: Option<&ResolverSettings>) -> Option<String> {
+    fn wrong_own_name(&self, found: Option<&ResolverSettings>) -> Option<String> {
         let file = Path::new(SYSTEM_HOSTS);
         let is_served = found.map_or(self.writes_system_hosts, |it| {
             !it.is_pihole && it.settings.reads(file)
@@ -133,6 +157,44 @@ impl Machine {
         (present != own.to_string())
             .then(|| format!("gives devices {present} for {name} instead of {own}"))
     }
+}
+
+/// The servers in resolv.conf, unless dnsmasq ignores that file or has others. Debian's service gives it resolvconf's.
+fn only_listed(settings: &Settings) -> Option<Vec<IpAddr>> {
+    let has_others = settings.servers().next().is_some() || settings.forwards("#");
+    (!has_others && !settings.has("no-resolv")).then(|| {
+        let more = text(Path::new("/run/dnsmasq/resolv.conf"));
+        let more = resolv_conf(&more, "nameserver").filter_map(|it| it.parse::<IpAddr>().ok());
+        listed_servers(settings)
+            .iter()
+            .map(|it| it.ip())
+            .chain(more)
+            .collect()
+    })
+}
+
+/// Whether the `listed` servers lead to no other machine, although they `had` done so, or name this one in the LAN, as
+/// DHCP does. Without such a sign, the lack is intended, or dnsmasq has servers in its arguments.
+pub(super) fn lacks_upstream(listed: &[IpAddr], own: &[IpAddr], had: &mut bool) -> bool {
+    // The servers behind systemd-resolved are listed, too.
+    let has = listed
+        .iter()
+        .any(|ip| !own.contains(ip) && *ip != IpAddr::from([127, 0, 0, 53]));
+    *had |= has;
+    !has && (*had || listed.iter().any(|ip| !ip.is_loopback()))
+}
+
+/// The addresses of the interfaces, which dnsmasq ignores as upstream servers. Unknown ones cause no warning.
+fn own_addresses() -> Vec<IpAddr> {
+    let all = getifaddrs()
+        .into_iter()
+        .flatten()
+        .filter_map(|it| it.address);
+    let ips = all.filter_map(|it| {
+        let v4 = it.as_sockaddr_in().map(|it| it.ip().into());
+        v4.or(it.as_sockaddr_in6().map(|it| it.ip().into()))
+    });
+    ips.collect()
 }
 
 const INTERVAL: Duration = Duration::from_secs(5);

@@ -198,7 +198,7 @@ impl Lab {
         self.settings.send_replace(Some(Arc::new(ResolverSettings {
             settings: dns::dnsmasq::Settings::of_file(options),
             is_pihole,
-            problem: None,
+            ..ResolverSettings::default()
         })));
     }
 
@@ -271,6 +271,23 @@ async fn a_short_stop_of_the_resolver_hides_no_difference() {
             assert_eq!(state.differences[0].name, "tv.lan");
         })
         .await;
+    }
+}
+
+#[test]
+fn a_resolver_lacks_upstream_servers_only_after_a_sign_that_it_should_have_some() {
+    let ips = |text: &str| Vec::from_iter(text.split_whitespace().map(|it| it.parse().unwrap()));
+    for (listed, mut had, lacks) in [
+        ("10.0.0.2", false, true),
+        ("127.0.0.53 10.0.0.2", false, true),
+        ("10.0.0.2 10.0.0.1", true, false),
+        ("127.0.0.1", false, false),
+        ("127.0.0.1", true, true),
+        ("", false, false),
+        ("", true, true),
+    ] {
+        let found = machine::lacks_upstream(&ips(listed), &ips("127.0.0.1 10.0.0.2"), &mut had);
+        assert_eq!(found, lacks, "{listed}");
     }
 }
 
@@ -397,6 +414,7 @@ async fn pihole_is_not_asked_for_its_own_name_nor_more_than_five_times_a_second(
             settings: dns::dnsmasq::Settings::of_file("domain=lan"),
             is_pihole: true,
             problem: Some("a file includes itself".into()),
+            ..ResolverSettings::default()
         })));
         let mut rows = format!("{DB};attic.lan A 10.0.0.1");
         lab.write(2, &rows);

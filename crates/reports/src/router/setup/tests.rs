@@ -142,3 +142,21 @@ fn the_devices_of_a_fritzbox_lose_all_dns_with_its_one_server() {
         assert_eq!(text.contains("add a second node"), !has_two, "{text}");
     }
 }
+
+#[test]
+fn a_node_keeps_its_upstream_servers_before_a_fritzbox_gives_it_out() {
+    let at_risk = status(|it| it[0].resolver.as_mut().unwrap().follows_resolv_conf = true);
+    let steps = fritzbox(None, &at_risk);
+    assert!(
+        steps[0].text.starts_with("On attic, dnsmasq takes"),
+        "{steps:?}"
+    );
+    assert!(
+        steps[0]
+            .lines
+            .as_ref()
+            .unwrap()
+            .ends_with("--apply --pin-upstream")
+    );
+    assert!(!text("fritzbox", &status(|_| {})).contains("upstream"));
+}
