@@ -44,6 +44,15 @@ impl<'a> DnsmasqLine<'a> {
         })
     }
 
+    /// The end of the lease; `None` if the number is too large.
+    pub fn end(&self) -> Option<End> {
+        Some(match self.expiry.parse().ok()? {
+            0 => End::Never,
+            seconds @ 1..DATE_SECONDS_MIN => End::After(seconds),
+            seconds => End::At(seconds),
+        })
+    }
+
     fn lease(mut self) -> Option<FileLease> {
         let IpAddr::V4(address) = self.ip else {
             return None;
@@ -53,11 +62,7 @@ impl<'a> DnsmasqLine<'a> {
             (Some(word), Some(_)) => device_name(&format!("{} {word}", self.name)),
             _ => device_name(self.name),
         };
-        let end = match self.expiry.parse().ok()? {
-            0 => End::Never,
-            seconds @ 1..DATE_SECONDS_MIN => End::After(seconds),
-            seconds => End::At(seconds),
-        };
+        let end = self.end()?;
         let mac = Mac::parse(self.hardware);
         Some(FileLease {
             address,

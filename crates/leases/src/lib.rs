@@ -40,7 +40,7 @@ pub use grant::{Grant, until};
 pub use isc::{is_isc, isc_entries};
 pub use kea::{KEA_SUFFIXES, is_kea, kea_entries, parse_kea};
 pub use list::{Entry, LEASES_MAX, List, Version};
-pub use names::{Counts, Names};
+pub use names::{Counts, FORBIDDEN, Names};
 pub use notes::{Row, Unused};
 pub use reservations::{Outcome, Reservations, Server};
 pub use route::default_network;

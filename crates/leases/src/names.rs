@@ -356,6 +356,6 @@ fn joined(parts: &[&str]) -> Result<Hostname, Unused> {
 }
 
 /// Names by which programs find a proxy, a tunnel or the settings for mail.
-const FORBIDDEN: [&str; 5] = ["localhost", "wpad", "isatap", "autoconfig", "autodiscover"];
+pub const FORBIDDEN: [&str; 5] = ["localhost", "wpad", "isatap", "autoconfig", "autodiscover"];
 
 const HEADER: &str = "# Names of DHCP devices and containers. router-hosts replaces this file.\n";

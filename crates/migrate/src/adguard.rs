@@ -87,8 +87,8 @@ fn has_rewrites_and_tabs(text: &str) -> bool {
     text.lines().any(is_indented_by_tab) && ["rewrites:", "domain:", "answer:"].iter().all(has_key)
 }
 
-pub(crate) fn records(text: &str) -> Result<Records, (u32, ParseFault)> {
-    if let Some(records) = leases::records(text) {
+pub(crate) fn records(text: &str, now: hosts::Timestamp) -> Result<Records, (u32, ParseFault)> {
+    if let Some(records) = leases::records(text, now) {
         return Ok(records);
     }
     let mut reader = Reader::default();

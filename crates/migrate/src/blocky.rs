@@ -112,6 +112,9 @@ impl Reader {
             ["conditional", "mapping" | "rewrite", name] => {
                 records.leave_out(line, name, WhyLeftOut::Forwarder)
             }
+            ["hostsFile", "sources", ..] if text.contains('\n') => {
+                records.leave_out(line, text, WhyLeftOut::InlineHosts)
+            }
             ["hostsFile", "sources" | "filePath", ..] => {
                 records.leave_out(line, text, WhyLeftOut::OtherFile)
             }
@@ -136,24 +139,30 @@ impl Reader {
         // The lines of the zone keep their numbers.
         let zone: String = (1..line).map(|_| "\n").chain([zone.as_str()]).collect();
         let in_zone = zone_file::records(&zone)?.names();
+        let rewrites = self.rewrites.iter().filter(|it| it.1 != it.2);
+        let domains: BTreeSet<_> = rewrites.filter_map(|it| plain(&it.1)).collect();
+        let rewritten = |name: &str| {
+            let name = plain(name.trim_start_matches('*'))?;
+            let mut parents = name
+                .match_indices('.')
+                .filter_map(|(at, _)| name.get(at + 1..));
+            parents.any(|it| domains.contains(it)).then_some(REWRITTEN)
+        };
         for (line, name, addresses) in &self.mappings {
             let is_hidden = Hostname::parse(name).is_ok_and(|name| in_zone.contains(&name));
+            let why = rewritten(name).or(is_hidden.then_some(WhyLeftOut::Overridden));
             for address in addresses.split(',').map(str::trim) {
-                match is_hidden {
+                match why.clone() {
                     _ if records.is_rejected() => break,
-                    true => records.leave_out(
-                        *line,
-                        &format!("{name}: {address}"),
-                        WhyLeftOut::Overridden,
-                    ),
-                    false => records.host(*line, address, &[name], None),
+                    Some(why) => records.leave_out(*line, &format!("{name}: {address}"), why),
+                    None => records.host(*line, address, &[name], None),
                 }
             }
         }
-        let mut records = zone_file::add_to(records, &zone)?;
+        let mut records = zone_file::add_to(records, &zone, rewritten)?;
         records.attributes = Attributes::default();
         let answers = records.answers();
-        for (line, name, answer) in &answers {
+        for (line, name, answer) in answers.iter().filter(|it| !domains.contains(it.1.as_str())) {
             add_subdomains(&mut records, *line, name.as_str(), answer);
         }
         add_rewrites(&mut records, &self.rewrites, &answers);
@@ -173,14 +182,6 @@ fn add_rewrites(
     rewrites: &[(u32, String, String)],
     answers: &[(u32, Hostname, String)],
 ) {
-    let plain = |domain: &str| {
-        Some(
-            Hostname::parse(domain.trim_start_matches('.'))
-                .ok()?
-                .as_str()
-                .to_owned(),
-        )
-    };
     let mut by_target = BTreeMap::<_, Vec<_>>::new();
     for (index, (line, domain, target)) in rewrites.iter().enumerate().take(REWRITES_MAX) {
         if let (Some(domain), Some(target)) = (plain(domain), plain(target)) {
@@ -234,6 +235,13 @@ fn add_rewrites(
         }
     }
 }
+
+fn plain(domain: &str) -> Option<String> {
+    let domain = Hostname::parse(domain.trim_start_matches('.')).ok()?;
+    Some(domain.as_str().to_owned())
+}
+
+const REWRITTEN: WhyLeftOut = WhyLeftOut::Doubtful("a `rewrite` takes the queries for its name");
 
 /// Rewrites that are imported; further ones are listed. Each may repeat all names.
 const REWRITES_MAX: usize = 16;

@@ -44,6 +44,8 @@ pub struct Options {
     pub invalid: Invalid,
     /// What is imported of it.
     pub take: Take,
+    /// The time of day: leases that have ended by then are left out.
+    pub now: hosts::Timestamp,
 }
 
 /// The part of a file that is imported.
@@ -360,7 +362,11 @@ impl Content {
             ImportFormat::Program(_) => false,
             ImportFormat::File(format) => from.is_some() || format == by_suffix,
         };
-        content.summary.detected = (!is_expected).then(|| format.words());
+        content.summary.detected = (!is_expected).then(|| match (format, content.lists_macs) {
+            (ImportFormat::Program(Program::Dnsmasq), false) => "lease file of dnsmasq",
+            (ImportFormat::Program(Program::AdGuardHome), true) => "lease file of AdGuard Home",
+            _ => format.words(),
+        });
         Ok(content)
     }
 

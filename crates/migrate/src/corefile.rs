@@ -2,6 +2,7 @@
 
 mod blocks;
 mod clients;
+mod order;
 mod template;
 
 use std::collections::BTreeSet;
@@ -11,6 +12,7 @@ use hosts_formats::ParseFault;
 
 use self::blocks::{Block, Directive, Plugin};
 use self::clients::Clients;
+use self::order::Order;
 use crate::known::Known;
 use crate::records::{Records, WhyLeftOut};
 use crate::text::statements;
@@ -37,10 +39,14 @@ pub(crate) fn records(text: &str) -> Result<Records, (u32, ParseFault)> {
     }
     let blocks = blocks::parse(text)?;
     let clients = Clients::of(&blocks);
+    let order = Order::of(&blocks, text.len())?;
     let snippets: BTreeSet<_> = blocks.iter().filter_map(Block::snippet).collect();
     for (index, block) in blocks.iter().enumerate() {
         let is_root = block.zones().next().is_none() || block.zones().any(str::is_empty);
-        let mut taken = template::Taken::default();
+        let mut taken = Default::default();
+        let is_unused = block
+            .snippet()
+            .is_some_and(|it| !order.imported.contains(it));
         for plugin in &block.plugins {
             if records.is_rejected() {
                 return Ok(records);
@@ -51,9 +57,10 @@ pub(crate) fn records(text: &str) -> Result<Records, (u32, ParseFault)> {
                 [name, ..] if WITHOUT_NAMES.has(name) => continue,
                 ["import", name, ..] if snippets.contains(name) => continue,
                 ["forward" | "grpc", ".", ..] if is_root => continue,
+                _ if is_unused => WhyLeftOut::Doubtful("no block of this file imports its snippet"),
                 ["forward" | "grpc", ..] => WhyLeftOut::Forwarder,
                 ["hosts", ..] => {
-                    add_hosts(&mut records, plugin, is_for_all);
+                    add_hosts(&mut records, plugin, &order, is_for_all);
                     continue;
                 }
                 _ if !is_for_all(&plugin.head) => WhyLeftOut::SomeClients,
@@ -83,6 +90,7 @@ pub(crate) fn records(text: &str) -> Result<Records, (u32, ParseFault)> {
 fn add_hosts(
     records: &mut Records,
     plugin: &Plugin<'_>,
+    order: &Order<'_>,
     is_for_all: impl Fn(&Directive<'_>) -> bool,
 ) {
     let head = &plugin.head;
@@ -105,7 +113,20 @@ fn add_hosts(
             _ if !is_for_all(entry) => {
                 records.leave_out(entry.line, entry.text, WhyLeftOut::SomeClients)
             }
-            [address, names @ ..] => records.host(entry.line, address, names, Some(entry.comment)),
+            [address, names @ ..] => {
+                let mut free = Vec::new();
+                for &name in names {
+                    match order.hidden.get(&(entry.line, name)).cloned().flatten() {
+                        Some(why) => {
+                            records.leave_out(entry.line, &format!("{address} {name}"), why)
+                        }
+                        None => free.push(name),
+                    }
+                }
+                if names.is_empty() || !free.is_empty() {
+                    records.host(entry.line, address, &free, Some(entry.comment));
+                }
+            }
         }
     }
 }

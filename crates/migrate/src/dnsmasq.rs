@@ -32,9 +32,9 @@ pub(crate) fn recognises(text: &str) -> bool {
         || ethers::recognises(text)
 }
 
-pub(crate) fn records(text: &str) -> Records {
+pub(crate) fn records(text: &str, now: hosts::Timestamp) -> Records {
     if leases::recognises(text) {
-        return leases::records(text);
+        return leases::records(text, now);
     }
     if host_file::has_form(text) {
         return host_file::records(text);

@@ -1,11 +1,11 @@
 //! Lease files of Kea and ISC dhcpd, as hosts. Both are journals, in which only the last entry of an address counts.
 //!
-//! The crate `leases` reads the entries. No clock is read: a lease counts until its server has noted its end.
+//! The crate `leases` reads the entries.
 
 use std::collections::BTreeMap;
 
 use ::leases::{End, JournalEntry, isc_entries, kea_entries};
-use hosts::Address;
+use hosts::{Address, Timestamp};
 use hosts_formats::ParseFault;
 
 use crate::known::Known;
@@ -28,11 +28,11 @@ pub(crate) fn is_kea_file(file: &[u8]) -> bool {
     text::decode(file.get(..HEADER_BYTES_MAX).unwrap_or(file)).is_ok_and(|text| is_kea(&text))
 }
 
-pub(crate) fn kea(text: &str) -> Result<Records, (u32, ParseFault)> {
+pub(crate) fn kea(text: &str, now: Timestamp) -> Result<Records, (u32, ParseFault)> {
     let why = "only the leases of DHCPv4 are read, as Kea writes them; `--from csv` takes every row, also leases that have ended";
     let entries = kea_entries(text).filter(|_| !text.trim_start().starts_with("address,duid,"));
     let entries: Vec<_> = entries.ok_or_else(|| unreadable(1, why))?.collect();
-    let mut records = records(&entries);
+    let mut records = records(&entries, now);
     let header = text.trim_start().lines().next().unwrap_or_default();
     for column in header
         .split(',')
@@ -44,13 +44,13 @@ pub(crate) fn kea(text: &str) -> Result<Records, (u32, ParseFault)> {
     Ok(records)
 }
 
-pub(crate) fn isc(text: &str) -> Result<Records, (u32, ParseFault)> {
+pub(crate) fn isc(text: &str, now: Timestamp) -> Result<Records, (u32, ParseFault)> {
     let (mut entries, cut) = isc_entries(text);
     entries.extend(cut.map(|line| (line, None)));
     if entries.is_empty() && text.contains("\nia-") {
         return Err(unreadable(1, "only the leases of DHCPv4 are read"));
     }
-    let mut records = records(&entries);
+    let mut records = records(&entries, now);
     // The server indents all but the outermost statements. Only blocks can have names.
     for (line, text) in (1..).zip(text.lines()) {
         let name = text.split(char::is_whitespace).next().unwrap_or_default();
@@ -64,7 +64,7 @@ pub(crate) fn isc(text: &str) -> Result<Records, (u32, ParseFault)> {
     Ok(records)
 }
 
-fn records(entries: &[JournalEntry]) -> Records {
+fn records(entries: &[JournalEntry], now: Timestamp) -> Records {
     let (mut records, mut last) = (Records::default(), BTreeMap::new());
     for (index, (_, lease)) in entries.iter().enumerate() {
         if let Some(lease) = lease {
@@ -85,10 +85,7 @@ fn records(entries: &[JournalEntry]) -> Records {
             _ if last.get(&Address::new(lease.address.into())) != Some(&index) => {}
             // A journal keeps each address that was ever used.
             (End::Over, None) => {}
-            (End::Over, Some(name)) => {
-                records.leave_out(*line, &format!("{address} {name}"), WhyLeftOut::Ended);
-            }
-            (_, name) => records.host(*line, &address, name.as_slice(), None),
+            (end, name) => crate::leases::add(&mut records, *line, &address, name, end, now),
         }
     }
     records

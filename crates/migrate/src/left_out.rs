@@ -115,9 +115,21 @@ pub enum WhyLeftOut {
     /// A reverse name that the nodes derive from a host.
     #[error("an existing host gives this reverse name already")]
     ReverseOfHost,
-    /// It is a lease that was released, declined or reclaimed.
+    /// It is a lease that has expired, or was released, declined or reclaimed.
     #[error("the lease has ended")]
     Ended,
+    /// It is a lease with a name such as `wpad`.
+    #[error("no device may take this name: programs configure themselves by it")]
+    Forbidden,
+    /// The program does not forward a domain, in which the file has no host.
+    #[error("it keeps a domain local or blocks it: keep this setting in the resolver")]
+    LocalDomain,
+    /// The file does not show that the program gives this answer.
+    #[error("it is not imported, because {0}")]
+    Doubtful(&'static str),
+    /// It has the text of a hosts file.
+    #[error("it is a hosts file inside the configuration: save its lines, and import them, too")]
+    InlineHosts,
     /// An address or a name is invalid.
     #[error(transparent)]
     Invalid(#[from] ParseFault),

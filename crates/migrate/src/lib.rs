@@ -129,10 +129,7 @@ fn read_part(
         }
         room = memory::after_text(room, &text)?;
         lists_macs = program.lists_macs(&text);
-        match program {
-            Program::NamesFirst if options.from.is_some() => names_first::records(&text, true),
-            _ => program.records(&text)?,
-        }
+        program.records(&text, options)?
     };
     records.room = Some(room);
     let mut migrated = records.finish(existing, options.take)?;

@@ -7,8 +7,8 @@ use thiserror::Error;
 
 use crate::records::Records;
 use crate::{
-    adguard, blocky, config_xml, corefile, dnsmasq, journals, mikrotik, names_first, openwrt,
-    pihole, unbound, unifi, zone_file,
+    Options, adguard, blocky, config_xml, corefile, dnsmasq, journals, mikrotik, names_first,
+    openwrt, pihole, unbound, unifi, zone_file,
 };
 
 /// A program whose files can be read.
@@ -55,8 +55,10 @@ pub struct UnknownProgram;
 struct Format {
     name: &'static str,
     recognises: fn(&str) -> bool,
-    records: fn(&str) -> Result<Records, (u32, ParseFault)>,
+    records: fn(&str, Options) -> Read,
 }
+
+type Read = Result<Records, (u32, ParseFault)>;
 
 impl Program {
     /// All programs. A file belongs to the first one that recognises it.
@@ -81,21 +83,21 @@ impl Program {
     #[rustfmt::skip]
     const fn format(self) -> Format {
         match self {
-            Self::Dnsmasq => Format { name: "dnsmasq", recognises: dnsmasq::recognises, records: |text| Ok(dnsmasq::records(text)) },
-            Self::OpenWrt => Format { name: "openwrt", recognises: openwrt::recognises, records: |text| Ok(openwrt::records(text)) },
-            Self::Unbound => Format { name: "unbound", recognises: unbound::recognises, records: |text| Ok(unbound::records(text)) },
-            Self::MikroTik => Format { name: "mikrotik", recognises: mikrotik::recognises, records: |text| Ok(mikrotik::records(text)) },
-            Self::PiHole => Format { name: "pihole", recognises: pihole::recognises, records: pihole::records },
-            Self::AdGuardHome => Format { name: "adguard", recognises: adguard::recognises, records: adguard::records },
-            Self::OpnSense => Format { name: "opnsense", recognises: config_xml::is_opnsense, records: config_xml::records },
-            Self::PfSense => Format { name: "pfsense", recognises: config_xml::is_pfsense, records: config_xml::records },
-            Self::Zone => Format { name: "zone", recognises: zone_file::recognises, records: zone_file::records },
-            Self::Kea => Format { name: "kea", recognises: journals::is_kea, records: journals::kea },
-            Self::Dhcpd => Format { name: "dhcpd", recognises: ::leases::is_isc, records: journals::isc },
-            Self::Blocky => Format { name: "blocky", recognises: blocky::recognises, records: blocky::records },
-            Self::CoreDns => Format { name: "coredns", recognises: corefile::recognises, records: corefile::records },
-            Self::UniFi => Format { name: "unifi", recognises: unifi::recognises, records: unifi::records },
-            Self::NamesFirst => Format { name: "names-first", recognises: names_first::recognises, records: |text| Ok(names_first::records(text, false)) },
+            Self::Dnsmasq => Format { name: "dnsmasq", recognises: dnsmasq::recognises, records: |text, how| Ok(dnsmasq::records(text, how.now)) },
+            Self::OpenWrt => Format { name: "openwrt", recognises: openwrt::recognises, records: |text, _| Ok(openwrt::records(text)) },
+            Self::Unbound => Format { name: "unbound", recognises: unbound::recognises, records: |text, _| Ok(unbound::records(text)) },
+            Self::MikroTik => Format { name: "mikrotik", recognises: mikrotik::recognises, records: |text, _| Ok(mikrotik::records(text)) },
+            Self::PiHole => Format { name: "pihole", recognises: pihole::recognises, records: |text, _| pihole::records(text) },
+            Self::AdGuardHome => Format { name: "adguard", recognises: adguard::recognises, records: |text, how| adguard::records(text, how.now) },
+            Self::OpnSense => Format { name: "opnsense", recognises: config_xml::is_opnsense, records: |text, _| config_xml::records(text) },
+            Self::PfSense => Format { name: "pfsense", recognises: config_xml::is_pfsense, records: |text, _| config_xml::records(text) },
+            Self::Zone => Format { name: "zone", recognises: zone_file::recognises, records: |text, _| zone_file::records(text) },
+            Self::Kea => Format { name: "kea", recognises: journals::is_kea, records: |text, how| journals::kea(text, how.now) },
+            Self::Dhcpd => Format { name: "dhcpd", recognises: ::leases::is_isc, records: |text, how| journals::isc(text, how.now) },
+            Self::Blocky => Format { name: "blocky", recognises: blocky::recognises, records: |text, _| blocky::records(text) },
+            Self::CoreDns => Format { name: "coredns", recognises: corefile::recognises, records: |text, _| corefile::records(text) },
+            Self::UniFi => Format { name: "unifi", recognises: unifi::recognises, records: |text, _| unifi::records(text) },
+            Self::NamesFirst => Format { name: "names-first", recognises: names_first::recognises, records: |text, how| Ok(names_first::records(text, how.from.is_some())) },
         }
     }
 
@@ -128,8 +130,8 @@ impl Program {
         (self.format().recognises)(text)
     }
 
-    pub(crate) fn records(self, text: &str) -> Result<Records, (u32, ParseFault)> {
-        (self.format().records)(text)
+    pub(crate) fn records(self, text: &str, options: Options) -> Read {
+        (self.format().records)(text, options)
     }
 }
 

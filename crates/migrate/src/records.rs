@@ -42,6 +42,8 @@ pub struct Migrated {
     pub(crate) reservations: ReservationCounts,
     /// The first line that gives a host a TTL, which is not imported.
     pub(crate) host_ttl: Option<u32>,
+    /// The first lease whose host has no domain.
+    pub(crate) short_lease: Option<u32>,
     pub(crate) has_aliases: bool,
     pub(crate) changed_aliases: ChangedAliases,
     /// Whether it has reverse names that none of its hosts has.
@@ -119,6 +121,7 @@ pub(crate) struct Records {
     pub(crate) reservations: Reservations,
     /// As in [`Migrated`].
     pub(crate) host_ttl: Option<u32>,
+    pub(crate) short_lease: Option<u32>,
     kinds: Kinds,
     /// The number of invalid records among those left out.
     invalid: usize,
@@ -286,8 +289,7 @@ impl Records {
         }
     }
 
-    /// Adds a domain for which the program answers only with names of the file. It is left out if it has none: then it
-    /// blocks a name.
+    /// Adds a domain for which the program answers only with names of the file. It is left out if it has none.
     pub(crate) fn local_domain(&mut self, line: u32, domain: &str) {
         if self.local_domains.len() == NAMES_MAX {
             return self.reject_names_from(line);
@@ -469,6 +471,7 @@ impl Records {
             lists_macs: false,
             reservations: self.reservations.counts,
             host_ttl: self.host_ttl,
+            short_lease: self.short_lease,
             has_aliases,
             changed_aliases,
             has_reverse_records,
@@ -541,7 +544,7 @@ impl Records {
             let below = format!("{last}.");
             let next = names.range(below.clone()..).next();
             if !names.contains(&last) && !next.is_some_and(|name| name.starts_with(&below)) {
-                self.leave_out(line, &domain, WhyLeftOut::Blocked);
+                self.leave_out(line, &domain, WhyLeftOut::LocalDomain);
             }
         }
     }

@@ -184,7 +184,10 @@ impl<'a> Reader<'a> {
                 let mut words = value.split_whitespace();
                 let address = words.next().unwrap_or_default();
                 // A time to live may precede the name.
-                let name = words.last().unwrap_or_default();
+                let name = words.next_back().unwrap_or_default();
+                if words.any(|word| !zone_file::is_ttl(word) && !word.eq_ignore_ascii_case("IN")) {
+                    return self.records.leave_out(line, &text(), zone_file::MORE_WORDS);
+                }
                 self.records.attributes = Attributes::default();
                 return self.records.reverse(line, address, name);
             }
@@ -254,6 +257,11 @@ impl<'a> Reader<'a> {
             _ => zone_file::attributes_of_line(record),
         };
         match kind.as_str() {
+            "A" | "AAAA" | "CNAME" | "PTR"
+                if words.next().is_some_and(|it| !it.starts_with(';')) =>
+            {
+                self.records.leave_out(line, text, zone_file::MORE_WORDS)
+            }
             "A" | "AAAA" => self.records.host(line, data, &[name], None),
             "CNAME" => self.records.alias(line, name, data),
             "PTR" => self.records.reverse(line, name, data),

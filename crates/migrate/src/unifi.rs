@@ -40,9 +40,21 @@ pub(crate) fn recognises(text: &str) -> bool {
     let text = text.trim_start();
     text.starts_with('[') && has("record_type") && has("key")
         || text.starts_with(['[', '{']) && has("domain") && is_policy()
+        || error_of(text).is_some()
+}
+
+/// The code in an answer such as `{"meta": {"rc": "error", "msg": "api.err.LoginRequired"}, "data": []}`.
+fn error_of(text: &str) -> Option<String> {
+    let answer: Value = serde_json::from_str(text.get(..text.len().min(4096))?).ok()?;
+    let code = answer.pointer("/meta/msg")?.as_str()?;
+    code.starts_with("api.err.").then(|| code.to_owned())
 }
 
 pub(crate) fn records(text: &str) -> Result<Records, (u32, ParseFault)> {
+    if let Some(code) = error_of(text) {
+        let why = format!("the console answered `{code}`: sign in, and get the list again");
+        return Err(unreadable(1, &why));
+    }
     let page = match text.trim_start().starts_with('{') {
         true => serde_json::from_str(text),
         false => serde_json::from_str(text).map(|data| Page { data, total: 0 }),
@@ -135,6 +147,10 @@ fn add(records: &mut Records, line: u32, entry: &Entry) {
         "CNAME" => return records.alias(line, name, value),
         "NS" => return records.leave_out(line, &record, WhyLeftOut::Forwarder),
         "MX" => format!("{priority} {value}"),
+        "SRV" if name.split('.').take(2).eq(name.split('.').skip(2).take(2)) => {
+            let why = "its domain repeats the service and the protocol: remove them there";
+            return records.leave_out(line, &record, WhyLeftOut::Doubtful(why));
+        }
         "SRV" => format!("{priority} {weight} {port} {value}"),
         "TXT" if !value.starts_with('"') => quoted(value),
         _ => value.to_owned(),

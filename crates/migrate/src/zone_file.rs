@@ -44,11 +44,15 @@ pub(crate) fn begins_with_record(text: &str) -> bool {
 }
 
 pub(crate) fn records(text: &str) -> Result<Records, (u32, ParseFault)> {
-    add_to(Records::default(), text)
+    add_to(Records::default(), text, |_| None)
 }
 
-/// Adds a zone to the records of another file.
-pub(crate) fn add_to(mut records: Records, text: &str) -> Result<Records, (u32, ParseFault)> {
+/// Adds a zone to the records of another file. `hidden` has the reason if a name is left out.
+pub(crate) fn add_to(
+    mut records: Records,
+    text: &str,
+    hidden: impl Fn(&str) -> Option<WhyLeftOut>,
+) -> Result<Records, (u32, ParseFault)> {
     let is_reverse = before_origin(text).take(ENTRIES).any(|it| it.is_reverse());
     let mut origin = zone_name(text, is_reverse);
     let no_origin = if is_reverse {
@@ -71,6 +75,12 @@ pub(crate) fn add_to(mut records: Records, text: &str) -> Result<Records, (u32, 
         }
         let Some(record) = entry.record() else {
             match entry.directive() {
+                Some(("$ORIGIN" | "$TTL", _)) if entry.words.len() > 2 => {
+                    return Err(unreadable(
+                        line,
+                        "further words follow the value of this directive",
+                    ));
+                }
                 Some(("$ORIGIN", name)) => origin = Some(full(name, origin.as_deref())?),
                 Some(("$TTL", _)) => {}
                 Some(("$INCLUDE", _)) => {
@@ -89,6 +99,17 @@ pub(crate) fn add_to(mut records: Records, text: &str) -> Result<Records, (u32, 
         }
         records.attributes = record.attributes(entry.comment);
         match (record.kind.as_str(), record.data.as_slice()) {
+            ("A" | "AAAA" | "CNAME" | "PTR" | "NS", [first, _, ..])
+            | ("SOA", [first, _, _, _, _, _, _, _, ..])
+                if record.is_internet && *first != r"\#" =>
+            {
+                records.leave_out(line, entry.text, MORE_WORDS)
+            }
+            _ if let Some(Ok(owner)) = &last_owner
+                && let Some(why) = hidden(owner) =>
+            {
+                records.leave_out(line, entry.text, why)
+            }
             // It describes the zone.
             ("SOA", _) => {}
             ("A" | "AAAA" | "CNAME" | "PTR", [data, ..]) if record.is_internet => {
@@ -135,6 +156,8 @@ fn unquoted(word: &str) -> &str {
     inner.map_or(word, |inner| inner.strip_suffix('"').unwrap_or(inner))
 }
 
+pub(crate) const MORE_WORDS: WhyLeftOut =
+    WhyLeftOut::Syntax("further words follow its data: write one record on each line");
 const NO_REVERSE_ORIGIN: &str = "the name of the reverse zone is not in the file: add it at the beginning, such as `$ORIGIN 1.168.192.in-addr.arpa.` for the network 192.168.1.0/24";
 const NO_ORIGIN: &str = "the name of the zone is not in the file: add the line `$ORIGIN home.lan.`, with its name, at the beginning; for complete names such as `nas.lan`, `$ORIGIN .`";
 
@@ -365,7 +388,7 @@ impl<'a> Entry<'a> {
 }
 
 /// Whether a word is a time to live: `3600`, or `1h30m` in BIND.
-fn is_ttl(word: &str) -> bool {
+pub(crate) fn is_ttl(word: &str) -> bool {
     let unit = |c: char| c.is_ascii_digit() || "smhdwSMHDW".contains(c);
     word.starts_with(|c: char| c.is_ascii_digit()) && word.chars().all(unit)
 }

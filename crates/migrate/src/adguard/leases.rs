@@ -1,5 +1,7 @@
 //! `data/leases.json` of `AdGuard` Home. Each lease gives a host, and a static one a reservation, too.
 
+use ::leases::End;
+use hosts::Timestamp;
 use serde::Deserialize;
 use serde_json::value::RawValue;
 
@@ -21,6 +23,7 @@ struct Lease {
     ip: String,
     #[serde(default)]
     hostname: String,
+    expires: Option<String>,
     #[serde(rename = "static")]
     is_static: bool,
 }
@@ -32,7 +35,7 @@ pub(crate) fn is_file(file: &[u8]) -> bool {
 }
 
 /// `None` if the text is not such a list.
-pub(super) fn records(text: &str) -> Option<Records> {
+pub(super) fn records(text: &str, now: Timestamp) -> Option<Records> {
     let entries = entries(text)?;
     let (lines, mut records) = (Lines::of(text), Records::default());
     for entry in entries.into_iter().map(RawValue::get) {
@@ -53,7 +56,10 @@ pub(super) fn records(text: &str) -> Option<Records> {
             });
         }
         if name.is_some() || !lease.is_static {
-            records.host(line, &lease.ip, name.as_slice(), None);
+            let end = lease.expires.as_deref().filter(|_| !lease.is_static);
+            let end = end.and_then(Timestamp::from_rfc_3339);
+            let end = end.map_or(End::Never, |end| End::At(end.as_millis() / 1000));
+            crate::leases::add(&mut records, line, &lease.ip, name, end, now);
         }
     }
     Some(records)

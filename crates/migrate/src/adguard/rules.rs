@@ -27,10 +27,14 @@ pub(super) fn add<'a>(
         answers.add(name, Rank::Rewrite, answer);
     }
     for rule in parsed().filter(|rule| rule.is_positive() && !exceptions.cancel(rule)) {
-        match rule.answer {
-            Answer::Name(target) => answers.add(rule.name, Rank::Alias, target),
-            Answer::Address(address) => answers.add(rule.name, Rank::Address, address),
-            _ => {}
+        let (rank, answer) = match rule.answer {
+            Answer::Name(target) => (Rank::Alias, target),
+            Answer::Address(address) => (Rank::Address, address),
+            _ => continue,
+        };
+        answers.add(rule.name, rank, answer);
+        if rule.reach == Reach::Subdomains {
+            answers.add(&format!("*.{}", rule.name), rank, answer);
         }
     }
     for (line, text) in rules {
@@ -61,13 +65,19 @@ pub(super) fn add<'a>(
         };
         if let Some(why) = why {
             records.leave_out(*line, text, why.clone());
-            add_records(records, text, &why, &exceptions);
+            add_records(records, text, &why, &exceptions, &answers);
         }
     }
 }
 
 /// Adds the DNS records of a rule that was just left out.
-fn add_records(records: &mut Records, text: &str, why: &WhyLeftOut, exceptions: &Exceptions<'_>) {
+fn add_records(
+    records: &mut Records,
+    text: &str,
+    why: &WhyLeftOut,
+    exceptions: &Exceptions<'_>,
+    answers: &Answers,
+) {
     // `||*.apps.lan^` matches the names below, and not the domain itself.
     let below = text.trim_start_matches('|').strip_prefix("*.");
     let Ok(rule) = Rule::parse(below.unwrap_or(text)) else {
@@ -83,7 +93,14 @@ fn add_records(records: &mut Records, text: &str, why: &WhyLeftOut, exceptions: 
     let has_subdomains = below.is_some() || rule.reach == Reach::Subdomains;
     match rule.answer {
         Answer::Address(answer) | Answer::Name(answer) if has_subdomains => {
-            records.wildcard_instead(rule.name, answer)
+            let rank = match rule.answer {
+                Answer::Name(_) => Rank::Alias,
+                _ => Rank::Address,
+            };
+            match answers.overrides(&format!("*.{}", rule.name), rank, answer) {
+                true => records.candidate(Err(WhyLeftOut::Overridden)),
+                false => records.wildcard_instead(rule.name, answer),
+            }
         }
         Answer::Other { kind, value } => {
             let own = below.is_none().then(|| rule.name.to_owned());
@@ -209,6 +226,10 @@ impl<'a> Rule<'a> {
             }
             Answer::Name(target) if !answers.overrides(name, Rank::Alias, target) => {
                 records.alias(line, name, target);
+            }
+            Answer::Address(answer) | Answer::Name(answer) if self.reach == Reach::Subdomains => {
+                records.leave_out(line, &format!("{name} {answer}"), WhyLeftOut::Overridden);
+                return Some(WhyLeftOut::Wildcard);
             }
             Answer::Address(_) | Answer::Name(_) => return Some(WhyLeftOut::Overridden),
             Answer::Reverse(target) => {

@@ -72,7 +72,11 @@ impl Content {
         })?;
         let mut content = Self::new(text.into_bytes(), FileFormat::Hosts, &parsed);
         content.warnings = origin.translate(content.warnings);
-        for (line, message) in [(migrated.host_ttl, HOST_TTL), (dropped_mac, OLD_MEMBER)] {
+        for (line, message) in [
+            (migrated.host_ttl, HOST_TTL),
+            (migrated.short_lease, SHORT_LEASE),
+            (dropped_mac, OLD_MEMBER),
+        ] {
             let Some(line) = line else { continue };
             content.warnings.shown.insert(
                 0,
@@ -126,4 +130,5 @@ impl Content {
     }
 }
 
+const SHORT_LEASE: &str = "the hosts of these leases have no domain: add it with `host update NAME --add-alias NAME.DOMAIN`, or use `lease keep` instead of this import";
 const OLD_MEMBER: &str = "the reservations are not imported, because a node has an earlier version: upgrade all nodes, and import the file again";

@@ -12,7 +12,7 @@ use crate::zone_file::is_in;
 
 /// The names that a zone or a pattern matches.
 #[derive(Clone)]
-struct Names {
+pub(super) struct Names {
     domain: String,
     has_itself: bool,
     has_subdomains: bool,
@@ -23,6 +23,11 @@ struct Names {
 pub(super) struct Taken(BTreeSet<(String, String, bool)>);
 
 impl Taken {
+    /// Adds all queries for one name.
+    pub(super) fn add_name(&mut self, name: &str) {
+        self.0.insert(("ANY".to_owned(), zone(name).domain, false));
+    }
+
     fn add(&mut self, kind: &str, names: &Names) {
         for (has, is_below) in [(names.has_itself, false), (names.has_subdomains, true)] {
             if has {
@@ -32,7 +37,7 @@ impl Taken {
         }
     }
 
-    fn has(&self, kind: &str, domain: &str, is_below: bool) -> bool {
+    pub(super) fn has(&self, kind: &str, domain: &str, is_below: bool) -> bool {
         let parents = domain
             .match_indices('.')
             .filter_map(|(at, _)| domain.get(at + 1..));
@@ -50,11 +55,12 @@ impl Taken {
     }
 }
 
+/// Adds the answers of a template. `possible` gets the queries that it may take, if that is not certain.
 pub(super) fn add(
     records: &mut Records,
     block: &Block<'_>,
     plugin: &Plugin<'_>,
-    taken: &mut Taken,
+    [taken, possible]: &mut [Taken; 2],
 ) {
     let Directive { line, text, .. } = plugin.head;
     let word = |at: usize| {
@@ -75,6 +81,7 @@ pub(super) fn add(
     };
     let served: Vec<_> = block.zones().take(PARTS_MAX + 1).map(zone).collect();
     let zones: Vec<_> = match plugin.head.words.get(3..).unwrap_or_default() {
+        [] if served.is_empty() => vec![zone("")],
         [] => served.clone(),
         zones => zones.iter().map(|it| zone(it)).collect(),
     };
@@ -122,8 +129,11 @@ pub(super) fn add(
     }
     // Without `fallthrough`, the other names in its zones get an error.
     let ended = match options("match").next().and(options("fallthrough").next()) {
-        Some(_) => names.unwrap_or_default(),
         None => zones,
+        Some(_) => match names.filter(|all| all.iter().all(|it| has_name(&zones, &it.domain))) {
+            Some(names) => names,
+            None => return zones.iter().for_each(|zone| possible.add(&kind, zone)),
+        },
     };
     for names in &ended {
         taken.add(&kind, names);
@@ -155,7 +165,7 @@ fn add_answer(records: &mut Records, line: u32, names: &Names, answer: &str) {
 }
 
 /// The names of a zone. The domain of the root is empty.
-fn zone(name: &str) -> Names {
+pub(super) fn zone(name: &str) -> Names {
     Names {
         domain: name.trim_end_matches('.').to_ascii_lowercase(),
         has_itself: true,
@@ -164,13 +174,13 @@ fn zone(name: &str) -> Names {
 }
 
 /// Whether a name may be in one of the zones. A snippet has none, and a variable may be any.
-fn has_name(zones: &[Names], name: &str) -> bool {
+pub(super) fn has_name(zones: &[Names], name: &str) -> bool {
     let has = |zone: &str| zone.is_empty() || zone.contains('{') || is_in(name, zone);
     !(1..=PARTS_MAX).contains(&zones.len()) || zones.iter().any(|zone| has(&zone.domain))
 }
 
 /// Zones, patterns or answers of one template. Each answer belongs to each name.
-const PARTS_MAX: usize = 16;
+pub(super) const PARTS_MAX: usize = 16;
 
 fn names(domain: &str, has_itself: bool, has_subdomains: bool) -> Option<Names> {
     let domain = Hostname::parse(domain).ok()?.as_str().to_owned();

@@ -126,7 +126,7 @@ fn other_records_are_listed() {
             (
                 "address=/ads.example/",
                 &[],
-                &["1: ads.example: it blocks a name"],
+                &["1: ads.example: it keeps a domain local"],
             ),
             (
                 "address=10.0.0.5",
@@ -232,7 +232,7 @@ fn other_records_are_listed() {
             (
                 "local=/an/\nhost-record=nas.lan,10.0.0.5",
                 &["10.0.0.5 nas.lan"],
-                &["1: an: it blocks"],
+                &["1: an: it keeps a domain local"],
             ),
         ],
     );

@@ -152,6 +152,8 @@ fn a_refusal_says_what_the_file_is() {
         (&b"PK\x03\x04\0\0xl/workbook.xml"[..], "save it as CSV"),
         (b"Try this:\n```\n10.0.0.5 nas.lan\n```\n", "code fence"),
         (b". {\n hosts {\n  10.0.0.5 nas.lan\n", "as Corefile"),
+        (br#"{"meta":{"msg":"api.err.X"},"data":[]}"#, "of UniFi"),
+        (b"$ORIGIN lan. nas A 10.0.0.7", "as zone file"),
         (b"data: |\n  customDNS:\n", "as Blocky"),
         (
             b"nas.lan 10.0.0.5\n10.0.0.6 tv.lan\n",
@@ -423,5 +425,30 @@ fn a_template_that_never_answers_is_listed() {
             why.is_none_or(|why| listed.iter().any(|it| it.contains(why))),
             "{text}"
         );
+    }
+}
+
+#[test]
+#[rustfmt::skip]
+fn an_entry_that_the_program_does_not_answer_from_is_listed() {
+    const HOSTS: &str = "hosts /dev/null {\n10.0.0.7 nas.lan a.apps.lan\n}";
+    let template = |pattern| format!("template IN A apps.lan {{\nmatch {pattern}\nrcode NXDOMAIN\nfallthrough\n}}");
+    let (known, unknown) = (template(r".*\.apps\.lan"), template("^[a-c]"));
+    let (nas, taken) = (&["10.0.0.7 nas.lan"][..], "3: 10.0.0.7 a.apps.lan: the program never");
+    crate::check(Program::CoreDns, &[
+        (&format!(". {{\n{HOSTS}\n{known}\n}}"), nas, &[taken, "5: template"]),
+        (&format!(". {{\n{HOSTS}\n{unknown}\n}}"), nas, &["3: 10.0.0.7 a.apps.lan: it is not imported", "5: template"]),
+        (&format!("(h) {{\n{HOSTS}\n}}\n(i) {{\nimport h\n}}\n. {{\nimport i\nrewrite name a.apps.lan b.lan\n}}"), nas, &[taken, "11: rewrite"]),
+        (&format!("(h) {{\n{HOSTS}\nimport h\n}}\n. {{\n}}"), &[], &["2: hosts /dev/null {: it is not imported"]),
+    ]);
+    crate::check(Program::Zone, &[("$ORIGIN lan.\na A 10.0.0.1 10.0.0.2\nb CNAME a c", &[], &["2: a A", "3: b CNAME a c: it cannot"])]);
+    crate::check(Program::Unbound, &[("local-data: 'a A 10.0.0.1 x'\nlocal-data: 'nas.lan A 10.0.0.7 ; x'", nas, &["1: local-data"])]);
+    let srv = r#"[{"type":"SRV_RECORD","domain":"_a._tcp.lan","service":"_a","protocol":"_tcp","serverDomain":"b"}]"#;
+    assert_eq!(records_and_listed(srv).0, [""; 0]);
+    let blocky = "customDNS:\n rewrite: {home: lan}\n mapping: {a.lan: 10.0.0.7, a.home: 10.0.0.8}\n zone: b.home. A 10.0.0.9";
+    assert_eq!(crate::read(Program::Blocky, blocky).0, ["10.0.0.7 a.lan a.home"]);
+    for (domain, records) in [("a.lan", "*.a.lan 10.0.0.2"), ("*.a.lan", "*.a.lan 10.0.0.1")] {
+        let text = format!("rewrites: [{{domain: '{domain}', answer: 10.0.0.1}}]\nuser_rules: ['||a.lan^$dnsrewrite=10.0.0.2']");
+        assert_eq!(records_and_listed(&text).0, [records]);
     }
 }

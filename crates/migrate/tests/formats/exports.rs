@@ -243,14 +243,13 @@ fn a_host_keeps_an_alias_whose_new_record_is_not_imported() {
 #[test]
 fn an_exact_import_rejects_invalid_entries_unless_they_are_skipped() {
     let read = |text: &str, take, invalid, mode| {
-        let from = None;
         let content = Content::read(
             "-",
             text.into(),
             Options {
-                from,
                 invalid,
                 take,
+                ..Options::default()
             },
         );
         content.unwrap().for_mode(mode)

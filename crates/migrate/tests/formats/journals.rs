@@ -101,3 +101,16 @@ fn a_journal_that_cannot_be_read_is_not_taken_for_a_list() {
     let as_list = import("-", kea6, Some(ImportFormat::File(FileFormat::Csv)));
     assert_eq!(as_list.unwrap().summary.hosts, 1);
 }
+
+#[test]
+#[rustfmt::skip]
+fn an_expired_lease_and_a_forbidden_name_give_no_host() {
+    let options = Options { now: hosts::Timestamp::from_millis(1_800_000_300_000), ..Options::default() };
+    let dnsmasq = "1800000000 1 10.0.0.1 old *\n0 2 10.0.0.2 WPAD *\n600 3 10.0.0.3 tv *\n";
+    let adguard = r#"{"leases":[{"mac":"","ip":"10.0.0.1","hostname":"a","static":false,"expires":"2023-12-30T05:38:43Z"}]}"#;
+    for (text, hosts) in [(dnsmasq, 1), (KEA, 1), (adguard, 0), (&block(1, "active", "wpad"), 0)] {
+        let Content { summary, warnings, .. } = Content::read("-", text.into(), options).unwrap();
+        assert_eq!((summary.hosts, warnings.total), (hosts, hosts), "{text}");
+        assert!(summary.detected.unwrap().starts_with("lease file"));
+    }
+}

@@ -45,7 +45,7 @@ fn other_records_are_listed() {
         ),
         (
             "local-zone: ads.example static",
-            "3: ads.example: it blocks",
+            "3: ads.example: it keeps a domain local",
         ),
         (
             "local-data-ptr: \"10.0.0.9 nas.lan\"",

@@ -135,6 +135,7 @@ async fn read(
         from: from.map_err(|cause| ApiError::invalid_field("from", cause))?,
         invalid: options.invalid.into(),
         take: Take::All,
+        now: call.app.node.now(),
     };
     let room = ImportRoom::beside(&call.app.node.state(), call.app.settings.memory);
     let bytes_max = room.file_bytes_max(FILE_COPIES).min(FILE_BYTES_MAX);

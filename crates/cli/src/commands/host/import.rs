@@ -16,6 +16,7 @@ use client::signals::Interrupt;
 use client::{Answer, Client, Import, ImportFile, ImportRun, RequestKey, View, required};
 use hosts::limits::IMPORT_ROWS_MAX;
 use hosts::{Absent, ConflictMode, Consequence, FormatLevel, Host, counted};
+use identity::clock::{Clock as _, SystemClock};
 use migrate::{Content, Options, Take};
 use reports::difference_lines::SHOWN_MAX;
 use reports::failure::{Failure, FileLines, reasons};
@@ -59,6 +60,7 @@ pub(in crate::commands) async fn run(
             from,
             invalid,
             take,
+            now: SystemClock.now(),
         },
     )
     .map_err(refused)?;
