@@ -24,7 +24,8 @@ IS_SYSTEM_DNS = "ROUTER_HOSTS_DEV" in os.environ and os.environ.get("ROUTER_HOST
 
 
 def _flags(options: dict[str, object]) -> list[str]:
-    return [f"--{name.replace('_', '-')}" + ("" if value is True else f"={value}") for name, value in options.items()]
+    given = [(name, value) for name, value in options.items() if value is not False]
+    return [f"--{name.replace('_', '-')}" + ("" if value is True else f"={value}") for name, value in given]
 
 
 class Cluster:
@@ -106,6 +107,14 @@ class Cluster:
         finally:
             self.run("assert", "converged", "--within", "30s")
 
+    def wait_for_hooks(self) -> None:
+        """Waits until the status no longer has a healed `hook-fail`, which takes the next run of the hook."""
+        deadline = time.monotonic() + 60
+        while "`chaos` failed" in json.dumps(self.run("status")):
+            if time.monotonic() > deadline:
+                raise RuntimeError("the hook `chaos` still fails: see `router-hosts status`")
+            time.sleep(0.1)
+
 
 @pytest.fixture(scope="session")
 def shared_cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
@@ -126,3 +135,4 @@ def cluster(shared_cluster: Cluster) -> Iterator[Cluster]:
         shared_cluster.heal()
     finally:  # With `-W error`, a warning is an exception.
         shared_cluster.run("snapshot", "rollback", empty["snapshot_id"], "--wait")
+        shared_cluster.wait_for_hooks()

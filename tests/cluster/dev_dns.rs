@@ -268,7 +268,9 @@ fn a_fault_affects_a_share_of_the_queries_and_all_are_listed() {
         1,
         "0 queries for db.lan instead of at least 1",
     );
-    lab.ok("assert queried db.lan --at-most 0");
+    assert_eq!(lab.ok("assert queried db.lan --at-most 0").stderr, "");
+    let typo = lab.ok("assert queried db.lna --at-most 0").stderr;
+    assert!(typo.contains("warning: nothing answers db.lna"), "{typo}");
 
     lab.ok("chaos dns db.lan --truncate");
     lab.ok("assert resolves db.lan 10.0.0.9");
@@ -290,6 +292,9 @@ fn a_fault_affects_a_share_of_the_queries_and_all_are_listed() {
     lab.ok("chaos dns *.lan --refused --times 2 --type A");
     let fates: String = (0..4).map(|_| ask(b"\x03www\x03lan")).collect();
     assert_eq!(fates, "5500");
+    lab.ok("chaos dns db.lan --nxdomain --times 1");
+    assert_eq!(ask(b"\x03www\x03lan"), '3');
+    lab.ok("assert queried db.lan --fault nxdomain --at-least 1 --at-most 1");
 
     assert_eq!(ask(b"\x05=<&\"\n\x04test"), '3');
     lab.fails(

@@ -74,8 +74,13 @@ def test_replaced(cluster):
     cluster.break_dns("db.lan", "refused")
     cluster.break_dns("db.lan", "timeout")
 
+def test_hook(cluster):
+    cluster.run("chaos", "hook-fail", "all")
+    cluster.add("db.lan", "127.0.0.9")
+
 def test_nothing(cluster):
-    pass
+    assert "failed" not in str(cluster.run("status")["explanation"])
+    cluster.assert_queried("*", at_most=0, answered=False)
 "#;
     fs::write(folder.path().join("test_it.py"), tests).unwrap();
     let output = pytest(folder.path());
@@ -84,7 +89,7 @@ def test_nothing(cluster):
         "UserWarning: no query has met the fault bd.lan servfail",
         "UserWarning: no query has met the fault db.lan refused",
         "UserWarning: no query has met the fault db.lan timeout",
-        "3 passed, 4 warnings",
+        "4 passed, 4 warnings",
     ] {
         assert!(output.stdout.contains(text), "{text}: {output:?}");
     }

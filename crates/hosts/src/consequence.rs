@@ -80,6 +80,8 @@ impl Consequence {
     pub const MAC_LEFT_OUT: &'static str = "MAC_LEFT_OUT";
     /// A host keeps a MAC address that the file of a DHCP server no longer has.
     pub const MAC_KEPT: &'static str = "MAC_KEPT";
+    /// A host outside the lists of a failover name changes what the name does.
+    pub const OUTSIDE_LIST: &'static str = "OUTSIDE_LIST";
     const LOST_CHECK: &'static str = "LOST_CHECK";
     const LOST_AUTONOMY: &'static str = "LOST_AUTONOMY";
     /// A list loses its check or its autonomy.

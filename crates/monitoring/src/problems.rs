@@ -134,6 +134,7 @@ enum Cause {
     NameDown,
     NameMoved,
     AddressDown,
+    NameMixed,
 }
 
 /// What a problem does to the verdict. The explanation has the sentences in this order.

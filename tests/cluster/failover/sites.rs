@@ -45,7 +45,12 @@ fn each_site_gets_its_own_address_and_explain_says_why() {
     client.line(&format!("{update} --clear-site")).json();
     assert_eq!(answers(), ["10.3.0.7", "10.3.0.7", "10.1.0.7 10.2.0.7"]);
 
+    let set = "failover set app.lan --site paris --to 10.4.0.7 --to 10.4.0.8";
+    assert!(client.line(set).json()["warnings"].is_null());
     cluster.kill(["n3"]);
+    let drained = cluster.via_any().line("failover drain 10.4.0.7").json();
+    let start = "no answer from n3, so this change is not confirmed in paris";
+    assert!(drained["warnings"].to_string().contains(start), "{drained}");
     let explained = cluster
         .via_any()
         .line("explain files.lan --consistency local")

@@ -7,7 +7,7 @@ use super::{Consequence, Consequences, Step};
 use crate::failover::warnings::{
     emptied_lists, ended_drains, in_site, moved_sticky_pools, unknown_sticky_pools,
 };
-use crate::failover::{Mode, SetFailover, Site};
+use crate::failover::{Mode, SetFailover, Site, outsiders};
 use crate::host::Host;
 use crate::projection::Projection;
 use crate::value::Hostname;
@@ -34,6 +34,9 @@ pub(super) fn find(step: Step<'_>, found: &mut Consequences) {
             }
         }
     }
+    if step.after.has_policies() {
+        new_outsiders(step, found);
+    }
     let mut rows = (step.changed.iter()).flat_map(|it| it.before.iter().chain(&it.after));
     if rows.any(|row| row.policy.is_some()) {
         let mut add = |reason, find: fn(&Projection, &Projection) -> Vec<String>| {
@@ -44,6 +47,30 @@ pub(super) fn find(step: Step<'_>, found: &mut Consequences) {
         add("NO_ADDRESS", emptied_lists);
         add(Consequence::STAY_ENDS, moved_sticky_pools);
         add(Consequence::STAY_ENDS, unknown_sticky_pools);
+    }
+}
+
+/// Reports the new outsiders of the failover names that share a name with a changed host.
+fn new_outsiders(step: Step<'_>, found: &mut Consequences) {
+    let rows = step.rows().filter_map(|[_, new]| new);
+    let names = BTreeSet::from_iter(rows.flat_map(|row| row.names()));
+    let named = names.into_iter().flat_map(|name| step.after.named(name));
+    let members = named.filter(|host| host.failover().is_some());
+    for name in BTreeSet::from_iter(members.map(|host| &host.hostname)) {
+        let mut new = outsiders(step.after, name);
+        if !new.is_empty() {
+            let old = outsiders(step.before, name);
+            let mut losses = found
+                .shown
+                .iter()
+                .filter(|it| Consequence::LOSSES.contains(&it.reason));
+            let has_loss = losses.any(|it| it.row.hostname == *name);
+            new.retain(|it| !has_loss || it.host.failover().is_none());
+            new.retain(|it| old.iter().all(|old| old.fact != it.fact));
+        }
+        for outsider in &new {
+            found.add(Consequence::OUTSIDE_LIST, &outsider.host, outsider);
+        }
     }
 }
 
@@ -67,7 +94,8 @@ fn lost_settings(step: Step<'_>, row: &Arc<Host>, site: Option<&Site>, found: &m
     let was_autonomous = !old.is_empty() && old.iter().all(|it| is_autonomous(it));
     let shared = || new.iter().filter(|host| is_shared(host));
     let unchecked = shared().find(|host| had_check(host) && host.check().is_none());
-    let dependent = shared().find(|host| was_autonomous && !is_autonomous(host));
+    let dependent =
+        shared().find(|host| was_autonomous && host.failover().is_some() && !is_autonomous(host));
     let (reason, host, lost, flags) = match (unchecked, dependent) {
         (Some(host), Some(_)) => (
             Consequence::LOST_CHECK,

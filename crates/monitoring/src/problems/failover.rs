@@ -8,7 +8,9 @@ use crate::alarms::{DECIDED_ALONE, SUMMARY};
 use crate::cluster_status::failover::{is_unheard, last_known, recovery_wait};
 use crate::limits::FAILING_MAX;
 use hosts::Projection;
-use hosts::failover::{Candidate, Fault, Mode, Site, Target, TargetState, Why};
+use hosts::failover::{
+    Candidate, Fault, Mode, Outsider, Site, Target, TargetState, Why, outsiders,
+};
 use proto::cluster::NodeStatus;
 use proto::convert::timestamp_from_wire;
 use std::collections::{BTreeMap, BTreeSet};
@@ -26,6 +28,7 @@ pub(crate) struct Outages {
     addresses: Vec<DeadAddress>,
     /// The addresses that have a check.
     checked: BTreeSet<hosts::Address>,
+    outsiders: Vec<Outsider>,
 }
 
 /// A name, as the nodes of one site publish it.
@@ -37,6 +40,8 @@ struct Name {
     /// The published addresses.
     answer: String,
     why: Why,
+    /// Whether one of them has no check.
+    is_unchecked: bool,
     /// The best of its addresses that are down, if it has moved for that reason.
     left: Option<String>,
     lost_family: Option<&'static str>,
@@ -87,6 +92,8 @@ impl Outages {
             ..Self::default()
         };
         for hostname in hosts.policy_names() {
+            let found = outsiders(hosts, hostname).into_iter();
+            outages.outsiders.extend(found.filter(|it| !it.is_usual));
             for site in hosts.sites_of(hostname) {
                 let selection = hosts.select(hostname, site.as_ref());
                 let list = match selection.why {
@@ -110,6 +117,7 @@ impl Outages {
                         then.why != Why::Failover && !then.is_down()
                     }
                 });
+                let is_unchecked = selection.answer().any(|it| it.host.check().is_none());
                 let answer = selection.addresses();
                 let answer: Vec<_> = answer.iter().map(ToString::to_string).collect();
                 // A drain and `--stay` do not depend on the present health of an address.
@@ -124,6 +132,7 @@ impl Outages {
                     hostname: hostname.to_string(),
                     answer: answer.join(", "),
                     why: selection.why,
+                    is_unchecked,
                     left: left.filter(|_| selection.why == Why::Failover),
                     lost_family: selection.lost_family,
                     is_recovering,
@@ -151,7 +160,11 @@ impl Outages {
         let down = self.down.iter().map(|it| it.source.marks(it.down()));
         let moved = self.moved.iter().map(|it| it.source.marks(it.moved()));
         let addresses = self.addresses.iter().map(|it| it.source.marks(it.down()));
-        down.chain(moved).chain(addresses)
+        let mixed = self
+            .outsiders
+            .iter()
+            .map(|it| Cause::NameMixed.remarks(it.fact.clone(), Remedy::ByHand(it.remedy.clone())));
+        down.chain(moved).chain(addresses).chain(mixed)
     }
 }
 
@@ -408,7 +421,10 @@ impl Name {
             answer,
             ..
         } = self;
-        let sentence = format!("{label} has moved to {answer}");
+        let mut sentence = format!("{label} has moved to {answer}");
+        if self.is_unchecked && self.why == Why::Failover {
+            sentence += " (not checked, so it may be down, too)";
+        }
         let begins = match self.why == Why::Stayed {
             true => format!(
                 "{sentence}, and stays there: `router-hosts failover return {hostname}` moves it back."

@@ -128,6 +128,7 @@ impl Problem<'_> {
                 Some("addresses are up again, and wait for their return")
             }
             Cause::AddressDown => Some("addresses are down"),
+            Cause::NameMixed => Some("hosts outside the lists weaken failover names"),
             _ => None,
         }
     }

@@ -225,6 +225,13 @@ impl FailoverApi {
         if let (FailoverCommand::Set(set), Some(hosts)) = (&command, &after) {
             let shared = hosts::failover::shared_waits(hosts, set.name());
             warnings.extend(shared.into_iter().map(|it| warning("SHARED_TARGET", it)));
+            // Also the earlier ones: the command has not got what it asks for.
+            let outsiders = hosts::failover::outsiders(hosts, set.name()).into_iter();
+            for message in outsiders.filter(|it| !it.is_usual).map(|it| it.to_string()) {
+                if warnings.iter().all(|it| it.message != message) {
+                    warnings.push(warning(Consequence::OUTSIDE_LIST, message));
+                }
+            }
         }
         if let Some(hosts) = after.as_ref().filter(|_| !is_resume) {
             let left = hosts.undrained_families(&command.machines()).into_iter();
@@ -232,15 +239,43 @@ impl FailoverApi {
         }
         // The change has succeeded. A node that is behind must not show the state before it.
         let names = after.map(|hosts| names_to_wire(&hosts, &names_of(&command, &hosts)));
+        let names = names.unwrap_or_default();
+        let sites = names.iter().map(|it| it.site.as_str());
+        warnings.extend(
+            self.unconfirmed(sites.filter(|it| !it.is_empty()).collect())
+                .await,
+        );
         let message = ChangeFailoverResponse {
             revision: answer.revision.get(),
             created,
             updated,
             deleted,
-            names: names.unwrap_or_default(),
+            names,
             warnings,
         };
         Ok(effects.attach(self.hosts.respond_at(message, answer.revision)))
+    }
+
+    /// Names the silent members, and those of `sites` in which no member answers. A site that is cut off goes on answering
+    /// its devices. The members are asked now, because the last poll may be older than the cut.
+    async fn unconfirmed(&self, mut sites: BTreeSet<&str>) -> Option<Warning> {
+        if sites.is_empty() && self.cluster.polled().iter().all(|it| it.site.is_empty()) {
+            return None;
+        }
+        let mut shown = ShowFailoverResponse::default();
+        self.observers.add_opinions(&mut shown).await;
+        sites.retain(|site| shown.observers.iter().all(|it| it.site != *site));
+        let silent = shown.observers.iter().filter(|it| !it.problem.is_empty());
+        let silent = Vec::from_iter(silent.map(|it| it.name.as_str())).join(", ");
+        let place = match Vec::from_iter(sites).join(", ") {
+            sites if sites.is_empty() => "there".to_owned(),
+            sites => format!("in {sites}"),
+        };
+        let message = format!(
+            "no answer from {silent}, so this change is not confirmed {place}, and devices can still get the earlier \
+             addresses: repair the link, or start the nodes"
+        );
+        (!silent.is_empty()).then(|| warning("NOT_CONFIRMED", message))
     }
 
     /// The command for the leader, which does not know the sites of the nodes.

@@ -112,11 +112,7 @@ fn failover(names: &[Name], changes: Outcome, left: &[&Machine<'_>]) -> Option<O
     let has_site = |site: &String| left.iter().any(|it| it.site == Some(site));
     let (autonomous, shared): (Vec<&Name>, Vec<_>) = checked
         .filter(|name| name.site.as_ref().is_none_or(has_site))
-        .partition(|name| {
-            name.candidates
-                .iter()
-                .any(|it| it.mode == Some("autonomous"))
-        });
+        .partition(|name| name.autonomous);
     Some(match changes {
         _ if left.is_empty() || (autonomous.is_empty() && shared.is_empty()) => Outcome::Ends,
         _ if shared.is_empty() => Outcome::Continues,
@@ -130,6 +126,7 @@ fn backups(status: &Status, part: Part, left: &[&Machine<'_>]) -> Option<Outcome
     Some(match &backups.schedule.as_ref()?.node {
         _ if backups.problem.is_some() => Outcome::Ends,
         Some(node) if left.iter().all(|it| it.name() != node) => Outcome::Ends,
+        _ if left.iter().any(|it| it.node.may_miss_backups) => Outcome::Unknown,
         // The directory may be on the machine of the vote file, and a client may run anywhere.
         Some(_) if part != Part::VoteFile => Outcome::Continues,
         _ => Outcome::Unknown,

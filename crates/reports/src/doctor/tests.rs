@@ -103,6 +103,7 @@ fn name(site: &str, mode: &'static str) -> Name {
     });
     name.candidates[0].check = Some("tcp:443".into());
     name.candidates[0].mode = Some(mode);
+    name.autonomous = mode == "autonomous";
     name
 }
 
@@ -366,6 +367,9 @@ fn each_of_two_sites_has_its_own_dns_and_its_own_lists() {
     names.push(name("", "failback"));
     assert_eq!(without_berlin(&names), Some(Outcome::Partly));
     assert_eq!(without_berlin(&names[2..]), Some(Outcome::Ends));
+    // As with a plain host beside the list.
+    names[1].autonomous = false;
+    assert_eq!(without_berlin(&names[..2]), Some(Outcome::Ends));
 
     let one_lan = doctor(&status(1, nodes(Some(State::Standby)), None));
     assert_eq!((one_lan.danger, one_lan.todo), (None, Vec::new()));

@@ -73,6 +73,26 @@ impl Queried {
         }
     }
 
+    /// The warning about an upper limit that holds for a name without a query and without a record, which may be mistyped.
+    pub(crate) async fn doubt(&self, limit: Option<Duration>) -> Option<String> {
+        (self.at_least == 0).then_some(())?;
+        let (mut filter, name) = (self.filter.clone(), &self.filter.name);
+        (filter.only_type, filter.looks_up) = (None, true);
+        let request = Request::for_queries(filter);
+        let reply = timeout(
+            limit.unwrap_or(REQUEST_LIMIT),
+            chaos::send(&self.dir, &request),
+        );
+        let Ok(Ok(reply)) = reply.await else {
+            return Some(format!(
+                "`dev` did not tell whether {name} exists: check its spelling"
+            ));
+        };
+        (reply.is_name_unknown && reply.queries.queries.is_empty()).then(|| {
+            format!("nothing answers {name}, and no query has asked for it: check its spelling")
+        })
+    }
+
     fn selects(&self, query: &QueryReport) -> bool {
         // A query without a result can still meet the fault of a CNAME's target.
         let none = (query.result != "pending").then_some("none");
@@ -157,6 +177,7 @@ mod tests {
                 name: "*.lan".to_owned(),
                 only_type: None,
                 since_ms: 0,
+                looks_up: false,
             };
             let queried = Queried {
                 dir: PathBuf::new(),

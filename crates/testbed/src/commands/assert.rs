@@ -238,6 +238,10 @@ async fn evaluate(
         };
         junit::add(path, &case)?;
     }
+    #[cfg(feature = "dev")]
+    if let (Assertion::Queried(queried), Ok(())) = (&assertion, &verdict) {
+        output.warn(queried.doubt(global.timeout).await);
+    }
     if let Ok(report) = &report {
         output.report(report)?;
     }

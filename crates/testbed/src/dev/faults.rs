@@ -19,7 +19,7 @@ use super::cluster::{self, ClusterClient};
 use super::control::{
     Answer, Direction, FaultRejection, FaultReply, LinkFault, LinkFaultKind, RejectionKind, Request,
 };
-use super::dns::{DnsFault, DnsPorts};
+use super::dns::{DnsFault, DnsPorts, QueryFilter};
 use super::links::{Delay, Link, LinkFaults, Links, Loss};
 use super::node_selector::{self, Candidate, NodeAction, SelectionError};
 use super::nodes::Nodes;
@@ -46,10 +46,7 @@ impl FaultRunner {
     pub(crate) async fn apply(&mut self, request: &Request) -> Answer {
         let performed = match (&request.dns, &request.queries) {
             (Some(fault), _) => self.break_dns(fault).await,
-            (_, Some(filter)) => self.dns_ports().map(|dns| FaultReply {
-                queries: dns.proxy.queries(filter),
-                ..FaultReply::default()
-            }),
+            (_, Some(filter)) => self.list_queries(filter).await,
             _ if request.verb == NodeAction::Heal => self.heal_with_dns(request).await,
             _ => self.execute(request).await,
         };
@@ -67,9 +64,18 @@ impl FaultRunner {
         })
     }
 
+    async fn list_queries(&self, filter: &QueryFilter) -> Result<FaultReply, FaultRejection> {
+        let proxy = &self.dns_ports()?.proxy;
+        Ok(FaultReply {
+            queries: proxy.queries(filter),
+            is_name_unknown: filter.looks_up && proxy.is_unknown(&filter.name).await,
+            ..FaultReply::default()
+        })
+    }
+
     async fn break_dns(&self, fault: &DnsFault) -> Result<FaultReply, FaultRejection> {
         let proxy = &self.dns_ports()?.proxy;
-        let is_name_unknown = proxy.is_unknown(fault).await;
+        let is_name_unknown = proxy.is_unknown(&fault.name).await;
         let begun = proxy.begin(fault).await;
         let kind = RejectionKind::Failed;
         let faults = vec![begun.map_err(|message| FaultRejection { kind, message })?];

@@ -144,6 +144,59 @@ fn a_list_that_loses_its_check_or_its_autonomy_by_a_shared_address_is_named() {
 }
 
 #[test]
+fn a_host_outside_the_lists_is_named_in_either_order_until_its_remedy_is_applied() {
+    let (autonomous, failback) = (Mode::Autonomous, Mode::Failback);
+    let (lost, unchecked) = ("db.lan is not autonomous", "db.lan can get 10.0.0.9");
+    for (line, of_host, mode, is_first, start, is_usual) in [
+        ("10.0.0.9 db.lan", "", autonomous, true, lost, false),
+        ("10.0.0.9 db.lan", "", autonomous, false, lost, false),
+        ("fd00::9 db.lan", "paris", autonomous, false, lost, false),
+        ("10.0.0.9 db.lan", "", failback, true, unchecked, true),
+        (
+            "10.0.0.9 db.lan",
+            "paris",
+            failback,
+            false,
+            unchecked,
+            false,
+        ),
+        (
+            "10.0.0.9 old.lan db.lan",
+            "",
+            failback,
+            false,
+            "db.lan gets",
+            false,
+        ),
+    ] {
+        let (mut world, host) = (upgraded(), in_site(line, of_host));
+        let list = set(DB, "paris", &[A, B], "tcp:80", mode);
+        let mut commands = [Command::AddHost(host), list];
+        commands.rotate_left(usize::from(!is_first));
+        world.admin(&commands[0]).unwrap();
+        let before = world.hosts.clone();
+        world.admin(&commands[1]).unwrap();
+        let found = between(&before, &world.hosts).shown;
+        assert!(
+            found.len() == 1 && found[0].message.starts_with(start),
+            "{found:?}"
+        );
+        let outsiders = |world: &World| hosts::failover::outsiders(&world.hosts, &name(DB));
+        assert_eq!(outsiders(&world)[0].is_usual, is_usual, "{found:?}");
+        let before = world.hosts.clone();
+        world.run(&drain(A)).unwrap();
+        assert_eq!(between(&before, &world.hosts).shown, [], "it is no news");
+        let patch = HostPatch {
+            enabled: Some(!found[0].message.contains("--disable")),
+            aliases: Some(hosts::Aliases::default()),
+            ..HostPatch::default()
+        };
+        world.update(found[0].row.id, patch).unwrap();
+        assert_eq!(outsiders(&world), []);
+    }
+}
+
+#[test]
 fn drain_moves_all_names_of_an_address_in_one_change() {
     let mut world = pair(Mode::Failback);
     world

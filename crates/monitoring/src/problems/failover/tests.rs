@@ -19,6 +19,23 @@ pub(crate) fn outages(mode: Mode, count: u8, down: &[u8]) -> Outages {
     Outages::of(&hosts)
 }
 
+/// The outages of an autonomous name that also has a plain host.
+pub(in super::super) fn mixed(down: &[u8]) -> Outages {
+    let mut hosts = named(Mode::Autonomous, 1, Some("paris"));
+    let plain = hosts::HostFields::new(address(9), "db.lan".parse().unwrap());
+    run(&mut hosts, &Command::AddHost(plain));
+    for last in down {
+        judge(&mut hosts, &[*last], Some(Fault::Refused));
+    }
+    Outages::of(&hosts)
+}
+
+#[test]
+fn a_move_to_an_address_without_a_check_claims_no_health() {
+    let text = alarms(&mixed(&[1])).remove(0).2;
+    assert!(text.contains("moved to 10.0.0.9 (not checked"), "{text}");
+}
+
 pub(in super::super) fn named(mode: Mode, count: u8, site: Option<&str>) -> Projection {
     let check = Check {
         probe: "tcp:5432".parse().unwrap(),

@@ -300,6 +300,13 @@ pub(super) const ROWS: &[Row] = &[
         explanation: "all 3 nodes answer; 10.0.0.2 is down (tcp:5432: refused)",
         alarms: &["ADDRESS_DOWN by Leader"],
     },
+    Row {
+        problem: "NameMixed",
+        cause: |s| s.outages = failover::tests::mixed(&[]),
+        verdict: "healthy",
+        explanation: "all 3 nodes answer; db.lan is not autonomous, because its host 10.0.0.9 has no check",
+        alarms: &[],
+    },
 ];
 
 /// The row of a machine in Berlin with the address of [`vips`]. It is vacant unless the node is one of the three.

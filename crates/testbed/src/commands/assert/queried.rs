@@ -76,6 +76,7 @@ impl QueriedArgs {
                 name: self.pattern,
                 only_type: self.only_type,
                 since_ms: self.since.unwrap_or(0),
+                looks_up: false,
             },
             result: self.result.map(|word| word.to_lowercase()),
             fault: self.fault.map(|word| word.to_lowercase()),

@@ -111,6 +111,7 @@ impl DnsArgs {
         if queries {
             let since_ms = since.unwrap_or(0);
             return Ok(Request::for_queries(QueryFilter {
+                looks_up: false,
                 name,
                 only_type,
                 since_ms,

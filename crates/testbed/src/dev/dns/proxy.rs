@@ -112,10 +112,10 @@ impl Proxy {
         Ok(report)
     }
 
-    /// Whether the nodes and the upstream server say that no name of this fault exists.
-    pub(crate) async fn is_unknown(&self, fault: &DnsFault) -> bool {
+    /// Whether the nodes and the upstream server say that no name of this pattern exists.
+    pub(crate) async fn is_unknown(&self, pattern: &str) -> bool {
         // A domain exists if a name below it does.
-        let name = fault.name.trim_start_matches("*.");
+        let name = pattern.trim_start_matches("*.");
         let Some(query) = query_for(name, RecordType::A).filter(|_| name != "*") else {
             return false;
         };
@@ -245,6 +245,9 @@ impl Proxy {
             .and_then(|query| self.effect(query, question?.name(), &[], transport, &mut tried));
         if effect.is_none() {
             forwarded = self.forward(bytes, transport).await;
+            if let Some((number, (reply, _))) = number.zip(forwarded.as_ref()) {
+                self.state.lock().queries.follow(number, reply);
+            }
             effect = affected.and_then(|query| {
                 self.effect_on_targets(query, &forwarded.as_ref()?.0, transport, &mut tried)
             });

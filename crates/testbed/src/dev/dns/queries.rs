@@ -1,11 +1,12 @@
 //! The last queries that the proxy has received, for `chaos dns --queries` and `assert queried`.
 //!
-//! A query is listed from its arrival, and has its result before the client does. The list takes less than 5 MiB.
+//! A query is listed from its arrival, and has its result before the client does. Without the targets of CNAMEs,
+//! the list takes less than 5 MiB.
 
 use std::collections::VecDeque;
 
 use hickory_proto::op::{Message, Query};
-use hickory_proto::rr::RecordType;
+use hickory_proto::rr::{RData, RecordType};
 use hosts::Timestamp;
 use serde::{Deserialize, Serialize};
 
@@ -24,6 +25,9 @@ pub(crate) struct QueryFilter {
     pub(crate) only_type: Option<u16>,
     /// Milliseconds since 1970.
     pub(crate) since_ms: u64,
+    /// Also asks the servers whether the name exists.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) looks_up: bool,
 }
 
 /// The list, with the oldest query first.
@@ -40,6 +44,8 @@ struct Entry {
     time: Timestamp,
     /// Each label after its length. The text of a name can be four times as long.
     labels: Box<[u8]>,
+    /// The names that it has reached through CNAME records. Their faults affect it, so it counts for them.
+    targets: Box<[String]>,
     asked: u16,
     transport: Transport,
     result: &'static str,
@@ -67,6 +73,7 @@ impl QueryLog {
         self.entries.push_back(Entry {
             time,
             labels: labels.concat().into(),
+            targets: Box::default(),
             asked: query.query_type().into(),
             transport,
             result: "pending",
@@ -85,10 +92,27 @@ impl QueryLog {
         fault: Option<&'static str>,
         has_record: bool,
     ) {
-        let index = number.checked_sub(self.dropped);
-        if let Some(entry) = index.and_then(|at| self.entries.get_mut(usize::try_from(at).ok()?)) {
+        if let Some(entry) = self.entry(number) {
             (entry.result, entry.fault, entry.has_record) = (result, fault, has_record);
         }
+    }
+
+    /// Notes the targets of the CNAME records that a server has followed for its `reply` to a query.
+    pub(super) fn follow(&mut self, number: u64, reply: &[u8]) -> Option<()> {
+        let entry = self.entry(number)?;
+        (!matches!(entry.asked.into(), RecordType::CNAME | RecordType::ANY)).then_some(())?;
+        let records = Message::from_vec(reply).ok()?.answers;
+        let targets = records.iter().map_while(|record| match &record.data {
+            RData::CNAME(target) => Some(name_text(target.iter())),
+            _ => None,
+        });
+        entry.targets = targets.take(TARGETS_MAX).collect();
+        Some(())
+    }
+
+    fn entry(&mut self, number: u64) -> Option<&mut Entry> {
+        let index = number.checked_sub(self.dropped)?;
+        self.entries.get_mut(usize::try_from(index).ok()?)
     }
 
     pub(super) fn list(&self, filter: &QueryFilter) -> QueryList {
@@ -96,9 +120,13 @@ impl QueryLog {
         let entries = self.entries.iter().filter(|entry| {
             entry.time >= since && filter.only_type.is_none_or(|only| only == entry.asked)
         });
-        let is_named = |query: &QueryReport| patterns(&query.name).any(|one| one == filter.name);
+        let is_named = |name: &String| patterns(name).any(|one| one == filter.name);
+        let named = entries.filter_map(|entry| {
+            Some(entry.report())
+                .filter(|it| is_named(&it.name) || entry.targets.iter().any(is_named))
+        });
         QueryList {
-            queries: entries.map(Entry::report).filter(is_named).collect(),
+            queries: named.collect(),
             dropped: self.dropped,
             complete: self.dropped_until.is_none_or(|until| until < since),
         }
@@ -178,6 +206,7 @@ const CODES: [&str; 6] = [
 ];
 
 const QUERIES_MAX: usize = 10_000;
+const TARGETS_MAX: usize = 16;
 
 #[cfg(test)]
 mod tests {
@@ -196,6 +225,7 @@ mod tests {
             name,
             only_type,
             since_ms,
+            looks_up: false,
         })
     }
 
