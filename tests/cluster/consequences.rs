@@ -139,6 +139,49 @@ fn a_second_import_moves_a_wildcard_and_a_cname() {
 }
 
 #[test]
+fn a_second_import_names_what_it_keeps_and_loses_and_a_page_is_never_exact() {
+    let cluster = Cluster::of(1);
+    let (cli, file) = (cluster.via_any(), cluster.scratch("names"));
+    let import = |text: &str, flags: &str| {
+        fs::write(&file, text).unwrap();
+        cli.line(&format!("import {} {flags}", file.display()))
+    };
+    let warnings = |text: &str| import(text, "--conflict replace").json()["warnings"].clone();
+    let hosts = "host-record=a.lan,10.0.0.1,fd00::1\nhost-record=b.lan,10.0.0.2\n";
+    let first = "cname=www.lan,a.lan\nmx-host=lan,a.lan,10\nmx-host=lan,a.lan,20\n";
+    assert_eq!(warnings(&format!("{hosts}{first}")), json!([]));
+    let kept = warnings("mx-host=lan,a.lan,10\nmx-host=lan,b.lan,20\n");
+    assert_eq!(kept.as_array().unwrap().len(), 1, "{kept}");
+    assert!(kept.to_string().contains("'lan' MX '20 a.lan"), "{kept}");
+
+    let moved = import(&format!("{hosts}cname=www.lan,b.lan\n"), "--conflict move").json();
+    let counts = ["processed", "updated", "skipped"].map(|key| moved[key].clone());
+    assert_eq!(
+        (counts, &moved["warnings"]),
+        ([3, 3, 0].map(Value::from), &json!([]))
+    );
+    let moved_back = warnings(&format!("{hosts}cname=www.lan,a.lan\n"));
+    assert_eq!(moved_back, json!([]));
+    let lost = warnings("10.0.0.1 a.lan\n").to_string();
+    assert!(lost.contains("a.lan loses www.lan,"), "{lost}");
+
+    let policy = r#"{"type":"A_RECORD","domain":"a.lan","ipv4Address":"10.0.0.1"}"#;
+    let host = r#"{"name":"a.lan","ip":"10.0.0.1"}"#;
+    for (keys, item) in [
+        (r#""totalCount":2"#, policy),
+        (r#""count":1,"totalCount":2"#, host),
+        (r#""next":"/?page=2""#, host),
+    ] {
+        let page = format!(r#"{{{keys},"data":[{item}]}}"#);
+        let rejected = import(&page, "--exact --invalid skip");
+        assert!(rejected.stderr.contains("page of a list"), "{rejected:?}");
+        assert_eq!(import(&page, "--conflict skip").json()["skipped"], 1);
+    }
+    let whole = format!(r#"{{"count":1,"totalCount":1,"next":null,"data":[{host}]}}"#);
+    assert_eq!(import(&whole, "--exact").json()["deleted"], 2);
+}
+
+#[test]
 fn an_outdated_export_is_named_and_a_terminal_asks_first() {
     let cluster = Cluster::of(1);
     let cli = cluster.via_any();

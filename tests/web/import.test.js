@@ -45,7 +45,8 @@ scenario('an import asks before an outdated row undoes a later change', async ({
   assert.equal((await hostsNamed('nas.outdated.lan'))[0].ip_address, '10.5.9.7');
 });
 
-scenario('an import takes the records of a file, too', async ({ page }) => {
+scenario('an import takes the records of a file, too, and an exact one stops at invalid entries', async ({ page, allow }) => {
+  await addHost('other.exact.lan', '10.5.1.2');
   await signIn(page, 'import');
   const buffer = Buffer.from('address=/wild.import.lan/10.5.1.1\ntxt-record=note.import.lan,"hello"\n');
   await field(page, 'File').setInputFiles({ name: 'dnsmasq.conf', mimeType: 'text/plain', buffer });
@@ -54,6 +55,15 @@ scenario('an import takes the records of a file, too', async ({ page }) => {
   await button(page, 'Import 3').click();
   await button(page, 'Undo').waitFor();
   assert.deepEqual((await api('GET', '/records?name=import.lan')).map((it) => it.type).sort(), ['A', 'TXT']);
+
+  await link(page, 'Import').click();
+  await field(page, 'File').setInputFiles({ name: 'notes.txt', mimeType: 'text/plain', buffer: Buffer.from('Dear reader, hello!\n') });
+  await sees(page, 'Unknown format');
+  await field(page, 'File').setInputFiles({ name: 'dnsmasq.conf', mimeType: 'text/plain', buffer: Buffer.from(`${buffer}address=/tv.import.lan/10.5.1.800\n`) });
+  allow(/status of 400.*import/);
+  await button(page, 'Match the file exactly').click();
+  await sees(page, 'The file has 1 invalid line');
+  assert.ok(await page.getByRole('button', { name: /^Import 0, delete/ }).isDisabled());
 });
 
 scenario('pasted lines are corrected and imported, and a backup points to the restore', async ({ page, allow }) => {

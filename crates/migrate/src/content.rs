@@ -72,6 +72,11 @@ pub enum ContentError {
     /// It is the configuration of Kea, and not its lease file.
     #[error("it is the configuration of Kea, whose reservations cannot be read")]
     KeaConfiguration,
+    /// The import is exact, and the file says that it is a part of a longer list.
+    #[error(
+        "it is one page of a list, and an exact import would delete the names of the other pages"
+    )]
+    OnePage,
     /// No format recognises it, and no line is one of a hosts file. The note is about one line.
     #[error("its format is unknown, and no line is that of a hosts file")]
     UnknownFormat(Note),
@@ -132,6 +137,8 @@ pub struct Content {
     lines: Option<Vec<Place>>,
     /// The original file, if it has aliases, reverse names or MACs: what they become depends on the existing hosts and records.
     unresolved: Option<(Program, Vec<u8>, Options)>,
+    /// The number of sent rows whose host is sent again with its id. A node counts them as further, skipped hosts.
+    pub doubled: usize,
     /// Why an exact import rejects it.
     exact_error: Option<ContentError>,
     /// The fields whose keys its records lack; `None` unless it is JSON that lists the records, possibly none.
@@ -382,6 +389,7 @@ impl Content {
             take: Take::Hosts,
             lines: None,
             unresolved: None,
+            doubled: 0,
             exact_error: None,
             absent_of_records: None,
             absent: parsed
@@ -419,9 +427,12 @@ impl Content {
     ///
     /// # Errors
     /// The import is exact, and the file of another program has invalid entries that are not skipped: the import would delete
-    /// their hosts and records.
+    /// their hosts and records. Or it is exact, and the file is one page of a list.
     pub fn for_mode(mut self, mode: ConflictMode) -> Result<Self, ContentError> {
         self.lists_macs &= mode.is_exact();
+        if mode.is_exact() && self.format == FileFormat::Json && json::is_page(&self.bytes) {
+            return Err(ContentError::OnePage);
+        }
         let error = self.exact_error.take().filter(|_| mode.is_exact());
         error.map_or(Ok(self), Err)
     }

@@ -84,6 +84,9 @@ pub enum WhyLeftOut {
     /// The file is one of several lists of the program.
     #[error("{0}")]
     OtherList(&'static str),
+    /// The file is a part of a longer list.
+    #[error("the file is one page of the list: get the others with `offset`, and import them, too")]
+    OnePage,
     /// The program makes its answers by a rule.
     #[error(
         "it is a rule: add its names with `record add NAME CNAME TARGET` or `record add '*.DOMAIN' ADDRESS`"

@@ -67,13 +67,7 @@ pub(crate) fn records(text: &str) -> Result<Records, (u32, ParseFault)> {
     let why = "the names of clients are in this other list: import it, too";
     records.leave_out(1, "static-dns/devices", WhyLeftOut::OtherList(why));
     if total > data.len() {
-        let why =
-            "the file is one page of the list: get the others with `offset`, and import them, too";
-        records.leave_out(
-            1,
-            &format!("totalCount: {total}"),
-            WhyLeftOut::OtherList(why),
-        );
+        records.leave_out(1, &format!("totalCount: {total}"), WhyLeftOut::OnePage);
     }
     for raw in data.into_iter().map(RawValue::get) {
         if records.is_rejected() {

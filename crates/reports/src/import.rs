@@ -259,12 +259,13 @@ impl Imported {
         if content.is_converted() {
             file.omit_macs(&warnings.shown);
         }
+        let doubled = i32::try_from(content.doubled).map_or(0, |it| it.min(summary.skipped));
         let report = Self {
             dry_run: matches!(at, Imports::DryRun { .. }),
-            processed: summary.processed,
+            processed: summary.processed - doubled,
             created: summary.created,
             updated: summary.updated,
-            skipped: summary.skipped,
+            skipped: summary.skipped - doubled,
             left_out: left_out.shown,
             left_out_total: left_out.total,
             at,

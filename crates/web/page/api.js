@@ -12,15 +12,16 @@ import { reload, state, update } from './state.js';
 export class ApiError extends Error {
   /**
    * @param {number} status
-   * @param {{ message: string, reason?: string, hint?: string | null, field?: string, lines?: FileLine[], taken?: string }} error
+   * @param {{ message: string, reason?: string, hint?: string | null, field?: string, lines?: FileLine[], lines_total?: number, taken?: string }} error
    */
-  constructor(status, { message, reason, hint, field, lines, taken }) {
+  constructor(status, { message, reason, hint, field, lines, lines_total, taken }) {
     super(message);
     this.status = status;
     this.reason = reason;
     this.hint = hint;
     this.field = field;
     this.lines = lines;
+    this.linesTotal = lines_total;
     /** The name whose present use is the cause. */
     this.taken = taken;
     /** For the retry after an unknown outcome. */

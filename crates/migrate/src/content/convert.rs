@@ -4,11 +4,12 @@ use super::format::ImportFormat;
 use super::notes::{Note, Notes, Origin};
 use super::wording::{HOST_TTL, count_of, invalid, invalid_lines, omitted, skipped};
 use super::{Content, ContentError, Options, Take, json_object};
-use crate::{Existing, Program};
+use crate::{Existing, Program, WhyLeftOut};
 use hosts::limits::{LISTED_MAX, TEXT_BYTES_MAX};
 use hosts::memory::ImportRoom;
-use hosts::{HostFields, Tags};
+use hosts::{Data, HostFields, Hostname, Tags};
 use hosts_formats::{FileFormat, Invalid, Place, Row, editor_text, parse_within};
+use std::collections::BTreeSet;
 
 impl Content {
     /// Converts a file of another program.
@@ -114,7 +115,10 @@ impl Content {
                 .map(|(row, mac)| json_object(row.id, &row.host, mac).to_string() + "\n")
                 .collect();
             (content.bytes, content.format) = (records.into_bytes(), FileFormat::Json);
-            content.summary.hosts += by_id.len();
+            let sent: BTreeSet<_> = by_id.iter().flat_map(names).collect();
+            let is_doubled = |row: &&Row| names(row).any(|name| sent.contains(&name));
+            content.doubled = parsed.rows.iter().filter(is_doubled).count();
+            content.summary.hosts = parsed.rows.len() - content.doubled + by_id.len();
         }
         content.lines = Some(lines);
         let shown = migrated.invalid().take(LISTED_MAX);
@@ -123,11 +127,19 @@ impl Content {
             total: migrated.invalid().count(),
         };
         content.exact_error = skipped(invalid_entries, options).err();
+        if (migrated.left_out.iter()).any(|it| it.why == WhyLeftOut::OnePage) {
+            content.exact_error = Some(ContentError::OnePage);
+        }
         (content.has_macs, content.lists_macs) = (has_macs, migrated.lists_macs);
         let depends_on_hosts = migrated.has_aliases || may_repeat_hosts || has_macs;
         content.unresolved = depends_on_hosts.then_some((program, file, options));
         Ok(content)
     }
+}
+
+/// Each name of a row, with its address.
+fn names(row: &Row) -> impl Iterator<Item = (&Data, &Hostname)> {
+    row.host.names().map(|name| (&row.host.data, name))
 }
 
 const SHORT_LEASE: &str = "the hosts of these leases have no domain: add it with `host update NAME --add-alias NAME.DOMAIN`, or use `lease keep` instead of this import";

@@ -23,6 +23,23 @@ pub(super) struct Split {
     pub(super) invalid: Notes,
 }
 
+/// Whether an object around the hosts says that the list has more of them: by its counts, or by a link to another page.
+pub(super) fn is_page(file: &[u8]) -> bool {
+    #[derive(Deserialize)]
+    #[serde(rename_all = "camelCase")]
+    struct Page {
+        count: Option<usize>,
+        total_count: Option<usize>,
+        next: Option<String>,
+        previous: Option<String>,
+    }
+    let file = file.strip_prefix("\u{feff}".as_bytes()).unwrap_or(file);
+    serde_json::from_slice(file).is_ok_and(|page: Page| {
+        let mut links = page.next.iter().chain(&page.previous);
+        links.any(|it| !it.is_empty()) || page.count.is_some() && page.total_count > page.count
+    })
+}
+
 /// The optional keys of a record, with their fields.
 const KEYS: [(&str, u16); 5] = [
     ("ttl", Absent::TTL),

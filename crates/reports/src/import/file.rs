@@ -25,6 +25,11 @@ pub fn not_imported(name: &str, error: &ContentError) -> Failure {
             Failure::of(reasons::INVALID_FILE, message)
                 .hint("keep them in Kea, or import them as CSV with the columns name, ip and mac")
         }
+        ContentError::OnePage => {
+            let message = format!("{name} is not imported: {error}");
+            Failure::of(reasons::INVALID_FILE, message)
+                .hint("get the whole list as one page, with a higher `limit`; or import each page, but not exactly")
+        }
         ContentError::UnknownFormat(first) => {
             let formats: Vec<_> = ImportFormat::all().map(ImportFormat::as_str).collect();
             let hint = format!(

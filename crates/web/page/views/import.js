@@ -18,7 +18,7 @@ export default function Import() {
   const [mode, setMode] = useState('skip');
   const [from, setFrom] = useState('');
   const [round, setRound] = useState(0);
-  const [{ preview, deletesAll, error }, setResult] = useState(/** @type {{ preview?: Imported, deletesAll?: boolean, error?: ApiError }} */ ({}));
+  const [{ preview, deletesAll, invalid = 0, error }, setResult] = useState(/** @type {{ preview?: Imported, deletesAll?: boolean, invalid?: number, error?: ApiError }} */ ({}));
   const [isOver, setOver] = useState(false);
   const picker = useRef(/** @type {HTMLInputElement | null} */ (null));
   const form = useForm({ lines: '', skips: false });
@@ -29,6 +29,7 @@ export default function Import() {
     let isWanted = true;
     setResult({});
     tryOut(path, source.bytes)
+      .then(async (result) => ({ ...result, invalid: mode === 'exact' ? await invalidLines(path, source.bytes, result.preview) : 0 }))
       .catch((failure) => ({ error: failure }))
       .then((result) => isWanted && setResult(result));
     return () => (isWanted = false);
@@ -85,7 +86,7 @@ export default function Import() {
   const changed = created + updated + deleted;
   const left = preview ? preview.invalid_total + preview.omitted_total : 0;
   const reserved = preview?.reservations ? `, ${count(preview.reservations, 'reservation')}` : '';
-  const invalid = (mode === 'exact' && preview?.invalid_total) || 0;
+  const isUnknown = !from && preview?.format === 'hosts' && !preview.processed && preview.invalid_total > 0;
   return html`
     <section ...${dropping}>
       <${Head} title="Import" about=${source ? 'A preview: nothing has changed yet' : 'You see a preview before anything changes'} />
@@ -107,7 +108,7 @@ export default function Import() {
         <div class="card">
           <div class="source">
             <span class="glyph"><${Icon} name="file" /></span>
-            <div><b>${source.name}</b><p>${preview ? `${FORMATS[preview.format] ?? preview.format}, ${amount(preview.processed, preview.records.processed)}${reserved}` : count(source.bytes.size, 'byte')}</p></div>
+            <div><b>${source.name}</b><p>${isUnknown ? 'Unknown format: no line is a valid line of a hosts file' : preview ? `${FORMATS[preview.format] ?? preview.format}, ${amount(preview.processed, preview.records.processed)}${reserved}` : count(source.bytes.size, 'byte')}</p></div>
             <button class="small" disabled=${form.busy} onClick=${isPasted ? () => (setSource(undefined), setResult({})) : choose}>${isPasted ? 'Edit the text' : 'Choose another file'}</button>
             <div class="mode"><span>Existing names</span><${Segments} label="Existing names" options=${MODES} value=${mode} onChange=${(it) => form.busy || setMode(it)} /></div>
           </div>
@@ -115,7 +116,7 @@ export default function Import() {
           ${!preview && !error && html`<${Progress}>Sending the file, and comparing it with the names…<//>`}
         </div>`}
       ${source && error && html`<${Failure} error=${error} />`}
-      ${source && (error || from) && html`
+      ${source && (error || from || isUnknown) && html`
         <div class="actions">
           <label class="field"><select aria-label="Format" value=${from} onChange=${(event) => setFrom(event.currentTarget.value)}>
             <option value="">Detect the format</option>${Object.entries(FORMATS).map(([key, name]) => html`<option value=${key}>${name}</option>`)}
@@ -154,6 +155,17 @@ async function tryOut(path, body) {
   const run = async (deletesAll = false) =>
     ({ deletesAll, preview: (await call(withQuery(path, { dry_run: true, delete_all: deletesAll }), { method: 'POST', body })).data });
   return run().catch((failure) => (failure.reason === 'DELETES_ALL' ? run(true) : Promise.reject(failure)));
+}
+
+/**
+ * The number of lines for which the command rejects an exact import. A preview has those of another program among the
+ * omitted ones, so only a dry run that does not skip them tells.
+ * @param {string} path @param {Blob} body @param {Imported} preview
+ */
+async function invalidLines(path, body, preview) {
+  if (preview.invalid_total || !preview.omitted_total) return preview.invalid_total;
+  const strict = withQuery(path.replace('invalid=skip', 'invalid=reject'), { dry_run: true, delete_all: true });
+  return call(strict, { method: 'POST', body }).then(() => 0, (failure) => failure.linesTotal ?? Promise.reject(failure));
 }
 
 /** @param {{ numbers: number[] }} props */

@@ -2,6 +2,7 @@
 
 mod errors;
 mod macs;
+mod partial;
 
 use self::errors::{
     error_response, invalid_line, too_many_imports, too_small, truncated, unreadable, with_lines,
@@ -457,7 +458,13 @@ impl ReceivedImport {
         let lists_macs = self.lists_macs;
         Box::new(move |before, after, found| {
             let _permit = permit;
-            if let Command::ImportHosts { rows, mode, .. } = &*command {
+            if let Command::ImportHosts {
+                rows,
+                mode,
+                records,
+                ..
+            } = &*command
+            {
                 let file = ImportedFile {
                     before,
                     after,
@@ -467,6 +474,11 @@ impl ReceivedImport {
                 };
                 file.add_to(found);
                 macs::add_unlisted(file, *mode, lists_macs, found);
+                if !mode.is_exact() {
+                    let records = records.as_ref().map_or(&[][..], |it| &it.rows);
+                    partial::add_kept_records(file, records, found);
+                    partial::add_lost_names(file, found);
+                }
             }
         })
     }
