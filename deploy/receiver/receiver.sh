@@ -127,7 +127,7 @@ paths() { echo "$settings" | sed -nE "s@^($1)=\"?(/[A-Za-z0-9_./,*~-]*).*@\2@p" 
 # options PATH...: the options that concern DHCP, without the spaces that dnsmasq allows around their names.
 options() {
     texts "$@" |
-        sed -nE 's/^[[:space:]]*((conf-(file|dir)|dhcp-(range|host|leasefile)|read-ethers|domain|(except-|no-dhcp-|no-dhcpv4-)?interface)[a-z-]*)[[:space:]]*(=?)[[:space:]]*/\1\6/p'
+        sed -nE 's/^[[:space:]]*((conf-(file|dir)|dhcp-(range|host|leasefile|ignore)|read-ethers|domain|(except-|no-dhcp-|no-dhcpv4-)?interface)[a-z-]*)[[:space:]]*(=?)[[:space:]]*/\1\6/p'
 }
 
 # Sets $settings to the options of dnsmasq, and $sources to their paths. An included file can include others.
@@ -154,8 +154,9 @@ is_unread() {
     [ -e "$pid_file" ] || return
     start="$(date -r "$pid_file" +%s) $(cat "$pid_file") $(texts "$@" | sha256sum)"
     [ "$start" != "$(cat $run/start 2>/dev/null)" ] || return
+    touch $run/now
     for file in $(files "$@"; for path; do echo "${path%%,*}"; done); do
-        [ ! "$file" -nt "$pid_file" ] || return 0
+        [ ! "$file" -nt "$pid_file" ] || [ "$file" -nt $run/now ] || return 0
     done
     echo "$start" >$run/start
     return 1
@@ -170,8 +171,10 @@ dhcp() (
     case $settings in *dhcp-range=*) ;; *) return ;; esac
     case $settings in *"dhcp-hostsfile=${reserved%/*}"*) [ ! -d ${reserved%/*} ] || echo reserves ;; esac
     ! is_unread "$pid_file" $sources || echo restart
+    # Its leases may have the domain of a range, so it gets their names, too.
+    ! echo "$settings" | grep '^domain=.*,' | grep -qiv "^domain=$domain," || echo domain
     {
-        echo "$settings" | grep -E '^(dhcp-(range|leasefile)|[a-z4-]*interface)='
+        echo "$settings" | grep -E '^(dhcp-(range|leasefile|ignore)|[a-z4-]*interface)='
         echo "$settings" | grep ^dhcp-host=
         texts $(paths 'dhcp-hostsfile|dhcp-hostsdir')
         case $settings in *read-ethers*) texts /etc/ethers ;; esac

@@ -384,9 +384,14 @@ fn own_entries_are_deleted_without_a_gap_and_a_change_tells_which_win() {
     hall.run("echo ' no-dhcp-interface = eth0' >>/etc/dnsmasq.conf; /etc/init.d/dnsmasq restart");
     until_states(&attic, "late.lan", json!(["unconfirmed", "unconfirmed"]));
 
+    let ignores = "sed -i s/.*no-dhcp-interface.*/dhcp-ignore=tag:blocked/ /etc/dnsmasq.conf; touch -t 203701010000 /etc/dnsmasq.conf";
+    attic.run(&format!("{ignores}; systemctl restart dnsmasq"));
+    hall.run(&format!("{ignores}; /etc/init.d/dnsmasq restart"));
+    attic.until("router-hosts host get late.lan -f json | grep -o tag:blocked | wc -l | grep -x 2");
+
     // No node is needed at the moment of the deletion.
     let entry = format!(
-        "sed -i /no-dhcp-interface/d /etc/dnsmasq.conf; echo dhcp-host={},192.168.1.50 >>/etc/dnsmasq.conf",
+        "sed -i /tag:blocked/d /etc/dnsmasq.conf; echo dhcp-host={},192.168.1.50 >>/etc/dnsmasq.conf",
         mac(4)
     );
     attic.run(&format!("{entry}; systemctl restart dnsmasq"));
@@ -429,6 +434,46 @@ fn another_linux_with_a_copy_gets_the_reservations() {
     assert_eq!(lan.gets("pi", 2), Some(31));
     pi.run("sh /etc/router-hosts-copy/setup remove; ! grep -r router-hosts /etc/dnsmasq.*");
     assert_eq!(lan.gets("pi", 1), None);
+}
+
+#[test]
+fn a_server_without_dns_is_connected_and_entries_with_only_the_name_do_not_win() {
+    let lan = Lan::boot();
+    let own = format!("port=0 read-ethers dhcp-host={},nas", mac(1));
+    let attic = lan.server("attic", 11, &own);
+    attic.run(&format!("echo {} tv.lan >/etc/ethers", mac(2)));
+    attic.run("router-hosts cluster init --name attic --address 192.168.1.11");
+    attic.run(&format!(
+        "{}; {}",
+        add("nas.lan", 20, 1),
+        add("tv.lan", 21, 2)
+    ));
+    attic.until("router-hosts status | grep 'attic lacks 2 reservations'");
+    attic.run("router-hosts dns connect other --apply");
+    lan.until_gets(&["attic"], 1, Some(20));
+    assert_eq!(lan.gets("attic", 2), Some(21));
+    until_states(&attic, "tv.lan", json!(["written"]));
+    attic.run("router-hosts dns connect --undo; router-hosts dns connect --apply");
+    attic.run(&add("pc.lan", 22, 3));
+    lan.until_gets(&["attic"], 3, Some(22));
+
+    // With DNS, an entry takes the address of its short name, and a lease has the domain of its range.
+    attic.run(&format!(
+        "sed -i /^port=0/d /etc/dnsmasq.conf
+        printf '%s\n' domain=dyn.lan,192.168.1.0/24 dhcp-host={},cam,2h dhcp-host={},hub.lan,2h >>/etc/dnsmasq.conf
+        systemctl restart dnsmasq; router-hosts dns connect --apply",
+        mac(4),
+        mac(5)
+    ));
+    attic.run(&format!("{}; {}", add("hub.lan", 25, 5), add("cam", 24, 4)));
+    lan.until_gets(&["attic"], 4, Some(24));
+    assert_eq!(lan.gets("attic", 5), None);
+    until_states(&attic, "cam", json!(["written"]));
+    until_states(&attic, "hub.lan", json!(["overridden"]));
+    let pool = lan.asks("attic", 6);
+    attic.until(&format!(
+        "dig +short @127.0.0.1 device6.lan | grep '1.{pool}$'"
+    ));
 }
 
 /// The network, with the devices. A device selects a server by its vendor class.
@@ -497,11 +542,11 @@ impl Lan {
     }
 }
 
-/// The command that writes the settings of a DHCP server.
+/// The command that writes the settings of a DHCP server. Only dnsmasq reads the option with quotes, which selects the server.
 fn settings(name: &str, more: &str) -> String {
     format!(
         "printf '%s\n' dhcp-range=192.168.1.100,192.168.1.199,1h dhcp-authoritative no-ping \
-         dhcp-vendorclass=set:ours,{name} dhcp-ignore=tag:!ours {more} >/etc/dnsmasq.conf"
+         dhcp-vendorclass=set:ours,{name} 'dhcp-i\"g\"nore=tag:!ours' {more} >/etc/dnsmasq.conf"
     )
 }
 

@@ -64,6 +64,8 @@ pub enum Cause {
     Validation,
     /// The resolver has a rule for the name, or forwards no name without a dot.
     OwnRule,
+    /// `filterwin2k` forwards no query for SRV.
+    Filtered,
     /// The types that the name lacks are forwarded, until `dns connect` adds `local_hosts`.
     PublicAnswer,
     /// The same for a name that cannot get a line in the servers file.
@@ -328,6 +330,8 @@ impl Compared {
         let is_wildcard = matches!(context.view.lookup(name.as_str()), Lookup::Wildcard(_));
         if !name.as_str().contains('.') || context.settings.is_some_and(has_rule) {
             Cause::OwnRule
+        } else if is_set("filterwin2k") && row.kind == RecordType::SRV && further.is_empty() {
+            Cause::Filtered
         } else if is_set("stop-dns-rebind") && code == Some(rcode::NOERROR) && further.is_empty() {
             Cause::Rebind
         } else if is_set("dnssec") && is_invalid(code) {
@@ -469,7 +473,7 @@ impl Cause {
             Self::PathMissing(_) => "PATH_MISSING",
             Self::Rebind => "REBIND_PROTECTION",
             Self::Validation => "VALIDATION",
-            Self::OwnRule => "OWN_RULE",
+            Self::OwnRule | Self::Filtered => "OWN_RULE",
             Self::PublicAnswer | Self::Forwarded => "PUBLIC_ANSWER",
             Self::LoopbackLine => "LOOPBACK_LINE",
             Self::BlockList => "BLOCK_LIST",
@@ -513,6 +517,10 @@ impl fmt::Display for Cause {
             Self::OwnRule => write!(
                 f,
                 "a rule of the resolver for this name wins, such as `local`, `server` or `domain-needed`; use a name below the domain"
+            ),
+            Self::Filtered => write!(
+                f,
+                "`filterwin2k` hides SRV records; remove that setting, and restart dnsmasq"
             ),
             Self::PublicAnswer => write!(f, "{FORWARDS}; run `{CONNECT}` there"),
             Self::Forwarded => write!(

@@ -56,7 +56,9 @@ impl Settings {
                 }
             };
             let is_apart = value.is_empty() && !word.ends_with('=');
-            let value = match is_apart && VALUES.iter().any(|(_, long)| *long == key) {
+            let value = match is_apart
+                && (key.starts_with("dhcp-hosts") || VALUES.iter().any(|(_, long)| *long == key))
+            {
                 true => words.next().unwrap_or_default(),
                 false => value,
             };
@@ -68,6 +70,23 @@ impl Settings {
     /// Adds the options of another source.
     pub fn extend(&mut self, other: Self) {
         self.0.extend(other.0);
+    }
+
+    /// The options with the wanted names.
+    #[must_use]
+    pub fn only(&self, is_wanted: impl Fn(&str) -> bool) -> Self {
+        Self(
+            self.0
+                .iter()
+                .filter(|it| is_wanted(&it.0))
+                .cloned()
+                .collect(),
+        )
+    }
+
+    /// Whether dnsmasq gives addresses, and answers no names.
+    pub fn is_only_for_dhcp(&self) -> bool {
+        self.address().is_none() && self.has_dhcp()
     }
 
     /// All values of an option.
@@ -190,12 +209,14 @@ pub fn resolv_conf<'a>(text: &'a str, key: &'a str) -> impl Iterator<Item = &'a 
 }
 
 /// The short and long names of the options that this module uses, with a value.
-const VALUES: [(&str, &str); 12] = [
+const VALUES: [(&str, &str); 14] = [
     ("-7", "conf-dir"),
     ("-A", "address"),
     ("-C", "conf-file"),
     ("-F", "dhcp-range"),
+    ("-G", "dhcp-host"),
     ("-H", "addn-hosts"),
+    ("-J", "dhcp-ignore"),
     ("-S", "server"),
     ("-a", "listen-address"),
     ("-i", "interface"),
@@ -206,7 +227,11 @@ const VALUES: [(&str, &str); 12] = [
 ];
 
 /// Those without a value.
-const SWITCHES: [(&str, &str); 2] = [("-R", "no-resolv"), ("-h", "no-hosts")];
+const SWITCHES: [(&str, &str); 3] = [
+    ("-R", "no-resolv"),
+    ("-Z", "read-ethers"),
+    ("-h", "no-hosts"),
+];
 
 #[cfg(test)]
 mod tests {

@@ -28,9 +28,31 @@ type Rows<'a> = Vec<&'a Arc<Host>>;
 impl ShortNames {
     /// Leaves out `domain=#` and the domains of interfaces, which the settings alone do not determine.
     pub fn of(settings: &Settings) -> Self {
-        if !settings.has("expand-hosts") {
-            return Self::default();
+        match settings.has("expand-hosts") {
+            true => Self::of_domains(settings),
+            false => Self::default(),
         }
+    }
+
+    /// Tells whether dnsmasq is sure to answer its lease of an address in `domain`, and not in that of a range or an
+    /// interface. A wrong general domain is left to `dns connect`.
+    pub fn names_lease(settings: &Settings, domain: &Hostname, address: Address) -> bool {
+        let limited = || {
+            settings
+                .values("domain")
+                .filter_map(|it| Some((it, it.split_once(',')?.0)))
+        };
+        let is_ours = |name: &str| name.trim().eq_ignore_ascii_case(domain.as_str());
+        let mut of_interfaces = limited().filter(|it| rule(it.0).is_none()).peekable();
+        let may_have_one = of_interfaces.peek().is_some();
+        limited().next().is_none()
+            || (of_interfaces.all(|it| is_ours(it.1))
+                && Self::of_domains(settings)
+                    .domain(address)
+                    .map_or(may_have_one, |it| it == domain))
+    }
+
+    fn of_domains(settings: &Settings) -> Self {
         let mut rules: Vec<_> = settings.values("domain").filter_map(rule).collect();
         // A later option wins, and one with addresses wins over one without.
         rules.reverse();
@@ -153,6 +175,10 @@ mod tests {
             let found = with.domain(Address::parse(address).unwrap());
             assert_eq!(found.unwrap().as_str(), domain, "{address}");
         }
+        let (lan, address) = ("lan".parse().unwrap(), Address::parse("10.0.0.1").unwrap());
+        let names = |text| ShortNames::names_lease(&Settings::of_file(text), &lan, address);
+        assert!(names("domain=lan\ndomain=a,10.0.1.0/24") && names("domain=lan,eth0"));
+        assert!(!names("domain=lan\ndomain=a,10.0.0.0/24") && !names(options));
         for options in [options, "expand-hosts"] {
             let without = ShortNames::of(&Settings::of_file(options));
             assert_eq!(without, ShortNames::default());

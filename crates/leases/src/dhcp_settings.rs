@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
 
-use hosts::Hostname;
+use hosts::Host;
 
 use crate::file::Mac;
 use crate::route::direct_prefix;
@@ -21,6 +21,10 @@ pub struct DhcpSettings<'a> {
     /// Among the entries without a MAC that decide an address: the first with each name, and the first with a client id.
     by_name: BTreeMap<String, &'a str>,
     of_client_id: Option<&'a str>,
+    /// The first `dhcp-ignore` that can apply to a device with a reservation.
+    ignoring: Option<&'a str>,
+    /// With `port=0`, dnsmasq reads no hosts file.
+    lacks_dns: bool,
     /// The places of the wildcards in the patterns, the fewest first.
     wildcards: BTreeSet<(usize, [bool; 6])>,
 }
@@ -29,8 +33,8 @@ pub struct DhcpSettings<'a> {
 type Pattern = [Option<u8>; 6];
 
 impl<'a> DhcpSettings<'a> {
-    /// `text` has the options `dhcp-range`, `dhcp-leasefile`, `dhcp-host` and [`INTERFACE_OPTIONS`], and then the lines of
-    /// other files with reservations. `routes` is `/proc/net/route`, for the interface and the mask of a range.
+    /// `text` has the options `dhcp-range`, `dhcp-leasefile`, `dhcp-ignore`, `port`, `dhcp-host` and [`INTERFACE_OPTIONS`], and
+    /// then the lines of other files with reservations. `routes` is `/proc/net/route`, for the interface and the mask of a range.
     pub fn parse(text: &'a str, routes: &str) -> Self {
         let mut all = Self::default();
         let lines = text.lines().filter_map(|it| it.split('#').next());
@@ -58,6 +62,14 @@ impl<'a> DhcpSettings<'a> {
 
     fn add(&mut self, entry: &'a str) {
         self.entries.push(entry);
+        self.lacks_dns |= entry == "port=0";
+        if let Some(tags) = entry.strip_prefix("dhcp-ignore=") {
+            // All its tags must match, and a device with a reservation has the tag `known`.
+            let spares = |it: &str| matches!(it.trim_start_matches("tag:"), "!known" | "#known");
+            self.ignoring = self
+                .ignoring
+                .or((!fields(tags).any(spares)).then_some(entry));
+        }
         for pattern in fields(entry).filter_map(pattern) {
             self.by_mac.entry(pattern).or_insert(entry);
             let places = pattern.map(|it| it.is_none());
@@ -67,7 +79,6 @@ impl<'a> DhcpSettings<'a> {
         if let Some(address) = fields(entry).find_map(|it| it.parse().ok()) {
             self.by_address.entry(address).or_insert(entry);
         }
-        let decides = |it: &str| it == "ignore" || it.parse::<Ipv4Addr>().is_ok();
         if fields(entry).any(decides) && !fields(entry).any(|it| pattern(it).is_some()) {
             let is_time = |it: &str| {
                 let number = it.strip_suffix(['s', 'm', 'h', 'd', 'w']).unwrap_or(it);
@@ -77,9 +88,8 @@ impl<'a> DhcpSettings<'a> {
                 if field.starts_with("id:") && field != "id:*" {
                     self.of_client_id.get_or_insert(entry);
                 }
-                let label = field.split('.').next().unwrap_or_default();
                 self.by_name
-                    .entry(label.to_ascii_lowercase())
+                    .entry(label(field).to_ascii_lowercase())
                     .or_insert(entry);
             }
         }
@@ -132,7 +142,10 @@ impl<'a> DhcpSettings<'a> {
         let own = self.same_entry(mac, address);
         let tagged = own.filter(|it| fields(it).any(|it| it.starts_with("tag:")));
         let of_network = self.conditions(address).min().flatten();
-        of_network.or(tagged).or(self.of_client_id)
+        of_network
+            .or(tagged)
+            .or(self.of_client_id)
+            .or(self.ignoring)
     }
 
     pub(crate) const fn lease_file(&self) -> Option<&'a str> {
@@ -148,19 +161,53 @@ impl<'a> DhcpSettings<'a> {
         })
     }
 
-    /// The entry that dnsmasq takes for `mac`, or else that with `address`, or that for a device with the name of `host`.
-    pub(crate) fn entry(&self, mac: Mac, address: Ipv4Addr, host: &Hostname) -> Option<&'a str> {
-        let of_mac = self.wildcards.iter().find_map(|(_, places)| {
+    /// The entry that dnsmasq takes for `mac`, unless a line for `host` replaces it without a loss.
+    pub(crate) fn of_mac(&self, mac: Mac, host: &Host) -> Option<&'a str> {
+        let found = self.wildcards.iter().find_map(|(_, places)| {
             let mut bytes = mac.0.into_iter();
             let pattern = places.map(|is_any| bytes.next().filter(|_| !is_any));
             self.by_mac.get(&pattern)
         });
-        let of_name = || self.by_name.get(host.as_str().split('.').next()?);
-        of_mac
-            .or(self.by_address.get(&address))
-            .or_else(of_name)
-            .copied()
+        found.copied().filter(|it| !only_names(it, host))
     }
+
+    /// The entry that defeats the reservation of `host`: that for `mac`, that with `address`, or that for the host's name.
+    pub(crate) fn entry(&self, mac: Mac, address: Ipv4Addr, host: &Host) -> Option<&'a str> {
+        let of_mac = self.of_mac(mac, host);
+        let of_mac = of_mac.filter(|it| self.lacks_dns || !takes_address_of(it, host));
+        let of_name = || self.by_name.get(label(host.hostname.as_str()));
+        of_mac.or(self.by_address.get(&address).or_else(of_name).copied())
+    }
+}
+
+/// Whether `entry` has just a MAC and the name of `host`, and is read before our file, whose line then wins.
+fn only_names(entry: &str, host: &Host) -> bool {
+    let is_name =
+        |it| !decides(it) && label(it).eq_ignore_ascii_case(label(host.hostname.as_str()));
+    let is_plain = fields(entry).count() == 2 && !entry.contains('*') && !entry.contains("id:");
+    is_plain && fields(entry).any(is_name) && (entry.starts_with(OPTION) || is_of_ethers(entry))
+}
+
+/// Whether dnsmasq finds the address for `entry` in the hosts file. Except in /etc/ethers, it looks for the first label.
+fn takes_address_of(entry: &str, host: &Host) -> bool {
+    let mut names = fields(entry).map(|it| if is_of_ethers(entry) { it } else { label(it) });
+    !fields(entry).any(|it| decides(it) || it.starts_with("tag:"))
+        && names.any(|it| {
+            host.names()
+                .any(|name| it.eq_ignore_ascii_case(name.as_str()))
+        })
+}
+
+fn is_of_ethers(entry: &str) -> bool {
+    !entry.contains([',', '='])
+}
+
+fn decides(field: &str) -> bool {
+    field == "ignore" || field.parse::<Ipv4Addr>().is_ok()
+}
+
+fn label(name: &str) -> &str {
+    name.split('.').next().unwrap_or_default()
 }
 
 /// Whether a line with the same MAC and address takes nothing from `entry`. Of two with one address, dnsmasq skips the later

@@ -64,7 +64,7 @@ pub(crate) struct Input<'a> {
     pub(crate) omissions: &'a Omissions,
     pub(crate) records: &'a Projection,
     pub(crate) completed: &'a dyn Fn(&Hostname) -> Vec<Address>,
-    pub(crate) has_dhcp: bool,
+    pub(crate) names_lease: &'a dyn Fn(Ipv4Addr) -> bool,
     pub(crate) now: Now,
 }
 
@@ -98,7 +98,7 @@ impl Names {
                 row.source,
                 Source::Dnsmasq | Source::PiHole | Source::AdGuard
             );
-            if row.is_used() && is_current && is_of_resolver && input.has_dhcp {
+            if row.is_used() && is_current && is_of_resolver && (input.names_lease)(row.address) {
                 names.entry(row.address).or_insert_with(|| row.name.clone());
             } else if let Some(first) = &row.node_name {
                 names.entry(row.address).or_insert_with(|| first.clone());

@@ -5,7 +5,7 @@
 use std::net::Ipv4Addr;
 
 use hosts::failover::Site;
-use hosts::{Hostname, Projection};
+use hosts::{Host, Projection};
 
 use crate::dhcp_settings::{DhcpSettings, may_be_repeated, quoted};
 use crate::file::Mac;
@@ -46,7 +46,7 @@ pub enum Outcome<'a> {
 
 impl<'a> Server<'a> {
     /// The outcome of the reservation of `host` here.
-    pub fn outcome(&self, mac: Mac, address: Ipv4Addr, host: &Hostname) -> Outcome<'a> {
+    pub fn outcome(&self, mac: Mac, address: Ipv4Addr, host: &Host) -> Outcome<'a> {
         if self.settings.is_of_no_device(address) {
             return Outcome::NoDevice;
         }
@@ -93,12 +93,16 @@ impl<'a> Server<'a> {
         };
         for (mac, address, host) in hosts.reservations(self.site) {
             let (mac, name) = (Mac(mac.octets()), &host.hostname);
-            let outcome = self.outcome(mac, address, name);
+            let outcome = self.outcome(mac, address, host);
             let label = name.as_str().split('.').next().unwrap_or_default();
             // A repeated entry takes over at the moment at which the user deletes the first.
             let loses_nothing = match self.settings.same_entry(mac, address) {
                 Some(entry) => may_be_repeated(entry, label),
-                None => self.settings.entry(mac, address, name).is_none(),
+                None => (self
+                    .settings
+                    .of_mac(mac, host)
+                    .or(self.settings.entry(mac, address, host)))
+                .is_none(),
             };
             if loses_nothing && !matches!(outcome, Outcome::HeldBack(_) | Outcome::NoDevice) {
                 all.text += &format!("{mac},{address}\n");

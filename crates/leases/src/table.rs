@@ -288,16 +288,16 @@ impl Table {
 
     /// Applies the rules for names to all lists, as of the last [`Table::tick`].
     pub fn names(&self, records: &Projection, now: Now) -> Names {
-        self.names_beside(records, &|_| Vec::new(), true, now)
+        self.names_beside(records, &|_| Vec::new(), &|_| true, now)
     }
 
     /// The same beside a resolver that completes short names. `completed` gets a name, and returns the addresses that it
-    /// has in this way. A resolver without DHCP does not read its lease file, so it gets those names like all others.
+    /// has in this way. `names_lease` tells whether it has the name of an own lease; otherwise it gets that like all others.
     pub fn names_beside(
         &self,
         records: &Projection,
         completed: &dyn Fn(&Hostname) -> Vec<Address>,
-        has_dhcp: bool,
+        names_lease: &dyn Fn(Ipv4Addr) -> bool,
         now: Now,
     ) -> Names {
         let own = self.current.entries.iter().map(|it| (&self.current, it));
@@ -310,7 +310,7 @@ impl Table {
             omissions: &self.omissions,
             records,
             completed,
-            has_dhcp,
+            names_lease,
             now,
         };
         Names::new(&input, own.chain(others).collect(), self.own.sources())

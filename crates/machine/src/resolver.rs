@@ -49,7 +49,13 @@ pub async fn connect(arguments: &Connect, user: &impl User) -> Result<Connection
     require_linux("connecting a resolver")?;
     require_root(ONLY_ROOT)?;
     let node = OwnNode::find()?;
-    let resolver = Resolver::find(arguments.resolver).ok_or_else(not_found)?;
+    let may_lack_dns = arguments.resolver.is_none_or(Kind::is_dnsmasq)
+        && !arguments.pin_upstream
+        && arguments.local.is_empty();
+    let server = || Resolver::only_for_dhcp().filter(|_| may_lack_dns);
+    let resolver = Resolver::find(arguments.resolver)
+        .or_else(server)
+        .ok_or_else(not_found)?;
     let plan = Plan::new(&node, resolver, arguments).await?;
     let mut report = match arguments.apply {
         true => apply(&node, &plan).await?,
@@ -118,7 +124,9 @@ pub async fn undo(user: &impl User) -> Result<Connection, Failure> {
 fn reads_reservations(node: &OwnNode) -> bool {
     let directory = node.config.reservations.as_deref().filter(|it| it.exists());
     directory.is_some_and(|directory| {
-        Resolver::find(None).is_none_or(|it| settings::reads_reservations(&it.settings, directory))
+        Resolver::only_for_dhcp()
+            .or_else(|| Resolver::find(None))
+            .is_none_or(|it| settings::reads_reservations(&it.settings, directory))
     })
 }
 
@@ -157,7 +165,7 @@ async fn apply(node: &OwnNode, plan: &Plan) -> Result<Connection, Failure> {
         return Err(Failure::of(reasons::RESOLVER_MANUAL, obstacle));
     }
     let before = Additions::read(&node.path)?;
-    let after = before.with(&plan.steps, plan.resolver.kind);
+    let after = before.with(&plan.steps, plan.lines_for);
     let switch = Switch::new(node, &before, &after);
     let connected = switch.connect(plan).await;
     let (restarted, answer) = connected.map_err(|failure| match &plan.front {

@@ -13,8 +13,10 @@ use std::fs::{self, File};
 use std::io::{self, ErrorKind, Read as _};
 use std::mem;
 use std::net::{IpAddr, SocketAddr};
+use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::time::{Duration, UNIX_EPOCH};
 
 use dns::ShortNames;
 use dns::dnsmasq::{Settings, is_included, resolv_conf};
@@ -24,6 +26,7 @@ use tokio::sync::watch;
 use tokio::task::JoinError;
 use tokio::time::sleep;
 
+use crate::hooks::reload::DNSMASQ;
 use crate::limits::{
     SETTINGS_BYTES_MAX, SETTINGS_CHECK, SETTINGS_FILE_BYTES_MAX, SETTINGS_FILES_MAX,
 };
@@ -98,14 +101,9 @@ impl Search {
 
     /// The set that names the servers file, or else reads the hosts file, or else could not be read completely.
     fn find(&self, reader: &mut Reader<'_>) -> Option<ResolverSettings> {
-        let mut candidates = vec![PathBuf::from(PIHOLE)];
-        candidates.extend(reader.openwrt_files());
-        candidates.push(USUAL.into());
         let (mut best, mut best_rank) = (None, 0);
-        for main in candidates {
-            let more = if main == Path::new(USUAL) { DEBIAN } else { "" };
-            let mut set = reader.set(&format!("conf-file={}\n{more}", main.display()));
-            set.is_pihole = main == Path::new(PIHOLE);
+        for main in reader.main_files() {
+            let set = reader.set_of(&main);
             let rank = match &self.servers_file {
                 Some(path) if set.has_servers_file(path) => 3,
                 _ if reader.read.is_empty() || set.settings.address().is_none() => 0,
@@ -126,6 +124,13 @@ impl ResolverSettings {
         let mut named = self.settings.values("servers-file");
         named.any(|named| Path::new(named) == path)
     }
+}
+
+/// The settings of a dnsmasq below `root` that has `port=0` and serves DHCP. A [`Search`] skips it, as it is no resolver.
+pub fn only_for_dhcp(root: &Path) -> Option<ResolverSettings> {
+    let mut reader = Reader::below(root);
+    let mut sets = reader.main_files().into_iter().map(|it| reader.set_of(&it));
+    sets.find(|it| it.settings.is_only_for_dhcp())
 }
 
 /// Whether a dnsmasq with these settings serves DHCP with the reservations in this directory.
@@ -179,7 +184,14 @@ pub fn would_read(settings: &Settings, file: &Path) -> bool {
 
 /// The options of a dnsmasq that concern reservations, and the lines of its files with them, apart from the directory `ours`.
 pub fn dhcp_text(settings: &Settings, ours: Option<&Path>) -> String {
-    let options = ["dhcp-range", "dhcp-leasefile", "dhcp-host"].into_iter();
+    let options = [
+        "dhcp-range",
+        "dhcp-leasefile",
+        "dhcp-ignore",
+        "port",
+        "dhcp-host",
+    ]
+    .into_iter();
     let options = options.chain(dns::dnsmasq::INTERFACE_OPTIONS);
     let options = options.flat_map(|key| settings.values(key).map(move |it| [key, "=", it, "\n"]));
     let mut all = String::from_iter(options.flatten());
@@ -240,7 +252,18 @@ pub fn needs_restart(found: &ResolverSettings, listed: &mut Option<BTreeSet<Path
     }
     let files = found.settings.values("conf-file").map(PathBuf::from);
     let files = files.filter(|it| !it.starts_with(OPENWRT) && it != Path::new(PIHOLE));
-    files.chain(included).any(|it| is_later(&it))
+    // A file can have any date, also one in the future. The kernel sets the time of its last change.
+    let is_changed = |it: fs::Metadata| {
+        let time = UNIX_EPOCH
+            + Duration::new(
+                it.ctime().unsigned_abs(),
+                it.ctime_nsec().try_into().unwrap_or(0),
+            );
+        time > started && time.elapsed().is_ok()
+    };
+    files
+        .chain(included)
+        .any(|it| is_later(&it) && fs::metadata(it).is_ok_and(is_changed))
 }
 
 /// The file in which dnsmasq looks for upstream servers by default.
@@ -328,11 +351,54 @@ impl<'a> Reader<'a> {
         mem::take(&mut self.found)
     }
 
-    fn openwrt_files(&mut self) -> Vec<PathBuf> {
+    /// The set that begins with one of [`Self::main_files`].
+    fn set_of(&mut self, main: &Path) -> ResolverSettings {
+        let mut options = format!("conf-file={}\n", main.display());
+        if main == Path::new(USUAL) {
+            self.found.settings = self.dhcp_arguments();
+            options += DEBIAN;
+        }
+        let is_pihole = main == Path::new(PIHOLE);
+        ResolverSettings {
+            is_pihole,
+            ..self.set(&options)
+        }
+    }
+
+    /// The arguments of Debian's service that concern DHCP: those of its process, or else those for its next start.
+    fn dhcp_arguments(&mut self) -> Settings {
+        let [id, defaults] =
+            [DNSMASQ.pid_file, "/etc/default/dnsmasq"].map(|it| text(&self.look_at(Path::new(it))));
+        let running = id
+            .trim()
+            .parse()
+            .map(|id: u32| text(&self.root.join(format!("proc/{id}/cmdline"))));
+        let running = running.ok().filter(|it| it.contains("dnsmasq\0"));
+        let next = || {
+            defaults
+                .lines()
+                .rev()
+                .find_map(|it| it.trim().strip_prefix("DNSMASQ_OPTS="))
+        };
+        let words = running
+            .as_deref()
+            .or_else(next)
+            .unwrap_or_default()
+            .split(['\0', ' ', '"', '\'']);
+        let all = Settings::of_arguments(words.filter(|it| !it.is_empty()));
+        all.only(|key| key.starts_with("dhcp-") || ["read-ethers", "domain", "port"].contains(&key))
+    }
+
+    fn main_files(&mut self) -> Vec<PathBuf> {
         // The service writes `dnsmasq.conf.NAME.tmp`, and renames it.
         let is_wanted = |name: &str| name.starts_with("dnsmasq.conf.") && !name.ends_with(".tmp");
-        self.list(Path::new(OPENWRT), &is_wanted)
-            .unwrap_or_default()
+        let of_openwrt = self.list(Path::new(OPENWRT), &is_wanted);
+        [
+            vec![PIHOLE.into()],
+            of_openwrt.unwrap_or_default(),
+            vec![USUAL.into()],
+        ]
+        .concat()
     }
 
     /// Adds the options, and those of the files that they include.

@@ -7,7 +7,9 @@ use hosts::Projection;
 use hosts::failover::Site;
 use leases::{DhcpSettings, Names, Reservations, Server};
 use proto::cluster::ReservationFile;
-use publish::resolver_settings::{ResolverSettings, dhcp_text, needs_restart, reads_reservations};
+use publish::resolver_settings::{
+    ResolverSettings, dhcp_text, needs_restart, only_for_dhcp, reads_reservations,
+};
 use publish::{Files, Published, Work, reservation_file};
 use raft_store::Applied;
 use raft_store::blocking::run_blocking;
@@ -65,7 +67,12 @@ impl ReservationWriter {
         let listed = Arc::new(Mutex::new(None));
         loop {
             let hosts = Arc::clone(&self.applied.borrow_and_update().projection);
-            let found = self.settings.borrow_and_update().clone();
+            let mut found = self.settings.borrow_and_update().clone();
+            if let Some(root) = self.kernel_files.clone().filter(|_| found.is_none()) {
+                found = run_blocking(self.work, move || only_for_dhcp(&root))
+                    .await?
+                    .map(Arc::new);
+            }
             let leases = Arc::clone(&self.leases.borrow_and_update());
             let has_dhcp = found.as_ref().is_some_and(|it| it.settings.has_dhcp());
             let (is_ahead, writer) = (self.published.borrow().ahead, self.clone());

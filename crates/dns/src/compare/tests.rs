@@ -94,6 +94,7 @@ fn a_difference_has_the_first_cause_that_fits() {
         ("backup.lan", "AAAA NXDOMAIN", "dnssec", Validation, true),
         ("files", "A NXDOMAIN", "", OwnRule, false),
         ("lan", "TXT -", "", OwnRule, false),
+        ("_smb._tcp.lan", "SRV -", "filterwin2k", Filtered, false),
         ("example.org", "TXT public", "no servers file", NoZone, false),
         ("music.example.com", "A 198.18.0.1", "secondary", NoZone, false),
         ("*.apps.lan", "* NXDOMAIN", "no servers file", NoZone, false),

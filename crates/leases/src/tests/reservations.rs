@@ -11,9 +11,14 @@ fn house() -> House {
     let mut house = House::new();
     house.add(HostFields {
         mac: Some(hosts::Mac::from_octets(NAS.0).unwrap()),
+        aliases: hosts::Aliases::new(vec!["files".parse().unwrap()]).unwrap(),
         ..record("nas.lan A 10.0.0.20")
     });
     house
+}
+
+fn nas(house: &House) -> &hosts::Host {
+    house.records.reservations(None).next().unwrap().2
 }
 
 /// The outcome for nas.lan as its first word, whether the file has its line, and the report.
@@ -25,10 +30,7 @@ fn at(house: &House, node: usize, entries: &str) -> (String, bool, Reservations)
         settings: DhcpSettings::parse(&text, ""),
         leases: &leases,
     };
-    let outcome = format!(
-        "{:?}",
-        server.outcome(NAS, ip(20), &"nas.lan".parse().unwrap())
-    );
+    let outcome = format!("{:?}", server.outcome(NAS, ip(20), nas(house)));
     let all = server.reservations(&house.records);
     let word = outcome.split('(').next().unwrap().to_owned();
     (word, all.text.ends_with(LINE), all)
@@ -60,6 +62,12 @@ fn own_entries_are_matched_as_dnsmasq_does_and_repeated_if_that_loses_nothing() 
         ("dhcp-host=02:00:00:*:*:*,set:kids", overridden),
         ("dhcp-host=id:01:02:00:00:00:00:01,10.0.0.87", overridden),
         ("dhcp-host=radio,10.0.0.20", overridden),
+        ("dhcp-host=2:0:0:0:0:1,NAS", ("Written", true)),
+        ("2:0:0:0:0:1 nas.lan", ("Written", true)),
+        ("2:0:0:0:0:1 tv.lan", overridden),
+        ("dhcp-host=2:0:0:0:0:1,nas.lan,2h", overridden),
+        ("dhcp-host=2:0:0:0:0:1,files,2h", ("Written", false)),
+        ("port=0\ndhcp-host=2:0:0:0:0:1,files,2h", overridden),
         ("dhcp-host=NAS,10.0.0.61", overridden),
         ("dhcp-host=2:0:0:0:0:2,nas,10.0.0.61", ("Written", true)),
     ] {
@@ -91,14 +99,12 @@ fn an_option_that_depends_on_a_tag_an_interface_or_a_client_id_is_named_until_a_
     let (tagged, none) = ("dhcp-range=tag:guest,10.0.0.5,10.0.0.9", Names::default());
     assert_eq!(doubt(tagged, &none).unwrap(), tagged);
     assert_eq!(doubt(&tagged.replace("guest", "eth0"), &none), None);
-    let harmful =
-        "dhcp-host=id:prn,10.0.0.61 no-dhcp-interface=eth0 except-interface=lo,eth* interface=eth1";
+    let harmful = "dhcp-host=id:prn,10.0.0.61 no-dhcp-interface=eth0 except-interface=lo,eth* interface=eth1 dhcp-ignore=tag:a";
     for option in harmful.split(' ') {
         assert_eq!(doubt(&format!("{RANGE}{option}"), &none).unwrap(), option);
         assert_eq!(doubt(&format!("{RANGE}{option}"), &house.names(SHED)), None);
     }
-    let harmless =
-        "no-dhcp-interface=wan\ninterface=lo\ninterface=eth0\ndhcp-host=2:0:0:0:0:2,id:tv,10.0.0.2";
+    let harmless = "dhcp-ignore=tag:!known\nno-dhcp-interface=wan\ninterface=lo\ninterface=eth0\ndhcp-host=2:0:0:0:0:2,id:tv,10.0.0.2";
     assert_eq!(doubt(&format!("{RANGE}{tagged}\n{harmless}"), &none), None);
 }
 
@@ -183,7 +189,7 @@ fn the_networks_come_from_the_ranges_and_the_routes_and_survive_the_report() {
     ] {
         for address in addresses.split(' ') {
             assert_eq!(
-                server.outcome(NAS, address.parse().unwrap(), &"nas".parse().unwrap()),
+                server.outcome(NAS, address.parse().unwrap(), nas(&house())),
                 expected,
                 "{address}"
             );

@@ -74,6 +74,20 @@ impl Resolver {
         here.chain(contained)
             .find(|found| found.settings.address().is_some())
     }
+
+    /// The dnsmasq that runs here only to serve DHCP.
+    pub(super) fn only_for_dhcp() -> Option<Self> {
+        [Kind::PiHole, Kind::OpenWrt, Kind::Dnsmasq]
+            .into_iter()
+            .find_map(|kind| {
+                let settings = kind.settings().filter(Settings::is_only_for_dhcp)?;
+                Some(Self {
+                    kind,
+                    settings,
+                    is_in_container: false,
+                })
+            })
+    }
 }
 
 impl Kind {

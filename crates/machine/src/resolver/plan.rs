@@ -52,6 +52,8 @@ pub struct Connect {
 /// The steps for one resolver.
 pub(super) struct Plan {
     pub(super) resolver: Resolver,
+    /// The program that gets the lines for dnsmasq: the resolver, or a DHCP server beside it.
+    pub(super) lines_for: Kind,
     /// Where the node asks it.
     pub(super) address: SocketAddr,
     /// The only zones that it answers; `None` if it reads the hosts file.
@@ -103,6 +105,7 @@ impl Plan {
             zones: None,
             sample: None,
             obstacle: obstacle(node, &resolver),
+            lines_for: resolver.kind,
             resolver,
             steps: Vec::new(),
             front: None,
@@ -111,6 +114,9 @@ impl Plan {
         };
         if plan.obstacle.is_some() {
             return Ok(plan);
+        }
+        if plan.resolver.settings.is_only_for_dhcp() {
+            return plan.dhcp_server(node).map(|()| plan);
         }
         let kind = plan.resolver.kind;
         let hosts = published(&node.config.hosts_path)?;
@@ -145,7 +151,10 @@ impl Plan {
             plan.notes.push(ADGUARD.to_owned());
         }
         plan.own_name(node);
-        plan.reload(node);
+        let server = Resolver::only_for_dhcp().filter(|_| !is_dnsmasq);
+        if server.is_none() {
+            plan.reload(node);
+        }
         if is_dnsmasq {
             plan.hosts_file(&node.config.hosts_path);
         }
@@ -153,9 +162,22 @@ impl Plan {
         if is_dnsmasq && !arguments.no_local {
             plan.local_domains(arguments, &names).await;
         }
-        plan.leases(node, is_dnsmasq)?;
-        plan.reservations(node)?;
+        if let Some(server) = server {
+            let resolver = mem::replace(&mut plan.resolver, server);
+            plan.dhcp_server(node)?;
+            plan.lines_for = mem::replace(&mut plan.resolver, resolver).kind;
+        } else {
+            plan.leases(node, is_dnsmasq)?;
+            plan.reservations(node)?;
+        }
         Ok(plan)
+    }
+
+    /// The steps for a dnsmasq with `port=0`.
+    fn dhcp_server(&mut self, node: &OwnNode) -> Result<(), Failure> {
+        self.reload(node);
+        self.leases(node, false)?;
+        self.reservations(node)
     }
 
     /// The report of a plan that was not performed.
@@ -168,7 +190,11 @@ impl Plan {
                 None => ConnectionState::Planned,
             },
             resolver: (kind != Kind::Other).then(|| kind.to_string()),
-            steps: self.steps.iter().map(|step| step.shown(kind)).collect(),
+            steps: self
+                .steps
+                .iter()
+                .map(|step| step.shown(self.lines_for))
+                .collect(),
             notes: obstacle.chain(self.notes.clone()).collect(),
             restarted: Vec::new(),
             answer: None,
@@ -479,7 +505,7 @@ fn obstacle(node: &OwnNode, resolver: &Resolver) -> Option<String> {
              the rule that this command prints"
                 .to_owned()
         }
-        _ if is_read => return None,
+        _ if is_read || settings.is_only_for_dhcp() => return None,
         Kind::AdGuard => {
             format!("AdGuard Home reads only {SYSTEM_HOSTS}: write that as `path` into {config}")
         }

@@ -204,6 +204,12 @@ async fn until_open(address: &str, deadline: Instant, what: &str) -> Result<(), 
 
 /// Asks the resolver until it answers a name of the hosts file, and returns that as a sentence.
 async fn until_answered(node: &OwnNode, plan: &Plan) -> Result<String, Failure> {
+    if plan.resolver.settings.is_only_for_dhcp() {
+        return Ok(
+            "dnsmasq has port=0, so it gets only the reservations, and answers no names."
+                .to_owned(),
+        );
+    }
     let address = plan.address;
     let (hosts, deadline) = (&node.config.hosts_path, Instant::now() + ANSWER_TIME);
     loop {

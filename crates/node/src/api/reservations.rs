@@ -133,7 +133,7 @@ impl<'a> Servers<'a> {
             Some(AtServer {
                 report,
                 server,
-                outcome: server.outcome(mac, address, &host.hostname),
+                outcome: server.outcome(mac, address, host),
             })
         });
         all.collect()

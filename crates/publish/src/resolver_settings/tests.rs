@@ -55,11 +55,12 @@ fn a_deleted_file_needs_a_restart_and_the_swap_file_of_an_editor_does_not() {
     let found = Reader::below(Path::new("/")).set(&options);
     // Later than the start of any dnsmasq on this machine.
     let touch = |path: &Path, hours| {
-        let time = std::time::SystemTime::now() + std::time::Duration::from_hours(hours);
+        let time = std::time::SystemTime::now() + Duration::from_hours(hours);
         File::open(path).unwrap().set_modified(time).unwrap();
     };
     let mut listed = None;
     touch(&pid, 1);
+    touch(&file, 9);
     machine.put("/d/.a.swp", "");
     touch(&directory, 2);
     assert!(!needs_restart(&found, &mut listed));
@@ -85,6 +86,30 @@ fn the_set_that_names_the_servers_file_wins_over_one_that_reads_the_hosts_file()
     machine.put("/var/etc/dnsmasq.conf.cfg1", generated);
     assert_eq!(machine.domains(), ["openwrt", "usual"]);
     assert!(!machine.look().unwrap().is_pihole);
+}
+
+#[test]
+fn reservations_in_the_arguments_count_also_while_dnsmasq_is_stopped() {
+    let defaults = ("/etc/default/dnsmasq", "DNSMASQ_OPTS=\"-q --dhcp-host=a\"");
+    let mut machine = Machine::with(&[(USUAL, "servers-file=/own"), defaults]);
+    assert!(
+        machine
+            .look()
+            .unwrap()
+            .settings
+            .values("dhcp-host")
+            .eq(["a"])
+    );
+    machine.put("/proc/7/cmdline", "/usr/sbin/dnsmasq\0-G\0b\0");
+    machine.put(DNSMASQ.pid_file, "7\n");
+    assert!(
+        machine
+            .look()
+            .unwrap()
+            .settings
+            .values("dhcp-host")
+            .eq(["b"])
+    );
 }
 
 #[test]

@@ -83,8 +83,7 @@ impl Outputs {
             if is_due {
                 let (records, short) = (Arc::clone(&records.in_file), short.clone());
                 let found = self.settings.borrow().clone();
-                let has_dhcp =
-                    found.is_none_or(|it| it.problem.is_some() || it.settings.has_dhcp());
+                let domain = leases.config.domain.clone();
                 let derive = move || {
                     // The last owner of a large state frees it.
                     drop(outdated);
@@ -92,10 +91,24 @@ impl Outputs {
                         let hosts = short.completed(&records.projection, name.as_str());
                         hosts.iter().filter_map(|host| host.address()).collect()
                     };
-                    let names =
-                        state
-                            .table
-                            .names_beside(&records.projection, &completed, has_dhcp, now);
+                    let known = found.filter(|it| it.problem.is_none());
+                    let domains = known
+                        .as_ref()
+                        .map(|it| it.settings.only(|key| key == "domain"));
+                    let has_dhcp = known.is_none_or(|it| it.settings.has_dhcp());
+                    let names_lease = |ip: std::net::Ipv4Addr| {
+                        let address = hosts::Address::new(ip.into());
+                        has_dhcp
+                            && domains
+                                .iter()
+                                .all(|it| ShortNames::names_lease(it, &domain, address))
+                    };
+                    let names = state.table.names_beside(
+                        &records.projection,
+                        &completed,
+                        &names_lease,
+                        now,
+                    );
                     (is_known.then(|| names.file()), Arc::new(names), state)
                 };
                 let (text, names);
