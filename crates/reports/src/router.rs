@@ -6,6 +6,7 @@ use crate::status::RouterState;
 use crate::table::records;
 use crate::{Csv, Page, Report};
 use hosts::shell::word;
+use hosts::trust::RouterKind;
 use proto::cluster as pb;
 use serde::Serialize;
 use setup::SetupStep;
@@ -100,6 +101,11 @@ impl Report for RouterAdded {
     fn table(&self, _: Page) -> String {
         let first = match (&self.router, &self.answered) {
             (None, _) => "A FRITZ!Box stores no names, so its devices must ask a node. The cluster stores nothing.\n".to_owned(),
+            (Some(router), Some(host)) if RouterKind::parse(&router.kind).is_some_and(RouterKind::is_secondary) => format!(
+                "Added {}: it answers {host}.\nNot checked: names that it forwards in the same domains, such as those of \
+                 DHCP. The zones hide them; --print shows the remedy.\n",
+                router.name
+            ),
             (Some(router), Some(host)) => format!("Added {}: it answers {host}.\n", router.name),
             (Some(router), None) => {
                 format!("Stored {}. It is unchecked: see `router-hosts router list`.\n", router.name)

@@ -27,6 +27,9 @@ const OPNSENSE_COPY: &str = "/var/unbound/etc/router-hosts.conf";
 const OPNSENSE_RESTART: &str =
     "cd /var/unbound && unbound-checkconf /var/unbound/unbound.conf && configctl unbound restart";
 const PFSENSE_FIELD: &str = "Services > DNS Resolver > General Settings > Custom options";
+/// Unbound looks only at the closest zone of a name, so this empty one lets a forward apply. No clause does that for the
+/// domain of the zone itself.
+const KEEP_FORWARD: &str = "auth-zone: name: SUBDOMAIN for-downstream: no for-upstream: no";
 const UNIFI_MENU: &str = "Settings > Policy Table (before Network 9.4: Policy Engine > DNS)";
 const ROUTEROS_REMOVAL: &str = "/ip dns static remove [find comment=router-hosts]";
 const ROUTEROS_FLUSH: &str = "/ip dns cache flush";
@@ -191,6 +194,17 @@ fn secondary(kind: RouterKind, router: &pb::Router, nodes: &[&NodeStatus]) -> Ve
     let clauses =
         |zone: &String| unbound_clauses(zone, &primaries, &format!("router-hosts-{zone}.zone"));
     let clauses: String = router.domains.iter().map(clauses).collect();
+    let forwards = match kind {
+        RouterKind::OpnSense => "Services > Unbound DNS > Query Forwarding",
+        _ => "Services > DNS Resolver > General Settings > Domain Overrides",
+    };
+    steps.push(advice(format!(
+        "First look under {forwards}: the clauses below hide all names that the router forwards in {}, such as those of \
+         its DHCP devices. If the same domain is forwarded, move those names and their forward to a subdomain or to \
+         another domain. For each forwarded subdomain, add this line to the clauses, and keep the cluster's hosts out of \
+         it: `{KEEP_FORWARD}`",
+        router.domains.join(", ")
+    )));
     steps.extend(match kind {
         RouterKind::OpnSense => vec![
             step(

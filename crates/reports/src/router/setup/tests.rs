@@ -67,6 +67,8 @@ fn a_secondary_has_the_nodes_of_its_site_as_primaries_and_a_closed_port_gets_its
                 && !text.contains("attic"),
             "{text}"
         );
+        let (before, _) = text.split_once("server:").unwrap();
+        assert!(before.contains("forwards in lan") && before.contains(KEEP_FORWARD));
         let command =
             "sudo router-hosts dns connect other --apply --zone lan --listen 192.168.1.12\n";
         assert!(text.contains(command), "{text}");
