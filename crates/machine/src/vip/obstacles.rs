@@ -1,6 +1,7 @@
 //! Finds routes and firewall rules of this machine that would cost devices their answers, although nodes get theirs.
 
 use node_config::vip::{Interfaces, Vip};
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::net::Ipv4Addr;
 use tokio::process::Command;
@@ -57,41 +58,134 @@ pub(super) async fn rule(address: Ipv4Addr, own: Ipv4Addr) -> Option<String> {
     nft.or(unequal_rule(&output("iptables-save").await, address, own))
 }
 
-/// Only rules that match one of the two addresses count. A named set is taken to have just the own one.
+/// A rule that tells the two addresses apart counts, unless it clearly concerns no query, or harms only the own address.
+/// Within its table, it is masked by the same rule for `address`, or by an accept without further conditions.
 fn unequal_rule(rules: &str, address: Ipv4Addr, own: Ipv4Addr) -> Option<String> {
-    let (mut is_input, mut only_own) = (true, None);
+    let (mut is_input, mut is_masked) = (true, false);
+    // The rules for the own address, by the words that their twin would have; and the words of those for the other one.
+    let (mut only_own, mut twins) = (BTreeMap::new(), BTreeSet::new());
     for rule in rules.lines().map(str::trim) {
-        let text = rule.to_lowercase().replace(", ", ",").replace("{ ", "");
-        let text = text.replace("! -d ", "-d !").replace("!= ", "!");
+        let text = words(rule);
         let value = |keys: &[&str]| keys.iter().find_map(|key| after(&text, key));
+        let has = |words: &[&str]| parts(&text).any(|it| words.contains(&it));
+        if text.starts_with("table ") || text.starts_with('*') {
+            if !only_own.is_empty() {
+                break;
+            }
+            (is_masked, twins) = (false, BTreeSet::new());
+        }
         if let Some(chain) = value(&["chain", "hook", "-a"]) {
             is_input = !["forward", "output", "postrouting"]
                 .iter()
                 .any(|it| chain.contains(it));
         }
-        let has = |words: &[&str]| text.split([' ', ',']).any(|it| words.contains(&it));
         let ports = value(&["dport", "--dport", "--dports"]);
-        let is_dns = ports.is_none_or(|it| it.split(',').any(|port| port == "53"))
-            && (has(&["udp"]) || !has(&["tcp", "icmp", "ip6", "ether"]));
-        let Some(list) = value(&["daddr", "-d"]).filter(|_| is_input && is_dns) else {
+        let protocol =
+            value(&["l4proto", "protocol", "-p"]).filter(|it| !it.starts_with(['!', '@']));
+        let is_old =
+            |states| parts(states).all(|it| ["established", "related", "invalid"].contains(&it));
+        let is_other = !ports.is_none_or(may_be_dns)
+            || (!has(&["udp"]) && (protocol.is_some() || has(&["tcp", "icmp"])))
+            || value(&["state", "--state", "--ctstate"]).is_some_and(is_old);
+        if !is_input || is_masked || is_other {
             continue;
-        };
+        }
+        // The keys of a concatenation come before its values. A named set is taken to have just the own address.
+        let is_key = |it: &str| parts(it).any(|it| ["ip_daddr", "-d", "--dst-range"].contains(&it));
+        let mut rest = text.split(' ').skip_while(|it| !is_key(it));
+        let list = rest.find(|it| it.contains(['.', '@']));
+        let is_negated = list.is_some_and(|it| it.starts_with('!'));
         let matches = |ip| {
-            let has_ip = |it: &str| match range(it) {
-                Some((first, last)) => (first..=last).contains(&ip),
+            let has_ip = |it: &str| match parts(it)
+                .filter_map(range)
+                .nth(text.contains("saddr+").into())
+            {
+                Some((first, last)) => (first..=last).contains(&ip) && may_be_dns(it),
                 None => it.starts_with('@') && ports.is_some() && ip == own,
             };
-            list.trim_start_matches('!').split(',').any(has_ip) != list.starts_with('!')
+            list.is_none_or(|it| it.trim_start_matches('!').split(',').any(has_ip) != is_negated)
         };
-        let passes = has(&["accept", "jump", "goto"]);
+        let is_plain = |it: &str| {
+            PLAIN.split(' ').any(|word| word == it) || it.starts_with(|c: char| c.is_ascii_digit())
+        };
+        let start = if text.starts_with("-a ") { 2 } else { 0 };
+        let is_sure = parts(&text).skip(start).all(is_plain) && (list.is_some() || ports.is_some());
+        let drops = has(&["drop", "reject"]) && !has(&["accept"]);
+        let passes = has(&["accept", "dnat", "redirect"]);
         match (matches(address), matches(own)) {
-            (true, false) if has(&["drop", "reject"]) => return Some(rule.to_owned()),
-            (true, _) if passes && (ports.is_some() || !matches(own)) => return None,
-            (false, true) if passes => only_own = only_own.or(Some(rule)),
+            (true, false) if drops || (is_negated && !passes) => return Some(rule.to_owned()),
+            (true, _) if is_sure && drops && !only_own.is_empty() => break,
+            (true, _) if is_sure && passes => (is_masked, only_own) = (true, BTreeMap::new()),
+            (true, false) => {
+                only_own.remove(&text);
+                twins.insert(text);
+            }
+            (false, true) if !drops => {
+                let twin = text.replacen(&own.to_string(), &address.to_string(), 1);
+                if !twins.contains(&twin) {
+                    only_own.insert(twin, rule);
+                }
+            }
             _ => {}
         }
     }
-    only_own.map(str::to_owned)
+    only_own.into_values().next().map(str::to_owned)
+}
+
+/// The words of a rule that has no conditions but the destination, the protocol and the port.
+const PLAIN: &str = "ip ip_daddr meta l4proto protocol udp tcp th dport counter accept drop reject -d -p -m -j --dport --dports multiport";
+
+/// A rule without its comment, in which a value is one word, with `!` for a negation and `+` for a concatenation.
+fn words(rule: &str) -> String {
+    let mut text = rule.to_lowercase();
+    for key in [" -m comment --comment ", " comment "] {
+        if let Some((start, rest)) = text.split_once(key) {
+            let end = rest
+                .strip_prefix('"')
+                .map_or(rest.split_once(' '), |it| it.split_once('"'));
+            text = format!("{start} {}", end.unwrap_or_default().1.trim());
+        }
+    }
+    for key in [
+        "-d",
+        "-p",
+        "--dport",
+        "--dports",
+        "--dst-range",
+        "--ctstate",
+    ] {
+        text = text.replace(&format!("! {key} "), &format!("{key} !"));
+    }
+    let joins = [
+        (", ", ","),
+        ("{ ", ""),
+        (" }", ""),
+        (" . ", "+"),
+        (" : ", "+"),
+        ("!= ", "!"),
+        ("ip daddr", "ip_daddr"),
+    ];
+    joins
+        .iter()
+        .fold(text.trim().to_owned(), |text, (from, to)| {
+            text.replace(from, to)
+        })
+}
+
+fn parts(text: &str) -> impl Iterator<Item = &str> {
+    text.split([' ', ',', '+'])
+}
+
+/// False if the numbers in a list of ports exclude 53.
+fn may_be_dns(list: &str) -> bool {
+    let has_dns = |it: &str| {
+        let (first, last) = it.split_once(['-', ':']).unwrap_or((it, it));
+        Some((first.parse::<u16>().ok()?..=last.parse().ok()?).contains(&53))
+    };
+    let found = parts(list.trim_start_matches('!'))
+        .filter_map(has_dns)
+        .max();
+    found.is_none_or(|it| it != list.starts_with('!'))
 }
 
 /// The ends of an address, a network or a range.
@@ -171,6 +265,32 @@ mod tests {
         ] {
             let found = unequal_rule(rules, [10, 0, 0, 53].into(), [10, 0, 0, 2].into());
             assert_eq!(found.is_some(), counts, "{rules}");
+        }
+        let counting = "ip daddr OWN udp dport @svc accept
+            ip daddr OWN udp dport 53-67 accept comment \"no tcp drop\"
+            -A in -d OWN/32 -p udp ! --dport 5:9 -j RETURN
+            ip daddr . udp dport { OWN . 53, VIP . 22 } accept
+            ip saddr . ip daddr { 10.0.0.0/24 . OWN } accept
+            ip daddr vmap { OWN : accept }
+            ip daddr OWN udp dport 53 dnat to 172.17.0.2
+            ip saddr 10.8.0.0/24 ip daddr 10.0.0.0/24 udp dport 53 accept; ip daddr OWN accept
+            ip daddr OWN accept; udp dport 53 drop; ip daddr VIP accept
+            ip daddr VIP accept; table ip second {; ip daddr OWN accept";
+        let harmless = "ip daddr OWN ct state established,related accept
+            ip daddr OWN ip protocol vrrp accept
+            ip daddr . udp dport { OWN . 123 } accept
+            ip daddr OWN drop
+            udp dport 53 counter accept; ip daddr != OWN drop
+            iif eth0 ip daddr OWN accept; iif eth0 ip daddr VIP accept comment \"dns\"";
+        for (cases, counts) in [(counting, true), (harmless, false)] {
+            for case in cases.lines() {
+                let rules = case
+                    .replace("OWN", "10.0.0.2")
+                    .replace("VIP", "10.0.0.53")
+                    .replace(';', "\n");
+                let found = unequal_rule(&rules, [10, 0, 0, 53].into(), [10, 0, 0, 2].into());
+                assert_eq!(found.is_some(), counts, "{case}");
+            }
         }
     }
 }
