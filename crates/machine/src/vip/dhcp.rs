@@ -3,11 +3,15 @@
 use crate::resolver::find::Resolver;
 use crate::system::is_openwrt;
 use node_config::vip::Vip;
+use std::net::Ipv6Addr;
+use std::path::Path;
 use std::process::Command;
 
 /// The setting, and the commands after it. They are only printed.
 pub(super) fn advice(vip: &Vip, resolver: Option<&Resolver>) -> (String, Vec<String>) {
-    let of_uci = is_openwrt().then(|| of_openwrt(vip, &uci_show("network"), &uci_show("dhcp")));
+    let has_odhcpd = Path::new("/etc/init.d/odhcpd").exists();
+    let of_uci =
+        is_openwrt().then(|| of_openwrt(vip, &uci_show("network"), &uci_show("dhcp"), has_odhcpd));
     of_uci.flatten().unwrap_or_else(|| {
         // dnsmasq tags a request with the name of its interface. A DHCP server on another machine has other names.
         let tag = match resolver.is_some_and(|it| it.settings.has("dhcp-range")) && !is_openwrt() {
@@ -26,7 +30,12 @@ fn uci_show(package: &str) -> String {
 }
 
 /// The advice from the output of `uci show`; `None` if this router serves no DHCP on the interface.
-fn of_openwrt(vip: &Vip, network: &str, dhcp: &str) -> Option<(String, Vec<String>)> {
+fn of_openwrt(
+    vip: &Vip,
+    network: &str,
+    dhcp: &str,
+    has_odhcpd: bool,
+) -> Option<(String, Vec<String>)> {
     let (address, interface) = (vip.address, &*vip.interface);
     // Before version 21, a network has `ifname`, and its bridge is named after the network.
     let networks = ["device", "ifname"].map(|option| sections(network, option, interface));
@@ -39,15 +48,22 @@ fn of_openwrt(vip: &Vip, network: &str, dhcp: &str) -> Option<(String, Vec<Strin
     if has("ignore", "1") {
         return None;
     }
-    // odhcpd announces the router itself as the DNS server for IPv6, unless its list `dns` has another one.
+    // The router announces the list `dns` for IPv6, or else itself. Only odhcpd reads `dns_service`, and only without a list.
     let announces = has("ra", "server") || has("dhcpv6", "server");
-    let for_ipv6 = announces.then(|| match vip.ipv6 {
-        Some(ip) => format!("uci add_list dhcp.{section}.dns={ip}"),
-        None => format!("uci set dhcp.{section}.dns_service=0"),
-    });
-    let mut commands = Vec::from_iter(for_ipv6);
+    let start = format!("dhcp.{section}.dns=");
+    let listed = dhcp.lines().filter_map(|it| it.strip_prefix(&start));
+    let listed = listed.flat_map(|it| it.split(['\'', ' ']));
+    let removals = listed
+        .filter(|it| it.parse::<Ipv6Addr>().is_ok())
+        .map(|ip| format!("uci del_list {start}{ip}"));
+    let mut commands = match vip.ipv6 {
+        _ if !announces => Vec::new(),
+        Some(ip) => removals.chain([format!("uci add_list {start}{ip}")]).collect(),
+        None if has_odhcpd => removals.chain([format!("uci set dhcp.{section}.dns_service=0")]).collect(),
+        None => vec!["# If dnsmasq serves IPv6 here, devices still get another DNS server: run vip add with --ipv6".to_owned()],
+    };
     commands.extend(["uci commit dhcp", "/etc/init.d/dnsmasq restart"].map(str::to_owned));
-    commands.extend(announces.then(|| "/etc/init.d/odhcpd restart".to_owned()));
+    commands.extend((announces && has_odhcpd).then(|| "/etc/init.d/odhcpd restart".to_owned()));
     let setting = format!("uci add_list dhcp.{section}.dhcp_option=6,{address}");
     Some((setting, commands))
 }
@@ -66,14 +82,15 @@ mod tests {
     const NETWORK: &str =
         "network.lan.device='br-lan'\nnetwork.visitors.device='eth0.20'\nnetwork.ap.device='eth1'";
     const DHCP: &str = "dhcp.lan.interface='lan'\ndhcp.lan.ra='server'\ndhcp.cfg04fe.interface='visitors'\n\
-        dhcp.ap.interface='ap'\ndhcp.ap.ignore='1'\ndhcp.old.interface='old'";
+        dhcp.ap.interface='ap'\ndhcp.ap.ignore='1'\ndhcp.old.interface='old'\n\
+        dhcp.lan.dns='10.0.0.1' 'fd00::1'\ndhcp.full.interface='full'\ndhcp.full.ra='server'";
 
     fn lines(interface: &str, ipv6: &str) -> Option<String> {
         let text = format!(
             "[[vip]]\naddress = '10.0.0.53'\nrouter_id = 1\ninterface = '{interface}'\n{ipv6}"
         );
         let vip = node_config::vip::parse(&text).unwrap().remove(0);
-        let (setting, commands) = of_openwrt(&vip, NETWORK, DHCP)?;
+        let (setting, commands) = of_openwrt(&vip, NETWORK, DHCP, interface != "br-full")?;
         Some(format!("{setting}; {}", commands.join("; ")))
     }
 
@@ -96,6 +113,9 @@ mod tests {
         let alone = lines("br-lan", "").unwrap();
         assert!(alone.contains("; uci set dhcp.lan.dns_service=0; uci commit"));
         assert!(alone.ends_with("odhcpd restart"));
+        assert!(alone.contains(".53; uci del_list dhcp.lan.dns=fd00::1; uci set"));
+        let by_dnsmasq = lines("br-full", "").unwrap();
+        assert!(by_dnsmasq.contains("--ipv6; uci commit") && !by_dnsmasq.contains("odhcpd"));
         let second = lines("br-lan", "ipv6 = 'fd00::53'").unwrap();
         assert!(second.contains("; uci add_list dhcp.lan.dns=fd00::53; uci commit"));
     }
