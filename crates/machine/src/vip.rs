@@ -265,6 +265,16 @@ pub fn add<P>(
     }));
     let others = Vec::from_iter(nodes.iter().filter(|it| !is_own_node(it, &interfaces)));
     warnings.extend(mistakes::of_ipv6(&new, &others, &interfaces));
+    let here = nodes.iter().filter(|it| is_own_node(it, &interfaces));
+    warnings.extend(here.filter_map(|node| {
+        let name = node
+            .resolver
+            .as_ref()?
+            .localised_names
+            .get(&own.to_string())?;
+        let (fact, remedy) = monitoring::resolver::not_localised(name, &address.to_string());
+        Some(format!("{fact}: {remedy}"))
+    }));
     if nodes.is_empty() && !settings.has_node() {
         warnings.push(format!(
             "this machine is no node, so no other one can share the address: {SET_UP}"

@@ -40,6 +40,8 @@ pub struct ResolverState {
     pub follows_resolv_conf: bool,
     /// Whether that file names only this machine, or has lost its servers, and dnsmasq has no other.
     pub lacks_upstream: bool,
+    /// For IPv4 addresses of the machine: a name whose addresses in other networks dnsmasq hides there.
+    pub localised_names: BTreeMap<String, String>,
     /// The files of this node that not all users may read, by their paths. The resolver may be one who can.
     pub unreadable: BTreeMap<Path, String>,
 }
@@ -72,6 +74,7 @@ impl ResolverState {
             upstream_servers: Vec::new(),
             follows_resolv_conf: false,
             lacks_upstream: false,
+            localised_names: BTreeMap::new(),
             unreadable: BTreeMap::new(),
         }
     }
@@ -111,6 +114,7 @@ impl ResolverState {
             upstream_servers: self.upstream_servers.clone(),
             follows_resolv_conf: self.follows_resolv_conf,
             lacks_upstream: self.lacks_upstream,
+            localised_names: self.localised_names.clone().into_iter().collect(),
             unreadable_file: file.cloned().unwrap_or_default(),
         }
     }
@@ -121,6 +125,16 @@ impl ResolverState {
         let mut paths = [Path::Resolver, Path::HostsFile, Path::Secondary].into_iter();
         self.answered >= Some(revision) && !paths.any(|path| self.wrong.contains_key(&path))
     }
+}
+
+/// The fact that `name` has more addresses at a virtual `address` than at the machine's own one, and its remedy.
+pub fn not_localised(name: &str, address: &str) -> (String, &'static str) {
+    (
+        format!(
+            "{address} answers {name} also with its addresses in other networks, because `localise-queries` of dnsmasq has no effect at a virtual address"
+        ),
+        "give each of those addresses its own name, or switch that option off",
+    )
 }
 
 /// The end of a wrong answer that only a query over UDP gets.

@@ -1,7 +1,7 @@
 //! The problems on the way from the nodes to their resolvers.
 
 use super::{AlarmKind, Cause, Problem, Remedy, Reporter};
-use crate::resolver::{ONLY_TCP, Path, closed_port};
+use crate::resolver::{ONLY_TCP, Path, closed_port, not_localised};
 use cluster::members::is_suspended;
 use dns::check::{EMPTY_CACHE, FROM_CACHE};
 use hosts::shell::{Task, word};
@@ -34,6 +34,17 @@ pub(super) fn problems(nodes: &[NodeStatus]) -> Vec<Problem<'_>> {
             until_connected(Cause::StepMissing, fact, status)
         }));
         all.extend(no_upstream(status, check));
+        all.extend(
+            status
+                .vips
+                .iter()
+                .filter(|it| it.is_here)
+                .filter_map(|vip| {
+                    let name = check.localised_names.get(vip.own_addresses.first()?)?;
+                    let (fact, remedy) = not_localised(name, &vip.address);
+                    Some(Cause::NamesDiffer.remarks(fact, Remedy::by_hand(remedy)))
+                }),
+        );
         for one in &check.differences {
             // A command is for one machine.
             let key = (&*one.problem, one.problem.contains(CONNECT).then_some(node));

@@ -4,6 +4,7 @@ use super::{NodeStatus, some};
 use crate::comparison::ComparedName;
 use proto::cluster as pb;
 use serde::Serialize;
+use std::collections::BTreeMap;
 
 /// Whether the resolver beside a node answers from its hosts file.
 #[derive(Serialize, Clone, PartialEq, Eq, Debug, utoipa::ToSchema)]
@@ -33,6 +34,9 @@ pub struct Resolver {
     /// Whether dnsmasq serves no DHCP, and takes upstream servers from resolv.conf.
     #[serde(skip)]
     pub follows_resolv_conf: bool,
+    /// For IPv4 addresses of the machine: a name whose addresses in other networks dnsmasq hides there.
+    #[serde(skip)]
+    pub localised_names: BTreeMap<String, String>,
 }
 
 /// The result of the check.
@@ -109,6 +113,7 @@ impl From<pb::ResolverCheck> for Resolver {
             settings_problem: some(message.settings_problem),
             optional_steps: message.optional_steps,
             follows_resolv_conf: message.follows_resolv_conf,
+            localised_names: message.localised_names.into_iter().collect(),
         }
     }
 }

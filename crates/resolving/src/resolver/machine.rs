@@ -6,13 +6,14 @@ use dns::dnsmasq::{SYSTEM_HOSTS, Settings, resolv_conf};
 use dns::local_domain::{Safety, Served, examine};
 use dns::samples::Records;
 use futures::future::try_join;
+use hosts::Names;
 use nix::ifaddrs::getifaddrs;
 use publish::own_name;
 use publish::resolver_settings::{
     ResolverSettings, listed_servers, served, text, upstream_addresses,
 };
 use raft_store::blocking::run_blocking;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -58,7 +59,13 @@ impl ResolverCheck {
             });
             if !is_known {
                 let steps = self.optional_steps(machine, found.clone()).await?;
-                self.state.send_modify(|it| it.optional_steps = steps);
+                let localises = found.iter().any(|it| it.settings.has("localise-queries"));
+                let written = self.written.borrow().clone().filter(|_| localises);
+                let find = move || written.map(|it| localised_names(&it.names));
+                let names = run_blocking(self.comparer.work, find).await?;
+                self.state.send_modify(|it| {
+                    (it.optional_steps, it.localised_names) = (steps, names.unwrap_or_default());
+                });
                 examined = Some((found.clone(), revision, Instant::now() + NAMES_INTERVAL));
             }
             let machine = machine.clone();
@@ -182,6 +189,26 @@ pub(super) fn lacks_upstream(listed: &[IpAddr], own: &[IpAddr], had: &mut bool) 
         .any(|ip| !own.contains(ip) && *ip != IpAddr::from([127, 0, 0, 53]));
     *had |= has;
     !has && (*had || listed.iter().any(|ip| !ip.is_loopback()))
+}
+
+/// For each IPv4 address of the machine: a name with addresses inside and outside its network. dnsmasq takes the mask of
+/// the address that is asked, so it hides nothing at a virtual address.
+fn localised_names(names: &Names) -> BTreeMap<String, String> {
+    let all = getifaddrs().into_iter().flatten().filter_map(|it| {
+        let own = it.address?.as_sockaddr_in()?.ip();
+        let mask = it.netmask?.as_sockaddr_in()?.ip();
+        let hosts = |inside| {
+            let all = names.rows().filter(move |row| {
+                matches!(row.data.address().map(|it| it.ip()), Some(IpAddr::V4(ip)) if (ip & mask == own & mask) == inside)
+            });
+            all.flat_map(|row| row.names())
+        };
+        let inside = BTreeSet::from_iter(hosts(true));
+        inside.first()?;
+        let name = hosts(false).find(|name| inside.contains(name))?;
+        Some((own.to_string(), name.to_string()))
+    });
+    all.collect()
 }
 
 /// The addresses of the interfaces, which dnsmasq ignores as upstream servers. Unknown ones cause no warning.

@@ -9,6 +9,7 @@ fn other_machines_see_what_devices_would_get() {
         a_standby_that_would_not_listen_is_unfit,
         a_firewall_for_tcp_is_reported,
         a_second_owner_is_reported_with_its_mac,
+        a_name_that_is_not_localised_is_reported,
         a_route_moves_the_address_and_a_rule_for_the_own_address_is_no_proof,
         a_sound_machine_wins_the_claim_and_names_the_earlier_holder,
         a_resolver_without_a_check_loses_the_address,
@@ -58,6 +59,19 @@ fn a_firewall_for_tcp_is_reported() {
     lan.unblock(A);
     lan.until_proven();
     assert_eq!(lan.moves(), 0);
+}
+
+fn a_name_that_is_not_localised_is_reported() {
+    let lan = Lan::with_nodes(1);
+    lan.run(A, "router-hosts host add nas.lan 192.168.1.20");
+    lan.run(
+        A,
+        &format!("echo localise-queries >>/etc/dnsmasq.conf; {RESTART_RESOLVER}"),
+    );
+    let fact = "192.168.1.53 answers nas.lan also with its addresses in other networks";
+    lan.until_status_has(A, fact);
+    let said = lan.run(A, &format!("{ADD} 2>&1"));
+    assert!(said.contains(fact), "{said}");
 }
 
 fn a_second_owner_is_reported_with_its_mac() {
