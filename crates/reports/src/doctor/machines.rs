@@ -1,7 +1,7 @@
 //! The machines of a cluster, and those that can replace each other for devices.
 
 use super::Outcome;
-use crate::status::{NodeStatus, ResolverState, Status, Vip};
+use crate::status::{NodeStatus, Status, Vip};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The first record format with rows. From it on, a machine without a row has no site, resolver or address.
@@ -151,15 +151,13 @@ impl<'a> DnsGroup<'a> {
     }
 
     fn on(&self, machine: &Machine<'_>) -> Outcome {
+        // A check can fail for one name, or because the resolver has stopped.
+        let checked = match machine.node.serves_names() {
+            true => Outcome::Continues,
+            false => Outcome::Unknown,
+        };
         let Some(address) = self.address else {
-            // A check can fail for one name, or because the resolver has stopped.
-            let check = machine.node.resolver.as_ref();
-            return match check.map(|it| (it.state, it.answered_revision)) {
-                // After the node's start, no check has passed yet.
-                Some((ResolverState::Checking, 0)) => Outcome::Unknown,
-                Some((ResolverState::Right | ResolverState::Checking, _)) => Outcome::Continues,
-                _ => Outcome::Unknown,
-            };
+            return checked;
         };
         let Some(vip) = machine.vip(address) else {
             return Outcome::Unknown;
@@ -169,8 +167,8 @@ impl<'a> DnsGroup<'a> {
             // The address may answer no device now.
             "holds" | "standby" if reports.any(|it| it.unanswered) => Outcome::Unknown,
             _ if vip.is_starting => Outcome::Unknown,
-            "holds" => Outcome::Continues,
-            "standby" if vip.proven => Outcome::Continues,
+            "holds" => checked,
+            "standby" if vip.proven => checked,
             // A holder whose service hangs, or that lacks IPv6, may still answer.
             "unfit" | "stopped" if !vip.is_here || vip.is_silent() => Outcome::Ends,
             _ => Outcome::Unknown,

@@ -142,7 +142,8 @@ fn shared(address: &str, group: &DnsGroup<'_>, all: &[Machine<'_>]) -> DnsAddres
             )
         }
     };
-    let standbys = (reports.iter()).filter(|(_, it)| it.state == "standby" && it.proven);
+    let standbys = (reports.iter())
+        .filter(|(node, it)| it.state == "standby" && it.proven && node.serves_names());
     DnsAddress {
         address: address.to_owned(),
         kind: "virtual",
@@ -155,7 +156,7 @@ fn shared(address: &str, group: &DnsGroup<'_>, all: &[Machine<'_>]) -> DnsAddres
     }
 }
 
-/// The state of an address that `node` holds. Its service asks the resolver each second, also if the node checks none.
+/// The state of an address that `node` holds. Its service shows that the resolver answers, and only a check that it has the names.
 fn held(node: &NodeStatus, vip: &Vip, is_unanswered: bool) -> (DnsState, String) {
     let name = &node.name;
     match (vip.state, checked(node)) {
@@ -170,7 +171,7 @@ fn held(node: &NodeStatus, vip: &Vip, is_unanswered: bool) -> (DnsState, String)
             DnsState::Impaired,
             format!("{name} gets no answers for public names"),
         ),
-        ("holds", _) => (DnsState::Works, String::new()),
+        ("holds", found) => found,
         ("unfit", _) => (
             DnsState::Impaired,
             format!("{name} holds the address, and has a fault"),
@@ -185,16 +186,18 @@ fn held(node: &NodeStatus, vip: &Vip, is_unanswered: bool) -> (DnsState, String)
 /// The result of the resolver check of `node`.
 fn checked(node: &NodeStatus) -> (DnsState, String) {
     let (name, Some(check)) = (&node.name, &node.resolver) else {
-        return (DnsState::Unknown, no_report(node));
+        let reason = match node.reachable {
+            true => format!("{} has no connected resolver", node.name),
+            false => no_report(node),
+        };
+        return (DnsState::Unknown, reason);
     };
-    match (check.state, check.answered_revision) {
-        (ResolverState::Right, _) | (ResolverState::Checking, 1..) => {
-            (DnsState::Works, String::new())
-        }
-        (ResolverState::Wrong, _) if check.path.as_deref() == Some("resolver") => {
+    match check.state {
+        _ if node.serves_names() => (DnsState::Works, String::new()),
+        ResolverState::Wrong if check.path.as_deref() == Some("resolver") => {
             (DnsState::Fails, no_answer(name))
         }
-        (ResolverState::Wrong, _) => (DnsState::Impaired, format!("{name} gives wrong answers")),
+        ResolverState::Wrong => (DnsState::Impaired, format!("{name} gives wrong answers")),
         _ => (
             DnsState::Unknown,
             format!("the check of {name} has not passed yet"),

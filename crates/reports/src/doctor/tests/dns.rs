@@ -80,6 +80,22 @@ fn a_virtual_address_works_or_fails_only_by_a_report() {
 }
 
 #[test]
+fn a_machine_has_the_names_only_by_a_check() {
+    let line = "DNS is not confirmed at VIP: a has no connected resolver.";
+    check(
+        vec![holder(|it| it.resolver = None)],
+        DnsState::Unknown,
+        line,
+    );
+    let [mut unchecked, mut wrong] = ["b", "c"].map(|it| node(it, "", Some(State::Standby)));
+    unchecked.resolver = None;
+    fail(&mut wrong, "hosts file");
+    let status = status(1, vec![holder(|_| {}), unchecked, wrong], None);
+    assert_eq!(doctor(&status).failures[0].dns[0].outcome, Outcome::Unknown);
+    assert!(status.dns.addresses[0].standbys.is_empty());
+}
+
+#[test]
 fn without_a_virtual_address_each_resolver_and_each_router_counts() {
     let mut nodes =
         [("a", "10.0.0.1:50051"), ("b", "[fd00::2]:50051")].map(|(name, address)| pb::NodeStatus {
