@@ -106,13 +106,15 @@ fn due(
     });
     // A member without a report may be a new one, which is about to take a row over.
     let all_report = members.values().all(Option::is_some);
+    // The row of a member follows its report late, so only what both have counts.
+    let current = Vec::from_iter(reports().filter(|it| present.contains(it)));
     let is_over = |row: &Machine| {
         let mut addresses = row.addresses.iter();
         all_report
             && !awaited.contains(&row.node)
-            && addresses.all(|it| present.iter().any(|other| other.has(it.address)))
-            && (row.site.is_none() || present.iter().any(|other| other.site == row.site))
-            && (!row.checks_resolver || present.iter().any(|other| other.checks_resolver))
+            && addresses.all(|it| current.iter().any(|other| other.has(it.address)))
+            && (row.site.is_none() || current.iter().any(|other| other.site == row.site))
+            && (!row.checks_resolver || current.iter().any(|other| other.checks_resolver))
     };
     let (over, kept): (Vec<_>, Vec<_>) = vacant.into_iter().partition(|row| is_over(row));
     let oldest = kept.iter().rev().skip(VACANT_MAX);
@@ -170,6 +172,12 @@ mod tests {
         assert_eq!(after(&own, &[], Some((3, None))), []);
         assert_eq!(after(&row(2, "rome", &[54]), &[], None), []);
         assert_eq!(after(&row(2, "oslo", &[53]), &[], None), []);
+        let changes = due(
+            &[&gone, &own],
+            &[(2, Some(row(2, "rome", &[])))].into(),
+            &[],
+        );
+        assert!(!changes.contains(&gone.removal()), "{changes:?}");
     }
 
     #[test]
