@@ -125,6 +125,22 @@ fn unbound_follows_the_zones_by_transfer() {
 }
 
 #[test]
+fn unbound_replaces_a_connected_dnsmasq() {
+    let machine = with_dnsmasq("dhcp-range=10.0.0.2,10.0.0.9\ndhcp-leasefile=/run/l", "");
+    machine.needs(&["unbound"]);
+    machine.run(&format!("{APPLY}; systemctl stop dnsmasq; {UNBOUND}"));
+    has(
+        &machine.run(APPLY),
+        &["reload-dnsmasq", "[reservations]", "[resolver]"],
+    );
+    machine.run("router-hosts host add new.lan 192.168.1.8 --wait");
+    machine.until("router-hosts status -f table | grep '^DNS works at'");
+    // The only problem: the machine has no disk.
+    machine.until("router-hosts status -f json | tee /dev/stderr | grep -c '\"fact\"' | grep -x 1");
+    has(&machine.run(APPLY), &["No step is missing."]);
+}
+
+#[test]
 fn another_resolver_gets_a_port_and_a_rule() {
     let machine = Machine::boot();
     machine.run(&format!(

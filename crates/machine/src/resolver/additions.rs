@@ -54,12 +54,14 @@ const RECORDED: [(Kind, &str); 2] = [
 pub(super) enum Step {
     /// A table for the block.
     Table { text: String, what: String },
-    /// A new value in a table of the block.
+    /// A new value in a table of the block. An empty text removes the key.
     Key {
         table: &'static str,
         key: &'static str,
         value: String,
     },
+    /// Takes the table with this line out of the block.
+    RemoveTable { line: String },
     /// An empty [`SERVERS_FILE`], which the node fills.
     ServersFile,
     /// Clauses for Unbound.
@@ -100,7 +102,14 @@ impl Step {
         let config = config_path().display().to_string();
         let (place, change) = match self {
             Self::Table { what, .. } => (config, what.clone()),
+            Self::Key { table, key, value } if value.is_empty() => {
+                (config, format!("no {key} in [{table}]"))
+            }
             Self::Key { table, key, value } => (config, format!("{key} = {value} in [{table}]")),
+            Self::RemoveTable { line } => (
+                config,
+                format!("no table with `{line}`, which was for the earlier resolver"),
+            ),
             Self::ServersFile => (
                 SERVERS_FILE.into(),
                 "a file in which the node lists the names that have records".into(),
@@ -153,6 +162,10 @@ impl Additions {
         tables.get(name)?.as_table().cloned()
     }
 
+    pub(super) fn block_has(&self, line: &str) -> bool {
+        self.inside().lines().any(|it| it == line)
+    }
+
     /// The texts after these steps for this resolver.
     pub(super) fn with(&self, steps: &[Step], kind: Kind) -> Self {
         let mut new = self.clone();
@@ -162,6 +175,10 @@ impl Additions {
                 (Step::Table { text, .. }, _) => new.add_to_block(&format!("\n{text}")),
                 (Step::Key { table, key, value }, _) => {
                     new.config = table::with_key(&new.config, table, key, value)
+                }
+                (Step::RemoveTable { line }, _) => {
+                    let rest = table::without(new.inside(), line);
+                    new.config = new.config.replacen(new.inside(), &rest, 1);
                 }
                 (Step::ServersFile, _) => _ = new.servers.get_or_insert_default(),
                 (Step::Unbound { text, .. }, _) => {

@@ -5,7 +5,7 @@ mod leases;
 pub(super) mod port;
 mod reservations;
 
-use super::additions::{DNSMASQ_FILE, DROP_IN, Step};
+use super::additions::{Additions, DNSMASQ_FILE, DROP_IN, Step};
 use super::find::{Kind, Resolver};
 use super::openwrt::{Dnsmasq, is_in_uci};
 use super::report::{Connection, ConnectionState};
@@ -150,6 +150,7 @@ impl Plan {
         if kind == Kind::AdGuard {
             plan.notes.push(ADGUARD.to_owned());
         }
+        plan.earlier_resolver(node).await?;
         plan.own_name(node);
         let server = Resolver::only_for_dhcp().filter(|_| !is_dnsmasq);
         if server.is_none() {
@@ -243,6 +244,43 @@ impl Plan {
         for line in pinning::lines(node, &self.resolver.settings, typed).await? {
             self.resolver.settings.extend(Settings::of_file(&line));
             self.line(line, pinning::WHY);
+        }
+        Ok(())
+    }
+
+    /// Removes the tables for a dnsmasq or Pi-hole whose port this resolver has taken. One that is only stopped keeps them.
+    async fn earlier_resolver(&mut self, node: &OwnNode) -> Result<(), Failure> {
+        let (kind, additions) = (self.resolver.kind, Additions::read(&node.path)?);
+        let mut lines = Vec::new();
+        for (hook, kinds) in [
+            ("reload-dnsmasq", &[Kind::Dnsmasq, Kind::OpenWrt][..]),
+            ("reload-pihole", &[Kind::PiHole]),
+        ] {
+            lines.extend((!kinds.iter().any(|it| it.runs())).then(|| format!("name = \"{hook}\"")));
+        }
+        lines.retain(|it| additions.block_has(it));
+        if lines.is_empty() || !switch::is_open(&self.address.to_string()).await {
+            return Ok(());
+        }
+        lines.extend((!kind.is_dnsmasq()).then(|| "[reservations]".to_owned()));
+        lines.extend(matches!(kind, Kind::Unbound | Kind::Other).then(|| "[resolver]".to_owned()));
+        lines.retain(|it| additions.block_has(it));
+        self.steps
+            .extend(lines.into_iter().map(|line| Step::RemoveTable { line }));
+        // Only a dnsmasq reads these files.
+        for (table, key, value) in [
+            ("dns", "servers_file", ""),
+            ("dns", "local_hosts", ""),
+            ("leases", "path", "\"\""),
+        ] {
+            if !kind.is_dnsmasq()
+                && additions
+                    .table(table)
+                    .is_some_and(|it| it.contains_key(key))
+            {
+                let value = value.to_owned();
+                self.steps.push(Step::Key { table, key, value });
+            }
         }
         Ok(())
     }

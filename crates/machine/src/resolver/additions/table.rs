@@ -1,4 +1,4 @@
-//! Sets one key of a table in the text of a configuration, and keeps all other lines.
+//! Sets one key of a table, or removes a table, in the text of a configuration, and keeps all other lines.
 
 fn is_header(line: &str, name: &str) -> bool {
     line.split('#')
@@ -11,7 +11,7 @@ pub(super) fn with_key(config: &str, name: &str, key: &str, value: &str) -> Stri
     for line in lines.by_ref() {
         text += line;
         if is_header(line, name) {
-            text += &format!("{key} = {value}\n");
+            text.extend((!value.is_empty()).then(|| format!("{key} = {value}\n")));
             break;
         }
     }
@@ -36,6 +36,17 @@ pub(super) fn with_key(config: &str, name: &str, key: &str, value: &str) -> Stri
     }
     text.extend(lines);
     text
+}
+
+/// The text without the table that has `line`. Comments stay, because they record other additions.
+pub(super) fn without(config: &str, line: &str) -> String {
+    let lines = Vec::from_iter(config.split_inclusive('\n'));
+    let tables = lines.chunk_by(|_, next| !next.starts_with('['));
+    let kept = tables.flat_map(|table| {
+        let stays = table.iter().all(|it| it.trim_end() != line);
+        table.iter().filter(move |it| stays || it.starts_with('#'))
+    });
+    kept.copied().collect()
 }
 
 #[cfg(test)]
