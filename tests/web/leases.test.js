@@ -17,7 +17,7 @@ scenario('a lease appears and is kept, and the name of a device stays text', asy
   await sees(page.locator('.head'), '02:00:00:00:00:10');
   await open(page, 'names/10.8.0.0%2F24');
   await page.getByRole('button', { name: /^DHCP/ }).click();
-  await sees(row(page, 'dhcp-printer.lan'), /Not used: a record has this name/);
+  await sees(row(page, 'dhcp-printer.lan'), /Not used: a host has this name/);
   assert.equal(await page.getByRole('button', { name: /^Keep/ }).count(), 1);
 
   await button(page, 'Keep dhcp-phone.lan').click();

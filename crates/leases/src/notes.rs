@@ -81,10 +81,10 @@ impl fmt::Display for Unused {
             Self::TooLong => out.write_str("the name is too long with its domain"),
             Self::Outside => out.write_str("the address is not in `networks`"),
             Self::OtherSite => out.write_str("its node is at another site"),
-            Self::Kept => out.write_str("a record has this name and address"),
+            Self::Kept => out.write_str("a host has this name and address"),
             Self::Record {
                 address: Some(address),
-            } => write!(out, "a record has this name, with {address}"),
+            } => write!(out, "a host has this name, with {address}"),
             Self::Record { address: None } => out.write_str("a CNAME record has this name"),
             Self::Container { node } => write!(out, "a container on {node} has this name"),
             Self::Newer { node, address } => {

@@ -69,10 +69,10 @@ fn an_enabled_host_or_cname_has_its_name_and_other_records_do_not() {
     });
     let expected = [
         "cname.lan not used: a CNAME record has this name",
-        "kept.lan not used: a record has this name and address",
+        "kept.lan not used: a host has this name and address",
         "off.lan",
-        "printer.lan not used: a record has this name, with 10.0.0.200",
-        "six.lan not used: a record has this name, with fd00::6",
+        "printer.lan not used: a host has this name, with 10.0.0.200",
+        "six.lan not used: a host has this name, with fd00::6",
         "text.lan",
         "wild.lan",
     ];

@@ -1,5 +1,6 @@
 //! Takes names away from the resolver, when a node leaves or `dns connect` is undone.
 
+use super::find::Resolver;
 use crate::User;
 use crate::system::remove_file;
 use client::client_files::unusable;
@@ -20,6 +21,10 @@ pub(crate) fn withdraw_leases(config: &Config) -> Result<bool, Failure> {
 /// The warning for a user who ends the reservations of this node, with the lines that replace them.
 pub(crate) fn reservations_warning(config: &Config) -> Option<String> {
     let file = publish::reservation_file::path(config.reservations.as_deref()?);
+    let is_known = |it: &Resolver| it.kind.is_dnsmasq() && !it.is_in_container;
+    if Resolver::find(None).is_some_and(|it| is_known(&it) && !it.settings.has_dhcp()) {
+        return None;
+    }
     let text = match fs::read_to_string(&file) {
         Ok(text) => text,
         Err(cause) if cause.kind() == io::ErrorKind::NotFound => return None,
