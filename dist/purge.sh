@@ -3,13 +3,26 @@
 # these lines, too.
 set -eu
 if [ -e /etc/router-hosts/node.toml ]; then
+    data=$(sed -n "s|^ *data_dir *= *[\"']\(/[^\"']*\).*|\1|p" /etc/router-hosts/node.toml | sed 1q)
+    data=${data:-/etc/router-hosts/data}
     # MEMBER has the id of the node, and then each member. A node that was set up by hand has its name in node.toml.
-    name=$(for file in /var/lib/router-hosts/MEMBER /etc/router-hosts/data/MEMBER /etc/router-hosts/node.toml; do
+    name=$(for file in "$data/MEMBER" /var/lib/router-hosts/MEMBER /etc/router-hosts/node.toml; do
         [ ! -e "$file" ] || awk -F '"' '
             /^\[/ { table = $0 }
             /^id = / { id = $0; if (!table) own = id }
             /^name = "[A-Za-z0-9._-]+"/ && (table == "[node]" || table == "[[members]]" && id == own) { print $2 }' "$file"
     done | sed 1q)
+    # A directory of the user may have other files.
+    if [ -e "$data/MEMBER" ] || [ -e "$data/raft/IDENTITY" ]; then
+        for entry in REPLACED MEMBER raft pki VOTE_FOLDER WEB_KEY TOLD ALARMS OBSERVED ALONE SITE REACHED ssh STARTING \
+            FORMER FORMED RESTORING REVOKED REMOVED; do
+            rm -rf "${data:?}/$entry" "$data/$entry.tmp"
+        done
+        rmdir "$data" 2>/dev/null || left="$data stays, without the log and the keys of the node."
+    else
+        left="warning: $data has no node. If its disk is not mounted, the data and keys stay there: delete them."
+    fi
+    case $data in /var/lib/router-hosts | /var/run/router-hosts | /etc/router-hosts/*) ;; *) [ -z "${left:-}" ] || echo "$left" ;; esac
     echo "The node of this machine is deleted, and can never come back as it was. If its cluster has other nodes, remove it"
     echo "there: \`router-hosts cluster remove ${name:-NAME}\`."
 fi

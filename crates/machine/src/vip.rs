@@ -5,6 +5,7 @@ mod arp;
 mod counters;
 mod dhcp;
 mod keepalived;
+mod last;
 mod mistakes;
 mod obstacles;
 mod process;
@@ -16,6 +17,7 @@ mod watchdog;
 
 pub(crate) use keepalived::install_command;
 pub use keepalived::run;
+pub(crate) use last::{holds_one, refuse_last, warn_of_last};
 pub use process::become_keepalived;
 pub use report::{VipAdded, VipRemoved};
 
@@ -106,6 +108,17 @@ impl Settings {
             path,
             service,
         })
+    }
+
+    /// The command that removes `address` without a guard.
+    fn forced_removal(&self, address: Ipv4Addr) -> String {
+        let directory = shell_word(&atomic_file::directory(&self.path).to_string_lossy());
+        let place = self
+            .service
+            .map_or(format!(" --no-service --dir {directory}"), |_| {
+                String::new()
+            });
+        format!("router-hosts vip remove {address} --force{place}")
     }
 
     fn has_node(&self) -> bool {
@@ -275,6 +288,15 @@ pub fn add<P>(
         let (fact, remedy) = monitoring::resolver::not_localised(name, &address.to_string());
         Some(format!("{fact}: {remedy}"))
     }));
+    let own_node = nodes
+        .iter()
+        .find(|it| it.reachable && is_own_node(it, &interfaces));
+    let is_doubtful = |it: &&NodeStatus| it.resolver.as_ref().is_none_or(|it| it.problem.is_some());
+    warnings.extend(
+        own_node
+            .filter(is_doubtful)
+            .map(|it| last::unconfirmed(it, address)),
+    );
     if nodes.is_empty() && !settings.has_node() {
         warnings.push(format!(
             "this machine is no node, so no other one can share the address: {SET_UP}"
@@ -344,14 +366,9 @@ fn confirm_second(
     user: &impl User,
 ) -> Result<(), Failure> {
     if user.must_confirm(false).is_err() {
-        let directory = shell_word(&atomic_file::directory(&settings.path).to_string_lossy());
-        let place = settings
-            .service
-            .map_or(format!(" --no-service --dir {directory}"), |_| {
-                String::new()
-            });
         user.warn(&format!(
-            "{fact}: if {address} is a typo, run `router-hosts vip remove {address} --force{place}`"
+            "{fact}: if {address} is a typo, run `{}`",
+            settings.forced_removal(address)
         ));
         return Ok(());
     }
@@ -397,19 +414,14 @@ pub fn remove(settings: &Settings, address: Ipv4Addr, force: bool) -> Result<Vip
         let message = format!("{address} is no virtual address of this machine");
         return Err(Failure::of(reasons::NOT_FOUND, message).hint("see `router-hosts vip list`"));
     }
-    let interfaces = Interfaces::list();
-    let can_take = |node: &NodeStatus| {
-        matches!(state_on(node, address), Some("holds" | "standby"))
-            && !is_own_node(node, &interfaces)
-    };
-    let nodes = async { Ok(settings.cluster().await.unzip().1.unwrap_or_default()) };
-    if !force && !in_one_thread(nodes)?.iter().any(can_take) {
-        let message =
-            format!("no other node is known to take {address}, so devices would get no answers");
-        return Err(Failure::of(reasons::LAST_ADDRESS, message)
-            .hint("give the devices other DNS servers first, then add --force"));
-    }
+    in_one_thread(async {
+        if !force && let Some(failure) = last::refusal(settings, address).await {
+            return Err(failure.hint("give the devices other DNS servers first, then add --force"));
+        }
+        Ok(())
+    })?;
     settings.replace(&rest)?;
+    in_one_thread(last::until_unreported(settings, address))?;
     Ok(VipRemoved {
         removed: address,
         is_stopped: settings.service.is_some(),

@@ -134,3 +134,20 @@ fn the_hook_of_openwrt_signals_only_a_dnsmasq_that_handles_the_signal() {
     machine.until("dig @127.0.0.1 +short tv.lan | grep -x 192.168.1.7");
     machine.run("for pid in $(cat /run/starting); do readlink /proc/$pid/exe; done");
 }
+
+#[test]
+fn data_on_another_disk_stay_there_after_a_new_setup_and_end_with_a_purge() {
+    let machine = Machine::boot();
+    machine.run("cd /etc/systemd/system; mkdir router-hosts.service.d; echo ReadWritePaths=/var/lib/usb >router-hosts.service.d/data.conf");
+    machine.fails(INIT, &["data.conf names the data directory /var/lib/usb"]);
+    machine.run(&format!(
+        "mkdir /var/lib/usb; {INIT}; router-hosts cluster leave --yes; {INIT}"
+    ));
+    machine.run("systemctl stop router-hosts; ls /var/lib/usb/pki; touch /var/lib/usb/photo");
+    let purged = machine.run(include_str!("../../../dist/purge.sh"));
+    assert!(
+        purged.contains("/var/lib/usb stays") && !purged.contains("NAME"),
+        "{purged}"
+    );
+    assert_eq!(machine.run("ls /var/lib/usb"), "photo\n");
+}

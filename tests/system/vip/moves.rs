@@ -86,6 +86,10 @@ fn the_address_moves_to_the_machine_that_answers() {
     second.run(&format!("router-hosts cluster join {invitation} --connect"));
     assert_eq!(first.json(ADD)["missing_on"], json!(["n12"]));
     first.fails("router-hosts vip remove 192.168.1.53", &["--force"]);
+    first.fails(
+        "router-hosts cluster leave --yes",
+        &["no other node", "vip remove 192.168.1.53 --force"],
+    );
     first.run("router-hosts host add dns.lan 192.168.1.53");
     second.run(&format!("{ADD} --ipv6 fd00::53"));
     first.until("router-hosts status -f table | grep '^192.168.1.53: n11 holds it; n12 stands by'");

@@ -225,7 +225,10 @@ mod tests {
     #[test]
     fn a_purge_knows_what_is_installed() {
         let script = include_str!("../../../../dist/purge.sh");
-        for text in [UNIT, TIMER, CRONTAB, MARK] {
+        for text in [UNIT, TIMER, CRONTAB, MARK]
+            .into_iter()
+            .chain(node_config::data_dir::ENTRIES)
+        {
             assert!(script.contains(text), "{text}");
         }
     }

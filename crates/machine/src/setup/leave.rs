@@ -23,6 +23,7 @@ use report::Left;
 use reports::failure::{Failure, reasons};
 use reports::members::ClusterNode;
 use reports::status::Status;
+use std::os::unix::fs::DirBuilderExt as _;
 use std::path::PathBuf;
 use std::time::Duration;
 use std::{fs, path};
@@ -55,8 +56,19 @@ pub async fn leave(arguments: &Options, force: bool, user: &impl User) -> Result
     if let Some(warning) = reservations_warning(&node.config) {
         user.warn(&warning);
     }
+    // A former node cannot ask the others, and must be able to give up an address that it still holds.
+    let is_guarded = !force && matches!(place, Place::Member(..) | Place::Alone(_));
+    match is_guarded {
+        true => vip::refuse_last(&directory, service).await?,
+        false if vip::holds_one(&directory)? => vip::warn_of_last(&directory, user).await,
+        false => {}
+    }
     if asks {
         confirm(&place.question(&name, &node), user).await?;
+    }
+    // Another machine may have left during the question.
+    if asks && is_guarded {
+        vip::refuse_last(&directory, service).await?;
     }
     let is_still_member = matches!(place, Place::Unknown);
     if let Place::Member(mut client, own) = place {
@@ -83,6 +95,15 @@ pub async fn leave(arguments: &Options, force: bool, user: &impl User) -> Result
         user.warn(&format!("the settings of `dns connect` stay: {why}"));
     }
     node.delete_data().map_err(refused)?;
+    let data = &node.config.data_dir;
+    // The service does not start without that directory, and the next setup uses it.
+    if service.and_then(Service::moved_data).as_ref() == Some(data) {
+        let created = fs::DirBuilder::new()
+            .recursive(true)
+            .mode(0o700)
+            .create(data);
+        created.map_err(|cause| unusable(data, &cause))?;
+    }
     // The directory may be that of a client which has joined by itself.
     if files.identity().as_ref().is_none_or(is_administrator) {
         files.delete()?;

@@ -132,9 +132,18 @@ impl Machine {
             true => first_table(hosts, &settings.unwrap_or_default()),
             false => OWN_LEASES.to_owned(),
         };
+        let moved = self.service.and_then(Service::moved_data);
+        let moved = moved.filter(|_| !self.config.exists() && self.data_dir != Path::new(MEMORY));
+        if let Some(missing) = moved.as_ref().filter(|it| !it.is_dir()) {
+            let (file, missing) = (Service::DATA_DROP_IN, missing.display());
+            let message =
+                format!("{file} names the data directory {missing}, which does not exist");
+            let hint = "mount its disk and create the directory, or delete that file";
+            return Err(Failure::of(reasons::SETUP, message).hint(hint));
+        }
         let new = NewNode::plan(&SetupOptions {
             config: &self.config,
-            data_dir: self.data_dir,
+            data_dir: moved.as_deref().unwrap_or(self.data_dir),
             hosts,
             more: &format!("{}{leases}", dnsmasq.map(Dnsmasq::hook).unwrap_or_default()),
             name: setup.name.as_ref().unwrap_or(&setup.host_name),

@@ -6,8 +6,10 @@ use crate::User;
 use crate::resolver::withdraw::reservations_warning;
 use crate::resolver::{Connection, ONLY_ROOT, withdraw_settings};
 use crate::system::{own_node::config_path, require_root};
+use client::settings::SYSTEM_DIRECTORY;
 use membership::setup::LeavingNode;
 use reports::failure::Failure;
+use std::path::Path;
 use std::time::Duration;
 
 /// The next start of the node writes the names again.
@@ -23,5 +25,9 @@ pub async fn withdraw(user: &impl User) -> Result<Connection, Failure> {
     // The settings do not depend on a hosts file that cannot be changed.
     let names = withdraw_names(&node, name, user).await;
     let settings = withdraw_settings().await;
+    // The removal of a package has stopped that service.
+    if !node_config::vip::is_running() {
+        crate::vip::warn_of_last(Path::new(SYSTEM_DIRECTORY), user).await;
+    }
     names.and(settings)
 }

@@ -53,6 +53,8 @@ const UNITS: [&str; 3] = [
 ];
 
 impl Service {
+    pub(crate) const DATA_DROP_IN: &str = "/etc/systemd/system/router-hosts.service.d/data.conf";
+
     /// Finds the service manager; `None`: none runs, as in a container, and the user has to start the node.
     ///
     /// # Errors
@@ -81,6 +83,16 @@ impl Service {
             true => hosts_file::check(&config.hosts_path),
             false => Ok(()),
         }
+    }
+
+    /// The data directory that the drop-in of docs/operating.md names.
+    pub(crate) fn moved_data(self) -> Option<PathBuf> {
+        let text = fs::read_to_string(Self::DATA_DROP_IN).ok()?;
+        let path = text
+            .lines()
+            .find_map(|it| it.strip_prefix("ReadWritePaths="))?;
+        let path = path.trim().trim_matches('"').trim_start_matches('-');
+        (self == Self::Systemd).then(|| path.into())
     }
 
     /// Installs the service, and starts it again with this configuration. It also starts with the machine.

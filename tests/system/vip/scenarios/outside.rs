@@ -128,9 +128,22 @@ fn a_resolver_without_a_check_loses_the_address() {
     assert!(undone.contains("still shares 192.168.1.53"), "{undone}");
     until(&lan.machines[A], &has_rank(208));
     lan.answers_from(B);
+    lan.machines[B].fails(
+        "router-hosts vip remove 192.168.1.53",
+        &["not confirmed that n11"],
+    );
     lan.run(B, "router-hosts dns connect --undo");
     until(&lan.machines[A], &has_rank(224));
     until(&lan.machines[B], &has_rank(220));
+    let listed = lan.run(
+        B,
+        "router-hosts vip remove 192.168.1.53 --force; router-hosts vip list",
+    );
+    assert!(
+        listed.contains("n11") && !listed.contains("n12"),
+        "{listed}"
+    );
+    lan.run(B, &format!("{ADD} 2>&1 | grep 'not confirmed that n12'"));
 }
 
 fn a_restored_cluster_takes_the_address_from_a_machine_without_a_node() {
