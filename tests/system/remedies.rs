@@ -128,7 +128,8 @@ const ADD: &str = "router-hosts vip add 192.168.1.53 --router-id 7 --no-upstream
 #[test]
 fn each_printed_command_ends_its_problem_and_deletes_nothing() {
     Machine::boot().needs(&["keepalived", "bindfs", "nft"]);
-    let groups: [fn(&Switch); 13] = [
+    let groups: [fn(&Switch); 14] = [
+        disabled_units,
         foreign_entries,
         dropped_datagrams,
         a_private_hosts_file,
@@ -287,6 +288,36 @@ fn the_holder_writes_a_large_file_when_a_standby_answers_it() {
         standby.run("dig +short @127.0.0.1 h20000.lan").trim(),
         "10.9.9.9"
     );
+}
+
+fn disabled_units(switch: &Switch) {
+    let first = node(switch, 11, None, "--connect");
+    let second = node(switch, 12, Some(&first), "--connect");
+    let until_backups = |outcome| {
+        wait_for(outcome, || {
+            let table = first.run("router-hosts doctor -f table || true");
+            let has = table
+                .lines()
+                .any(|it| it.starts_with("n12 ") && it.ends_with(outcome));
+            has.then_some(()).ok_or(table)
+        });
+    };
+    // systemd has such a link for each service that runs.
+    first.run(
+        "mkdir /var/lib/saved /run/systemd/units; router-hosts backup schedule /var/lib/saved
+        systemctl disable --now router-hosts-backup.timer; rm -f /etc/systemd/system/*/dnsmasq.service
+        ln -s 0 /run/systemd/units/invocation:dnsmasq.service",
+    );
+    until_backups("unknown");
+    for words in [
+        "backup.timer does not start",
+        "dnsmasq.service does not start",
+    ] {
+        Printed::of("ServiceDisabled", words, &[&first, &second]).ends_it();
+    }
+    until_backups("continue");
+    first.run("rm -r /var/lib/saved");
+    until_backups("unknown");
 }
 
 fn a_stopped_service(switch: &Switch) {

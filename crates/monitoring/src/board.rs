@@ -7,7 +7,7 @@ use crate::routers::Watched;
 use crate::watchers::Watchers;
 use cluster::clock_skew::Clocks;
 use hosts::failover::{Own, Site, Target};
-use proto::cluster::{DnsPort, LeaseStatus, ReservationFile, VirtualAddress};
+use proto::cluster::{DnsPort, LeaseStatus, ReservationFile, Services, VirtualAddress};
 use publish::Published;
 use publish::hooks::HookReport;
 use raft_store::StoreStats;
@@ -82,6 +82,8 @@ pub struct StatusBoard {
     pub former_nodes: watch::Receiver<Vec<String>>,
     /// Start files: why the node could not start again; empty if no such fault is known.
     pub start_problem: watch::Receiver<String>,
+    /// Services: those that would not run when they are due.
+    pub services: watch::Receiver<Option<Services>>,
     /// Hosts API: the clients that watch this node.
     pub sinks: Watchers,
     /// Store: the sizes on this node's disk, and the duration of flushes.

@@ -20,6 +20,7 @@ mod links;
 mod list;
 mod machine;
 mod members;
+mod reach;
 mod remedy;
 mod reservations;
 mod resolver;
@@ -36,6 +37,8 @@ mod vip;
 pub(crate) use failover::Outages;
 pub(crate) use leader::{is_blocked, takes_part};
 pub(crate) use list::{Origins, listed, verdict};
+pub use reach::narrower;
+pub(crate) use reach::with_better_names;
 pub use saved_hosts::SAVED_ON;
 pub(crate) use survey::Survey;
 pub(crate) use vacancies::{SITES_MAX, missing_site};
@@ -99,6 +102,7 @@ enum Cause {
     ClocksDiffer,
     DataInMemory,
     FilesLost,
+    ServiceDisabled,
     NodeFault,
     StatesDiffer,
     HostsSaved,

@@ -11,7 +11,7 @@ pub mod witness;
 use findings::{Finding, Findings, Proof};
 use if_addrs::{IfAddr, Ifv4Addr};
 use monitoring::{VIP_FILTERED, VIP_MISROUTED, VIP_SHARED};
-use proto::cluster::{VirtualAddress, virtual_address::State};
+use proto::cluster::{Reach, VirtualAddress, virtual_address::State};
 use rustix::io::Errno;
 use rustix::process::{Pid, test_kill_process};
 use serde::{Deserialize, Serialize};
@@ -169,6 +169,40 @@ impl Vip {
         })
     }
 
+    /// Whether the address has a second one, which the interface refuses.
+    pub fn is_ipv6_off(&self, interfaces: &Interfaces) -> bool {
+        self.ipv6
+            .and(self.lan(interfaces))
+            .is_some_and(|(name, _)| {
+                let setting =
+                    fs::read_to_string(format!("/proc/sys/net/ipv6/conf/{name}/disable_ipv6"));
+                !setting.is_ok_and(|it| it.trim() == "0")
+            })
+    }
+
+    /// The second address, if this machine has only the first. The list of interfaces may omit link-local addresses.
+    pub fn missing_ipv6(&self, interfaces: &Interfaces) -> Option<Ipv6Addr> {
+        let second = self.ipv6.filter(|ip| !ip.is_unicast_link_local())?;
+        (interfaces.have(self.address.into()) && !interfaces.have(second.into())).then_some(second)
+    }
+
+    fn reach(&self, interfaces: &Interfaces, found: &Finding) -> Option<Reach> {
+        let lengths = interfaces
+            .lans_of(self.address)
+            .map(|(_, own)| own.prefixlen);
+        let routes = fs::read_to_string("/proc/net/route").ok()?;
+        // The columns are in proc_net(5). A route that rejects packets has the interface `*`.
+        let is_default = |line: &str| {
+            !line.starts_with('*') && line.split_whitespace().nth(7) == Some("00000000")
+        };
+        Some(Reach {
+            prefix_length: lengths.min()?.into(),
+            has_default_route: routes.lines().any(is_default),
+            is_local_only: found.is_local_only,
+            lacks_ipv6: self.is_ipv6_off(interfaces),
+        })
+    }
+
     /// The state of a service that runs. Only a fit machine has no cause.
     fn state(&self, interfaces: &Interfaces, found: Option<&Finding>) -> (State, String) {
         let Some((name, own)) = self.lan(interfaces) else {
@@ -202,6 +236,10 @@ impl Vip {
                 (State::Unfit, cause.to_owned())
             }
             _ if found.rank == findings::SILENT => (State::Unfit, silent(own.into())),
+            _ if self.is_ipv6_off(interfaces) => (State::Unfit, format!("IPv6 is off on {name}")),
+            _ if let Some(ip) = self.missing_ipv6(interfaces) => {
+                (State::Unfit, format!("{name} lacks {ip}"))
+            }
             (_, Some(own)) => (State::Unfit, silent(own.into())),
             _ if let Some(cause) = deaf => (State::Unfit, cause.clone()),
             _ if let Some(route) = &found.stray_route => {
@@ -258,6 +296,7 @@ pub fn states(all: &[Vip]) -> Vec<VirtualAddress> {
             takes_part,
             proven: takes_part && cause.is_empty(),
             own_addresses: own.collect(),
+            reach: vip.reach(&interfaces, &found),
             cause,
             rank: found.rank.into(),
             unanswered: found.unanswered,

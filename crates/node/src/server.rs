@@ -26,6 +26,7 @@ mod repair;
 mod replication;
 mod resolver;
 mod schedule;
+mod services;
 mod shutdown;
 mod start;
 mod start_files;

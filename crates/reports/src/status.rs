@@ -113,6 +113,9 @@ pub struct NodeStatus {
     /// Whether the leader cannot give it changes.
     #[serde(skip)]
     pub is_cut_off: bool,
+    /// Whether the timer of its daily backup is disabled, or the directory is missing.
+    #[serde(skip)]
+    pub may_miss_backups: bool,
     /// Whether its machine has sudo.
     #[serde(skip)]
     pub has_sudo: bool,
@@ -366,6 +369,10 @@ pub(crate) fn node(message: pb::NodeStatus) -> NodeStatus {
         web_problem: some(message.web_problem),
         behind: None,
         is_cut_off: false,
+        may_miss_backups: message.services.is_some_and(|it| {
+            let mut units = it.disabled.iter();
+            !it.missing_directory.is_empty() || units.any(|unit| unit.contains("backup"))
+        }),
         silent_since: None,
         round_trip_ms: None,
         flush_ms: message.flush_ms,

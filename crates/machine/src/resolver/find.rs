@@ -88,6 +88,19 @@ impl Resolver {
                 })
             })
     }
+
+    /// Whether its dnsmasq answers only the networks of this machine. Four options cancel `local-service` (dnsmasq(8)).
+    pub(crate) fn is_local_only(&self) -> Option<bool> {
+        let has = |key| self.settings.has(key);
+        let others = [
+            "interface",
+            "except-interface",
+            "listen-address",
+            "auth-server",
+        ];
+        let is_known = self.kind.is_dnsmasq() && !self.is_in_container;
+        is_known.then(|| has("local-service") && !others.into_iter().any(has))
+    }
 }
 
 impl Kind {

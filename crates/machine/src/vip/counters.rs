@@ -99,6 +99,32 @@ impl Counters {
     }
 }
 
+/// The back-off for a keepalived that is stuck. A restart also moves the other addresses of the machine.
+#[derive(Debug, Default)]
+pub(super) struct Restarts {
+    /// The looks in a row with a fault, and those without one.
+    stuck: u32,
+    working: u32,
+    /// The restarts since it has last worked for a minute.
+    count: u32,
+}
+
+impl Restarts {
+    /// Notes a look. The first restart is due after 4 looks with a fault; that number doubles, up to 512.
+    pub(super) fn is_due(&mut self, is_stuck: bool) -> bool {
+        (self.stuck, self.working) = match is_stuck {
+            true => (self.stuck + 1, 0),
+            false => (0, self.working.saturating_add(1)),
+        };
+        self.count *= u32::from(self.working < 60);
+        let is_due = self.stuck >= 4 << self.count.min(7);
+        if is_due {
+            (self.stuck, self.count) = (0, self.count + 1);
+        }
+        is_due
+    }
+}
+
 /// The loss between two counts. Only a standby that hears a holder all the time can measure it.
 fn missing_ms(((start, old), (end, new)): ((Instant, Count), (Instant, Count))) -> Option<i64> {
     let received = i64::try_from(new.received.checked_sub(old.received)?).ok()?;
@@ -164,6 +190,13 @@ mod tests {
         ] {
             assert_eq!(after(looks).may_hear(), may_hear, "{looks}");
         }
+    }
+
+    #[test]
+    fn restarts_become_rarer_until_keepalived_has_worked_for_a_minute() {
+        let mut restarts = Restarts::default();
+        let due = (1..=100).filter(|look| restarts.is_due(!(31..=90).contains(look)));
+        assert_eq!(Vec::from_iter(due), [4, 12, 28, 94]);
     }
 
     #[test]

@@ -63,7 +63,7 @@ async fn supervise(all: &[Vip], is_old: bool, rounds: &Rounds<'_>) -> Result<(),
     }
 }
 
-/// Reads the counters of keepalived, and starts it again if it hangs or the machine has changed. Returns if it ends.
+/// Reads the counters of keepalived, and starts it again if it hangs, is stuck, or the machine has changed. Returns if it ends.
 async fn keep_running(
     all: &[Vip],
     is_old: bool,
@@ -72,6 +72,7 @@ async fn keep_running(
 ) -> Result<(), Failure> {
     let mut layout = Layout::of(all).follow(all, &Interfaces::list());
     let (mut ticks, log) = (every(counters::INTERVAL), rounds.log);
+    let mut restarts = counters::Restarts::default();
     loop {
         let Some(keepalived) = running else {
             if rounds.rests() {
@@ -90,8 +91,9 @@ async fn keep_running(
             _ = ticks.tick() => {}
             ended = keepalived.ended() => return Err(ended),
         }
-        let hangs = rounds.note_counters(keepalived.counters(all.len())?.as_ref());
-        let present = layout.follow(all, &Interfaces::list());
+        let (sample, interfaces) = (keepalived.counters(all.len())?, Interfaces::list());
+        let hangs = rounds.note_counters(sample.as_ref());
+        let present = layout.follow(all, &interfaces);
         if hangs {
             log("keepalived gives no counters, so it is started again");
             keepalived.kill()?;
@@ -101,6 +103,8 @@ async fn keep_running(
             );
         } else if present != layout {
             log("an interface or its address has changed, so keepalived is started again");
+        } else if sample.is_some() && restarts.is_due(rounds.is_stuck(&interfaces)) {
+            log("keepalived does not work although its interface is fine, so it is started again");
         } else {
             continue;
         }

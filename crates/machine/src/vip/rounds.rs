@@ -111,6 +111,17 @@ impl<'a> Rounds<'a> {
         !self.is_unwritable.get() && self.all.iter().any(|it| it.counters.borrow().hangs())
     }
 
+    /// Whether keepalived fails at an address whose interface is fine: it is idle, or has not set the second address.
+    pub(super) fn is_stuck(&self, interfaces: &Interfaces) -> bool {
+        self.all.iter().any(|Address { vip, counters, .. }| {
+            let lacks_ipv6 = vip.missing_ipv6(interfaces).is_some() && !vip.is_ipv6_off(interfaces);
+            let has_link = vip
+                .lan(interfaces)
+                .is_some_and(|(name, _)| interfaces.is_up(name));
+            has_link && (lacks_ipv6 || !counters.borrow().may_hear())
+        })
+    }
+
     async fn follow_address(
         &self,
         Address {
@@ -145,7 +156,8 @@ impl<'a> Rounds<'a> {
                 hears_holder: counters.borrow().may_hear(),
                 resolver_answers: resolver_answers == Some(true),
                 address_answers,
-                resolver_answers_ipv6,
+                resolver_answers_ipv6: resolver_answers_ipv6
+                    .or_else(|| vip.is_ipv6_off(&interfaces).then_some(false)),
                 ipv6_answers,
             };
             ranking.borrow_mut().note_round(Instant::now(), round);
@@ -251,7 +263,9 @@ impl<'a> Rounds<'a> {
             self.upstream_servers.replace(servers);
             for it in &self.all {
                 let problem = |ip| listening_problem(resolver.as_ref()?, ip);
-                it.found.borrow_mut().listening_problem = it.vip.addresses().find_map(problem);
+                let mut found = it.found.borrow_mut();
+                found.listening_problem = it.vip.addresses().find_map(problem);
+                found.is_local_only = resolver.as_ref().and_then(Resolver::is_local_only);
             }
             read = Some((Instant::now(), sockets));
         }
@@ -293,6 +307,7 @@ impl<'a> Rounds<'a> {
                 loss_percent: it.counters.borrow().loss_percent(),
                 upstream_servers: self.upstream_servers.borrow().clone(),
                 listening_problem: found.listening_problem,
+                is_local_only: found.is_local_only,
                 other_owner: found.other_owner,
                 stray_route: found.stray_route,
                 unequal_rule: found.unequal_rule,

@@ -2,6 +2,7 @@
 
 use crate::http::Node;
 use crate::http::query::Query;
+use crate::problems::with_better_names;
 use crate::resolver::closed_port;
 use publish::Published;
 use publish::hooks::Event;
@@ -97,7 +98,14 @@ pub(super) async fn names(node: &Node, query: &Query) -> Vec<Check> {
         Check::new("hooks", (!failed.is_empty()).then(|| failed.join("; "))),
     ];
     if let Some(resolver) = &cluster.board.resolver {
-        checks.push(Check::new("resolver", resolver.borrow().problem()));
+        let problem = resolver.borrow().problem();
+        let differs = query.current && !resolver.borrow().differences.is_empty();
+        let problem = problem.or_else(|| {
+            let nodes = differs.then(|| cluster.polled())?;
+            let better = with_better_names(&cluster.own_status(), &nodes)?;
+            Some(format!("it has wrong names that {better} answers rightly"))
+        });
+        checks.push(Check::new("resolver", problem));
     } else if query.current {
         checks.push(Check::new("resolver", unchecked(node)));
     }

@@ -3,6 +3,7 @@
 use super::{AlarmKind, Cause, Problem, Remedy, Reporter, files};
 use cluster::members::is_suspended;
 use cluster::stalled_disk::STALLED_AFTER;
+use hosts::shell::word;
 use proto::cluster::NodeStatus;
 use std::time::Duration;
 
@@ -32,6 +33,30 @@ pub(super) fn fault(status: &NodeStatus) -> Option<Problem<'_>> {
         .find(|it| cause.contains(it))
         .unwrap_or("; ");
     (status.reachable && is_new).then(|| Cause::NodeFault.degrades(sentence(), look).divided(joint))
+}
+
+/// Only remarks: DNS works until the next boot, and a backup that fails has its own problem.
+pub(super) fn services(status: &NodeStatus) -> Vec<Problem<'_>> {
+    let is_system = status.shell.iter().all(|it| it.directory.is_empty());
+    let (node, Some(services), true) = (&status.name, &status.services, is_system) else {
+        return Vec::new();
+    };
+    let has_sudo = status.shell.as_ref().is_some_and(|it| it.has_sudo);
+    let sudo = if has_sudo { "sudo " } else { "" };
+    let disabled = services.disabled.iter().map(|unit| {
+        let remedy = Remedy::Run {
+            on: node.clone(),
+            command: format!("{sudo}systemctl enable --now {}", word(unit)),
+            note: String::new(),
+        };
+        Cause::ServiceDisabled.remarks(format!("{unit} does not start when {node} boots"), remedy)
+    });
+    let directory = Some(&services.missing_directory).filter(|it| !it.is_empty());
+    let missing = directory.map(|path| {
+        let fact = format!("{node} lacks {path}, the directory for its backups");
+        Cause::BackupMissing.remarks(fact, Remedy::by_hand("mount or create it"))
+    });
+    disabled.chain(missing).map(|it| it.advised(": ")).collect()
 }
 
 /// A node has no memory for new hosts, so the leader refuses them.

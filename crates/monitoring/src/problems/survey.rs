@@ -85,6 +85,7 @@ impl Survey {
         all.extend(clocks::different(self));
         all.extend(each().filter_map(data::in_memory));
         all.extend(each().filter_map(data::lost_files));
+        all.extend(each().flat_map(machine::services));
         all.extend(data::different_states(&self.nodes));
         all.extend(each().filter_map(|node| saved_hosts::problem(&self.nodes, node)));
         all.extend(each().flat_map(data::former_nodes));

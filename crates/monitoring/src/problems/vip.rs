@@ -1,7 +1,7 @@
 //! The problems of virtual addresses. Each site has its own holder of an address, unless its machines hear another one.
 
 use super::ends::Case;
-use super::{AlarmKind, Cause, Problem, Remedy, Reporter, Survey, resolver};
+use super::{AlarmKind, Cause, Problem, Remedy, Reporter, Survey, narrower, resolver};
 use hosts::shell::{Shell, Task};
 use proto::cluster::virtual_address::State;
 use proto::cluster::{NodeStatus, VirtualAddress};
@@ -107,6 +107,7 @@ pub(super) fn problems(survey: &Survey) -> Vec<Problem<'_>> {
                 problem.adding(format!(": run `{}` on another machine", add_command(vip)))
             }));
         }
+        all.extend(settled().filter_map(|one| fewer_devices(one, &machines)));
         let unable = machines.iter().copied().filter(|(_, it)| {
             matches!(it.state(), State::Unfit | State::Stopped)
                 && it.seconds.max(it.unfit_seconds) >= SETTLED_SECONDS
@@ -328,6 +329,27 @@ fn other_options<'a>(
     let alarm = (AlarmKind::Vip, "", Reporter::Leader);
     let ends = format!("The machines of {address} have the same options again.");
     Some(problem.announces(alarm, ends).about(address))
+}
+
+/// Only a remark: the network may have no such devices. A machine that is unfit has a problem of its own.
+fn fewer_devices<'a>((node, vip): Machine<'_>, machines: &[Machine<'_>]) -> Option<Problem<'a>> {
+    let mut others = machines.iter().filter(|_| vip.takes_part);
+    let (other, (cause, remedy)) =
+        others.find_map(|(name, it)| Some((name, narrower(vip, it)?)))?;
+    let verb = if vip.is_here {
+        "answers"
+    } else {
+        "would answer"
+    };
+    let fact = format!(
+        "{node} {verb} fewer devices at {} than {other} ({cause})",
+        vip.address
+    );
+    Some(
+        Cause::VipUnfit
+            .remarks(fact, Remedy::ByHand(remedy))
+            .advised(": "),
+    )
 }
 
 /// Devices repeat a query over TCP if its answer is too long for UDP.
@@ -576,6 +598,10 @@ fn unfit<'a>(status: &'a NodeStatus, vip: &'a VirtualAddress) -> Problem<'a> {
         )),
         (None, cause) if cause.starts_with(VIP_MISROUTED) => Remedy::ByHand(format!(
             "on {node}, delete that route, or give its VPN or bridge addresses outside of the LAN"
+        )),
+        (None, _) if vip.reach.is_some_and(|it| it.lacks_ipv6) => Remedy::ByHand(format!(
+            "on {node}, set net.ipv6.conf.{}.disable_ipv6 to 0, also in /etc/sysctl.conf and /etc/sysctl.d",
+            vip.interface
         )),
         (None, _) => Remedy::ByHand(format!("correct that on {node}")),
     };

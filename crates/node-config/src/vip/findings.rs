@@ -45,6 +45,8 @@ pub struct Finding {
     pub upstream_servers: Vec<IpAddr>,
     /// Why the resolver would not listen at the address, and what to do.
     pub listening_problem: Option<String>,
+    /// Whether the resolver answers only the networks of this machine; `None` unless it is a dnsmasq.
+    pub is_local_only: Option<bool>,
     /// The MAC of another device that has the address, while this machine holds it.
     pub other_owner: Option<String>,
     /// A route that leads a part of the network elsewhere.

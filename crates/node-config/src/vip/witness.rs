@@ -3,7 +3,7 @@
 
 use super::questions::Asker;
 use futures::future::join_all;
-use monitoring::{CLAIMED_RANK, VIP_SHARED, talks_in_lan};
+use monitoring::{CLAIMED_RANK, VIP_SHARED, narrower, talks_in_lan};
 use proto::cluster::{NodeStatus, VirtualAddress, virtual_address::State};
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -63,6 +63,7 @@ impl Witness {
             self.earlier_holder = holder.map_or("", |(name, _)| name).to_owned();
         }
         report.earlier_holder.clone_from(&self.earlier_holder);
+        report.proven &= others.iter().all(|(_, it)| narrower(report, it).is_none());
         if stands_by {
             judge(report, &others);
         }

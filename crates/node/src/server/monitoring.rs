@@ -18,7 +18,7 @@ use node_config::Environment;
 use node_config::config::{Config, is_loopback};
 use node_config::data_dir::GOSSIP;
 use proto::cluster::NodeShell;
-use proto::cluster::{DnsPort, LeaseStatus, ReservationFile, VirtualAddress};
+use proto::cluster::{DnsPort, LeaseStatus, ReservationFile, Services, VirtualAddress};
 use std::collections::{BTreeMap, HashMap};
 use std::path::Path;
 use std::sync::Arc;
@@ -42,6 +42,7 @@ pub(super) struct Senders {
     pub(super) health_port_problem: watch::Sender<String>,
     pub(super) former_nodes: watch::Sender<Vec<String>>,
     pub(super) start_problem: watch::Sender<String>,
+    pub(super) services: watch::Sender<Option<Services>>,
 }
 
 /// Builds the collector of the status, and the sources of health checks and metrics around it.
@@ -91,6 +92,7 @@ pub(super) fn build(
         saved_hosts: file.saved_hosts.subscribe(),
         former_nodes: senders.former_nodes.subscribe(),
         start_problem: senders.start_problem.subscribe(),
+        services: senders.services.subscribe(),
         sinks: Watchers::default(),
         stats: core.stats.clone(),
     };

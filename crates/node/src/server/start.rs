@@ -187,6 +187,14 @@ impl Node {
         vip::spawn(&mut tasks, &config, &environment, cluster, senders.vips);
         let stopping = owned.leader_watch.stopping.clone();
         tasks.until_stop("leader-watch", owned.leader_watch.run());
+        let applied = core.handles.applied.clone();
+        super::services::spawn(
+            &mut tasks,
+            &environment,
+            &collector,
+            applied,
+            senders.services,
+        );
         super::machines::spawn(&mut tasks, &core, &environment, collector);
         tasks.try_until_stop("routers", routers.run());
         if let Some(reservations) = reservations {

@@ -10,6 +10,9 @@ const SERVICE: &str = "$(cat /run/router-hosts-vip.pid)";
 fn the_service_follows_its_machine() {
     side_by_side(named![
         a_standby_follows_its_address_into_a_bridge,
+        another_mask_leaves_keepalived_working_and_the_standby_unproven,
+        a_wrong_name_moves_the_address,
+        the_second_address_needs_ipv6_and_is_set_again,
         the_rank_follows_the_port_for_health_checks,
         a_removed_machine_gives_up_the_address_until_it_joins_again,
         a_firewall_for_ipv6_leads_to_a_claim,
@@ -61,6 +64,38 @@ fn a_standby_follows_its_address_into_a_bridge() {
     );
     lan.run(A, "ip link set eth0 down");
     lan.answers_from(B);
+}
+
+fn another_mask_leaves_keepalived_working_and_the_standby_unproven() {
+    let lan = Lan::with_nodes(2);
+    lan.reports(
+        B,
+        "ip address add 192.168.1.12/25 dev eth0; ip address del 192.168.1.12/24 dev eth0",
+        "n12 would answer fewer devices at 192.168.1.53 than n11 (its own address has the prefix length /25",
+    );
+    lan.until_dns_without_a("unknown");
+    lan.run(A, "ip link set eth0 down");
+    lan.answers_from(B);
+}
+
+fn a_wrong_name_moves_the_address() {
+    let lan = Lan::with_nodes(2);
+    lan.run(
+        A,
+        &format!("sed -i '1i 10.0.0.222 nas.lan' /etc/hosts; {RESTART_RESOLVER}"),
+    );
+    until(&lan.machines[A], &has_rank(204));
+    lan.answers_from(B);
+}
+
+fn the_second_address_needs_ipv6_and_is_set_again() {
+    let lan = Lan::of(&[""]);
+    lan.start_with("ipv6 = \"fd00::53\"");
+    let switch = "/proc/sys/net/ipv6/conf/eth0/disable_ipv6";
+    lan.run(A, &format!("echo 1 >{switch}"));
+    until(&lan.machines[A], &has_rank(76));
+    lan.run(A, &format!("echo 0 >{switch}"));
+    until(&lan.machines[A], "ip address | grep fd00::53");
 }
 
 fn the_rank_follows_the_port_for_health_checks() {

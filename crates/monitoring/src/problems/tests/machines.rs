@@ -127,6 +127,13 @@ pub(super) const ROWS: &[Row] = &[
         alarms: &["DATA_IN_MEMORY n2 by Node"],
     },
     Row {
+        problem: "ServiceDisabled",
+        cause: |s| node(s, 2).services.get_or_insert_default().disabled = vec!["a.timer".into()],
+        verdict: "healthy",
+        explanation: "all 3 nodes answer; a.timer does not start when n2 boots: run `systemctl enable --now a.timer` on n2",
+        alarms: &[],
+    },
+    Row {
         problem: "NodeFault",
         cause: |s| node(s, 2).problem = "it will not take part after its next start".into(),
         verdict: "degraded",

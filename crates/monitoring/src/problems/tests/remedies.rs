@@ -90,6 +90,7 @@ ReservationsUnread n2: sudo router-hosts dns connect --apply
 ResolverStopped n2: sudo systemctl restart dnsmasq
 ResolverUnchecked n2: sudo router-hosts dns connect --apply
 ResolverWrong n2: sudo router-hosts dns connect --apply
+ServiceDisabled n2: sudo systemctl enable --now a.timer
 SiteVacant n3: sudo router-hosts config set site berlin
 StepMissing n2: sudo router-hosts dns connect --apply
 ThirdVoteMissing : router-hosts cluster vote add
