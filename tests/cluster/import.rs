@@ -174,7 +174,9 @@ fn a_mac_that_an_import_cannot_set_or_remove_is_drift_and_a_deleted_one_is_named
     assert_eq!(last.status, 3, "{}", last.stderr);
     assert!(last.stdout.contains("MAC_KEPT"), "{}", last.stdout);
     let leases = "0 00:00:5e:00:53:01 10.0.0.1 nas *\n0 00:00:5e:00:53:02 10.0.0.2 tv *\n";
-    assert_eq!(import(leases, &check).json()["warnings_total"], 0);
+    let leased = import(leases, &check).json();
+    assert_eq!(leased["warnings_total"], 1, "{leased}");
+    assert!(leased.to_string().contains("have no domain"), "{leased}");
     let taken = import("M1,pc,10.0.0.3\n", &["--dry-run"]).json();
     assert_eq!(taken["omitted"][0]["reason"], "MAC_LEFT_OUT", "{taken}");
     let unchanged = import("10.0.0.1 nas\n10.0.0.2 tv\n", &check).json();
