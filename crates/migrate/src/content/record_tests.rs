@@ -244,7 +244,7 @@ fn an_invalid_record_of_a_zone_file_or_of_json_rejects_it_unless_it_is_skipped()
         let options = Options {
             take: Take::Records,
             invalid: Invalid::Skip,
-            from: None,
+            ..Options::default()
         };
         let valid = Content::read("-", text.into(), options).unwrap();
         assert_eq!(
