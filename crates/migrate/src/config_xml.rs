@@ -7,7 +7,7 @@
 mod dhcp;
 mod elements;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
 use hosts_formats::ParseFault;
@@ -132,6 +132,8 @@ struct Reader<'a> {
 struct Service {
     /// Whether it runs. If the file enables none, for example because it is a part of a configuration, all count.
     is_enabled: bool,
+    /// Whether it runs with port 0: without DNS, and with its reservations.
+    is_dhcp_only: bool,
     /// Whether it answers for the names of static mappings.
     has_mappings: bool,
     /// Whether it answers for `nas` as well as for `nas.home.lan`.
@@ -150,14 +152,19 @@ impl Reader<'_> {
             is_enabled: has(legacy, "enable") || has(general, "enabled"),
             has_mappings: has(legacy, "regdhcpstatic") || has(general, "regdhcpstatic"),
             has_short_names: false,
+            is_dhcp_only: false,
         };
         let mut dnsmasq = Service {
             is_enabled: has(forwarder, "enable"),
             has_mappings: has(forwarder, "regdhcpstatic"),
             has_short_names: true,
+            is_dhcp_only: false,
         };
         if !unbound.is_enabled && !dnsmasq.is_enabled {
             (unbound.is_enabled, dnsmasq.is_enabled) = (true, true);
+        }
+        if forwarder.is_some_and(|node| text(node, "port") == "0") {
+            dnsmasq.is_dhcp_only = std::mem::take(&mut dnsmasq.is_enabled);
         }
         let hides_own_name = has(general, "noregrecords")
             || has(legacy, "noregrecords")
@@ -246,10 +253,18 @@ impl Reader<'_> {
     fn host(&mut self, node: Node<'_, '_>, service: Service) {
         let record_type = text(node, "rr");
         if !service.is_enabled {
+            if service.is_dhcp_only {
+                self.reserve(node, text(node, "ip"), None, self.lease_domains.has_ranges);
+            }
             return self.leave_out(node, WhyLeftOut::Disabled);
         }
         if !matches!(record_type, "" | "A" | "AAAA") {
-            return self.other_record(node, text(node, "host"));
+            for alias in child(node, "aliases").iter().flat_map(Node::children) {
+                if !text(alias, "domain").is_empty() {
+                    self.leave_out(alias, OTHER_ALIAS);
+                }
+            }
+            return self.other_record(node, &joined(text(node, "host"), text(node, "domain")));
         }
         let mut names = Vec::new();
         let mut add = |host: &str, domain: &str| {
@@ -300,7 +315,11 @@ impl Reader<'_> {
                 aliases.entry(text(alias, "host")).or_default().push(alias);
             }
         }
-        for host in list("hosts", "host") {
+        // Those without a PTR record come last, because the first name of an address is its reverse name.
+        let has_ptr = |host: &Node<'_, '_>| text(*host, "addptr") != "0";
+        let (first, last): (Vec<_>, Vec<_>) = list("hosts", "host").partition(has_ptr);
+        let mut named: Option<BTreeSet<_>> = None;
+        for host in first.into_iter().chain(last) {
             if self.records.is_rejected() {
                 return;
             }
@@ -311,19 +330,36 @@ impl Reader<'_> {
                 self.leave_out(host, WhyLeftOut::Disabled);
                 continue;
             }
-            if !matches!(text(host, "rr"), "" | "A" | "AAAA") {
-                self.other_record(host, text(host, "hostname"));
-                continue;
-            }
             let (name, domain) = (text(host, "hostname"), text(host, "domain"));
             let mut names = vec![joined(name, domain)];
-            for alias in aliases {
+            for &alias in &aliases {
                 let or = |name, of_host| {
                     Some(text(alias, name))
                         .filter(|text| !text.is_empty())
                         .unwrap_or(of_host)
                 };
                 names.push(joined(or("hostname", name), or("domain", domain)));
+            }
+            let kind = text(host, "rr");
+            if !matches!(kind, "" | "A" | "AAAA") {
+                for (node, name) in [host].into_iter().chain(aliases).zip(&names) {
+                    match node == host || kind == "MX" {
+                        true => self.other_record(host, name),
+                        false => self.leave_out(node, OTHER_ALIAS),
+                    }
+                }
+                continue;
+            }
+            if !has_ptr(&host)
+                && let Ok(address) = text(host, "server").parse::<IpAddr>()
+            {
+                let addresses = || self.records.answers().into_iter().map(|it| it.2).collect();
+                if named
+                    .get_or_insert_with(addresses)
+                    .insert(address.to_string())
+                {
+                    self.leave_out(host, WhyLeftOut::WithoutReverse);
+                }
             }
             self.add(host, text(host, "server"), &names);
         }
@@ -375,25 +411,25 @@ impl Reader<'_> {
     }
 
     /// Lists an override that is no address, and adds its DNS record.
-    fn other_record(&mut self, node: Node<'_, '_>, host: &str) {
-        self.leave_out(node, WhyLeftOut::OtherRecord);
-        let (name, kind) = (joined(host, text(node, "domain")), text(node, "rr"));
+    fn other_record(&mut self, node: Node<'_, '_>, name: &str) {
+        self.leave_out_as(node, name, WhyLeftOut::OtherRecord);
+        let kind = text(node, "rr");
         let data = match kind {
             "MX" => format!("{} {}", text(node, "mxprio"), text(node, "mx")),
             "TXT" => quoted(text(node, "txtdata")),
             _ => return,
         };
-        self.records.instead(&name, kind, &data);
+        self.records.instead(name, kind, &data);
     }
 
     /// Lists an element with the values that describe it.
     fn leave_out(&mut self, node: Node<'_, '_>, why: WhyLeftOut) {
-        let name = joined(
-            [text(node, "host"), text(node, "hostname")]
-                .concat()
-                .as_str(),
-            text(node, "domain"),
-        );
+        // In an alias of `OPNsense`, `host` is the id of its override.
+        let host = child(node, "hostname").map_or("host", |_| "hostname");
+        self.leave_out_as(node, &joined(text(node, host), text(node, "domain")), why);
+    }
+
+    fn leave_out_as(&mut self, node: Node<'_, '_>, name: &str, why: WhyLeftOut) {
         let values = [
             "rr",
             "mx",
@@ -404,7 +440,7 @@ impl Reader<'_> {
             "ip_address",
         ]
         .map(|name| text(node, name));
-        let values = [name.as_str()]
+        let values = [name]
             .into_iter()
             .chain(values)
             .filter(|value| !value.is_empty());
@@ -417,6 +453,10 @@ impl Reader<'_> {
         self.lines.at(self.skipped + node.range().start)
     }
 }
+
+const OTHER_ALIAS: WhyLeftOut = WhyLeftOut::Doubtful(
+    "it is an alias of a record: if the program answers for it, add it with `record add`",
+);
 
 /// The elements of Unbound and Dnsmasq that are read, or that have a text and define no names.
 static SETTINGS: Known = Known::new(

@@ -72,6 +72,9 @@ pub enum ContentError {
     /// It is the configuration of Kea, and not its lease file.
     #[error("it is the configuration of Kea, whose reservations cannot be read")]
     KeaConfiguration,
+    /// It is the configuration of ISC dhcpd, and not its lease file.
+    #[error("it is the configuration of ISC dhcpd, whose reservations cannot be read")]
+    DhcpdConfiguration,
     /// The import is exact, and the file says that it is a part of a longer list.
     #[error(
         "it is one page of a list, and an exact import would delete the names of the other pages"
@@ -190,10 +193,10 @@ impl Content {
         }
         fence::remove(&mut file);
         let has_fence = fence::is_in(&file);
-        let is_kea = format::is_kea_configuration(&file);
+        let configuration = format::dhcp_configuration(&file);
         Self::read_unfenced(name, file, options, room).map_err(|mut error| {
-            if is_kea {
-                return ContentError::KeaConfiguration;
+            if let Some(configuration) = configuration {
+                return configuration;
             }
             if has_fence && let ContentError::Invalid { why, .. } = &mut error {
                 why.push_str("; it has a code fence (```) among other text: keep only the lines inside the fence");

@@ -222,7 +222,7 @@ fn without_quotes(line: &str) -> Option<Cow<'_, str>> {
             '"' => loop {
                 match chars.next()? {
                     '"' => break,
-                    '\\' => plain.extend(chars.next()),
+                    '\\' if chars.as_str().starts_with(['"', '\\']) => plain.extend(chars.next()),
                     c => plain.push(c),
                 }
             },
@@ -355,16 +355,18 @@ impl Reader {
         for name in names {
             let record = format!("/{name}/{address}");
             let domain = name.trim_start_matches(['*', '.']);
+            // `*nas.lan` matches `mynas.lan`, too.
+            let is_suffix = name.starts_with('*') && !name.starts_with("*.");
             let (name, why) = match name.strip_prefix('.').unwrap_or(name) {
                 "#" | "" => (None, WhyLeftOut::Wildcard),
-                name => match name.strip_prefix('*') {
-                    Some(name) if name.starts_with('.') => (None, WhyLeftOut::Wildcard),
-                    Some(name) => (Some(name), WhyLeftOut::Subdomains),
-                    None => (Some(name), WhyLeftOut::Subdomains),
-                },
+                name if name.starts_with('*') => (None, WhyLeftOut::Wildcard),
+                name => (Some(name), WhyLeftOut::Subdomains),
             };
             self.records.leave_out(setting.line, &record, why);
-            for address in addresses.iter().filter(|_| !matches!(domain, "#" | "")) {
+            for address in addresses
+                .iter()
+                .filter(|_| !matches!(domain, "#" | "") && !is_suffix)
+            {
                 self.records.wildcard_instead(domain, address);
             }
             for address in addresses.iter().filter(|_| name.is_some()) {

@@ -60,6 +60,11 @@ pub enum WhyLeftOut {
     /// It is a reservation with more than one MAC and one IPv4 address.
     #[error("it is imported only in part: keep the entry in the DHCP server for {0}")]
     PartlyReserved(String),
+    /// It is an address for which the program has no reverse name.
+    #[error(
+        "it is imported, and becomes the reverse name of its address, for which the program has none"
+    )]
+    WithoutReverse,
     /// It has no address.
     #[error("it has no address")]
     NoAddress,

@@ -3,6 +3,8 @@
 //!
 //! The table that `print` writes without these words shortens long names, so its entries are left out.
 
+mod script;
+
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::net::IpAddr;
@@ -56,12 +58,48 @@ pub(crate) fn recognises(text: &str) -> bool {
 
 const LINES_TO_MENU: usize = 20;
 
+/// The menu of a statement.
+#[derive(Copy, Clone, PartialEq, Eq)]
+enum Menu {
+    Root,
+    Static,
+    Leases,
+    Servers,
+    Other,
+}
+
+impl Menu {
+    /// The menu of a statement that begins with a path, and the rest of the statement.
+    fn of(statement: &str) -> Option<(Self, &str)> {
+        // Other words are menus below that of the servers.
+        let is_server = |rest: &str| rest.is_empty() || rest.starts_with("add ");
+        Some(
+            match (
+                menu(statement)?,
+                below(statement, &LEASES)?,
+                below(statement, &SERVERS)?,
+            ) {
+                ((true, rest), ..) => (Self::Static, rest),
+                (_, (true, rest), _) => (Self::Leases, rest),
+                (.., (true, rest)) if is_server(rest) => (Self::Servers, rest),
+                _ => (Self::Other, statement),
+            },
+        )
+    }
+
+    const fn has_entries(self) -> bool {
+        matches!(self, Self::Static | Self::Leases)
+    }
+}
+
 pub(crate) fn records(text: &str) -> Records {
     let mut records = Records::default();
     let table = is_table(text);
     // Without a menu, the text is the output of `print`.
-    let mut in_static = text.lines().all(|line| menu(line).is_none());
-    let (mut in_leases, mut in_servers) = (false, false);
+    let is_output = text.lines().all(|line| menu(line).is_none());
+    let mut entered = if is_output { Menu::Static } else { Menu::Root };
+    // The menu of the last statement with a path.
+    let mut last = entered;
     let mut disabled_servers = BTreeSet::new();
     for (line, command) in commands(text) {
         if records.is_rejected() {
@@ -71,65 +109,95 @@ pub(crate) fn records(text: &str) -> Records {
             records.leave_out(line, &command, ParseFault::LineTooLong.into());
             continue;
         }
-        let (is_leases, entry) =
-            below(&command, &LEASES).unwrap_or((in_leases, command.trim_start()));
-        in_leases = is_leases;
-        if let Some(entry) = entry.strip_prefix("add ").filter(|_| in_leases) {
-            add_lease(&mut records, line, entry, &disabled_servers);
-        }
-        let (is_servers, entry) =
-            below(&command, &SERVERS).unwrap_or((in_servers, command.trim_start()));
-        // Other words are menus below this one.
-        if command.trim_start().starts_with('/') {
-            in_servers = is_servers && (entry.is_empty() || entry.starts_with("add "));
-        }
-        if in_servers && fields(entry).any(|(key, value)| key == "disabled" && value == "yes") {
-            disabled_servers.extend(fields(entry).find(|(key, _)| *key == "name").map(|it| it.1));
-        }
-        let rest = match menu(&command) {
-            Some((is_static, rest)) => {
-                in_static = is_static;
-                if !is_static && !is_known_menu(&command) {
-                    let words = command.split_whitespace();
+        let command = command.trim();
+        let statements = match is_numbered(command) || command.starts_with("Flags:") {
+            true => vec![command],
+            false => script::split(command),
+        };
+        for statement in statements.into_iter().map(str::trim) {
+            let path = Menu::of(statement);
+            let current = if entered.has_entries() { entered } else { last };
+            let (menu, rest) = path.unwrap_or((current, statement));
+            if path.is_some() {
+                last = menu;
+                if script::is_path(statement) || menu.has_entries() && rest.starts_with(['{', '#'])
+                {
+                    entered = menu;
+                }
+                if !menu.has_entries() && !is_known_menu(statement) {
+                    let words = statement.split_whitespace();
                     let path: Vec<_> = words.take_while(|word| !word.contains('=')).collect();
                     records.unknown(line, &path.join(" "));
                 }
-                rest
             }
-            None => command.trim_start(),
-        };
-        if !in_static || rest.is_empty() || rest.starts_with('#') || rest.starts_with("Flags:") {
-            continue;
-        }
-        if table {
-            if is_numbered(rest) {
-                let hint = "the table shortens names: use `/ip dns static export`";
-                records.leave_out(line, rest, WhyLeftOut::Syntax(hint));
+            if rest.is_empty() || rest.starts_with('#') || rest.starts_with("Flags:") {
+                continue;
             }
-        } else if let Some(entry) = rest.strip_prefix("add ") {
-            add(&mut records, line, &command, entry, false);
-        } else if is_numbered(rest) {
-            let (flags, _) = rest.split_once('=').unwrap_or_default();
-            add(
-                &mut records,
-                line,
-                &command,
-                rest,
-                flags.split(' ').any(|word| word.contains('X')),
-            );
-        } else if rest.contains("name=") || rest.contains("regexp=") {
-            let why = WhyLeftOut::Syntax("only `add` commands are read");
-            records.leave_out(line, rest, why);
-        } else if !["Columns:", "print", "export"]
-            .iter()
-            .any(|word| rest.starts_with(word))
-        {
-            records.leave_out(line, rest, WhyLeftOut::Unknown);
+            if ends_with_continuation(rest) {
+                // Other menus have passwords.
+                let shown = if menu.has_entries() { rest } else { "\\" };
+                records.leave_out(line, shown, WhyLeftOut::Syntax(CUT));
+            } else if !menu.has_entries() {
+                if menu == Menu::Servers
+                    && fields(rest).any(|it| it.0 == "disabled" && it.1 == "yes")
+                {
+                    disabled_servers.extend(fields(rest).find(|it| it.0 == "name").map(|it| it.1));
+                }
+                other_statement(&mut records, line, statement, entered == Menu::Root);
+            } else if table {
+                if is_numbered(rest) {
+                    let hint = "the table shortens names: use `/ip dns static export`";
+                    records.leave_out(line, rest, WhyLeftOut::Syntax(hint));
+                }
+            } else if let Some(entry) = rest.strip_prefix("add ") {
+                match menu {
+                    _ if !script::is_literal(entry) => {
+                        records.leave_out(line, rest, WhyLeftOut::Syntax(SCRIPT));
+                    }
+                    Menu::Leases => add_lease(&mut records, line, entry, &disabled_servers),
+                    _ => add(&mut records, line, statement, entry, false),
+                }
+            } else if is_numbered(rest) && menu == Menu::Static {
+                let (flags, _) = rest.split_once('=').unwrap_or_default();
+                let is_disabled = flags.split(' ').any(|word| word.contains('X'));
+                add(&mut records, line, statement, rest, is_disabled);
+            } else if ["name=", "regexp=", "address="]
+                .iter()
+                .any(|key| rest.contains(key))
+            {
+                records.leave_out(line, rest, WhyLeftOut::Syntax(SCRIPT));
+            } else if !["Columns:", "print", "export"]
+                .iter()
+                .any(|word| rest.starts_with(word))
+            {
+                records.leave_out(line, rest, WhyLeftOut::Unknown);
+            }
         }
     }
     records
 }
 
+/// Lists a statement outside of the menus with entries, if it may define one. `is_at_root`: no menu was entered.
+fn other_statement(records: &mut Records, line: u32, statement: &str, is_at_root: bool) {
+    let first = script::words(statement).next().unwrap_or_default();
+    let is_relative = !statement.starts_with('/')
+        && (matches!(first, "static" | "lease") || is_at_root && first == "add");
+    // As in `add lease-script="…"`. The entries that such a script has made are in the export.
+    let is_stored = script::is_literal(statement)
+        && !script::touches_entries(statement.split('"').next().unwrap_or_default())
+        && !statement.starts_with(':');
+    match (is_relative, script::touches_entries(statement)) {
+        (false, false) => {}
+        (false, true) if is_stored => {
+            let why = WhyLeftOut::Doubtful("it is a script that the router runs later");
+            records.leave_out(line, statement.split('=').next().unwrap_or_default(), why);
+        }
+        _ => records.leave_out(line, statement, WhyLeftOut::Syntax(SCRIPT)),
+    }
+}
+
+const CUT: &str = "the rest of the command after `\\` is missing: export the file again";
+const SCRIPT: &str = "only plain `add` commands are read: import the output of `/export`";
 const SERVERS: [&str; 2] = ["ip", "dhcp-server"];
 const LEASES: [&str; 3] = ["ip", "dhcp-server", "lease"];
 
@@ -195,6 +263,9 @@ fn add(records: &mut Records, line: u32, command: &str, entry: &str, disabled: b
             _ if OTHER_FIELDS.has(key) => {}
             _ => records.unknown(line, &format!("{key}=")),
         }
+    }
+    if !disabled && raw_fields(entry).any(|(_, value)| str::from_utf8(&value).is_err()) {
+        records.latin_text.get_or_insert(line);
     }
     let field = |wanted| {
         fields(entry)
@@ -319,8 +390,10 @@ fn below<'a>(command: &'a str, path: &[&str]) -> Option<(bool, &'a str)> {
 /// continues on indented lines.
 fn commands(text: &str) -> impl Iterator<Item = (u32, Cow<'_, str>)> {
     // Copied from a terminal, the text has the prompt, too.
-    let is_prompt = |line: &str| line.starts_with('[') && line.contains("] >");
-    let lines = (1..).zip(text.lines());
+    let is_change = |line: &str| script::changes(line) && script::touches_entries(line);
+    let is_prompt =
+        move |line: &str| line.starts_with('[') && line.contains("] >") && !is_change(line);
+    let lines = (1..).zip(text.trim_end().lines());
     let mut lines = lines.filter(move |(_, line)| !is_prompt(line)).peekable();
     std::iter::from_fn(move || {
         let (first, text) = lines.next()?;
@@ -330,10 +403,12 @@ fn commands(text: &str) -> impl Iterator<Item = (u32, Cow<'_, str>)> {
         } else {
             text.into()
         };
-        let mut continues = ends_with_continuation(&command);
+        let mut continues = ends_with_continuation(&command) && !text.trim_start().starts_with('#');
         loop {
             if continues {
-                let (_, next) = lines.next().unwrap_or_default();
+                let Some((_, next)) = lines.next() else {
+                    return Some((first, command));
+                };
                 let next = next.trim_start();
                 let command = command.to_mut();
                 command.pop();
@@ -375,6 +450,10 @@ fn with_comment(line: &str) -> Cow<'_, str> {
 
 /// The fields `key=value` of an entry, without quotes.
 fn fields(entry: &str) -> impl Iterator<Item = (&str, String)> {
+    raw_fields(entry).map(|(key, value)| (key, decoded(value)))
+}
+
+fn raw_fields(entry: &str) -> impl Iterator<Item = (&str, Vec<u8>)> {
     let mut rest = entry;
     std::iter::from_fn(move || {
         loop {
@@ -394,16 +473,16 @@ fn fields(entry: &str) -> impl Iterator<Item = (&str, String)> {
 }
 
 /// The value at the start of a text, and the rest of the text.
-fn value(text: &str) -> (String, &str) {
+fn value(text: &str) -> (Vec<u8>, &str) {
     let Some(quoted) = text.strip_prefix('"') else {
         let (value, rest) = text.split_at(text.find(char::is_whitespace).unwrap_or(text.len()));
-        return (value.to_owned(), rest);
+        return (value.into(), rest);
     };
     let mut bytes = Vec::new();
     let mut rest = quoted.char_indices();
     while let Some((at, c)) = rest.next() {
         match c {
-            '"' => return (decoded(bytes), quoted.get(at + 1..).unwrap_or_default()),
+            '"' => return (bytes, quoted.get(at + 1..).unwrap_or_default()),
             '\\' => {
                 let is_digit = |b: u8| matches!(b, b'0'..=b'9' | b'A'..=b'F');
                 let hex = quoted.get(at + 1..at + 3);
@@ -422,7 +501,7 @@ fn value(text: &str) -> (String, &str) {
             c => bytes.extend(c.encode_utf8(&mut [0; 4]).bytes()),
         }
     }
-    (decoded(bytes), "")
+    (bytes, "")
 }
 
 /// Text in UTF-8, or else in Latin-1: routers store comments as the bytes that were typed.

@@ -44,6 +44,8 @@ pub struct Migrated {
     pub(crate) host_ttl: Option<u32>,
     /// The first lease whose host has no domain.
     pub(crate) short_lease: Option<u32>,
+    /// The first line with escapes that are not UTF-8.
+    pub(crate) latin_text: Option<u32>,
     pub(crate) has_aliases: bool,
     pub(crate) changed_aliases: ChangedAliases,
     /// Whether it has reverse names that none of its hosts has.
@@ -122,6 +124,7 @@ pub(crate) struct Records {
     /// As in [`Migrated`].
     pub(crate) host_ttl: Option<u32>,
     pub(crate) short_lease: Option<u32>,
+    pub(crate) latin_text: Option<u32>,
     kinds: Kinds,
     /// The number of invalid records among those left out.
     invalid: usize,
@@ -472,6 +475,7 @@ impl Records {
             reservations: self.reservations.counts,
             host_ttl: self.host_ttl,
             short_lease: self.short_lease,
+            latin_text: self.latin_text,
             has_aliases,
             changed_aliases,
             has_reverse_records,

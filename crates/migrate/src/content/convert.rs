@@ -76,6 +76,7 @@ impl Content {
         for (line, message) in [
             (migrated.host_ttl, HOST_TTL),
             (migrated.short_lease, SHORT_LEASE),
+            (migrated.latin_text, LATIN_TEXT),
             (dropped_mac, OLD_MEMBER),
         ] {
             let Some(line) = line else { continue };
@@ -143,4 +144,5 @@ fn names(row: &Row) -> impl Iterator<Item = (&Data, &Hostname)> {
 }
 
 const SHORT_LEASE: &str = "the hosts of these leases have no domain: add it with `host update NAME --add-alias NAME.DOMAIN`, or use `lease keep` instead of this import";
+const LATIN_TEXT: &str = "the text is not UTF-8: it was read as Latin-1, here and in later lines";
 const OLD_MEMBER: &str = "the reservations are not imported, because a node has an earlier version: upgrade all nodes, and import the file again";

@@ -121,10 +121,18 @@ pub(super) fn is_spreadsheet(file: &[u8]) -> bool {
     }
 }
 
-/// Whether a file has the key of Kea's DHCP server near its start, where only comments precede it.
-pub(super) fn is_kea_configuration(file: &[u8]) -> bool {
-    let begin = file.get(..16 * 1024).unwrap_or(file);
-    begin.windows(8).any(|bytes| bytes == b"\"Dhcp4\":")
+/// The error for the configuration of a DHCP server, by the start of the file.
+pub(super) fn dhcp_configuration(file: &[u8]) -> Option<ContentError> {
+    let begin = String::from_utf8_lossy(file.get(..16 * 1024).unwrap_or(file));
+    if begin.contains("\"Dhcp4\":") {
+        return Some(ContentError::KeaConfiguration);
+    }
+    let is_dhcpd = |line: &str| {
+        line.starts_with("subnet ") && line.contains(" netmask ")
+            || line.contains("hardware ethernet ") && line.contains(';')
+    };
+    (statements(&begin).any(is_dhcpd) && !::leases::is_isc(&begin))
+        .then_some(ContentError::DhcpdConfiguration)
 }
 
 /// The format of a file that begins like JSON, or with the column names of CSV.

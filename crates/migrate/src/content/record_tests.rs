@@ -162,6 +162,12 @@ local-data: "lan. NS nas.lan."
 }
 
 #[test]
+fn escapes_and_suffixes_of_dnsmasq() {
+    let text = "txt-record=a.lan,\"a\\tb\\\\n\\q\\n\"\naddress=/*nas.lan/10.0.0.5\n";
+    check(text, &[r#"a.lan TXT "a\009b\\n\\q\010""#], &[2]);
+}
+
+#[test]
 fn mikrotik() {
     let text = r#"/ip dns static
 add address=10.0.0.9 match-subdomain=yes name=apps.lan comment=proxy

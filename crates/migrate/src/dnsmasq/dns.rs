@@ -48,12 +48,25 @@ pub(super) fn add(records: &mut Records, setting: &Setting<'_>, domain: Option<&
 /// The parts of the value between commas. Those in quotes may have commas, and blanks at their ends.
 fn fields(setting: &Setting<'_>) -> Vec<String> {
     // No text has these characters: a file with NUL is rejected.
-    const HIDDEN: [(char, &str); 2] = [(',', "\0c"), (' ', "\0s")];
+    const HIDDEN: [(char, &str); 7] = [
+        (',', "\0c"),
+        (' ', "\0s"),
+        ('\x08', "\0b"),
+        ('\x1b', "\0e"),
+        ('\n', "\0n"),
+        ('\r', "\0r"),
+        ('\t', "\0t"),
+    ];
     let mut hidden = String::new();
     let (mut is_quoted, mut is_escaped) = (false, false);
     for c in setting.text.chars() {
         match HIDDEN.iter().find(|(plain, _)| is_quoted && *plain == c) {
             Some((_, code)) => hidden.push_str(code),
+            // The code of a control character has the letter of its escape.
+            None if is_escaped && "benrt".contains(c) => {
+                hidden.pop();
+                hidden.extend(['\0', c]);
+            }
             None => hidden.push(c),
         }
         is_quoted ^= c == '"' && !is_escaped;

@@ -130,3 +130,35 @@ fn custom_options_are_listed() {
     assert_eq!(hosts, ["10.0.0.5 nas.lan"]);
     assert!(left_out[0].starts_with("2: custom_options"), "{left_out:?}");
 }
+
+#[test]
+fn aliases_of_records_reverse_names_and_port_0_count() {
+    let host = |name: &str, rest: &str| {
+        format!("<host uuid='{name}'><hostname>{name}</hostname><domain>lan</domain>{rest}</host>")
+    };
+    let hosts = [
+        host("m", "<rr>MX</rr><mxprio>1</mxprio><mx>b.lan</mx>"),
+        host("t", "<rr>TXT</rr><txtdata>x</txtdata>"),
+        host("a", "<server>10.0.0.2</server><addptr>0</addptr>"),
+        host("b", "<server>10.0.0.2</server><addptr>1</addptr>"),
+        host("c", "<server>10.0.0.3</server><addptr>0</addptr>"),
+    ]
+    .concat();
+    let aliases = ["m", "t"]
+        .map(|of| format!("<alias><host>{of}</host><hostname>{of}2</hostname></alias>"))
+        .concat();
+    let text = format!(
+        "<opnsense><OPNsense><unboundplus><hosts>{hosts}</hosts><aliases>{aliases}</aliases></unboundplus></OPNsense>\
+         <dnsmasq><port>0</port>{HOST}</dnsmasq></opnsense>"
+    );
+    let hosts = ["10.0.0.2 b.lan", "10.0.0.2 a.lan", "10.0.0.3 c.lan"];
+    let listed = [
+        "1: nas.lan 10.0.0.5: it is disabled",
+        "1: m.lan MX",
+        "1: m2.lan MX",
+        "1: t.lan TXT",
+        "1: t2: it is not",
+        "1: c.lan 10.0.0.3: it is imp",
+    ];
+    crate::check(Program::OpnSense, &[(&text, &hosts, &listed)]);
+}

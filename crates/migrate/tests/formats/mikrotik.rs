@@ -1,4 +1,5 @@
-use migrate::Program;
+use hosts::ConflictMode;
+use migrate::{Content, Options, Program};
 
 use crate::check;
 
@@ -34,6 +35,8 @@ fn comments_are_decoded() {
         ("\"Küche\\r\\nunten\"", "Küche unten"),
     ] {
         let text = format!("/ip dns static\nadd address=10.0.0.5 comment={comment} name=nas.lan");
+        let content = Content::read("-", text.clone().into(), Options::default()).unwrap();
+        assert_eq!(content.warnings.total, usize::from(comment.contains("FC")));
         let (hosts, _) = crate::read(Program::MikroTik, text);
         assert_eq!(hosts, [format!("10.0.0.5 nas.lan # {expected}")]);
     }
@@ -87,4 +90,45 @@ fn other_records_are_listed() {
             ),
         ],
     );
+}
+
+#[test]
+fn a_statement_is_imported_or_prevents_an_exact_import() {
+    // With the number of hosts; `None` if an exact import is refused.
+    for (script, expected) in [
+        (
+            "add @; add name=c.lan address=10.0.0.3 comment=\"\\\";\"",
+            Some(2),
+        ),
+        ("add @ disabled=yes; # ; add @", Some(0)),
+        ("/ip dns cache flush\n# a \\\nadd @", Some(1)),
+        (
+            "/ip dns set servers=10.0.0.1; /ip dns static add @",
+            Some(1),
+        ),
+        (
+            "/system script\nadd source=\"/ip dns static add @\"",
+            Some(0),
+        ),
+        ("/ip route\n:do { /ip dns static add @ } on-error={}", None),
+        ("/ip route\n:execute \"/ip dns static add @\"", None),
+        ("/ip route\n[admin@R1] > /ip dns static add @", None),
+        ("/ip dns\nstatic add @", None),
+        ("/ip dns\n:do { static add @ }", None),
+        ("/ip dns st add @", None),
+        ("/ip dhcp-server lease\n:do { add address=10.0.0.2 }", None),
+        ("add @ disabled=$off", None),
+        ("add @ comment=\"cut", None),
+        ("add @\\\n  ", None),
+    ] {
+        let text =
+            format!("/ip dns static\n{script}").replace(" @", " name=b.lan address=10.0.0.2");
+        let content = Content::read("-", text.into(), Options::default()).unwrap();
+        assert!(
+            content.summary.hosts + content.summary.omitted.total > 0,
+            "{script}"
+        );
+        let exact = content.for_mode(ConflictMode::Exact).ok();
+        assert_eq!(exact.map(|it| it.summary.hosts), expected, "{script}");
+    }
 }

@@ -207,6 +207,13 @@ fn the_configuration_of_kea_is_named_as_such() {
         let error = Content::read("kea.conf", file.into(), Options::default()).unwrap_err();
         assert_eq!(error, ContentError::KeaConfiguration);
     }
+    for file in [
+        "host a {\n hardware ethernet 0:1:2:3:4:5;\n fixed-address 10.0.0.1;\n}\n",
+        "subnet 10.0.0.0 netmask 255.0.0.0 {\n}\n",
+    ] {
+        let error = Content::read("dhcpd.conf", file.into(), Options::default()).unwrap_err();
+        assert_eq!(error, ContentError::DhcpdConfiguration);
+    }
 }
 
 #[test]

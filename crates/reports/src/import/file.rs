@@ -20,10 +20,10 @@ pub fn not_imported(name: &str, error: &ContentError) -> Failure {
             );
             failure.hint("then import the CSV file")
         }
-        ContentError::KeaConfiguration => {
+        ContentError::KeaConfiguration | ContentError::DhcpdConfiguration => {
             let message = format!("{name} is not imported: {error}");
             Failure::of(reasons::INVALID_FILE, message)
-                .hint("keep them in Kea, or import them as CSV with the columns name, ip and mac")
+                .hint("keep them there, or import them as CSV with the columns name, ip and mac")
         }
         ContentError::OnePage => {
             let message = format!("{name} is not imported: {error}");
