@@ -47,7 +47,15 @@ fn each_site_gets_its_own_address_and_explain_says_why() {
 
     let set = "failover set app.lan --site paris --to 10.4.0.7 --to 10.4.0.8";
     assert!(client.line(set).json()["warnings"].is_null());
+    let set = "failover set web.lan --site paris --to 127.0.0.7";
+    client
+        .line(&format!("{set} --to 127.0.0.8 --check tcp:9"))
+        .json();
     cluster.kill(["n3"]);
+    let (rest, delete) = (cluster.via_any(), "failover delete web.lan");
+    rest.line(delete).refused(3, "SITE_SILENT");
+    rest.line(set).json();
+    rest.line(delete).json();
     let drained = cluster.via_any().line("failover drain 10.4.0.7").json();
     let start = "no answer from n3, so this change is not confirmed in paris";
     assert!(drained["warnings"].to_string().contains(start), "{drained}");

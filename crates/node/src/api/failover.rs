@@ -7,7 +7,8 @@ use super::warnings::{UNKNOWN_SITE, warning};
 use super::{grpc_status, metadata};
 use cluster::Handles;
 use hosts::failover::{
-    Candidate, FailoverCommand, FailoverRejection, Mode, Selection, SetFailover, Site, Why,
+    Candidate, FailoverCommand, FailoverRejection, Mode, Selection, SetFailover, Site, Standing,
+    Why,
 };
 use hosts::{Command, Consequence, EditCounts, FormatLevel, Host, Hostname, Outcome, Projection};
 use leases::{Row, Source, Unused};
@@ -191,6 +192,10 @@ impl FailoverApi {
         match &command {
             FailoverCommand::Set(set) => self.check_site(set, &begun.seen).await?,
             FailoverCommand::Return { name } => self.check_return(&call, name, &begun.seen).await?,
+            FailoverCommand::Delete { name, site } => {
+                self.check_delete(&call, name, site.as_ref(), &begun.seen)
+                    .await?;
+            }
             _ => {}
         }
         let order = self.order(command.clone(), &begun.seen);
@@ -325,6 +330,42 @@ impl FailoverApi {
         ))
     }
 
+    /// Rejects the end of a list whose answer depends on the probes of a silent site: it would keep the last known answer.
+    async fn check_delete(
+        &self,
+        call: &Call,
+        name: &Hostname,
+        only: Option<&Site>,
+        seen: &Projection,
+    ) -> Result<(), Status> {
+        if probing_sites(seen, name, only).is_empty() {
+            return Ok(());
+        }
+        let mut shown = ShowFailoverResponse::default();
+        self.observers.add_opinions(&mut shown).await;
+        if shown.observers.iter().all(|it| it.problem.is_empty()) {
+            return Ok(());
+        }
+        // This node may be behind, and an earlier attempt may have ended the lists.
+        let view = self.hosts.view(&call.metadata, Consistency::Linearizable);
+        let hosts = Arc::clone(&view.await?.projection);
+        let vacant = vacant_sites(&hosts, &self.cluster.polled());
+        let is_heard = |site: &Site| shown.observers.iter().any(|it| it.site == site.as_str());
+        let mut sites = probing_sites(&hosts, name, only).into_iter();
+        let Some(site) = sites.find(|it| !is_heard(it) && !vacant.contains(it)) else {
+            return Ok(());
+        };
+        let message = format!(
+            "no node in {site} answers, so the address that {name} would keep there is unknown: repair the link or start \
+             the nodes, or first choose the address with `router-hosts failover set {name} --site {site} --to ADDRESS`"
+        );
+        Err(grpc_status::refused(
+            Code::FailedPrecondition,
+            "SITE_SILENT",
+            message,
+        ))
+    }
+
     /// Rejects a return that would leave the name where it is, or would pass over an address that only waits for its verdict.
     /// The leader's decision cannot do that: the waits are no part of the replicated state.
     async fn check_return(
@@ -416,6 +457,18 @@ impl FailoverApi {
 
 fn is_intended(command: &FailoverCommand, consequence: &Consequence) -> bool {
     matches!(command, FailoverCommand::Set(set) if consequence.is_loss_of(set))
+}
+
+/// The sites whose own probes choose among several addresses of `name`; with `only`, no other than that one.
+fn probing_sites(hosts: &Projection, name: &Hostname, only: Option<&Site>) -> Vec<Site> {
+    let chooses = |site: &Site| {
+        let mut all = hosts.select(name, Some(site)).candidates;
+        all.retain(|it| it.standing != Standing::OtherSite);
+        let mut targets = all.iter().filter_map(Candidate::target);
+        all.len() > 1 && targets.any(|it| it.site.as_ref() == Some(site))
+    };
+    let sites = hosts.sites_of(name).into_iter().flatten();
+    Vec::from_iter(sites.filter(|it| only.is_none_or(|only| only == it) && chooses(it)))
 }
 
 /// The hostnames that a command is about.

@@ -26,6 +26,7 @@ fn every_reason_has_its_exit_status() {
         ("DIFFERENT_ALIASES", 3),
         ("LAST_ADDRESS", 3),
         ("STILL_DOWN", 3),
+        ("SITE_SILENT", 3),
         ("INVALID_TARGET", 2),
         ("FAILOVER_LIMIT", 1),
         ("RECORD_NOT_FOUND", 4),

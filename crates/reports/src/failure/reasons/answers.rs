@@ -43,6 +43,7 @@ reasons! {
     DIFFERENT_ALIASES: Conflict settled, SEE_HOSTS;
     LAST_ADDRESS: Conflict settled, SEE_NAMES;
     STILL_DOWN: Conflict settled, SEE_NAMES;
+    SITE_SILENT: Conflict settled, "";
     INVALID_TARGET: Usage settled, "";
     FAILOVER_LIMIT: Failed settled, SEE_NAMES;
     RECORD_NOT_FOUND: NotFound settled, SEE_RECORDS;
