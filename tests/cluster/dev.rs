@@ -140,6 +140,17 @@ fn each_fault_that_no_query_has_met_is_named_at_the_end() {
 }
 
 #[test]
+fn required_faults_fail_a_command_that_sets_none() {
+    let start = ["--nodes=1", "--dns=127.0.0.1:0", "--require-faults"];
+    let script = "router-hosts chaos heal nope.lan; true";
+    let output = dev(&[&start[..], &["--run", "sh", "-c", script]].concat());
+    assert_eq!(output.status, 1, "{output:?}");
+    for words in ["no DNS fault has that name", "has set no DNS fault"] {
+        assert!(output.stderr.contains(words), "{output:?}");
+    }
+}
+
+#[test]
 fn dev_ends_with_the_status_of_its_command() {
     let output = dev(&["--nodes", "1", "--run", "sh", "-c", "exit 9"]);
     assert_eq!(output.status, 9, "{output:?}");

@@ -140,7 +140,7 @@ struct StartArgs {
     /// Stop once the cluster is ready; the import and the comparison come first
     #[arg(long, conflicts_with = "run")]
     once: bool,
-    /// Fail if a fault of `chaos dns` has met no query when the command of --run ends [default: warn]
+    /// Fail if --run sets no fault with `chaos dns`, or one that meets no query
     #[arg(long, requires_all = ["run", "dns_server"], conflicts_with_all = ["detach", "once"])]
     require_faults: bool,
     /// Begin this JUnit XML file anew, and add the result of --run at the end

@@ -99,7 +99,12 @@ impl FaultRunner {
             }
         }
         let mut reply = match is_all || !rest.nodes.is_empty() {
-            true => self.execute(&rest).await?,
+            true => self.execute(&rest).await.map_err(|mut refused| {
+                if refused.kind == RejectionKind::NotFound && self.dns.is_some() {
+                    refused.message += "; no DNS fault has that name either";
+                }
+                refused
+            })?,
             false => FaultReply::default(),
         };
         reply.faults.extend(ended);

@@ -143,6 +143,11 @@ impl RunningCluster<'_> {
     /// Names the DNS faults that no query has met, in warnings or as a failure.
     fn report_unmet_faults(&self, is_failure: bool) -> Result<(), Failure> {
         let dns = self.runner.dns.iter();
+        if is_failure && !dns.clone().any(|dns| dns.proxy.had_fault()) {
+            let message = "the command has set no DNS fault, and --require-faults needs one";
+            let hint = "check that `router-hosts chaos dns` runs and succeeds in the command";
+            return Err(Failure::of(reasons::ASSERTION, message).hint(hint));
+        }
         let unmet: Vec<_> = dns.flat_map(|dns| dns.proxy.unmet_faults()).collect();
         if is_failure && !unmet.is_empty() {
             let message = format!("no query has met the fault {}", unmet.join("; nor "));

@@ -43,6 +43,8 @@ struct State {
     unmet: BTreeSet<String>,
     /// Those that it has returned.
     reported: BTreeSet<String>,
+    /// Whether a fault has ever begun.
+    had_fault: bool,
     queries: QueryLog,
 }
 
@@ -63,6 +65,7 @@ impl Proxy {
             faults,
             unmet,
             reported,
+            had_fault: false,
             queries,
         });
         Self { state, upstream }
@@ -105,11 +108,15 @@ impl Proxy {
         }
         let replaced = faults.insert(name.clone(), fault);
         drop(faults);
-        self.state
-            .lock()
-            .unmet
-            .extend(replaced.and_then(|fault| fault.unmet()));
+        let mut state = self.state.lock();
+        state.had_fault = true;
+        state.unmet.extend(replaced.and_then(|fault| fault.unmet()));
         Ok(report)
+    }
+
+    /// Whether a fault has ever begun.
+    pub(crate) fn had_fault(&self) -> bool {
+        self.state.lock().had_fault
     }
 
     /// Whether the nodes and the upstream server say that no name of this pattern exists.
