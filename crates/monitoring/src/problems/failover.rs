@@ -68,6 +68,8 @@ struct DeadAddress {
     address: String,
     /// The checks that fail, each with its reason.
     checks: String,
+    /// How many failing checks `checks` leaves out.
+    more: usize,
     /// If all its checks pass again: the seconds until the last verdict.
     wait: Option<u64>,
     /// The names of the hosts of these checks that are enabled and not drained.
@@ -306,6 +308,7 @@ fn dead_addresses(
     let dead = dead
         .into_iter()
         .map(|((address, source), (checks, hostnames, wait))| {
+            let more = checks.len().saturating_sub(CHECKS_MAX);
             let checks: Vec<_> = checks.into_iter().take(CHECKS_MAX).collect();
             let is_there = |node: &&NodeStatus| {
                 let own = node.address.parse::<SocketAddr>();
@@ -316,6 +319,7 @@ fn dead_addresses(
                 address: address.to_string(),
                 wait: checks.is_empty().then_some(wait),
                 checks: checks.join(", "),
+                more,
                 hostnames,
                 source,
                 unheard_site: unheard.get(&address).copied().cloned(),
@@ -462,7 +466,8 @@ impl DeadAddress {
         } = self;
         let sentence = match wait {
             Some(seconds) => format!("{address} is up again, and can return in {seconds} s"),
-            None => format!("{address} is down ({checks})"),
+            None if self.more == 0 => format!("{address} is down ({checks})"),
+            None => format!("{address} is down ({checks}, and {} more)", self.more),
         };
         // A machine that replies is neither off nor behind a broken link, although a node is silent.
         let silence = [Fault::Timeout, Fault::Unreachable];

@@ -122,6 +122,22 @@ fn a_drained_address_that_is_down_is_listed_without_an_alarm() {
 }
 
 #[test]
+fn failed_checks_beyond_the_third_are_counted() {
+    let mut hosts = named(Mode::Failback, 2, None);
+    for port in 81..=84 {
+        let mut check = hosts.hosts().next().unwrap().check().cloned().unwrap();
+        check.probe = format!("tcp:{port}").parse().unwrap();
+        let name = format!("p{port}.lan").parse().unwrap();
+        let pools = vec![vec![address(1)]];
+        let set = SetFailover::new(name, None, pools, Some(check), Mode::Failback).unwrap();
+        run(&mut hosts, &Command::Failover(FailoverCommand::Set(set)));
+    }
+    judge(&mut hosts, &[1], Some(Fault::Refused));
+    let (_, text) = status(&survey(|s| s.outages = Outages::of(&hosts)));
+    assert!(text.contains("tcp:82: refused, and 2 more)"), "{text}");
+}
+
+#[test]
 fn an_address_that_works_again_has_its_wait_and_needs_nothing() {
     let mut hosts = named(Mode::Failback, 2, None);
     judge(&mut hosts, &[1], Some(Fault::Refused));
