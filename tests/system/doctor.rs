@@ -109,7 +109,8 @@ fn a_setting_restarts_the_node_and_a_failed_start_restores_the_file() {
     assert_eq!(text(), in_paris);
 
     second.restarts();
-    second.run("router-hosts config unset site --no-service 2>&1 | grep 'hosts of paris'");
+    second.run("router-hosts config set site oslo --no-service 2>&1 | grep 'hosts of paris'");
+    second.run("router-hosts config unset site --no-service 2>&1 | grep 'hosts of oslo'");
     second.run("router-hosts config set address 192.168.1.99 --forwarded --dir /etc/router-hosts");
     assert!(text().contains("advertise = \"192.168.1.99:50051\""));
     assert_eq!(second.restarts(), "");

@@ -94,8 +94,13 @@ pub async fn set(
             ),
         }));
     }
-    if let (Setting::Site(None), Some(site), false) = (setting, &config.site, config.is_witness) {
-        user.warn(&format!("this node loses the hosts of {site}. {NO_SITE}"));
+    if let (Setting::Site(new), Some(site), false) = (setting, &config.site, config.is_witness)
+        && *new != config.site
+    {
+        let cost = new.as_ref().map_or_else(|| NO_SITE.to_owned(), |new| {
+            format!("In {new}, it does not answer a name that exists only in other sites; to undo this, set the site {site} again")
+        });
+        user.warn(&format!("this node loses the hosts of {site}. {cost}"));
     }
     let (old, config) = (config.peer_address(), load(&path)?);
     if let (None, Setting::Address { .. }, Ok(own)) =

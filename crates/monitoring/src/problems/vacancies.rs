@@ -7,6 +7,9 @@ use std::collections::BTreeSet;
 /// How many sites without a node the status or a change names.
 pub(crate) const SITES_MAX: usize = 8;
 
+/// In how many characters a mistyped site differs from the intended one.
+const TYPOS_MAX: usize = 2;
+
 pub(super) fn problems(survey: &Survey) -> Vec<Problem<'_>> {
     let (nodes, rows) = (&*survey.nodes, &*survey.machines);
     let addresses = rows.iter().flat_map(|row| &row.addresses);
@@ -122,7 +125,10 @@ pub(crate) fn missing_site(
     let sites = sites.into_iter().collect::<Option<Vec<_>>>()?;
     let named = sites.into_iter().filter(|it| !it.is_empty());
     Some(match named.min_by_key(|it| strsim::levenshtein(it, site)) {
-        Some(nearest) => format!("{fact}: correct the name if you mean {nearest}, or {set}"),
+        Some(nearest) if strsim::levenshtein(nearest, site) <= TYPOS_MAX => {
+            format!("{fact}: correct the name if you mean {nearest}, or {set}")
+        }
+        Some(_) => format!("{fact}: {set} there, or correct the name"),
         None => format!("{fact}: {set}"),
     })
 }
@@ -157,4 +163,18 @@ fn forget(rows: &[&Machine], nodes: &[NodeStatus]) -> String {
         }
     });
     format!("forget it with {}", Vec::from_iter(commands).join(" and "))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_unlike_site_is_not_taken_for_the_intended_one() {
+        let mut node = NodeStatus::default();
+        (node.reachable, node.site) = (true, "berlin".into());
+        let text = missing_site("paris", 1, &[node], &[]).unwrap();
+        let end = "site paris` on a machine there, or correct the name";
+        assert!(text.ends_with(end), "{text}");
+    }
 }
