@@ -35,6 +35,7 @@ mod vacancies;
 mod vip;
 
 pub(crate) use failover::Outages;
+pub use files::servers_failure;
 pub(crate) use leader::{is_blocked, takes_part};
 pub(crate) use list::{Origins, listed, verdict};
 pub use reach::narrower;

@@ -368,8 +368,7 @@ impl House {
             return running().map(|it| (it, delete.to_owned())).collect();
         }
         let is_shut = model.members().any(|it| model.has(Fault::Firewall(it)));
-        let is_old_claim =
-            text.contains("did not answer there") && !is_shut && model.trouble.is_none();
+        let is_old_claim = text.contains(" answer there") && !is_shut && model.trouble.is_none();
         if !model.faults.is_empty() && !is_old_claim {
             return Vec::new();
         }

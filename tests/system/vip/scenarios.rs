@@ -319,7 +319,7 @@ fn a_claim_is_reported_until_the_printed_remedy() {
     let both = Vec::from_iter(&lan.machines);
     let claim = Printed::of(
         "VipClaimed",
-        "n12 took 192.168.1.53 because n11 did not answer there",
+        "n12 took 192.168.1.53 because it got no answer there from n11",
         &both,
     );
     lan.unblock(A);

@@ -63,6 +63,8 @@ pub(super) struct Ranking {
     misses: u8,
     /// The last of these rounds in which a holder was heard.
     misses_of_holder: u8,
+    /// The rounds in a row in which a holder was heard and has not answered, whatever the own resolver did.
+    unserved: u8,
     /// The beginning of the claim.
     claim: Option<Instant>,
     no_claim_before: Option<Instant>,
@@ -103,7 +105,7 @@ impl Ranking {
                 Some(_) => CLAIMED,
                 None => self.own_rank(),
             },
-            unanswered: self.misses >= MISSES,
+            unanswered: self.misses.max(self.unserved) >= MISSES,
             is_starting: !self.has_missed && !self.is_answering(),
             upstream_answers: settled.and_then(|it| it.works),
             ..Finding::default()
@@ -215,6 +217,10 @@ impl Ranking {
         };
         self.misses_of_holder = match is_miss && round.hears_holder {
             true => self.misses_of_holder.saturating_add(1),
+            false => 0,
+        };
+        self.unserved = match address_answers == Some(false) && round.hears_holder {
+            true => self.unserved.saturating_add(1),
             false => 0,
         };
         if address_answers == Some(true) {

@@ -41,6 +41,28 @@ pub(super) fn late<'a>(survey: &Survey, status: &'a NodeStatus) -> Option<Proble
     ))
 }
 
+/// Why a node cannot write the servers file of dnsmasq. Nodes of all versions report that as a warning with these words.
+pub fn servers_failure(warnings: &[String]) -> Option<&str> {
+    let mut warnings = warnings.iter();
+    let rest = warnings.find_map(|it| it.strip_prefix("DNS records do not reach dnsmasq: "))?;
+    rest.split("; run `").next()
+}
+
+/// A hosts file that cannot be written either has the same cause, such as a full disk.
+pub(super) fn unwritten_servers(status: &NodeStatus) -> Option<Problem<'_>> {
+    let file = status.published.as_ref().filter(|it| it.error.is_empty())?;
+    let (node, cause) = (&*status.name, servers_failure(&file.warnings)?);
+    let fact = format!("DNS records do not reach the dnsmasq of {node}: {cause}");
+    let remedy = Remedy::ByHand(format!(
+        "correct that on {node}; if the file or a permission is missing, {}",
+        Remedy::connect(status)
+    ));
+    let problem = Cause::FileUnwritable.degrades(fact, remedy).advised(": ");
+    let alarm = (AlarmKind::FileLate, node, Reporter::Node);
+    let ends = format!("{node} reports no failure of its servers file any more.");
+    Some(problem.announces(alarm, ends).about("servers"))
+}
+
 /// The text for the end of [`AlarmKind::FileLate`].
 pub(super) fn is_complete(node: &str) -> String {
     format!("The hosts file of {node} has all changes again.")
@@ -66,18 +88,20 @@ pub(super) fn failed_hooks(status: &NodeStatus) -> impl Iterator<Item = Problem<
         let found_none = detail.ends_with(resolver::IS_STOPPED);
         let silent = resolver::silent(status).filter(|_| found_none || name.starts_with("reload"));
         let is_back = (status.resolver.iter()).any(|it| it.state() == resolver_check::State::Right);
-        let next = match silent.is_some() || found_none {
-            true if is_back => "wait: the resolver answers, and the hook runs again".to_owned(),
-            true => format!("start the resolver of {node}"),
-            false => correct,
+        let restart = resolver::restart(status, &format!("restart the resolver of {node}"));
+        let next = match silent {
+            Some(_) => Remedy::ByHand(format!("start the resolver of {node}")),
+            None if !found_none => Remedy::ByHand(correct),
+            None if is_back => Remedy::ByHand(format!(
+                "wait: the resolver answers, and the hook runs again; if it still fails, {restart}"
+            )),
+            None => restart,
         };
-        let problem = Cause::HookFails
-            .degrades(sentence, Remedy::by_hand(&next))
-            .raises(
-                (AlarmKind::HookFails, node, Reporter::Node),
-                format!("The hook `{name}` of {node} failed: {detail}; {next}."),
-                format!("The hook `{name}` of {node} no longer fails."),
-            );
+        let problem = Cause::HookFails.degrades(sentence, next.clone()).raises(
+            (AlarmKind::HookFails, node, Reporter::Node),
+            format!("The hook `{name}` of {node} failed: {detail}; {next}."),
+            format!("The hook `{name}` of {node} no longer fails."),
+        );
         problem
             .about(name)
             .following(AlarmKind::ResolverWrong, silent)

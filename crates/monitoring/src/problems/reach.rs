@@ -39,7 +39,7 @@ pub(crate) fn with_better_names<'a>(own: &NodeStatus, nodes: &'a [NodeStatus]) -
     let wrong = |node: &NodeStatus| {
         let all = node.resolver.as_ref()?.differences.iter();
         let names = all
-            .filter(|it| it.cause == "OWN_DATA")
+            .filter(|it| LOSING_CAUSES.contains(&&*it.cause))
             .map(|it| it.name.clone());
         Some(BTreeSet::from_iter(names))
     };
@@ -56,6 +56,18 @@ pub(crate) fn with_better_names<'a>(own: &NodeStatus, nodes: &'a [NodeStatus]) -
     };
     nodes.iter().find(is_better).map(|it| &*it.name)
 }
+
+/// The lasting causes for which one resolver loses a name. The others pass, come from the records of the cluster, or only
+/// add answers: a loopback line for the own name of each machine would leave no machine better than another.
+const LOSING_CAUSES: [&str; 7] = [
+    "OWN_DATA",
+    "OWN_RULE",
+    "REBIND_PROTECTION",
+    "VALIDATION",
+    "BLOCK_LIST",
+    "NO_PORT",
+    "NO_ZONE",
+];
 
 #[cfg(test)]
 mod tests {
@@ -102,7 +114,12 @@ mod tests {
             });
             let wrong = |name: char| ComparedName {
                 name: name.into(),
-                cause: "OWN_DATA".into(),
+                cause: match name {
+                    'r' => "REBIND_PROTECTION",
+                    'l' => "LOOPBACK_LINE",
+                    _ => "OWN_DATA",
+                }
+                .into(),
                 ..Default::default()
             };
             node.resolver.get_or_insert_default().differences = names.chars().map(wrong).collect();
@@ -111,6 +128,8 @@ mod tests {
         for (own, other, loses) in [
             ("a", "", true),
             ("ab", "a", true),
+            ("r", "l", true),
+            ("l", "", false),
             ("a", "a", false),
             ("ab", "c", false),
         ] {

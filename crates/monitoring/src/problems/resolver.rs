@@ -1,6 +1,6 @@
 //! The problems on the way from the nodes to their resolvers.
 
-use super::{AlarmKind, Cause, Problem, Remedy, Reporter};
+use super::{AlarmKind, Cause, Problem, Remedy, Reporter, files};
 use crate::resolver::{ONLY_TCP, Path, closed_port, not_localised};
 use cluster::members::is_suspended;
 use dns::check::{EMPTY_CACHE, FROM_CACHE};
@@ -45,7 +45,16 @@ pub(super) fn problems(nodes: &[NodeStatus]) -> Vec<Problem<'_>> {
                     Some(Cause::NamesDiffer.remarks(fact, Remedy::by_hand(remedy)))
                 }),
         );
-        for one in &check.differences {
+        // For a name that an old servers file lacks, the comparison can only guess the cause.
+        let is_old = status
+            .published
+            .iter()
+            .any(|it| files::servers_failure(&it.warnings).is_some());
+        for one in check
+            .differences
+            .iter()
+            .filter(|it| !is_old || it.cause != "OWN_DATA")
+        {
             // A command is for one machine.
             let key = (&*one.problem, one.problem.contains(CONNECT).then_some(node));
             let (nodes, names) = by_cause.entry(key).or_default();
@@ -154,7 +163,10 @@ fn wrong<'a>(status: &'a NodeStatus, check: &ResolverCheck) -> Problem<'a> {
             note: format!("if the command does not help, run `{CONNECT}"),
         };
         (remedy.to_string(), remedy)
-    } else if check.path == Path::Port.to_string() {
+    } else if finds_no_process(status) {
+        let remedy = restart(status, "restart the resolver").noting(NO_PID_FILE);
+        (remedy.to_string(), remedy)
+    } else if check.path == Path::Port.to_string() && program(status).is_none() {
         let next = format!("run `{CONNECT}; {ADGUARD}");
         (next, Remedy::connect(status).noting(ADGUARD))
     } else {
@@ -182,23 +194,12 @@ fn wrong<'a>(status: &'a NodeStatus, check: &ResolverCheck) -> Problem<'a> {
 fn stopped<'a>(status: &'a NodeStatus, check: &ResolverCheck) -> Option<Problem<'a>> {
     is_refused(check).then_some(())?;
     let node = &*status.name;
-    let program = status.hooks.iter().find_map(|hook| match &*hook.name {
-        "reload-dnsmasq" => Some("dnsmasq"),
-        "reload-pihole" => Some("pihole-FTL"),
-        _ => None,
-    });
+    let program = program(status);
     let mut fact = format!("{} is stopped on {node}", program.unwrap_or("the resolver"));
-    if !status
-        .hooks
-        .iter()
-        .any(|it| it.detail.ends_with(IS_STOPPED))
-    {
+    if !finds_no_process(status) {
         fact += &format!(", or does not listen at {}", check.address);
     }
-    let remedy = program.map_or_else(
-        || Remedy::by_hand("start it"),
-        |it| Remedy::on_system(status, Task::Restart(it), "start it"),
-    );
+    let remedy = restart(status, "start it");
     let alarm = (AlarmKind::ResolverWrong, node, Reporter::Node);
     let problem = Cause::ResolverStopped.degrades(fact, remedy).advised(": ");
     let problem = problem.announces(alarm, answers_again(node));
@@ -207,6 +208,31 @@ fn stopped<'a>(status: &'a NodeStatus, check: &ResolverCheck) -> Option<Problem<
         None => problem.capitalized(),
     })
 }
+
+fn program(status: &NodeStatus) -> Option<&'static str> {
+    status.hooks.iter().find_map(|hook| match &*hook.name {
+        "reload-dnsmasq" => Some("dnsmasq"),
+        "reload-pihole" => Some("pihole-FTL"),
+        _ => None,
+    })
+}
+
+/// Restarts the resolver. A start would do nothing for one that runs without its pid file.
+pub(super) fn restart(status: &NodeStatus, by_hand: &str) -> Remedy {
+    program(status).map_or_else(
+        || Remedy::by_hand(by_hand),
+        |it| Remedy::on_system(status, Task::Restart(it), by_hand),
+    )
+}
+
+fn finds_no_process(status: &NodeStatus) -> bool {
+    status
+        .hooks
+        .iter()
+        .any(|it| it.detail.ends_with(IS_STOPPED))
+}
+
+const NO_PID_FILE: &str = "the hook finds no process to reload, so the pid file may be lost";
 
 /// How the hooks of `dns connect` end their output if they find no resolver.
 pub(super) const IS_STOPPED: &str = " is stopped";

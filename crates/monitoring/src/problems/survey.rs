@@ -73,6 +73,7 @@ impl Survey {
         all.extend(each().filter_map(|node| links::uncalled(&self.nodes, node)));
         all.extend(members::slow_links(self));
         all.extend(each().filter_map(|node| files::late(self, node)));
+        all.extend(each().filter_map(files::unwritten_servers));
         all.extend(each().flat_map(files::failed_hooks));
         all.extend(resolver::problems(&self.nodes));
         all.extend(resolver::unchecked(&self.nodes));

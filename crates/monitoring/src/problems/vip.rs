@@ -254,15 +254,25 @@ fn unanswered<'a>(
     };
     let second = machines.iter().find(|(_, it)| !it.ipv6.is_empty());
     let also = second.map_or_else(String::new, |(_, it)| format!(", also for {}", it.ipv6));
-    let advice = |node| format!("check the firewall and the listening addresses of {node}{also}");
+    // The machine that asks cannot tell where its queries are lost.
+    let advice = |holder, asker| {
+        format!(
+            "check the firewall and the listening addresses of {holder}{also}, and the network between it and {asker}"
+        )
+    };
     let claims = |it: &VirtualAddress| it.rank >= CLAIMED_RANK.into();
-    let asks_in_vain = |it: &VirtualAddress| it.unanswered && it.seconds >= SETTLED_SECONDS;
+    // Two unfit machines have their own problems.
+    let is_holder_unfit = find(&|it| it.is_here && it.state() == State::Unfit).is_some();
+    let asks_in_vain = |it: &VirtualAddress| {
+        let is_explained = is_holder_unfit && it.state() != State::Standby;
+        it.unanswered && it.seconds >= SETTLED_SECONDS && !is_explained
+    };
     let problem = if let Some(node) = find(&asks_in_vain) {
         let holder = find(&|it| it.is_here).unwrap_or("its holder");
         let status = nodes.iter().find(|it| it.name == holder);
         let fact = format!("{address} does not answer {node}");
         Cause::VipUnanswered
-            .degrades(fact, Remedy::ByHand(advice(holder)))
+            .degrades(fact, Remedy::ByHand(advice(holder, node)))
             .advised(": ")
             .following(AlarmKind::ResolverWrong, status.and_then(resolver::silent))
     } else {
@@ -274,8 +284,8 @@ fn unanswered<'a>(
         let other = known.into_iter().find(|it| !it.is_empty());
         let other = other.unwrap_or("the earlier holder");
         let (fact, advice) = (
-            format!("{node} took {address} because {other} did not answer there"),
-            advice(other),
+            format!("{node} took {address} because it got no answer there from {other}"),
+            advice(other, node),
         );
         let remedy =
             restart(nodes.iter().find(|it| it.name == node)?).noting(&format!("first {advice}"));

@@ -25,6 +25,8 @@ pub struct Witness {
     tcp_misses: u8,
     tcp_pause: u8,
     earlier_holder: String,
+    /// The address that another machine holds while the own service is stopped, and the misses there in a row.
+    untested: Option<(IpAddr, Asker, u8)>,
 }
 
 impl Witness {
@@ -52,6 +54,17 @@ impl Witness {
             if let (_, Some(answers)) = self.asked.entry(ip).or_insert_with(new) {
                 report.answers.insert(ip.to_string(), *answers);
             }
+        }
+        // The node asks the holder in place of a stopped service.
+        let is_held = !report.is_here && others.iter().any(|(_, it)| it.is_here);
+        let is_untested =
+            is_held && report.state() == State::Stopped && !report.own_addresses.is_empty();
+        let address = report.address.parse().ok().filter(|_| is_untested);
+        let known = self.untested.take();
+        self.untested =
+            address.map(|ip| known.unwrap_or_else(|| (ip, Asker::of_holder(pihole), 0)));
+        if let Some((.., misses)) = self.untested {
+            report.unanswered = misses >= UDP_MISSES;
         }
         let stands_by = report.state() == State::Standby;
         let is_served = stands_by && report.takes_part && !report.unanswered;
@@ -84,7 +97,13 @@ impl Witness {
                 }
             }
         };
-        tokio::join!(join_all(resolvers), connection);
+        let holder = async {
+            if let Some((ip, asker, misses)) = &mut self.untested {
+                let answer = asker.ask((*ip, 53).into(), None).await;
+                *misses = misses.saturating_add(1) * u8::from(answer.is_err());
+            }
+        };
+        tokio::join!(join_all(resolvers), connection, holder);
     }
 }
 
@@ -122,6 +141,8 @@ fn judge(report: &mut VirtualAddress, others: &[Other<'_>]) {
     }
 }
 
+/// The unanswered queries in a row that count.
+const UDP_MISSES: u8 = 3;
 /// The rounds between two connections that succeed.
 const TCP_ROUNDS: u8 = 5;
 /// The failures in a row that count. A move of the address, or a claim, is over sooner.

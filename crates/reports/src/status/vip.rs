@@ -152,7 +152,13 @@ impl Report for Vips<'_> {
             .fixed("STATE", |it| it.vip.state)
             .fixed("RANK", |it| it.vip.rank_cell())
             .flowing("NOTE", |it| match it.vip.unanswered {
-                true => "gets no answers from the address".to_owned(),
+                true => {
+                    let cause = it.vip.cause.iter().map(|cause| format!("; {cause}"));
+                    format!(
+                        "gets no answers from the address{}",
+                        String::from_iter(cause)
+                    )
+                }
                 false if it.vip.state == "standby" && !it.vip.proven => {
                     or(it.vip.cause.as_ref(), "not proven")
                 }

@@ -8,6 +8,7 @@ fn other_machines_see_what_devices_would_get() {
         a_standby_behind_a_firewall_is_unfit,
         a_standby_that_would_not_listen_is_unfit,
         a_firewall_for_tcp_is_reported,
+        lost_names_move_the_address_and_a_stopped_machine_still_asks_there,
         a_second_owner_is_reported_with_its_mac,
         a_name_that_is_not_localised_is_reported,
         a_route_moves_the_address_and_a_rule_for_the_own_address_is_no_proof,
@@ -47,6 +48,17 @@ fn a_standby_that_would_not_listen_is_unfit() {
         &format!("sed -i '{remedy}' /etc/dnsmasq.conf; {RESTART_RESOLVER}"),
     );
     lan.until_proven();
+}
+
+fn lost_names_move_the_address_and_a_stopped_machine_still_asks_there() {
+    let lan = Lan::with_nodes(2);
+    let rebind = "echo stop-dns-rebind >>/etc/dnsmasq.conf";
+    lan.run(A, &format!("{ADD} --prefer; {rebind}; {RESTART_RESOLVER}"));
+    until(&lan.machines[A], &has_rank(208));
+    lan.answers_from(B);
+    lan.run(A, "systemctl stop router-hosts-vip");
+    lan.block(B, QUERIES);
+    lan.until_status_has(A, "192.168.1.53 does not answer n11");
 }
 
 fn a_firewall_for_tcp_is_reported() {
@@ -117,7 +129,10 @@ fn a_sound_machine_wins_the_claim_and_names_the_earlier_holder() {
     lan.until_dns_without_a("stays");
     lan.block(A, QUERIES);
     assert_claim(&lan);
-    lan.until_status_has(A, "n12 took 192.168.1.53 because n11 did not answer there");
+    lan.until_status_has(
+        A,
+        "n12 took 192.168.1.53 because it got no answer there from n11",
+    );
 }
 
 fn a_resolver_without_a_check_loses_the_address() {

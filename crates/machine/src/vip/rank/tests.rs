@@ -129,6 +129,17 @@ fn a_machine_whose_keepalived_starts_slowly_takes_a_free_address_without_a_claim
 }
 
 #[test]
+fn a_machine_without_a_resolver_reports_a_silent_address_and_claims_nothing() {
+    let mut lan = Lan::of(&[false, false]);
+    lan.faults(1).resolver = true;
+    for is_deaf in [false, true, false] {
+        lan.faults(0).firewall = is_deaf;
+        assert!(lan.run(10).is_empty());
+        assert_eq!(lan.machines[1].0.finding(lan.now).unanswered, is_deaf);
+    }
+}
+
+#[test]
 fn each_fault_outweighs_all_lesser_ones() {
     let none = Faults::default();
     for (faults, rank) in [

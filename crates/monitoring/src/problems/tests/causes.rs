@@ -65,6 +65,32 @@ fn nobody_is_told_to_start_a_resolver_that_answers_again() {
     assert!(survey.problems()[0].remedy.to_string().starts_with("wait"));
 }
 
+#[test]
+fn a_resolver_that_runs_without_its_pid_file_is_restarted() {
+    let survey = survey(|s| {
+        hook_finds_no_dnsmasq(s);
+        let check = node(s, 2).resolver.get_or_insert_default();
+        check.set_state(resolver_check::State::Wrong);
+    });
+    let remedies = Vec::from_iter(survey.problems().iter().map(|it| it.remedy.to_string()));
+    assert_eq!(remedies, ["run `systemctl restart dnsmasq` on n2"; 2]);
+}
+
+#[test]
+fn an_unwritable_servers_file_is_the_cause_of_a_missing_wildcard() {
+    let survey = survey(|s| {
+        let file = node(s, 2).published.get_or_insert_default();
+        file.warnings = vec!["DNS records do not reach dnsmasq: read-only; run `this`".into()];
+        let check = node(s, 2).resolver.get_or_insert_default();
+        check.differences.push(Default::default());
+        check.differences[0].cause = "OWN_DATA".into();
+    });
+    assert_eq!(list(&survey), ["DNS records do not"]);
+    let (verdict, text) = status(&survey);
+    assert_eq!(verdict, "degraded");
+    assert!(text.contains("of n2: read-only: correct that"), "{text}");
+}
+
 #[tokio::test(start_paused = true)]
 async fn an_alarm_follows_its_cause_until_a_failed_hook_would_have_run_again() {
     let poll = |cause: fn(&mut Survey), before: &[_]| {

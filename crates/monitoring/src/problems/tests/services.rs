@@ -93,7 +93,7 @@ pub(super) const ROWS: &[Row] = &[
             node(s, 2).vips[0].unanswered = true;
         },
         verdict: "degraded",
-        explanation: "10.0.0.53 does not answer n2: check the firewall and the listening addresses of n1",
+        explanation: "10.0.0.53 does not answer n2: check the firewall and the listening addresses of n1, and the network between it and n2",
         alarms: &["VIP by Leader"],
     },
     Row {
@@ -103,8 +103,8 @@ pub(super) const ROWS: &[Row] = &[
             node(s, 2).vips[0].rank = 240;
         },
         verdict: "degraded",
-        explanation: "n2 took 10.0.0.53 because n1 did not answer there: check the firewall and the listening addresses of n1, \
-            then restart the service router-hosts-vip on n2",
+        explanation: "n2 took 10.0.0.53 because it got no answer there from n1: check the firewall and the listening addresses of n1, \
+            and the network between it and n2, then restart the service router-hosts-vip on n2",
         alarms: &["VIP by Leader"],
     },
     Row {
@@ -353,7 +353,7 @@ fn a_claim_is_shown_at_once_and_without_a_majority() {
         s.confirmed.clear();
     }));
     assert_eq!(verdict, "no quorum");
-    let claim = "n2 took 10.0.0.53 because n3 did not";
+    let claim = "n2 took 10.0.0.53 because it got no answer there from n3";
     assert!(explanation.contains(claim), "{explanation}");
 }
 

@@ -141,6 +141,17 @@ async fn compare_one(
     let why = match compared.map_err(grpc_status::internal)? {
         Ok((compared, why)) => {
             comparison.names = compared.iter().map(|it| comparer.report(it)).collect();
+            let file = published.borrow();
+            let failure = monitoring::servers_failure(&file.warnings);
+            if let Some(cause) = failure.filter(|_| comparer.router.is_none()) {
+                for name in comparison
+                    .names
+                    .iter_mut()
+                    .filter(|it| it.cause == "OWN_DATA")
+                {
+                    name.problem = format!("{cause}; see `router-hosts status`");
+                }
+            }
             why
         }
         Err(why) => why,
