@@ -69,6 +69,11 @@ pub async fn set(
         }
         Setting::Address { address, forwarded } => {
             let address = address.checked(&config, *forwarded)?;
+            if crate::setup::is_copy(&path).await {
+                let copy =
+                    failed("this machine is a copy of a node that runs on another one".into());
+                return Err(copy.hint("run `router-hosts cluster leave` here, which keeps the original, then `cluster join`"));
+            }
             let keys = address::keys(config.peer_address(), &config.listen, address);
             ("address", Some(address.to_string()), keys)
         }

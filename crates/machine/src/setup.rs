@@ -16,6 +16,7 @@ mod take_over;
 mod vote_folder;
 mod withdraw;
 
+pub(crate) use leave::is_copy;
 pub use leave::{leave, report::Left};
 pub use new_node::{IN_MEMORY, init, join, rejoin, renew_ended, return_to};
 pub use options::{Options, TakeOver};

@@ -44,6 +44,22 @@ fn a_machine_leaves_its_own_cluster_joins_another_and_leaves_that() {
     until_voters(&[&attic, &cellar, &nas]);
     attic.client().add("nas.lan", "10.0.0.7");
     until_in_all_files(&[&attic], "nas.lan");
+    // A copy of a running node deletes only itself.
+    let copy = Machine::new(&home, "copy");
+    nas.kill();
+    test_support::process::copy(&nas.dir, &copy.dir);
+    nas.serve();
+    until_voters(&[&attic, &cellar, &nas]);
+    let config = copy.dir.join("node.toml");
+    let [old, new] = [&nas, &copy].map(|it| it.dir.to_str().unwrap());
+    let text = fs::read_to_string(&config).unwrap().replace(old, new);
+    fs::write(config, text).unwrap();
+    let mut set = binary(["config", "set", "address", &copy.address, "--dir", new]);
+    let refused = output_within(&mut set, LIMIT).stderr;
+    assert!(String::from_utf8_lossy(&refused).contains("is a copy"));
+    assert_eq!(copy.leave(&[]).json()["is_copy"], true);
+    copy.assert_empty();
+    until_voters(&[&attic, &cellar, &nas]);
     // The leader.
     assert_eq!(attic.leave(&[]).json()["is_still_member"], false);
     attic.assert_empty();

@@ -1,7 +1,7 @@
 //! Runs `cluster leave`: removes the node of this machine from its cluster, stops it, and deletes its files.
 //!
 //! Nothing is deleted before the cluster has removed the node. The configuration goes last, so the command can be
-//! repeated.
+//! repeated. A copy of a node, such as a cloned SD card, has the id of the original, and must not remove that.
 
 pub(super) mod report;
 
@@ -23,6 +23,7 @@ use report::Left;
 use reports::failure::{Failure, reasons};
 use reports::members::ClusterNode;
 use reports::status::Status;
+use std::net::UdpSocket;
 use std::os::unix::fs::DirBuilderExt as _;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -70,7 +71,8 @@ pub async fn leave(arguments: &Options, force: bool, user: &impl User) -> Result
     if asks && is_guarded {
         vip::refuse_last(&directory, service).await?;
     }
-    let is_still_member = matches!(place, Place::Unknown);
+    let is_still_member = matches!(place, Place::Unknown | Place::Elsewhere(_));
+    let is_copy = matches!(place, Place::Copy);
     if let Place::Member(mut client, own) = place {
         remove(&mut client, &own, arguments.yes, user).await?;
     }
@@ -113,9 +115,20 @@ pub async fn leave(arguments: &Options, force: bool, user: &impl User) -> Result
     Ok(Left {
         name,
         is_still_member,
+        is_copy,
         hosts,
         config,
     })
+}
+
+/// Whether the cluster shows that the node with the configuration at `path` runs on another machine.
+pub(crate) async fn is_copy(path: &path::Path) -> bool {
+    let (Ok(node), Some(directory)) = (LeavingNode::find(path), path.parent()) else {
+        return false;
+    };
+    let files = ClientFiles::new(directory);
+    let place = tokio::time::timeout(ALONE_TIME, Place::find(&node, &files, false));
+    matches!(node.is_running(), Ok(false)) && matches!(place.await, Ok(Ok(Place::Copy)))
 }
 
 /// Asks a question, and fails unless the user says yes.
@@ -136,6 +149,10 @@ enum Place {
     Member(Box<Client>, ClusterNode),
     /// The cluster had other nodes, which are not asked.
     Unknown,
+    /// The member answers, and does not run on this data.
+    Copy,
+    /// The member is silent, and has this address, which this machine lacks: it may be the original of a copy.
+    Elsewhere(String),
 }
 
 impl Place {
@@ -168,6 +185,13 @@ impl Place {
         let Some(own) = own.into_iter().next() else {
             return Ok(Self::None);
         };
+        if own.reachable && !node.is_running().map_err(refused)? {
+            return Ok(Self::Copy);
+        }
+        let host = own.address.rsplit_once(':').map_or("", |(host, _)| host);
+        if !own.reachable && UdpSocket::bind(format!("{host}:0")).is_err() {
+            return Ok(Self::Elsewhere(own.address));
+        }
         if others.is_empty() {
             return Ok(Self::Alone(Some(own.hosts)));
         }
@@ -193,6 +217,10 @@ impl Place {
                 format!("{name} leaves its cluster, and the other nodes keep the hosts")
             }
             Self::Unknown => format!("{name} leaves without telling the other nodes"),
+            Self::Copy => format!("This machine is a copy: {name} runs on another one, and stays"),
+            Self::Elsewhere(address) => {
+                format!("{name} stays a member: its address {address} is not one of this machine")
+            }
         };
         let data = node.config.data_dir.display();
         format!("{cluster}.\nDelete its data and keys in {data}, and its names in the hosts file?")

@@ -11,6 +11,9 @@ pub struct Left {
     pub(crate) name: String,
     /// Whether other nodes may still count it.
     pub(crate) is_still_member: bool,
+    /// Whether this machine was a copy of a node that runs elsewhere, and stays a member.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) is_copy: bool,
     /// The hosts file from which its names were removed.
     pub(crate) hosts: Option<PathBuf>,
     /// The new path of its configuration.
@@ -21,19 +24,26 @@ impl Report for Left {
     const CSV: Csv = Csv::Keys(&["name", "is_still_member", "hosts", "config"]);
 
     fn done(&self) -> Option<String> {
-        Some(format!("{} is deleted", self.name))
+        let copy = if self.is_copy { "the copy of " } else { "" };
+        Some(format!("{copy}{} is deleted", self.name))
     }
 
     fn table(&self, _: Page) -> String {
         let name = &self.name;
-        let mut text =
-            format!("This machine is no node any more: the data and keys of {name} are deleted.\n");
+        let mut text = match self.is_copy {
+            true => format!(
+                "This machine was a copy: only its data and keys are deleted. {name} runs on another machine, and stays a member.\n"
+            ),
+            false => format!(
+                "This machine is no node any more: the data and keys of {name} are deleted.\n"
+            ),
+        };
         if let Some(hosts) = &self.hosts {
             text += &format!("Its names are removed from {}.\n", hosts.display());
         }
         text += &format!("Its settings are kept in {}.\n", self.config.display());
         if self.is_still_member {
-            text += "\nThe other nodes were not told. If they still count it, run this on one of them:\n";
+            text += "\nThe other nodes were not told. If they still count it, and this machine was no copy, run this on one of them:\n";
             text += &format!("  router-hosts cluster remove {}\n", shell_word(name));
         }
         escape_controls(&text)
