@@ -128,9 +128,12 @@ fn a_directory_keeps_the_newest_states_of_its_cluster_and_all_other_files() {
         fs::create_dir(&unfit).unwrap();
         schedule(&unfit, &[]).refused(2, "INVALID_ARGUMENT");
     }
+    let mut expected = files(&nas);
     let scheduled = schedule(&nas, &["--keep", "1"]);
     assert!(scheduled.stderr.contains("backup key"), "{scheduled:?}");
-    assert_eq!(files(&nas), with_others(&[path_of(&scheduled)].into()));
+    // It writes one file, although the last change has no backup yet, and deletes none.
+    assert!(expected.insert(path_of(&scheduled)));
+    assert_eq!(files(&nas), expected);
     let line = scheduled.json()["crontab_line"]
         .as_str()
         .unwrap()
@@ -182,7 +185,7 @@ fn no_backup_is_deleted_by_a_number_that_the_user_did_not_choose() {
         assert!(!scheduled["crontab_line"].to_string().contains("--keep"));
         assert_eq!(files(&nas).len(), 17);
     }
-    assert_eq!(schedule(&["--keep", "16", "--within", "9d"])["deleted"], 2);
+    assert_eq!(schedule(&["--keep", "16", "--within", "9d"])["deleted"], 0);
 
     // The repair that the status prints.
     let repaired = schedule(&[]);
@@ -193,6 +196,6 @@ fn no_backup_is_deleted_by_a_number_that_the_user_did_not_choose() {
     cli.add("tv.lan", "10.0.0.8");
     let link = home.path().join("link");
     std::os::unix::fs::symlink(&nas, &link).unwrap();
-    assert_eq!(create(&cli, &link, &[]).json()["deleted"], 1);
+    assert_eq!(create(&cli, &link, &[]).json()["deleted"], 3);
     assert_eq!(files(&nas).len(), 16);
 }

@@ -25,6 +25,9 @@ pub(crate) struct BackupFile {
     /// How many older backups the command has deleted; `None` unless it has written to a directory.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) deleted: Option<u64>,
+    /// Whether the command has written the file, and has not found it.
+    #[serde(skip)]
+    pub(crate) is_new: bool,
 }
 
 const FILE: [&str; 9] = [
@@ -52,6 +55,7 @@ impl BackupFile {
             changes: trailer.changes,
             has_authority_key: trailer.has_authority_key(),
             deleted: None,
+            is_new: false,
         }
     }
 

@@ -106,6 +106,7 @@ async fn make(
     drop(bar);
     let plan = folder.run(move || received.map(|()| download.and_then(|it| it.plan)))?;
     let (name, plan) = plan.ok_or_else(|| malformed("it is empty"))?;
+    let is_new = matches!(plan, Plan::Write(_));
     let (path, trailer, bytes) = match plan {
         Plan::Write(unfinished) => {
             let (_bar, output) = (output.waiting("verifying the backup"), output.clone());
@@ -142,6 +143,7 @@ async fn make(
         ),
     }
     let mut file = BackupFile::new(&path, bytes, &trailer);
+    file.is_new = is_new;
     file.deleted = is_directory.then_some(deleted);
     Ok(file)
 }

@@ -1,6 +1,7 @@
 //! Runs `backup schedule`. The daily command runs outside the node, so a share that hangs does not disturb the node.
 
 use super::create::{self, Keep};
+use super::folder::Folder;
 use super::retention;
 use crate::args::own_node::backup::Schedule;
 use crate::commands::{new_request, with_client};
@@ -59,7 +60,7 @@ pub(super) fn run(arguments: &Schedule, global: &Global) -> ExitCode {
             )));
         }
         // Nothing is installed that does not work now.
-        let all = Consistency::Linearizable;
+        let (keep_all, all) = (Keep::Newest(u32::MAX), Consistency::Linearizable);
         let quiet = Output::new(
             None,
             Notes {
@@ -67,7 +68,7 @@ pub(super) fn run(arguments: &Schedule, global: &Global) -> ExitCode {
                 ..global.notes()
             },
         );
-        let first = create::run(directory, Keep::Newest(u32::MAX), all, client, &quiet).await?;
+        let first = create::run(directory, keep_all, all, client, &quiet).await?;
         let old = retention::schedule_of(directory, client).await?;
         let known = old.as_ref().and_then(|it| it.keep);
         let keep = arguments
@@ -81,9 +82,14 @@ pub(super) fn run(arguments: &Schedule, global: &Global) -> ExitCode {
             .map(|service| service.schedule_backup(&daily))
             .transpose()?;
         store(daily.directory.clone(), within, keep, client, output).await?;
-        // This one has the schedule, too.
-        let as_chosen = keep.map_or(Keep::AsScheduled, Keep::Newest);
-        let file = create::run(directory, as_chosen, all, client, output).await?;
+        // This one has the schedule, too, and replaces the trial. Only the daily command deletes earlier backups.
+        let file = create::run(directory, keep_all, all, client, output).await?;
+        if first.is_new && first.path != file.path {
+            let remove = move || Ok(std::fs::remove_file(first.path));
+            if let Err(cause) = Folder::new(directory, client).run(remove)? {
+                output.note(&format!("warning: the trial backup stays: {cause}"));
+            }
+        }
         if node_config::config::path_is_in_memory(directory) {
             output.note(&escape_controls(&format!(
                 "warning: {} is in memory, so a reboot deletes all backups: run the command again with a directory on \
@@ -118,7 +124,7 @@ fn has_few(directory: &Path, newest: &BackupFile) -> bool {
     let name = Path::new(&newest.path).file_name();
     let name = name.and_then(|it| FileName::parse(it.to_str()?));
     let all = name.and_then(|it| retention::list(directory, it).ok());
-    // Storing the schedule adds one more.
+    // Storing the schedule can add one more.
     all.is_some_and(|all| all.len() < KEEP as usize)
 }
 

@@ -27,7 +27,7 @@ impl Report for BackupScheduled {
             ),
         };
         let keep = match self.keep {
-            Some(keep) => format!("the newest {keep} backups stay"),
+            Some(keep) => format!("each daily run deletes all but the newest {keep} backups"),
             None => "all backups stay".to_owned(),
         };
         let file = self.file.table(page);
