@@ -113,6 +113,9 @@ pub struct NodeStatus {
     /// Whether the leader cannot give it changes.
     #[serde(skip)]
     pub is_cut_off: bool,
+    /// Whether its hosts file lacks changes for longer than a write takes.
+    #[serde(skip)]
+    pub is_outdated: bool,
     /// Whether the timer of its daily backup is disabled, or the directory is missing.
     #[serde(skip)]
     pub may_miss_backups: bool,
@@ -358,6 +361,13 @@ impl From<pb::StatusResponse> for Status {
             nodes: nodes.into_iter().map(node).map(complete).collect(),
             overview,
         };
+        for node in &mut status.nodes {
+            // Nodes of all versions report these words.
+            let stale = format!("the hosts file of {} lacks changes", node.name);
+            node.is_outdated = node.published.iter().any(|it| it.error.is_some())
+                || (node.is_cut_off && node.behind > Some(0))
+                || status.problems.iter().any(|it| it.text.starts_with(&stale));
+        }
         status.dns = Dns::of(&status);
         status
     }
@@ -369,6 +379,7 @@ pub(crate) fn node(message: pb::NodeStatus) -> NodeStatus {
         web_problem: some(message.web_problem),
         behind: None,
         is_cut_off: false,
+        is_outdated: false,
         may_miss_backups: message.services.is_some_and(|it| {
             let mut units = it.disabled.iter();
             !it.missing_directory.is_empty() || units.any(|unit| unit.contains("backup"))

@@ -3,6 +3,7 @@
 //! `works` and `fails` each need a report that says so: the resolver of a silent node may still answer.
 
 use super::{NodeStatus, ResolverState, RouterState, Status, Vip};
+use crate::comparison::ComparedName;
 use crate::doctor::machines::{DnsGroup, Machine};
 use serde::Serialize;
 use std::net::SocketAddr;
@@ -192,8 +193,13 @@ fn checked(node: &NodeStatus) -> (DnsState, String) {
         };
         return (DnsState::Unknown, reason);
     };
+    let outdated = || format!("{name} has old answers for the names that were changed last");
     match check.state {
-        _ if node.serves_names() => (DnsState::Works, String::new()),
+        _ if node.serves_names() => differing(name, &check.differences)
+            .or_else(|| node.is_outdated.then(outdated))
+            .map_or((DnsState::Works, String::new()), |it| {
+                (DnsState::Impaired, it)
+            }),
         ResolverState::Wrong if check.path.as_deref() == Some("resolver") => {
             (DnsState::Fails, no_answer(name))
         }
@@ -203,6 +209,13 @@ fn checked(node: &NodeStatus) -> (DnsState, String) {
             format!("the check of {name} has not passed yet"),
         ),
     }
+}
+
+/// The first names that `machine` answers otherwise than the cluster; `None` if none is known.
+fn differing(machine: &str, all: &[ComparedName]) -> Option<String> {
+    let mut names = Vec::from_iter(all.iter().take(3).map(|it| it.name.clone()));
+    names.extend((all.len() > names.len()).then(|| "other names".to_owned()));
+    (!all.is_empty()).then(|| format!("{machine} gives wrong answers for {}", and(&names)))
 }
 
 fn no_answer(name: &str) -> String {
@@ -244,13 +257,18 @@ fn router(router: &RouterState) -> DnsAddress {
         "silent" => (DnsState::Fails, "does not answer"),
         _ => (DnsState::Unknown, "is not checked"),
     };
+    let machine = format!("the router {}", router.name);
+    let (state, reason) = match differing(&machine, &router.differences) {
+        Some(reason) if state == DnsState::Works => (DnsState::Impaired, reason),
+        _ => (state, format!("{machine} {words}")),
+    };
     DnsAddress {
         address: router.address.clone(),
         kind: "router",
         state,
         machine: Some(router.name.clone()),
         site: router.site.clone(),
-        reason: format!("the router {} {words}", router.name),
+        reason,
         ..DnsAddress::default()
     }
 }

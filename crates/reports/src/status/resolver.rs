@@ -88,7 +88,7 @@ impl NodeStatus {
         )
     }
 
-    /// The cell of the column DNS: `right`, `differs`, `checking`, `wrong for 14 s`, or `-` without a check.
+    /// The cell of the column DNS: `right`, `differs`, `outdated`, `checking`, `wrong for 14 s`, or `-` without a check.
     pub fn dns(&self) -> String {
         let Some(check) = &self.resolver else {
             return "-".to_owned();
@@ -97,6 +97,7 @@ impl NodeStatus {
         let has_foreign = causes.any(|it| matches!(it, Some("OWN_DATA" | "LOOPBACK_LINE")));
         match check.wrong_seconds {
             None if has_foreign => "differs".to_owned(),
+            None if self.is_outdated => "outdated".to_owned(),
             Some(seconds) => format!("{} for {seconds} s", check.state.as_str()),
             None => check.state.as_str().to_owned(),
         }

@@ -52,7 +52,15 @@ fn a_virtual_address_works_or_fails_only_by_a_report() {
     let mut asking = b(State::Standby);
     asking.vips[0].unanswered = true;
     let offline = holder(|it| it.vips[0].upstream_answers = Some(false));
+    let full = holder(|it| it.published.get_or_insert_default().error = "no space".into());
+    let mut differs = full.clone();
+    let names = &mut differs.resolver.get_or_insert_default().differences;
+    names.push(pb::ComparedName::default());
+    names[0].name = "tv.lan".into();
+    let old = "a has old answers for the names that were changed last";
     for (nodes, reason) in [
+        (vec![full], old),
+        (vec![differs], "a gives wrong answers for tv.lan"),
         (
             vec![holder(|it| fail(it, "hosts file"))],
             "a gives wrong answers",
