@@ -55,14 +55,18 @@ pub(super) fn problems(nodes: &[NodeStatus]) -> Vec<Problem<'_>> {
             .iter()
             .filter(|it| !is_old || it.cause != "OWN_DATA")
         {
-            // A command is for one machine.
-            let key = (&*one.problem, one.problem.contains(CONNECT).then_some(node));
+            let is_unwritten = status.published.iter().any(|it| !it.error.is_empty());
+            let key = match is_unwritten && one.cause == "OWN_DATA" {
+                true => (UNWRITTEN, Some(node)),
+                // A command is for one machine.
+                false => (&*one.problem, one.problem.contains(CONNECT).then_some(node)),
+            };
             let (nodes, names) = by_cause.entry(key).or_default();
             nodes.insert(node, status);
             names.insert(&*one.name);
         }
     }
-    for ((cause, _), (nodes, names)) in by_cause {
+    for ((cause, only), (nodes, names)) in by_cause {
         let listed = Vec::from_iter(nodes.keys().copied()).join(", ");
         let sentence = format!(
             "the answer for {} differs on {listed}: {cause}",
@@ -78,10 +82,13 @@ pub(super) fn problems(nodes: &[NodeStatus]) -> Vec<Problem<'_>> {
                 None => Remedy::connect(node),
             };
         }
-        all.push(problem);
+        all.push(problem.following(AlarmKind::FileLate, only.filter(|_| cause == UNWRITTEN)));
     }
     all
 }
+
+/// The cause of old addresses on a node that cannot write its hosts file.
+const UNWRITTEN: &str = "its hosts file lacks changes; let the node write that file again";
 
 /// Only a remark, because a network may have no upstream server on purpose. A virtual address has a problem of its own.
 fn no_upstream<'a>(status: &NodeStatus, check: &ResolverCheck) -> Option<Problem<'a>> {

@@ -81,7 +81,7 @@ pub struct Queries {
     /// The paths that have failed in the last attempt of the check.
     pub(super) failing: parking_lot::Mutex<BTreeSet<Path>>,
     /// The names to which a file of the resolver gives another address, with that file.
-    pub(super) suspects: parking_lot::Mutex<BTreeMap<RecordName, PathBuf>>,
+    pub(super) suspects: parking_lot::Mutex<BTreeMap<RecordName, Option<PathBuf>>>,
     /// When the last attempt of the check began, and its first wrong answer.
     pub(super) attempt: watch::Sender<Option<(Instant, Option<String>)>>,
     /// Makes the check begin an attempt.
@@ -302,10 +302,13 @@ impl Comparer {
         if compared.cause == Some(Cause::OwnData)
             && let Some(file) = self.queries.suspects.lock().get(&compared.name)
         {
-            name.problem = format!(
-                "{} gives the name another address; remove that entry, and restart the resolver",
-                file.display()
-            );
+            name.problem = match file {
+                Some(file) => format!(
+                    "{} gives the name another address; remove that entry, and restart the resolver",
+                    file.display()
+                ),
+                None => "a file of the node lacks changes; see `router-hosts status`".to_owned(),
+            };
         }
         let sees_no_settings = self.router.is_none() && self.settings.borrow().is_none();
         if sees_no_settings && compared.cause == Some(Cause::Forwarded) {

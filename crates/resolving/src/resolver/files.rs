@@ -24,7 +24,8 @@ impl ResolverCheck {
             let (written, own) = (self.written.borrow().clone(), machine.files.clone());
             let look = move || {
                 let is_changed = entries.update(found, own.values().cloned());
-                let suspects = written.map(|it| suspects(&entries.all, &it.names));
+                let second = own.get(&dns::check::Path::SecondFile);
+                let suspects = written.map(|it| suspects(&entries.all, &it.names, second));
                 let modes = own.into_iter().filter_map(|(path, file)| {
                     let mode = fs::metadata(&file).ok()?.mode();
                     (mode & 0o004 == 0).then(|| ((path, file.display().to_string()), mode))
@@ -52,13 +53,19 @@ impl ResolverCheck {
     }
 }
 
-/// The first names of the cluster to which an entry gives another address, each with the file of that entry.
-fn suspects(entries: &[Entry], names: &Names) -> BTreeMap<RecordName, PathBuf> {
+/// The first names of the cluster to which an entry gives another address, each with the file of that entry, unless that
+/// is the node's `second` file.
+fn suspects(
+    entries: &[Entry],
+    names: &Names,
+    second: Option<&PathBuf>,
+) -> BTreeMap<RecordName, Option<PathBuf>> {
     let suspects = entries.iter().filter_map(|(name, ip, file)| {
         let name = RecordName::from(name.clone());
         let data = names.data(&name);
         let mut own = data.iter().filter_map(hosts::Data::address);
-        (!data.is_empty() && own.all(|it| it.ip() != *ip)).then(|| (name, file.to_path_buf()))
+        let foreign = || Some(file.to_path_buf()).filter(|it| Some(it) != second);
+        (!data.is_empty() && own.all(|it| it.ip() != *ip)).then(|| (name, foreign()))
     });
     suspects.take(NAMES_MAX).collect()
 }

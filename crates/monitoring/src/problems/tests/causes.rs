@@ -34,6 +34,16 @@ fn stopped_standby(survey: &mut Survey) {
 }
 
 #[test]
+fn an_unwritten_file_explains_old_addresses() {
+    let mut survey = survey(|s| node(s, 2).published.get_or_insert_default().error = "full".into());
+    let check = node(&mut survey, 2).resolver.get_or_insert_default();
+    check.differences = vec![Default::default()];
+    (check.differences[0].name, check.differences[0].cause) = ("a.lan".into(), "OWN_DATA".into());
+    let expected = ["n2 cannot write its", "0 > the answer for a.lan"];
+    assert_eq!(list(&survey), expected);
+}
+
+#[test]
 fn a_stopped_resolver_explains_its_hook_and_its_address_and_no_other_hook() {
     let mut survey = survey(stopped_standby);
     let other = failed_hook("upload", hook::Event::Success);
