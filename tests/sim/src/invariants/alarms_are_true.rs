@@ -39,6 +39,8 @@ struct GossipEntry {
 }
 
 pub(crate) struct AlarmsAreTrue {
+    /// Whether the destination has `--summary`: the alarm of an address then stands for the names that it has moved.
+    pub(crate) only_causes: bool,
     receiver: Receiver,
     subjects: Vec<Subject>,
     world: World,
@@ -114,6 +116,7 @@ impl AlarmsAreTrue {
             subject(Cause::Name(*service), kind, "", name)
         });
         Self {
+            only_causes: false,
             receiver,
             subjects: nodes.chain(addresses).chain(names).collect(),
             world: World::default(),
@@ -251,7 +254,13 @@ impl AlarmsAreTrue {
                 let mut all = self.open.values();
                 let is_summed_up =
                     cause.is_service() && all.any(|it| it.is_summary && it.kind == subject.kind);
-                (!is_summed_up).then(|| ("a lasting problem", self.world.witnesses(cause)))?
+                let is_cause = |it: &Subject| matches!((cause, it.cause), (Cause::Name(own), Cause::Address(other)) if own == other);
+                let follows = self.only_causes
+                    && subject.kind == "NAME_MOVED"
+                    && (self.subjects.iter().find(|it| is_cause(it)))
+                        .is_some_and(|it| self.open.contains_key(&it.id));
+                let is_told = is_summed_up || follows;
+                (!is_told).then(|| ("a lasting problem", self.world.witnesses(cause)))?
             }
             (false, Some(open)) => ("an end", self.enders(cause, open)),
             _ => return None,

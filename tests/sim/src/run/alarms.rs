@@ -118,6 +118,7 @@ impl Scenario<'_> {
             self.set_route(leader, route);
         }
         let summary = self.rng.percent(50);
+        self.checks.only_causes = summary;
         let requests = [Destination::Alarms, Destination::Heartbeats].map(|it| NewDestination {
             url: format!("http://{}/", it.address()),
             after_seconds: Some(AFTER_SECONDS),
