@@ -303,7 +303,10 @@ fn procd_parameter(key: &str) -> String {
 
 #[test]
 fn a_reload_sends_the_signal_that_reads_certificates_again() {
-    assert_eq!(settings("ExecReload"), ["/bin/kill -HUP $MAINPID"]);
+    assert_eq!(
+        settings("ExecReload"),
+        ["/bin/sh -c 'kill -HUP ${MAINPID}'"]
+    );
     let machine = "pgrep() { echo 4711; }; kill() { echo \"$@\"; }";
     let script = format!("{machine}; . ./openwrt/router-hosts.init; reload_service");
     assert_eq!(shell(&script), "-HUP 4711\n");
