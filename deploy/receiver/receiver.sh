@@ -122,23 +122,39 @@ files() {
 texts() { files "$@" | while read -r file; do awk 1 "$file"; done; }
 
 # paths KEYS: the paths that these options in $settings name.
-paths() { echo "$settings" | sed -nE "s@^($1)=\"?(/[A-Za-z0-9_./,*~-]*).*@\2@p" | sort -u; }
+paths() { echo "$settings" | sed -nE "s@^($1)=(/[A-Za-z0-9_./,*~-]*).*@\2@p" | sort -u; }
 
-# options PATH...: the options that concern DHCP, without the spaces that dnsmasq allows around their names.
+# The arguments of dnsmasq as lines of a file: those of its process, or else those for the next start of Debian's service.
+# shellcheck disable=SC1091,SC2086 # a file of the router, with a list of words
+arguments() {
+    { tr '\0' '\n' <"/proc/$(cat "$pid_file")/cmdline" | awk 'NR == 1 && /dnsmasq$/ { runs = 1 } runs; END { exit !runs }' ||
+        (set +u -f && . /etc/default/dnsmasq >&2 && printf '%s\n' $DNSMASQ_OPTS); } </dev/null 2>/dev/null | awk 'BEGIN {
+            split("conf-file conf-dir dhcp-range dhcp-host dhcp-ignore dhcp-leasefile read-ethers domain interface " \
+                "except-interface no-dhcp-interface", names)
+        }
+        /^-[C7FGJlZsiI2]/ { $0 = "--" names[index("C7FGJlZsiI2", substr($0, 2, 1))] (length($0) > 2 ? "=" : "") substr($0, 3) }
+        !/^-/ { $0 = key "=" $0 }
+        { key = /^--[^=]*$/ ? $0 : "" }
+        /^--(.*=|read-ethers)/ { print substr($0, 3) }'
+}
+
+# Passes the options that concern DHCP, without quotes and the spaces that dnsmasq allows around their names.
 options() {
-    texts "$@" |
+    tr -d '"' |
         sed -nE 's/^[[:space:]]*((conf-(file|dir)|dhcp-(range|host|leasefile|ignore)|read-ethers|domain|(except-|no-dhcp-|no-dhcpv4-)?interface)[a-z-]*)[[:space:]]*(=?)[[:space:]]*/\1\6/p'
 }
 
-# Sets $settings to the options of dnsmasq, and $sources to their paths. An included file can include others.
-# shellcheck disable=SC2086 # lists of paths
+# Sets $settings to the options of dnsmasq, $sources to their paths, and $pid_file. An included file can include others.
+# shellcheck disable=SC2086,SC3013 # lists of paths; ash and dash have -nt
 read_settings() {
+    pid_file=/var/run/dnsmasq.pid
+    for file in /var/run/dnsmasq/*.pid; do [ ! -e "$file" ] || [ "$pid_file" -nt "$file" ] || pid_file=$file; done
     # OpenWrt restarts dnsmasq itself if it generates other settings, so they are no source.
-    settings=$(options /var/etc/dnsmasq.conf.*) sources=''
+    settings=$({ texts /var/etc/dnsmasq.conf.*; [ -e /etc/openwrt_release ] || arguments; } | options) sources=''
     found='/etc/dnsmasq.conf /etc/dnsmasq.d,.dpkg-dist,.dpkg-old,.dpkg-new'
     set -f
     while [ -n "$found" ]; do
-        settings=$(options $found; echo "$settings") sources="$sources $found" found=''
+        settings=$(texts $found | options; echo "$settings") sources="$sources $found" found=''
         for path in $(paths 'conf-file|conf-dir'); do
             case "$sources " in *" $path "*) ;; *) found="$found $path" ;; esac
         done
@@ -163,10 +179,8 @@ is_unread() {
 }
 
 # The ranges and the reservations of the user, if dnsmasq serves DHCP.
-# shellcheck disable=SC2046,SC2086,SC3013 # lists of paths; ash and dash have -nt
+# shellcheck disable=SC2046,SC2086 # lists of paths
 dhcp() (
-    pid_file=/var/run/dnsmasq.pid
-    for file in /var/run/dnsmasq/*.pid; do [ ! -e "$file" ] || [ "$pid_file" -nt "$file" ] || pid_file=$file; done
     read_settings
     case $settings in *dhcp-range=*) ;; *) return ;; esac
     case $settings in *"dhcp-hostsfile=${reserved%/*}"*) [ ! -d ${reserved%/*} ] || echo reserves ;; esac
@@ -200,7 +214,8 @@ boot) [ -e "$hosts" ] || [ ! -e $home/hosts ] || { cp $home/hosts "$new" && mv "
 shutdown) rm -f $run/next-save && save; exit ;;
 esac
 trap '' PIPE
-echo ok
+# The login shell may have printed a line without its end.
+printf '\nok\n'
 while read -r request size sum lineage revision && is_installed; do
     case $request in
     state) state ;;

@@ -54,11 +54,12 @@ restart_dnsmasq() {
 
 fail_without_dns() { fail "its dnsmasq has not started again, so its DNS and DHCP are down: see its log there, and start it"; }
 
-# setting KEY FILE...: its first value in the files, or else in $options.
+# setting KEY FILE...: its first value in the files, or else in $options; without quotes and comment.
 setting() {
     key=$1
     shift
-    { cat "$@" 2>/dev/null; printf '\n%s\n' "$options"; } | sed -n "s,^$key=\([A-Za-z0-9_./-]*\).*,\1,p" | head -n 1
+    { cat "$@" 2>/dev/null; printf '\n%s\n' "$options"; } | sed -n "s/^[[:space:]]*${key}[[:space:]]*=[[:space:]]*//p" |
+        head -n 1 | sed -E 's/[[:space:]]+(#.*)?$//; s/"//g'
 }
 
 find_dnsmasq() {
@@ -80,14 +81,27 @@ find_dnsmasq() {
     case $options in *dhcp-range=*) has_dhcp=1 ;; esac
     # OpenWrt has one such option.
     [ "$kind" != openwrt ] || case $(uci -q get "$option") in '' | "$reserved") ;; *) has_dhcp='' ;; esac
-    domain=$(setting domain "$@") leases=$(setting dhcp-leasefile "$@")
+    # The settings have each value in single quotes.
+    domain=$(setting domain "$@" | sed 's/[^A-Za-z0-9_.-].*//') leases=$(setting dhcp-leasefile "$@" | sed "s/'/'\\\\''/g")
     [ -n "$leases" ] || leases=$(ls /var/lib/dnsmasq/dnsmasq.leases 2>/dev/null) || leases=/var/lib/misc/dnsmasq.leases
+}
+
+# sshd_option NAME: its values for this login.
+sshd_option() {
+    client=${SSH_CLIENT:-192.0.2.1}
+    sshd -T -C "user=root,host=${client%% *},addr=${client%% *}" 2>/dev/null | sed -n "s/^$1 //p"
+}
+
+# The public host keys of sshd. It needs no .pub file, and names only a public key if an agent has the private one.
+sshd_host_keys() {
+    { sshd_option hostkey | grep . || echo /etc/ssh/ssh_host_ed25519_key; } |
+        while read -r file; do ssh-keygen -y -P '' -f "$file" || cat "${file%.pub}.pub"; done
 }
 
 # Sets $keys to a file in which sshd looks for the keys of root: the usual one if possible, or else the first.
 find_sshd_keys() {
-    client=${SSH_CLIENT:-192.0.2.1} root=~root
-    listed=$(sshd -T -C "user=root,host=${client%% *},addr=${client%% *}" 2>/dev/null | sed -n 's/^authorizedkeysfile //p' |
+    root=~root
+    listed=$(sshd_option authorizedkeysfile |
         tr ' ' '\n' | sed "s,%h,$root,g; s,%u,root,g; s,%U,0,g; /^none\$/!s,^[^/],$root/&,")
     [ -n "$listed" ] && ! echo "$listed" | grep -qxF "$keys" || return 0
     keys=$(echo "$listed" | head -n 1)
@@ -110,8 +124,8 @@ find_ssh_server() {
     host_key=$(if [ "$server" = dropbear ]; then
         dropbearkey -y -f /etc/dropbear/dropbear_ed25519_host_key
     else
-        cat /etc/ssh/ssh_host_ed25519_key.pub
-    fi 2>/dev/null | awk '$1 == "ssh-ed25519" { print $1, $2 }')
+        sshd_host_keys
+    fi 2>/dev/null | awk '$1 == "ssh-ed25519" { print $1, $2; exit }')
     [ -n "$host_key" ] || fail "its SSH server has no Ed25519 host key: upgrade it, or let it forward with --kind other"
 }
 

@@ -83,7 +83,7 @@ ok' >/tmp/dhcp.leases",
     let login = "cd /var/lib/router-hosts/ssh/*; test $(stat -c %a key) = 600; HOME=. ssh -i key root@192.168.1.2";
     assert_eq!(
         node.run(&format!("{login} 'touch /run-me' </dev/null")),
-        "ok\n"
+        "\nok\n"
     );
     router.run("test ! -e /run-me");
 
@@ -245,6 +245,14 @@ fn a_failed_installation_leaves_the_router_as_it_was() {
         router.reset();
     }
 
+    node.run("printf '#!/bin/sh\nexec sleep 600\n' >/run/tools/ssh; chmod 755 /run/tools/ssh");
+    let hasty = format!("{} --timeout 2s", router.add_command());
+    node.fails(&hasty, &["have not ended in 2s"]);
+    // The output of a login shell.
+    node.run(r#"printf '#!/bin/sh\nprintf "error: no mail\\ntitle"; exec /usr/bin/ssh "$@"\n' >/run/tools/ssh"#);
+    router.add(&node);
+    node.run("router-hosts router remove 192.168.1.2");
+
     // The node stops answering once the row is stored, so the command is killed between installation and confirmation.
     let before = router.files();
     node.run(&format!(
@@ -276,7 +284,7 @@ fn the_receiver_takes_only_whole_files_of_newer_revisions() {
         router.run(&format!(
             "cd /tmp; rm -f in; mkfifo in; printf '# router-hosts copy {order}\\n$(touch /run-me)\\n' >file
             {HOME}/receiver <in | {{
-                exec 3>in; read -r reply
+                exec 3>in; read -r _; read -r reply
                 echo hosts $(wc -c <file) $(sha256sum <file | cut -c-64) {order} >&3; read -r reply
                 [ \"$reply\" != send ] || {{ {sent} file >&3; exec 3>&-; read -r reply; }}
                 printf '%s, ' \"$reply\"
@@ -295,7 +303,10 @@ fn the_receiver_takes_only_whole_files_of_newer_revisions() {
         "printf '%s\\n' {requests} | {HOME}/receiver; test ! -e /run-me"
     ));
     assert!(
-        replies.starts_with(&format!("ok\n{}full memory ", "failed request\n".repeat(5))),
+        replies.starts_with(&format!(
+            "\nok\n{}full memory ",
+            "failed request\n".repeat(5)
+        )),
         "{replies}"
     );
     assert_eq!(
@@ -316,7 +327,7 @@ fn flash_gets_settled_hosts_until_its_reserve_of_writes_is_used() {
         router.run(&format!(
             "cd /tmp; rm -f in; mkfifo in
             {HOME}/receiver <in | {{
-                exec 3>in; read -r reply
+                exec 3>in; read -r _; read -r reply
                 for n in $(seq {count}); do
                     {change}
                     for _ in 1 2; do echo >&3; read -r reply; done
@@ -439,6 +450,25 @@ own dhcp-host=02:00:00:00:00:02,192.168.1.62
 }
 
 #[test]
+fn arguments_and_quoted_values_are_settings_of_a_router() {
+    let switch = Switch::boot();
+    let (node, linux) = (first_node(&switch), linux(&switch, ""));
+    let install = printed_lines(&node, "router-hosts router add 192.168.1.2 --kind dnsmasq");
+    linux.run(&format!(
+        r#"printf '%s\n' 'domain = "home"' "dhcp-leasefile=\"/run/pi's leases\" # mine" >/etc/dnsmasq.conf
+        {install}
+        systemctl stop dnsmasq; echo 0 02:00:00:00:00:01 10.0.0.7 tv >"/run/pi's leases"
+        echo 'DNSMASQ_OPTS="-q -F10.0.0.5,10.0.0.9 --dhcp-host=tv,10.0.0.2"' >/etc/default/dnsmasq"#
+    ));
+    let state = format!("echo state | {HOME}/receiver | grep -E '^(domain|lease|own dhcp-[rh])'");
+    let expected = "domain home\nlease 0 02:00:00:00:00:01 10.0.0.7 tv
+own dhcp-range=10.0.0.5,10.0.0.9\nown dhcp-host=tv,10.0.0.2\n";
+    assert_eq!(linux.run(&state), expected);
+    linux.run(": >/etc/dnsmasq.conf; dnsmasq -x /run/dnsmasq/dnsmasq.pid --dhcp-range 10.0.0.5,10.0.0.9 -G tv,10.0.0.3");
+    assert_eq!(linux.run(&state), expected.replace("0.0.2", "0.0.3"));
+}
+
+#[test]
 fn only_changed_settings_need_a_restart_of_dnsmasq() {
     let switch = Switch::boot();
     let (node, linux) = (first_node(&switch), linux(&switch, ""));
@@ -484,6 +514,12 @@ fn the_key_goes_into_a_file_that_sshd_reads() {
         linux.run(&format!("echo {listed} >/run/listed\n{install}"));
         assert_eq!(linux.run(files), file);
     }
+    let key = linux.run(
+        "echo 'echo hostkey /run/ecdsa; echo hostkey /run/ed25519' >>/run/tools/sshd; cd /run
+        for type in ecdsa ed25519; do ssh-keygen -q -N '' -t $type -f $type; done
+        cut -d' ' -f1,2 ed25519.pub; rm ed25519.pub",
+    );
+    assert_eq!(linux.run(&install), format!("host key: {key}"));
     linux.fails(
         &format!("exec >&2; echo none >/run/listed\n{install}"),
         &["AuthorizedKeysFile none"],

@@ -59,8 +59,8 @@ pub(crate) async fn install(
     let mut client = started
         .map_err(|cause| failed(format!("cannot start {}: {cause}", program.path.display())))?;
 
-    let (commands, mut said) = (commands(kind, public_key), Vec::new());
-    let mut warnings = Vec::new();
+    let commands = format!("echo {START}\n{}", commands(kind, public_key));
+    let (mut said, mut warnings) = (Vec::new(), Vec::new());
     let (input, output) = (&mut client.stdin, &mut client.stdout);
     let talk = async {
         input.as_mut()?.write_all(commands.as_bytes()).await.ok()?;
@@ -139,6 +139,12 @@ async fn result(
     warnings: &mut Vec<String>,
 ) -> Option<Result<String, String>> {
     let mut lines = BufReader::new(output.take(OUTPUT_BYTES_MAX)).split(b'\n');
+    while !lines
+        .next_segment()
+        .await
+        .ok()??
+        .ends_with(START.as_bytes())
+    {}
     loop {
         let line = lines.next_segment().await.ok()??;
         let line = String::from_utf8_lossy(&line);
@@ -213,6 +219,9 @@ fn login_failure(said: &str, address: IpAddr, port: u16, user: &str) -> Failure 
     };
     Failure::of(reasons::SSH_FAILED, format!("{why}: {last}")).hint(hint)
 }
+
+/// Ends the output of the login shell, which can be any text, also without the end of its line.
+const START: &str = "START_OF_INSTALLATION";
 
 const KEEP: &str = "keep\n";
 

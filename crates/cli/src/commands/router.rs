@@ -14,6 +14,8 @@ use reports::failure::{Failure, reasons};
 use reports::router::setup::step;
 use reports::router::{Routers, add_command, steps_text};
 use std::collections::BTreeSet;
+use std::time::Duration;
+use tokio::time::timeout;
 
 pub(super) async fn run(
     command: Router,
@@ -163,7 +165,13 @@ async fn install(
                 "the node has answered no address or port of a router",
             ));
         };
-        let installed = receiver::install(address.ip(), port, user, kind, &public_key).await?;
+        let (ip, limit) = (address.ip(), client.limit(INSTALL_TIME));
+        let installing = receiver::install(ip, port, user, kind, &public_key);
+        let installed = timeout(limit, installing).await.map_err(|_| {
+            let why = format!("the login and installation on {ip} have not ended in {limit:?}");
+            Failure::of(reasons::SSH_FAILED, why)
+                .hint("wait longer with --timeout, or add --print, which needs no login")
+        })??;
         let host_key = installed.host_key.clone();
         let last = AddRouterRequest {
             host_key,
@@ -195,3 +203,6 @@ async fn install(
 fn interrupted(state: &str) -> Failure {
     Failure::of(reasons::INTERRUPTED, format!("interrupted: {state}")).hint("run the command again")
 }
+
+/// The time for the login and the installation without `--timeout`. The user may have to look for a password.
+const INSTALL_TIME: Duration = Duration::from_secs(600);
