@@ -15,7 +15,7 @@ const ADD_ROUTER: &str = "router-hosts router add 192.168.1.2 --kind openwrt --n
 #[test]
 fn a_device_gets_its_address_from_each_server_through_changes_and_reboots() {
     let lan = Lan::boot();
-    let (attic, cellar) = (lan.server("attic", 11, ""), lan.server("cellar", 12, ""));
+    let (attic, cellar) = (lan.server(11, ""), lan.server(12, ""));
     let (_network, mut hall) = lan.router("");
     init(&attic);
     let invited = attic.json("router-hosts cluster invite -f json");
@@ -88,7 +88,7 @@ fn the_reservations_of_the_user_win_and_no_host_keeps_dnsmasq_from_starting() {
     let own = format!(
         "dhcp-host={other} dhcp-host={same} dhcp-host=radio,192.168.1.22 dhcp-hostsfile=/etc/mine"
     );
-    let attic = lan.server("attic", 11, &own);
+    let attic = lan.server(11, &own);
     let (_network, hall) = lan.router(&own);
     let mine = format!(
         "echo {},192.168.1.34 >/etc/mine; kill -HUP $(cat /var/run/dnsmasq.pid /run/dnsmasq/*.pid 2>/dev/null)",
@@ -109,7 +109,7 @@ fn the_reservations_of_the_user_win_and_no_host_keeps_dnsmasq_from_starting() {
     ] {
         attic.run(&add(name, number, device));
     }
-    until_states(&attic, "server.lan", json!(["written", "written"]));
+    until_states(&attic, "server.lan", json!(["failed", "written"]));
     until_states(&attic, "same.lan", json!(["own", "own"]));
     // No device can have these addresses. Only an import does not refuse them.
     for address in ["192.168.1.0", "192.168.1.255", "127.0.0.1"] {
@@ -158,7 +158,7 @@ fn the_reservations_of_the_user_win_and_no_host_keeps_dnsmasq_from_starting() {
 #[test]
 fn a_change_warns_and_each_removal_takes_the_reservations_away() {
     let lan = Lan::boot();
-    let attic = lan.server("attic", 11, "");
+    let attic = lan.server(11, "");
     let (_network, hall) = lan.router("");
     let warnings = |command: &str| warnings(&attic, command);
     // As after an upgrade: the server was connected before it had the step.
@@ -258,7 +258,7 @@ fn a_change_warns_and_each_removal_takes_the_reservations_away() {
 #[test]
 fn no_server_gives_an_address_that_another_one_has_leased() {
     let lan = Lan::boot();
-    let attic = lan.server("attic", 11, "");
+    let attic = lan.server(11, "");
     let (_network, hall) = lan.router("");
     init(&attic);
     attic.run(&format!("{TYPING} {ADD_ROUTER}; {}", add("nas.lan", 20, 1)));
@@ -300,6 +300,22 @@ fn no_server_gives_an_address_that_another_one_has_leased() {
         "{kept}"
     );
 
+    // So does a host without a MAC.
+    let pool = lan.asks("attic", 7);
+    attic.until("router-hosts lease list | grep device7.lan");
+    let add_at = |name| {
+        warnings(
+            &attic,
+            &format!("router-hosts host add {name} 192.168.1.{pool}"),
+        )
+    };
+    assert!(!add_at("git.example.lan").contains("LEASE_RENAMED"));
+    attic.run("router-hosts host delete git.example.lan");
+    assert!(add_at("git.lan").contains("device7.lan can stop resolving"));
+    attic.until("router-hosts lease list | grep git.lan");
+    let kept = warnings(&attic, "router-hosts host delete git.lan");
+    assert!(kept.contains("git.lan still resolves"), "{kept}");
+
     for (address, words) in [
         ("192.168.1.11", "is an address of attic"),
         ("192.168.1.2", "is an address of hall"),
@@ -331,7 +347,7 @@ fn own_entries_are_deleted_without_a_gap_and_a_change_tells_which_win() {
         mac(1),
         mac(2)
     );
-    let attic = lan.server("attic", 11, "");
+    let attic = lan.server(11, "");
     let (_network, hall) = lan.router("");
     let prepare = format!(
         "mkdir /etc/static; echo dhcp-host={},192.168.1.9 >/etc/static/old.conf.bak; printf '%s\n' {own} >>/etc/dnsmasq.conf",
@@ -409,7 +425,7 @@ fn own_entries_are_deleted_without_a_gap_and_a_change_tells_which_win() {
 fn another_linux_with_a_copy_gets_the_reservations() {
     let lan = Lan::boot();
     let own = format!("dhcp-host={},192.168.1.31", mac(2));
-    let (attic, pi) = (lan.server("attic", 11, ""), lan.server("pi", 2, &own));
+    let (attic, pi) = (lan.server(11, ""), lan.server(2, &own));
     pi.run(
         "mount --bind /run/tools/systemctl /usr/bin/systemctl
         rm -rf /etc/dropbear; mkdir /etc/dropbear; chmod 700 /root
@@ -440,7 +456,7 @@ fn another_linux_with_a_copy_gets_the_reservations() {
 fn a_server_without_dns_is_connected_and_entries_with_only_the_name_do_not_win() {
     let lan = Lan::boot();
     let own = format!("port=0 read-ethers dhcp-host={},nas", mac(1));
-    let attic = lan.server("attic", 11, &own);
+    let attic = lan.server(11, &own);
     attic.run(&format!("echo {} tv.lan >/etc/ethers", mac(2)));
     attic.run("router-hosts cluster init --name attic --address 192.168.1.11");
     attic.run(&format!(
@@ -474,23 +490,37 @@ fn a_server_without_dns_is_connected_and_entries_with_only_the_name_do_not_win()
     attic.until(&format!(
         "dig +short @127.0.0.1 device6.lan | grep '1.{pool}$'"
     ));
+
+    // The lease of the device confirms nothing once its file is stale.
+    attic.run(&add("new.lan", 27, 7));
+    for (option, name) in [("dhcp-lease-max=9", "new.lan"), ("leasefile-ro", "cam")] {
+        attic.run(&format!(
+            "sed -i /lease-max/d /etc/dnsmasq.conf; echo {option} >>/etc/dnsmasq.conf; systemctl restart dnsmasq"
+        ));
+        attic.until(&format!(
+            "router-hosts host get {name} | grep 'setting `{option}`'"
+        ));
+    }
 }
 
-/// The network, with the devices. A device selects a server by its vendor class.
+/// The network, with the devices. The switch passes a DHCP request only to the selected server.
 struct Lan(Switch);
 
 impl Lan {
     fn boot() -> Self {
         let switch = Switch::boot();
-        switch.machine.needs(&["busybox"]);
+        switch.machine.needs(&["busybox", "nft"]);
+        switch.machine.run(
+            "nft 'add table bridge lan; add chain bridge lan dhcp { type filter hook forward priority 0; }'",
+        );
         Self(switch)
     }
 
     /// A machine whose dnsmasq serves DHCP, with these further settings.
-    fn server(&self, name: &str, number: u8, more: &str) -> Machine {
+    fn server(&self, number: u8, more: &str) -> Machine {
         let machine = self.0.add_machine(number);
         machine.run(SSH_SETTINGS);
-        let settings = settings(name, &format!("no-resolv domain=lan {more}"));
+        let settings = settings(&format!("no-resolv domain=lan {more}"));
         machine.run(&format!(
             "mkdir /var/lib/misc; {settings}; systemctl restart dnsmasq"
         ));
@@ -501,10 +531,7 @@ impl Lan {
     fn router(&self, more: &str) -> (Machine, SmallRouter) {
         let network = self.0.add_machine(2);
         let router = SmallRouter::boot(format!("/proc/{}/ns/net", network.process()));
-        router.run(&format!(
-            "{}; /etc/init.d/dnsmasq restart",
-            settings("hall", more)
-        ));
+        router.run(&format!("{}; /etc/init.d/dnsmasq restart", settings(more)));
         (network, router)
     }
 
@@ -516,9 +543,15 @@ impl Lan {
 
     #[track_caller]
     fn asks_with(&self, server: &str, device: u8, options: &str) -> u8 {
+        let port = match server {
+            "attic" => 11,
+            "cellar" => 12,
+            _ => 2,
+        };
         let printed = self.0.machine.run(&format!(
-            "ip link set eth0 address {}
-            busybox udhcpc -fqn -t 60 -T 1 -i eth0 -s /bin/true -V {server} {options}",
+            "nft 'flush chain bridge lan dhcp; add rule bridge lan dhcp oifname != port{port} udp dport 67 drop'
+            ip link set eth0 address {}
+            busybox udhcpc -fqn -t 60 -T 1 -i eth0 -s /bin/true {options}",
             mac(device)
         ));
         let (_, rest) = printed.split_once("lease of 192.168.1.").unwrap();
@@ -542,11 +575,10 @@ impl Lan {
     }
 }
 
-/// The command that writes the settings of a DHCP server. Only dnsmasq reads the option with quotes, which selects the server.
-fn settings(name: &str, more: &str) -> String {
+/// The command that writes the settings of a DHCP server.
+fn settings(more: &str) -> String {
     format!(
-        "printf '%s\n' dhcp-range=192.168.1.100,192.168.1.199,1h dhcp-authoritative no-ping \
-         dhcp-vendorclass=set:ours,{name} 'dhcp-i\"g\"nore=tag:!ours' {more} >/etc/dnsmasq.conf"
+        "printf '%s\n' dhcp-range=192.168.1.100,192.168.1.199,1h dhcp-authoritative no-ping {more} >/etc/dnsmasq.conf"
     )
 }
 

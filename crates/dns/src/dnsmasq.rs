@@ -209,7 +209,7 @@ pub fn resolv_conf<'a>(text: &'a str, key: &'a str) -> impl Iterator<Item = &'a 
 }
 
 /// The short and long names of the options that this module uses, with a value.
-const VALUES: [(&str, &str); 14] = [
+const VALUES: [(&str, &str); 15] = [
     ("-7", "conf-dir"),
     ("-A", "address"),
     ("-C", "conf-file"),
@@ -218,6 +218,7 @@ const VALUES: [(&str, &str); 14] = [
     ("-H", "addn-hosts"),
     ("-J", "dhcp-ignore"),
     ("-S", "server"),
+    ("-X", "dhcp-lease-max"),
     ("-a", "listen-address"),
     ("-i", "interface"),
     ("-l", "dhcp-leasefile"),
@@ -227,7 +228,8 @@ const VALUES: [(&str, &str); 14] = [
 ];
 
 /// Those without a value.
-const SWITCHES: [(&str, &str); 3] = [
+const SWITCHES: [(&str, &str); 4] = [
+    ("-9", "leasefile-ro"),
     ("-R", "no-resolv"),
     ("-Z", "read-ethers"),
     ("-h", "no-hosts"),

@@ -21,7 +21,7 @@ pub struct DhcpSettings<'a> {
     /// Among the entries without a MAC that decide an address: the first with each name, and the first with a client id.
     by_name: BTreeMap<String, &'a str>,
     of_client_id: Option<&'a str>,
-    /// The first `dhcp-ignore` that can apply to a device with a reservation.
+    /// The first `dhcp-ignore` that can apply to a device with a reservation, `dhcp-lease-max` or `leasefile-ro`.
     ignoring: Option<&'a str>,
     /// With `port=0`, dnsmasq reads no hosts file.
     lacks_dns: bool,
@@ -33,8 +33,9 @@ pub struct DhcpSettings<'a> {
 type Pattern = [Option<u8>; 6];
 
 impl<'a> DhcpSettings<'a> {
-    /// `text` has the options `dhcp-range`, `dhcp-leasefile`, `dhcp-ignore`, `port`, `dhcp-host` and [`INTERFACE_OPTIONS`], and
-    /// then the lines of other files with reservations. `routes` is `/proc/net/route`, for the interface and the mask of a range.
+    /// `text` has the options `dhcp-range`, `dhcp-leasefile`, `dhcp-ignore`, `dhcp-lease-max`, `leasefile-ro`, `port`,
+    /// `dhcp-host` and [`INTERFACE_OPTIONS`], and then the lines of other files with reservations.
+    /// `routes` is `/proc/net/route`, for the interface and the mask of a range.
     pub fn parse(text: &'a str, routes: &str) -> Self {
         let mut all = Self::default();
         let lines = text.lines().filter_map(|it| it.split('#').next());
@@ -69,6 +70,10 @@ impl<'a> DhcpSettings<'a> {
             self.ignoring = self
                 .ignoring
                 .or((!fields(tags).any(spares)).then_some(entry));
+        }
+        // The limit may be reached. Without a lease file, another device may have the address.
+        if entry.starts_with("dhcp-lease-max=") || entry == "leasefile-ro" {
+            self.ignoring.get_or_insert(entry);
         }
         for pattern in fields(entry).filter_map(pattern) {
             self.by_mac.entry(pattern).or_insert(entry);
@@ -137,7 +142,7 @@ impl<'a> DhcpSettings<'a> {
         networks.map(|(_, condition)| *condition)
     }
 
-    /// The option that can keep `address` from `mac`, depending on a tag, an interface or the client id of the device.
+    /// The option that can keep `address` from `mac`, depending on a tag, an interface, a client id or other leases.
     pub(crate) fn doubt(&self, mac: Mac, address: Ipv4Addr) -> Option<&'a str> {
         let own = self.same_entry(mac, address);
         let tagged = own.filter(|it| fields(it).any(|it| it.starts_with("tag:")));

@@ -188,13 +188,15 @@ pub fn dhcp_text(settings: &Settings, ours: Option<&Path>) -> String {
         "dhcp-range",
         "dhcp-leasefile",
         "dhcp-ignore",
+        "dhcp-lease-max",
         "port",
         "dhcp-host",
     ]
     .into_iter();
     let options = options.chain(dns::dnsmasq::INTERFACE_OPTIONS);
     let options = options.flat_map(|key| settings.values(key).map(move |it| [key, "=", it, "\n"]));
-    let mut all = String::from_iter(options.flatten());
+    let switch = settings.has("leasefile-ro").then_some("leasefile-ro\n");
+    let mut all = String::from_iter(switch.into_iter().chain(options.flatten()));
     let named = settings.values("dhcp-hostsfile");
     let named = named.chain(settings.values("dhcp-hostsdir"));
     let named = named.chain(settings.has("read-ethers").then_some("/etc/ethers"));

@@ -146,7 +146,7 @@ impl Leases {
         tokio::try_join!(
             self.follow_networks(),
             self.follow_dhcp_port(),
-            self.watch_files(),
+            self.watch_files(outputs.settings.clone()),
             self.poll_containers(),
             self.exchange(),
             outputs.run(&self),

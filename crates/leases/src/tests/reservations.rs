@@ -99,7 +99,8 @@ fn an_option_that_depends_on_a_tag_an_interface_or_a_client_id_is_named_until_a_
     let (tagged, none) = ("dhcp-range=tag:guest,10.0.0.5,10.0.0.9", Names::default());
     assert_eq!(doubt(tagged, &none).unwrap(), tagged);
     assert_eq!(doubt(&tagged.replace("guest", "eth0"), &none), None);
-    let harmful = "dhcp-host=id:prn,10.0.0.61 no-dhcp-interface=eth0 except-interface=lo,eth* interface=eth1 dhcp-ignore=tag:a";
+    let harmful = "dhcp-host=id:prn,10.0.0.61 no-dhcp-interface=eth0 except-interface=lo,eth* interface=eth1 dhcp-ignore=tag:a \
+                   dhcp-lease-max=9 leasefile-ro";
     for option in harmful.split(' ') {
         assert_eq!(doubt(&format!("{RANGE}{option}"), &none).unwrap(), option);
         assert_eq!(doubt(&format!("{RANGE}{option}"), &house.names(SHED)), None);

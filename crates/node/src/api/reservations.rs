@@ -144,6 +144,7 @@ impl AtServer<'_> {
     fn state(&self, host: &Host) -> ReservationServer {
         let left_out = |why: &str| format!("left out: {why}");
         let doubt = pair(host).and_then(|(mac, address)| self.server.doubt(mac, address));
+        let is_of_server = |(_, it): (Mac, Ipv4Addr)| self.report.addresses.contains(&it.into());
         let (state, detail) = match (self.report.obstacle(host), self.outcome) {
             (_, Outcome::OtherNetwork) => {
                 ("other_network", "it does not serve this network".into())
@@ -155,6 +156,10 @@ impl AtServer<'_> {
             ),
             // The report has only the first entries.
             _ if self.report.overrides(host) => ("overridden", left_out("its own entry wins")),
+            (_, Outcome::Own(_) | Outcome::Written) if pair(host).is_some_and(is_of_server) => (
+                "failed",
+                "it does not give an address of its own machine".into(),
+            ),
             (_, Outcome::Own(_) | Outcome::Written) if doubt.is_some() => {
                 let option = quoted(doubt.unwrap_or_default());
                 (

@@ -155,7 +155,7 @@ impl HostsApi {
                 kept.as_ref().map(|(_, changed)| &**changed),
                 Some([Difference { before: None, after: Some(new) }]) if new.mac.is_none() && !after.has_policy(&new.hostname)
             );
-        let leases = self.leases.as_ref().filter(|_| !is_short);
+        let leases = self.leases.as_ref();
         let leases = leases.map(|shown| Arc::clone(&shown.borrow().names));
         let short = (!is_short).then(|| self.short_names());
         let (hosts, status) = (Arc::clone(&after), Arc::clone(&self.status));

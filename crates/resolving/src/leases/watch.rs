@@ -8,6 +8,7 @@ use super::Leases;
 use cluster::tasks::PartResult;
 use futures::future::try_join_all;
 use leases::{FILE_BYTES_MAX, InvalidFile, KEA_SUFFIXES, LeaseFile, Source};
+use publish::resolver_settings::ResolverSettings;
 use publish::{FileMark, Files};
 use raft_store::blocking::run_blocking;
 use std::collections::BTreeSet;
@@ -17,6 +18,7 @@ use std::net::Ipv4Addr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
+use tokio::sync::watch::Receiver;
 use tokio::time::{Instant, sleep};
 
 /// How much of a lease file was read.
@@ -30,24 +32,40 @@ pub(super) enum Found {
     Problem(String),
 }
 
+type Settings = Receiver<Option<Arc<ResolverSettings>>>;
+
 impl Leases {
     /// Keeps the leases of all files in the table.
-    pub(super) async fn watch_files(&self) -> PartResult {
+    pub(super) async fn watch_files(&self, settings: Settings) -> PartResult {
         let paths = self.paths.iter().enumerate();
-        try_join_all(paths.map(|(index, path)| self.watch_file(index, path))).await?;
+        try_join_all(paths.map(|(index, path)| self.watch_file(index, path, &settings))).await?;
         Ok(())
     }
 
-    async fn watch_file(&self, index: usize, path: &Path) -> PartResult {
-        let mut file = WatchedFile::new(path, self.config.files.is_some());
+    async fn watch_file(&self, index: usize, path: &Path, settings: &Settings) -> PartResult {
+        let is_configured = self.config.files.is_some();
+        let (mut file, mut was_stale) = (WatchedFile::new(path, is_configured), false);
         loop {
+            // With `leasefile-ro`, dnsmasq no longer writes its file. A script may write another one.
+            let is_stale = settings.borrow().as_ref().is_some_and(|it| {
+                let mut named = it.settings.values("dhcp-leasefile").map(Path::new);
+                it.settings.has("leasefile-ro") && (!is_configured || named.any(|it| it == path))
+            });
+            if std::mem::replace(&mut was_stale, is_stale) != is_stale {
+                file = WatchedFile::new(path, is_configured);
+            }
             let files = Arc::clone(&self.files);
             let look;
             (look, file) = run_blocking(self.work, move || (file.look(&*files), file)).await?;
             if let Some((found, content)) = look.news {
                 let (mut state, now) = (self.lock().await, self.now());
                 let update = move || {
-                    if let Some(content) = content {
+                    if let Some(mut content) = content {
+                        if is_stale
+                            && matches!(content.source, Some(Source::Dnsmasq | Source::PiHole))
+                        {
+                            content = LeaseFile::default();
+                        }
                         state.table.set_file(index, content, now);
                     }
                     state.found.insert(index, found);

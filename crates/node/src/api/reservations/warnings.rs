@@ -1,8 +1,8 @@
-//! The warnings about the reservations that a change makes or ends.
+//! The warnings about the reservations that a change makes or ends, and about the leases that it renames.
 
 use super::{AtServer, NO_DEVICE, Servers, pair, rival};
 use hosts::{Address, Consequences, Difference, Host, Hostname, Projection, counted};
-use leases::{Names, Outcome, Row, Source, Unused, quoted, until};
+use leases::{Grant, Names, Outcome, Row, Source, Unused, quoted, until};
 use monitoring::dhcp_servers::DhcpServer;
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -16,6 +16,19 @@ pub(in crate::api) fn warn(
     leases: &Names,
     reports: &dyn Fn() -> Vec<DhcpServer>,
 ) {
+    for Difference { before, after: new } in changed {
+        let address = |it: &Arc<Host>| it.address().filter(|_| it.enabled);
+        let (old, now) = (
+            before.as_ref(),
+            new.as_ref().and_then(|it| after.host(it.id)),
+        );
+        if let Some(old) = old.filter(|it| address(it).is_some()) {
+            warn_of_names(found, old, after, leases);
+        }
+        if let Some(host) = now.filter(|it| it.enabled && address(it) != old.and_then(address)) {
+            warn_of_renaming(found, host, after, leases);
+        }
+    }
     let has_mac = |it: &Difference| it.before.iter().chain(&it.after).any(|it| it.mac.is_some());
     if !changed.iter().any(has_mac) {
         return;
@@ -26,7 +39,6 @@ pub(in crate::api) fn warn(
     let mut outdated = BTreeMap::new();
     for Difference { before, after: new } in changed.iter().filter(|it| has_mac(it)) {
         if let Some(old) = before.as_ref().filter(|it| it.reservation().is_some()) {
-            warn_of_names(found, old, after, leases);
             let mac = |host: &Arc<Host>| Some(host.reservation()?.0);
             if after.host(old.id).and_then(mac) != mac(old) {
                 warn_of_end(found, old, &servers.outcomes(old));
@@ -180,11 +192,8 @@ fn warn_of_names(found: &mut Consequences, old: &Arc<Host>, after: &Projection, 
     let (name, rows) = (&old.hostname, leases.rows());
     let rows = rows.iter().skip(rows.partition_point(|it| it.name < *name));
     let is_renamed = |row: &Row| {
-        let domain = |name: &Hostname| name.as_str().split_once('.').map(|it| it.1.to_owned());
         let mut names = after.enabled_names_at(Address::new(row.address.into()));
-        matches!(row.source, Source::Dnsmasq | Source::PiHole)
-            && !row.remembered
-            && names.any(|it| domain(it).is_none() || domain(it) == domain(name))
+        names.any(|it| takes_name(row, it))
     };
     let mut rows = rows
         .take_while(|it| it.name == *name)
@@ -200,6 +209,49 @@ fn warn_of_names(found: &mut Consequences, old: &Arc<Host>, after: &Projection, 
         );
         found.add("LEASE_KEEPS_NAME", old, message);
     }
+}
+
+/// The device that has leased the address of `host` loses its own name.
+fn warn_of_renaming(
+    found: &mut Consequences,
+    host: &Arc<Host>,
+    after: &Projection,
+    leases: &Names,
+) {
+    let (Some(IpAddr::V4(address)), name) = (host.address().map(Address::ip), &host.hostname)
+    else {
+        return;
+    };
+    let is_other = |it: &Grant| pair(host).is_none_or(|(mac, _)| mac != it.mac);
+    if !leases.grants_of(address).iter().any(is_other) {
+        return;
+    }
+    let mut rows = leases
+        .rows()
+        .iter()
+        .filter(|it| it.address == address && it.is_used());
+    if let Some(Row {
+        name: lost, node, ..
+    }) = rows.find(|it| takes_name(it, name))
+        && lost.as_str().split('.').next() != Some(name.as_str())
+        && !after.named(lost).iter().any(|it| it.enabled)
+    {
+        let message = format!(
+            "{lost} can stop resolving: {node} has leased {address} to it, and dnsmasq renames that lease after {name}; \
+             choose a free address, or keep the name with `router-hosts host add {lost} {address}`"
+        );
+        found.add("LEASE_RENAMED", host, message);
+    }
+}
+
+/// Whether dnsmasq names the lease after a host with its address and this name.
+fn takes_name(row: &Row, name: &Hostname) -> bool {
+    let [of_host, of_lease] =
+        [name, &row.name].map(|it| it.as_str().split_once('.').map(|it| it.1));
+    matches!(row.source, Source::Dnsmasq | Source::PiHole)
+        && !row.remembered
+        && !name.as_str().starts_with('*')
+        && (of_host.is_none() || of_host == of_lease)
 }
 
 const OWN_ENTRY: &str = "OWN_ENTRY";
