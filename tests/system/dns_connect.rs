@@ -536,7 +536,7 @@ fn openwrt_reads_the_reservations_unless_it_has_another_hostsfile() {
     let machine = Machine::boot();
     machine.run(OPENWRT);
     machine.run(&format!(
-        "printf '%s\n' leasefile-ro dhcp-range=192.168.1.50,192.168.1.99 >/etc/dnsmasq.conf
+        "printf '%s\n' dhcp-leasefile=/run/leases dhcp-range=192.168.1.50,192.168.1.99 >/etc/dnsmasq.conf
         touch /etc/mine; echo /etc/mine >/run/dhcphostsfile; /etc/init.d/dnsmasq restart
         {INIT}; {ADD}; {RESERVE}"
     ));

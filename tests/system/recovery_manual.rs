@@ -125,10 +125,10 @@ fn a_backup_and_its_key_restore_a_cluster_that_has_lost_all_nodes() {
     assert_eq!(attic.run("stat -c %a /mnt/key/key.json"), "600\n");
     let before = home.state();
     let lost = home.add_lost_host();
-    // The timer's command saves the next state beside those before and after the schedule was stored.
+    // The timer's command saves the next state beside the backup that the schedule has begun with.
     attic.run("sed -n 's/^ExecStart=//p' /etc/systemd/system/router-hosts-backup.service | sh -e");
     let scheduled = attic.run("ls /mnt/nas/backups/router-hosts-*.backup");
-    assert_eq!(scheduled.lines().count(), 3, "{scheduled}");
+    assert_eq!(scheduled.lines().count(), 2, "{scheduled}");
     let [restore] = blocks(ALL_LOST);
     shed.fails(restore.text, &["still runs", "cluster recover"]);
     for name in [ATTIC, CELLAR, NAS] {
