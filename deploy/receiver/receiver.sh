@@ -130,18 +130,18 @@ arguments() {
     { tr '\0' '\n' <"/proc/$(cat "$pid_file")/cmdline" | awk 'NR == 1 && /dnsmasq$/ { runs = 1 } runs; END { exit !runs }' ||
         (set +u -f && . /etc/default/dnsmasq >&2 && printf '%s\n' $DNSMASQ_OPTS); } </dev/null 2>/dev/null | awk 'BEGIN {
             split("conf-file conf-dir dhcp-range dhcp-host dhcp-ignore dhcp-leasefile read-ethers domain interface " \
-                "except-interface no-dhcp-interface", names)
+                "except-interface no-dhcp-interface dhcp-lease-max leasefile-ro", names)
         }
-        /^-[C7FGJlZsiI2]/ { $0 = "--" names[index("C7FGJlZsiI2", substr($0, 2, 1))] (length($0) > 2 ? "=" : "") substr($0, 3) }
+        /^-[C7FGJlZsiI2X9]/ { $0 = "--" names[index("C7FGJlZsiI2X9", substr($0, 2, 1))] (length($0) > 2 ? "=" : "") substr($0, 3) }
         !/^-/ { $0 = key "=" $0 }
         { key = /^--[^=]*$/ ? $0 : "" }
-        /^--(.*=|read-ethers)/ { print substr($0, 3) }'
+        /^--(.*=|read-ethers|leasefile-ro)/ { print substr($0, 3) }'
 }
 
 # Passes the options that concern DHCP, without quotes and the spaces that dnsmasq allows around their names.
 options() {
     tr -d '"' |
-        sed -nE 's/^[[:space:]]*((conf-(file|dir)|dhcp-(range|host|leasefile|ignore)|read-ethers|domain|(except-|no-dhcp-|no-dhcpv4-)?interface)[a-z-]*)[[:space:]]*(=?)[[:space:]]*/\1\6/p'
+        sed -nE 's/^[[:space:]]*((conf-(file|dir)|dhcp-(range|host|lease|ignore)|read-ethers|leasefile-ro|domain|(except-|no-dhcp-|no-dhcpv4-)?interface)[a-z-]*)[[:space:]]*(=?)[[:space:]]*/\1\6/p'
 }
 
 # Sets $settings to the options of dnsmasq, $sources to their paths, and $pid_file. An included file can include others.
@@ -178,17 +178,18 @@ is_unread() {
     return 1
 }
 
-# The ranges and the reservations of the user, if dnsmasq serves DHCP.
+# The leases, unless their file is stale; then the ranges and the reservations of the user, if dnsmasq serves DHCP.
 # shellcheck disable=SC2046,SC2086 # lists of paths
 dhcp() (
     read_settings
+    echo "$settings" | grep -q ^leasefile-ro || lines lease "$leases" 2048
     case $settings in *dhcp-range=*) ;; *) return ;; esac
     case $settings in *"dhcp-hostsfile=${reserved%/*}"*) [ ! -d ${reserved%/*} ] || echo reserves ;; esac
     ! is_unread "$pid_file" $sources || echo restart
     # Its leases may have the domain of a range, so it gets their names, too.
     ! echo "$settings" | grep '^domain=.*,' | grep -qiv "^domain=$domain," || echo domain
     {
-        echo "$settings" | grep -E '^(dhcp-(range|leasefile|ignore)|[a-z4-]*interface)='
+        echo "$settings" | grep -E '^(dhcp-(range|leasefile|ignore|lease-max)|[a-z4-]*interface)=|^leasefile-ro'
         echo "$settings" | grep ^dhcp-host=
         texts $(paths 'dhcp-hostsfile|dhcp-hostsdir')
         case $settings in *read-ethers*) texts /etc/ethers ;; esac
@@ -201,7 +202,6 @@ state() {
     echo "domain $domain"
     [ ! -e $run/unsaved ] || echo unsaved
     lines route /proc/net/route 256
-    lines lease "$leases" 2048
     dhcp
     echo ok
 }

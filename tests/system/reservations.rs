@@ -312,6 +312,9 @@ fn no_server_gives_an_address_that_another_one_has_leased() {
     assert!(!add_at("git.example.lan").contains("LEASE_RENAMED"));
     attic.run("router-hosts host delete git.example.lan");
     assert!(add_at("git.lan").contains("device7.lan can stop resolving"));
+    // dnsmasq renames the lease at the latest when the device asks again.
+    attic.until("dig +short @127.0.0.1 git.lan | grep 192.168.1");
+    assert_eq!(lan.asks("attic", 7), pool);
     attic.until("router-hosts lease list | grep git.lan");
     let kept = warnings(&attic, "router-hosts host delete git.lan");
     assert!(kept.contains("git.lan still resolves"), "{kept}");
@@ -404,10 +407,18 @@ fn own_entries_are_deleted_without_a_gap_and_a_change_tells_which_win() {
     attic.run(&format!("{ignores}; systemctl restart dnsmasq"));
     hall.run(&format!("{ignores}; /etc/init.d/dnsmasq restart"));
     attic.until("router-hosts host get late.lan -f json | grep -o tag:blocked | wc -l | grep -x 2");
+    for option in ["dhcp-lease-max=9", "leasefile-ro"] {
+        hall.run(&format!(
+            "sed -i '/tag:blocked/d; /lease-max/d' /etc/dnsmasq.conf; echo {option} >>/etc/dnsmasq.conf; /etc/init.d/dnsmasq restart"
+        ));
+        attic.until(&format!(
+            "router-hosts host get late.lan | grep 'setting `{option}`'"
+        ));
+    }
 
     // No node is needed at the moment of the deletion.
     let entry = format!(
-        "sed -i /tag:blocked/d /etc/dnsmasq.conf; echo dhcp-host={},192.168.1.50 >>/etc/dnsmasq.conf",
+        "sed -i '/tag:blocked/d; /leasefile-ro/d' /etc/dnsmasq.conf; echo dhcp-host={},192.168.1.50 >>/etc/dnsmasq.conf",
         mac(4)
     );
     attic.run(&format!("{entry}; systemctl restart dnsmasq"));
