@@ -14,7 +14,8 @@ const C: usize = 2;
 
 const KILL_RESOLVER: &str =
     "kill -KILL $(cat /run/dnsmasq/dnsmasq.pid); rm /run/dnsmasq/dnsmasq.pid";
-const RESTART_RESOLVER: &str = "systemctl restart dnsmasq";
+/// At the usual priority, the script takes seconds beside the other scenarios, and the address rightly moves.
+const RESTART_RESOLVER: &str = "nice -n -15 systemctl restart dnsmasq";
 
 /// Packets that a firewall drops.
 const QUERIES: &str = "iifname eth0 udp dport 53";
