@@ -47,12 +47,7 @@ const UNKNOWN_OWNER: &[&str] = &[
 const PREVENTS_START: [(DataFile, Damage, &[&str]); 8] = [
     (Log, Bit, OVERWRITTEN),
     (Log, Zeros, OVERWRITTEN),
-    // The second report comes if the lost part has a vote.
-    (
-        Log,
-        Tail,
-        &["contradict each other|has lost its end", "an older copy"],
-    ),
+    (Log, Tail, &["contradict each other", "an older copy"]),
     (
         Log,
         Lost,
@@ -97,8 +92,7 @@ fn damage_is_reported_in_the_last_log_line_or_repaired() {
         // Status 64: a restart does not help, so the service manager must not try.
         assert_eq!(output.status, 64, "{row}: {}", output.stderr);
         for word in words.iter().chain(&["rebuild the whole cluster"]) {
-            let has_word = word.split('|').any(|it| last.contains(it));
-            assert!(has_word, "{row}: no {word:?} in {last}");
+            assert!(last.contains(word), "{row}: no {word:?} in {last}");
         }
         // The node has not run with the damaged file, so the copy is still current.
         fs::remove_dir_all(&data).unwrap();
