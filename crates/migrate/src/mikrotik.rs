@@ -33,8 +33,7 @@ const MENUS: [&str; 9] = [
 
 /// Whether a text is an export of a MikroTik router, or a list of its static DNS entries.
 pub(crate) fn recognises(text: &str) -> bool {
-    let first = text.trim_start().lines().next().unwrap_or_default();
-    let has_header = first.starts_with('#') && first.contains(" by RouterOS ");
+    let has_header = has_header(text);
     // Before the first menu, there may be a few lines of a script or a terminal, but none of a hosts file.
     let is_host = |line: &str| {
         let first = line.split_whitespace().next().unwrap_or_default();
@@ -57,6 +56,11 @@ pub(crate) fn recognises(text: &str) -> bool {
 }
 
 const LINES_TO_MENU: usize = 20;
+
+fn has_header(text: &str) -> bool {
+    let first = text.trim_start().lines().next().unwrap_or_default();
+    first.starts_with('#') && first.contains(" by RouterOS ")
+}
 
 /// The menu of a statement.
 #[derive(Copy, Clone, PartialEq, Eq)]
@@ -101,6 +105,7 @@ pub(crate) fn records(text: &str) -> Records {
     // The menu of the last statement with a path.
     let mut last = entered;
     let mut disabled_servers = BTreeSet::new();
+    let (mut blocks, is_export) = (script::Blocks::default(), has_header(text));
     for (line, command) in commands(text) {
         if records.is_rejected() {
             break;
@@ -115,6 +120,7 @@ pub(crate) fn records(text: &str) -> Records {
             false => script::split(command),
         };
         for statement in statements.into_iter().map(str::trim) {
+            let is_conditional = blocks.pass(statement);
             let path = Menu::of(statement);
             let current = if entered.has_entries() { entered } else { last };
             let (menu, rest) = path.unwrap_or((current, statement));
@@ -137,6 +143,9 @@ pub(crate) fn records(text: &str) -> Records {
                 // Other menus have passwords.
                 let shown = if menu.has_entries() { rest } else { "\\" };
                 records.leave_out(line, shown, WhyLeftOut::Syntax(CUT));
+            } else if !menu.has_entries() && !is_export && adds_entry(rest) {
+                // In a script, an unknown command looks like the path of another menu.
+                records.leave_out(line, rest, WhyLeftOut::Syntax(SCRIPT));
             } else if !menu.has_entries() {
                 if menu == Menu::Servers
                     && fields(rest).any(|it| it.0 == "disabled" && it.1 == "yes")
@@ -151,7 +160,7 @@ pub(crate) fn records(text: &str) -> Records {
                 }
             } else if let Some(entry) = rest.strip_prefix("add ") {
                 match menu {
-                    _ if !script::is_literal(entry) => {
+                    _ if is_conditional || !script::is_literal(entry) => {
                         records.leave_out(line, rest, WhyLeftOut::Syntax(SCRIPT));
                     }
                     Menu::Leases => add_lease(&mut records, line, entry, &disabled_servers),
@@ -175,6 +184,16 @@ pub(crate) fn records(text: &str) -> Records {
         }
     }
     records
+}
+
+/// Whether a statement adds an item that has the fields of a static entry or of a lease, and no others.
+fn adds_entry(statement: &str) -> bool {
+    let keys = || raw_fields(statement).map(|(key, _)| key);
+    let has = |wanted: [&str; 2]| keys().any(|key| wanted.contains(&key));
+    statement.starts_with("add ")
+        && has(["name", "mac-address"])
+        && has(["address", "cname"])
+        && keys().all(|key| ENTRY_FIELDS.has(key) || OTHER_FIELDS.has(key))
 }
 
 /// Lists a statement outside of the menus with entries, if it may define one. `is_at_root`: no menu was entered.
@@ -516,6 +535,10 @@ static OTHER_MENUS: Known = Known::new(
     tr069-client user user-manager zerotier",
 );
 
+/// The usual fields of an entry and of a lease.
+static ENTRY_FIELDS: Known = Known::new(
+    "address client-id cname comment disabled mac-address match-subdomain name server type",
+);
 /// The fields of an entry that only some types have, or that define no name.
 static OTHER_FIELDS: Known =
     Known::new("address-list dynamic forward-to mx-* ns place-before srv-* text ttl");

@@ -22,6 +22,36 @@ pub(super) fn split(line: &str) -> Vec<&str> {
     parts
 }
 
+/// The open blocks of a script.
+#[derive(Default)]
+pub(super) struct Blocks {
+    depth: usize,
+    /// The depth of the outermost block that is the value of an argument, such as `do={`.
+    first_argument: Option<usize>,
+}
+
+impl Blocks {
+    /// Passes a statement, and returns whether it begins in a block that may run never or several times.
+    pub(super) fn pass(&mut self, statement: &str) -> bool {
+        let is_conditional = self.first_argument.is_some();
+        let code = unquoted(statement).take_while(|_| !statement.starts_with('#'));
+        let mut before = ' ';
+        for (_, c) in code.filter(|(_, c)| !c.is_whitespace()) {
+            if c == '{' {
+                self.depth += 1;
+                self.first_argument = self
+                    .first_argument
+                    .or((before == '=').then_some(self.depth));
+            } else if c == '}' {
+                self.first_argument = self.first_argument.filter(|it| *it < self.depth);
+                self.depth = self.depth.saturating_sub(1);
+            }
+            before = c;
+        }
+        is_conditional
+    }
+}
+
 /// Whether a statement has only literal values, and closes its quotes.
 pub(super) fn is_literal(statement: &str) -> bool {
     let plain: String = unquoted(statement).map(|(_, c)| c).collect();

@@ -117,6 +117,24 @@ fn a_statement_is_imported_or_prevents_an_exact_import() {
         ("/ip dns\n:do { static add @ }", None),
         ("/ip dns st add @", None),
         ("/ip dhcp-server lease\n:do { add address=10.0.0.2 }", None),
+        ("/ip dns cache purge\nadd @", None),
+        (
+            "/system script\nadd name=a source=\"\"\n/ip dns static add @",
+            Some(1),
+        ),
+        (
+            "/ip hotspot user\nadd @ password=a\n/ip dns static add @",
+            Some(1),
+        ),
+        ("/ip route\n:if ($a) do={\n/ip dns static add @\n}", None),
+        (
+            "/ip route\n:if ($a) do={\n{\n}\n} else={\n/ip dns static add @\n}",
+            None,
+        ),
+        (
+            "/ip route\n:if ($a) do={\n# {\n:put \"{\"\n}\n/ip dns static add @",
+            Some(1),
+        ),
         ("add @ disabled=$off", None),
         ("add @ comment=\"cut", None),
         ("add @\\\n  ", None),
