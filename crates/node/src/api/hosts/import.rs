@@ -3,32 +3,29 @@
 mod errors;
 mod macs;
 mod partial;
+mod receive;
 
-use self::errors::{
-    error_response, invalid_line, too_many_imports, too_small, truncated, unreadable, with_lines,
-};
+use self::errors::{error_response, invalid_line, too_small, with_lines};
+use self::receive::receive;
 use super::HostsApi;
-use crate::api::call::{Call, parsed, unexpected_outcome};
+use crate::api::call::{Call, unexpected_outcome};
 use crate::api::stream_limits::with_permit;
 use crate::api::streaming::AnswerStream;
 use crate::api::warnings::{Begun, OfFile, UNKNOWN_SITE, Warnings};
 use crate::api::{grpc_status, metadata};
 use cluster::forward::WriteError;
 use futures::{StreamExt as _, stream};
-use hosts::limits::{FILE_BYTES_MAX, LISTED_MAX, RECORDS_MAX};
+use hosts::limits::LISTED_MAX;
 use hosts::memory::check_import;
 use hosts::{
     Answer, Change, Command, Consequence, Decision, Difference, EditToken, Holder, HostFields,
-    ImportConflict, ImportCounts, ImportRow, ImportedFile, Outcome, Preview, Projection,
-    RecordImport, RecordRejection, Rejection, Reply, Revision, preview,
+    ImportConflict, ImportCounts, ImportRow, ImportedFile, Outcome, Preview, Projection, Rejection,
+    Reply, Revision, preview,
 };
-use hosts_formats::{ParseErrors, ParseFault, Parsed, Place};
+use hosts_formats::{ParseErrors, Place};
 use node_config::limits;
 
-use proto::convert::{
-    Consistency, ImportOptions, ImportScope, InvalidMessage, change_messages, edit_token,
-    import_line, records_from_wire,
-};
+use proto::convert::{Consistency, change_messages, import_line};
 use proto::v1;
 use raft_store::Applied;
 use raft_store::blocking::{drop_on_thread, run_blocking};
@@ -36,8 +33,7 @@ use raft_store::record::MemberTooSmall;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use tokio::sync::OwnedSemaphorePermit;
-use tokio::task::yield_now;
-use tokio::time::{Instant, timeout, timeout_at};
+use tokio::time::Instant;
 use tonic::{Code, Response, Status, Streaming};
 
 /// A received and parsed import.
@@ -61,7 +57,7 @@ pub(super) struct ReceivedImport {
     repeated: usize,
     /// Whether the file is the output of `host list`.
     is_list: bool,
-    /// See [`ImportOptions::lists_macs`].
+    /// See [`proto::convert::ImportOptions::lists_macs`].
     lists_macs: bool,
     /// The warning that its MAC addresses are left out.
     without_macs: Option<String>,
@@ -253,125 +249,6 @@ impl HostsApi {
     }
 }
 
-/// Waits for a permit, and reads the file up to its last chunk or the end of the stream. Returns the parsed import with
-/// its permit.
-///
-/// # Errors
-/// There is no permit within half of the time until `deadline`; the stream ends early, is silent for too long or does
-/// not end by `deadline`; or the file is too large or has invalid lines. Nothing is changed then.
-async fn receive(
-    api: &HostsApi,
-    call: &Call,
-    chunks: Streaming<v1::ImportHostsRequest>,
-    deadline: Instant,
-) -> Result<ReceivedImport, ImportFailure> {
-    // The other half of the time is for receiving the file.
-    let left = deadline.saturating_duration_since(Instant::now());
-    let permit = timeout_at(
-        deadline - left / 2,
-        Arc::clone(&api.imports).acquire_owned(),
-    );
-    let permit = match permit.await {
-        Ok(permit) => permit.map_err(grpc_status::internal)?,
-        Err(_) => return Err(too_many_imports(api.memory).into()),
-    };
-    let (mut file, mut records) = (Vec::new(), Vec::new());
-    let room = api.import_room();
-    let no_room = || too_small(call, room.refusal(&api.name));
-    // Half of the room is for the rows.
-    let bound = match room.file_bytes_max(2) {
-        bytes @ ..FILE_BYTES_MAX => (bytes, no_room()),
-        _ => (
-            FILE_BYTES_MAX,
-            grpc_status::too_large(format!(
-                "an import may have at most {FILE_BYTES_MAX} bytes; nothing was imported"
-            )),
-        ),
-    };
-    let collected = collect_file(chunks, bound, &mut file, &mut records);
-    let (token, options) = match timeout_at(deadline, collected).await {
-        Ok(gathered) => gathered?,
-        Err(_) => return Err(truncated(file.len(), "was cut off by the deadline").into()),
-    };
-    let ImportOptions {
-        format,
-        mode,
-        invalid,
-        delete_all,
-        dry_run,
-        list_changes,
-        unchanged_since,
-        scope,
-        lists_macs,
-    } = options;
-    let left = room.after_rows(records.len());
-    let records = match scope {
-        ImportScope::Hosts if records.is_empty() => None,
-        ImportScope::Records if file.is_empty() => Some(RecordImport {
-            rows: records,
-            only: true,
-        }),
-        ImportScope::All => Some(RecordImport {
-            rows: records,
-            only: false,
-        }),
-        _ => return Err(grpc_status::invalid(&InvalidMessage::Scope).into()),
-    };
-    // The job keeps the permit if the call is cancelled meanwhile.
-    let parsed = run_blocking(api.work, move || {
-        let left = left.and_then(|left| left.after_file(&file, 1));
-        let parsed = left.map(|left| hosts_formats::parse_within(format, &file, invalid, left));
-        (permit, parsed.map(|parsed| parsed.map(places_and_rows)))
-    });
-    let (permit, parsed) = parsed.await.map_err(grpc_status::internal)?;
-    let (places, versions, rows, parsed) = match parsed.ok_or_else(no_room)? {
-        Ok(parsed) => parsed,
-        Err(errors) if errors.shown.iter().any(|it| it.fault == ParseFault::NoRoom) => {
-            return Err(no_room().into());
-        }
-        Err(errors) => return Err(unreadable(&errors)),
-    };
-    let (rows, without_macs) = api.with_permitted_macs(call, rows).await?;
-    let Parsed {
-        invalid,
-        repeated,
-        is_list,
-        ..
-    } = parsed;
-    Ok(ReceivedImport {
-        command: Arc::new(Command::ImportHosts {
-            rows,
-            mode,
-            delete_all,
-            records,
-        }),
-        token,
-        dry_run,
-        list_changes,
-        unchanged_since,
-        places,
-        versions,
-        invalid,
-        repeated,
-        is_list,
-        lists_macs,
-        without_macs,
-        permit: Arc::new(permit),
-    })
-}
-
-/// Splits a parsed file into the positions and versions of its rows, the rows, and all else.
-fn places_and_rows(mut parsed: Parsed) -> (Vec<Place>, Arc<[Revision]>, Vec<ImportRow>, Parsed) {
-    let places = parsed.rows.iter().map(|row| row.place).collect();
-    let has_ids = parsed.rows.iter().any(|row| row.id.is_some());
-    let versions = parsed.rows.iter().take_while(|_| has_ids);
-    let versions = versions.map(|row| row.version).collect();
-    // `collect` reuses the memory of the parsed rows.
-    let rows = std::mem::take(&mut parsed.rows).into_iter();
-    let rows = rows.map(ImportRow::from).collect();
-    (places, versions, rows, parsed)
-}
-
 /// Gives each consequence the index of its row, among the hosts and then the records of an import; `None` if the file
 /// lacks that row.
 fn with_rows(found: Vec<Consequence>, import: &Command) -> Vec<(Option<usize>, Consequence)> {
@@ -389,56 +266,6 @@ fn with_rows(found: Vec<Consequence>, import: &Command) -> Vec<(Option<usize>, C
     }
     let numbered = |it| (indexes.get(&key(&it)).copied().flatten(), it);
     found.into_iter().map(numbered).collect()
-}
-
-async fn collect_file(
-    mut chunks: Streaming<v1::ImportHostsRequest>,
-    (bytes_max, too_large): (usize, Status),
-    file: &mut Vec<u8>,
-    records: &mut Vec<HostFields>,
-) -> Result<(Option<EditToken>, ImportOptions), Status> {
-    let (mut options, mut record_bytes) = (None, 0);
-    loop {
-        let message = match timeout(limits::IMPORT_SILENCE, chunks.message()).await {
-            Ok(message) => message?,
-            Err(_) => return Err(truncated(file.len(), "stopped arriving")),
-        };
-        let Some(message) = message else {
-            // Earlier clients end the stream without marking the last chunk, and have no edit sessions. A cancelled
-            // call looks the same, but hyper drops it at the next await: yield once.
-            yield_now().await;
-            return match options {
-                Some((None, options)) => Ok((None, options)),
-                _ => Err(truncated(file.len(), "ended")),
-            };
-        };
-        let options = match options {
-            Some(known) => known,
-            None => {
-                let token = parsed(edit_token(message.edit_token.as_deref()))?;
-                let read = ImportOptions::try_from(&message);
-                *options.insert((token, read.map_err(|error| grpc_status::invalid(&error))?))
-            }
-        };
-        let texts = message
-            .records
-            .iter()
-            .flat_map(|it| it.tags.iter().chain(&it.comment).chain([&it.data]));
-        record_bytes += texts.map(String::len).sum::<usize>();
-        if file.len() + message.chunk.len() + record_bytes > bytes_max {
-            return Err(too_large);
-        }
-        if records.len() + message.records.len() > RECORDS_MAX {
-            return Err(grpc_status::rejected(&RecordRejection::TooMany.into()));
-        }
-        records.extend(
-            records_from_wire(message.records).map_err(|error| grpc_status::invalid(&error))?,
-        );
-        file.extend_from_slice(&message.chunk);
-        if message.last_chunk {
-            return Ok(options);
-        }
-    }
 }
 
 impl ReceivedImport {
