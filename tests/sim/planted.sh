@@ -62,7 +62,7 @@ trap 'rm -rf "$copy"' EXIT
 cd "$copy"
 # 0-switch.patch comes first: the others use its function, which activates the bug that PLANTED names.
 for patch in "$here"/planted/*.patch; do
-  patch -p1 --quiet --no-backup-if-mismatch <"$patch" || { echo "$patch does not apply" >&2 && exit 1; }
+  patch -p1 --fuzz=0 --quiet --no-backup-if-mismatch <"$patch" || { echo "$patch does not apply" >&2 && exit 1; }
 done
 [ "$seeds" != --check ] || exit 0
 profile=${ROUTER_HOSTS_PROFILE:-campaign}
