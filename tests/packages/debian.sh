@@ -4,7 +4,7 @@
 # install_version VERSION [OPTION]
 install_version() {
     cp "$work/$1/router-hosts_$1_amd64.deb" "$root/tmp"
-    on apt-get install -qy ${2:+"$2"} "/tmp/router-hosts_$1_amd64.deb" >"$work/apt" 2>&1 || fail "$(cat "$work/apt")"
+    on apt-get install -qy --no-install-recommends ${2:+"$2"} "/tmp/router-hosts_$1_amd64.deb" >"$work/apt" 2>&1 || fail "$(cat "$work/apt")"
 }
 
 # The installer of Debian writes it, debootstrap does not.
