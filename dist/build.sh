@@ -31,6 +31,9 @@ router) features="--no-default-features --features web" flags=" -C force-unwind-
 esac
 # See crates/cli/src/allocator.rs.
 [ "$arch $profile" != "amd64 release" ] || flags=" --cfg jemalloc"
+# LLVM moves repeated instructions into shared functions, as it does for ARM by default. It cannot move those that use the
+# stack pointer, so local variables are addressed by a frame pointer. Both together save 1.2 MiB.
+[ "$arch $profile" != "amd64 router" ] || flags="$flags -C force-frame-pointers=yes"
 
 # Cargo and the crate `cc` read these.
 variable=$(echo "$target" | tr a-z- A-Z_)
@@ -48,6 +51,7 @@ fi
 # The script saves 2 MB.
 set --
 [ "$profile" != router ] || set -- -C "link-arg=-T$PWD/dist/router.ld"
+[ "$arch $profile" != "amd64 router" ] || set -- "$@" -C llvm-args=-enable-machine-outliner
 # Above 16 MiB of Thumb code, GNU ld 2.40 calls the selector of glibc's `memcpy` as ARM code, and the program crashes at its
 # start. LLD is part of the toolchains of rustup.
 if [ "$arch $profile" = "armhf release" ]; then

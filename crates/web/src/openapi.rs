@@ -64,7 +64,7 @@ fn the_committed_openapi_document_is_that_of_the_handlers() {
         return std::fs::write("../../docs/openapi.json", generated).unwrap();
     }
     assert!(
-        generated == OPENAPI,
+        generated == *OPENAPI,
         "docs/openapi.json is outdated: run `ROUTER_HOSTS_WRITE=1 cargo test --workspace --all-features --lib openapi`"
     );
 }

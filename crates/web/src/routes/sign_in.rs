@@ -173,7 +173,7 @@ pub(crate) async fn me(
 #[utoipa::path(get, path = "/openapi.json", tag = "access",
     responses((status = 200, description = "The document.", body = Object)))]
 pub(crate) async fn openapi(headers: HeaderMap) -> Result<Response, ApiError> {
-    static HASH: LazyLock<[u8; 32]> = LazyLock::new(|| hosts::sha256(files::OPENAPI));
+    static HASH: LazyLock<[u8; 32]> = LazyLock::new(|| hosts::sha256(&*files::OPENAPI));
     files::send(
         files::OPENAPI.as_bytes().into(),
         *HASH,
