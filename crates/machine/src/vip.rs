@@ -271,10 +271,11 @@ pub fn add<P>(
         )),
     }
     let rule = in_one_thread(async { Ok(obstacles::rule(address, own).await) })?;
-    warnings.extend(rule.map(|rule| {
-        format!(
+    warnings.extend(rule.transpose().map(|rule| match rule {
+        Ok(rule) => format!(
             "{VIP_FILTERED} `{rule}`: permit port 53 for the destination {address} before that rule"
-        )
+        ),
+        Err(unreadable) => unreadable.to_string(),
     }));
     let others = Vec::from_iter(nodes.iter().filter(|it| !is_own_node(it, &interfaces)));
     warnings.extend(mistakes::of_ipv6(&new, &others, &interfaces));

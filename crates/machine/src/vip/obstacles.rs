@@ -3,31 +3,46 @@
 use node_config::vip::{Interfaces, Vip};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
+use std::io::ErrorKind;
 use std::net::Ipv4Addr;
 use tokio::process::Command;
 
+/// A program that lists routes or rules has failed, so they are unknown.
+#[derive(Debug, derive_more::Display)]
+#[display(
+    "cannot test whether a route or the firewall blocks the address: `{command}` failed: {cause}"
+)]
+pub(super) struct Unreadable {
+    command: String,
+    cause: String,
+}
+
 /// A route that leads a part of the network of `vip` away from its interface.
-pub(super) async fn route(vip: &Vip) -> Option<String> {
+pub(super) async fn route(vip: &Vip) -> Result<Option<String>, Unreadable> {
     let interfaces = Interfaces::list();
-    let ((name, own), (_, lan)) = (vip.lan(&interfaces)?, interfaces.lan_of(vip.address)?);
+    let Some(((name, own), (_, lan))) = vip.lan(&interfaces).zip(interfaces.lan_of(vip.address))
+    else {
+        return Ok(None);
+    };
     let network = format!("{}/{}", lan.ip & lan.netmask, lan.prefixlen);
-    let routes = output(&format!("ip -4 route show table all root {network}")).await;
+    let routes = output(&format!("ip -4 route show table all root {network}")).await?;
     let proxy = fs::read_to_string(format!("/proc/sys/net/ipv4/conf/{name}/proxy_arp"));
     let is_proxy = proxy.is_ok_and(|it| it.trim() == "1");
     for (route, first, device) in strays(&routes, &network, name).take(ROUTES_MAX) {
         // A macvlan is in the same LAN, and proxy ARP extends the LAN. No rule may lead to the table of a route.
         if let Some(device) = device {
-            let link = output(&format!("ip link show dev {device}")).await;
+            let link = output(&format!("ip link show dev {device}")).await?;
             if is_proxy || link.contains(&format!("@{name}:")) {
                 continue;
             }
         }
+        // The command fails for a route that drops packets.
         let used = output(&format!("ip route get {first} from {own}")).await;
-        if after(&used, "dev") == device {
-            return Some(route.to_owned());
+        if after(&used.unwrap_or_default(), "dev") == device {
+            return Ok(Some(route.to_owned()));
         }
     }
-    None
+    Ok(None)
 }
 
 /// The routes that leave `network`, each with an address and its interface. One address at another interface is that of
@@ -53,9 +68,18 @@ fn strays<'a>(
 
 /// A rule of the firewall by which queries to `address` may fare worse than those to the `own` address. No query can test
 /// that before the machine holds the address.
-pub(super) async fn rule(address: Ipv4Addr, own: Ipv4Addr) -> Option<String> {
-    let nft = unequal_rule(&output("nft -s -t list ruleset").await, address, own);
-    nft.or(unequal_rule(&output("iptables-save").await, address, own))
+pub(super) async fn rule(address: Ipv4Addr, own: Ipv4Addr) -> Result<Option<String>, Unreadable> {
+    let mut found = Ok(None);
+    for command in ["nft -s -t list ruleset", "iptables-save"] {
+        match output(command).await {
+            Ok(rules) if let Some(rule) = unequal_rule(&rules, address, own) => {
+                return Ok(Some(rule));
+            }
+            Ok(_) => {}
+            Err(failed) => found = Err(failed),
+        }
+    }
+    found
 }
 
 /// A rule that tells the two addresses apart counts, unless it clearly concerns no query, or harms only the own address.
@@ -204,15 +228,21 @@ fn after<'a>(text: &'a str, key: &str) -> Option<&'a str> {
 }
 
 /// What a command prints. A machine without the program has no such rules.
-async fn output(command: &str) -> String {
+async fn output(command: &str) -> Result<String, Unreadable> {
     let mut words = command.split(' ');
     let mut program = Command::new(words.next().unwrap_or_default());
     program.env("PATH", "/usr/sbin:/usr/bin:/sbin:/bin");
-    let ended = program.args(words).kill_on_drop(true).output().await;
-    ended.map_or_else(
-        |_| String::new(),
-        |it| String::from_utf8_lossy(&it.stdout).into(),
-    )
+    let cause = match program.args(words).kill_on_drop(true).output().await {
+        Ok(it) if it.status.success() => return Ok(String::from_utf8_lossy(&it.stdout).into()),
+        Ok(it) => match String::from_utf8_lossy(&it.stderr).lines().next() {
+            Some(line) => line.to_owned(),
+            None => it.status.to_string(),
+        },
+        Err(error) if error.kind() == ErrorKind::NotFound => return Ok(String::new()),
+        Err(error) => error.to_string(),
+    };
+    let command = command.to_owned();
+    Err(Unreadable { command, cause })
 }
 
 const ROUTES_MAX: usize = 8;
@@ -220,6 +250,16 @@ const ROUTES_MAX: usize = 8;
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[tokio::test]
+    async fn a_missing_program_has_no_rules_and_one_that_fails_is_reported() {
+        assert_eq!(output("no-such-firewall list").await.unwrap(), "");
+        let failed = output("ls /no-such-rules").await.unwrap_err().to_string();
+        assert!(
+            failed.contains("`ls /no-such-rules` failed: ls"),
+            "{failed}"
+        );
+    }
 
     #[test]
     fn a_route_strays_if_it_drops_packets_or_takes_a_range_out_of_the_lan() {

@@ -217,7 +217,7 @@ impl<'a> Rounds<'a> {
     }
 
     async fn follow_obstacles(&self, it: &Address<'_>) -> Result<(), Failure> {
-        let mut ticks = every(OBSTACLES_INTERVAL);
+        let (mut ticks, mut has_failed) = (every(OBSTACLES_INTERVAL), false);
         loop {
             ticks.tick().await;
             if let Some((_, own)) = it.vip.lan(&Interfaces::list()) {
@@ -225,11 +225,18 @@ impl<'a> Rounds<'a> {
                     obstacles::route(it.vip).await,
                     obstacles::rule(it.vip.address, own).await,
                 );
+                let failure = route.as_ref().and(rule.as_ref()).err();
+                if let (Some(failure), false) = (failure, has_failed) {
+                    (self.log)(&failure.to_string());
+                }
+                has_failed = failure.is_some();
+                // A failed look is no evidence that an obstacle has gone.
+                let mut found = it.found.borrow_mut();
+                found.stray_route = route.unwrap_or_else(|_| found.stray_route.take());
+                found.unequal_rule = rule.unwrap_or_else(|_| found.unequal_rule.take());
                 it.ranking
                     .borrow_mut()
-                    .note_route(Instant::now(), route.is_some());
-                let mut found = it.found.borrow_mut();
-                (found.stray_route, found.unequal_rule) = (route, rule);
+                    .note_route(Instant::now(), found.stray_route.is_some());
             }
         }
     }
