@@ -82,9 +82,9 @@ fn killed(machine: &Machine, rng: &mut SeededRng) -> PathBuf {
 /// Returns the size of the segment.
 fn unflush(dir: &Path, rng: &mut SeededRng) -> u64 {
     let path = newest(dir);
-    let mut bytes = fs::read(&path).unwrap();
-    bytes.truncate(log::used(&bytes));
-    let records = bytes.len() - HEADER_BYTES;
+    // The zeros at the end stay: the first ones can belong to the last record, as with a vote.
+    let bytes = fs::read(&path).unwrap();
+    let records = log::used(&bytes) - HEADER_BYTES;
     let kept = HEADER_BYTES + rng.below(records);
     let mut file = OpenOptions::new().append(true).open(&path).unwrap();
     file.set_len(kept as u64).unwrap();
