@@ -73,7 +73,14 @@ fn damage_is_reported_in_the_last_log_line_or_repaired() {
     let node = cluster.others(&cluster.leader())[0].clone();
     let present = cluster.others(&node);
     let writers = Writers::start(0, cluster.clients(6));
-    writers.until_more(220);
+    // A vote in the lost end of the log gives another report, so the second half of the log must have one term.
+    let term = || cluster.status().node(&node).term;
+    let has_one_term = [220, 440, 880].into_iter().any(|count| {
+        let before = term();
+        writers.until_more(count);
+        term() == before
+    });
+    assert!(has_one_term, "the elections do not end");
     let written = writers.stop();
     cluster.assert_true_everywhere(&written);
     until_it_has_a_snapshot(&cluster, &node);
