@@ -270,13 +270,15 @@ pub fn add<P>(
             "cannot test whether the id of VRRP is free: {cause}"
         )),
     }
-    let rule = in_one_thread(async { Ok(obstacles::rule(address, own).await) })?;
-    warnings.extend(rule.transpose().map(|rule| match rule {
-        Ok(rule) => format!(
+    let [nft, iptables] = in_one_thread(async { Ok(obstacles::rules(address, own).await) })?;
+    // nftables also lists the rules of a current iptables.
+    let rule = [&nft, &iptables].into_iter().flatten().flatten().next();
+    warnings.extend(rule.map(|rule| {
+        format!(
             "{VIP_FILTERED} `{rule}`: permit port 53 for the destination {address} before that rule"
-        ),
-        Err(unreadable) => unreadable.to_string(),
+        )
     }));
+    warnings.extend(nft.and(iptables).err().map(|it| it.to_string()));
     let others = Vec::from_iter(nodes.iter().filter(|it| !is_own_node(it, &interfaces)));
     warnings.extend(mistakes::of_ipv6(&new, &others, &interfaces));
     let here = nodes.iter().filter(|it| is_own_node(it, &interfaces));

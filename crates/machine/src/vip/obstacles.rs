@@ -7,6 +7,9 @@ use std::io::ErrorKind;
 use std::net::Ipv4Addr;
 use tokio::process::Command;
 
+/// The obstacle that one program shows, if there is one.
+type Look = Result<Option<String>, Unreadable>;
+
 /// A program that lists routes or rules has failed, so they are unknown.
 #[derive(Debug, derive_more::Display)]
 #[display(
@@ -18,7 +21,7 @@ pub(super) struct Unreadable {
 }
 
 /// A route that leads a part of the network of `vip` away from its interface.
-pub(super) async fn route(vip: &Vip) -> Result<Option<String>, Unreadable> {
+pub(super) async fn route(vip: &Vip) -> Look {
     let interfaces = Interfaces::list();
     let Some(((name, own), (_, lan))) = vip.lan(&interfaces).zip(interfaces.lan_of(vip.address))
     else {
@@ -66,20 +69,14 @@ fn strays<'a>(
     })
 }
 
-/// A rule of the firewall by which queries to `address` may fare worse than those to the `own` address. No query can test
-/// that before the machine holds the address.
-pub(super) async fn rule(address: Ipv4Addr, own: Ipv4Addr) -> Result<Option<String>, Unreadable> {
-    let mut found = Ok(None);
-    for command in ["nft -s -t list ruleset", "iptables-save"] {
-        match output(command).await {
-            Ok(rules) if let Some(rule) = unequal_rule(&rules, address, own) => {
-                return Ok(Some(rule));
-            }
-            Ok(_) => {}
-            Err(failed) => found = Err(failed),
-        }
-    }
-    found
+/// A rule of nftables, and one of iptables, by which queries to `address` may fare worse than those to the `own` address.
+/// No query can test that before the machine holds the address.
+pub(super) async fn rules(address: Ipv4Addr, own: Ipv4Addr) -> [Look; 2] {
+    let look = async |command| Ok(unequal_rule(&output(command).await?, address, own));
+    [
+        look("nft -s -t list ruleset").await,
+        look("iptables-save").await,
+    ]
 }
 
 /// A rule that tells the two addresses apart counts, unless it clearly concerns no query, or harms only the own address.

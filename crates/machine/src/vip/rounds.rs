@@ -217,26 +217,30 @@ impl<'a> Rounds<'a> {
     }
 
     async fn follow_obstacles(&self, it: &Address<'_>) -> Result<(), Failure> {
-        let (mut ticks, mut has_failed) = (every(OBSTACLES_INTERVAL), false);
+        let mut ticks = every(OBSTACLES_INTERVAL);
+        // The last result of each program, and whether it has failed since: that is no evidence that an obstacle has gone.
+        let mut known: [(Option<String>, bool); 3] = Default::default();
         loop {
             ticks.tick().await;
             if let Some((_, own)) = it.vip.lan(&Interfaces::list()) {
-                let (route, rule) = (
-                    obstacles::route(it.vip).await,
-                    obstacles::rule(it.vip.address, own).await,
-                );
-                let failure = route.as_ref().and(rule.as_ref()).err();
-                if let (Some(failure), false) = (failure, has_failed) {
-                    (self.log)(&failure.to_string());
+                let route = obstacles::route(it.vip).await;
+                let [nft, iptables] = obstacles::rules(it.vip.address, own).await;
+                for (last, look) in known.iter_mut().zip([route, nft, iptables]) {
+                    match look {
+                        Ok(obstacle) => *last = (obstacle, false),
+                        Err(_) if last.1 => {}
+                        Err(failure) => {
+                            (self.log)(&failure.to_string());
+                            last.1 = true;
+                        }
+                    }
                 }
-                has_failed = failure.is_some();
-                // A failed look is no evidence that an obstacle has gone.
-                let mut found = it.found.borrow_mut();
-                found.stray_route = route.unwrap_or_else(|_| found.stray_route.take());
-                found.unequal_rule = rule.unwrap_or_else(|_| found.unequal_rule.take());
+                let [route, nft, iptables] = known.clone().map(|(obstacle, _)| obstacle);
                 it.ranking
                     .borrow_mut()
-                    .note_route(Instant::now(), found.stray_route.is_some());
+                    .note_route(Instant::now(), route.is_some());
+                let mut found = it.found.borrow_mut();
+                (found.stray_route, found.unequal_rule) = (route, nft.or(iptables));
             }
         }
     }
