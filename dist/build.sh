@@ -29,11 +29,15 @@ router) features="--no-default-features --features web" flags=" -C force-unwind-
     exit 2
     ;;
 esac
+case "$arch $profile" in
 # See crates/cli/src/allocator.rs.
-[ "$arch $profile" != "amd64 release" ] || flags=" --cfg jemalloc"
-# LLVM moves repeated instructions into shared functions, as it does for ARM by default. It cannot move those that use the
+"amd64 release") flags=" --cfg jemalloc" ;;
+# The machine outliner of LLVM (below) moves repeated instructions into shared functions. It cannot move those that use the
 # stack pointer, so local variables are addressed by a frame pointer. Both together save 1.2 MiB.
-[ "$arch $profile" != "amd64 router" ] || flags="$flags -C force-frame-pointers=yes"
+"amd64 router") flags="$flags -C force-frame-pointers=yes" ;;
+# Many instructions of Thumb-2 have two bytes instead of four. The compiler warns that this feature is not stable.
+"armhf router") flags="$flags -C target-feature=+thumb-mode" ;;
+esac
 
 # Cargo and the crate `cc` read these.
 variable=$(echo "$target" | tr a-z- A-Z_)
