@@ -310,11 +310,19 @@ fn disabled_units(switch: &Switch) {
     );
     until_backups("unknown");
     for words in [
-        "backup.timer does not start",
+        "backup.timer is stopped or disabled",
         "dnsmasq.service does not start",
     ] {
         Printed::of("ServiceDisabled", words, &[&first, &second]).ends_it();
     }
+    // A node asks about a timer that runs only at its start, and every 30 s.
+    first.run("touch /run/router-hosts-backup.timer-stopped; systemctl restart router-hosts");
+    Printed::of(
+        "ServiceDisabled",
+        "backup.timer is stopped",
+        &[&first, &second],
+    )
+    .ends_it();
     until_backups("continue");
     first.run("rm -r /var/lib/saved");
     until_backups("unknown");

@@ -270,15 +270,21 @@ pub fn add<P>(
             "cannot test whether the id of VRRP is free: {cause}"
         )),
     }
-    let [nft, iptables] = in_one_thread(async { Ok(obstacles::rules(address, own).await) })?;
+    let looks = in_one_thread(async { Ok(obstacles::rules(&new, own).await) })?;
     // nftables also lists the rules of a current iptables.
-    let rule = [&nft, &iptables].into_iter().flatten().flatten().next();
+    let rule = looks.iter().flatten().flatten().next();
+    let also = new.ipv6.map(|ip| format!(" and {ip}")).unwrap_or_default();
     warnings.extend(rule.map(|rule| {
         format!(
-            "{VIP_FILTERED} `{rule}`: permit port 53 for the destination {address} before that rule"
+            "{VIP_FILTERED} `{rule}`: permit port 53 for the destination {address}{also} before that rule"
         )
     }));
-    warnings.extend(nft.and(iptables).err().map(|it| it.to_string()));
+    warnings.extend(
+        looks
+            .into_iter()
+            .find_map(Result::err)
+            .map(|it| it.to_string()),
+    );
     let others = Vec::from_iter(nodes.iter().filter(|it| !is_own_node(it, &interfaces)));
     warnings.extend(mistakes::of_ipv6(&new, &others, &interfaces));
     let here = nodes.iter().filter(|it| is_own_node(it, &interfaces));
@@ -417,12 +423,11 @@ pub fn remove(settings: &Settings, address: Ipv4Addr, force: bool) -> Result<Vip
         let message = format!("{address} is no virtual address of this machine");
         return Err(Failure::of(reasons::NOT_FOUND, message).hint("see `router-hosts vip list`"));
     }
-    in_one_thread(async {
-        if !force && let Some(failure) = last::refusal(settings, address).await {
-            return Err(failure.hint("give the devices other DNS servers first, then add --force"));
-        }
-        Ok(())
-    })?;
+    let hint = |_| "give the devices other DNS servers first, then add --force".to_owned();
+    let _leaving = match force {
+        true => None,
+        false => in_one_thread(last::begin_leaving(settings, &[address], &hint))?,
+    };
     settings.replace(&rest)?;
     in_one_thread(last::until_unreported(settings, address))?;
     Ok(VipRemoved {

@@ -45,7 +45,7 @@ pub(crate) use survey::Survey;
 pub(crate) use vacancies::{SITES_MAX, missing_site};
 pub use vip::{
     CLAIMED_RANK, FULL_RANK, VIP_FILTERED, VIP_HANGS, VIP_MISROUTED, VIP_SHARED, VIP_STOPPED,
-    talks_in_lan,
+    VIP_UNTESTED, talks_in_lan,
 };
 
 use crate::alarms::AlarmKind;

@@ -10,7 +10,7 @@ pub mod witness;
 
 use findings::{Finding, Findings, Proof};
 use if_addrs::{IfAddr, Ifv4Addr};
-use monitoring::{VIP_FILTERED, VIP_MISROUTED, VIP_SHARED};
+use monitoring::{VIP_FILTERED, VIP_MISROUTED, VIP_SHARED, VIP_UNTESTED};
 use proto::cluster::{Reach, VirtualAddress, virtual_address::State};
 use rustix::io::Errno;
 use rustix::process::{Pid, test_kill_process};
@@ -26,6 +26,9 @@ pub const FILE: &str = "vip.toml";
 
 /// The directory with the files of `vip run` and of keepalived. OpenWrt has no `/run` before version 21.
 pub const RUNTIME_DIRECTORY: &str = "/var/run/router-hosts-vip";
+
+/// The cause that a machine reports while [`is_leaving`].
+pub const LEAVING: &str = "a command is giving up an address of this machine";
 
 /// The addresses of one machine, such as one for each VLAN.
 pub const ADDRESSES_MAX: usize = 8;
@@ -76,6 +79,11 @@ pub fn read(path: &Path) -> Result<Vec<Vip>, String> {
             Ok(_) => parse(&text),
         };
     all.map_err(|cause| format!("cannot use {}: {cause}", path.display()))
+}
+
+/// Whether `vip remove` or `cluster leave` has locked the file at `path`. The lock ends with the command, also after a crash.
+pub fn is_leaving(path: &Path) -> bool {
+    fs::File::open(path).is_ok_and(|it| matches!(it.try_lock(), Err(fs::TryLockError::WouldBlock)))
 }
 
 /// The addresses in the text of a file.
@@ -231,6 +239,7 @@ impl Vip {
         match (found.keepalived, silent_ipv6) {
             _ if age > HUNG_SECONDS => (State::Stopped, monitoring::VIP_HANGS.to_owned()),
             _ if !interfaces.is_up(name) => (State::Unfit, format!("{name} has no link")),
+            _ if found.lacks_arp => (State::Unfit, format!("ARP is off on {name}")),
             _ if found.is_starting => {
                 let cause = "the service router-hosts-vip has just started, or keeps ending";
                 (State::Unfit, cause.to_owned())
@@ -261,6 +270,13 @@ impl Vip {
             _ if !is_here && let Some(rule) = &found.unequal_rule => {
                 (role, format!("{VIP_FILTERED} `{rule}`"))
             }
+            _ if !is_here && let Some(failure) = &found.failed_look => {
+                (role, format!("{VIP_UNTESTED} {failure}"))
+            }
+            _ if found.cannot_ask => {
+                let cause = "cannot ask the address: its own firewall drops the queries";
+                (role, format!("{VIP_UNTESTED} {cause}"))
+            }
             _ => (role, String::new()),
         }
     }
@@ -285,7 +301,8 @@ pub fn states(all: &[Vip]) -> Vec<VirtualAddress> {
         let lan = vip.lan(&interfaces);
         let own = lan.map(|(_, ip)| ip.to_string()).into_iter();
         let own = own.chain(vip.own_ipv6(&interfaces).map(|ip| ip.to_string()));
-        let is_fit = cause.is_empty() || cause.starts_with(VIP_FILTERED);
+        let is_fit =
+            cause.is_empty() || cause.starts_with(VIP_FILTERED) || cause.starts_with(VIP_UNTESTED);
         let takes_part = is_fit && found.keepalived == Some(Proof::Works);
         VirtualAddress {
             address: vip.address.to_string(),

@@ -382,7 +382,8 @@ pub(crate) fn node(message: pb::NodeStatus) -> NodeStatus {
         is_outdated: false,
         may_miss_backups: message.services.is_some_and(|it| {
             let mut units = it.disabled.iter();
-            !it.missing_directory.is_empty() || units.any(|unit| unit.contains("backup"))
+            !it.missing_directory.is_empty()
+                || units.any(|unit| unit == "cron" || unit.contains("backup"))
         }),
         silent_since: None,
         round_trip_ms: None,

@@ -1,6 +1,6 @@
 //! Installs and removes the daily backup: a timer of systemd, or a line in the crontab of OpenWrt.
 //!
-//! dist/purge.sh knows these paths and the mark, too.
+//! dist/purge.sh and the node's `server/services.rs` know these paths and the mark, too.
 
 use crate::system::service::{escaped, write};
 use crate::system::{Service, remove_file, run};

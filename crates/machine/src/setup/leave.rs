@@ -60,17 +60,18 @@ pub async fn leave(arguments: &Options, force: bool, user: &impl User) -> Result
     // A former node cannot ask the others, and must be able to give up an address that it still holds.
     let is_guarded = !force && matches!(place, Place::Member(..) | Place::Alone(_));
     match is_guarded {
-        true => vip::refuse_last(&directory, service).await?,
+        true if asks => drop(vip::refuse_last(&directory, service).await?),
         false if vip::holds_one(&directory)? => vip::warn_of_last(&directory, user).await,
-        false => {}
+        _ => {}
     }
     if asks {
         confirm(&place.question(&name, &node), user).await?;
     }
     // Another machine may have left during the question.
-    if asks && is_guarded {
-        vip::refuse_last(&directory, service).await?;
-    }
+    let _leaving = match is_guarded {
+        true => vip::refuse_last(&directory, service).await?,
+        false => None,
+    };
     let is_still_member = matches!(place, Place::Unknown | Place::Elsewhere(_));
     let is_copy = matches!(place, Place::Copy);
     if let Place::Member(mut client, own) = place {

@@ -1,5 +1,6 @@
 //! Finds another device that has a virtual address, with the probe of RFC 5227, which changes no ARP cache.
 
+use nix::net::if_::InterfaceFlags;
 use std::io;
 use std::net::{Ipv4Addr, UdpSocket};
 
@@ -59,6 +60,13 @@ impl Probe {
         let mac = senders.find(|it| !self.own.contains(it))?;
         Some(mac.map(|byte| format!("{byte:02x}")).join(":"))
     }
+}
+
+/// Whether ARP is off on an `interface` that needs it. It still hears the holder, but reaches no device.
+pub(super) fn is_off(interface: &str) -> bool {
+    let off = InterfaceFlags::IFF_BROADCAST | InterfaceFlags::IFF_NOARP;
+    let mut all = nix::ifaddrs::getifaddrs().into_iter().flatten();
+    all.any(|it| it.interface_name == interface && it.flags.contains(off))
 }
 
 const FRAMES_MAX: usize = 1000;

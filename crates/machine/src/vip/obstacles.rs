@@ -4,8 +4,10 @@ use node_config::vip::{Interfaces, Vip};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::io::ErrorKind;
-use std::net::Ipv4Addr;
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
+use std::time::Duration;
 use tokio::process::Command;
+use tokio::time::timeout;
 
 /// The obstacle that one program shows, if there is one.
 type Look = Result<Option<String>, Unreadable>;
@@ -18,6 +20,25 @@ type Look = Result<Option<String>, Unreadable>;
 pub(super) struct Unreadable {
     command: String,
     cause: String,
+}
+
+/// The last obstacle that one program has shown. Its failure is no evidence that an obstacle has gone, or that there is none.
+#[derive(Debug, Default)]
+pub(super) struct Known {
+    pub(super) obstacle: Option<String>,
+    pub(super) failure: Option<String>,
+}
+
+impl Known {
+    /// Notes a look. Returns its failure, unless the last one has failed, too.
+    pub(super) fn note(&mut self, look: Look) -> Option<&str> {
+        let before = self.failure.take();
+        match look {
+            Ok(obstacle) => self.obstacle = obstacle,
+            Err(failure) => self.failure = Some(failure.to_string()),
+        }
+        self.failure.as_deref().filter(|_| before.is_none())
+    }
 }
 
 /// A route that leads a part of the network of `vip` away from its interface.
@@ -56,7 +77,10 @@ fn strays<'a>(
     interface: &'a str,
 ) -> impl Iterator<Item = (&'a str, Ipv4Addr, Option<&'a str>)> {
     routes.lines().map(str::trim).filter_map(move |route| {
-        let (first, last) = route.split(' ').take(2).find_map(range)?;
+        let (IpAddr::V4(first), IpAddr::V4(last)) = route.split(' ').take(2).find_map(range)?
+        else {
+            return None;
+        };
         let ip = Ipv4Addr::from_bits(first.to_bits() + u32::from(first < last));
         let kind = route.split(' ').next()?;
         if matches!(kind, "blackhole" | "unreachable" | "prohibit") {
@@ -69,24 +93,35 @@ fn strays<'a>(
     })
 }
 
-/// A rule of nftables, and one of iptables, by which queries to `address` may fare worse than those to the `own` address.
-/// No query can test that before the machine holds the address.
-pub(super) async fn rules(address: Ipv4Addr, own: Ipv4Addr) -> [Look; 2] {
-    let look = async |command| Ok(unequal_rule(&output(command).await?, address, own));
+/// A rule of nftables, of iptables and of ip6tables by which queries to an address of `vip` may fare worse than those to the
+/// `own` address, or to the own one of IPv6. No query can test that before the machine holds the address.
+pub(super) async fn rules(vip: &Vip, own: Ipv4Addr) -> [Look; 3] {
+    let first = Some((vip.address.into(), own.into()));
+    let second = vip.ipv6.zip(vip.own_ipv6(&Interfaces::list()));
+    let second = second.map(|(address, own)| (address.into(), own.into()));
     [
-        look("nft -s -t list ruleset").await,
-        look("iptables-save").await,
+        look("nft -s -t list ruleset", [first, second]).await,
+        look("iptables-save", [first, None]).await,
+        match second {
+            Some(_) => look("ip6tables-save", [None, second]).await,
+            None => Ok(None),
+        },
     ]
+}
+
+async fn look(command: &str, pairs: [Option<(IpAddr, IpAddr)>; 2]) -> Look {
+    let (rules, mut pairs) = (output(command).await?, pairs.into_iter().flatten());
+    Ok(pairs.find_map(|(address, own)| unequal_rule(&rules, address, own)))
 }
 
 /// A rule that tells the two addresses apart counts, unless it clearly concerns no query, or harms only the own address.
 /// Within its table, it is masked by the same rule for `address`, or by an accept without further conditions.
-fn unequal_rule(rules: &str, address: Ipv4Addr, own: Ipv4Addr) -> Option<String> {
+fn unequal_rule(rules: &str, address: IpAddr, own: IpAddr) -> Option<String> {
     let (mut is_input, mut is_masked) = (true, false);
     // The rules for the own address, by the words that their twin would have; and the words of those for the other one.
     let (mut only_own, mut twins) = (BTreeMap::new(), BTreeSet::new());
     for rule in rules.lines().map(str::trim) {
-        let text = words(rule);
+        let text = words(rule, address.is_ipv6());
         let value = |keys: &[&str]| keys.iter().find_map(|key| after(&text, key));
         let has = |words: &[&str]| parts(&text).any(|it| words.contains(&it));
         if text.starts_with("table ") || text.starts_with('*') {
@@ -106,7 +141,7 @@ fn unequal_rule(rules: &str, address: Ipv4Addr, own: Ipv4Addr) -> Option<String>
         let is_old =
             |states| parts(states).all(|it| ["established", "related", "invalid"].contains(&it));
         let is_other = !ports.is_none_or(may_be_dns)
-            || (!has(&["udp"]) && (protocol.is_some() || has(&["tcp", "icmp"])))
+            || (!has(&["udp"]) && (protocol.is_some() || has(&["tcp", "icmp", "icmpv6"])))
             || value(&["state", "--state", "--ctstate"]).is_some_and(is_old);
         if !is_input || is_masked || is_other {
             continue;
@@ -114,7 +149,7 @@ fn unequal_rule(rules: &str, address: Ipv4Addr, own: Ipv4Addr) -> Option<String>
         // The keys of a concatenation come before its values. A named set is taken to have just the own address.
         let is_key = |it: &str| parts(it).any(|it| ["ip_daddr", "-d", "--dst-range"].contains(&it));
         let mut rest = text.split(' ').skip_while(|it| !is_key(it));
-        let list = rest.find(|it| it.contains(['.', '@']));
+        let list = rest.find(|it| it.contains(['.', ':', '@']));
         let is_negated = list.is_some_and(|it| it.starts_with('!'));
         let matches = |ip| {
             let has_ip = |it: &str| match parts(it)
@@ -127,7 +162,9 @@ fn unequal_rule(rules: &str, address: Ipv4Addr, own: Ipv4Addr) -> Option<String>
             list.is_none_or(|it| it.trim_start_matches('!').split(',').any(has_ip) != is_negated)
         };
         let is_plain = |it: &str| {
-            PLAIN.split(' ').any(|word| word == it) || it.starts_with(|c: char| c.is_ascii_digit())
+            PLAIN.split(' ').any(|word| word == it)
+                || it.starts_with(|c: char| c.is_ascii_digit())
+                || range(it).is_some()
         };
         let start = if text.starts_with("-a ") { 2 } else { 0 };
         let is_sure = parts(&text).skip(start).all(is_plain) && (list.is_some() || ports.is_some());
@@ -157,7 +194,8 @@ fn unequal_rule(rules: &str, address: Ipv4Addr, own: Ipv4Addr) -> Option<String>
 const PLAIN: &str = "ip ip_daddr meta l4proto protocol udp tcp th dport counter accept drop reject -d -p -m -j --dport --dports multiport";
 
 /// A rule without its comment, in which a value is one word, with `!` for a negation and `+` for a concatenation.
-fn words(rule: &str) -> String {
+/// The word `ip` stands for the version of the address.
+fn words(rule: &str, is_ipv6: bool) -> String {
     let mut text = rule.to_lowercase();
     for key in [" -m comment --comment ", " comment "] {
         if let Some((start, rest)) = text.split_once(key) {
@@ -177,7 +215,11 @@ fn words(rule: &str) -> String {
     ] {
         text = text.replace(&format!("! {key} "), &format!("{key} !"));
     }
+    if is_ipv6 {
+        text = text.replace("ip ", "ip4 ").replace("ip6 ", "ip ");
+    }
     let joins = [
+        ("ip nexthdr", "ip protocol"),
         (", ", ","),
         ("{ ", ""),
         (" }", ""),
@@ -210,28 +252,41 @@ fn may_be_dns(list: &str) -> bool {
 }
 
 /// The ends of an address, a network or a range.
-fn range(text: &str) -> Option<(Ipv4Addr, Ipv4Addr)> {
+fn range(text: &str) -> Option<(IpAddr, IpAddr)> {
     if let Some((first, last)) = text.split_once('-') {
         return first.parse().ok().zip(last.parse().ok());
     }
-    let (ip, length) = text.split_once('/').unwrap_or((text, "32"));
-    let rest = u32::MAX.checked_shr(length.parse().ok()?).unwrap_or(0);
-    let first: Ipv4Addr = ip.parse().ok()?;
-    Some((first, first | Ipv4Addr::from_bits(rest)))
+    let (ip, length) = text.split_once('/').unwrap_or((text, "128"));
+    let (first, length) = (ip.parse().ok()?, length.parse().ok()?);
+    let last = match first {
+        IpAddr::V4(ip) => {
+            IpAddr::V4(ip | Ipv4Addr::from_bits(u32::MAX.checked_shr(length).unwrap_or(0)))
+        }
+        IpAddr::V6(ip) => {
+            IpAddr::V6(ip | Ipv6Addr::from_bits(u128::MAX.checked_shr(length).unwrap_or(0)))
+        }
+    };
+    Some((first, last))
 }
 
 fn after<'a>(text: &'a str, key: &str) -> Option<&'a str> {
     text.split_whitespace().skip_while(|it| *it != key).nth(1)
 }
 
-/// What a command prints. A machine without the program has no such rules.
+/// What a command prints. A machine without the program, or without nftables in its kernel, has no such rules.
 async fn output(command: &str) -> Result<String, Unreadable> {
     let mut words = command.split(' ');
     let mut program = Command::new(words.next().unwrap_or_default());
     program.env("PATH", "/usr/sbin:/usr/bin:/sbin:/bin");
-    let cause = match program.args(words).kill_on_drop(true).output().await {
+    let ended = timeout(
+        PROGRAM_TIME,
+        program.args(words).kill_on_drop(true).output(),
+    )
+    .await;
+    let cause = match ended.unwrap_or_else(|_| Err(ErrorKind::TimedOut.into())) {
         Ok(it) if it.status.success() => return Ok(String::from_utf8_lossy(&it.stdout).into()),
         Ok(it) => match String::from_utf8_lossy(&it.stderr).lines().next() {
+            Some(line) if line.ends_with("Protocol not supported") => return Ok(String::new()),
             Some(line) => line.to_owned(),
             None => it.status.to_string(),
         },
@@ -243,6 +298,7 @@ async fn output(command: &str) -> Result<String, Unreadable> {
 }
 
 const ROUTES_MAX: usize = 8;
+const PROGRAM_TIME: Duration = Duration::from_secs(30);
 
 #[cfg(test)]
 mod tests {
@@ -256,6 +312,54 @@ mod tests {
             failed.contains("`ls /no-such-rules` failed: ls"),
             "{failed}"
         );
+    }
+
+    #[test]
+    fn a_failed_look_keeps_the_obstacle_and_is_logged_once() {
+        let mut known = Known::default();
+        // The look, where `Err` is a failure; the obstacle after it, and whether a line is logged.
+        for (look, obstacle, logs) in [
+            (Err(()), None, true),
+            (Ok(Some("drop")), Some("drop"), false),
+            (Err(()), Some("drop"), true),
+            (Err(()), Some("drop"), false),
+            (Ok(None), None, false),
+        ] {
+            let failure = |()| Unreadable {
+                command: "nft".into(),
+                cause: "no".into(),
+            };
+            let logged = known.note(look.map(|it| it.map(str::to_owned)).map_err(failure));
+            assert_eq!(logged.is_some(), logs);
+            assert_eq!(known.obstacle.as_deref(), obstacle);
+            assert_eq!(known.failure.is_some(), look.is_err());
+        }
+    }
+
+    #[test]
+    fn only_the_rules_of_its_version_concern_an_address_of_ipv6() {
+        let [address, own] = ["fd00::53", "fd00::2"].map(|it| it.parse().unwrap());
+        for (rules, counts) in [
+            ("ip6 daddr fd00::2 udp dport 53 accept", true),
+            ("ip6 daddr != fd00::2 udp dport 53 drop", true),
+            ("ip6 daddr fd00::50/124 drop", true),
+            ("ip6 daddr . udp dport { fd00::2 . 53 } accept", true),
+            ("ip6 daddr @own udp dport 53 accept", true),
+            ("-A INPUT -d fd00::2/128 -p udp --dport 53 -j ACCEPT", true),
+            ("ip protocol udp accept\nip6 daddr fd00::2 accept", true),
+            (
+                "ip6 daddr fd00::/64 accept\nip6 daddr fd00::2 accept",
+                false,
+            ),
+            ("ip6 daddr fd00::2 accept\nip6 daddr fd00::53 accept", false),
+            ("ip6 daddr fd00::2 icmpv6 type echo-request accept", false),
+            ("ip6 daddr fd00::2 ip6 nexthdr ospf accept", false),
+            ("ip6 daddr fe80::/64 udp dport 546 accept", false),
+            ("ip daddr @own udp dport 53 accept", false),
+        ] {
+            let found = unequal_rule(rules, address, own);
+            assert_eq!(found.is_some(), counts, "{rules}");
+        }
     }
 
     #[test]

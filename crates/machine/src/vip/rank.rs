@@ -29,6 +29,8 @@ pub(super) struct NodeHealth {
 pub(super) struct Round {
     /// Whether the interface has the address at the end of the round.
     pub(super) holds: bool,
+    /// Whether ARP is off on the interface, so that no device is reached.
+    pub(super) lacks_arp: bool,
     /// Whether keepalived hears a holder. An address that no machine holds needs no claim.
     pub(super) hears_holder: bool,
     pub(super) resolver_answers: bool,
@@ -47,6 +49,7 @@ pub(super) struct Ranking {
     upstream: Option<Upstream>,
     /// Whether a route keeps the answers from some devices.
     is_misrouted: bool,
+    lacks_arp: bool,
     node: NodeHealth,
     /// Whether the names were current once since the node's start.
     was_current: bool,
@@ -107,6 +110,7 @@ impl Ranking {
             },
             unanswered: self.misses.max(self.unserved) >= MISSES,
             is_starting: !self.has_missed && !self.is_answering(),
+            lacks_arp: self.lacks_arp,
             upstream_answers: settled.and_then(|it| it.works),
             ..Finding::default()
         }
@@ -125,7 +129,8 @@ impl Ranking {
                 self.upstream
                     .as_ref()
                     .is_none_or(|it| it.works == Some(true))
-                    && !self.is_misrouted,
+                    && !self.is_misrouted
+                    && !self.lacks_arp,
             ),
             (32, self.node.runs),
             (16, self.node.has_right_names),
@@ -196,7 +201,9 @@ impl Ranking {
             Some(false) => 2,
             _ => self.ipv6_due.saturating_sub(1),
         };
-        self.update(now, |it| (it.answers, it.ipv6_due) = (answers, ipv6_due));
+        self.update(now, |it| {
+            (it.answers, it.ipv6_due, it.lacks_arp) = (answers, ipv6_due, round.lacks_arp);
+        });
         let has_fallen = self.fell.is_some_and(|at| now < at + FALL_TIME);
         if self.holds && !round.holds && !has_fallen {
             // The other machine may have claimed the address. Without a pause, two deaf machines would take turns at once.

@@ -1,20 +1,21 @@
 //! The loop of `vip run`: asks the resolver, the addresses and the node, and writes the ranks for keepalived.
 
 use super::admission::listening_problem;
-use super::arp::Probe;
+use super::arp::{self, Probe};
 use super::counters::{Counters, Sample};
 use super::obstacles;
 use super::rank::{NodeHealth, Ranking, Round};
 use crate::resolver::{find::Resolver, upstream};
 use client::client_files::unusable;
 use client::health_port;
-use futures::future::{OptionFuture, try_join_all};
+use futures::future::try_join_all;
 use node_config::config::Config;
 use node_config::data_dir::{REMOVED, REVOKED};
 use node_config::vip::findings::{Finding, Findings, uptime_seconds};
 use node_config::vip::questions::{Asker, upstream_answers};
 use node_config::vip::{Interfaces, RUNTIME_DIRECTORY, Vip};
 use reports::failure::{Failure, reasons};
+use rustix::io::Errno;
 use std::cell::{Cell, RefCell};
 use std::fs;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
@@ -128,7 +129,7 @@ impl<'a> Rounds<'a> {
             vip,
             ranking,
             counters,
-            ..
+            found,
         }: &Address<'_>,
     ) -> Result<(), Failure> {
         let [mut own, mut own_ipv6] = [vip.pihole; 2].map(Asker::of_own);
@@ -140,8 +141,10 @@ impl<'a> Rounds<'a> {
                 continue;
             }
             let (lan, ipv6) = (vip.lan(&interfaces), vip.own_ipv6(&interfaces));
-            // Without a link, a miss says nothing about the holder.
+            let lacks_arp = lan.is_some_and(|(name, _)| arp::is_off(name));
+            // Without a link or ARP, a miss says nothing about the holder.
             let stands_by = !interfaces.have(vip.address.into())
+                && !lacks_arp
                 && lan.is_some_and(|(name, _)| interfaces.is_up(name));
             let second = vip.ipv6.filter(|_| stands_by && ipv6.is_some());
             let (resolver_answers, resolver_answers_ipv6, address_answers, ipv6_answers) = tokio::join!(
@@ -150,13 +153,20 @@ impl<'a> Rounds<'a> {
                 answers(&mut holder, stands_by.then_some(vip.address.into())),
                 answers(&mut holder_ipv6, second.map(IpAddr::V6)),
             );
+            // Neither does a query that has not left this machine.
+            let asked = [address_answers, ipv6_answers];
+            found.borrow_mut().cannot_ask = asked.contains(&Some(Answer::NotSent));
+            let [address_answers, ipv6_answers] =
+                asked.map(|it| it.filter(|it| *it != Answer::NotSent).map(Answer::is_given));
             interfaces = Interfaces::list();
             let round = Round {
+                lacks_arp,
                 holds: interfaces.have(vip.address.into()),
                 hears_holder: counters.borrow().may_hear(),
-                resolver_answers: resolver_answers == Some(true),
+                resolver_answers: resolver_answers.is_some_and(Answer::is_given),
                 address_answers,
                 resolver_answers_ipv6: resolver_answers_ipv6
+                    .map(Answer::is_given)
                     .or_else(|| vip.is_ipv6_off(&interfaces).then_some(false)),
                 ipv6_answers,
             };
@@ -218,29 +228,25 @@ impl<'a> Rounds<'a> {
 
     async fn follow_obstacles(&self, it: &Address<'_>) -> Result<(), Failure> {
         let mut ticks = every(OBSTACLES_INTERVAL);
-        // The last result of each program, and whether it has failed since: that is no evidence that an obstacle has gone.
-        let mut known: [(Option<String>, bool); 3] = Default::default();
+        let mut known: [obstacles::Known; 4] = Default::default();
         loop {
             ticks.tick().await;
             if let Some((_, own)) = it.vip.lan(&Interfaces::list()) {
                 let route = obstacles::route(it.vip).await;
-                let [nft, iptables] = obstacles::rules(it.vip.address, own).await;
-                for (last, look) in known.iter_mut().zip([route, nft, iptables]) {
-                    match look {
-                        Ok(obstacle) => *last = (obstacle, false),
-                        Err(_) if last.1 => {}
-                        Err(failure) => {
-                            (self.log)(&failure.to_string());
-                            last.1 = true;
-                        }
+                let rules = obstacles::rules(it.vip, own).await;
+                for (last, look) in known.iter_mut().zip([route].into_iter().chain(rules)) {
+                    if let Some(failure) = last.note(look) {
+                        (self.log)(failure);
                     }
                 }
-                let [route, nft, iptables] = known.clone().map(|(obstacle, _)| obstacle);
+                let [route, rules @ ..] = &known;
                 it.ranking
                     .borrow_mut()
-                    .note_route(Instant::now(), route.is_some());
+                    .note_route(Instant::now(), route.obstacle.is_some());
                 let mut found = it.found.borrow_mut();
-                (found.stray_route, found.unequal_rule) = (route, nft.or(iptables));
+                found.stray_route.clone_from(&route.obstacle);
+                found.unequal_rule = rules.iter().find_map(|it| it.obstacle.clone());
+                found.failed_look = known.iter().find_map(|it| it.failure.clone());
             }
         }
     }
@@ -322,6 +328,8 @@ impl<'a> Rounds<'a> {
                 other_owner: found.other_owner,
                 stray_route: found.stray_route,
                 unequal_rule: found.unequal_rule,
+                failed_look: found.failed_look,
+                cannot_ask: found.cannot_ask,
                 ..it.ranking.borrow().finding(now)
             };
             (it.vip.address, finding)
@@ -348,10 +356,27 @@ impl<'a> Rounds<'a> {
     }
 }
 
-/// Whether a resolver answers at `ip`, if there is one.
-async fn answers(asker: &mut Asker, ip: Option<IpAddr>) -> Option<bool> {
-    let asked = OptionFuture::from(ip.map(|ip| asker.ask((ip, 53).into(), None)));
-    asked.await.map(|it| it.is_ok())
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Answer {
+    Given,
+    Missed,
+    /// The firewall of this machine has dropped the query. Linux turns no ICMP message into that error, EPERM.
+    NotSent,
+}
+
+impl Answer {
+    fn is_given(self) -> bool {
+        self == Self::Given
+    }
+}
+
+/// Asks the resolver at `ip`, if there is one.
+async fn answers(asker: &mut Asker, ip: Option<IpAddr>) -> Option<Answer> {
+    Some(match asker.ask((ip?, 53).into(), None).await {
+        Ok(()) => Answer::Given,
+        Err(cause) if Errno::from_io_error(&cause) == Some(Errno::PERM) => Answer::NotSent,
+        Err(_) => Answer::Missed,
+    })
 }
 
 /// The inodes of the UDP sockets at port 53, which change when the resolver restarts (proc_net(5)).

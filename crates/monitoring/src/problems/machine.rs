@@ -43,13 +43,24 @@ pub(super) fn services(status: &NodeStatus) -> Vec<Problem<'_>> {
     };
     let has_sudo = status.shell.as_ref().is_some_and(|it| it.has_sudo);
     let sudo = if has_sudo { "sudo " } else { "" };
+    let has_procd = status.shell.as_ref().is_some_and(|it| it.has_procd);
     let disabled = services.disabled.iter().map(|unit| {
+        let (name, makes_backups) = (word(unit), unit == "cron" || unit.contains("backup"));
+        let script = format!("{sudo}/etc/init.d/{name}");
         let remedy = Remedy::Run {
             on: node.clone(),
-            command: format!("{sudo}systemctl enable --now {}", word(unit)),
+            command: match (has_procd, makes_backups) {
+                (true, true) => format!("{script} enable && {script} start"),
+                (true, false) => format!("{script} enable"),
+                (false, _) => format!("{sudo}systemctl enable --now {name}"),
+            },
             note: String::new(),
         };
-        Cause::ServiceDisabled.remarks(format!("{unit} does not start when {node} boots"), remedy)
+        let fact = match makes_backups {
+            true => format!("{unit} is stopped or disabled, so {node} may make no backups"),
+            false => format!("{unit} does not start when {node} boots"),
+        };
+        Cause::ServiceDisabled.remarks(fact, remedy)
     });
     let directory = Some(&services.missing_directory).filter(|it| !it.is_empty());
     let missing = directory.map(|path| {

@@ -38,6 +38,9 @@ pub const VIP_MISROUTED: &str = "some devices get no answers from it, because of
 pub const VIP_FILTERED: &str =
     "it is not confirmed that devices would get answers, because the firewall has the rule";
 
+/// The beginning of the cause of a standby that lacks the result of one of its tests.
+pub const VIP_UNTESTED: &str = "it is not proven, because it";
+
 /// A node with its report on one address.
 type Machine<'a> = (&'a str, &'a VirtualAddress);
 
@@ -55,12 +58,18 @@ pub(super) fn problems(survey: &Survey) -> Vec<Problem<'_>> {
                 let sentence = format!("{}: {}", node.name, vip.cause);
                 all.push(Cause::VipUnfit.remarks(sentence, restart(node)));
             }
-            if vip.cause.starts_with(VIP_FILTERED) {
+            let is_filtered = vip.cause.starts_with(VIP_FILTERED);
+            if is_filtered || vip.cause.starts_with(VIP_UNTESTED) {
                 let (name, address) = (&node.name, &vip.address);
                 let fact = format!("{name} stands by for {address}, but {}", vip.cause);
-                let remedy = format!(
-                    "on {name}, permit port 53 for the destination {address} before that rule"
-                );
+                let and = if vip.ipv6.is_empty() { "" } else { " and " };
+                let remedy = match is_filtered {
+                    true => format!(
+                        "on {name}, permit port 53 for the destination {address}{and}{} before that rule",
+                        vip.ipv6
+                    ),
+                    false => format!("correct that on {name}"),
+                };
                 all.push(
                     Cause::VipUnfit
                         .remarks(fact, Remedy::ByHand(remedy))

@@ -53,6 +53,14 @@ pub struct Finding {
     pub stray_route: Option<String>,
     /// A rule of the firewall that may block queries to the address, but not those to the own address.
     pub unequal_rule: Option<String>,
+    /// Why the routes or the rules of the firewall are unknown.
+    pub failed_look: Option<String>,
+    /// Whether the firewall of this machine drops its queries to the address.
+    #[serde(default)]
+    pub cannot_ask: bool,
+    /// Whether ARP is off on the interface.
+    #[serde(default)]
+    pub lacks_arp: bool,
 }
 
 /// What the counters of keepalived show.

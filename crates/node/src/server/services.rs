@@ -1,16 +1,18 @@
-//! Reports the units of systemd that would not start at the next boot, and a missing directory of the daily backup.
+//! Reports the services that would not start at the next boot, and what the daily backup lacks: its schedule or its directory.
 
 use cluster::tasks::Tasks;
 use monitoring::cluster_status::StatusCollector;
-use node_config::Environment;
+use node_config::{Environment, vip};
 use proto::cluster::Services;
 use raft_store::Applied;
 use raft_store::blocking::run_blocking;
-use std::fs;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
+use std::{env, fs};
+use tokio::process::Command;
 use tokio::sync::watch;
+use tokio::time::{sleep, timeout};
 
 /// Spawns the task, if this node is that of the system.
 pub(super) fn spawn(
@@ -21,37 +23,98 @@ pub(super) fn spawn(
     report: watch::Sender<Option<Services>>,
 ) {
     let (own, work) = (cluster.own_status(), environment.store.work);
+    let has_procd = own.shell.as_ref().is_some_and(|it| it.has_procd);
     if environment.kernel_files.is_none() || own.shell.is_some_and(|it| !it.directory.is_empty()) {
         return;
     }
     let (name, has_resolver) = (own.name, own.resolver.is_some());
     tasks.try_until_stop("services", async move {
+        let mut pause = 0_u8;
         loop {
             let schedule = applied.borrow().projection.backup_schedule().cloned();
             let own = schedule.filter(|it| it.by.root_of() == Some(&*name));
-            let look = move || look(has_resolver, own.map(|it| it.directory.clone()));
-            report.send_replace(Some(run_blocking(work, look).await?));
-            tokio::time::sleep(INTERVAL).await;
+            let look = move || look(has_procd, has_resolver, own.map(|it| it.directory.clone()));
+            let (mut services, has_enabled_timer) = run_blocking(work, look).await?;
+            pause = pause.saturating_sub(1) * u8::from(has_enabled_timer);
+            if has_enabled_timer && pause == 0 {
+                match is_timer_stopped().await {
+                    true => services.disabled.push(TIMER.to_owned()),
+                    false => pause = TIMER_ROUNDS,
+                }
+            }
+            report.send_replace(Some(services));
+            sleep(INTERVAL).await;
         }
     });
 }
 
-/// Only services that systemd runs now count: the user may start the programs in another way.
-fn look(has_resolver: bool, backups: Option<String>) -> Services {
+/// Only services that run now count: the user may start the programs in another way. Also returns whether the timer of the
+/// backup is enabled.
+fn look(has_procd: bool, has_resolver: bool, backups: Option<String>) -> (Services, bool) {
     let resolvers = RESOLVERS.into_iter().filter(|_| has_resolver);
     let running = SERVICES.into_iter().chain(resolvers);
     let running = running
         .filter(|unit| Path::new(&format!("/run/systemd/units/invocation:{unit}")).is_symlink());
     let has_timer = backups.is_some() && Path::new(UNITS[0]).join(TIMER).exists();
     let units = running.chain(has_timer.then_some(TIMER));
-    Services {
-        disabled: units
-            .filter(|it| !is_enabled(it))
-            .map(str::to_owned)
-            .collect(),
+    let disabled = match has_procd {
+        true => disabled_scripts(Path::new("/etc"), has_resolver, &runs),
+        false => units.filter(|it| !is_enabled(it)).collect(),
+    };
+    let has_enabled_timer = has_timer && !disabled.contains(&TIMER);
+    let services = Services {
+        disabled: disabled.into_iter().map(str::to_owned).collect(),
         missing_directory: backups
             .filter(|it| is_missing(Path::new(it)))
             .unwrap_or_default(),
+    };
+    (services, has_enabled_timer)
+}
+
+/// systemd has no file that shows a running timer. A `systemctl` that fails is no evidence.
+async fn is_timer_stopped() -> bool {
+    let mut command = Command::new("systemctl");
+    let asked = command.args(["is-active", TIMER]).kill_on_drop(true);
+    let answer = timeout(INTERVAL, asked.output()).await;
+    matches!(answer, Ok(Ok(it)) if matches!(&*it.stdout, b"inactive\n" | b"failed\n"))
+}
+
+/// The services of OpenWrt that run without a link such as `rc.d/S19dnsmasq`, and a cron that would miss the backup.
+fn disabled_scripts(
+    etc: &Path,
+    has_resolver: bool,
+    runs: &dyn Fn(&str) -> bool,
+) -> Vec<&'static str> {
+    let links = fs::read_dir(etc.join("rc.d")).into_iter().flatten();
+    let links = Vec::from_iter(links.flatten().map(|it| it.file_name()));
+    let is_enabled = |name: &str| {
+        let mut starts = links.iter().filter_map(|it| it.to_str()?.strip_prefix('S'));
+        starts.any(|it| it.trim_start_matches(|c: char| c.is_ascii_digit()) == name)
+    };
+    let resolvers = RESOLVERS.into_iter().filter(|_| has_resolver);
+    let names = SERVICES.into_iter().chain(resolvers);
+    let names = names.map(|it| it.trim_end_matches(".service"));
+    let mut all = Vec::from_iter(
+        names.filter(|it| etc.join("init.d").join(it).exists() && !is_enabled(it) && runs(it)),
+    );
+    let crontab = fs::read(etc.join("crontabs/root")).unwrap_or_default();
+    let has_backup = String::from_utf8_lossy(&crontab).contains("# router-hosts backup schedule");
+    all.extend((has_backup && !(is_enabled("cron") && runs("crond"))).then_some("cron"));
+    all
+}
+
+/// Whether a service or a program of OpenWrt runs.
+fn runs(name: &str) -> bool {
+    match name {
+        "router-hosts" => env::var_os("ROUTER_HOSTS_PROCD_SERVICE").is_some(),
+        "router-hosts-vip" => vip::is_running(),
+        _ => fs::read_dir("/proc")
+            .into_iter()
+            .flatten()
+            .flatten()
+            .any(|it| {
+                fs::read_to_string(it.path().join("comm")).is_ok_and(|it| it.trim_end() == name)
+            }),
     }
 }
 
@@ -78,6 +141,8 @@ fn is_missing(directory: &Path) -> bool {
 }
 
 const INTERVAL: Duration = Duration::from_secs(3);
+/// The rounds between two questions about a timer that runs.
+const TIMER_ROUNDS: u8 = 10;
 const SERVICES: [&str; 2] = ["router-hosts.service", "router-hosts-vip.service"];
 const RESOLVERS: [&str; 3] = ["dnsmasq.service", "pihole-FTL.service", "unbound.service"];
 const TIMER: &str = "router-hosts-backup.timer";
@@ -89,3 +154,44 @@ const UNITS: [&str; 3] = [
     "/lib/systemd/system",
     "/run/systemd/generator.late",
 ];
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_service_of_openwrt_that_runs_needs_its_link_and_the_backup_needs_cron() {
+        let all = "router-hosts router-hosts-vip dnsmasq crond";
+        for (links, running, expected) in [
+            (
+                "S95router-hosts S96router-hosts-vip S19dnsmasq S50cron",
+                all,
+                "",
+            ),
+            (
+                "K10router-hosts S96router-hosts-vip",
+                all,
+                "router-hosts dnsmasq cron",
+            ),
+            (
+                "S50cron",
+                "unbound router-hosts-vip",
+                "router-hosts-vip cron",
+            ),
+        ] {
+            let etc = tempfile::tempdir().unwrap();
+            let scripts = all.split(' ').map(|it| format!("init.d/{it}"));
+            let links = links.split(' ').map(|it| format!("rc.d/{it}"));
+            for file in scripts.chain(links).chain(["crontabs/root".into()]) {
+                let path = etc.path().join(file);
+                fs::create_dir_all(path.parent().unwrap()).unwrap();
+                fs::write(path, "17 3 * * * save # router-hosts backup schedule\n").unwrap();
+            }
+            let runs = |name: &str| running.split(' ').any(|it| it == name);
+            let found = || disabled_scripts(etc.path(), true, &runs).join(" ");
+            assert_eq!(found(), expected);
+            fs::write(etc.path().join("crontabs/root"), "0 4 * * * reboot").unwrap();
+            assert_eq!(found(), expected.trim_end_matches(" cron"));
+        }
+    }
+}

@@ -102,24 +102,27 @@ async fn follow(path: PathBuf, work: Work, cluster: &StatusCollector, status: St
     loop {
         let path = path.clone();
         let look = move || match vip::read(&path) {
-            Ok(all) => (vip::states(&all), all),
+            Ok(all) => (vip::states(&all), all, vip::is_leaving(&path)),
             Err(cause) => {
                 let report = VirtualAddress {
                     state: State::Unfit.into(),
                     cause,
                     ..Default::default()
                 };
-                (vec![report], Vec::new())
+                (vec![report], Vec::new(), false)
             }
         };
         match run_blocking(work, look).await {
-            Ok((mut now, all)) => {
+            Ok((mut now, all, is_leaving)) => {
                 witnesses.retain(|address, _| all.iter().any(|it| it.address == *address));
                 if !all.is_empty() {
                     let (own, nodes) = (cluster.own_status(), cluster.polled());
                     for (report, vip) in now.iter_mut().zip(all) {
                         let witness = witnesses.entry(vip.address).or_default();
                         witness.complete(report, vip.pihole, &own, &nodes);
+                        if is_leaving && matches!(report.state(), State::Holds | State::Standby) {
+                            (report.cause, report.proven) = (vip::LEAVING.to_owned(), false);
+                        }
                     }
                 }
                 faults.count(&mut now);

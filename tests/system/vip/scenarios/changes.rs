@@ -26,6 +26,7 @@ fn a_machine_that_could_not_take_the_address_is_a_problem() {
     side_by_side(named![
         a_keepalived_that_hangs_is_reported_and_started_again,
         a_standby_without_a_link_is_unfit,
+        a_standby_claims_nothing_for_its_own_fault,
         a_service_that_hangs_or_keeps_ending_is_reported,
         lost_packets_and_a_forwarding_loop_are_reported,
     ]);
@@ -202,6 +203,25 @@ fn a_standby_without_a_link_is_unfit() {
         "n12 cannot take 10.1.0.54: eth1 has no link",
     );
     lan.until_dns_without_a("ends");
+}
+
+fn a_standby_claims_nothing_for_its_own_fault() {
+    let lan = Lan::started("");
+    lan.run(B, "ip link set eth0 arp off");
+    assert_eq!(lan.settled_moves(), 0, "without ARP");
+    until(&lan.machines[B], &has_rank(100));
+    lan.run(
+        B,
+        "nft 'add chain ip test output { type filter hook output priority 0; }
+        add rule ip test output ip daddr 192.168.1.53 drop'; ip link set eth0 arp on",
+    );
+    assert_eq!(lan.settled_moves(), 0, "behind its own firewall");
+    lan.run(
+        B,
+        "grep 'cannot_ask = true' /run/router-hosts-vip/findings.toml",
+    );
+    lan.run(A, "ip link set eth0 down");
+    lan.answers_from(B);
 }
 
 fn a_service_that_hangs_or_keeps_ending_is_reported() {

@@ -12,6 +12,8 @@ fn other_machines_see_what_devices_would_get() {
         a_second_owner_is_reported_with_its_mac,
         a_name_that_is_not_localised_is_reported,
         a_route_moves_the_address_and_a_rule_for_the_own_address_is_no_proof,
+        rules_that_are_unknown_or_favour_the_own_ipv6_address_are_no_proof,
+        two_machines_do_not_give_up_the_address_at_once,
         a_sound_machine_wins_the_claim_and_names_the_earlier_holder,
         a_resolver_without_a_check_loses_the_address,
         a_restored_cluster_takes_the_address_from_a_machine_without_a_node,
@@ -84,6 +86,23 @@ fn a_name_that_is_not_localised_is_reported() {
     lan.until_status_has(A, fact);
     let said = lan.run(A, &format!("{ADD} 2>&1"));
     assert!(said.contains(fact), "{said}");
+    let gives = |own: usize| {
+        let count = |at| format!("$(dig +short @192.168.1.{at} nas.lan | grep -c '^[0-9]')");
+        let script = format!("test {}{} = {own}2", count(11), count(53));
+        until(&lan.device, &script);
+    };
+    gives(1);
+
+    // The remedy makes the answers equal, and ends the warning.
+    lan.run(
+        A,
+        &format!("sed -i /localise-queries/d /etc/dnsmasq.conf; {RESTART_RESOLVER}"),
+    );
+    gives(2);
+    until(
+        &lan.machines[A],
+        "router-hosts status -f json | grep -F 192.168.1.53 >/dev/null && ! router-hosts status -f json | grep localise-queries",
+    );
 }
 
 fn a_second_owner_is_reported_with_its_mac() {
@@ -120,6 +139,50 @@ fn a_route_moves_the_address_and_a_rule_for_the_own_address_is_no_proof() {
         "its route `blackhole 192.168.1.96/28`",
     );
     lan.answers_from(B);
+}
+
+fn rules_that_are_unknown_or_favour_the_own_ipv6_address_are_no_proof() {
+    let lan = Lan::with_nodes(2);
+    let failure = "cannot test whether a route or the firewall blocks the address: `nft";
+    let said = lan.run(B, &format!("mount --bind /bin/false /usr/sbin/nft; {ADD}"));
+    assert!(said.contains(failure), "{said}");
+    lan.until_status_has(A, &format!("but it is not proven, because it {failure}"));
+    lan.until_dns_without_a("unknown");
+
+    let rule = "ip6 daddr != fd00::12 udp dport 53 drop";
+    let said = lan.run(
+        B,
+        &format!(
+            "umount /usr/sbin/nft; ip address add fd00::12/64 dev eth0 nodad
+            nft 'add table inet six; add chain inet six input {{ type filter hook input priority 0; }}
+            add rule inet six input {rule}'; {ADD} --ipv6 fd00::53 --no-service"
+        ),
+    );
+    let remedy = "permit port 53 for the destination 192.168.1.53 and fd00::53";
+    assert!(said.contains(&format!("`{rule}`: {remedy}")), "{said}");
+    lan.run(B, "systemctl restart router-hosts-vip");
+    let findings = "/run/router-hosts-vip/findings.toml";
+    until(&lan.machines[B], &format!("grep -q '{rule}' {findings}"));
+}
+
+fn two_machines_do_not_give_up_the_address_at_once() {
+    let lan = Lan::with_nodes(2);
+    let remove = "router-hosts vip remove 192.168.1.53";
+    lan.until_proven();
+    // B has passed the guard, and its service still runs.
+    let held = format!(
+        "mkdir /run/held; printf '#!/bin/sh\\ntouch /tmp/passed; until [ -e /tmp/go ]; do sleep 0.1; done
+        exec /run/tools/systemctl \"$@\"' >/run/held/systemctl; chmod +x /run/held/systemctl
+        (PATH=/run/held:$PATH {remove} && touch /tmp/removed) >/dev/null 2>&1 </dev/null &"
+    );
+    lan.run(B, &held);
+    until(&lan.machines[B], "[ -e /tmp/passed ]");
+    for command in [remove, "router-hosts cluster leave --yes"] {
+        lan.machines[A].fails(command, &["a command on n12 is giving it up, too"]);
+    }
+    lan.run(B, "touch /tmp/go");
+    until(&lan.machines[B], "[ -e /tmp/removed ]");
+    assert_eq!(lan.moves(), 0);
 }
 
 fn a_sound_machine_wins_the_claim_and_names_the_earlier_holder() {

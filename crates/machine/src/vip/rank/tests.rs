@@ -89,6 +89,7 @@ impl Lan {
                 now,
                 Round {
                     holds,
+                    lacks_arp: false,
                     hears_holder: true,
                     resolver_answers,
                     address_answers,
@@ -117,6 +118,7 @@ fn a_machine_whose_keepalived_starts_slowly_takes_a_free_address_without_a_claim
         let holds = second >= 8;
         let round = Round {
             holds,
+            lacks_arp: false,
             hears_holder: holds,
             resolver_answers: true,
             address_answers: (!holds).then_some(false),

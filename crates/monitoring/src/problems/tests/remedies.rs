@@ -14,6 +14,11 @@ const FURTHER: &[fn(&mut Survey)] = &[
         node(s, 2).shell.get_or_insert_default().has_procd = true;
     },
     |s| {
+        node(s, 2).services.get_or_insert_default().disabled =
+            vec!["cron".into(), "dnsmasq".into()];
+        node(s, 2).shell.get_or_insert_default().has_procd = true;
+    },
+    |s| {
         let mut hosts = named(Mode::STAY, 2, None);
         judge(&mut hosts, &[1], Some(Fault::Timeout));
         judge(&mut hosts, &[1], None);
@@ -90,6 +95,8 @@ ReservationsUnread n2: sudo router-hosts dns connect --apply
 ResolverStopped n2: sudo systemctl restart dnsmasq
 ResolverUnchecked n2: sudo router-hosts dns connect --apply
 ResolverWrong n2: sudo router-hosts dns connect --apply
+ServiceDisabled n2: sudo /etc/init.d/cron enable && sudo /etc/init.d/cron start
+ServiceDisabled n2: sudo /etc/init.d/dnsmasq enable
 ServiceDisabled n2: sudo systemctl enable --now a.timer
 SiteVacant n3: sudo router-hosts config set site berlin
 StepMissing n2: sudo router-hosts dns connect --apply
