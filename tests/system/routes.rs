@@ -68,6 +68,20 @@ fn a_line_changes_only_the_answers_for_its_own_name() {
         echo neg-ttl=60 >>/etc/dnsmasq.conf; systemctl restart dnsmasq
         dig @127.0.0.1 shop.lan; router-hosts explain shop.lan | grep shop.example.net; {target}"
     ));
+    // Nor does a router that forwards to this dnsmasq.
+    machine.run(
+        "dnsmasq -C /dev/null -R -h -z -a 127.0.0.1 -u nobody -x /run/router.pid -p 5403 -S 127.0.0.1#5401 -S /lan/127.0.0.1
+        dig +short @127.0.0.1 -p 5403 shop.lan | grep -x shop.example.net.
+        dig +short @127.0.0.1 -p 5403 shop.example.net | grep -x 198.18.0.1",
+    );
+    // These options keep even a TTL of 0.
+    machine.run("printf '%s\\n' min-cache-ttl=60 use-stale-cache >>/etc/dnsmasq.conf");
+    machine.until("dig +tcp @127.0.0.1 -p 5300 shop.lan | grep 'flags:.* tc'");
+    machine.run(&format!(
+        "systemctl restart dnsmasq; dig +tcp @127.0.0.1 shop.lan
+        router-hosts explain shop.lan | grep shop.example.net; {target}
+        sed -i '/cache/d' /etc/dnsmasq.conf"
+    ));
     let aliases = machine.run(&format!("grep -v '^#' {SECOND_FILE}"));
     assert_eq!(aliases, "10.0.0.5 nas.lan files\n");
 

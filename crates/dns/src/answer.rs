@@ -246,7 +246,8 @@ impl<'a> Search<'a> {
             };
             if self.response.answers() == answers {
                 let is_tcp = self.asker.transport == Transport::Tcp;
-                self.response.prevent_caching(at, is_tcp);
+                let caches_all = is_tcp && self.asker.is_loopback && view.caches_all();
+                self.response.prevent_caching(at, caches_all);
             }
             seen.push(target);
         }

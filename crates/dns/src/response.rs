@@ -19,7 +19,7 @@ pub(crate) struct Response<'a> {
     limit: usize,
     answers: u16,
     authorities: u16,
-    /// RA and CD.
+    /// RA, CD and TC.
     flags: u16,
 }
 
@@ -133,17 +133,21 @@ impl<'a> Response<'a> {
     /// Keeps a forwarder from caching a response that ends without data, at the CNAME whose target is at `target_at`.
     ///
     /// dnsmasq would note that the *target* has no data, and tell that to all devices, also for a name on the Internet.
-    /// Over UDP, it caches no response with CD. Over TCP, it ignores that flag, and gives the note the TTL of the CNAME.
-    pub(crate) fn prevent_caching(&mut self, target_at: usize, is_tcp: bool) {
+    /// Over UDP, it caches no response with CD. It ignores that flag over TCP, and does not pass it on to a forwarding
+    /// router, so the CNAME also gets a TTL of 0. If dnsmasq `caches_all`, even that, only TC stops it, or CD in the query.
+    /// TC is the last resort: dnsmasq 2.90 then passes on no CNAME.
+    pub(crate) fn prevent_caching(&mut self, target_at: usize, caches_all: bool) {
         if self.header.flags & RECURSION_DESIRED == 0 || self.is_too_long() {
             return;
         }
         self.flags |= CHECKING_DISABLED;
-        if is_tcp
-            && self.authorities == 0
+        if self.authorities == 0
             && let Some(ttl) = self.out.get_mut(target_at - 6..target_at - 2)
         {
             ttl.fill(0);
+            if caches_all && self.header.flags & CHECKING_DISABLED == 0 {
+                self.flags |= TRUNCATED;
+            }
         }
     }
 

@@ -2,6 +2,7 @@
 //!
 //! Names are text here: lower case, labels joined by dots, no final dot. The root is the empty text.
 
+use crate::dnsmasq::Settings;
 use crate::reverse;
 use crate::short_names::ShortNames;
 use hosts::failover::Site;
@@ -33,6 +34,8 @@ pub struct View {
     leases: Arc<Names>,
     short_names: Arc<ShortNames>,
     serial: u32,
+    /// Whether the resolver of this machine also caches records with a TTL of 0.
+    caches_all: bool,
 }
 
 impl Zone {
@@ -130,6 +133,7 @@ impl View {
             leases: Arc::default(),
             short_names: Arc::default(),
             serial: projection.serial(),
+            caches_all: false,
         }
     }
 
@@ -147,6 +151,14 @@ impl View {
             short_names,
             ..self
         }
+    }
+
+    /// The same view for a machine whose dnsmasq has these settings.
+    #[must_use]
+    pub fn with_cache(self, settings: Option<&Settings>) -> Self {
+        let caches_all =
+            settings.is_some_and(|it| it.has("min-cache-ttl") || it.has("use-stale-cache"));
+        Self { caches_all, ..self }
     }
 
     /// The same view with another serial, for a secondary that would not accept the true one.
@@ -168,6 +180,10 @@ impl View {
     /// The last change that it contains.
     pub const fn revision(&self) -> Revision {
         self.all.revision()
+    }
+
+    pub(crate) const fn caches_all(&self) -> bool {
+        self.caches_all
     }
 
     pub(crate) const fn leases(&self) -> &Arc<Names> {

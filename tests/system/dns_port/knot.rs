@@ -79,10 +79,8 @@ fn generated_queries_get_the_responses_of_knot() {
     }
     let mut counts = BTreeMap::<String, usize>::new();
     for _ in 0..queries {
-        let (mut query, is_tcp) = (query(&mut rng, &origins, &rows), rng.below(20) == 0);
-        // Over TCP, RD can change the TTL of a CNAME.
-        query.metadata.recursion_desired &= !is_tcp;
-        let [ours, mut knots] = [node, knot.address].map(|it| Response::of(it, &query, is_tcp));
+        let (query, is_tcp) = (query(&mut rng, &origins, &rows), rng.below(20) == 0);
+        let [mut ours, mut knots] = [node, knot.address].map(|it| Response::of(it, &query, is_tcp));
         // In an authoritative response to loopback, a node copies RD to RA.
         knots.flags[3] = knots.flags[0] && knots.flags[2];
         // With RD, a node keeps a forwarder from caching a chain that ends without data.
@@ -91,6 +89,12 @@ fn generated_queries_get_the_responses_of_knot() {
             && ![RecordType::CNAME, RecordType::ANY].contains(&query.queries[0].query_type());
         assert_eq!(ours.flags[4], is_open && ours.flags[2], "{query:?}");
         knots.flags[4] = ours.flags[4];
+        if ours.flags[4] {
+            // RD has also changed the TTL of the last CNAME.
+            let mut plain = query.clone();
+            plain.metadata.recursion_desired = false;
+            ours.answers = Response::of(node, &plain, is_tcp).answers;
+        }
         let outcome = match Difference::between(&query, &ours, &knots) {
             _ if ours == knots => format!(
                 "equal, {:?}, {} answers",

@@ -300,6 +300,35 @@ fn a_cname_is_followed_as_far_as_the_node_has_authority() {
 }
 
 #[test]
+fn a_bare_cname_has_no_ttl_and_tc_only_for_a_dnsmasq_that_would_cache_it() {
+    let view = view("out.lan CNAME example.com; files.lan CNAME nas.lan; nas.lan A 10.0.0.7");
+    let local = Asker {
+        transport: Transport::Tcp,
+        ..LOOPBACK
+    };
+    for (option, asker, question, cd, tc) in [
+        ("min-cache-ttl=60", local, "out.lan. A", false, true),
+        ("use-stale-cache", local, "out.lan. AAAA", false, true),
+        ("neg-ttl=60", local, "out.lan. A", false, false),
+        ("use-stale-cache", local, "out.lan. A", true, false),
+        ("use-stale-cache", LOOPBACK, "out.lan. A", false, false),
+        ("use-stale-cache", SECONDARY, "out.lan. A", false, false),
+        ("use-stale-cache", local, "out.lan. CNAME", false, false),
+        ("use-stale-cache", local, "files.lan. A", false, false),
+        ("use-stale-cache", local, "files.lan. AAAA", false, false),
+    ] {
+        let settings = crate::dnsmasq::Settings::of_file(option);
+        let mut message = query(question);
+        message.metadata.recursion_desired = true;
+        message.metadata.checking_disabled = cd;
+        let response = one(&view.clone().with_cache(Some(&settings)), asker, &message);
+        assert_eq!(response.metadata.truncation, tc, "{option} {question}");
+        let is_bare = question.starts_with("out.lan. A");
+        assert_eq!(response.answers[0].ttl == 0, is_bare, "{question}");
+    }
+}
+
+#[test]
 fn a_cname_at_the_top_of_a_zone_is_ignored() {
     let view = view("nas.lan A 10.0.0.7; lan CNAME nas.lan; top.lan CNAME lan");
     assert_answers(

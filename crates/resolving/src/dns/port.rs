@@ -208,8 +208,11 @@ impl Port {
                 let zones = self.config.zones.clone();
                 let view = View::new(&applied.projection.served(&own), self.site.as_ref(), zones);
                 let leases = Arc::clone(&newest.inputs.leases.borrow());
-                let short = short_names(newest.inputs.settings.borrow_and_update().as_deref());
-                let view = view.with_leases(leases).with_short_names(short);
+                let found = newest.inputs.settings.borrow_and_update().clone();
+                let view = view
+                    .with_leases(leases)
+                    .with_short_names(short_names(found.as_deref()))
+                    .with_cache(found.as_ref().map(|it| &it.settings));
                 self.set_view(&mut newest.index, view);
             }
             newest.applied = applied;
