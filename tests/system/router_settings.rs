@@ -4,6 +4,7 @@ use std::fs;
 use std::net::{SocketAddr, TcpListener};
 use std::time::Duration;
 
+use hickory_proto::op::Message;
 use hickory_proto::rr::RecordType;
 use rustix::process::Signal;
 use serde_json::{Value, json};
@@ -91,10 +92,10 @@ fn unbound_in_a_chroot_answers_with_the_printed_clauses_also_without_a_node() {
     // The firewall enters a lease in this way, and it wins.
     fs::write(
         &file,
-        config + "server:\n local-data: 'tv.lan. 60 A 10.0.0.133'\n",
+        format!("{config}server:\n local-data: 'tv.lan. 60 A 10.0.0.133'\n"),
     )
     .unwrap();
-    let _unbound = start();
+    let unbound = start();
     wire::until_answers(
         router,
         "tv.lan",
@@ -113,6 +114,34 @@ fn unbound_in_a_chroot_answers_with_the_printed_clauses_also_without_a_node() {
         RecordType::A,
         &["a.apps.lan. 60 A 10.0.0.9"],
     );
+    drop(unbound);
+
+    // The zone hides the names that the firewall forwards to its DHCP server, until the printed line is added.
+    let dhcp = Dnsmasq::start(&[
+        "--conf-file=/dev/null",
+        "--pid-file=",
+        "--local=/lan/",
+        "--host-record=pad.lan,pad.iot.lan,198.18.0.2",
+    ]);
+    let port = dhcp.address.port();
+    let forwards = ["lan", "iot.lan"]
+        .map(|domain| format!("forward-zone: name: {domain} forward-addr: 127.0.0.1@{port}\n"))
+        .concat();
+    let steps = printed["steps"].to_string();
+    let keep = steps.split('`').find(|it| it.contains("SUBDOMAIN"));
+    let keep = keep.unwrap().replace("SUBDOMAIN", "iot.lan");
+    for (line, answers) in [("", &[][..]), (&keep, &["pad.iot.lan. 0 A 198.18.0.2"])] {
+        fs::write(&file, format!("{config}{line}\n{forwards}")).unwrap();
+        let _unbound = start();
+        let own = ["nas.lan. 60 A 10.0.0.8"];
+        wire::until_answers(router, "nas.lan", RecordType::A, &own);
+        for (name, expected) in [("pad.iot.lan", answers), ("pad.lan", &[])] {
+            let mut query = wire::query(name, RecordType::A);
+            query.metadata.recursion_desired = true;
+            let reply = Message::from_vec(&wire::tcp(router, &query.to_vec().unwrap())).unwrap();
+            assert_eq!(wire::lines(&reply.answers), expected, "{reply:?}");
+        }
+    }
 }
 
 #[test]

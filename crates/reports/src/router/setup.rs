@@ -201,7 +201,7 @@ fn secondary(kind: RouterKind, router: &pb::Router, nodes: &[&NodeStatus]) -> Ve
     steps.push(advice(format!(
         "First look under {forwards}: the clauses below hide all names that the router forwards in {}, such as those of \
          its DHCP devices. If the same domain is forwarded, move those names and their forward to a subdomain or to \
-         another domain. For each forwarded subdomain, add this line to the clauses, and keep the cluster's hosts out of \
+         another domain. For each forwarded subdomain, add this line below the clauses, and keep the cluster's hosts out of \
          it: `{KEEP_FORWARD}`",
         router.domains.join(", ")
     )));
