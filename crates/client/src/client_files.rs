@@ -13,6 +13,7 @@ use reports::failure::{Failure, chain, escaped, reasons};
 use reports::status::Status;
 use std::fs::{self, DirBuilder};
 use std::io;
+use std::net::SocketAddr;
 use std::os::unix::fs::DirBuilderExt as _;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -77,6 +78,18 @@ impl ClientFiles {
     ) -> Result<Status, Failure> {
         let mut client = self.client(nodes, timeout).await?;
         client.status_without_hashes().await
+    }
+
+    /// The status from the process at `socket`, which has the certificate of the member with this `address`.
+    ///
+    /// # Errors
+    /// A file cannot be used, or the call fails.
+    pub async fn status_at(&self, socket: SocketAddr, address: &str) -> Result<Status, Failure> {
+        let mut settings = self.settings(vec![address.to_owned()])?;
+        for node in &mut settings.server.value {
+            node.redirect(socket);
+        }
+        Client::new(&settings, None)?.status_without_hashes().await
     }
 
     /// The client that has a certificate here, if there is one.

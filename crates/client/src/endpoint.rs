@@ -3,7 +3,7 @@
 use reports::failure::escaped;
 use rustls_pki_types::ServerName;
 use std::fmt;
-use std::net::IpAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::str::FromStr;
 use thiserror::Error;
 
@@ -78,6 +78,11 @@ impl Endpoint {
     /// The host, without brackets, and the port.
     pub(crate) fn target(&self) -> (&str, u16) {
         (&self.host, self.port)
+    }
+
+    /// Connects to `socket` instead, and expects the same certificate there.
+    pub(crate) fn redirect(&mut self, socket: SocketAddr) {
+        (self.host, self.port) = (socket.ip().to_string(), socket.port());
     }
 
     /// The name or address that the node's certificate must have.

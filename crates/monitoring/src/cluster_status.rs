@@ -87,7 +87,7 @@ impl StatusCollector {
                 if id == self.handles.id {
                     self.handles.third_vote.check().await;
                 }
-                let node = match (id == self.handles.id, with_hashes) {
+                let mut node = match (id == self.handles.id, with_hashes) {
                     (true, true) => self.own_status_with_hash().await,
                     (true, false) => self.own_status(),
                     (false, _) => {
@@ -98,6 +98,9 @@ impl StatusCollector {
                         node
                     }
                 };
+                if id == self.handles.id {
+                    node.instance = self.handles.peers.instance();
+                }
                 let leads = node.role() == Role::Leader && self.is_confirmed(id).await;
                 (node, leads)
             })
@@ -251,7 +254,10 @@ pub async fn peer_status(
     let answer = peers.checked_status(id, with_hash, gossip, deadline).await;
     let problem = match answer {
         Ok(status) => match status.node {
-            Some(node) if node.id == id => return (node, status.notes),
+            Some(mut node) if node.id == id => {
+                node.instance = status.instance;
+                return (node, status.notes);
+            }
             _ => "another node answered at its address".into(),
         },
         Err(error) => error.to_string(),

@@ -119,6 +119,9 @@ pub struct NodeStatus {
     /// Whether the timer of its daily backup is disabled, or the directory is missing.
     #[serde(skip)]
     pub may_miss_backups: bool,
+    /// The random number of the process that has answered; 0 if unknown.
+    #[serde(skip)]
+    pub instance: u64,
     /// Whether its machine has sudo.
     #[serde(skip)]
     pub has_sudo: bool,
@@ -380,6 +383,7 @@ pub(crate) fn node(message: pb::NodeStatus) -> NodeStatus {
         behind: None,
         is_cut_off: false,
         is_outdated: false,
+        instance: message.instance,
         may_miss_backups: message.services.is_some_and(|it| {
             let mut units = it.disabled.iter();
             !it.missing_directory.is_empty()

@@ -8,6 +8,24 @@ impl Machine {
         CommandOutput::of(output_within(leave.arg(&self.dir).args(more), LIMIT))
     }
 
+    /// Gives `copy` the files of this machine and a port of its own. The node restarts for that.
+    fn copy_to(&mut self, copy: &Self) {
+        self.kill();
+        test_support::process::copy(&self.dir, &copy.dir);
+        self.serve();
+        let config = copy.dir.join("node.toml");
+        let [old, new] = [&*self, copy].map(|it| it.dir.to_str().unwrap());
+        let text = fs::read_to_string(&config).unwrap().replace(old, new);
+        fs::write(config, text.replace(&self.address, &copy.address)).unwrap();
+    }
+
+    #[track_caller]
+    fn assert_is_copy(&self) {
+        let mut set = binary(["config", "set", "address", &self.address, "--dir"]);
+        let refused = output_within(set.arg(&self.dir), LIMIT).stderr;
+        assert!(String::from_utf8_lossy(&refused).contains("is a copy"));
+    }
+
     /// Checks that only the log of the test and earlier configurations are left.
     #[track_caller]
     fn assert_empty(&self) {
@@ -26,6 +44,11 @@ fn a_machine_leaves_its_own_cluster_joins_another_and_leaves_that() {
         ["attic", "cellar", "nas"].map(|n| Machine::new(&home, n));
     attic.start(&["init"]);
     cellar.start(&["init"]);
+    attic.invitation(&[]);
+    // This copy knows no other node, so none ever refuses it.
+    let mut early = Machine::new(&home, "early");
+    attic.copy_to(&early);
+    early.serve();
     let token = attic.invitation(&[]);
     let refusal = cellar.set_up(&["join", &token]).refused(2, "SETUP");
     assert!(refusal.message.contains("cluster leave"), "{refusal:?}");
@@ -46,19 +69,18 @@ fn a_machine_leaves_its_own_cluster_joins_another_and_leaves_that() {
     until_in_all_files(&[&attic], "nas.lan");
     // A copy of a running node deletes only itself.
     let copy = Machine::new(&home, "copy");
-    nas.kill();
-    test_support::process::copy(&nas.dir, &copy.dir);
-    nas.serve();
+    nas.copy_to(&copy);
     until_voters(&[&attic, &cellar, &nas]);
-    let config = copy.dir.join("node.toml");
-    let [old, new] = [&nas, &copy].map(|it| it.dir.to_str().unwrap());
-    let text = fs::read_to_string(&config).unwrap().replace(old, new);
-    fs::write(config, text).unwrap();
-    let mut set = binary(["config", "set", "address", &copy.address, "--dir", new]);
-    let refused = output_within(&mut set, LIMIT).stderr;
-    assert!(String::from_utf8_lossy(&refused).contains("is a copy"));
+    copy.assert_is_copy();
     assert_eq!(copy.leave(&[]).json()["is_copy"], true);
     copy.assert_empty();
+    wait_for("the copy answers", || {
+        early.client().at(vec![early.address.clone()]).status()
+    });
+    early.assert_is_copy();
+    let refusal = early.leave(&[]).refused(3, "NODE_RUNS");
+    assert!(refusal.message.contains("still runs"), "{refusal:?}");
+    early.kill();
     until_voters(&[&attic, &cellar, &nas]);
     // The leader.
     assert_eq!(attic.leave(&[]).json()["is_still_member"], false);

@@ -3,6 +3,7 @@
 //! Nothing is deleted before the cluster has removed the node. The configuration goes last, so the command can be
 //! repeated. A copy of a node, such as a cloned SD card, has the id of the original, and must not remove that.
 
+mod process;
 pub(super) mod report;
 
 use super::running::{STOP_TIME, until_stopped};
@@ -18,12 +19,12 @@ use client::settings::SYSTEM_DIRECTORY;
 use client::signals::Interrupt;
 use membership::join::is_administrator;
 use membership::setup::LeavingNode;
+use process::Process;
 use publish::{Mode, RealFiles, servers_file};
 use report::Left;
 use reports::failure::{Failure, reasons};
 use reports::members::ClusterNode;
-use reports::status::Status;
-use std::net::UdpSocket;
+use reports::status::{NodeStatus, Status};
 use std::os::unix::fs::DirBuilderExt as _;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -129,7 +130,7 @@ pub(crate) async fn is_copy(path: &path::Path) -> bool {
     };
     let files = ClientFiles::new(directory);
     let place = tokio::time::timeout(ALONE_TIME, Place::find(&node, &files, false));
-    matches!(node.is_running(), Ok(false)) && matches!(place.await, Ok(Ok(Place::Copy)))
+    matches!(place.await, Ok(Ok(Place::Copy)))
 }
 
 /// Asks a question, and fails unless the user says yes.
@@ -176,31 +177,40 @@ impl Place {
                 ))),
             }
         };
-        let nodes = match ask().await {
-            Ok(status) => status.nodes,
+        let status = match ask().await {
+            Ok(status) => status,
             Err(_) if was_alone => return Ok(Self::Alone(None)),
             Err(failure) => return Err(suggest_force(failure)),
         };
         let (own, others): (Vec<_>, Vec<_>) =
-            nodes.into_iter().partition(|one| one.id == member.id);
-        let Some(own) = own.into_iter().next() else {
+            (status.nodes.into_iter()).partition(|one| one.id == member.id);
+        let Some(mut own) = own.into_iter().next() else {
             return Ok(Self::None);
         };
-        if own.reachable && !node.is_running().map_err(refused)? {
-            return Ok(Self::Copy);
+        // This node stops before it could answer the removal.
+        let others = Vec::from_iter(others.into_iter().map(|one| one.address));
+        let mut client = match others.is_empty() {
+            true => None,
+            false => Some(Box::new(files.client(others, None).await?)),
+        };
+        // A copy that runs calls itself the member, so only the others can say which process that is.
+        if let Some(client) = &mut client
+            && status.answered_by == own.id
+            && node.is_running().map_err(refused)?
+        {
+            let seen = client.status_without_hashes().await;
+            let mut seen = seen.map_err(suggest_force)?.nodes.into_iter();
+            own = seen.find(|one| one.id == member.id).unwrap_or(own);
         }
-        let host = own.address.rsplit_once(':').map_or("", |(host, _)| host);
-        if !own.reachable && UdpSocket::bind(format!("{host}:0")).is_err() {
-            return Ok(Self::Elsewhere(own.address));
-        }
-        if others.is_empty() {
-            return Ok(Self::Alone(Some(own.hosts)));
-        }
-        // This node stops before it could answer.
-        let others = others.into_iter().map(|one| one.address).collect();
-        let client = files.client(others, None).await?;
+        let client = match (Process::of(&own, node, files).await?, client) {
+            (Process::Other, _) => return Ok(Self::Copy),
+            (Process::Unknown, _) if !own.reachable => return Ok(Self::Elsewhere(own.address)),
+            (_, None) => return Ok(Self::Alone(Some(own.hosts))),
+            (Process::Unknown, Some(_)) => return Err(unconfirmed(&own)),
+            (Process::Own, Some(client)) => client,
+        };
         let (id, name) = (own.id, own.name);
-        Ok(Self::Member(Box::new(client), ClusterNode { id, name }))
+        Ok(Self::Member(client, ClusterNode { id, name }))
     }
 
     fn question(&self, name: &str, node: &LeavingNode) -> String {
@@ -246,6 +256,14 @@ async fn remove(
         true => Ok(()),
         false => Err(suggest_force(failure)),
     }
+}
+
+fn unconfirmed(NodeStatus { name, address, .. }: &NodeStatus) -> Failure {
+    let message = format!(
+        "it is not confirmed that {name} at {address} is the node of this machine, which may be a copy"
+    );
+    Failure::of(reasons::NODE_RUNS, message)
+        .hint("nothing was deleted: stop the node of this machine, then run the command again")
 }
 
 /// Adds the hint `--force` for a node whose cluster cannot remove it.

@@ -126,6 +126,8 @@ impl StatusCollector {
                 .filter(|id| self.handles.peers.only_hears_for_long(*id))
                 .unwrap_or(0),
             start_problem,
+            // Other nodes get it beside this status.
+            instance: 0,
             services: self.board.services.borrow().clone(),
             // No flush ends on a stalled disk, so the durations of finished flushes do not show the stall.
             flush_ms: stall(&self.board.stats)
