@@ -13,6 +13,7 @@
 mod alone;
 mod any_certificate;
 mod body;
+mod doubt;
 mod failing;
 mod files;
 mod http2;
@@ -30,6 +31,7 @@ mod test_support;
 
 pub use alone::{Alone, read_own};
 pub use body::{BODY_BYTES_MAX, BodySearch};
+pub use doubt::Doubt;
 pub use files::Files;
 pub use judge::Judge;
 pub use observers::Observers;

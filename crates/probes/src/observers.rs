@@ -1,5 +1,6 @@
 //! Gets the opinions of the members, for the judge and for `failover show`. This needs no leader and no quorum.
 
+use super::doubt::Doubt;
 use super::report::Report;
 use super::rule::{Member, observations};
 use cluster::members::Members;
@@ -7,6 +8,7 @@ use cluster::peers::CallError;
 use futures::future::join_all;
 use futures::stream::{self, BoxStream, StreamExt as _, TryStreamExt as _};
 use hosts::failover::{Site, Target};
+use hosts::{Hostname, Projection};
 use monitoring::cluster_status::failover::last_known;
 use proto::failover::{self as wire, ShowFailoverResponse};
 use std::sync::Arc;
@@ -56,9 +58,7 @@ impl Observers {
 
     /// Asks the members, and adds them and their opinions to `shown`. Marks the answers of sites of which no member answers.
     pub async fn add_opinions(&self, shown: &mut ShowFailoverResponse) {
-        let nodes = self.members.nodes().into_iter();
-        let asked = nodes.map(|(id, node)| async move { (id, node.name, self.present(id).await) });
-        let answers = join_all(asked).await;
+        let answers = self.ask_all().await;
         let members = answers.iter().map(|(_, name, answer)| Member {
             name,
             report: answer.as_deref().ok(),
@@ -102,6 +102,26 @@ impl Observers {
                 answer.explanation = last_known(&answer.explanation, &name.site);
             }
         }
+    }
+
+    /// Asks the members, and returns the first of `sites` whose answer for `name` may not be the one in `hosts`.
+    pub async fn doubt(
+        &self,
+        hosts: &Projection,
+        name: &Hostname,
+        sites: Vec<Site>,
+    ) -> Option<(Site, Doubt)> {
+        let answers = self.ask_all().await;
+        let reports = Vec::from_iter(answers.iter().map(|(.., it)| it.as_deref().ok()));
+        let mut sites = sites.into_iter();
+        sites.find_map(|site| Doubt::of(hosts, name, &site, &reports).map(|it| (site, it)))
+    }
+
+    /// The id, the name and the present report of each member.
+    async fn ask_all(&self) -> Vec<(u64, String, Result<Arc<Report>, String>)> {
+        let nodes = self.members.nodes().into_iter();
+        let asked = nodes.map(|(id, node)| async move { (id, node.name, self.present(id).await) });
+        join_all(asked).await
     }
 
     /// The present report of member `id`, or why there is none.

@@ -97,6 +97,7 @@ impl Rule {
     }
 
     /// Whether the recovery of `target` gives a name without a healthy address a healthy answer, or a name its lost family.
+    /// An address without a check is not known to be healthy.
     fn is_needed(&self, hosts: &Projection, target: &Target, state: &TargetState) -> bool {
         let flaps = (state.verdict.as_ref()).is_some_and(|it| it.falls >= FLAPPING_FALLS);
         state.hosts.iter().any(|host| {
@@ -104,6 +105,9 @@ impl Rule {
             hosts.sites_of(name).iter().any(|site| {
                 let present = hosts.select(name, site.as_ref());
                 let then = || hosts.select_assuming_up(name, site.as_ref(), target);
+                if !flaps && unchecked(&present) > 0 && unchecked(&then()) < unchecked(&present) {
+                    return true;
+                }
                 match present.is_healthy() {
                     true => present.lost_family.is_some() && then().lost_family.is_none(),
                     false if self.is_recovering(&present) => !flaps && answers(&present, target),
@@ -145,6 +149,12 @@ impl Rule {
             target.is_some_and(|target| self.recovering.contains_key(&target))
         })
     }
+}
+
+/// The number of answered addresses without a check.
+fn unchecked(selection: &Selection) -> usize {
+    let answer = selection.answer();
+    answer.filter(|one| one.host.check().is_none()).count()
 }
 
 fn answers(selection: &Selection, target: &Target) -> bool {
@@ -224,8 +234,8 @@ pub(super) fn observations(target: &Target, members: &[Member<'_>]) -> Vec<Obser
     observations.collect()
 }
 
-/// From this fall in a row on, the last answer of a name waits, too. Its recovery moves nothing, and each flap would be two
-/// entries in the log.
+/// From this fall in a row on, the last answer of a name waits, too, and an address with an unchecked fallback. The name
+/// may work without their recovery, and each flap would be two entries in the log.
 const FLAPPING_FALLS: u32 = 10;
 
 #[cfg(test)]

@@ -7,8 +7,8 @@ use hosts::failover::{
 };
 use hosts::trust::node_identity;
 use hosts::{
-    Actor, Address, Command, Decision, Hostname, Projection, RequestId, Revision, Stamp, Timestamp,
-    decide,
+    Actor, Address, Command, Decision, HostFields, Hostname, Projection, RequestId, Revision,
+    Stamp, Timestamp, decide,
 };
 use std::collections::BTreeMap;
 use std::future::pending;
@@ -59,6 +59,12 @@ impl Names {
 
     pub(super) fn change(&mut self, command: FailoverCommand) {
         self.run("admin:ann".parse().unwrap(), &Command::Failover(command));
+    }
+
+    /// Gives [`NAME`] a host without a policy.
+    pub(super) fn add_plain(&mut self, address: &str) {
+        let fields = HostFields::new(Address::parse(address).unwrap(), name());
+        self.run("admin:ann".parse().unwrap(), &Command::AddHost(fields));
     }
 
     pub(super) fn judge(&mut self, due: Vec<Judgement>) {

@@ -11,8 +11,8 @@ use crate::support::{
 use hosts::Role;
 use hosts::failover::Mode;
 use proto::cluster::Verdict;
-use proto::failover::ExplainRequest;
 use proto::failover::failover_service_client::FailoverServiceClient;
+use proto::failover::{DeleteFailoverRequest, ExplainRequest};
 use proto::history::ListChangesRequest;
 use proto::history::history_service_client::HistoryServiceClient;
 use proto::v1;
@@ -159,6 +159,40 @@ async fn a_node_without_a_majority_moves_its_name_survives_a_restart_and_rejoins
         rejoined.starts_with("n3 decided alone for ") && rejoined.ends_with(" s, with 1 move"),
         "{rejoined}"
     );
+    cluster.end().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_list_does_not_end_before_the_leader_has_the_verdicts_of_its_site() {
+    let mut planned = Cluster::planned(3).keeping_leader();
+    planned.remove_timeouts(2);
+    planned.remove_timeouts(3);
+    let (cluster, services) = with_sites(planned, &["berlin", "berlin", "paris"]).await;
+    cluster.lead(1).await;
+    set_list(
+        &cluster,
+        1,
+        (DB, PARIS, Mode::Failback),
+        &[PRIMARY, STANDBY],
+    )
+    .await
+    .unwrap();
+    until_seen_up(&cluster, 3).await;
+    // As just after a repair: node 2 hears Paris, and the leader does not.
+    cluster.network.reject(&address(1), &address(3), true);
+    services.stop(PRIMARY);
+    until(async || opinions(&cluster, 2, PRIMARY).await == "n3: down refused").await;
+    let mut client = FailoverServiceClient::new(cluster.channel(2, EDITOR));
+    let delete = DeleteFailoverRequest {
+        name: DB.into(),
+        site: String::new(),
+    };
+    let refused = client.delete_failover(delete.clone()).await.unwrap_err();
+    assert_eq!(reason(&refused), "SITE_SILENT");
+    assert!(refused.message().contains("its verdicts"), "{refused}");
+    cluster.network.reject(&address(1), &address(3), false);
+    until(async || client.delete_failover(delete.clone()).await.is_ok()).await;
+    until_answer(&cluster, &[3], STANDBY).await;
     cluster.end().await;
 }
 

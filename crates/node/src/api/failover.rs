@@ -15,7 +15,7 @@ use leases::{Row, Source, Unused};
 use monitoring::cluster_status::failover::recovery_wait;
 use monitoring::cluster_status::machines::vacant_sites;
 use monitoring::cluster_status::{StatusCollector, usable_format};
-use probes::Observers;
+use probes::{Doubt, Observers};
 use proto::cluster::NodeStatus;
 use proto::convert::{Consistency, InvalidMessage, hostname, names_to_wire, optional_hostname};
 use proto::failover::failover_service_server::FailoverService;
@@ -27,6 +27,8 @@ use proto::failover::{
 use proto::v1::Warning;
 use std::collections::BTreeSet;
 use std::sync::Arc;
+use std::time::Duration;
+use tokio::time::{Instant, sleep};
 use tonic::{Code, Request, Status};
 
 /// The service of one node.
@@ -44,6 +46,9 @@ pub struct FailoverApi {
 
 /// The label that stands for all those that a wildcard covers.
 const BELOW_WILDCARD: &str = "any-name";
+
+/// How long the end of a list waits for the verdicts of a site that answers.
+const VERDICT_TIME: Duration = Duration::from_secs(3);
 
 type Changed = CallResult<ChangeFailoverResponse>;
 
@@ -330,7 +335,8 @@ impl FailoverApi {
         ))
     }
 
-    /// Rejects the end of a list whose answer depends on the probes of a silent site: it would keep the last known answer.
+    /// Rejects the end of a list whose answer depends on verdicts that a site has not delivered: it would keep the last
+    /// known answer. A site that answers gets a moment for them.
     async fn check_delete(
         &self,
         call: &Call,
@@ -341,23 +347,29 @@ impl FailoverApi {
         if probing_sites(seen, name, only).is_empty() {
             return Ok(());
         }
-        let mut shown = ShowFailoverResponse::default();
-        self.observers.add_opinions(&mut shown).await;
-        if shown.observers.iter().all(|it| it.problem.is_empty()) {
-            return Ok(());
-        }
-        // This node may be behind, and an earlier attempt may have ended the lists.
-        let view = self.hosts.view(&call.metadata, Consistency::Linearizable);
-        let hosts = Arc::clone(&view.await?.projection);
-        let vacant = vacant_sites(&hosts, &self.cluster.polled());
-        let is_heard = |site: &Site| shown.observers.iter().any(|it| it.site == site.as_str());
-        let mut sites = probing_sites(&hosts, name, only).into_iter();
-        let Some(site) = sites.find(|it| !is_heard(it) && !vacant.contains(it)) else {
-            return Ok(());
+        let end = Instant::now() + VERDICT_TIME;
+        let (site, cause, step) = loop {
+            // This node may be behind, and an earlier attempt may have ended the lists.
+            let view = self.hosts.view(&call.metadata, Consistency::Linearizable);
+            let hosts = Arc::clone(&view.await?.projection);
+            let sites = probing_sites(&hosts, name, only);
+            let vacant = vacant_sites(&hosts, &self.cluster.polled());
+            let sites = Vec::from_iter(sites.into_iter().filter(|it| !vacant.contains(it)));
+            match self.observers.doubt(&hosts, name, sites).await {
+                None => return Ok(()),
+                Some((site, Doubt::Silent)) => {
+                    break (site, "answers", "repair the link or start the nodes");
+                }
+                Some((site, Doubt::Pending)) if Instant::now() >= end => {
+                    let cause = "has given the cluster its verdicts yet";
+                    break (site, cause, "run this command again in a few seconds");
+                }
+                Some(_) => sleep(VERDICT_TIME / 15).await,
+            }
         };
         let message = format!(
-            "no node in {site} answers, so the address that {name} would keep there is unknown: repair the link or start \
-             the nodes, or first choose the address with `router-hosts failover set {name} --site {site} --to ADDRESS`"
+            "no node in {site} {cause}, so the address that {name} would keep there is unknown: {step}, or first choose \
+             the address with `router-hosts failover set {name} --site {site} --to ADDRESS`"
         );
         Err(grpc_status::refused(
             Code::FailedPrecondition,

@@ -1,5 +1,6 @@
 use super::super::test_support::{Names, name, target};
 use super::*;
+use crate::Doubt;
 use hosts::failover::{Check, FailoverCommand, Probe, SetFailover, Site, Timing};
 use proptest::prelude::*;
 use std::time::Duration;
@@ -279,6 +280,84 @@ fn a_dead_pool_is_narrowed_at_once_to_the_address_that_returns() {
     leader.has_judged(&[(0, A, false), (0, B, false)], &[A, B]);
     leader.run(1, "du");
     leader.has_judged(&[(10, B, true)], &[B]);
+}
+
+#[test]
+fn an_address_replaces_an_unchecked_fallback_at_once_until_it_flaps() {
+    const PLAIN: &str = "10.0.0.99";
+    let mut leader = Leader::of(&[&[A], &[B]]);
+    leader.names.add_plain(PLAIN);
+    leader.run(5, "dd");
+    leader.has_judged(&[(0, A, false), (0, B, false)], &[PLAIN]);
+    leader.run(1, "du");
+    leader.has_judged(&[(5, B, true)], &[B]);
+    // The answer is checked now.
+    leader.run(4, "uu");
+    leader.has_judged(&[], &[B]);
+    for _ in 0..100 {
+        leader.run(1, "dd");
+        leader.run(1, "du");
+    }
+    let expected = Vec::from_iter((10..27).map(|at| (at, B, at % 2 == 1)));
+    leader.has_judged(&expected, &[PLAIN]);
+}
+
+#[test]
+fn the_answer_of_a_site_is_in_doubt_until_the_cluster_has_its_verdicts() {
+    let (paris, mut names) = (Site::parse("paris").unwrap(), Names::default());
+    let set = |names: &mut Names, mode| {
+        let pools = [A, B].map(|address| vec![address.parse().unwrap()]);
+        let check = Check {
+            probe: Probe::Tcp { port: 1 },
+            timing: Timing::new(None, None).unwrap(),
+        };
+        let set = SetFailover::new(name(), Some(paris.clone()), pools.into(), Some(check), mode);
+        names.change(FailoverCommand::Set(set.unwrap()));
+    };
+    let placed = |target| Target {
+        site: Some(paris.clone()),
+        ..target
+    };
+    // The word `.` is a member elsewhere. The members in Paris have judged A up alone if `is_recovered`.
+    let doubt = |names: &Names, words: &str, is_recovered: bool| {
+        let reports = Vec::from_iter(words.split(' ').map(|word| {
+            let mut sent = Report::default();
+            if word != "." {
+                let found = report(word)?;
+                let opinions = found.opinions.into_iter();
+                sent.site = Some(paris.clone());
+                sent.opinions = opinions.map(|(it, said)| (placed(it), said)).collect();
+                sent.booting = found.booting.into_iter().map(placed).collect();
+                (sent.recovered).extend(is_recovered.then(|| placed(target(A, "tcp:1"))));
+            }
+            Some(sent)
+        }));
+        let reports = Vec::from_iter(reports.iter().map(Option::as_ref));
+        Doubt::of(&names.hosts, &name(), &paris, &reports)
+    };
+    set(&mut names, Mode::Failback);
+    assert_eq!(doubt(&names, ". --", false), None);
+    set(&mut names, Mode::Autonomous);
+    for (words, expected) in [
+        (". ?", Some(Doubt::Silent)),
+        (". .", None),
+        ("? uu", None),
+        (". bu", None),
+        (". du uu", None),
+        (". du", Some(Doubt::Pending)),
+        ("? du", Some(Doubt::Pending)),
+        (". --", Some(Doubt::Pending)),
+    ] {
+        assert_eq!(doubt(&names, words, false), expected, "{words}");
+    }
+    names.judge(vec![Judgement {
+        target: placed(target(A, "tcp:1")),
+        fault: Some(Fault::Refused),
+        observations: Vec::new(),
+    }]);
+    assert_eq!(doubt(&names, ". du", false), None);
+    assert_eq!(doubt(&names, ". uu", false), None);
+    assert_eq!(doubt(&names, ". uu", true), Some(Doubt::Pending));
 }
 
 #[test]
