@@ -212,6 +212,9 @@ impl AlarmsAreTrue {
         self.gossip
             .insert(id.clone(), GossipEntry { at: now, nodes });
         let is_news = if field("state") == "begins" {
+            if let Some(Cause::Address(service)) = cause.filter(|_| self.only_causes) {
+                self.check_moved_names(service, &text)?;
+            }
             let is_summary = cause.is_none();
             self.open
                 .insert(
@@ -244,6 +247,20 @@ impl AlarmsAreTrue {
             }
         }
         Ok(())
+    }
+
+    /// With `--summary`, only the `text` about the address of a `service` tells of the names that it has moved.
+    fn check_moved_names(&self, service: Service, text: &str) -> Result<(), String> {
+        let is_moved = |it: &&Subject| it.kind == "NAME_MOVED" && it.cause == Cause::Name(service);
+        let is_counted = match &Vec::from_iter(self.subjects.iter().filter(is_moved))[..] {
+            [] => !text.contains("moved"),
+            [one] => text.ends_with(&format!(" {} has moved.", one.label)),
+            all => text.contains(&format!(" {} names have moved: ", all.len())),
+        };
+        match is_counted {
+            true => Ok(()),
+            false => Err(format!("a summary counts the moved names: {text}")),
+        }
     }
 
     /// What the receiver lacks about `subject`, and until when a node must send it.
