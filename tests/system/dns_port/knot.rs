@@ -93,7 +93,13 @@ fn generated_queries_get_the_responses_of_knot() {
             // RD has also changed the TTL of the last CNAME.
             let mut plain = query.clone();
             plain.metadata.recursion_desired = false;
-            ours.answers = Response::of(node, &plain, is_tcp).answers;
+            let plain = Response::of(node, &plain, is_tcp).answers;
+            let without_ttl = |lines: &[String]| {
+                let parts = lines.iter().map(|it| Vec::from_iter(it.splitn(3, ' ')));
+                BTreeSet::from_iter(parts.map(|it| format!("{} {}", it[0], it[2])))
+            };
+            assert_eq!(without_ttl(&ours.answers), without_ttl(&plain), "{query:?}");
+            ours.answers = plain;
         }
         let outcome = match Difference::between(&query, &ours, &knots) {
             _ if ours == knots => format!(
