@@ -116,7 +116,7 @@ pub struct NodeStatus {
     /// Whether its hosts file lacks changes for longer than a write takes.
     #[serde(skip)]
     pub is_outdated: bool,
-    /// Whether the timer of its daily backup is disabled, or the directory is missing.
+    /// Whether the timer of its daily backup is disabled or stopped, or the directory is missing.
     #[serde(skip)]
     pub may_miss_backups: bool,
     /// The random number of the process that has answered; 0 if unknown.
