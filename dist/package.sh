@@ -23,7 +23,7 @@
 # The script runs on Linux, without root. It downloads Rust's standard library for ARCH. If other
 # tools are missing, it prints the command that installs them, and builds nothing.
 #
-# The one release build takes about 30 minutes on two cores, and 9 GB of memory. Later runs reuse
+# The one release build takes about 30 minutes on two cores, and 11 GB of memory. Later runs reuse
 # it: deb and tar.gz share the normal program, ipk and oci the small one for routers.
 set -eu
 
@@ -170,7 +170,7 @@ build() {
     # Each of them would replace the flags that make the program static.
     [ -z "${RUSTFLAGS:-}${CARGO_ENCODED_RUSTFLAGS:-}" ] || echo "warning: RUSTFLAGS is ignored; use MORE_RUSTFLAGS" >&2
     unset RUSTFLAGS CARGO_ENCODED_RUSTFLAGS
-    echo "Building the program for $arch. The first build takes about 30 minutes on two cores, and 9 GB of memory." >&2
+    echo "Building the program for $arch. The first build takes about 30 minutes on two cores, and 11 GB of memory." >&2
     echo "Its last step takes half of that time, and shows no progress." >&2
     program=$(dist/build.sh "$arch" "$profile")
     program=$(realpath "$program")
