@@ -45,7 +45,9 @@ impl<'a> Case<'a> {
         let kind = AlarmKind::parse(&self.open.kind);
         let is_over = match kind {
             Some(kind) if kind.is_about_names() => return failover::end(self),
-            Some(AlarmKind::Vip) if self.subject().is_some() => return vip::holders_end(self),
+            Some(AlarmKind::Vip) if self.subject().is_some() => {
+                return vip::ends::holders_end(self);
+            }
             Some(AlarmKind::Router) => return routers::end(self),
             Some(AlarmKind::NoQuorum) => self.node().is_none_or(|it| self.has_leader(it)),
             Some(AlarmKind::StatesDiffer) => self.all_report() && self.are_compared(),
@@ -89,7 +91,7 @@ impl<'a> Case<'a> {
             }
             AlarmKind::HookFails => self.hook_end(node),
             AlarmKind::ResolverWrong => self.resolver_end(node),
-            AlarmKind::Vip => vip::machine_end(self, node),
+            AlarmKind::Vip => vip::ends::machine_end(self, node),
             AlarmKind::HostsSaved if !node.saved_hosts.is_empty() => Some(format!(
                 "{name} still has its saved hosts: see the other alarm HOSTS_SAVED."
             )),

@@ -1,6 +1,7 @@
 //! The problems of virtual addresses. Each site has its own holder of an address, unless its machines hear another one.
 
-use super::ends::Case;
+pub(super) mod ends;
+
 use super::{AlarmKind, Cause, Problem, Remedy, Reporter, Survey, narrower, resolver};
 use hosts::shell::{Shell, Task};
 use proto::cluster::virtual_address::State;
@@ -14,9 +15,6 @@ const SETTLED_SECONDS: u64 = 10;
 /// How long only the holder must get answers from upstream. When the Internet returns, the other machines notice that at
 /// their next query, within 20 s.
 const UPSTREAM_SECONDS: u64 = 25;
-
-/// After this time without a result for the upstream server, the machine counts as one that does not check it.
-const UNCHECKED_SECONDS: u64 = 120;
 
 /// The lowest rank of a machine that claims an address, because the address did not answer.
 pub const CLAIMED_RANK: u8 = 240;
@@ -431,76 +429,6 @@ fn silent_holder<'a>(
 
 fn answers_again(address: &str) -> String {
     format!("{address} has one holder, and no machine misses its answers.")
-}
-
-/// The end of the alarm about the holders and the answers of an address. A silent node may be one of its machines.
-pub(super) fn holders_end(case: &Case<'_>) -> Option<String> {
-    let address = case.leader.and(case.subject())?;
-    let mut sites: BTreeMap<_, Vec<_>> = BTreeMap::new();
-    for node in &case.survey.nodes {
-        for vip in node.vips.iter().filter(|it| it.address == address) {
-            let site = &heard_holder(node, address, &case.survey.nodes)
-                .unwrap_or(node)
-                .site;
-            sites.entry(site).or_default().push(vip);
-        }
-    }
-    let mut all = case.survey.nodes.iter().flat_map(|it| &it.vips);
-    let is_complete = case.all_report() && all.all(|it| !it.address.is_empty());
-    if sites.is_empty() {
-        return is_complete
-            .then(|| format!("{address} is no longer a virtual address of any node."));
-    }
-    let was_unanswered = case.open.text_at_end == answers_again(address);
-    let is_right = |machines: &Vec<&VirtualAddress>| {
-        let is_asked = machines.iter().any(|it| it.state() == State::Standby);
-        machines.iter().all(|it| it.seconds >= SETTLED_SECONDS)
-            && machines.iter().filter(|it| it.is_here).count() == 1
-            && (!was_unanswered || is_asked || (is_complete && machines.len() == 1))
-    };
-    match (
-        sites.values().all(is_right),
-        case.survey.silent_names().is_empty(),
-    ) {
-        (true, false) => Some(format!(
-            "{address} has one holder among the nodes that answer."
-        )),
-        (is_right, _) => case.stored_if(is_right),
-    }
-}
-
-/// The end of an alarm about one machine: it cannot take an address, or gets no answers from upstream.
-pub(super) fn machine_end(case: &Case<'_>, node: &NodeStatus) -> Option<String> {
-    let (name, vips) = (&node.name, &node.vips);
-    let is_fit_for = |it: &VirtualAddress, seconds| {
-        matches!(it.state(), State::Holds | State::Standby) && it.seconds >= seconds
-    };
-    if case.is(name, "loop") {
-        // A silent member may be the other half of the loop, and a service that starts has read no servers yet.
-        return case
-            .stored_if(case.all_report() && vips.iter().all(|it| is_fit_for(it, SETTLED_SECONDS)));
-    }
-    if vips.is_empty() {
-        return Some(format!("{name} has no virtual address any more."));
-    }
-    if case.is(name, "upstream") {
-        let answers = |answer| vips.iter().any(|it| it.upstream_answers == Some(answer));
-        let is_unchecked = vips.iter().all(|it| is_fit_for(it, UNCHECKED_SECONDS));
-        return match (answers(false), answers(true)) {
-            (true, _) => None,
-            (_, true) => case.stored_if(true),
-            _ => is_unchecked
-                .then(|| format!("{name} has no result for its upstream server any more.")),
-        };
-    }
-    match vips.iter().find(|it| case.is(name, &it.address)) {
-        Some(vip) => case.stored_if(is_fit_for(vip, SETTLED_SECONDS)),
-        None if vips.iter().any(|it| it.address.is_empty()) => None,
-        None if case.is(name, "") => Some(format!("{name} can read its virtual addresses again.")),
-        None => Some(format!(
-            "{name} no longer has the virtual address that it could not take."
-        )),
-    }
 }
 
 /// The resolver of `node` forwards to its own virtual address, or to a member that forwards back. DHCP causes that when
