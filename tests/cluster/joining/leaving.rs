@@ -1,6 +1,7 @@
 //! Machines that leave a cluster, and clients whose access has ended.
 
 use super::*;
+use rustix::process::Signal;
 
 impl Machine {
     fn leave(&self, more: &[&str]) -> CommandOutput {
@@ -80,7 +81,12 @@ fn a_machine_leaves_its_own_cluster_joins_another_and_leaves_that() {
     early.assert_is_copy();
     let refusal = early.leave(&[]).refused(3, "NODE_RUNS");
     assert!(refusal.message.contains("still runs"), "{refusal:?}");
+    // A copy that hangs cannot tell that it is one. The hint is to stop it.
+    early.node.as_ref().unwrap().signal(Signal::STOP);
+    let refusal = early.leave(&[]).refused(3, "NODE_RUNS");
+    assert!(refusal.message.contains("not confirmed"), "{refusal:?}");
     early.kill();
+    assert_eq!(early.leave(&[]).json()["is_copy"], true);
     until_voters(&[&attic, &cellar, &nas]);
     // The leader.
     assert_eq!(attic.leave(&[]).json()["is_still_member"], false);

@@ -49,7 +49,7 @@ impl Process {
     }
 }
 
-/// The instance of the process on this machine; 0 if it does not tell, and `None` if it has not opened its port.
+/// The instance of the process on this machine; 0 if it does not tell, and `None` if it does not answer.
 async fn own_instance(member: &NodeStatus, listen: &str, files: &ClientFiles) -> Option<u64> {
     let Ok(mut socket) = listen.parse::<SocketAddr>() else {
         return Some(0);
@@ -60,11 +60,10 @@ async fn own_instance(member: &NodeStatus, listen: &str, files: &ClientFiles) ->
         return None;
     }
     TcpStream::connect_timeout(&socket, Duration::from_secs(1)).ok()?;
-    let status = files.status_at(socket, &member.address).await.ok();
+    let status = files.status_at(socket, &member.address).await.ok()?;
     // A suspended node passes the call on.
-    let status = status.filter(|it| it.answered_by == member.id);
-    let mut nodes = status.iter().flat_map(|it| &it.nodes);
-    Some((nodes.find(|it| it.id == member.id)).map_or(0, |it| it.instance))
+    let is_own = |it: &&NodeStatus| it.id == member.id && status.answered_by == member.id;
+    Some(status.nodes.iter().find(is_own).map_or(0, |it| it.instance))
 }
 
 fn is_of_this_machine(address: &str) -> bool {
