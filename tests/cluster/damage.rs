@@ -30,11 +30,13 @@ enum Damage {
     Zeros,
     /// The last third is cut off.
     Tail,
+    /// The same, and the second copy of the vote is deleted.
+    TailAndVote,
     /// The file is deleted.
     Lost,
 }
 
-use Damage::{Bit, Lost, Tail, Zeros};
+use Damage::{Bit, Lost, Tail, TailAndVote, Zeros};
 use DataFile::{Identity, Log, Snapshot, State};
 
 const OVERWRITTEN: &[&str] = &["is damaged at offset", "valid records follow"];
@@ -44,10 +46,15 @@ const UNKNOWN_OWNER: &[&str] = &[
 ];
 
 /// With this damage a node refuses to start, and its last log line has these words.
-const PREVENTS_START: [(DataFile, Damage, &[&str]); 8] = [
+const PREVENTS_START: [(DataFile, Damage, &[&str]); 9] = [
     (Log, Bit, OVERWRITTEN),
     (Log, Zeros, OVERWRITTEN),
-    (Log, Tail, &["contradict each other", "an older copy"]),
+    (Log, Tail, &["has lost its end", "VOTE has the vote for"]),
+    (
+        Log,
+        TailAndVote,
+        &["contradict each other", "an older copy"],
+    ),
     (
         Log,
         Lost,
@@ -73,17 +80,18 @@ fn damage_is_reported_in_the_last_log_line_or_repaired() {
     let node = cluster.others(&cluster.leader())[0].clone();
     let present = cluster.others(&node);
     let writers = Writers::start(0, cluster.clients(6));
-    // A vote in the lost end of the log gives another report, so the second half of the log must have one term.
-    let term = || cluster.status().node(&node).term;
-    let has_one_term = [220, 440, 880].into_iter().any(|count| {
-        let before = term();
-        writers.until_more(count);
-        term() == before
-    });
-    assert!(has_one_term, "the elections do not end");
+    writers.until_more(220);
     let written = writers.stop();
     cluster.assert_true_everywhere(&written);
     until_it_has_a_snapshot(&cluster, &node);
+    // The report of a lost end depends on whether a vote is lost. An election can happen at any time, so the test causes one.
+    let term = cluster.status().node(&node).term;
+    cluster.restart([cluster.leader()]);
+    cluster
+        .via_any()
+        .until_status(&format!("{node} has a new term"), |status| {
+            status.node(&node).term > term
+        });
     // A clean stop, so that all data is in the files.
     cluster.restart([&node]);
     cluster.kill([&node]);
@@ -149,8 +157,11 @@ fn damage_file(raft_dir: &Path, data_file: DataFile, damage: Damage) {
             let zeros = vec![0; 512.min(used - middle)];
             file.write_all_at(&zeros, end / 2).unwrap();
         }
-        Tail => file.set_len(end - end / 3).unwrap(),
+        Tail | TailAndVote => file.set_len(end - end / 3).unwrap(),
         Lost => fs::remove_file(&path).unwrap(),
+    }
+    if damage == TailAndVote {
+        fs::remove_file(raft_dir.join("VOTE")).unwrap();
     }
 }
 
