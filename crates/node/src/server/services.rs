@@ -9,7 +9,7 @@ use raft_store::blocking::run_blocking;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
-use std::{env, fs};
+use std::{env, fs, io};
 use tokio::process::Command;
 use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
@@ -29,7 +29,7 @@ pub(super) fn spawn(
     }
     let (name, has_resolver) = (own.name, own.resolver.is_some());
     tasks.try_until_stop("services", async move {
-        let mut pause = 0_u8;
+        let (mut pause, mut is_stopped, mut has_failed) = (0_u8, false, false);
         loop {
             let schedule = applied.borrow().projection.backup_schedule().cloned();
             let own = schedule.filter(|it| it.by.root_of() == Some(&*name));
@@ -37,10 +37,19 @@ pub(super) fn spawn(
             let (mut services, has_enabled_timer) = run_blocking(work, look).await?;
             pause = pause.saturating_sub(1) * u8::from(has_enabled_timer);
             if has_enabled_timer && pause == 0 {
-                match is_timer_stopped().await {
-                    true => services.disabled.push(TIMER.to_owned()),
-                    false => pause = TIMER_ROUNDS,
+                let answer = is_timer_stopped(Command::new("systemctl")).await;
+                match &answer {
+                    Ok(found) => is_stopped = *found,
+                    Err(_) if has_failed => {}
+                    Err(cause) => {
+                        tracing::warn!(%cause, "cannot ask systemctl whether {TIMER} runs")
+                    }
                 }
+                has_failed = answer.is_err();
+                pause = if is_stopped { 0 } else { TIMER_ROUNDS };
+            }
+            if has_enabled_timer && is_stopped {
+                services.disabled.push(TIMER.to_owned());
             }
             report.send_replace(Some(services));
             sleep(INTERVAL).await;
@@ -72,11 +81,15 @@ fn look(has_procd: bool, has_resolver: bool, backups: Option<String>) -> (Servic
 }
 
 /// systemd has no file that shows a running timer. A `systemctl` that fails is no evidence.
-async fn is_timer_stopped() -> bool {
-    let mut command = Command::new("systemctl");
-    let asked = command.args(["is-active", TIMER]).kill_on_drop(true);
-    let answer = timeout(INTERVAL, asked.output()).await;
-    matches!(answer, Ok(Ok(it)) if matches!(&*it.stdout, b"inactive\n" | b"failed\n"))
+async fn is_timer_stopped(mut systemctl: Command) -> io::Result<bool> {
+    let asked = systemctl.args(["is-active", TIMER]).kill_on_drop(true);
+    let answer = timeout(INTERVAL, asked.output()).await??;
+    let is_stopped = matches!(&*answer.stdout, b"inactive\n" | b"failed\n");
+    if is_stopped || answer.status.success() {
+        return Ok(is_stopped);
+    }
+    let (status, text) = (answer.status, String::from_utf8_lossy(&answer.stderr));
+    Err(io::Error::other(format!("{status}: {}", text.trim_end())))
 }
 
 /// The services of OpenWrt that run without a link such as `rc.d/S19dnsmasq`, and a cron that would miss the backup.
@@ -158,6 +171,22 @@ const UNITS: [&str; 3] = [
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[tokio::test]
+    async fn a_systemctl_that_fails_finds_the_timer_neither_running_nor_stopped() {
+        for (script, expected) in [
+            ("echo active", Ok(false)),
+            ("echo inactive; exit 3", Ok(true)),
+            ("echo failed; exit 3", Ok(true)),
+            ("echo no bus >&2; exit 1", Err("exit status: 1: no bus")),
+        ] {
+            let mut systemctl = Command::new("sh");
+            systemctl.args(["-c", script]);
+            let found = is_timer_stopped(systemctl).await;
+            let expected = expected.map_err(str::to_owned);
+            assert_eq!(found.map_err(|it| it.to_string()), expected, "{script}");
+        }
+    }
 
     #[test]
     fn a_service_of_openwrt_that_runs_needs_its_link_and_the_backup_needs_cron() {
