@@ -35,6 +35,9 @@ const LOADED: &[&str] = &[
     "write",
 ];
 
+/// This test compares pauses of writes. The load of another cluster would be a pause, too.
+const ALONE: &str = "no_change_of_the_members_interrupts_writes_for_longer_than_an_election";
+
 static USED: Mutex<usize> = Mutex::new(0);
 static RELEASED: Condvar = Condvar::new();
 
@@ -44,12 +47,13 @@ impl ClusterPermit {
         // The harness names the thread after the test.
         let test = thread::current();
         let module = test.name().and_then(|name| name.split_once("::"));
+        // Some tests have two clusters.
+        let all = CORE * thread::available_parallelism().map_or(2, |cores| cores.get().max(2));
         let shares = match module {
+            Some((_, ALONE)) => all,
             Some((module, _)) if !LOADED.contains(&module) => WAITING,
             _ => BUSY,
         };
-        // Some tests have two clusters.
-        let all = CORE * thread::available_parallelism().map_or(2, |cores| cores.get().max(2));
         let mut used = USED.lock();
         RELEASED.wait_while(&mut used, |used| *used + shares > all);
         *used += shares;
