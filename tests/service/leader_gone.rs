@@ -45,7 +45,7 @@ async fn assert_no_election(cluster: &Cluster, nodes: &[u64], term: u64) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn followers_replace_a_leader_that_refuses_both_and_the_old_one_answers_nothing() {
-    let cluster = Cluster::without_timeouts(3).await;
+    let mut cluster = Cluster::without_timeouts(3).await;
     let term = replicated(&cluster, &[2, 3], "nas.lan").await;
     let mut old = cluster.editor(1);
     let session = old.start_edit(v1::StartEditRequest {}).await.unwrap();
@@ -68,6 +68,8 @@ async fn followers_replace_a_leader_that_refuses_both_and_the_old_one_answers_no
     cluster.reject(1, &[2, 3], false);
     cluster.network.reconnect(&address(1));
     until(async || cluster.own_status(1).await.role() == Role::Voter).await;
+    // It can learn of the new term before it hears of the new leader.
+    cluster.until_ready(1).await;
     assert_eq!(listed(&mut old).await.len(), 2);
     cluster.end().await;
 }

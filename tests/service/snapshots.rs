@@ -399,7 +399,7 @@ async fn snapshots_are_listed_from_the_newest_and_the_oldest_is_deleted_at_the_l
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_rollback_under_load_restores_one_consistent_state() {
-    let cluster = Cluster::of(3).await;
+    let cluster = Cluster::with_lasting_leader(3).await;
     let client = &mut cluster.editor(1);
     let file = (0..500).map(|n| format!("10.2.{}.{} h{n}.lan\n", n / 250, n % 250 + 1));
     let file: String = file.collect();

@@ -68,6 +68,15 @@ async fn either_of_two_nodes_continues_alone() {
     for name in ["one.lan", "two.lan"] {
         let leader = cluster.leader().await;
         let other = cluster.others(leader)[0];
+        // On a busy machine, the other node can be so late that the leader takes the file. It must not be lost with it.
+        until(async || {
+            let folder = cluster.folder_of(leader);
+            folder.disconnect(true);
+            let is_free = cluster.vote_file().unwrap().state == State::Free;
+            folder.disconnect(is_free);
+            is_free
+        })
+        .await;
         cluster.lose(leader).await;
         add_soon(&cluster, other, name).await;
         let held = cluster.vote_file().unwrap();
