@@ -100,7 +100,7 @@ impl<'a> DhcpSettings<'a> {
         }
     }
 
-    /// The text for another node, which needs no routes to parse it. It ends before [`TEXT_BYTES_MAX`].
+    /// The text for another node, which needs no routes to parse it. It ends before `TEXT_BYTES_MAX`.
     pub fn text(&self) -> String {
         let ranges = self.networks.iter().map(|(&(first, mask), condition)| {
             let [first, mask] = [first, mask].map(Ipv4Addr::from_bits);
