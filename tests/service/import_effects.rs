@@ -320,13 +320,6 @@ async fn a_reverse_name_that_is_not_that_of_the_file_gets_a_warning() {
     cluster.end().await;
 }
 
-/// A request with the deadline of an import. On a busy machine, a change of 64 MiB can outlast the usual one.
-fn patient<T>(message: T) -> tonic::Request<T> {
-    let mut request = tonic::Request::new(message);
-    request.set_timeout(node_config::limits::IMPORT_TIME);
-    request
-}
-
 /// A change contains the hosts that it deletes: here, their comments have more than 64 MiB.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_dry_run_reports_a_change_that_is_too_long_for_the_log() {
@@ -366,7 +359,7 @@ async fn a_dry_run_reports_a_change_that_is_too_long_for_the_log() {
             snapshot_id: snapshot.snapshot_id.clone(),
             dry_run: Some(dry_run),
         };
-        is_too_long(client.rollback_to_snapshot(patient(back)).await.map(drop));
+        is_too_long(client.rollback_to_snapshot(back).await.map(drop));
     }
 
     let session = client.start_edit(v1::StartEditRequest {}).await.unwrap();
@@ -380,10 +373,10 @@ async fn a_dry_run_reports_a_change_that_is_too_long_for_the_log() {
         records: false,
     };
     let mut sessions = SessionServiceClient::new(cluster.channel(1, EDITOR));
-    is_too_long(sessions.diff_session(patient(diff)).await.map(drop));
+    is_too_long(sessions.diff_session(diff).await.map(drop));
     let rebase = false;
     let finish = v1::FinishEditRequest { edit_token, rebase };
-    is_too_long(client.finish_edit(patient(finish)).await.map(drop));
+    is_too_long(client.finish_edit(finish).await.map(drop));
     assert_eq!(cluster.node(1).await.revision, before.revision);
     cluster.end().await;
 }
