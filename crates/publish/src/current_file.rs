@@ -9,7 +9,7 @@ use hosts::{Revision, sha256};
 use hosts_formats::block::{self, Block, InvalidMarkers};
 use hosts_formats::render::{self, Header};
 
-use super::file_system::advice;
+use super::file_system::{HOSTS_PATH, advice};
 use super::{FileMark, Files, Mode};
 use crate::limits::OUTPUT_BYTES_MAX;
 use identity::uri_name::ClusterId;
@@ -72,7 +72,7 @@ impl CurrentFileError {
     pub(super) fn report(&self) -> String {
         let (begin, end) = (block::BEGIN, block::END);
         match self {
-            Self::Read { cause, .. } => format!("{self}: {cause}; {}", advice(cause)),
+            Self::Read { cause, .. } => format!("{self}: {cause}; {}", advice(cause, HOSTS_PATH)),
             Self::Markers { cause, .. } => {
                 format!("{self}: {cause}; leave one line `{begin}` and, below it, one line `{end}`")
             }

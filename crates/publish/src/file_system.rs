@@ -181,12 +181,17 @@ impl ReplaceError {
 
     /// The failure, its cause and what the operator can do, in one line.
     pub fn report(&self) -> String {
+        self.report_for(HOSTS_PATH)
+    }
+
+    /// [`Self::report`] for another file than the hosts file. `setting` names its place in the configuration.
+    pub(crate) fn report_for(&self, setting: &str) -> String {
         match self.cause() {
             None if matches!(self, Self::Changed { .. }) => {
                 format!("{self}; the node retries and keeps the change of the other process")
             }
-            None => format!("{self}; name a file in [hosts] path"),
-            Some(cause) => format!("{self}: {cause}; {}", advice(cause)),
+            None => format!("{self}; name a file in {setting}"),
+            Some(cause) => format!("{self}: {cause}; {}", advice(cause, setting)),
         }
     }
 
@@ -205,23 +210,29 @@ impl ReplaceError {
     }
 }
 
-/// What an operator can do about `cause`. The node retries in any case.
-pub(super) fn advice(cause: &io::Error) -> &'static str {
+/// The setting with the place of the hosts file.
+pub(super) const HOSTS_PATH: &str = "[hosts] path";
+
+/// What an operator can do about `cause`, for the file at the place in `setting`. The node retries in any case.
+pub(super) fn advice(cause: &io::Error, setting: &str) -> String {
     match cause.kind() {
-        ErrorKind::NotFound => "create the directory",
-        ErrorKind::IsADirectory => "name a file in [hosts] path",
-        ErrorKind::NotADirectory => "correct [hosts] path: a part of it is not a directory",
+        ErrorKind::NotFound => "create the directory".to_owned(),
+        ErrorKind::IsADirectory => format!("name a file in {setting}"),
+        ErrorKind::NotADirectory => format!("correct {setting}: a part of it is not a directory"),
         ErrorKind::ReadOnlyFilesystem => {
-            "mount the file system writable, or name another place in [hosts] path"
+            format!("mount the file system writable, or name another place in {setting}")
         }
-        ErrorKind::StorageFull => "free space or inodes on the file system",
-        ErrorKind::QuotaExceeded => "raise the quota of the node's user, or free space",
+        ErrorKind::StorageFull => "free space or inodes on the file system".to_owned(),
+        ErrorKind::QuotaExceeded => "raise the quota of the node's user, or free space".to_owned(),
         ErrorKind::PermissionDenied => {
             "let the node's user write to the directory and own the file, and see that neither is \
              immutable (lsattr)"
+                .to_owned()
         }
-        ErrorKind::FileTooLarge => "name another file in [hosts] path: this one is no hosts file",
-        ErrorKind::InvalidFilename => "choose a shorter name in [hosts] path",
-        _ => "the node retries; if this persists, check the disk and the kernel log",
+        ErrorKind::FileTooLarge => {
+            format!("name another file in {setting}: this one is no hosts file")
+        }
+        ErrorKind::InvalidFilename => format!("choose a shorter name in {setting}"),
+        _ => "the node retries; if this persists, check the disk and the kernel log".to_owned(),
     }
 }

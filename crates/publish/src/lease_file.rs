@@ -215,8 +215,7 @@ fn report(state: &watch::Sender<LeaseFileState>, path: &Path, result: &Result<bo
 }
 
 fn failure(what: &str, cause: &ReplaceError) -> String {
-    // The advice is written for the hosts file.
-    let cause = cause.report().replace("[hosts] path", "[leases] path");
+    let cause = cause.report_for("[leases] path");
     format!("the {what} do not reach the resolver: {cause}")
 }
 

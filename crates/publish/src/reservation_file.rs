@@ -23,7 +23,25 @@ pub fn write(files: &dyn Files, directory: &Path, text: &str) -> Result<bool, St
         tracing::warn!(path = %path.display(), %cause, "cannot remove temporary files");
     }
     let replaced = files.replace(&path, &[text.as_bytes()], Overwrite::Anything);
-    // The advice is written for the hosts file.
-    let report = |text: String| text.replace("[hosts] path", "[reservations] directory");
-    replaced.map(|_| true).map_err(|it| report(it.report()))
+    match replaced {
+        Ok(_) => Ok(true),
+        Err(cause) => Err(cause.report_for("[reservations] directory")),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::file_system::ReplaceError;
+
+    #[test]
+    fn the_advice_names_the_setting_of_the_file_and_keeps_its_path() {
+        let path = "/mnt/[hosts] path".into();
+        let report = ReplaceError::Resolve {
+            path,
+            cause: std::io::ErrorKind::ReadOnlyFilesystem.into(),
+        }
+        .report_for("[reservations] directory");
+        assert!(report.contains("/mnt/[hosts] path"), "{report}");
+        assert!(report.ends_with("[reservations] directory"), "{report}");
+    }
 }

@@ -240,10 +240,16 @@ mod tests {
         let mut fixture = fixture(&format!("trap 'echo disk full >&2; exit 1' TERM; {SERVES}"));
         fixture.start().await.unwrap();
         let bad = fixture.nodes.stop().await;
-        let [NodeError::Unclean { name, tail, .. }] = bad.as_slice() else {
+        let [
+            NodeError::Unclean {
+                name, how, tail, ..
+            },
+        ] = bad.as_slice()
+        else {
             panic!("{bad:?}");
         };
         assert_eq!(name, "n1");
+        assert!(how.has_exit_code(), "{how}");
         assert!(tail.contains("disk full"), "{tail}");
     }
 }

@@ -149,10 +149,28 @@ pub(crate) enum NodeError {
     #[error("{name} did not stop cleanly ({how}); last lines of {log}:\n{tail}")]
     Unclean {
         name: String,
-        how: String,
+        how: UncleanEnd,
         log: PathBuf,
         tail: String,
     },
+}
+
+/// How a node has ended that did not stop cleanly.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum UncleanEnd {
+    /// With an exit code other than 0, or by a signal.
+    #[error("{0}")]
+    Ended(ExitStatus),
+    /// It did not end in time.
+    #[error("killed after {} s", STOP_LIMIT.as_secs())]
+    Killed,
+}
+
+impl UncleanEnd {
+    /// Whether the node has exited by itself, and not by a signal.
+    pub(crate) fn has_exit_code(&self) -> bool {
+        matches!(self, Self::Ended(status) if status.code().is_some())
+    }
 }
 
 impl Node {
@@ -389,7 +407,7 @@ impl Node {
             Ok(Ok(status)) if status.success() => None,
             // The node did not handle signals yet, so it had nothing to shut down.
             Ok(Ok(status)) if !process.serves && status.signal() == Some(SIGTERM) => None,
-            Ok(Ok(status)) => Some(status.to_string()),
+            Ok(Ok(status)) => Some(UncleanEnd::Ended(status)),
             Ok(Err(cause)) => {
                 return Err(NodeError::Wait {
                     name: self.member.name.clone(),
@@ -398,7 +416,7 @@ impl Node {
             }
             Err(_) => {
                 self.kill().await?;
-                Some(format!("killed after {} s", STOP_LIMIT.as_secs()))
+                Some(UncleanEnd::Killed)
             }
         };
         self.process_state = ProcessState::Down(Down::Stopped);

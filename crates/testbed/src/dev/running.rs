@@ -327,9 +327,7 @@ impl RunningCluster<'_> {
         }
         // Such a node may already be exiting with an error when SIGTERM arrives.
         let expected = |error: &NodeError| match error {
-            NodeError::Unclean { name, how, .. } => {
-                excused.contains(name) && how.starts_with("exit status")
-            }
+            NodeError::Unclean { name, how, .. } => excused.contains(name) && how.has_exit_code(),
             _ => false,
         };
         let bad = self.runner.nodes.stop().await.into_iter();

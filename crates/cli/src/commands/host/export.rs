@@ -192,22 +192,27 @@ fn lost(hosts: &[Host]) -> Option<String> {
     let tagged = hosts
         .iter()
         .filter(|host| host.enabled && !host.tags.is_empty());
-    let disabled = match disabled {
-        0 => None,
-        1 => Some("1 disabled host".to_owned()),
-        many => Some(format!("{many} disabled hosts")),
-    };
-    let tags = match tagged.count() {
-        0 => None,
-        1 => Some("the tags of 1 host".to_owned()),
-        many => Some(format!("the tags of {many} hosts")),
-    };
-    match (disabled, tags) {
-        (None, None) => None,
-        (Some(one), None) if one.starts_with("1 ") => Some(format!("{one} is left out")),
-        (Some(one), None) | (None, Some(one)) => Some(format!("{one} are left out")),
-        (Some(one), Some(other)) => Some(format!("{one} and {other} are left out")),
+    let tagged = tagged.count();
+    let mut parts = Vec::new();
+    match disabled {
+        0 => {}
+        1 => parts.push("1 disabled host".to_owned()),
+        many => parts.push(format!("{many} disabled hosts")),
     }
+    match tagged {
+        0 => {}
+        1 => parts.push("the tags of 1 host".to_owned()),
+        many => parts.push(format!("the tags of {many} hosts")),
+    }
+    if parts.is_empty() {
+        return None;
+    }
+    let verb = if disabled == 1 && tagged == 0 {
+        "is"
+    } else {
+        "are"
+    };
+    Some(format!("{} {verb} left out", parts.join(" and ")))
 }
 
 #[cfg(test)]
