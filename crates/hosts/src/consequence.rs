@@ -29,6 +29,21 @@ pub struct Consequence {
     pub message: String,
     /// The host or record that causes it.
     pub row: Arc<Host>,
+    /// With a reason of [`Self::LOSSES`]: the list, and what it loses.
+    pub weakened: Option<WeakenedList>,
+}
+
+/// A list of a failover name that loses settings, because it shares a host with another list.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct WeakenedList {
+    /// The site of the list.
+    pub site: Option<Site>,
+    /// The host that is in both lists.
+    pub shared: Arc<Host>,
+    /// Whether a host of the list is no longer checked.
+    pub loses_check: bool,
+    /// Whether a node without a majority no longer moves the name.
+    pub loses_autonomy: bool,
 }
 
 /// The unexpected effects of one change.
@@ -105,6 +120,16 @@ impl Consequences {
 
     /// Adds one. A node adds those that depend on its leases and its status.
     pub fn add(&mut self, reason: &'static str, row: &Arc<Host>, message: impl Display) {
+        self.push(reason, row, &message, None);
+    }
+
+    fn push(
+        &mut self,
+        reason: &'static str,
+        row: &Arc<Host>,
+        message: &dyn Display,
+        weakened: Option<WeakenedList>,
+    ) {
         let count = self.counts.entry(reason).or_default();
         *count += 1;
         if *count <= LISTED_MAX {
@@ -112,6 +137,7 @@ impl Consequences {
                 reason,
                 message: message.to_string(),
                 row: Arc::clone(row),
+                weakened,
             });
         }
     }

@@ -57,7 +57,7 @@ pub use change::{
     Expected, Holder, HostPatch, ImportConflict, ImportCounts, ImportRow, LeftOut, Outcome,
     PolicyParts, Rejection, Reply, RollbackCounts, SnapshotMade,
 };
-pub use consequence::{Consequence, Consequences, ImportedFile, consequences};
+pub use consequence::{Consequence, Consequences, ImportedFile, WeakenedList, consequences};
 pub use counted::counted;
 pub use digest::{Digest, Fingerprint, Hasher, Sha256, hex, sha256};
 pub use history::{HistoryEntry, HistoryUnavailable};

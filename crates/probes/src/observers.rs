@@ -100,6 +100,7 @@ impl Observers {
                 && let Some(answer) = &mut name.answer
             {
                 answer.explanation = last_known(&answer.explanation, &name.site);
+                answer.last_known = true;
             }
         }
     }

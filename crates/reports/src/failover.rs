@@ -9,7 +9,7 @@ mod names;
 mod policy;
 mod timeline;
 
-pub use changed::{Effect, FailoverChanged, FailoverPreview, Probed};
+pub use changed::{Effect, FailoverChanged, FailoverPreview, Probed, WeakenedList};
 pub use explanation::{Explanation, NodeAnswer, RouterComparison};
 pub use names::{Names, Observer, OneName};
 pub use policy::CheckOptions;
@@ -57,6 +57,13 @@ pub struct Answer {
     /// `IPv4` or `IPv6`, if the name should have such an address and has no healthy one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub lost_family: Option<String>,
+    /// The node that has decided this alone, without a majority.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub decided_by: Option<String>,
+    /// Present if no node of the site answers, so that its answer may have changed.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    #[schema(required = false)]
+    pub last_known: bool,
 }
 
 /// A host of a name.
@@ -140,6 +147,8 @@ impl From<pb::Answer> for Answer {
             why: message.why,
             explanation: message.explanation,
             lost_family: some(message.lost_family),
+            decided_by: some(message.decided_by),
+            last_known: message.last_known,
         }
     }
 }

@@ -153,6 +153,24 @@ impl From<&Selection> for wire::Answer {
                 lost.unwrap_or_default()
             ),
             lost_family: selection.lost_family.unwrap_or_default().to_owned(),
+            decided_by: selection
+                .own
+                .as_ref()
+                .map(|own| own.name.to_string())
+                .unwrap_or_default(),
+            last_known: false,
+        }
+    }
+}
+
+impl From<&hosts::WeakenedList> for wire::WeakenedList {
+    fn from(list: &hosts::WeakenedList) -> Self {
+        Self {
+            name: list.shared.hostname.to_string(),
+            site: Site::text_of(list.site.as_ref()),
+            address: list.shared.data.to_string(),
+            loses_check: list.loses_check,
+            loses_autonomy: list.loses_autonomy,
         }
     }
 }

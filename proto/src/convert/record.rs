@@ -179,7 +179,7 @@ impl From<&RecordAnswer> for failover::Answer {
             addresses: texts(records.iter().filter_map(|row| row.record()?.ip())),
             why: (*why).to_owned(),
             explanation: explanation.clone(),
-            lost_family: String::new(),
+            ..Self::default()
         }
     }
 }

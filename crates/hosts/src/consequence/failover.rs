@@ -3,14 +3,13 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use super::{Consequence, Consequences, Step};
+use super::{Consequence, Consequences, Step, WeakenedList};
 use crate::failover::warnings::{
     emptied_lists, ended_drains, in_site, moved_sticky_pools, unknown_sticky_pools,
 };
 use crate::failover::{Mode, SetFailover, Site, outsiders};
 use crate::host::Host;
 use crate::projection::Projection;
-use crate::value::Hostname;
 
 pub(super) fn find(step: Step<'_>, found: &mut Consequences) {
     let (mut hidden, mut names) = (BTreeSet::new(), BTreeSet::new());
@@ -113,24 +112,27 @@ fn lost_settings(step: Step<'_>, row: &Arc<Host>, site: Option<&Site>, found: &m
         (None, None) => return,
     };
     let message = format_args!(
-        "{}{lost}, because it shares {} and its settings with another list: give {flags} in each \
+        "{name}{} loses {lost}, because it shares {} and its settings with another list: give {flags} in each \
          `router-hosts failover set {name}`",
-        loser(name, site),
+        in_site(site),
         host.data
     );
-    found.add(reason, row, message);
-}
-
-/// The beginning of a message about lost settings.
-fn loser(name: &Hostname, site: Option<&Site>) -> String {
-    format!("{name}{} loses ", in_site(site))
+    let weakened = WeakenedList {
+        site: site.cloned(),
+        shared: Arc::clone(host),
+        loses_check: unchecked.is_some(),
+        loses_autonomy: dependent.is_some(),
+    };
+    found.push(reason, row, &message, Some(weakened));
 }
 
 impl Consequence {
     /// Whether it says that the list of `set` loses settings, which that command has asked for.
     pub fn is_loss_of(&self, set: &SetFailover) -> bool {
-        Self::LOSSES.contains(&self.reason)
-            && self.message.starts_with(&loser(set.name(), set.site()))
+        let Some(list) = &self.weakened else {
+            return false;
+        };
+        list.shared.hostname == *set.name() && list.site.as_ref() == set.site()
     }
 }
 

@@ -144,7 +144,7 @@ impl<'a> ImportedFile<'a> {
     fn by(self, revision: Revision) -> String {
         let request = self.before.request_at(revision);
         request.map_or_else(String::new, |it| {
-            format!(" by {} at revision {revision}", it.by)
+            format!(" by {} at revision {revision}", it.by.label())
         })
     }
 }

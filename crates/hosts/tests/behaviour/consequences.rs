@@ -357,6 +357,7 @@ fn a_row_that_undoes_a_change_after_its_export_is_named() {
             ..HostPatch::default()
         };
         world.update(nas, moved).unwrap();
+        world.by = "admin:root@attic.11";
         world.run(&delete(tv)).unwrap();
         let mut named = || {
             let (before, mut found) = (world.hosts.clone(), Consequences::default());
@@ -375,7 +376,7 @@ fn a_row_that_undoes_a_change_after_its_export_is_named() {
         let expected = [
             "OUTDATED_ROW nas.lan was changed by editor:alice at revision 5 after the export, and this row replaces the \
              address `10.0.0.17` by `10.0.0.7`. To keep that change, export again",
-            "OUTDATED_ROW tv.lan was deleted by editor:alice at revision 6 after the export, and this row adds it again \
+            "OUTDATED_ROW tv.lan was deleted by root on attic at revision 6 after the export, and this row adds it again \
              with 10.0.0.8. To keep that change, export again",
         ];
         assert_eq!(named(), expected, "{format}");

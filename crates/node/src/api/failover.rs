@@ -91,10 +91,16 @@ impl FailoverService for FailoverApi {
         );
         let (response, mut effects) = tried.await?;
         effects.found.remove(|it| is_intended(&command, it));
+        let weakened = effects
+            .found
+            .shown
+            .iter()
+            .filter_map(|it| it.weakened.as_ref());
+        let lists = weakened.map(Into::into).collect();
         let shown = effects.found.shown.into_iter();
         let losses = shown.filter(|it| Consequence::LOSSES.contains(&it.reason));
         let losses = losses.map(|it| warning(it.reason, it.message)).collect();
-        Ok(response.map(|()| PreviewFailoverResponse { losses }))
+        Ok(response.map(|()| PreviewFailoverResponse { losses, lists }))
     }
 
     async fn return_failover(&self, request: Request<ReturnFailoverRequest>) -> Changed {
@@ -452,7 +458,7 @@ impl FailoverApi {
                     && self.handles.members.voters().len() == 2,
                 "NO_THIRD_VOTE",
                 "the cluster has two voters, so no name moves while one of them is down: add a third vote or a witness, \
-                 or use --autonomous",
+                 or use `--autonomous`",
             ),
             (
                 probe.as_deref() == Some("tcp:3306"),

@@ -47,12 +47,42 @@ impl From<pb::ChangeFailoverResponse> for Effect {
 pub struct FailoverPreview {
     /// A sentence for each list that would lose its check or its autonomy.
     pub losses: Vec<String>,
+    /// The same as values; empty from a node before 0.6.
+    pub lists: Vec<WeakenedList>,
+}
+
+/// A list of a failover name that would lose settings, because it shares a host with another list.
+#[derive(Serialize, Clone, PartialEq, Eq, Debug, utoipa::ToSchema)]
+pub struct WeakenedList {
+    /// The failover name.
+    pub name: String,
+    /// The site of the list.
+    pub site: Option<String>,
+    /// The address of the shared host.
+    pub address: String,
+    /// Whether a host of the list would no longer be checked.
+    pub loses_check: bool,
+    /// Whether a node without a majority would no longer move the name.
+    pub loses_autonomy: bool,
+}
+
+impl From<pb::WeakenedList> for WeakenedList {
+    fn from(message: pb::WeakenedList) -> Self {
+        Self {
+            name: message.name,
+            site: Some(message.site).filter(|site| !site.is_empty()),
+            address: message.address,
+            loses_check: message.loses_check,
+            loses_autonomy: message.loses_autonomy,
+        }
+    }
 }
 
 impl From<pb::PreviewFailoverResponse> for FailoverPreview {
     fn from(message: pb::PreviewFailoverResponse) -> Self {
         let losses = message.losses.into_iter().map(|it| it.message).collect();
-        Self { losses }
+        let lists = message.lists.into_iter().map(WeakenedList::from).collect();
+        Self { losses, lists }
     }
 }
 

@@ -1,6 +1,6 @@
 //! The reports of `failover show`: a list of names, or the verdicts on one.
 
-use super::{Answer, Candidate, CheckOptions, Name, cell, opinions, policy, some};
+use super::{Candidate, CheckOptions, Name, cell, opinions, policy, some};
 use crate::table::{Table, header, record};
 use crate::{Page, Report};
 use hosts::counted;
@@ -305,14 +305,13 @@ fn heading(name: &Name) -> String {
     if let (Some(since), Some(revision)) = (&name.since, name.since_revision) {
         text.push_str(&format!(" since {since} (revision {revision})"));
     }
-    let Answer {
-        why, explanation, ..
-    } = &name.answer;
-    // The explanation may also name a node that decides alone, or a lost family.
-    match why == "first_choice" && !explanation.contains([':', ';']) {
-        true => text,
-        false => format!("{text}: {explanation}"),
+    let answer = &name.answer;
+    let has_remark =
+        answer.decided_by.is_some() || answer.lost_family.is_some() || answer.last_known;
+    if answer.why == "first_choice" && !has_remark {
+        return text;
     }
+    format!("{text}: {}", answer.explanation)
 }
 
 /// The cell VERDICT: the verdict, then `drained` or `disabled`. `is_vacant`: no node has the site of the list.

@@ -61,7 +61,7 @@ fn answer(address: &str, why: &str) -> Option<pb::Answer> {
         addresses: vec![address.to_owned()],
         why: why.to_owned(),
         explanation: format!("because of {why}"),
-        lost_family: String::new(),
+        ..pb::Answer::default()
     })
 }
 
@@ -119,6 +119,19 @@ fn a_moved_name_shows_verdicts_and_groups_equal_opinions() {
     assert_eq!(report.table(PIPE), expected);
     let last = "db.lan,,failover,id2,10.0.0.8,answer,2,failback,tcp:5432,1000,1000,up,,,0,\"attic, cellar: up\"\n";
     assert!(csv(&report.csv()).ends_with(last), "{:?}", report.csv());
+}
+
+#[test]
+fn the_heading_explains_a_first_choice_only_if_its_data_has_a_remark() {
+    let is_explained = |change: fn(&mut pb::Answer)| {
+        let mut name = name("10.0.0.7", "first_choice", Vec::new());
+        change(name.answer.as_mut().unwrap());
+        shown(name, ["", ""]).table(PIPE).contains("because of")
+    };
+    assert!(!is_explained(|answer| answer.explanation += "; no: remark"));
+    assert!(is_explained(|answer| answer.decided_by = "attic".into()));
+    assert!(is_explained(|answer| answer.lost_family = "IPv6".into()));
+    assert!(is_explained(|answer| answer.last_known = true));
 }
 
 #[test]
