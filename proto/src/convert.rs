@@ -8,6 +8,7 @@ mod access;
 mod change;
 mod edits;
 mod failover;
+mod field;
 mod host;
 mod import;
 mod machine;
@@ -29,6 +30,7 @@ pub use access::{InvalidLogin, login_command, login_to_wire};
 pub use change::{FindRevision, ListChanges, ReceivedChange, WatchChanges, change_to_wire};
 pub use edits::{InvalidEdits, edits_from_wire};
 pub use failover::{FailoverFilter, hostname, names_to_wire, optional_hostname};
+pub use field::InvalidField;
 pub use import::{
     ImportOptions, ImportScope, change_messages, conflict_mode_name, file_format, import_line,
 };
@@ -158,7 +160,12 @@ pub enum InvalidMessage {
     Tags(#[source] hosts::TooMany),
     /// The name, type or data of a record is invalid.
     #[error("the record is not valid")]
-    Record(#[source] hosts::InvalidRecord),
+    Record {
+        /// `name`, `type` or `data`.
+        field: &'static str,
+        #[source]
+        cause: hosts::InvalidRecord,
+    },
     /// An import has records or a file that its scope does not include.
     #[error("records need the scope `records` or `all`, and a file needs `hosts` or `all`")]
     Scope,
@@ -198,6 +205,20 @@ pub enum InvalidMessage {
         field: &'static str,
         known: &'static str,
     },
+}
+
+impl InvalidMessage {
+    /// The error of a record with this name and type. The cause does not tell the field: data can contain a name, too.
+    fn of_record(name: &str, kind: &str, cause: hosts::InvalidRecord) -> Self {
+        let field = if name.parse::<hosts::RecordName>().is_err() {
+            "name"
+        } else if kind.parse::<hosts::RecordType>().is_err() {
+            "type"
+        } else {
+            "data"
+        };
+        Self::Record { field, cause }
+    }
 }
 
 /// Converts a number of hosts, which is at most a million.

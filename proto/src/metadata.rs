@@ -37,6 +37,9 @@ pub const ACCEPTS_REPEATS: &str = "router-hosts-accepts-repeats";
 /// In answers to forwarded commands: the node reads further commands from the stream.
 pub const ACCEPTS_MORE: &str = "router-hosts-accepts-more";
 
+/// A key in the `ErrorInfo` of an error: the name whose present use is the cause.
+pub const TAKEN_NAME: &str = "name";
+
 /// Marks a request as a change that the cluster applies at most once: see [`REQUEST_ID`] and [`REQUEST_SINCE`].
 pub fn identify(request: &mut MetadataMap, id: &RequestId, since: Option<Revision>) {
     let id = id.as_str().parse().expect("a request id is visible ASCII");

@@ -5,7 +5,7 @@
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use proto::metadata;
-use reports::failure::Failure;
+use reports::failure::{Failure, FailureData};
 use std::sync::Arc;
 use std::task::{Context, Poll};
 use tonic::Status;
@@ -47,7 +47,24 @@ impl tower::Service<Request<Body>> for Transport {
 pub fn failure_of(status: &Status) -> Failure {
     let reason = status.get_details_error_info().map(|info| info.reason);
     Failure {
-        since: metadata::since(status.metadata()).map(Box::new),
+        data: Box::new(data_of(status)),
         ..Failure::answered(status.code(), reason.as_deref(), status.message())
     }
+}
+
+fn data_of(status: &Status) -> FailureData {
+    let mut data = FailureData {
+        since: metadata::since(status.metadata()),
+        ..FailureData::default()
+    };
+    if let Some(mut info) = status.get_details_error_info() {
+        data.name = info.metadata.remove(metadata::TAKEN_NAME);
+    }
+    if let Some(request) = status.get_details_bad_request()
+        && let Some(violation) = request.field_violations.into_iter().next()
+    {
+        data.field = Some(violation.field);
+        data.detail = Some(violation.description).filter(|text| !text.is_empty());
+    }
+    data
 }

@@ -46,8 +46,21 @@ pub struct Failure {
     pub hint: Option<String>,
     /// Invalid lines of an input file, if they are the cause.
     pub lines: FileLines,
-    /// After an unknown outcome of a single attempt, the log index for the retry. The box keeps every `Result` small.
-    pub since: Option<Box<hosts::Revision>>,
+    /// What programs need to know. The box keeps every `Result` small.
+    pub data: Box<FailureData>,
+}
+
+/// The values of a failure that programs act on, so that none has to read the message. Nodes before 0.6 send only `since`.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct FailureData {
+    /// After an unknown outcome of a single attempt, the log index for the retry.
+    pub since: Option<hosts::Revision>,
+    /// The field of the request that is the cause.
+    pub field: Option<String>,
+    /// What is wrong with that field, without its name.
+    pub detail: Option<String>,
+    /// The name whose present use is the cause.
+    pub name: Option<String>,
 }
 
 impl Failure {
@@ -62,7 +75,7 @@ impl Failure {
             message: message.to_string(),
             hint: (!hint.is_empty()).then(|| hint.to_owned()),
             lines: FileLines::default(),
-            since: None,
+            data: Box::default(),
         }
     }
 

@@ -89,7 +89,7 @@ pub fn failure_as_json(failure: &Failure) -> String {
         message,
         hint,
         lines: FileLines { shown, total },
-        since: _,
+        data: _,
     } = failure;
     let error = Parts {
         code: *exit as u8,

@@ -111,7 +111,7 @@ pub(crate) fn checked<T>(message: impl TryInto<T, Error = InvalidMessage>) -> Re
             field: "pools",
             cause,
         } => ApiError::invalid_field("addresses", cause),
-        fault => ApiError::invalid(chain(&fault)),
+        fault => ApiError::invalid_message(&fault),
     })
 }
 

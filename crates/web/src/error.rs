@@ -3,9 +3,9 @@
 use axum::http::StatusCode;
 use axum::http::header::{self, HeaderValue};
 use axum::response::{IntoResponse, Response};
-use proto::convert::InvalidMessage;
+use proto::convert::{InvalidField, InvalidMessage};
 use proto::metadata::REQUEST_SINCE;
-use reports::failure::{Exit, Failure, FileLine, FileLines, chain, reasons};
+use reports::failure::{Exit, Failure, FailureData, FileLine, FileLines, chain, reasons};
 use serde::Serialize;
 use std::fmt::Display;
 use std::time::Duration;
@@ -16,8 +16,6 @@ use utoipa::ToSchema;
 pub(crate) struct ApiError {
     pub(crate) status: StatusCode,
     pub(crate) failure: Box<Failure>,
-    /// The field of the request that is the cause.
-    field: Option<String>,
     /// After how many seconds the request may be accepted.
     retry_after: Option<u64>,
 }
@@ -147,7 +145,23 @@ impl ApiError {
 
     /// A field of the request is not valid.
     pub(crate) fn invalid_field(field: &str, cause: impl Display) -> Self {
-        Self::invalid(format!("{field} is not valid: {cause}"))
+        Self::invalid(format!("{field} is not valid: {cause}")).at(field, Some(cause.to_string()))
+    }
+
+    /// The message that was made from a request is not valid.
+    pub(crate) fn invalid_message(fault: &InvalidMessage) -> Self {
+        let error = Self::invalid(chain(fault));
+        match InvalidField::of(fault) {
+            Some(InvalidField { field, detail }) => error.at(&json_key(field.to_owned()), detail),
+            None => error,
+        }
+    }
+
+    /// Names the field of the request that is the cause, and what is wrong with it.
+    pub(crate) fn at(mut self, field: &str, detail: Option<String>) -> Self {
+        self.failure.data.field = Some(field.to_owned());
+        self.failure.data.detail = detail;
+        self
     }
 
     /// A bug.
@@ -170,7 +184,7 @@ impl ApiError {
 }
 
 impl From<Failure> for ApiError {
-    fn from(failure: Failure) -> Self {
+    fn from(mut failure: Failure) -> Self {
         let status = match (&*failure.reason, failure.exit) {
             ("VERSION_MISMATCH", _) => StatusCode::PRECONDITION_FAILED,
             ("COMPACTED", _) => StatusCode::GONE,
@@ -186,8 +200,7 @@ impl From<Failure> for ApiError {
             (_, Exit::NotPermitted) => StatusCode::FORBIDDEN,
             (_, Exit::OutcomeUnknown) => StatusCode::GATEWAY_TIMEOUT,
         };
-        let field = (status == StatusCode::BAD_REQUEST).then(|| field(&failure.message));
-        let field = field.flatten().map(str::to_owned);
+        failure.data.field = failure.data.field.take().map(json_key);
         let failure = match hint(&failure.reason) {
             Some(hint) => failure.hint(hint),
             None => failure,
@@ -195,7 +208,6 @@ impl From<Failure> for ApiError {
         Self {
             status,
             failure: Box::new(failure),
-            field,
             retry_after: None,
         }
     }
@@ -242,40 +254,13 @@ fn hint(reason: &str) -> Option<&'static str> {
     })
 }
 
-/// The words with which an error of serde begins that names a field.
-pub(crate) const SERDE_FIELD: [&str; 3] =
-    ["unknown field `", "missing field `", "duplicate field `"];
-
-/// The field that a message of `InvalidMessage` or of serde names.
-fn field(message: &str) -> Option<&str> {
-    // The text of a user can have the same words.
-    own_field(message).or_else(|| {
-        let (_, rest) = SERDE_FIELD
-            .iter()
-            .find_map(|words| message.split_once(words))?;
-        Some(rest.split_once('`')?.0)
-    })
-}
-
-/// The field with which a message begins.
-fn own_field(message: &str) -> Option<&str> {
-    let (subject, rest) = message.split_once(' ')?;
-    let name = subject.split('[').next()?;
-    let is_field = name.bytes().all(|byte| matches!(byte, b'a'..=b'z' | b'_'))
-        && [
-            "is not valid",
-            "are too many",
-            "is none of",
-            "cannot be read as",
-        ]
-        .iter()
-        .any(|words| rest.starts_with(words));
-    // Some fields have other names in gRPC.
-    is_field.then_some(match name {
-        "filter" => "query",
-        "address" => "addresses",
-        name => name,
-    })
+/// The key in a JSON request for a field of a gRPC request.
+fn json_key(field: String) -> String {
+    match field.as_str() {
+        "filter" => "query".to_owned(),
+        "pools" | "machines" => "addresses".to_owned(),
+        _ => field,
+    }
 }
 
 /// The body of every error.
@@ -298,6 +283,12 @@ struct ErrorDetails {
     /// The field of the request that is the cause.
     #[serde(skip_serializing_if = "Option::is_none")]
     field: Option<String>,
+    /// What is wrong with that field, without its name: the text to show beside it in a form.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    detail: Option<String>,
+    /// The name whose present use is the cause of a conflict.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    name: Option<String>,
     /// The first invalid lines of a file.
     #[serde(skip_serializing_if = "Option::is_none")]
     lines: Option<Vec<FileLine>>,
@@ -314,14 +305,22 @@ impl IntoResponse for ApiError {
             message,
             hint,
             lines: FileLines { shown, total },
-            since,
+            data,
         } = *self.failure;
+        let FailureData {
+            since,
+            field,
+            detail,
+            name,
+        } = *data;
         let error = ErrorDetails {
             code: exit as u8,
             reason: reason.into_owned(),
             message,
             hint,
-            field: self.field,
+            field,
+            detail,
+            name,
             lines: (total > 0).then_some(shown),
             lines_total: (total > 0).then_some(total),
         };
@@ -371,16 +370,14 @@ mod tests {
     }
 
     #[test]
-    fn an_error_names_the_field_of_an_invalid_message() {
+    fn the_field_of_an_error_comes_from_its_value_and_never_from_its_words() {
         let cause = hosts::Hostname::parse("a..b").unwrap_err();
-        assert_eq!(
-            field(&chain(&InvalidMessage::Alias { index: 2, cause })),
-            Some("aliases")
-        );
-        assert_eq!(
-            field("missing field `hostname` at line 1"),
-            Some("hostname")
-        );
-        assert_eq!(field("the body is not valid: expected value"), None);
+        let detail = chain(&cause);
+        let error = ApiError::invalid_message(&InvalidMessage::Alias { index: 2, cause });
+        assert_eq!(error.failure.data.field.as_deref(), Some("aliases"));
+        assert_eq!(error.failure.data.detail, Some(detail));
+
+        let error = ApiError::invalid("ttl is not valid: missing field `hostname`");
+        assert_eq!(error.failure.data.field, None);
     }
 }

@@ -1,7 +1,7 @@
 //! Reads the parts of requests. Unlike the extractors of axum, these fail with the errors of the API.
 
 use crate::auth::Caller;
-use crate::error::{ApiError, Refusal, SERDE_FIELD};
+use crate::error::{ApiError, Refusal};
 use axum::body::Body;
 use axum::extract::{self, FromRequest, FromRequestParts, Request};
 use axum::http::HeaderMap;
@@ -68,8 +68,23 @@ pub(crate) fn fields<'a, T: Deserialize<'a>>(
 
 /// An error of serde in a `part` of the request, at the value of `key`.
 fn invalid(part: &str, key: Option<&str>, cause: &str) -> ApiError {
-    let names_field = SERDE_FIELD.iter().any(|words| cause.starts_with(words));
-    ApiError::invalid_field(key.filter(|_| !names_field).unwrap_or(part), escaped(cause))
+    let cause = escaped(cause);
+    let in_part = ApiError::invalid(format!("{part} is not valid: {cause}"));
+    if let Some(field) = named_by_serde(&cause) {
+        return in_part.at(field, None);
+    }
+    match key {
+        Some(key) => ApiError::invalid_field(key, cause),
+        None => in_part,
+    }
+}
+
+/// The field that is unknown, missing or repeated. Serde has it only in the text of its error.
+fn named_by_serde(cause: &str) -> Option<&str> {
+    let starts = ["unknown field `", "missing field `", "duplicate field `"];
+    let rest = starts.iter().find_map(|start| cause.strip_prefix(start))?;
+    // A long name is cut, together with its closing quote.
+    rest.split('`').next()
 }
 
 async fn json_text(request: Request) -> Result<String, ApiError> {

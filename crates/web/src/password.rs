@@ -78,8 +78,9 @@ pub(crate) async fn check(
 pub(crate) async fn new_hash(app: &App, password: String) -> Result<PasswordHash, ApiError> {
     if !CHARS.contains(&password.chars().count()) {
         let (least, most) = CHARS.into_inner();
-        let message = format!("password is not valid: it needs {least} to {most} characters");
-        return Err(ApiError::of(Refusal::INVALID_PASSWORD, message));
+        let detail = format!("it needs {least} to {most} characters");
+        let message = format!("password is not valid: {detail}");
+        return Err(ApiError::of(Refusal::INVALID_PASSWORD, message).at("password", Some(detail)));
     }
     let (place, salt) = (app.passwords.place()?, app.node.random().to_be_bytes());
     app.passwords.hash(place, password, salt).await

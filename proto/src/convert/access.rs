@@ -20,18 +20,21 @@ pub enum InvalidLogin {
     #[error("name is not valid")]
     Name(#[source] InvalidLoginName),
     /// The role is not one of a client.
-    #[error("role is not valid: use viewer, editor or admin")]
+    #[error("role is not valid: {ROLE_RULE}")]
     Role,
     /// `domain` is not a name.
     #[error("domain is not valid")]
     Domain(#[source] InvalidHostname),
     /// The time is out of range.
-    #[error("expires is not valid: use a time from 1 s to 10 years, such as 90d")]
+    #[error("expires is not valid: {EXPIRES_RULE}")]
     Expires,
     /// A hash has the wrong length, or the action is missing.
     #[error("{0} is not valid")]
     Field(&'static str),
 }
+
+pub(super) const ROLE_RULE: &str = "use viewer, editor or admin";
+pub(super) const EXPIRES_RULE: &str = "use a time from 1 s to 10 years, such as 90d";
 
 /// The command that `request` asks for. `now` is the time that tokens are checked against.
 ///

@@ -82,7 +82,8 @@ impl TryFrom<v1::HostEntry> for Host {
         let id = host_id(&id)?;
         let (data, hostname) = match record {
             None => (address(&ip_address)?.into(), name(&hostname)?),
-            Some(record) => record_of(&hostname, &record).map_err(InvalidMessage::Record)?,
+            Some(record) => record_of(&hostname, &record)
+                .map_err(|cause| InvalidMessage::of_record(&hostname, &record.r#type, cause))?,
         };
         let fields = HostFields {
             data,

@@ -23,12 +23,13 @@ impl TryFrom<v1::NewRecord> for HostFields {
             disabled,
         }: v1::NewRecord,
     ) -> Result<Self, InvalidMessage> {
+        let invalid = |cause| InvalidMessage::of_record(&name, &r#type, cause);
         Ok(Self {
             tags: tag_list(&tags)?,
             comment: comment.as_deref().map_or(Ok(None), remark)?,
             enabled: !disabled,
             ttl: ttl_from_wire(ttl)?,
-            ..Self::parse_record(&name, &r#type, &data).map_err(InvalidMessage::Record)?
+            ..Self::parse_record(&name, &r#type, &data).map_err(invalid)?
         })
     }
 }
@@ -73,8 +74,9 @@ impl TryFrom<records::UpdateRecordRequest> for RecordCommand {
             edit_token: _,
         }: records::UpdateRecordRequest,
     ) -> Result<Self, InvalidMessage> {
+        let invalid = |cause| InvalidMessage::of_record(&name, &r#type, cause);
         let new = data.map(|data| HostFields::parse_record(&name, &r#type, &data));
-        let new = new.transpose().map_err(InvalidMessage::Record)?;
+        let new = new.transpose().map_err(invalid)?;
         if new.as_ref().is_some_and(|new| !new.is_record()) {
             return Err(InvalidMessage::HostAsRecord);
         }
@@ -117,13 +119,14 @@ impl TryFrom<records::DeleteRecordsRequest> for RecordCommand {
         if expected_version.is_some() {
             return Err(InvalidMessage::Missing { field: "id" });
         }
-        let name: RecordName = name.parse().map_err(InvalidMessage::Record)?;
-        let kind = r#type.parse().map_err(InvalidMessage::Record)?;
+        let invalid = |cause| InvalidMessage::of_record(&name, &r#type, cause);
+        let name: RecordName = name.parse().map_err(invalid)?;
+        let kind = r#type.parse().map_err(invalid)?;
         if name.is_host(kind) {
             return Err(InvalidMessage::HostAsRecord);
         }
         let data = data.map(|text| Data::parse(kind, name.wildcard, &text));
-        let data = data.transpose().map_err(InvalidMessage::Record)?;
+        let data = data.transpose().map_err(invalid)?;
         let data = data.and_then(|data| data.record().cloned());
         Ok(Self::DeleteSet { name, kind, data })
     }

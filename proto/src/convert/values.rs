@@ -55,8 +55,8 @@ values! {
         |label| label.as_ref().map(Label::to_string).unwrap_or_default();
     String => Option<Site>: |_, text| site_from_wire(&text), |site| Site::text_of(site.as_ref());
     String => Query: |field, text| Self::parse(&text).map_err(|cause| InvalidMessage::Query { field, cause });
-    String => RecordName: |_, text| text.parse().map_err(InvalidMessage::Record);
-    String => RecordType: |_, text| text.parse().map_err(InvalidMessage::Record);
+    String => RecordName: |_, text| text.parse().map_err(|cause| InvalidMessage::Record { field: "name", cause });
+    String => RecordType: |_, text| text.parse().map_err(|cause| InvalidMessage::Record { field: "type", cause });
     String => RequestId: |_, text| Self::parse(&text).map_err(InvalidMessage::RequestId);
     String => SessionId: |_, text| text.parse().map_err(InvalidMessage::SessionId), |id| id.to_string();
     String => SnapshotId:

@@ -353,6 +353,60 @@ fn a_value_of_a_wrong_type_names_its_field() {
 }
 
 #[test]
+fn an_invalid_value_names_its_field() {
+    let cluster = Cluster::of(1);
+    let web = Web::of(&cluster, "n1");
+    for line in [
+        r#"name POST /records {"name":"a..lan","type":"CNAME","data":"b.lan"}"#,
+        r#"data POST /records {"name":"a.lan","type":"CNAME","data":"b..lan"}"#,
+        r#"data POST /records {"name":"a.lan","type":"CNAME","data":"a.lan"}"#,
+        r#"data POST /records {"name":"a.lan","type":"MX","data":"x"}"#,
+        r#"type POST /records {"name":"a.lan","type":"X","data":"x"}"#,
+        r#"mac POST /edits {"edits":[{"add":{"hostname":"a.lan","ip_address":"10.0.0.1","mac":"x"}}]}"#,
+        r#"addresses PUT /failover/db.lan {"addresses":[["x"]]}"#,
+        r#"address POST /routers {"address":"x","kind":"unbound"}"#,
+        r#"url POST /alarms/destinations {"url":"x"}"#,
+        r#"name POST /cluster/invitations {"role":"viewer","name":"a b/"}"#,
+    ] {
+        let [field, method, path, body] = line.splitn(4, ' ').collect::<Vec<_>>()[..] else {
+            panic!("{line}");
+        };
+        let refused = web.call(method, path, &["--json", body]);
+        let error = refused.refused(400, "INVALID_ARGUMENT");
+        assert_eq!(error["field"], field, "{line}: {error}");
+    }
+    let refused = web.post("/hosts", &json!({ "hostname": "a.lan", "ip_address": "x" }));
+    let cause = hosts::Address::parse("x").unwrap_err().to_string();
+    assert_eq!(refused.refused(400, "INVALID_ARGUMENT")["detail"], cause);
+}
+
+#[test]
+fn an_error_about_a_name_in_use_has_that_name() {
+    let cluster = Cluster::of(3);
+    let web = Web::of(&cluster, "n2");
+    for line in [
+        r#"- POST /hosts {"hostname":"a.lan","ip_address":"10.0.0.1","aliases":["b.lan"]}"#,
+        r#"DUPLICATE POST /hosts {"hostname":"a.lan","ip_address":"10.0.0.1"}"#,
+        r#"- POST /records {"name":"a.lan","type":"TXT","data":"x"}"#,
+        r#"DUPLICATE_RECORD POST /records {"name":"a.lan","type":"TXT","data":"x"}"#,
+        r#"CNAME_CONFLICT POST /records {"name":"a.lan","type":"CNAME","data":"c.lan"}"#,
+        r#"OTHER_ADDRESS PUT /failover/a.lan {"addresses":[["10.0.0.2"]]}"#,
+        r#"- POST /hosts {"hostname":"a.lan","ip_address":"10.0.0.2"}"#,
+        r#"DIFFERENT_ALIASES PUT /failover/a.lan {"addresses":[["10.0.0.1"],["10.0.0.2"]]}"#,
+    ] {
+        let [reason, method, path, body] = line.splitn(4, ' ').collect::<Vec<_>>()[..] else {
+            panic!("{line}");
+        };
+        let answer = web.call(method, path, &["--json", body]);
+        if reason == "-" {
+            answer.json(201);
+        } else {
+            assert_eq!(answer.refused(409, reason)["name"], "a.lan", "{line}");
+        }
+    }
+}
+
+#[test]
 fn the_routes_of_failover_take_machines_and_name_their_own_fields() {
     let cluster = Cluster::of(1);
     let web = Web::of(&cluster, "n1");

@@ -338,8 +338,8 @@ impl ClusterApi {
             name => {
                 // It goes into a certificate.
                 Caller::client(self.enrolment.own.cluster, Role::Viewer, name)
-                    .map_err(|error| grpc_status::invalid(&error))?;
-                Some(ActorName::parse(name).map_err(|error| grpc_status::invalid(&error))?)
+                    .map_err(|error| invalid_name(&error))?;
+                Some(ActorName::parse(name).map_err(|error| invalid_name(&error))?)
             }
         };
         let invitation = NewInvitation {
@@ -463,6 +463,10 @@ fn folders_from_wire(folders: &[VoteFolder]) -> Result<BTreeMap<u64, PathBuf>, S
         }
     }
     Ok(read)
+}
+
+fn invalid_name(error: &dyn std::error::Error) -> Status {
+    grpc_status::invalid_field("name", hosts::error_chain::chain(error))
 }
 
 fn invalid(what: &str) -> Status {

@@ -1,7 +1,8 @@
 //! Maps errors to gRPC codes and reasons.
 //!
 //! Every error has a machine-readable reason in its details (`google.rpc.ErrorInfo`, domain `router-hosts`). Clients
-//! act on the reason; the message is for people.
+//! act on the reason; the message is for people. The details also have the field that is the cause
+//! (`google.rpc.BadRequest`), and a name that is in use ([`TAKEN_NAME`]).
 
 use super::auth::Permission;
 use cluster::forward::{ReadError, WriteError};
@@ -18,7 +19,8 @@ use membership::join::EnrolError;
 use membership::members::MembershipError;
 use monitoring::watchers::TooManyWatchers;
 use node_config::limits::INSTANCE_CHARS_MAX;
-use proto::metadata::{INSTANCE, REQUEST_SINCE};
+use proto::convert::InvalidField;
+use proto::metadata::{INSTANCE, REQUEST_SINCE, TAKEN_NAME};
 use std::collections::HashMap;
 use std::error::Error;
 use std::fmt::Display;
@@ -38,9 +40,23 @@ pub fn refused(code: Code, reason: &str, message: impl Display) -> Status {
     Status::with_error_details(code, message.to_string(), details)
 }
 
-/// The request is invalid.
-pub fn invalid(error: &dyn Error) -> Status {
-    refused(Code::InvalidArgument, "INVALID_ARGUMENT", chain(error))
+/// The request is invalid. An error of a conversion knows its field.
+pub fn invalid(error: &(dyn Error + 'static)) -> Status {
+    match InvalidField::of(error) {
+        Some(InvalidField { field, detail }) => violation(field, detail, chain(error)),
+        None => refused(Code::InvalidArgument, "INVALID_ARGUMENT", chain(error)),
+    }
+}
+
+/// This field of the request is invalid.
+pub fn invalid_field(field: &str, message: impl Display) -> Status {
+    violation(field, None, message.to_string())
+}
+
+fn violation(field: &str, detail: Option<String>, message: String) -> Status {
+    let mut details = ErrorDetails::with_error_info("INVALID_ARGUMENT", DOMAIN, HashMap::new());
+    details.add_bad_request_violation(field, detail.unwrap_or_default());
+    Status::with_error_details(Code::InvalidArgument, message, details)
 }
 
 /// Something exceeds its size limit.
@@ -328,7 +344,41 @@ pub fn rejected(rejection: &Rejection) -> Status {
         Rejection::Failover(rejection) => failover_code(rejection),
         Rejection::Record(rejection) => record_code(rejection),
     };
-    refused(code, rejection.reason(), rejection)
+    let known = taken_name(rejection).map(|name| (TAKEN_NAME.to_owned(), name));
+    let known: HashMap<_, _> = known.into_iter().collect();
+    let mut details = ErrorDetails::with_error_info(rejection.reason(), DOMAIN, known);
+    if let Some(field) = rejected_field(rejection) {
+        details.add_bad_request_violation(field, "");
+    }
+    Status::with_error_details(code, rejection.to_string(), details)
+}
+
+/// The name whose present use is the cause of a rejection.
+fn taken_name(rejection: &Rejection) -> Option<String> {
+    use hosts::RecordRejection::{CnameNotAlone, Duplicate};
+    match rejection {
+        Rejection::Duplicate { name, .. }
+        | Rejection::Failover(
+            FailoverRejection::OtherAddress { name, .. }
+            | FailoverRejection::Alias { name, .. }
+            | FailoverRejection::OtherSite { name, .. }
+            | FailoverRejection::SeveralLists { name, .. }
+            | FailoverRejection::DifferentAliases { name, .. },
+        ) => Some(name.to_string()),
+        Rejection::Record(Duplicate { name, .. } | CnameNotAlone { name }) => {
+            Some(name.to_string())
+        }
+        _ => None,
+    }
+}
+
+/// The field that is the cause of a rejection, if it is the same in all requests that can get this rejection.
+const fn rejected_field(rejection: &Rejection) -> Option<&'static str> {
+    match rejection {
+        Rejection::Failover(FailoverRejection::OtherSite { .. }) => Some("site"),
+        Rejection::Trust(TrustRejection::ReservedName { .. }) => Some("name"),
+        _ => None,
+    }
 }
 
 const fn record_code(rejection: &hosts::RecordRejection) -> Code {

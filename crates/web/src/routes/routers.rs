@@ -60,7 +60,7 @@ pub(crate) async fn add_router(
     if RouterKind::parse(&kind).is_some_and(RouterKind::is_copy) {
         return Err(ApiError::invalid(format!(
             "a router of the kind {kind} needs your SSH login: run `router-hosts router add ADDRESS --kind {kind}`"
-        )));
+        )).at("kind", None));
     }
     let new = pb::AddRouterRequest {
         address,

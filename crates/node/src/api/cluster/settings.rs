@@ -72,14 +72,18 @@ impl ClusterApi {
     }
 
     fn destination(&self, new: NewDestination) -> Result<Destination, Status> {
-        let unusable = |cause| invalid(&format!("the URL cannot be used: {cause}"));
+        let unusable =
+            |cause| grpc_status::invalid_field("url", format!("the URL cannot be used: {cause}"));
         let url: Url = new.url.parse().map_err(unusable)?;
         self.alarms.courier.check(&url).map_err(unusable)?;
         let after = new
             .after_seconds
             .map_or(ALARM_AFTER, |it| Duration::from_secs(it.into()));
         if after > ALARM_AFTER_MAX {
-            return Err(invalid("an alarm can wait for a day at most"));
+            return Err(grpc_status::invalid_field(
+                "after_seconds",
+                "an alarm can wait for a day at most",
+            ));
         }
         Ok(Destination {
             name: match new.name.as_str() {
@@ -198,7 +202,8 @@ fn name(text: &str) -> Result<String, Status> {
     let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte);
     match (1..=NAME_CHARS_MAX).contains(&text.len()) && text.bytes().all(is_plain) {
         true => Ok(text.to_ascii_lowercase()),
-        false => Err(invalid(
+        false => Err(grpc_status::invalid_field(
+            "name",
             "the name of a destination has 1 to 64 letters, digits, dots, hyphens or underscores",
         )),
     }

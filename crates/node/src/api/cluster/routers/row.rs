@@ -1,9 +1,10 @@
 //! Makes the row of a router from a request, its earlier row, and the state of the cluster.
 
 use crate::api::cluster::invalid;
-use crate::api::grpc_status;
+use crate::api::grpc_status::{self, invalid_field};
 use dns::Zone;
 use dns::local_domain::{domain_of, is_private};
+use hosts::error_chain::chain;
 use hosts::failover::Site;
 use hosts::trust::{Router, RouterKey, RouterKind, RouterLogin};
 use hosts::{Address, Hostname, Projection, shorten};
@@ -36,10 +37,13 @@ pub(super) fn from_request(
     let address = checked_address(&address, &status.nodes, allowed)?;
     let kind = RouterKind::parse(&kind).ok_or_else(|| {
         let kinds = RouterKind::ALL.map(|it| it.to_string()).join(", ");
-        invalid(&format!(
-            "`{}` is no kind of router: write one of {kinds}",
-            shorten(&kind)
-        ))
+        invalid_field(
+            "kind",
+            format!(
+                "`{}` is no kind of router: write one of {kinds}",
+                shorten(&kind)
+            ),
+        )
     })?;
     let (site, old) = place(address, site, hosts, status)?;
     if let Some(old) = old.filter(|it| it.kind != kind && (it.kind.is_copy() || kind.is_copy())) {
@@ -68,9 +72,10 @@ pub(super) fn from_request(
     };
     if kind.is_copy() {
         if !domains.is_empty() {
-            return Err(invalid(&format!(
-                "a router of the kind {kind} gets all hosts: name no domain"
-            )));
+            return Err(invalid_field(
+                "domains",
+                format!("a router of the kind {kind} gets all hosts: name no domain"),
+            ));
         }
         router.login = Some(login(
             ssh_port,
@@ -97,7 +102,8 @@ pub(super) fn from_request(
         ),
     };
     if router.domains.is_empty() {
-        return Err(invalid(
+        return Err(invalid_field(
+            "domains",
             "the cluster has no name in a private domain: add a host such as nas.lan, or name the domain of your hosts",
         ));
     }
@@ -111,17 +117,23 @@ fn checked_address(
     allowed: &AllowedNetworks,
 ) -> Result<SocketAddr, Status> {
     let address = router_address(text).ok_or_else(|| {
-        invalid(&format!(
-            "`{}` is not the IP address of a router, such as 192.168.1.1",
-            shorten(text)
-        ))
+        invalid_field(
+            "address",
+            format!(
+                "`{}` is not the IP address of a router, such as 192.168.1.1",
+                shorten(text)
+            ),
+        )
     })?;
     let ip = address.ip();
     if !allowed.contains(Address::new(ip)) {
-        return Err(invalid(&format!(
-            "{ip} is outside the networks that nodes may ask, by default the private ones: use the router's address in \
+        return Err(invalid_field(
+            "address",
+            format!(
+                "{ip} is outside the networks that nodes may ask, by default the private ones: use the router's address in \
              the LAN, or add its network to `[checks] allow`"
-        )));
+            ),
+        ));
     }
     let is_it = |text: &String| router_address(text).is_some_and(|it| it.ip() == ip);
     let has_it = |node: &&NodeStatus| {
@@ -135,10 +147,13 @@ fn checked_address(
     // The nodes and routers of a test share the loopback addresses.
     match nodes.iter().find(has_it).filter(|_| !ip.is_loopback()) {
         None => Ok(address),
-        Some(node) => Err(invalid(&format!(
-            "{ip} is an address of the node {}: run `router-hosts dns connect --apply` there instead",
-            node.name
-        ))),
+        Some(node) => Err(invalid_field(
+            "address",
+            format!(
+                "{ip} is an address of the node {}: run `router-hosts dns connect --apply` there instead",
+                node.name
+            ),
+        )),
     }
 }
 
@@ -154,17 +169,20 @@ fn place<'a>(
         .as_deref()
         .or(own.map(|it| &*it.site))
         .unwrap_or_default();
-    let site = Site::parse_optional(text).map_err(|error| grpc_status::invalid(&error))?;
+    let site = Site::parse_optional(text).map_err(|error| invalid_field("site", chain(&error)))?;
     let mut same = hosts.routers();
     same.retain(|it| it.address == address);
     let at = |site: &Option<Site>| same.iter().find(|it| it.site == *site).map(|it| &***it);
     match (at(&site), at(&None), same.first()) {
         (None, Some(old), _) if typed.is_none() => Ok((None, Some(old))),
-        (None, None, Some(other)) if typed.is_none() => Err(invalid(&format!(
-            "the router {} has this address in the site {}: name the site that you mean",
-            other.name,
-            Site::text_of(other.site.as_ref())
-        ))),
+        (None, None, Some(other)) if typed.is_none() => Err(invalid_field(
+            "site",
+            format!(
+                "the router {} has this address in the site {}: name the site that you mean",
+                other.name,
+                Site::text_of(other.site.as_ref())
+            ),
+        )),
         (old, ..) => Ok((site, old)),
     }
 }
@@ -174,7 +192,8 @@ fn checked_name(text: &str) -> Result<String, Status> {
     let begins_well = text.starts_with(|c: char| c.is_ascii_alphanumeric());
     match text.len() <= NAME_CHARS_MAX && begins_well && text.bytes().all(is_plain) {
         true => Ok(text.to_ascii_lowercase()),
-        false => Err(invalid(
+        false => Err(invalid_field(
+            "name",
             "the name of a router has 1 to 64 letters, digits, dots, colons, hyphens or underscores, and begins with a \
              letter or digit",
         )),
@@ -190,13 +209,19 @@ fn login(
     let port = match u16::try_from(port) {
         Ok(0) => old.map_or(22, |it| it.port),
         Ok(port) => port,
-        Err(_) => return Err(invalid("the SSH port must be from 1 to 65535")),
+        Err(_) => {
+            return Err(invalid_field(
+                "ssh_port",
+                "the SSH port must be from 1 to 65535",
+            ));
+        }
     };
     let user = match user.as_str() {
         "" => old.map_or("root", |it| &it.user).to_owned(),
         typed if is_router_user(typed) => user,
         _ => {
-            return Err(invalid(
+            return Err(invalid_field(
+                "user",
                 "the user has 1 to 32 letters, digits, dots, hyphens or underscores",
             ));
         }
@@ -222,7 +247,8 @@ fn checked_host_key(text: &str) -> Result<String, Status> {
         {
             Ok(format!("{kind} {key}"))
         }
-        _ => Err(invalid(
+        _ => Err(invalid_field(
+            "host_key",
             "the host key is not `ssh-ed25519` and 68 characters of Base64",
         )),
     }
@@ -230,15 +256,16 @@ fn checked_host_key(text: &str) -> Result<String, Status> {
 
 fn checked_domains(texts: &[String]) -> Result<Vec<String>, Status> {
     if texts.len() > DNS_ZONES_MAX {
-        return Err(invalid(&format!(
-            "a router has at most {DNS_ZONES_MAX} domains"
-        )));
+        return Err(invalid_field(
+            "domains",
+            format!("a router has at most {DNS_ZONES_MAX} domains"),
+        ));
     }
     let parse = |text: &String| Hostname::parse(text).map(|it| it.as_str().to_owned());
     let domains: Result<BTreeSet<_>, _> = texts.iter().map(parse).collect();
-    Ok(Vec::from_iter(
-        domains.map_err(|error| grpc_status::invalid(&error))?,
-    ))
+    Ok(Vec::from_iter(domains.map_err(|error| {
+        invalid_field("domains", chain(&error))
+    })?))
 }
 
 /// The zones of `nodes` that have a name.
