@@ -35,6 +35,31 @@ scenario('a name is added by keyboard, arrives on every node, and is undone', as
   assert.deepEqual(await hostsNamed('printer.add.lan'), []);
 });
 
+scenario('the place, the words and the link of an error follow from its data, whatever its message is', async ({ page, allow }) => {
+  await signIn(page);
+  await button(page, 'New name').click();
+  await button(page, 'CNAME').click();
+  await field(page, 'Name').fill('data.errors.lan');
+  await field(page, 'Target').fill('a..lan');
+  allow(/status of 40[09].*records/);
+  await page.keyboard.press('Enter');
+  assert.doesNotMatch(await errorAt(page, 'Target'), /record/);
+  await screenshot(page, 'error in the data of a record');
+  await field(page, 'Target').fill('');
+  await page.keyboard.press('Enter');
+  await sees(page.getByRole('alert'), 'The data is empty');
+
+  async function refuse(error, text) {
+    await page.route((url) => url.pathname.endsWith('/records'), (route) => route.fulfill({ status: 409, json: { error } }), { times: 1 });
+    await field(page, 'Target').fill('b.lan');
+    await page.keyboard.press('Enter');
+    await sees(page.getByRole('alert'), text);
+  }
+  await refuse({ reason: 'DUPLICATE_RECORD', message: 'other words', name: 'c.lan' }, /^c\.lan already has this record\.\s*Show c\.lan$/);
+  // A node before 0.6 gives no name.
+  await refuse({ reason: 'CNAME_CONFLICT', message: 'd.lan is in use at revision 7' }, /^d\.lan is in use at revision 7\.$/);
+});
+
 scenario('a MAC address is entered, rejected at its field, and removed', async ({ page, allow }) => {
   await addHost('first.nic.lan', '10.2.7.1', { mac: '00:00:5e:00:53:71', tags: ['office'], comment: 'Second floor' });
   await signIn(page);
@@ -261,7 +286,7 @@ scenario('a name in .local or without a domain gets a warning and an offer, and 
   allow(/status of 409/);
   await field(page, 'Name').fill('mac.lan');
   await button(page, 'Save').click();
-  assert.match(await errorAt(page, 'Name'), /^mac\.lan already has the address 10\.2\.7\.1\.\s+Show mac\.lan$/);
+  assert.match(await errorAt(page, 'Name'), /^mac\.lan already has this address\.\s+Show mac\.lan$/);
   await button(page, 'Failover').last().click();
   await field(page, 'Primary').fill('10.2.7.2');
   await button(page, 'Save').click();
@@ -269,7 +294,7 @@ scenario('a name in .local or without a domain gets a warning and an offer, and 
   await api('PATCH', '/hosts/mac.lan', { site: 'cabin' });
   await field(page, 'Primary').fill('10.2.7.1');
   await button(page, 'Save').click();
-  await sees(page.getByRole('alert'), /^The host 10\.2\.7\.1 mac\.lan has another site: [^-]+$/);
+  await sees(page.getByRole('alert'), /^A host of mac\.lan has another site: [^-]+$/);
   await api('PATCH', '/hosts/mac.lan', { site: '' });
   await link(page, 'Show mac.lan').click();
   await sees(row(page, 'mac.lan'), 'studio.lan');

@@ -92,7 +92,7 @@ scenario('leadership is transferred, and the removal of the last spare voter war
   await sees(page, 'n3 removed');
 });
 
-scenario('each problem has one line, the worst first, with links instead of commands and without long numbers', async (test) => {
+scenario('each problem has one line, the worst first, with links instead of commands', async (test) => {
   const { page } = test;
   await editStatus(test, (status) => {
     const text = 'www.lan has moved to 10.0.0.2, because its first choice is down: `router-hosts failover show www.lan` has the reasons.';
@@ -100,8 +100,8 @@ scenario('each problem has one line, the worst first, with links instead of comm
     status.problems = [
       { text: 'www.lan has moved to 10.0.0.2', degrades: false, alarm: 'a' },
       { text: 'the answer for a.lan, b.lan differs on n1: a path fails; see `router-hosts status`', degrades: false },
-      { text: 'n2: the hook `reload` failed at revision 1798287231677: exit status 1', degrades: true, alarm: 'b' },
-      { text: 'n1 continues alone: 2 changes, from revision 1798287231677 on, are on n1 only', degrades: true },
+      { text: 'n2: the hook `reload` failed: exit status 1', degrades: true, alarm: 'b' },
+      { text: 'n1 continues alone: 2 changes are on n1 only', degrades: true },
     ];
     const revision = 1798287231677;
     for (const node of status.nodes) Object.assign(node, { revision, published: { ...node.published, revision }, leases: undefined });
@@ -114,15 +114,12 @@ scenario('each problem has one line, the worst first, with links instead of comm
   assert.deepEqual(await problems.getByRole('listitem').allInnerTexts(), [
     'n2: the hook reload failed: exit status 1.',
     'n1 continues alone: 2 changes are on n1 only.',
-    'www.lan has moved to 10.0.0.2, because its first choice is down: see the checks of www.lan. Alarm for 5 min',
-    'The answer for a.lan, b.lan differs on n1: a path fails; see the card of n1.',
+    'www.lan has moved to 10.0.0.2, because its first choice is down: the page of www.lan has the reasons. Alarm for 5 min',
+    'The answer for a.lan, b.lan differs on n1: a path fails; see Nodes.',
   ]);
   assert.doesNotMatch(await page.getByRole('main').innerText(), /\d{13}/);
-  assert.equal(await link(problems, 'b.lan').getAttribute('href'), '#/explain/b.lan');
   assert.equal(await row(page, 'reload-dnsmasq').count(), 1);
-  await link(problems, 'the card of n1').click();
-  await page.getByRole('article', { name: 'n1' }).and(page.locator(':focus')).waitFor();
-  await link(problems, 'the checks of www.lan').click();
+  await link(problems, 'the page of www.lan').click();
   await page.getByRole('heading', { name: 'Failover', exact: true }).waitFor();
 });
 
@@ -189,7 +186,7 @@ scenario('a failover name asks before it weakens the list of another site', asyn
   await page.getByText('Times and site').click();
   await field(page, 'Site').fill('cabin');
   await button(page, 'Save').click();
-  await sees(page.getByRole('dialog'), /weak\.move\.lan loses a check and its autonomy/);
+  await sees(page.getByRole('dialog'), /weak\.move\.lan loses a check and its autonomy, because it shares 192\.0\.2\.41 and its settings with another list\./);
   await screenshot(page, 'weaker list asks');
   async function isInWindow(part) {
     const { y, height } = await part.boundingBox();

@@ -12,14 +12,16 @@ import { reload, state, update } from './state.js';
 export class ApiError extends Error {
   /**
    * @param {number} status
-   * @param {{ message: string, reason?: string, hint?: string | null, field?: string, lines?: FileLine[], lines_total?: number, taken?: string }} error
+   * @param {{ message: string, reason?: string, hint?: string | null, field?: string, detail?: string, lines?: FileLine[], lines_total?: number, taken?: string }} error
    */
-  constructor(status, { message, reason, hint, field, lines, lines_total, taken }) {
+  constructor(status, { message, reason, hint, field, detail, lines, lines_total, taken }) {
     super(message);
     this.status = status;
     this.reason = reason;
     this.hint = hint;
     this.field = field;
+    /** What is wrong with the field, without its name. */
+    this.detail = detail;
     this.lines = lines;
     this.linesTotal = lines_total;
     /** The name whose present use is the cause. */
@@ -62,7 +64,7 @@ export async function call(path, { method = 'GET', body, version, headers = {} }
   const data = text && response.headers.get('content-type')?.includes('json') ? JSON.parse(text) : null;
   if (response.ok) return { data, headers: response.headers };
   if (response.status === 401 && state.me !== null) update({ me: null, dialog: undefined, message: undefined });
-  const error = new ApiError(response.status, data?.error ? { ...data.error, ...reworded(data.error) } : { message: `the answer has the HTTP status ${response.status}` });
+  const error = new ApiError(response.status, data?.error ? { ...data.error, ...reworded(data.error, body) } : { message: `the answer has the HTTP status ${response.status}` });
   error.since = Number(response.headers.get(SINCE));
   throw error;
 }

@@ -106,13 +106,11 @@ export function ago(time) {
   return age < 86_400_000 ? `${duration(age)} ago` : day(time);
 }
 
-/** The name in an identity such as `editor:family`; the cluster's own changes are by `node:ID`. @param {string} identity */
-export const author = (identity) => (identity.startsWith('node:') ? 'the cluster' : withoutIds(identity).replace(/^\w+:/, ''));
-
-/** A text with `root on nas` for `admin:root@nas.11`, and without ids of nodes and revisions, which have 13 digits after a restore. @param {string} text */
-export const withoutIds = (text) =>
-  text.replace(/(?:admin:)?root@(\S+)\.\d+\b/g, 'root on $1').replace(/node \d+ of cluster \w+/g, 'the node').replace(/: transport error| \(os error \d+\)/g, '')
-    .replace(/, (?:from )?revision \d+(?: on)?,|(?: at|,) revision \d+| \(revision \d+\)/g, '').replace(/(^|after )revision \d+/, '$1this change');
+/** The name in an identity: `family` for `editor:family`, `root on nas` for `admin:root@nas.11`. @param {string} identity */
+export function author(identity) {
+  if (identity.startsWith('node:')) return 'the cluster';
+  return identity.replace(/^\w+:/, '').replace(/^root@(\S+)\.\d+$/, 'root on $1');
+}
 
 /** The seconds of a duration such as `90s`, `1h30m` or `2 weeks`; undefined if it is none. @param {string} text */
 export function seconds(text) {

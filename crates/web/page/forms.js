@@ -85,7 +85,7 @@ export function Field({ form, name, label, optional, help, mono, options, tag = 
 
 /** @param {{ id: string, error: ApiError }} props */
 export const FieldError = ({ id, error }) => html`
-  <p id=${id} class="error" role="alert"><${Prose} text=${error.message.replace(/^\w+ is not valid: /, '')} /><small><${Hint} error=${error} /></small></p>`;
+  <p id=${id} class="error" role="alert"><${Prose} text=${error.detail ?? error.message} /><small><${Hint} error=${error} /></small></p>`;
 
 /** @param {{ form: Form, name: string, label: string, disabled?: boolean }} props */
 export const Check = ({ form, name, label, disabled }) => html`

@@ -1,70 +1,83 @@
-// The page's own words for messages that the nodes write for the API and the command line.
+// The page's own words for messages that the nodes write for the API and the command line. They follow from the reason
+// and the data of a failure: nothing here reads the words of a message.
 
-import { bits } from './query.js';
-
-/** @typedef {{ message: string, reason?: string, hint?: string | null, field?: string }} Failure */
+/** @typedef {{ message: string, reason?: string, hint?: string | null, field?: string, detail?: string, name?: string }} Failure */
 /** @typedef {{ text: string, href?: string, isCode?: boolean }} Part */
 
-/** A failure of the API without ids, with the field that it is about, and with a hint that the page can follow. @param {Failure} failure */
-export function reworded({ message, reason = '', hint, field }) {
-  const taken = TAKEN.includes(reason) ? message.split(' ').find((word) => !['the', 'host'].includes(word) && !bits(word)) : undefined;
-  const isUsable = !/router-hosts|--\w|`-v`|\w=\w|the command|Idempotency-Key|Authorization/.test(hint ?? '') || NEED_A_SHELL.includes(reason);
+/**
+ * A failure of the API without ids, and with a hint that the page can follow.
+ * @param {Failure} failure @param {any} body that of the request
+ */
+export function reworded(failure, body) {
+  const { message, reason = '', hint, field = '', detail, name } = failure;
+  const isEmpty = reason === 'INVALID_ARGUMENT' && body?.[field] === '';
+  const own = isEmpty ? EMPTY_FIELDS[field] : aboutName(failure) ?? MESSAGES[reason];
   return {
-    message: MESSAGES[reason] ?? PHRASES.reduce((text, [pattern, words]) => text.replace(pattern, words), message),
-    hint: HINTS[reason] ?? (isUsable && !taken ? hint : undefined),
-    field: message.startsWith('the record is not valid') ? (/not data of|data is longer|points to itself|an IP address|zone id|leading zeros/.test(message) ? 'data' : 'name') : field,
-    taken,
+    message: own ?? message,
+    detail: own ?? detail,
+    hint: HINTS[reason] ?? (USABLE_HINTS.includes(reason) ? hint : undefined),
+    taken: name,
   };
 }
 
-/** A text in parts: `quoted` ones are code, and a command that a view replaces is a link. @param {string} text @returns {Part[]} */
-export function parts(text) {
-  for (const [pattern, words, label, href] of LINKS) {
-    const found = pattern.exec(text);
-    if (!found) continue;
-    const filled = (/** @type {string} */ template) => template.replace('$1', found[1]);
-    return [...parts(text.slice(0, found.index) + words), { text: filled(label), href: filled(href) }, ...parts(text.slice(found.index + found[0].length))];
-  }
-  return text.split(/`([^`]*)`/).map((part, index) => ({ text: part, isCode: index % 2 === 1 }));
+/** The words for a name in use, where the message has an id or options. A node before 0.6 gives no name. @param {Failure} failure */
+function aboutName({ reason, field, name }) {
+  if (!name) return undefined;
+  if (reason === 'DUPLICATE') return `${name} already has this address`;
+  if (reason === 'DUPLICATE_RECORD') return `${name} already has this record`;
+  if (reason === 'OTHER_SITE' && field === 'site') return `a host of ${name} has another site: enter the same site here, or change the site of the host`;
+  return undefined;
 }
 
-/** Parts of failures that have ids or options, and the page's words for them. @type {[RegExp, string][]} */
-const PHRASES = [
-  [/^(\S+) (\S+) belongs to host \w+$/, '$2 already has the address $1'],
-  [/^the record is not valid: /, ''],
-  [/`` is not an IP address/, 'enter an address, such as 192.168.1.20'],
-  [/`` is not data of the type \w+/, 'the data is empty'],
-  [/ \([\dA-Z]{26}\)/, ''],
-  [/does not have the site of this command.*/, 'has another site: enter the same site here, or change the site of the host'],
-];
+/** A text in parts: `quoted` ones are code, and a command that a view replaces is a link. @param {string} text @returns {Part[]} */
+export const parts = (text) => text.split(/`([^`]*)`/).map((part, index) => (index % 2 === 1 ? quoted(part) : { text: part }));
 
-/** A command or a name, and what replaces it: words, and the label and target of a link. @type {[RegExp, string, string, string][]} */
+/** @param {string} code @returns {Part} */
+function quoted(code) {
+  for (const [command, label, href] of LINKS) {
+    if (command.test(code)) return { text: code.replace(command, label), href: code.replace(command, href) };
+  }
+  return { text: code, isCode: true };
+}
+
+/** A whole command, and the label and target of its link. A label is a noun, so that it fits where the command does. @type {[RegExp, string, string][]} */
 const LINKS = [
-  [/(?<![\w.*-])([\w*-]+\.[\w.-]+)(?=(?:, [\w.*-]+)* differs on )/, '', '$1', '#/explain/$1'],
-  [/`router-hosts failover show ([\w.-]+)` has the reasons/, 'see ', 'the checks of $1', '#/failover/$1'],
-  [/`router-hosts failover return ([\w.-]+)`/, '', 'Return to primary', '#/failover/$1'],
-  [/run `router-hosts failover drain ([\da-f.:]+)`/, '', 'drain it', '#/failover/$1'],
-  [/(?:list them with|see) `(?:router-hosts )?failover show`/, 'see ', 'Failover', '#/failover'],
-  [/with `(?:router-hosts )?failover set --site`/, 'under ', 'Failover', '#/failover'],
-  [/(?<=(?:differs|served) on ([\w.-]+)[:,].* see )`router-hosts status`/, '', 'the card of $1', '#/nodes/$1'],
-  [/(?<=[Ss]ee )`router-hosts (?:cluster )?status`/, '', 'Nodes', '#/nodes'],
-  [/(?<=[Ss]ee )`router-hosts vip list`/, '', 'Setup', '#/setup'],
-  [/, or use --autonomous/, ', or let a node decide alone: edit the name under ', 'Failover', '#/failover'],
-  [/run `router-hosts alarm test \S+`/, 'test it under ', 'Setup', '#/setup'],
-  [/with `router-hosts cluster invite --cancel`/, 'under Access or ', 'Nodes', '#/nodes'],
-  [/with `router-hosts (?:record add[^`]*|lease keep)`/, 'under ', 'Names', '#/names'],
+  [/^router-hosts failover show ([\w.-]+)$/, 'the page of $1', '#/failover/$1'],
+  [/^router-hosts failover return ([\w.-]+)$/, 'Return to primary', '#/failover/$1'],
+  [/^router-hosts failover drain ([\da-f.:]+)$/, 'Drain $1', '#/failover/$1'],
+  [/^(?:router-hosts )?failover (?:show|set --site)$/, 'the Failover page', '#/failover'],
+  [/^--autonomous$/, 'the mode that lets a node decide alone', '#/failover'],
+  [/^router-hosts (?:cluster )?status$/, 'Nodes', '#/nodes'],
+  [/^router-hosts vip list$/, 'Setup', '#/setup'],
+  [/^router-hosts alarm test \S+$/, 'the test under Setup', '#/setup'],
+  [/^router-hosts cluster invite --cancel$/, 'its button under Access or Nodes', '#/nodes'],
+  [/^router-hosts (?:record add.*|lease keep)$/, 'the Names page', '#/names'],
 ];
 
-/** The reasons whose message begins with a name that is in use. */
-const TAKEN = ['DUPLICATE', 'DUPLICATE_RECORD', 'CNAME_CONFLICT', 'OTHER_ADDRESS', 'OTHER_SITE', 'DIFFERENT_ALIASES'];
+/** The reasons whose hint from the node is shown. The other hints are for the command line, or for programs. */
+const USABLE_HINTS = [
+  // Only a command helps.
+  'LINK_UNKNOWN', 'NO_LEADER', 'NO_QUORUM', 'NODE_TOO_SMALL',
+  // Signing in, and access.
+  'WRONG_PASSWORD', 'INVALID_PASSWORD', 'OTHER_ACCOUNT', 'TOKEN_SHOWN', 'PERMISSION_DENIED', 'OUTSIDE_DOMAIN', 'CROSS_ORIGIN', 'WRONG_HOST',
+  // Limits.
+  'TOO_MANY_REQUESTS', 'TOO_MANY_HOSTS', 'TOO_MANY_RECORDS', 'TOO_LARGE', 'FILE_TOO_LARGE', 'IMPORT_TOO_LARGE', 'CHANGE_TOO_LARGE', 'RESOURCE_EXHAUSTED',
+  // Others.
+  'AMBIGUOUS', 'INVALID_RECORD', 'LEASE_NOT_USED', 'TOO_FEW_VOTERS', 'NO_RECOVERY_KEY',
+];
 
-/** The reasons for which only a command helps. */
-const NEED_A_SHELL = ['LINK_UNKNOWN', 'NO_LEADER', 'NO_QUORUM', 'NODE_TOO_SMALL'];
+/** The words for a field of the request that must not be empty. @type {Record<string, string>} */
+const EMPTY_FIELDS = {
+  ip_address: 'enter an address, such as 192.168.1.20',
+  data: 'the data is empty',
+};
 
 /** @type {Record<string, string>} */
 const MESSAGES = {
   VERSION_MISMATCH: 'somebody else has changed this meanwhile',
   CHANGE_NOT_FOUND: 'this change is no longer in the history',
+  NOT_UNDOABLE: 'this change cannot be undone',
+  UNDO_CONFLICT: 'a name of this change was changed again later',
   SNAPSHOT_NOT_FOUND: 'this snapshot no longer exists',
 };
 

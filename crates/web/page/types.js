@@ -27,7 +27,8 @@
  *   status?: string, contains?: string, host?: string, down_after_ms?: number,
  *   since: string | null, falls: number, wait_seconds?: number, observations: Observation[] }} Candidate
  * @typedef {{ name: string, site: string | null, addresses: string[], why: string, explanation: string,
- *   lost_family?: string, autonomous?: boolean, since: string | null, candidates: Candidate[] }} FailoverName
+ *   lost_family?: string, decided_by?: string, last_known?: boolean, autonomous?: boolean, since: string | null, candidates: Candidate[] }} FailoverName
+ * @typedef {{ name: string, site: string | null, address: string, loses_check: boolean, loses_autonomy: boolean }} WeakenedList
  * @typedef {{ names: FailoverName[], observers: { name: string, site: string | null, problem: string | null }[] }} Failover
  * @typedef {{ address: string, check: string, site: string | null, verdict: string, observations: Observation[] }} Verdict
  * @typedef {{ name: string, site: string | null, before: string[], after: string[] }} Move

@@ -3,7 +3,7 @@
 import htm from 'htm';
 import { h, options } from 'preact';
 import { useEffect, useId, useRef, useState } from 'preact/hooks';
-import { decoded, moment, sentence, visible, withoutIds } from './format.js';
+import { decoded, moment, sentence, visible } from './format.js';
 import { parts } from './messages.js';
 import { may, obstacle, reload } from './state.js';
 
@@ -106,7 +106,7 @@ export const Notice = ({ tone = 'warn', title, action, role, children }) => html
   <div class="notice ${tone}" role=${role}><${Icon} name=${tone === 'accent' ? 'info' : 'warn'} /><div><b>${title}</b>${children}</div>${action}</div>`;
 
 /** A message of the API as a sentence, with its code and links, and its times in local time. @param {{ text: string }} props */
-export const Prose = ({ text }) => parts(sentence(withoutIds(text))).map(({ text: part, href, isCode }) =>
+export const Prose = ({ text }) => parts(sentence(text)).map(({ text: part, href, isCode }) =>
   (href && href !== location.hash ? html`<a class="inline" href=${href}>${decoded(part)}</a>` : isCode ? html`<code>${part}</code>` : decoded(part).replace(TIME, moment)));
 
 const TIME = /\d{4}-\d\d-\d\dT[\d:.]+Z/g;

@@ -77,7 +77,7 @@ function Detail({ name }) {
           ${may('admin') && html`<${Menu} label="Actions for ${title}"><${Action} icon="x" onClick=${onEnd}>End the failover, and keep the answer<//><//>`}
         </div>
       </header>
-      ${/[:;]/.test(name.explanation) && html`<${Notice} role="status" title=${decoded(capital(name.explanation))} />`}
+      ${(name.decided_by || name.lost_family || name.last_known) && html`<${Notice} role="status" title=${decoded(capital(name.explanation))} />`}
       <table class="matrix" aria-label="Observations">
         <thead><tr><th>Target</th>${observers.map((it) => html`<th>Seen from ${it.name}</th>`)}<th>Verdict</th></tr></thead>
         <tbody>${name.candidates.map((target) => html`

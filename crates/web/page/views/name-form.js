@@ -11,7 +11,7 @@ import { save } from '../toast.js';
 import { html, Notice, Prose, Segments, useRested } from '../ui.js';
 
 /** @import { Form } from '../forms.js' */
-/** @import { DnsRecord, FailoverName, Host } from '../types.js' */
+/** @import { DnsRecord, FailoverName, Host, WeakenedList } from '../types.js' */
 /** @import { Parent } from '../ui.js' */
 
 /** A record in the form that it has in differences. @param {DnsRecord} record @returns {Host} */
@@ -91,18 +91,26 @@ export function NewName({ type: firstType = 'Address', name = '', failover }) {
         <${Field} form=${form} name=${label.toLowerCase()} label=${label} inputmode="numeric" mono />`)}</div>`}
       ${type === 'Failover' ? html`<${FailoverFields} form=${form} isNew=${!failover} />` : html`<${NoteFields} form=${form} /><${RareFields} form=${form} isHost=${isHost} />`}
       ${losses.length > 0 && html`
-        <${Notice} role="alert" title="This weakens the list of another site">${losses.map((text) => html`<p><${Prose} text=${text.replace(/: give .*/, '.')} /></p>`)}<//>`}
+        <${Notice} role="alert" title="This weakens the list of another site">${losses.map((text) => html`<p><${Prose} text=${text} /></p>`)}<//>`}
     <//>`;
 }
 
 /** What the lists of other sites would lose. Without an answer, the change itself waits for the cluster, and warns. @param {string} path @param {object} body @returns {Promise<string[]>} */
 async function previewLosses(path, body) {
   try {
-    return (await call(`${path}/preview`, { method: 'POST', body })).data.losses;
+    const { losses, lists } = (await call(`${path}/preview`, { method: 'POST', body })).data;
+    // A node before 0.6 has only sentences, with advice for the command line.
+    return lists?.length ? lists.map(loss) : losses;
   } catch (error) {
     if (error instanceof ApiError && (error.status === 0 || error.status >= 500)) return [];
     throw error;
   }
+}
+
+/** @param {WeakenedList} list */
+function loss({ name, site, address, loses_check, loses_autonomy }) {
+  const lost = [loses_check && 'a check', loses_autonomy && 'its autonomy'].filter(Boolean).join(' and ');
+  return `${name}${site ? ` in ${site}` : ''} loses ${lost}, because it shares ${address} and its settings with another list`;
 }
 
 /** @param {{ form: Form }} props */
