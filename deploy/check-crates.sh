@@ -21,6 +21,9 @@ for other in hosts-formats identity raft-store proto node client testbed router-
 for other in identity raft-store proto node client testbed router-hosts tokio; do uses_not hosts-formats "$other"; done
 for other in identity raft-store proto node client testbed router-hosts tokio; do uses_not migrate "$other"; done
 for other in identity raft-store proto node client testbed router-hosts tokio; do uses_not dns "$other"; done
+for other in dns identity raft-store proto node client tokio; do uses_not findings "$other"; done
+for other in identity raft-store cluster monitoring reports client; do uses_not diagnosis "$other"; done
+for other in cluster monitoring node-config reports client; do uses_not vip "$other"; done
 for other in migrate dns identity raft-store proto node client testbed router-hosts tokio; do uses_not leases "$other"; done
 for other in raft-store proto node client testbed router-hosts tokio; do uses_not identity "$other" --all-features; done
 for other in identity proto publish cluster node client testbed router-hosts tonic; do uses_not raft-store "$other"; done
@@ -29,7 +32,7 @@ for other in hosts identity raft-store proto publish cluster node client openraf
 for other in proto cluster node client testbed router-hosts tonic; do uses_not publish "$other"; done
 for other in migrate publish monitoring node client testbed router-hosts; do uses_not cluster "$other"; done
 for other in migrate node-config node client testbed router-hosts; do uses_not monitoring "$other"; done
-for other in migrate membership probes resolving node client; do uses_not node-config "$other"; done
+for other in migrate membership probes resolving vip node client; do uses_not node-config "$other"; done
 for other in migrate probes resolving node client; do uses_not membership "$other"; done
 for other in migrate membership resolving node client; do uses_not probes "$other"; done
 for other in migrate probes node client; do uses_not resolving "$other"; done

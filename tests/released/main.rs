@@ -196,7 +196,7 @@ fn the_configurations_of_a_release_are_taken() {
 fn the_virtual_address_of_a_release_keeps_its_settings() {
     for release in releases_with("vip") {
         let file = release.join("vip/vip.toml");
-        let all = node_config::vip::read(&file).unwrap();
+        let all = vip::read(&file).unwrap();
         let has_key = fs::read_to_string(file).unwrap().contains("no_upstream");
         assert!(all.iter().all(|vip| vip.no_upstream_check == has_key));
         let then = serde_json::json!([{

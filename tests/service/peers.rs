@@ -196,7 +196,10 @@ async fn a_status_has_the_hash_of_the_hosts_file_unless_it_is_not_needed() {
             status.node.unwrap().published.unwrap().sha256 == expected
         })
         .await;
-        let request = StatusRequest { without_file_hash };
+        let request = StatusRequest {
+            without_file_hash,
+            reads_codes: true,
+        };
         let status = cluster.ops(1).status(request).await.unwrap().into_inner();
         assert_eq!(status.nodes[0].published.as_ref().unwrap().sha256, expected);
     }

@@ -333,7 +333,12 @@ fn a_stopped_service(switch: &Switch) {
     only.run("router-hosts backup create /tmp/home.backup");
     only.run(&format!("{ADD}; systemctl stop router-hosts-vip"));
 
-    Printed::of("VipUnfit", "cannot take 192.168.1.53", &[&only]).ends_it();
+    Printed::of("VipServiceStopped", "cannot take 192.168.1.53", &[&only]).ends_it();
+    let settings = "/etc/router-hosts/vip.toml";
+    for (old, new) in [(53, 54), (54, 53)] {
+        only.run(&format!("sed -i 's/1\\.{old}/1.{new}/' {settings}"));
+        Printed::of("VipServiceOutdated", "with earlier settings", &[&only]).ends_it();
+    }
 
     let line = "router-hosts status -f table | tee /dev/stderr | head -1 | grep";
     only.until(&format!(

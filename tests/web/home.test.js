@@ -17,7 +17,8 @@ function healthy(status) {
     role: index ? 'voter' : 'leader', address: `192.168.1.${11 + index}:50051`, resolver: { state: 'right', problem: null }, leases: undefined,
     vips: [{ address: ADDRESS, interface: 'eth0', cause: null, state: index === 1 ? 'holds' : 'standby', proven: index < 2 }],
   }));
-  const addresses = [asked(ADDRESS, 'virtual', 'n2', { standbys: ['n1'], ipv6: 'fd00::53' }), asked(ROUTER.address, 'router', ROUTER.name)];
+  const machines = status.nodes.map(({ name }, index) => ({ name, holds: index === 1, state: index < 2 ? 'works' : 'unknown' }));
+  const addresses = [asked(ADDRESS, 'virtual', 'n2', { standbys: ['n1'], machines, ipv6: 'fd00::53' }), asked(ROUTER.address, 'router', ROUTER.name)];
   Object.assign(status, {
     verdict: 'healthy', problems: [], alarms: [], routers: [ROUTER], dns: { state: 'works', line: `DNS works at ${ADDRESS}: n2 answers.`, addresses },
     machines: status.nodes.map(({ id }) => ({ node: id, checks_resolver: true, addresses: [{ address: ADDRESS }] })),
@@ -31,6 +32,7 @@ function deadHolder(status, isLost) {
   Object.assign(dead, { reachable: false, problem: 'connection refused', silent_since: new Date().setHours(0, 5), vips: [], resolver: undefined });
   Object.assign(first.vips[0], isLost ? { state: 'stopped', cause: 'keepalived is stopped' } : { state: 'holds' });
   Object.assign(status.dns.addresses[0], { standbys: [] }, isLost ? { machine: null, state: 'fails' } : { machine: 'n1' });
+  Object.assign(status.dns.addresses[0].machines[0], isLost ? { state: 'fails' } : { holds: true });
   Object.assign(status.dns, isLost ? { state: 'fails', line: `DNS fails at ${ADDRESS}: no machine holds it.` } : { line: `DNS works at ${ADDRESS}: n1 answers.` });
   const remedy = { kind: 'by_hand', command: null, node: null, text: 'check its power and its network' };
   Object.assign(status, { verdict: 'degraded', spare_voters: 0, problems: [problem('n2 has been unreachable for 2 min', { remedy })] });
@@ -72,7 +74,7 @@ scenario('the picture begins at the devices, and follows the address', async (te
   assert.deepEqual((await parts(page)).slice(2, 4), ['Cannot take over', 'n1']);
   problems.push(...(await inspect(page, 'lost address')));
 
-  edit = (status) => (healthy(status), (status.nodes[2].vips[0].state = 'holds'));
+  edit = (status) => (healthy(status), (status.dns.addresses[0].machines[2].holds = true));
   await sees(page, `Also holds ${ADDRESS}`);
 
   edit = oneMachine;

@@ -28,7 +28,8 @@ scenario('a dead node says since when, and is offered a replacement', async ({ p
     await sees(page.getByRole('list', { name: 'Problems' }), new RegExp(`^${dead.name} `));
     await sees(page.getByRole('listitem').filter({ has: card }), /^No answer since \d\d:\d\d$/);
     await card.getByText('Cause').click();
-    await sees(card, /(reach|connection to) .*node .*at /);
+    await sees(card, /(reach|connection to) the node at /);
+    assert.doesNotMatch(await card.innerText(), /of cluster|transport/);
     await act(page, leader.name, 'Remove');
     await sees(page.getByRole('dialog'), `First start, replace or remove ${dead.name}`);
     assert(await button(page.getByRole('dialog'), 'Remove').isDisabled());

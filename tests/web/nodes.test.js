@@ -99,7 +99,7 @@ scenario('each problem has one line, the worst first, with links instead of comm
     status.alarms = [{ id: 'a', kind: 'NAME_MOVED', text, since: new Date(Date.now() - 300_000).toISOString() }];
     status.problems = [
       { text: 'www.lan has moved to 10.0.0.2', degrades: false, alarm: 'a' },
-      { text: 'the answer for a.lan, b.lan differs on n1: a path fails; see `router-hosts status`', degrades: false },
+      { text: 'the answer for a.lan, b.lan differs on n1: a path fails; see `router-hosts status`', names: ['a.lan', 'b.lan'], degrades: false },
       { text: 'n2: the hook `reload` failed: exit status 1', degrades: true, alarm: 'b' },
       { text: 'n1 continues alone: 2 changes are on n1 only', degrades: true },
     ];
@@ -115,9 +115,10 @@ scenario('each problem has one line, the worst first, with links instead of comm
     'n2: the hook reload failed: exit status 1.',
     'n1 continues alone: 2 changes are on n1 only.',
     'www.lan has moved to 10.0.0.2, because its first choice is down: the page of www.lan has the reasons. Alarm for 5 min',
-    'The answer for a.lan, b.lan differs on n1: a path fails; see Nodes.',
+    'The answer for a.lan, b.lan differs on n1: a path fails; see Nodes.\n\nExplain: a.lan, b.lan',
   ]);
   assert.doesNotMatch(await page.getByRole('main').innerText(), /\d{13}/);
+  assert.equal(await link(problems, 'b.lan').getAttribute('href'), '#/explain/b.lan');
   assert.equal(await row(page, 'reload-dnsmasq').count(), 1);
   await link(problems, 'the page of www.lan').click();
   await page.getByRole('heading', { name: 'Failover', exact: true }).waitFor();

@@ -257,7 +257,7 @@ fn run_with_client(
 
 /// Replaces the hint if a read failed because there is no majority.
 fn suggest_local_read(failure: Failure) -> Failure {
-    let has_leader = failure.message.contains(reports::failure::UNCALLED_LEADER);
+    let has_leader = failure.is_leader_uncalled();
     match failure.reason == reasons::NO_QUORUM_FOR_READ.reason() && !has_leader {
         true => failure.hint(reasons::NO_QUORUM_FOR_READ.hint()),
         false => failure,

@@ -23,6 +23,7 @@ pub mod command;
 mod commit;
 mod connect;
 mod discovery;
+pub mod doctor;
 pub mod endpoint;
 pub mod flags;
 pub mod health_port;

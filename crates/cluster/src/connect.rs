@@ -282,6 +282,23 @@ pub enum ConnectError {
     },
 }
 
+impl ConnectError {
+    /// The error with its causes, for a reader who knows which node was called.
+    pub(crate) fn without_ids(&self) -> String {
+        let line = match self {
+            Self::NoAddress { .. } => "the address of the node is unknown".to_owned(),
+            Self::Unreachable { address, .. } => format!("cannot reach the node at {address}"),
+            Self::Timeout { address, limit, .. } => {
+                format!("cannot reach the node at {address} within {limit:?}")
+            }
+            Self::Handshake {
+                address, reason, ..
+            } => format!("no TLS connection to the node at {address}: {reason}"),
+        };
+        hosts::error_chain::with_causes(line, self)
+    }
+}
+
 /// The authority in requests. It is a placeholder: the connector knows the address.
 const AUTHORITY: &str = "http://router-hosts";
 

@@ -141,13 +141,6 @@ pub struct Mismatch {
     pub is_of_file: bool,
 }
 
-/// The end of a wrong answer that is from the cache of a resolver which the node cannot reload.
-pub const FROM_CACHE: &str = ", from its cache";
-
-/// The remedy for such an answer.
-pub const EMPTY_CACHE: &str = "empty the cache, in a Pi-hole container with `pihole reloaddns`, and let the resolver \
-                               reload the hosts file after each change (docs/guides/pi-hole.md)";
-
 /// The changed names of a round.
 pub const NAMES_MAX: usize = 4;
 

@@ -5,7 +5,7 @@
 //! dot, the types that the name lacks are always forwarded: only data from the upstream server are a difference there.
 
 use crate::answer::{Asker, Transport, answer};
-use crate::check::{EMPTY_CACHE, Path, asked};
+use crate::check::{Path, asked};
 use crate::codes::rcode;
 use crate::dnsmasq::Settings;
 use crate::local_domain::{domain_of, is_local};
@@ -13,9 +13,9 @@ use crate::query::{Answer, Question};
 use crate::routes::is_top_of_public_domain;
 use crate::samples::{Paths, Records};
 use crate::zone::View;
+use findings::faults::resolver::{Difference, EMPTY_CACHE};
 use hosts::{Data, Hostname, Lookup, Names, RecordName, RecordType, Revision};
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt;
 use std::net::IpAddr;
 
 /// The answers for one name.
@@ -43,7 +43,7 @@ pub struct Row {
     pub differs: bool,
 }
 
-/// Why a resolver answers otherwise than the cluster. Displayed with the remedy.
+/// Why a resolver answers otherwise than the cluster.
 #[derive(Copy, Clone, PartialEq, Eq, Debug)]
 pub enum Cause {
     /// There is no connection.
@@ -483,81 +483,82 @@ impl Cause {
             Self::NoWildcards | Self::OwnData => "OWN_DATA",
         }
     }
-}
 
-impl fmt::Display for Cause {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+    /// The cause in words, with its remedy.
+    pub fn difference(self) -> Difference {
         match self {
-            Self::Stopped => write!(f, "the resolver does not answer; start it"),
-            Self::NoPort => write!(f, "there is no DNS port; run `{CONNECT}` there"),
-            Self::NoZone => write!(
-                f,
-                "it is in no zone that the resolver gets; run `{CONNECT} --zone DOMAIN` there"
+            Self::Stopped => Difference::by_hand("the resolver does not answer", "start it"),
+            Self::NoPort => Difference::until_connected("there is no DNS port", ""),
+            Self::NoZone => Difference::by_hand(
+                "it is in no zone that the resolver gets",
+                format!("run `{CONNECT} --zone DOMAIN` there"),
             ),
-            Self::NoLeases => write!(
-                f,
-                "a secondary gets no names of leases; make the device a host with `router-hosts lease keep`"
+            Self::NoLeases => Difference::by_hand(
+                "a secondary gets no names of leases",
+                "make the device a host with `router-hosts lease keep`",
             ),
-            Self::DhcpOff => write!(
-                f,
-                "the lease is in the file of a dnsmasq that no longer serves DHCP; empty that file"
+            Self::DhcpOff => Difference::by_hand(
+                "the lease is in the file of a dnsmasq that no longer serves DHCP",
+                "empty that file",
             ),
-            Self::PathMissing(path) => write!(
-                f,
-                "the path `{path}` to the resolver fails; see `router-hosts status`, and run `{CONNECT}` there"
+            Self::PathMissing(path) => Difference::by_hand(
+                format!("the path `{path}` to the resolver fails"),
+                format!("see `router-hosts status`, and run `{CONNECT}` there"),
             ),
-            Self::Rebind => write!(
-                f,
-                "rebind protection removes private addresses in its domain; run `{CONNECT}` there"
+            Self::Rebind => Difference::until_connected(
+                "rebind protection removes private addresses in its domain",
+                "",
             ),
-            Self::Validation => write!(
-                f,
-                "DNSSEC validation rejects the unsigned answer; run `{CONNECT}` there, or use a private domain such as lan"
+            Self::Validation => Difference::until_connected(
+                "DNSSEC validation rejects the unsigned answer",
+                "use a private domain such as lan",
             ),
-            Self::OwnRule => write!(
-                f,
-                "a rule of the resolver for this name wins, such as `local`, `server` or `domain-needed`; use a name below the domain"
+            Self::OwnRule => Difference::by_hand(
+                "a rule of the resolver for this name wins, such as `local`, `server` or `domain-needed`",
+                "use a name below the domain",
             ),
-            Self::Filtered => write!(
-                f,
-                "`filterwin2k` hides SRV records; remove that setting, and restart dnsmasq"
+            Self::Filtered => Difference::by_hand(
+                "`filterwin2k` hides SRV records",
+                "remove that setting, and restart dnsmasq",
             ),
-            Self::PublicAnswer => write!(f, "{FORWARDS}; run `{CONNECT}` there"),
-            Self::Forwarded => write!(
-                f,
-                "{FORWARDS}; add such an address or record to the name, or hide its public domain from dnsmasq with `{CONNECT} --local DOMAIN`"
+            Self::PublicAnswer => Difference::until_connected(FORWARDS, ""),
+            Self::Forwarded => Difference::by_hand(
+                FORWARDS,
+                format!(
+                    "add such an address or record to the name, or hide its public domain from dnsmasq with `{CONNECT} --local DOMAIN`"
+                ),
             ),
-            Self::LoopbackLine => write!(
-                f,
-                "the resolver adds a loopback address; remove the name from that line of /etc/hosts there"
+            Self::LoopbackLine => Difference::by_hand(
+                "the resolver adds a loopback address",
+                "remove the name from that line of /etc/hosts there",
             ),
-            Self::BlockList => write!(
-                f,
-                "a block list of the resolver has the name; add it to the allowlist of Pi-hole or AdGuard Home"
+            Self::BlockList => Difference::by_hand(
+                "a block list of the resolver has the name",
+                "add it to the allowlist of Pi-hole or AdGuard Home",
             ),
-            Self::NoTarget => write!(
-                f,
-                "the CNAME is returned without an address, because its target is not in the cluster; add the target as a host"
+            Self::NoTarget => Difference::by_hand(
+                "the CNAME is returned without an address, because its target is not in the cluster",
+                "add the target as a host",
             ),
-            Self::OtherZone => write!(
-                f,
-                "the target of the CNAME is in another zone, and Unbound does not follow it; replace the record with an alias of the host, or with its address"
+            Self::OtherZone => Difference::by_hand(
+                "the target of the CNAME is in another zone, and Unbound does not follow it",
+                "replace the record with an alias of the host, or with its address",
             ),
-            Self::AliasAtTop => write!(
-                f,
-                "a CNAME cannot be at the top of a zone; make the name an alias of the host"
+            Self::AliasAtTop => Difference::by_hand(
+                "a CNAME cannot be at the top of a zone",
+                "make the name an alias of the host",
             ),
-            Self::NoWildcards => write!(
-                f,
-                "dnsmasq does not ask the node for the wildcard; upgrade it if it is older than 2.86, or look for the domain in its settings"
+            Self::NoWildcards => Difference::by_hand(
+                "dnsmasq does not ask the node for the wildcard",
+                "upgrade it if it is older than 2.86, or look for the domain in its settings",
             ),
-            Self::Cached => write!(
-                f,
-                "the resolver has the answer of its upstream server in its cache; {EMPTY_CACHE}"
+            Self::Cached => Difference::by_hand(
+                "the resolver has the answer of its upstream server in its cache",
+                EMPTY_CACHE,
             ),
-            Self::OwnData => write!(
-                f,
-                "the resolver answers from its own data or cache; look for the name in its settings, or empty its cache"
+            Self::OwnData => Difference::by_hand(
+                "the resolver answers from its own data or cache",
+                "look for the name in its settings, or empty its cache",
             ),
         }
     }

@@ -133,8 +133,7 @@ fn reads_reservations(node: &OwnNode) -> bool {
 /// What a resolver without the node's names means for the virtual addresses of its machine.
 fn address_notes(node: &OwnNode) -> Vec<String> {
     // The status reports a file that cannot be read.
-    let all = node_config::vip::read(&node.path.with_file_name(node_config::vip::FILE))
-        .unwrap_or_default();
+    let all = vip::read(&node.path.with_file_name(vip::FILE)).unwrap_or_default();
     let note = |address| {
         format!(
             "This machine still shares {address}. While it holds that address, devices can get old names or none. To \
@@ -194,7 +193,7 @@ pub(crate) async fn withdraw_settings() -> Result<Connection, Failure> {
     let mut withdrawn =
         change_additions(&node, Additions::withdrawn, ConnectionState::Withdrawn).await?;
     // The removal of a package has stopped that service.
-    if node_config::vip::is_running() {
+    if vip::is_running() {
         withdrawn.notes.extend(address_notes(&node));
     }
     Ok(withdrawn)

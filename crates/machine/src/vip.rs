@@ -9,7 +9,6 @@ mod last;
 mod mistakes;
 mod obstacles;
 mod process;
-mod rank;
 mod report;
 mod rounds;
 mod service;
@@ -31,13 +30,12 @@ use client::output::shell_word;
 use client::settings::SYSTEM_DIRECTORY;
 use client::signals::Interrupt;
 use client::{Client, atomic_file};
+use findings::faults::resolver::ResolverFault;
+use findings::faults::vip_machine::permit_before_rule;
+use findings::{Obstacle, Subject};
 use hosts::FormatLevel;
-use monitoring::VIP_FILTERED;
-use node_config::vip::questions::Asker;
-use node_config::vip::vrrp::Listener;
-use node_config::vip::{self, Interfaces, Vip};
 use reports::failure::{Failure, reasons};
-use reports::status::NodeStatus;
+use reports::status::{NodeStatus, Status};
 use std::cell::LazyCell;
 use std::fs;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
@@ -45,6 +43,9 @@ use std::num::NonZeroU8;
 use std::path::{Path, PathBuf};
 use std::thread::sleep;
 use std::time::{Duration, Instant};
+use vip::questions::Asker;
+use vip::vrrp::Listener;
+use vip::{Interfaces, Vip};
 
 /// Asks the resolver at `address`; with `beside`, at the address that this machine has in the same network.
 pub fn check(mut address: SocketAddr, beside: bool, pihole: bool) -> Result<(), Failure> {
@@ -125,13 +126,19 @@ impl Settings {
         self.path.with_file_name("node.toml").exists()
     }
 
-    /// A client of the cluster, with the nodes; `None` if no node answers.
-    async fn cluster(&self) -> Option<(Client, Vec<NodeStatus>)> {
+    /// A client of the cluster, with its status; `None` if no node answers.
+    async fn status(&self) -> Option<(Client, Status)> {
         let files = ClientFiles::new(atomic_file::directory(&self.path));
         let limit = Some(Duration::from_secs(4));
         let mut client = files.client(Vec::new(), limit).await.ok()?;
-        let nodes = client.status_without_hashes().await.ok()?.nodes;
-        Some((client, nodes))
+        let status = client.status_without_hashes().await.ok()?;
+        Some((client, status))
+    }
+
+    /// The same with only the nodes.
+    async fn cluster(&self) -> Option<(Client, Vec<NodeStatus>)> {
+        let (client, status) = self.status().await?;
+        Some((client, status.nodes))
     }
 
     /// Waits until the row of this machine has `address`. Returns false if the cluster could store it, and has not.
@@ -273,10 +280,12 @@ pub fn add<P>(
     let looks = in_one_thread(async { Ok(obstacles::rules(&new, own).await) })?;
     // nftables also lists the rules of a current iptables.
     let rule = looks.iter().flatten().flatten().next();
-    let also = new.ipv6.map(|ip| format!(" and {ip}")).unwrap_or_default();
+    let ipv6 = new.ipv6.map(|ip| ip.to_string()).unwrap_or_default();
     warnings.extend(rule.map(|rule| {
+        let filtered = Obstacle::Filtered { rule: rule.clone() };
         format!(
-            "{VIP_FILTERED} `{rule}`: permit port 53 for the destination {address}{also} before that rule"
+            "{filtered}: {}",
+            permit_before_rule(&address.to_string(), &ipv6)
         )
     }));
     warnings.extend(
@@ -294,8 +303,10 @@ pub fn add<P>(
             .as_ref()?
             .localised_names
             .get(&own.to_string())?;
-        let (fact, remedy) = monitoring::resolver::not_localised(name, &address.to_string());
-        Some(format!("{fact}: {remedy}"))
+        let (name, address) = (name.clone(), address.to_string());
+        let finding = Subject::node(&node.name).has(ResolverFault::NotLocalised { name, address });
+        let described = finding.describe();
+        Some(format!("{}: {}", described.fact, described.remedy))
     }));
     let own_node = nodes
         .iter()
@@ -304,7 +315,7 @@ pub fn add<P>(
     warnings.extend(
         own_node
             .filter(is_doubtful)
-            .map(|it| last::unconfirmed(it, address)),
+            .map(|it| last::unconfirmed(&it.name, address)),
     );
     if nodes.is_empty() && !settings.has_node() {
         warnings.push(format!(

@@ -21,15 +21,16 @@ mod shared_gossip;
 mod text_file;
 mod url;
 
-pub use alarm::{Alarm, AlarmKind, Message, OpenAlarm, Phase};
+pub use alarm::{Alarm, Message, OpenAlarm, Phase, StoredFinding};
 pub use delivery::Alarms;
 pub use derive::Outlook;
+pub use findings::AlarmKind;
 pub use hook_task::{AlarmHook, test_hook};
 pub(crate) use pauses::Pauses;
 pub use request::{ATTEMPT_TIME, Courier, Undelivered, judge_reply};
 pub use schedule::Next;
+pub(crate) use seen::SUMMARY;
 pub use seen::Seen;
-pub(crate) use seen::{DECIDED_ALONE, SUMMARY};
 pub(crate) use shared_gossip::POLL_TIME;
 pub use shared_gossip::SharedGossip;
 pub use text_file::TextFile;

@@ -80,8 +80,8 @@ pub struct StatusBoard {
     pub saved_hosts: watch::Receiver<Vec<String>>,
     /// Former nodes: those that a recovery or a restore has left behind, and that do not stop.
     pub former_nodes: watch::Receiver<Vec<String>>,
-    /// Start files: why the node could not start again; empty if no such fault is known.
-    pub start_problem: watch::Receiver<String>,
+    /// Start files: why the node could not start again, if such a fault is known.
+    pub start_fault: watch::Receiver<Option<findings::NodeFault>>,
     /// Services: those that would not run when they are due.
     pub services: watch::Receiver<Option<Services>>,
     /// Hosts API: the clients that watch this node.

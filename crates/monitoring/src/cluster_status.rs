@@ -11,7 +11,7 @@ use cluster::raft::{WatchReceiver as _, known_leader, read_index};
 use cluster::third_vote::CHECK_TIME;
 use futures::StreamExt as _;
 use futures::stream::FuturesUnordered;
-use hosts::Timestamp;
+use hosts::{FormatLevel, Timestamp};
 use parking_lot::Mutex;
 use proto::cluster::{self as wire, NodeStatus, Role, StatusResponse};
 use proto::convert::timestamp_from_wire;
@@ -157,13 +157,25 @@ impl StatusCollector {
                 view.clocks_ahead_ms(),
             )
         };
+        let has_codes = |node: &NodeStatus| {
+            let view = self.board.view.borrow();
+            let last = view
+                .others
+                .get(&node.id)
+                .and_then(|other| other.status.as_ref());
+            node.has_codes || (!node.reachable && last.is_some_and(|report| report.has_codes))
+        };
         let vacant = machines::vacant_sites(&applied.projection, &nodes);
+        let (backup, backup_end) = self.backup_status_and_end(&applied.projection);
+        let level = applied.projection.position().level;
         Survey {
             outages: Outages::without(&self.served(&applied.projection), &vacant, &nodes),
             site_only_names: machines::site_only_names(&applied.projection, &vacant),
-            backup: self.backup_status(&applied.projection),
-            is_backup_revoked: (applied.projection.backup_schedule())
-                .is_some_and(|it| applied.projection.is_revoked(&it.by)),
+            backup,
+            backup_end,
+            all_have_codes: nodes.iter().all(has_codes),
+            has_rows: usable_format(&nodes).max(level.map_or(0, |it| it.format))
+                >= FormatLevel::MACHINES,
             destinations: destinations::all_to_wire(&applied.projection, &nodes),
             machines: machines::to_wire(&applied.projection, &nodes),
             routers: routers::all_to_wire(&applied.projection, &nodes),

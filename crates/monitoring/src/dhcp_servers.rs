@@ -2,6 +2,7 @@
 
 use crate::cluster_status::StatusCollector;
 use crate::routers;
+use findings::faults::reservations::CONNECT_ROUTER;
 use hosts::failover::Site;
 use hosts::{Host, Projection};
 use proto::cluster::ReservationFile;
@@ -139,6 +140,3 @@ impl DhcpServer {
         })
     }
 }
-
-pub(crate) const CONNECT_ROUTER: &str =
-    "run `router-hosts router add` for it again; OpenWrt must have no other dhcphostsfile";

@@ -22,7 +22,4 @@ pub mod secondaries;
 pub mod watchers;
 
 pub use board::{NodeFacts, StatusBoard, WebState};
-pub use problems::{
-    CLAIMED_RANK, FULL_RANK, SAVED_ON, VIP_FILTERED, VIP_HANGS, VIP_MISROUTED, VIP_SHARED,
-    VIP_STOPPED, VIP_UNTESTED, narrower, servers_failure, talks_in_lan,
-};
+pub use problems::SAVED_ON;

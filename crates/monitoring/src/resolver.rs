@@ -1,5 +1,7 @@
 //! The result of the resolver check of this node, for the status and for `--wait=answering`.
 
+use diagnosis::wire::symptom_to_wire;
+use findings::faults::resolver::Symptom;
 use hosts::{Hostname, Revision};
 use proto::cluster::{ComparedName, DnsPort, ResolverCheck, publish_outcome, resolver_check};
 use std::collections::BTreeMap;
@@ -55,6 +57,8 @@ pub struct Wrong {
     pub revision: Revision,
     /// What the resolver does, as the end of a sentence.
     pub answer: String,
+    /// What that shows of its cause.
+    pub symptom: Symptom,
 }
 
 impl ResolverState {
@@ -104,6 +108,7 @@ impl ResolverState {
             state: state.into(),
             answered_revision: self.answered.unwrap_or_default().get(),
             problem: wrong.map(|wrong| wrong.answer.clone()).unwrap_or_default(),
+            symptom: symptom_to_wire(wrong.map(|wrong| wrong.symptom).unwrap_or_default()).into(),
             wrong_revision: wrong.map_or(0, |wrong| wrong.revision.get()),
             wrong_seconds: self.wrong_for().as_secs(),
             path: path.map(Path::to_string).unwrap_or_default(),
@@ -127,26 +132,9 @@ impl ResolverState {
     }
 }
 
-/// The fact that `name` has more addresses at a virtual `address` than at the machine's own one, and its remedy.
-pub fn not_localised(name: &str, address: &str) -> (String, &'static str) {
-    (
-        format!(
-            "{address} answers {name} also with its addresses in other networks, because `localise-queries` of dnsmasq has no effect at a virtual address"
-        ),
-        "give each of those addresses its own name, or switch that option off",
-    )
-}
-
-/// The end of a wrong answer that only a query over UDP gets.
-pub const ONLY_TCP: &str = " over UDP, as devices ask, but only over TCP";
-
-/// The problem of a DNS port before the node has tried to open it.
-pub const PORT_WAITING: &str =
-    "the DNS port is not open: this node has not received the state of its cluster yet";
-
 /// Why the node cannot open an address of its DNS port.
 pub(crate) fn closed_port(port: &DnsPort) -> Option<&str> {
-    Some(&*port.problem).filter(|problem| !["", PORT_WAITING].contains(problem))
+    Some(&*port.problem).filter(|problem| !problem.is_empty() && !port.is_waiting)
 }
 
 /// Waits until the resolver answers `revision`, or until `deadline`: a repeated hook may still correct a wrong answer.

@@ -20,7 +20,7 @@ pub struct Watched {
     pub check: Option<watch::Receiver<ResolverState>>,
 }
 
-/// How the detail of a router begins that no node can look after.
+/// What the status and a wait say of a router that no node can look after.
 pub(crate) const UNATTENDED: &str = "has no node that looks after it";
 
 /// What `node` reports about the router with this name.
@@ -64,29 +64,30 @@ pub fn to_wire(row: &Router, nodes: &[NodeStatus]) -> wire::Router {
         Vec::from_iter(unable.map(|(node, it)| format!("{} {}", node.name, it.obstacle)));
     let mut report = RouterReport {
         name: row.name.clone(),
+        detail: "waits for a node to take it over".to_owned(),
         ..RouterReport::default()
     };
-    report.detail = match &row.site {
-        _ if obstacles.len() < reports.len() => "waits for a node to take it over".to_owned(),
-        _ if !obstacles.is_empty() => {
-            report.copy = known().find_map(|(_, it)| it.copy.clone());
-            format!("{UNATTENDED}: {}", obstacles.join(", and "))
-        }
-        Some(site) => format!(
-            "{UNATTENDED}: no node of the site {} answers",
-            site.as_str()
-        ),
-        None => format!("{UNATTENDED}: no node without a site answers"),
-    };
+    if obstacles.len() == reports.len() {
+        let why = match &row.site {
+            _ if !obstacles.is_empty() => obstacles.join(", and "),
+            Some(site) => format!("no node of the site {} answers", site.as_str()),
+            None => "no node without a site answers".to_owned(),
+        };
+        report.detail = format!("{UNATTENDED}: {why}");
+        report.is_unattended = true;
+        report.is_not_allowed = known().any(|(_, it)| it.is_not_allowed);
+        report.copy = known().find_map(|(_, it)| it.copy.clone());
+    }
     router.report = Some(report);
     router
 }
 
 /// Whether the router is wrong or silent, or no node can look after it.
 pub(crate) fn is_failing(router: &wire::Router) -> bool {
-    router.report.as_ref().is_some_and(|it| {
-        matches!(it.state(), State::Wrong | State::Silent) || it.detail.starts_with(UNATTENDED)
-    })
+    router
+        .report
+        .as_ref()
+        .is_some_and(|it| matches!(it.state(), State::Wrong | State::Silent) || it.is_unattended)
 }
 
 impl Watched {

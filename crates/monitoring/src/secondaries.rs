@@ -104,6 +104,7 @@ mod tests {
             answered: Some(Revision::new(revision)),
             is_checking: answer.is_some(),
             wrong: answer.map(|answer| Wrong {
+                symptom: Default::default(),
                 since: Instant::now(),
                 revision: Revision::new(9),
                 answer: answer.to_owned(),

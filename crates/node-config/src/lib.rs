@@ -9,6 +9,5 @@ mod environment;
 pub mod limits;
 pub mod logging;
 pub mod memory_limit;
-pub mod vip;
 
 pub use environment::Environment;

@@ -137,13 +137,14 @@ fn crates_of(part: &str) -> Vec<String> {
 }
 
 /// The crates that log as `node`. A target is a prefix, so `node` itself includes `node_config`.
-const BELOW_NODE: [&str; 6] = [
+const BELOW_NODE: [&str; 7] = [
     "cluster",
     "membership",
     "monitoring",
     "probes",
     "publish",
     "resolving",
+    "vip",
 ];
 
 /// The former modules of `node` that log, and their targets.
@@ -165,7 +166,7 @@ const MOVED: [(&str, &str); 18] = [
     ("server::parking", "resolving::parking"),
     ("server::saved_hosts", "membership::saved_hosts"),
     ("setup", "membership::setup"),
-    ("vip", "node_config::vip"),
+    ("vip", "vip"),
 ];
 
 const LEVELS: [&str; 6] = ["error", "warn", "info", "debug", "trace", "off"];

@@ -89,6 +89,8 @@ pub struct Published {
     pub error: Option<String>,
     /// Problems of a file that was written, one line each.
     pub warnings: Vec<String>,
+    /// Why the servers file of dnsmasq cannot be written. `warnings` has that, too.
+    pub servers_error: Option<String>,
 }
 
 /// The content of the hosts file, as the publisher has written it.
@@ -130,6 +132,7 @@ impl Published {
             failures: 0,
             error: None,
             warnings: Vec::new(),
+            servers_error: None,
         }
     }
 }

@@ -282,9 +282,9 @@ impl Output {
     }
 
     /// The warnings about the servers file and the aliases.
-    fn other_failures(&self) -> impl Iterator<Item = &String> {
-        let servers = self.servers.iter().flat_map(|servers| &servers.failure);
-        servers.chain(&self.aliases_failure)
+    fn other_failures(&self) -> impl Iterator<Item = String> {
+        let servers = self.servers.iter().filter_map(Writer::warning);
+        servers.chain(self.aliases_failure.clone())
     }
 
     /// Reads the file. The revision of a rendering of this cluster is the minimum: nothing older will be written.
@@ -499,7 +499,7 @@ impl Output {
         }
         let warnings = self.in_place.clone().into_iter();
         let warnings = warnings.chain(self.not_flushed.clone());
-        let warnings = warnings.chain(self.other_failures().cloned());
+        let warnings = warnings.chain(self.other_failures());
         let warnings: Vec<_> = warnings.chain(shadowed(&shadows)).collect();
         self.published.send_modify(|now| {
             now.revision = now.revision.max(revision);
@@ -515,6 +515,10 @@ impl Output {
                 warn!(%path, "{new}");
             }
             now.warnings = warnings;
+            now.servers_error = self
+                .servers
+                .as_ref()
+                .and_then(|servers| servers.error.clone());
             if now.error.take().is_some() {
                 info!(%path, %revision, "the hosts file is up to date again");
             }

@@ -47,7 +47,7 @@ pub(super) struct Writer {
     mark: Option<FileMark>,
     next_check: Instant,
     /// Why the last update failed, as a line for the status.
-    pub(super) failure: Option<String>,
+    pub(super) error: Option<String>,
 }
 
 /// Why the file may need other lines, although the hosts are the same.
@@ -68,7 +68,7 @@ impl Writer {
             file,
             mark: None,
             next_check: Instant::now() + SETTINGS_CHECK,
-            failure: None,
+            error: None,
         }
     }
 
@@ -109,12 +109,16 @@ impl Writer {
             (false, false) => park(files, path, *server),
         };
         self.mark = files.mark(path).ok().flatten();
-        self.failure = written.as_ref().err().map(|cause| {
-            format!(
-                "DNS records do not reach dnsmasq: {cause}; run `router-hosts dns connect --apply`"
-            )
-        });
+        self.error = written.clone().err();
         written == Ok(true)
+    }
+
+    /// The warning about [`Self::error`].
+    pub(super) fn warning(&self) -> Option<String> {
+        let error = self.error.as_ref()?;
+        Some(format!(
+            "DNS records do not reach dnsmasq: {error}; run `router-hosts dns connect --apply`"
+        ))
     }
 
     /// The completion that the lines assume. The aliases must have the same.

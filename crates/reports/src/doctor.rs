@@ -1,15 +1,9 @@
-//! What the next failure would cost, and what to do about it. A pure function of the status and the failover names.
+//! What the next failure would cost, and what to do about it. `client::doctor` derives it.
 //!
 //! The fields of these types are the keys of the JSON output.
 
-mod advice;
-mod costs;
-pub(crate) mod machines;
 mod table;
 
-use crate::failover::Name;
-use crate::status::Status;
-use machines::{DnsGroup, Machine};
 use serde::Serialize;
 use utoipa::ToSchema;
 
@@ -114,56 +108,3 @@ pub enum Level {
     /// No fault.
     Suggestion,
 }
-
-impl Doctor {
-    /// Examines a cluster. `names` are its failover names; `None` if they could not be read.
-    pub fn of(status: &Status, names: Option<&[Name]>) -> Self {
-        let machines = Machine::all(status);
-        let groups = DnsGroup::all(status, &machines);
-        let failures = costs::all(status, names, &machines, &groups);
-        let critical = |ends: &dyn Fn(&Cost) -> bool| {
-            let nodes = failures
-                .iter()
-                .filter(|it| it.part == Part::Node && ends(it));
-            Vec::from_iter(nodes.map(|it| it.name.clone()))
-        };
-        let ends_changes = |it: &Cost| it.changes == Outcome::Ends;
-        let ends_dns = |it: &Cost| it.dns.iter().any(|it| it.outcome == Outcome::Ends);
-        let has_ended = |it: &DnsGroup<'_>| it.without(&|_| false) == Outcome::Ends;
-        let ended = [status.verdict == "no quorum", groups.iter().any(has_ended)];
-        let starting = machines.iter().filter(|it| it.is_starting(status));
-        let starting = Vec::from_iter(starting.map(|it| it.name().to_owned()));
-        let danger = danger(ended, [critical(&ends_changes), critical(&ends_dns)]);
-        Self {
-            critical: critical(&|it| ends_changes(it) || ends_dns(it)),
-            has_ended: ended.contains(&true),
-            danger: danger.map(|it| match &*starting {
-                [_, ..] if ended == [false; 2] => {
-                    format!("{it}; still starting: {}", starting.join(", "))
-                }
-                _ => it,
-            }),
-            todo: advice::all(status, &machines, &groups),
-            starting,
-            failures,
-        }
-    }
-}
-
-/// Both arguments are for changes and for DNS: whether they have `ended`, and the nodes that they need.
-fn danger(ended: [bool; 2], needed: [Vec<String>; 2]) -> Option<String> {
-    let [changes, dns] = needed.map(|names| names.join(" or "));
-    Some(match (ended, &*changes, &*dns) {
-        ([true, true], ..) => "changes and DNS have ended already".to_owned(),
-        ([true, false], ..) => "changes have ended already".to_owned(),
-        ([false, true], ..) => "DNS has ended already".to_owned(),
-        (_, "", "") => return None,
-        (_, _, "") => format!("changes end if {changes} fails"),
-        (_, "", _) => format!("DNS ends if {dns} fails"),
-        _ if changes == dns => format!("changes and DNS end if {dns} fails"),
-        _ => format!("changes end if {changes} fails, and DNS ends if {dns} fails"),
-    })
-}
-
-#[cfg(test)]
-mod tests;

@@ -97,6 +97,11 @@ impl Failure {
             .any(|row| self.reason == row.reason && self.hint.as_deref() == Some(row.hint))
     }
 
+    /// Whether the node hears its leader, but cannot call it.
+    pub fn is_leader_uncalled(&self) -> bool {
+        findings::legacy::read_uncalled_leader(&self.message)
+    }
+
     /// Adds the invalid lines of an input file.
     pub fn lines(mut self, lines: FileLines) -> Self {
         self.lines = lines;
@@ -113,7 +118,7 @@ impl Failure {
                 "the node runs an earlier version, which does not know this command",
             ),
             "" => Self::of(row, format!("the node answered {code:?} without a message")),
-            message if message.contains(UNCALLED_LEADER) => Self::of(row, message).hint(
+            message if findings::legacy::read_uncalled_leader(message) => Self::of(row, message).hint(
                 "permit that port in the leader's firewall, or run `router-hosts config set address ADDRESS` on its \
                  machine if its address has changed",
             ),
@@ -128,9 +133,6 @@ impl Failure {
         }
     }
 }
-
-/// The words of a node that hears its leader, but cannot call it. The reason is `NO_QUORUM`, which earlier clients know.
-pub const UNCALLED_LEADER: &str = ", but cannot call it at ";
 
 /// Prepares foreign text for a message: escapes control characters, which could change the terminal's content, and cuts
 /// it after 160 characters.

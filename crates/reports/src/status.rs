@@ -2,6 +2,8 @@
 //!
 //! The fields of these types are the keys of the JSON output.
 
+use diagnosis::dns::{Judgement, Reports, judge};
+use findings::Code;
 use hosts::Timestamp;
 use proto::cluster as pb;
 use proto::convert::timestamp_from_wire;
@@ -24,12 +26,12 @@ mod third_vote;
 mod vip;
 
 pub use brief::{Brief, Overview};
-pub use dns::{Dns, DnsAddress, DnsState};
+pub use dns::{Dns, DnsAddress, DnsMachine, DnsState};
 pub use dns_port::DnsPort;
 pub use hook::{Hook, HookState};
 pub use leases::NodeLeases;
 pub use machine::{Forgotten, Machine, MachineAddress};
-pub use problem::{ListedProblem, Remedy};
+pub use problem::{ListedProblem, Remedy, Subject};
 pub use resolver::{Resolver, ResolverState};
 pub use router::{RouterAnswer, RouterCopy, RouterState};
 pub use settings::{
@@ -93,6 +95,25 @@ pub struct Status {
     pub usable_format: u32,
     /// All nodes of the cluster.
     pub nodes: Vec<NodeStatus>,
+    /// The answer from which all this was made, with its codes.
+    #[serde(skip)]
+    pub answer: pb::StatusResponse,
+}
+
+impl Status {
+    /// Who serves each address that devices ask, who stands by, and on what evidence.
+    pub fn judgement(&self) -> Judgement<'_> {
+        judge(&Reports::of(&self.answer))
+    }
+
+    /// Whether the status lists a problem with this code about the node, address or router with this `name`.
+    pub fn has_problem(&self, code: Code, name: &str) -> bool {
+        let mut problems = self
+            .problems
+            .iter()
+            .filter(|problem| problem.has_code(code));
+        problems.any(|problem| problem.subject.iter().any(|subject| subject.name == name))
+    }
 }
 
 /// The state of one node. If it is unreachable, only id, name and address are current.
@@ -114,7 +135,8 @@ pub struct NodeStatus {
     #[serde(skip)]
     pub is_cut_off: bool,
     /// Whether its hosts file lacks changes for longer than a write takes.
-    #[serde(skip)]
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    #[schema(required = false)]
     pub is_outdated: bool,
     /// Whether the timer of its daily backup is disabled or stopped, or the directory is missing.
     #[serde(skip)]
@@ -216,6 +238,10 @@ pub struct Alarm {
     pub id: String,
     /// The kind of problem, such as `NODE_SILENT`.
     pub kind: String,
+    /// The code of its problem; null if a node before version 0.6 has answered, and no longer lists that problem.
+    pub code: Option<String>,
+    /// What has the problem; null without a code.
+    pub subject: Option<Subject>,
     /// The node that has it; for a problem of the whole cluster, the one that answered.
     pub node: String,
     /// One sentence with the problem and the next step.
@@ -309,7 +335,9 @@ pub enum PublicationState {
 }
 
 impl From<pb::StatusResponse> for Status {
-    fn from(message: pb::StatusResponse) -> Self {
+    fn from(mut answer: pb::StatusResponse) -> Self {
+        diagnosis::earlier::add_codes(&mut answer);
+        let (message, judgement) = (answer.clone(), judge(&Reports::of(&answer)));
         let nodes = message.nodes;
         let verdict = match pb::Verdict::try_from(message.verdict) {
             Ok(pb::Verdict::Healthy) => "healthy",
@@ -337,10 +365,19 @@ impl From<pb::StatusResponse> for Status {
             round_trip_ms: leader.and_then(|leader| leader.round_trips_ms.get(&node.id).copied()),
             is_cut_off: leader
                 .is_some_and(|it| it.stalled.contains(&node.id) || it.unreached.contains(&node.id)),
+            is_outdated: judgement
+                .machines
+                .iter()
+                .any(|it| it.node.id == node.id && it.is_outdated),
+            vips: node
+                .vips
+                .into_iter()
+                .map(|vip| vip.judged(node.id, &judgement))
+                .collect(),
             ..node
         };
-        let mut status = Self {
-            dns: Dns::default(),
+        Self {
+            dns: Dns::of(&judgement),
             spare_voters: overview.as_ref().map(|all| all.spare_voters),
             stamp_ahead_seconds: stamp_ahead.filter(|seconds| *seconds > 0),
             queued: leader.map(|leader| leader.last_log_index.saturating_sub(leader.applied)),
@@ -363,16 +400,8 @@ impl From<pb::StatusResponse> for Status {
             alarms: message.alarms.into_iter().map(Alarm::from).collect(),
             nodes: nodes.into_iter().map(node).map(complete).collect(),
             overview,
-        };
-        for node in &mut status.nodes {
-            // Nodes of all versions report these words.
-            let stale = format!("the hosts file of {} lacks changes", node.name);
-            node.is_outdated = node.published.iter().any(|it| it.error.is_some())
-                || (node.is_cut_off && node.behind > Some(0))
-                || status.problems.iter().any(|it| it.text.starts_with(&stale));
+            answer,
         }
-        status.dns = Dns::of(&status);
-        status
     }
 }
 
@@ -467,6 +496,8 @@ impl From<pb::Alarm> for Alarm {
         Self {
             id: message.id,
             kind: message.kind,
+            code: some(message.code),
+            subject: message.subject.map(Subject::from),
             node: message.node,
             text: message.text,
             // An invalid time is shown as unknown, not as an error.

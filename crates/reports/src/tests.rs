@@ -145,7 +145,8 @@ fn status() -> Status {
     let mut first = node(1, "attic", "leader");
     first.hooks = vec![hook("reload-dnsmasq", "success", HookState::Succeeded)];
     Status {
-        dns: status::Dns::of(&Status::default()),
+        dns: Status::from(proto::cluster::StatusResponse::default()).dns,
+        answer: Default::default(),
         cluster_id: "01ARYZ6S41TSV4RRFFQ69G5FAV".into(),
         verdict: "degraded",
         explanation: "shed is unreachable".into(),
@@ -202,20 +203,13 @@ fn the_short_status_has_states_in_words_and_fits_into_100_columns() {
 }
 
 #[test]
-fn the_table_names_a_dead_node_without_ids() {
+fn the_table_says_why_a_node_is_dead() {
     let mut status = status();
-    let problem =
-        "cannot reach node 1798287231677 of cluster 01MA at shed.lan:1: transport error: refused";
+    let problem = "cannot reach the node at shed.lan:1: refused";
     status.nodes[2].problem = Some(problem.into());
     let table = status.table(PIPE);
-    assert!(
-        table.contains("\nshed: cannot reach shed.lan:1: refused\n"),
-        "{table}"
-    );
+    assert!(table.contains(&format!("\nshed: {problem}\n")), "{table}");
     assert!(json(&status).contains(problem));
-    status.nodes[2].problem = Some(problem.replace("cannot reach", "no TLS connection to"));
-    let line = "\nshed: no TLS connection to shed.lan:1: refused\n";
-    assert!(status.table(PIPE).contains(line));
 }
 
 #[test]

@@ -22,10 +22,11 @@ pub use machine::Machine;
 use cluster::backoff::Backoff;
 use compare::{Comparer, options};
 use differences::Wanted;
-use dns::check::{Ask, Check, FROM_CACHE, Path, asked};
+use dns::check::{Ask, Check, Path, asked};
 use dns::compare::Compared;
 use dns::query::Answer;
 use dns::samples::Sample;
+use findings::faults::resolver::Symptom;
 use futures::future::{join, join_all, try_join3};
 use hosts::{Hostname, RecordType, Revision};
 use monitoring::resolver::{ResolverState, Wrong};
@@ -270,15 +271,19 @@ impl Rounds<'_> {
         };
         for query in &queries {
             match answer(query.is_in_file).map(|it| (judge(query, &it), it)) {
-                Err(cause) => _ = wrong.insert(Path::Resolver, cause.to_string()),
+                Err(cause) => _ = wrong.insert(Path::Resolver, cause.finding()),
                 Ok((None, answer)) if query.is_in_file && !answer.data.is_empty() => {
                     let host = asked(&query.name);
                     self.task.state.send_modify(|it| it.answered_host = host);
                 }
                 Ok((Some(it), answer)) if it.is_of_file => {
                     let is_cached = answer.is_relayed && comparer.is_apart();
-                    let source = if is_cached { FROM_CACHE } else { "" };
-                    wrong.insert(Path::HostsFile, format!("{it}{source}"));
+                    let finding = if is_cached {
+                        (format!("{it}, from its cache"), Symptom::Cached)
+                    } else {
+                        (it.to_string(), Symptom::Other)
+                    };
+                    wrong.insert(Path::HostsFile, finding);
                 }
                 Ok((other, _)) => single = single.or(other.map(|it| it.to_string())),
             }
@@ -296,22 +301,25 @@ impl Rounds<'_> {
                 Err(cause @ NoAnswer::OnlyTcp(_)) => {
                     // The answer over TCP for a changed record is none that devices get.
                     single = single.or(queries.iter().any(is_record).then(|| cause.to_string()));
-                    wrong.insert(sample.path, cause.to_string());
+                    wrong.insert(sample.path, cause.finding());
                 }
-                Err(cause) => _ = wrong.insert(Path::Resolver, cause.to_string()),
+                Err(cause) => _ = wrong.insert(Path::Resolver, cause.finding()),
                 Ok(Some(text)) => {
-                    wrong.entry(sample.path).or_insert(text);
+                    wrong.entry(sample.path).or_insert((text, Symptom::Other));
                     self.failed.push(sample);
                 }
                 Ok(None) => _ = right.insert(sample.path),
             }
         }
         if let Err(cause) = answer(false) {
-            wrong.insert(Path::Resolver, cause.to_string());
+            wrong.insert(Path::Resolver, cause.finding());
         }
         wrong.retain(|path, _| !right.contains(path));
         let follows = !wrong.contains_key(&Path::Resolver) && !wrong.contains_key(&Path::HostsFile);
-        let attempt = Some((began, wrong.values().next().cloned()));
+        let attempt = Some((
+            began,
+            wrong.values().next().map(|(answer, _)| answer.clone()),
+        ));
         comparer.queries.attempt.send_replace(attempt);
         self.report(wrong, revision, began);
         self.differing = (follows && single.is_some()).then(|| self.differing.unwrap_or(began));
@@ -360,7 +368,12 @@ impl Rounds<'_> {
     }
 
     /// Takes note of the paths that are `wrong` in the attempt that `began`, and reports those whose grace is over.
-    fn report(&mut self, wrong: BTreeMap<Path, String>, revision: Revision, began: Instant) {
+    fn report(
+        &mut self,
+        wrong: BTreeMap<Path, (String, Symptom)>,
+        revision: Revision,
+        began: Instant,
+    ) {
         // A resolver that hangs or restarts fails on changing paths, and must not be healthy in between.
         let since = |path: &Path| {
             let is_related =
@@ -391,12 +404,12 @@ impl Rounds<'_> {
                 }
                 stays
             });
-            for ((path, answer), since) in wrong.into_iter().zip(self.failing.values().copied()) {
+            for ((path, (answer, symptom)), since) in wrong.into_iter().zip(self.failing.values().copied()) {
                 if began >= since + self.grace(path) || state.wrong.contains_key(&path) {
                     if !state.wrong.contains_key(&path) {
                         tracing::warn!(%address, %revision, %path, "the resolver {answer}");
                     }
-                    state.wrong.insert(path, Wrong { since, revision, answer });
+                    state.wrong.insert(path, Wrong { since, revision, answer, symptom });
                     is_reported = true;
                 }
             }

@@ -196,6 +196,7 @@ impl Routers {
             Way::Unknown => return,
             Way::Barred(fault, words) => {
                 report.obstacle = words;
+                report.is_not_allowed = fault == Fault::NotAllowed;
                 report.copy = router.login.as_ref().map(|_| RouterCopy {
                     fault: fault.into(),
                     ..RouterCopy::default()

@@ -1,6 +1,6 @@
 //! Advertisements of VRRP, which any device in the network can send.
 
-use node_config::vip::vrrp::Advertisement;
+use vip::vrrp::Advertisement;
 
 /// Parses the input as an IPv4 packet.
 pub fn run(bytes: &[u8]) {

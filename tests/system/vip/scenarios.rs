@@ -208,6 +208,7 @@ macro_rules! named {
 }
 
 mod changes;
+mod evidence;
 mod outside;
 mod upstream;
 

@@ -2,7 +2,6 @@
 
 use client::{Client, output::Output};
 use proto::convert::Consistency;
-use reports::doctor::Doctor;
 use reports::escape_controls;
 use reports::failure::{Exit, Failure, reasons};
 
@@ -17,7 +16,7 @@ pub(super) async fn run(client: &mut Client, output: &Output) -> Result<(), Fail
             None
         }
     };
-    let doctor = Doctor::of(&status, names.as_deref());
+    let doctor = client::doctor::examine(&status, names.as_deref());
     output.report(&doctor)?;
     let failure = doctor.danger.map(|it| Failure::of(reasons::AT_RISK, it));
     failure.map_or(Ok(()), Err)

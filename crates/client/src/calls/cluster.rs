@@ -40,7 +40,10 @@ impl Client {
         limit: Duration,
         without_file_hash: bool,
     ) -> Result<Status, Failure> {
-        let message = pb::StatusRequest { without_file_hash };
+        let message = pb::StatusRequest {
+            without_file_hash,
+            reads_codes: true,
+        };
         let call = Call::read("ask for the status of the cluster", limit);
         let answer = self.answer(call, message, Cluster::status).await?.value;
         let addresses = answer.nodes.iter();

@@ -286,6 +286,7 @@ impl Client {
     async fn routers(&mut self) -> Result<Vec<pb::Router>, Failure> {
         let message = pb::StatusRequest {
             without_file_hash: true,
+            reads_codes: true,
         };
         let status = self.read("ask for the routers", READ, message, Cluster::status);
         Ok(status.await?.routers)

@@ -87,11 +87,7 @@ impl std::fmt::Display for UnreachableVoters {
             return f.write_str("the cluster is not formed yet");
         }
         if let Some(Member { name, address }) = &self.heard {
-            // The client selects its hint by these words.
-            return write!(
-                f,
-                "this node hears leader {name}, but cannot call it at {address}"
-            );
+            return f.write_str(&findings::legacy::uncalled_leader(name, address));
         }
         let needed = self.voters / 2 + 1;
         if self.unreachable.is_empty() {

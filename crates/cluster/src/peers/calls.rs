@@ -137,10 +137,11 @@ impl Peers {
             route: Some(self.route(id)),
             address: self.announced(),
             joins: self.removal.joins(),
+            reads_codes: true,
             ..wanted
         };
         let sent = Instant::now();
-        let status = self
+        let mut status = self
             .call(
                 id,
                 Purpose::Heartbeats,
@@ -150,6 +151,9 @@ impl Peers {
                 },
             )
             .await?;
+        if let Some(node) = &mut status.node {
+            diagnosis::earlier::add_codes_to_node(node);
+        }
         if let Some(peer) = self.get(id) {
             peer.instances.note(status.instance);
             peer.format.note(&status);
@@ -481,5 +485,8 @@ pub(super) fn is_from_peer(status: &Status) -> bool {
 }
 
 pub(super) fn describe(status: &Status) -> String {
-    hosts::error_chain::with_causes(status.message().to_owned(), status)
+    match hosts::error_chain::causes::<connect::ConnectError>(status).next() {
+        Some(error) => error.without_ids(),
+        None => hosts::error_chain::with_causes(status.message().to_owned(), status),
+    }
 }

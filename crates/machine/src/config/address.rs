@@ -3,10 +3,10 @@
 use crate::resolver::published;
 use client::endpoint::PORT;
 use node_config::config::Config;
-use node_config::vip::Interfaces;
 use reports::failure::Failure;
 use std::net::{IpAddr, SocketAddr, UdpSocket};
 use std::str::FromStr;
+use vip::Interfaces;
 
 /// An IP address of one machine, with or without a port.
 #[derive(Clone, Copy, Debug)]

@@ -10,11 +10,11 @@ use crate::system::own_node::OwnNode;
 use dns::dnsmasq::Settings;
 use futures::future::join_all;
 use hosts::shell::{Shell, Task};
-use node_config::vip::questions::upstream_answers;
 use reports::failure::{Failure, reasons};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::path::Path;
 use std::process::Command;
+use vip::questions::upstream_answers;
 
 const RISK: &str = "dnsmasq takes its upstream servers from DHCP, so public names fail once DHCP gives out the nodes as \
     DNS servers";

@@ -9,10 +9,10 @@ use client::settings::SYSTEM_DIRECTORY;
 use membership::join::is_administrator;
 use membership::setup::{NewNode, SetupError, SetupOptions};
 use node_config::config::Config;
-use node_config::vip::{self, Vip};
 use reports::failure::{Failure, chain, reasons};
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
+use vip::Vip;
 
 /// This machine, as `--dir` and its system determine it.
 pub(super) struct Machine {

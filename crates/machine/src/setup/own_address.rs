@@ -15,7 +15,7 @@ pub(super) fn find(typed: Option<&Endpoint>, used: Option<IpAddr>) -> Result<Str
     if let Some(typed) = typed {
         return Ok(typed.to_string());
     }
-    let interfaces = node_config::vip::Interfaces::list();
+    let interfaces = vip::Interfaces::list();
     // A virtual address moves to other machines.
     let all = interfaces
         .all()

@@ -16,13 +16,13 @@ use hosts::Projection;
 use hosts::failover::Site;
 use hosts::trust::{self, MachineAddress};
 use node_config::config::Config;
-use node_config::vip::{Interfaces, keepalived};
 pub(super) use offers::Remembered;
 use offers::{Offer, Standing};
 use reports::failure::{Failure, reasons};
 use reports::status::{self, Schedule};
 use std::env;
 use std::process::{Command, Stdio};
+use vip::{Interfaces, keepalived};
 
 impl Remembered {
     /// What a backup has. All of its machines are left behind.

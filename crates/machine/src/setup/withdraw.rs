@@ -26,7 +26,7 @@ pub async fn withdraw(user: &impl User) -> Result<Connection, Failure> {
     let names = withdraw_names(&node, name, user).await;
     let settings = withdraw_settings().await;
     // The removal of a package has stopped that service.
-    if !node_config::vip::is_running() {
+    if !vip::is_running() {
         crate::vip::warn_of_last(Path::new(SYSTEM_DIRECTORY), user).await;
     }
     names.and(settings)

@@ -1,12 +1,10 @@
 //! Tests an address before `vip add` stores it: nothing else has it, and the resolver answers there.
 
-use super::{SET_UP, Settings, is_held, rank, state_on};
+use super::{SET_UP, Settings, is_held, state_on};
 use crate::resolver::find::{Kind, Resolver};
 use crate::system::run;
 use client::{Client, View};
 use dns::dnsmasq;
-use node_config::vip::Vip;
-use node_config::vip::vrrp::Advertisement;
 use proto::convert::Consistency;
 use reports::failure::{Failure, reasons};
 use reports::status::NodeStatus;
@@ -15,6 +13,8 @@ use std::net::{IpAddr, Ipv4Addr, SocketAddr, UdpSocket};
 use std::process::Command;
 use std::thread::sleep;
 use std::time::{Duration, Instant};
+use vip::Vip;
+use vip::vrrp::Advertisement;
 
 /// Checks that only nodes have the address. Returns the nodes; none if no node answers.
 pub(super) async fn check_free(
@@ -97,7 +97,7 @@ async fn check_successor(
     holder: &Advertisement,
     settings: &Settings,
 ) -> Result<(), Failure> {
-    if rank::is_without_node(holder.priority)
+    if vip::rank::is_without_node(holder.priority)
         && let Some((mut client, _)) = settings.cluster().await
         && has_row(address, &mut client).await?
     {

@@ -2,9 +2,9 @@
 //!
 //! Time is counted in looks, so a machine that stalls as a whole loses no proof.
 
-use node_config::vip::findings::Proof;
 use std::collections::VecDeque;
 use std::time::{Duration, Instant};
+use vip::observations::Proof;
 
 /// The time between two looks.
 pub(super) const INTERVAL: Duration = Duration::from_secs(1);

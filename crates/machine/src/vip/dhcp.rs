@@ -2,10 +2,10 @@
 
 use crate::resolver::find::Resolver;
 use crate::system::is_openwrt;
-use node_config::vip::Vip;
 use std::net::Ipv6Addr;
 use std::path::Path;
 use std::process::Command;
+use vip::Vip;
 
 /// The setting, and the commands after it. They are only printed.
 pub(super) fn advice(vip: &Vip, resolver: Option<&Resolver>) -> (String, Vec<String>) {
@@ -89,7 +89,7 @@ mod tests {
         let text = format!(
             "[[vip]]\naddress = '10.0.0.53'\nrouter_id = 1\ninterface = '{interface}'\n{ipv6}"
         );
-        let vip = node_config::vip::parse(&text).unwrap().remove(0);
+        let vip = vip::parse(&text).unwrap().remove(0);
         let (setting, commands) = of_openwrt(&vip, NETWORK, DHCP, interface != "br-full")?;
         Some(format!("{setting}; {}", commands.join("; ")))
     }

@@ -7,14 +7,14 @@ use crate::system;
 use client::client_files::unusable;
 use client::command::in_one_thread;
 use hosts::shell::{Shell, Task};
-use node_config::vip::findings::Findings;
-use node_config::vip::{self, Interfaces, RUNTIME_DIRECTORY, Vip};
 use reports::failure::{Failure, reasons};
 use std::fs;
 use std::net::{IpAddr, Ipv4Addr};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use tokio::signal::unix::{SignalKind, signal};
+use vip::observations::Observations;
+use vip::{Interfaces, RUNTIME_DIRECTORY, Vip};
 
 /// Runs `vip run` until SIGTERM or SIGINT; with `clean_up`, only removes the addresses. `log` gets each line of the log.
 pub fn run(path: &Path, clean_up: bool, log: fn(&str)) -> Result<(), Failure> {
@@ -40,9 +40,9 @@ pub fn run(path: &Path, clean_up: bool, log: fn(&str)) -> Result<(), Failure> {
     fs::create_dir_all(RUNTIME_DIRECTORY)
         .map_err(|cause| unusable(Path::new(RUNTIME_DIRECTORY), &cause))?;
     let ended = in_one_thread(supervise(&all, is_old, &Rounds::new(&all, path, log)?));
-    let removed = fs::remove_file(Findings::path());
+    let removed = fs::remove_file(Observations::path());
     ended.and(release(&all))?;
-    removed.map_err(|cause| unusable(&Findings::path(), &cause))
+    removed.map_err(|cause| unusable(&Observations::path(), &cause))
 }
 
 /// Runs keepalived beside the rounds. If one of them ends, so does the other: keepalived must not use an old rank.

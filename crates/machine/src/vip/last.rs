@@ -3,16 +3,18 @@
 use super::{Settings, is_own_node, state_on};
 use crate::{User, system::Service};
 use client::client_files::unusable;
-use node_config::vip::{Interfaces, LEAVING};
+use diagnosis::dns::Evidence;
+use findings::{Code, Doubt, Obstacle};
 use reports::failure::{Failure, reasons};
 use reports::status::NodeStatus;
 use std::fs::File;
 use std::net::Ipv4Addr;
 use std::path::Path;
 use std::time::Duration;
-use tokio::time::sleep;
+use tokio::time::{Instant, sleep};
+use vip::Interfaces;
 
-/// The lock on the settings. Until it is dropped, the node reports [`LEAVING`], and no other machine relies on this one.
+/// The lock on the settings. Until it is dropped, the node reports that it leaves, and no other machine relies on this one.
 pub(crate) type Leaving = Option<File>;
 
 /// Fails if the machine with the files in `directory` is the last one of an address.
@@ -60,7 +62,7 @@ pub(super) async fn begin_leaving(
     let lock = lock.map_err(|cause| unusable(&settings.path, &cause))?;
     sleep(REPORT_TIME).await;
     for &address in addresses {
-        if !until_none(settings, address, can_take).await {
+        if !until_none(settings, address, is_relied_on).await {
             let message = format!(
                 "the node of this machine does not report that it gives up {address}, and nothing was changed"
             );
@@ -71,40 +73,76 @@ pub(super) async fn begin_leaving(
     Ok(Some(lock))
 }
 
+/// Fails unless tests have shown that devices get answers at `address` without this machine.
 async fn check_successor(
     settings: &Settings,
     address: Ipv4Addr,
     hint: &(dyn Fn(Ipv4Addr) -> String + Sync),
 ) -> Result<(), Failure> {
-    let (_, others) = reporting(settings, address).await;
-    let mut able = others.iter().filter(|it| can_take(it, address));
-    if able.clone().any(NodeStatus::serves_names) {
-        return Ok(());
-    }
-    let why = match (others.iter().find(|it| is_leaving(it)), able.next()) {
-        (Some(node), _) => format!("; a command on {} is giving it up, too", node.name),
-        (_, Some(node)) => format!("; {}", unconfirmed(node, address)),
-        _ => String::new(),
+    let end = Instant::now() + PROOF_TIME;
+    let doubt = loop {
+        match after_leaving(settings, address).await {
+            Some(Evidence::Seen) => return Ok(()),
+            Some(Evidence::Unknown(doubt)) if may_pass(&doubt) && Instant::now() < end => {}
+            other => break other.and_then(|evidence| evidence.doubt().cloned()),
+        }
+        sleep(REPORT_TIME / 5).await;
+    };
+    let why = match doubt {
+        None | Some(Doubt::NoMachine) => String::new(),
+        Some(Doubt::NoResolver(node) | Doubt::WrongAnswers(node)) => {
+            format!("; {}", unconfirmed(&node, address))
+        }
+        Some(doubt) => format!("; {doubt}"),
     };
     let message =
         format!("no other node is known to take {address}, so devices would get no answers{why}");
     Err(Failure::of(reasons::LAST_ADDRESS, message).hint(hint(address)))
 }
 
-fn can_take(node: &NodeStatus, address: Ipv4Addr) -> bool {
-    matches!(state_on(node, address), Some("holds" | "standby")) && !is_leaving(node)
+/// `None` if no node answers.
+async fn after_leaving(settings: &Settings, address: Ipv4Addr) -> Option<Evidence> {
+    let (_, status) = settings.status().await?;
+    let interfaces = Interfaces::list();
+    let own = status
+        .nodes
+        .iter()
+        .find(|node| is_own_node(node, &interfaces));
+    Some(
+        status
+            .judgement()
+            .after_leaving(&address.to_string(), own.map(|node| node.id)),
+    )
 }
 
-fn is_leaving(node: &NodeStatus) -> bool {
-    node.vips
+/// Whether the missing evidence may come within seconds, as after `vip add` on the other machine.
+const fn may_pass(doubt: &Doubt) -> bool {
+    matches!(
+        doubt,
+        Doubt::Starting(_)
+            | Doubt::Unheard(_)
+            | Doubt::Unasked(_)
+            | Doubt::Unchecked(_)
+            | Doubt::HolderUnknown
+            | Doubt::SeveralHolders(_)
+            | Doubt::PublicAnswersUnknown(_)
+            | Doubt::Unproven(_, Obstacle::Lapsed)
+    )
+}
+
+/// Whether the report of `node` may let the guard of another machine pass.
+fn is_relied_on(node: &NodeStatus, address: Ipv4Addr) -> bool {
+    let is_leaving = node
+        .vips
         .iter()
-        .any(|it| it.cause.as_deref() == Some(LEAVING))
+        .any(|it| it.code.as_deref() == Some(Code::VipLeaving.as_str()));
+    matches!(state_on(node, address), Some("holds" | "standby")) && !is_leaving
 }
 
 /// The words for a machine of `address` whose resolver has passed no check.
-pub(super) fn unconfirmed(NodeStatus { name, .. }: &NodeStatus, address: Ipv4Addr) -> String {
+pub(super) fn unconfirmed(node: &str, address: Ipv4Addr) -> String {
     format!(
-        "it is not confirmed that {name} would answer the names at {address}: run `router-hosts dns connect --apply` there"
+        "it is not confirmed that {node} would answer the names at {address}: run `router-hosts dns connect --apply` there"
     )
 }
 
@@ -127,8 +165,10 @@ async fn until_none(
     test: fn(&NodeStatus, Ipv4Addr) -> bool,
 ) -> bool {
     for _ in 0..60 {
-        let (own, _) = reporting(settings, address).await;
-        if !own.iter().any(|it| test(it, address)) {
+        let nodes = settings.cluster().await.unzip().1.unwrap_or_default();
+        let interfaces = Interfaces::list();
+        let mut own = nodes.iter().filter(|node| is_own_node(node, &interfaces));
+        if !own.any(|node| state_on(node, address).is_some() && test(node, address)) {
             return true;
         }
         sleep(REPORT_TIME / 10).await;
@@ -136,17 +176,10 @@ async fn until_none(
     false
 }
 
-/// The nodes that report `address`: that of this machine, and the others.
-async fn reporting(settings: &Settings, address: Ipv4Addr) -> (Vec<NodeStatus>, Vec<NodeStatus>) {
-    let nodes = settings.cluster().await.unzip().1.unwrap_or_default();
-    let interfaces = Interfaces::list();
-    let nodes = nodes
-        .into_iter()
-        .filter(|it| state_on(it, address).is_some());
-    nodes.partition(|it| is_own_node(it, &interfaces))
-}
-
 const RESTART: &str = "restart the service router-hosts";
 
 /// A node looks at its addresses every 2 s.
 const REPORT_TIME: Duration = Duration::from_millis(2500);
+
+/// How long a machine that has just started needs for its proof.
+const PROOF_TIME: Duration = Duration::from_secs(15);

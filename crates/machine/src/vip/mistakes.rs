@@ -1,10 +1,10 @@
 //! Finds the mistakes in the options of `vip add` that only the other machines and groups of the network show.
 
-use node_config::vip::vrrp::Advertisement;
-use node_config::vip::{Interfaces, Vip};
 use reports::failure::{Failure, reasons};
 use reports::status::NodeStatus;
 use std::net::{IpAddr, Ipv4Addr};
+use vip::vrrp::Advertisement;
+use vip::{Interfaces, Vip};
 
 /// Another virtual address in the network of `new`, with its node, unless a node has `new` already.
 pub(super) fn other_address<'n>(

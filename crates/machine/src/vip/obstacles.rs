@@ -1,6 +1,5 @@
 //! Finds routes and firewall rules of this machine that would cost devices their answers, although nodes get theirs.
 
-use node_config::vip::{Interfaces, Vip};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::io::ErrorKind;
@@ -8,6 +7,7 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use std::time::Duration;
 use tokio::process::Command;
 use tokio::time::timeout;
+use vip::{Interfaces, Vip};
 
 /// The obstacle that one program shows, if there is one.
 type Look = Result<Option<String>, Unreadable>;

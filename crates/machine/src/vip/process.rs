@@ -3,7 +3,6 @@
 use super::counters::{self, Sample};
 use super::keepalived::find;
 use client::client_files::unusable;
-use node_config::vip::RUNTIME_DIRECTORY;
 use reports::failure::{Failure, reasons};
 use rustix::io::Errno;
 use rustix::process::{Pid, Signal, getppid, kill_process, kill_process_group};
@@ -16,6 +15,7 @@ use std::{env, fs};
 use tokio::process::Child;
 use tokio::task::{JoinHandle, spawn_blocking};
 use tokio::time::timeout;
+use vip::RUNTIME_DIRECTORY;
 
 /// A keepalived with its VRRP process.
 pub(super) struct Keepalived {

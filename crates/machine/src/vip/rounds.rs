@@ -4,16 +4,12 @@ use super::admission::listening_problem;
 use super::arp::{self, Probe};
 use super::counters::{Counters, Sample};
 use super::obstacles;
-use super::rank::{NodeHealth, Ranking, Round};
 use crate::resolver::{find::Resolver, upstream};
 use client::client_files::unusable;
 use client::health_port;
 use futures::future::try_join_all;
 use node_config::config::Config;
 use node_config::data_dir::{REMOVED, REVOKED};
-use node_config::vip::findings::{Finding, Findings, uptime_seconds};
-use node_config::vip::questions::{Asker, upstream_answers};
-use node_config::vip::{Interfaces, RUNTIME_DIRECTORY, Vip};
 use reports::failure::{Failure, reasons};
 use rustix::io::Errno;
 use std::cell::{Cell, RefCell};
@@ -24,6 +20,10 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 use tokio::task::spawn_blocking;
 use tokio::time::{Interval, MissedTickBehavior, interval, sleep, timeout};
+use vip::observations::{Observation, Observations, uptime_seconds};
+use vip::questions::{Asker, upstream_answers};
+use vip::rank::{NodeHealth, Ranking, Round};
+use vip::{Interfaces, RUNTIME_DIRECTORY, Vip};
 
 /// The state that the parts of the loop share.
 pub(super) struct Rounds<'a> {
@@ -34,8 +34,8 @@ pub(super) struct Rounds<'a> {
     upstream_servers: RefCell<Vec<IpAddr>>,
     /// Whether other machines have replaced this one, which was removed. It stays so until the machine joins again.
     rests: Cell<bool>,
-    written: RefCell<Findings>,
-    /// Whether the last findings could not be written.
+    written: RefCell<Observations>,
+    /// Whether the last observations could not be written.
     is_unwritable: Cell<bool>,
 }
 
@@ -43,8 +43,10 @@ struct Address<'a> {
     vip: &'a Vip,
     ranking: RefCell<Ranking>,
     counters: RefCell<Counters>,
+    /// The priority that keepalived has got last; 0 at first.
+    priority: Cell<u8>,
     /// What the slow checks have found.
-    found: RefCell<Finding>,
+    found: RefCell<Observation>,
 }
 
 /// The file that keepalived adds to its priority 1.
@@ -59,6 +61,7 @@ impl<'a> Rounds<'a> {
             vip,
             ranking: Ranking::new(vip).into(),
             counters: RefCell::default(),
+            priority: Cell::default(),
             found: RefCell::default(),
         };
         let rounds = Self {
@@ -130,9 +133,10 @@ impl<'a> Rounds<'a> {
             ranking,
             counters,
             found,
+            ..
         }: &Address<'_>,
     ) -> Result<(), Failure> {
-        let [mut own, mut own_ipv6] = [vip.pihole; 2].map(Asker::of_own);
+        let [mut own, mut own_ipv6, mut held] = [vip.pihole; 3].map(Asker::of_own);
         let [mut holder, mut holder_ipv6] = [vip.pihole; 2].map(Asker::of_holder);
         let (mut ticks, mut interfaces) = (every(ROUND), Interfaces::list());
         loop {
@@ -143,15 +147,23 @@ impl<'a> Rounds<'a> {
             let (lan, ipv6) = (vip.lan(&interfaces), vip.own_ipv6(&interfaces));
             let lacks_arp = lan.is_some_and(|(name, _)| arp::is_off(name));
             // Without a link or ARP, a miss says nothing about the holder.
-            let stands_by = !interfaces.have(vip.address.into())
-                && !lacks_arp
-                && lan.is_some_and(|(name, _)| interfaces.is_up(name));
+            let held_before = interfaces.have(vip.address.into());
+            let stands_by =
+                !held_before && !lacks_arp && lan.is_some_and(|(name, _)| interfaces.is_up(name));
             let second = vip.ipv6.filter(|_| stands_by && ipv6.is_some());
+            let own_ip = lan.map(|(_, ip)| IpAddr::V4(ip));
+            // A holder asks the address from its own one, which reveals a resolver that replies from there.
+            let (asker, source) = if held_before {
+                (&mut held, own_ip)
+            } else {
+                (&mut holder, None)
+            };
+            let address = (stands_by || held_before).then_some(vip.address.into());
             let (resolver_answers, resolver_answers_ipv6, address_answers, ipv6_answers) = tokio::join!(
-                answers(&mut own, lan.map(|(_, ip)| ip.into())),
-                answers(&mut own_ipv6, ipv6.map(IpAddr::V6)),
-                answers(&mut holder, stands_by.then_some(vip.address.into())),
-                answers(&mut holder_ipv6, second.map(IpAddr::V6)),
+                answers(&mut own, own_ip, None),
+                answers(&mut own_ipv6, ipv6.map(IpAddr::V6), None),
+                answers(asker, address, source),
+                answers(&mut holder_ipv6, second.map(IpAddr::V6), None),
             );
             // Neither does a query that has not left this machine.
             let asked = [address_answers, ipv6_answers];
@@ -162,6 +174,7 @@ impl<'a> Rounds<'a> {
             let round = Round {
                 lacks_arp,
                 holds: interfaces.have(vip.address.into()),
+                held_before,
                 hears_holder: counters.borrow().may_hear(),
                 resolver_answers: resolver_answers.is_some_and(Answer::is_given),
                 address_answers,
@@ -181,11 +194,12 @@ impl<'a> Rounds<'a> {
     ) -> Result<(), Failure> {
         let mut ticks = every(ROUND);
         loop {
-            ticks.tick().await;
-            let is_due = !self.rests() && ranking.borrow().is_upstream_due(Instant::now());
+            // The time of the tick keeps the interval, however long an answer takes.
+            let now = ticks.tick().await.into_std();
+            let is_due = !self.rests() && ranking.borrow().is_upstream_due(now);
             if is_due && let Some((_, own)) = vip.lan(&Interfaces::list()) {
                 let answers = upstream_answers((own, 53).into()).await;
-                ranking.borrow_mut().note_upstream(Instant::now(), answers);
+                ranking.borrow_mut().note_upstream(now, answers);
                 self.write()?;
             }
         }
@@ -259,7 +273,11 @@ impl<'a> Rounds<'a> {
             let is_suspect = |Address { vip, ranking, .. }: &Address<'_>| {
                 let servers = self.upstream_servers.borrow();
                 vip.addresses().any(|ip| servers.contains(&ip))
-                    || ranking.borrow().finding(Instant::now()).upstream_answers == Some(false)
+                    || ranking
+                        .borrow()
+                        .observation(Instant::now())
+                        .upstream_answers
+                        == Some(false)
             };
             let pause = match self.all.iter().any(is_suspect) {
                 true => LOOP_INTERVAL,
@@ -313,12 +331,12 @@ impl<'a> Rounds<'a> {
         }
     }
 
-    /// Writes the files whose content has changed. The date of the findings does so each second.
+    /// Writes the files whose content has changed. The date of the observations does so each second.
     fn write(&self) -> Result<(), Failure> {
         let (now, written) = (Instant::now(), uptime_seconds());
         let all = self.all.iter().map(|it| {
             let found = it.found.borrow().clone();
-            let finding = Finding {
+            let observation = Observation {
                 written,
                 keepalived: it.counters.borrow().proof(),
                 loss_percent: it.counters.borrow().loss_percent(),
@@ -330,24 +348,30 @@ impl<'a> Rounds<'a> {
                 unequal_rule: found.unequal_rule,
                 failed_look: found.failed_look,
                 cannot_ask: found.cannot_ask,
-                ..it.ranking.borrow().finding(now)
+                ..it.ranking.borrow().observation(now)
             };
-            (it.vip.address, finding)
+            (it.vip.address, observation)
         });
-        let new = Findings(all.collect());
-        let old = self.written.replace(new.clone());
-        if new == old {
-            return Ok(());
-        }
-        for (address, finding) in &new.0 {
-            if old.0.get(address).is_none_or(|it| it.rank != finding.rank) {
-                replace(&rank_file(*address), &format!("{}\n", finding.rank - 1))?;
+        let new = Observations(all.collect());
+        for Address {
+            vip,
+            ranking,
+            priority,
+            ..
+        } in &self.all
+        {
+            let present = ranking.borrow().priority(now);
+            if priority.replace(present) != present {
+                replace(&rank_file(vip.address), &format!("{}\n", present - 1))?;
             }
+        }
+        if self.written.replace(new.clone()) == new {
+            return Ok(());
         }
         let text =
             toml::to_string(&new).map_err(|cause| Failure::of(reasons::VIP, cause.to_string()))?;
         // The ranks are still right, so the addresses stay. The node reports the old date.
-        let failure = replace(&Findings::path(), &text).err();
+        let failure = replace(&Observations::path(), &text).err();
         let is_known = self.is_unwritable.replace(failure.is_some());
         if let Some(failure) = failure.filter(|_| !is_known) {
             (self.log)(&failure.message);
@@ -370,9 +394,9 @@ impl Answer {
     }
 }
 
-/// Asks the resolver at `ip`, if there is one.
-async fn answers(asker: &mut Asker, ip: Option<IpAddr>) -> Option<Answer> {
-    Some(match asker.ask((ip?, 53).into(), None).await {
+/// Asks the resolver at `ip`, if there is one, maybe `from` an address.
+async fn answers(asker: &mut Asker, ip: Option<IpAddr>, from: Option<IpAddr>) -> Option<Answer> {
+    Some(match asker.ask((ip?, 53).into(), from).await {
         Ok(()) => Answer::Given,
         Err(cause) if Errno::from_io_error(&cause) == Some(Errno::PERM) => Answer::NotSent,
         Err(_) => Answer::Missed,

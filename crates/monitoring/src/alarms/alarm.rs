@@ -1,7 +1,7 @@
 //! An alarm, what is stored of it while it is open, and the message that hooks and destinations get.
 
+use findings::{AlarmKind, Code, Subject, SubjectKind, legacy};
 use hosts::Timestamp;
-use std::fmt;
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -16,6 +16,12 @@ pub struct Alarm {
     pub node: String,
     /// The name, address or hook that the alarm is about; empty if kind and node say it all.
     pub object: String,
+    /// The code of the problem.
+    pub code: Code,
+    /// What has the problem.
+    pub subject: Subject,
+    /// Whether the problem follows from the own verdicts of this node.
+    pub is_alone: bool,
     /// One sentence with the problem and the next step.
     pub text: String,
     /// One sentence for the time when it is over, unless the poll at that time has a better one.
@@ -51,119 +57,19 @@ impl Alarm {
     }
 
     /// What is stored of the alarm. `clean` adapts the texts to the receiver.
-    pub(super) fn stored(&self, clean: fn(&str) -> String) -> OpenAlarm {
+    pub(crate) fn stored(&self, clean: fn(&str) -> String) -> OpenAlarm {
         OpenAlarm {
             id: self.id.clone(),
             kind: self.kind.as_str().to_owned(),
             node: clean(&self.node),
             text_at_end: clean(&self.text_at_end),
+            finding: Some(StoredFinding {
+                code: self.code.as_str().to_owned(),
+                subject: self.subject.kind.named(&clean(&self.subject.name)),
+                object: clean(&self.object),
+                was_alone: self.is_alone,
+            }),
         }
-    }
-}
-
-/// The kinds of problems.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum AlarmKind {
-    /// A node does not answer.
-    NodeSilent,
-    /// No leader has a majority.
-    NoQuorum,
-    /// A hosts file lacks changes.
-    FileLate,
-    /// A hook of a hosts file fails.
-    HookFails,
-    /// A resolver does not answer from its hosts file.
-    ResolverWrong,
-    /// A certificate has expired, or expires soon.
-    CertificateEnds,
-    /// Nodes have different data.
-    StatesDiffer,
-    /// The flushes of a disk are so slow that changes wait.
-    SlowDisk,
-    /// A node has saved hosts that contradicted the leader's log.
-    HostsSaved,
-    /// Two nodes lack the third vote that they should have, or cannot use it.
-    ThirdVote,
-    /// A clock is wrong.
-    ClockWrong,
-    /// A reboot would delete the data of a node.
-    DataInMemory,
-    /// The links of the leader are so slow that changes may fail.
-    SlowLinks,
-    /// A failover name is not on its first choice.
-    NameMoved,
-    /// A failover name has no healthy address.
-    NameDown,
-    /// The check of an address fails.
-    AddressDown,
-    /// A node that a recovery or a restore has left behind still runs.
-    FormerNode,
-    /// The schedule of backups has ended.
-    BackupMissing,
-    /// A virtual address has no holder or several, or a machine cannot take it.
-    Vip,
-    /// A router is wrong or silent, or no node looks after it.
-    Router,
-}
-
-impl AlarmKind {
-    /// The value of `ROUTER_HOSTS_ALARM`.
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Self::NodeSilent => "NODE_SILENT",
-            Self::NoQuorum => "NO_QUORUM",
-            Self::FileLate => "FILE_LATE",
-            Self::HookFails => "HOOK_FAILS",
-            Self::ResolverWrong => "RESOLVER_WRONG",
-            Self::CertificateEnds => "CERTIFICATE_ENDS",
-            Self::StatesDiffer => "STATES_DIFFER",
-            Self::SlowDisk => "SLOW_DISK",
-            Self::HostsSaved => "HOSTS_SAVED",
-            Self::ThirdVote => "THIRD_VOTE",
-            Self::ClockWrong => "CLOCK_WRONG",
-            Self::DataInMemory => "DATA_IN_MEMORY",
-            Self::SlowLinks => "SLOW_LINKS",
-            Self::NameMoved => "NAME_MOVED",
-            Self::NameDown => "NAME_DOWN",
-            Self::AddressDown => "ADDRESS_DOWN",
-            Self::FormerNode => "FORMER_NODE",
-            Self::BackupMissing => "BACKUP_MISSING",
-            Self::Vip => "VIP",
-            Self::Router => "ROUTER",
-        }
-    }
-
-    /// The kind with this [`Self::as_str`]; `None` for a kind of a later version.
-    pub(crate) fn parse(text: &str) -> Option<Self> {
-        use AlarmKind::*;
-        let all = [
-            NodeSilent,
-            NoQuorum,
-            FileLate,
-            HookFails,
-            ResolverWrong,
-            CertificateEnds,
-            StatesDiffer,
-            SlowDisk,
-            HostsSaved,
-            ThirdVote,
-            ClockWrong,
-            DataInMemory,
-            SlowLinks,
-            NameMoved,
-            NameDown,
-            AddressDown,
-            FormerNode,
-            BackupMissing,
-            Vip,
-            Router,
-        ];
-        all.into_iter().find(|kind| kind.as_str() == text)
-    }
-
-    /// Whether the alarm is about a failover name or its address. One fault can cause hundreds of those.
-    pub(crate) const fn is_about_names(self) -> bool {
-        matches!(self, Self::NameMoved | Self::NameDown | Self::AddressDown)
     }
 }
 
@@ -178,19 +84,95 @@ pub struct OpenAlarm {
     pub node: String,
     /// [`Alarm::text_at_end`].
     pub text_at_end: String,
+    /// `None` in the form of version 0.5, and for a test.
+    pub finding: Option<StoredFinding>,
+}
+
+/// What is stored of the finding of an alarm.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct StoredFinding {
+    /// [`Code::as_str`]. It stays text, because a node of a later version may store other codes.
+    pub code: String,
+    /// [`Alarm::subject`].
+    pub subject: Subject,
+    /// [`Alarm::object`].
+    pub object: String,
+    /// [`Alarm::is_alone`].
+    pub was_alone: bool,
 }
 
 impl OpenAlarm {
-    /// Reads the stored form, which `Display` writes. Missing parts are empty.
-    pub(super) fn parse(id: &str, stored: &str) -> Self {
-        let mut parts = stored.splitn(3, '\t').map(str::to_owned);
-        let [kind, node, text_at_end] = [(); 3].map(|()| parts.next().unwrap_or_default());
+    /// Reads either stored form. Missing parts are empty, and a later version may append further ones.
+    pub(crate) fn parse(id: &str, stored: &str) -> Self {
+        let mut parts = stored.split('\t').map(str::to_owned);
+        let [
+            kind,
+            node,
+            text_at_end,
+            code,
+            subject_kind,
+            subject,
+            object,
+            source,
+        ] = [(); 8].map(|()| parts.next().unwrap_or_default());
+        let finding = (!code.is_empty()).then(|| StoredFinding {
+            code,
+            subject: SubjectKind::parse(&subject_kind)
+                .unwrap_or_default()
+                .named(&subject),
+            object,
+            was_alone: source == ALONE,
+        });
         Self {
             id: id.to_owned(),
             kind,
             node,
             text_at_end,
+            finding,
         }
+    }
+
+    /// The stored form, in a gossip entry and in the file `ALARMS`. Tabs separate its parts: kind, node, text of the end,
+    /// code, kind and name of the subject, object, and `alone` or nothing.
+    pub(crate) fn line(&self) -> String {
+        let Some(StoredFinding {
+            code,
+            subject,
+            object,
+            was_alone,
+        }) = &self.finding
+        else {
+            return self.earlier_line();
+        };
+        let source = if *was_alone { ALONE } else { "" };
+        let parts = [
+            &self.kind,
+            &self.node,
+            &self.text_at_end,
+            code,
+            subject.kind.as_str(),
+            &subject.name,
+            object,
+            source,
+        ];
+        parts.map(|part| part.replace('\t', " ")).join("\t")
+    }
+
+    /// The form of version 0.5, which has only the first three parts, and would send further ones with the text.
+    pub(crate) fn earlier_line(&self) -> String {
+        let known = self
+            .finding
+            .as_ref()
+            .and_then(|it| Some((Code::parse(&it.code)?, it)));
+        let text = match known {
+            Some((code, it)) => {
+                legacy::alarm_end(code, &it.object, it.was_alone, &self.text_at_end)
+            }
+            None => self.text_at_end.clone(),
+        };
+        [&self.kind, &self.node, &text]
+            .map(|part| part.replace('\t', " "))
+            .join("\t")
     }
 
     /// The message that the alarm is over, with this text.
@@ -234,12 +216,8 @@ impl Missed {
     }
 }
 
-/// The stored form, in a gossip entry and in the file `ALARMS`: `KIND<tab>NODE<tab>TEXT OF THE END`.
-impl fmt::Display for OpenAlarm {
-    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(out, "{}\t{}\t{}", self.kind, self.node, self.text_at_end)
-    }
-}
+/// The last part of a stored alarm that follows from the own verdicts of a node.
+const ALONE: &str = "alone";
 
 /// The message for a hook or a destination.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -276,6 +254,7 @@ impl Message {
                 kind: kind.to_owned(),
                 node: node.to_owned(),
                 text_at_end: String::new(),
+                finding: None,
             },
             phase: Phase::Begins(text),
         }

@@ -9,7 +9,10 @@
 use super::{Alarm, AlarmKind, Seen};
 use crate::cluster_status::hooks::is_for_alarms;
 use crate::limits::ALARM_AFTER;
-use crate::problems::{AlarmText, Origins, Reporter, Survey, takes_part};
+use crate::problems::{Origins, Survey, id_of, takes_part};
+use diagnosis::wire::subject_to_wire;
+use findings::faults::settings::BackupEnd;
+use findings::{AlarmText, Description, Reporter};
 use hosts::trust::Destination;
 use identity::uri_name::ClusterId;
 use proto::cluster::{NodeStatus, Role};
@@ -35,6 +38,8 @@ pub struct Outlook {
     pub rank: u32,
     /// The names of the destinations to which all nodes of a lower rank have failed to send.
     pub turns: Vec<String>,
+    /// Whether each member is known to read the code of a stored alarm.
+    pub all_read_codes: bool,
 }
 
 /// The alarms of the status: those that have lasted for the default time of alarm hooks.
@@ -83,6 +88,7 @@ pub(crate) fn outlook(
             .filter(is_turn)
             .collect(),
         destinations,
+        all_read_codes: survey.all_have_codes,
         seen: Arc::clone(seen),
         has_leader: leader.is_some(),
         confirmed: confirmed.into_iter().collect(),
@@ -122,6 +128,8 @@ fn to_wire(alarm: &Alarm) -> proto::cluster::Alarm {
         node: alarm.node.clone(),
         text: alarm.text.clone(),
         since: Some(timestamp_to_wire(alarm.since)),
+        code: alarm.code.as_str().to_owned(),
+        subject: Some(subject_to_wire(&alarm.subject)),
     }
 }
 
@@ -151,9 +159,9 @@ pub(crate) fn seen(cluster: ClusterId, survey: Arc<Survey>, before: &[Alarm]) ->
     let origins = Origins::new(&problems);
     for problem in &problems {
         let Some(text) = &problem.alarm else { continue };
-        let mut alarm = alarm(cluster, &survey, text);
+        let mut alarm = alarm(cluster, &survey, problem, text);
         let origin = origins.of(problem).and_then(|it| it.alarm.as_ref());
-        alarm.follows = origin.map(|it| (it.id(cluster), Instant::now()));
+        alarm.follows = origin.map(|it| (id_of(it, cluster), Instant::now()));
         if let Some(earlier) = before.remove(&*alarm.id) {
             (alarm.since, alarm.began) = (earlier.since, earlier.began);
             alarm.returns.clone_from(&earlier.returns);
@@ -178,13 +186,16 @@ pub(crate) fn seen(cluster: ClusterId, survey: Arc<Survey>, before: &[Alarm]) ->
 }
 
 /// An alarm that begins now.
-fn alarm(cluster: ClusterId, survey: &Survey, text: &AlarmText<'_>) -> Alarm {
-    let (own, node) = (survey.own_name(), text.node);
+fn alarm(cluster: ClusterId, survey: &Survey, problem: &Description, text: &AlarmText) -> Alarm {
+    let (own, node) = (survey.own_name(), &*text.node);
     Alarm {
-        id: text.id(cluster),
+        id: id_of(text, cluster),
         kind: text.kind,
         node: if node.is_empty() { own } else { node }.to_owned(),
-        object: text.object.to_owned(),
+        object: text.object.clone(),
+        code: problem.code,
+        subject: problem.subject.clone(),
+        is_alone: text.kind.is_about_names() && text.reporter == Reporter::Everyone,
         text: text.begins.clone(),
         text_at_end: text.ends.clone(),
         since: survey.now,
@@ -193,9 +204,12 @@ fn alarm(cluster: ClusterId, survey: &Survey, text: &AlarmText<'_>) -> Alarm {
         is_present: true,
         is_urgent: match text.kind {
             // The address must not come later than its names.
-            AlarmKind::AddressDown => survey.outages.affects_names(text.object),
+            AlarmKind::AddressDown => survey.outages.affects_names(&text.object),
             // A schedule has a time limit of its own. That of a removed box may be taken over in a moment.
-            AlarmKind::BackupMissing => !survey.is_backup_revoked,
+            AlarmKind::BackupMissing => !survey
+                .backup_end
+                .as_ref()
+                .is_some_and(BackupEnd::is_revoked),
             _ => false,
         },
         returns: Vec::new(),
@@ -295,8 +309,11 @@ mod tests {
     async fn the_backup_of_a_removed_box_waits_and_a_failed_one_does_not() {
         for is_revoked in [false, true] {
             let fault = |s: &mut Survey| {
-                s.backup.problem = "the daily backup has ended".into();
-                s.is_backup_revoked = is_revoked;
+                crate::problems::tests::end_backups(s, "n1.1");
+                if is_revoked {
+                    s.backup_end.as_mut().unwrap().why =
+                        findings::faults::settings::BackupFailure::Revoked;
+                }
             };
             assert_eq!(has_lasted(&poll(1, fault, &[])[0]), !is_revoked);
         }
@@ -334,7 +351,7 @@ mod tests {
     fn the_first_node_with_an_alarm_hook_reports_for_a_leader_without_one() {
         let reporters = |with_hook: &[u64]| {
             let fault = |s: &mut Survey| {
-                s.backup.problem = "the daily backup has ended".into();
+                crate::problems::tests::end_backups(s, "n1.1");
                 for id in with_hook {
                     let event = hook::Event::Alarm.into();
                     node(s, *id).hooks = vec![proto::cluster::Hook {

@@ -141,8 +141,8 @@ fn facts(node: &str, message: &Message) -> Facts {
     ]
 }
 
-/// The largest file with the alarms that hooks have reported, 1 MiB: some thousand alarms.
-const FILE_BYTES_MAX: usize = 1024 * 1024;
+/// The largest file with the alarms that hooks have reported, 2 MiB: some thousand alarms.
+const FILE_BYTES_MAX: usize = 2 * 1024 * 1024;
 
 #[cfg(test)]
 mod tests;

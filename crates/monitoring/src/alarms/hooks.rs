@@ -115,17 +115,27 @@ impl Reported {
         self.open.insert(open.alarm.id.clone(), open);
     }
 
-    /// The alarms that the hook called `hook` has reported, one line each, for [`Reported::restored`].
+    /// The alarms that the hook called `hook` has reported, for [`Reported::restored`]. Each has a line in the form of
+    /// version 0.5, so that a downgrade loses no end, and then one with its finding, which that version ignores.
     pub fn lines(&self, hook: &str) -> String {
         let reported = self.open.iter().filter(|(_, open)| open.is_reported);
-        let lines = reported.map(|(id, open)| format!("{hook}\t{id}\t{}\n", open.alarm));
-        lines.collect()
+        let mut lines = String::new();
+        for (id, Progress { alarm, .. }) in reported {
+            lines += &format!("{hook}\t{id}\t{}\n", alarm.earlier_line());
+            if alarm.finding.is_some() {
+                lines += &format!("{hook}\t{id}\t{}\n", alarm.line());
+            }
+        }
+        lines
     }
 
     /// The state of the hook called `hook` from the lines of all hooks. Other lines are ignored.
     pub fn restored(hook: &str, lines: &str) -> Self {
         let mut reported = Self::default();
-        for line in lines.lines().filter(|it| it.split('\t').count() == FIELDS) {
+        for line in lines
+            .lines()
+            .filter(|it| it.split('\t').count() >= FIELDS_MIN)
+        {
             if let Some((name, rest)) = line.split_once('\t')
                 && let Some((id, stored)) = rest.split_once('\t')
                 && name == hook
@@ -148,8 +158,8 @@ pub fn test_messages(node: &str) -> [Message; 2] {
 /// The most open alarms about names of one hook.
 const NAMES_MAX: usize = 256;
 
-/// The fields of a stored line: the hook, the id, and the three of an [`OpenAlarm`].
-const FIELDS: usize = 5;
+/// The fields that each stored line has: the hook, the id, and the first three of an [`OpenAlarm`].
+const FIELDS_MIN: usize = 5;
 
 #[cfg(test)]
 mod tests {
@@ -170,6 +180,9 @@ mod tests {
             text_at_end: format!("{node} answers"),
             since: Timestamp::default(),
             began,
+            code: findings::Code::NodeSilent,
+            subject: findings::Subject::cluster(),
+            is_alone: false,
             is_reported_here: true,
             is_present: true,
             is_urgent: false,
@@ -363,7 +376,11 @@ mod tests {
         lab.run(&silent, true);
         lab.run(&silent, false);
         let lines = lab.reported.lines("mail");
-        assert_eq!(lines, "mail\tid-n2\tNODE_SILENT\tn2\tn2 answers\n");
+        let for_earlier_versions = "mail\tid-n2\tNODE_SILENT\tn2\tn2 answers";
+        assert_eq!(
+            lines,
+            format!("{for_earlier_versions}\n{for_earlier_versions}\tNODE_SILENT\tcluster\t\t\t\n")
+        );
         let other = format!("{lines}no line of a hook\nntfy\tid-n4\tNODE_SILENT\tn4\tn4 answers\n");
         lab.reported = Reported::restored("mail", &other);
         assert_eq!(lab.reported.lines("mail"), lines);

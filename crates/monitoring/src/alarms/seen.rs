@@ -172,14 +172,14 @@ impl Seen {
         } else {
             summary.many
         };
-        let is_alone = first.text_at_end.ends_with(DECIDED_ALONE);
         Some(Alarm {
             id: self.summary_id(summary.kind),
             object: SUMMARY.to_owned(),
             text: format!(
                 "{count} more {words}: {listed}; `router-hosts failover show` has all of them."
             ),
-            text_at_end: [summary.end, if is_alone { DECIDED_ALONE } else { "" }].concat(),
+            subject: findings::Subject::cluster(),
+            text_at_end: summary.end.to_owned(),
             ..first.clone()
         })
     }
@@ -240,9 +240,6 @@ const SUMMARIES: [Summary; 3] = [
 
 /// The object of a summary. No name and no address has this form.
 pub(crate) const SUMMARY: &str = "(summary)";
-
-/// Ends the stored text of an alarm that follows from the own verdicts of a node. Only that node has evidence of its end.
-pub(crate) const DECIDED_ALONE: &str = " The node had decided alone.";
 
 /// How many alarms of each kind about names a receiver always gets one by one, and how many a summary names.
 const LISTED: usize = 3;

@@ -4,8 +4,7 @@ use super::StatusCollector;
 use crate::alarms::SharedGossip;
 use crate::alarms::gossip::GossipEntry;
 use crate::cluster_view::changes_between;
-use hosts::shell::{Shell, Task};
-use hosts::trust::BackupSchedule;
+use findings::faults::settings::{BackupEnd, BackupFailure};
 use hosts::{Actor, Projection, Revision, Role, Timestamp};
 use proto::cluster::{BackupStatus, ReportBackupRequest};
 use proto::convert::timestamp_to_wire;
@@ -71,20 +70,34 @@ pub fn note_backup(
 
 impl StatusCollector {
     pub(crate) fn backup_status(&self, hosts: &Projection) -> BackupStatus {
+        self.backup_status_and_end(hosts).0
+    }
+
+    /// The status, and why the schedule counts as ended.
+    pub(super) fn backup_status_and_end(
+        &self,
+        hosts: &Projection,
+    ) -> (BackupStatus, Option<BackupEnd>) {
         let [GossipEntry { counter, text }, run] = both(&self.gossip);
         let revision = counter.saturating_sub(1);
         let (at, by) = text.split_once('\t').unwrap_or_default();
         let (last, schedule) = (Revision::new(revision), hosts.backup_schedule());
         let at = at.parse().ok().map(Timestamp::from_millis);
         let unsaved = self.unsaved(hosts, last, at.unwrap_or_default());
-        let problem = schedule.and_then(|schedule| {
-            let late = unsaved.filter(|it| it.age(self.handles.clock.now()) > schedule.within);
-            let failure = run.is_open().then_some(&*run.text);
-            let by = &schedule.by;
-            let revoked = hosts.is_revoked(by).then(|| self.why_revoked(by));
-            problem(schedule, revoked, failure, late.map(|it| it.time))
+        let end = schedule.and_then(|schedule| {
+            let why = if hosts.is_revoked(&schedule.by) {
+                self.why_revoked(&schedule.by)
+            } else if run.is_open() {
+                BackupFailure::Failed(run.text)
+            } else {
+                let late =
+                    unsaved.filter(|it| it.age(self.handles.clock.now()) > schedule.within)?;
+                BackupFailure::Late(late.time)
+            };
+            let (by, directory) = (schedule.by.clone(), schedule.directory.clone());
+            Some(BackupEnd { by, directory, why })
         });
-        BackupStatus {
+        let status = BackupStatus {
             last_at: at.map(timestamp_to_wire),
             last_by: by.to_owned(),
             last_revision: revision,
@@ -94,18 +107,19 @@ impl StatusCollector {
             keep: schedule.and_then(|it| it.keep).unwrap_or(0),
             unsaved_since: unsaved.map(|it| timestamp_to_wire(it.time)),
             unsaved_changes: 0,
-            problem: problem.unwrap_or_default(),
-        }
+            problem: end.as_ref().map(BackupEnd::sentence).unwrap_or_default(),
+        };
+        (status, end)
     }
 
     /// Why the caller `by` has lost its access. The name of root on a node ends with the id of that node.
-    fn why_revoked(&self, by: &Actor) -> String {
+    fn why_revoked(&self, by: &Actor) -> BackupFailure {
         let id = by.name.as_str().rsplit('.').next();
         match by.root_of().zip(id.and_then(|id| id.parse::<u64>().ok())) {
             Some((node, id)) if !self.handles.members.nodes().contains_key(&id) => {
-                format!("{node} was removed")
+                BackupFailure::NodeRemoved(node.to_owned())
             }
-            _ => "its certificate or token was revoked".to_owned(),
+            _ => BackupFailure::Revoked,
         }
     }
 
@@ -149,31 +163,6 @@ fn users_changes(hosts: &Projection, last: Revision) -> u64 {
 fn both(gossip: &SharedGossip) -> [GossipEntry; 2] {
     [LAST, RUN].map(|key| gossip.read().get(key).clone())
 }
-
-/// Why a schedule counts as ended, and the command that repairs it.
-fn problem(
-    schedule: &BackupSchedule,
-    revoked: Option<String>,
-    failure: Option<&str>,
-    late_since: Option<Timestamp>,
-) -> Option<String> {
-    let BackupSchedule { by, directory, .. } = schedule;
-    let place = by
-        .root_of()
-        .map_or_else(|| format!("of {by}"), |node| format!("on {node}"));
-    let (cause, there) = match (revoked, failure, late_since) {
-        (Some(why), ..) => (format!("has ended, because {why}"), "on a machine"),
-        (_, Some(failure), _) => (format!("has failed ({failure})"), THERE),
-        (.., Some(since)) => (format!("has not saved the changes since {since}"), THERE),
-        (None, None, None) => return None,
-    };
-    let command = Shell::default().spell(Task::Run(&["backup", "schedule", directory]));
-    Some(format!(
-        "the daily backup {place} {cause}: run `{command}` {there}"
-    ))
-}
-
-const THERE: &str = "there or on another machine";
 
 #[cfg(test)]
 mod tests {

@@ -2,6 +2,7 @@
 
 use super::StatusCollector;
 use crate::limits::FAILING_MAX;
+use findings::legacy::failing_answer;
 use hosts::Projection;
 use hosts::failover::{Site, Target};
 use proto::cluster::{Alone, NodeStatus, OwnMove};
@@ -24,11 +25,6 @@ pub fn recovery_wait(nodes: &[NodeStatus], target: &Target) -> Option<u64> {
 /// Whether no node of `site` answers, and a silent member may have that site. The verdicts on its lists are then old.
 pub(crate) fn is_unheard(nodes: &[NodeStatus], site: &Site) -> bool {
     nodes.iter().any(|it| !it.reachable) && nodes.iter().all(|it| it.site != site.as_str())
-}
-
-/// Marks a `text` that follows from the verdicts of a `site` of which no node answers.
-pub fn last_known(text: &str, site: &str) -> String {
-    format!("{text} (last known; no node of {site} answers)")
 }
 
 impl StatusCollector {
@@ -80,7 +76,9 @@ impl StatusCollector {
                 .filter(|it| it.is_up() && it.priority.site.is_none());
             let targets = trusted.filter_map(|it| it.target().filter(|it| failing.contains(it)));
             found.extend(
-                targets.map(|it| format!("{}, the answer for {name} in {site}", it.address)),
+                targets.map(|it| {
+                    failing_answer(&it.address.to_string(), name.as_str(), site.as_str())
+                }),
             );
         }
         found.truncate(FAILING_MAX);

@@ -51,6 +51,7 @@ pub fn to_wire(report: &HookReport) -> Hook {
         && !run.last_line.is_empty()
     {
         wire.detail = format!("{run}; last output: {}", run.last_line);
+        wire.finds_no_resolver = findings::legacy::read_hook_finds_no_resolver(&run.last_line);
     }
     wire
 }

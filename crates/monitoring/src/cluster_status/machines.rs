@@ -36,7 +36,10 @@ impl StatusCollector {
         let missing = sites
             .iter()
             .filter_map(|(site, count)| missing_site(site, *count, &nodes, &rows));
-        missing.take(SITES_MAX).collect()
+        missing
+            .take(SITES_MAX)
+            .map(|finding| finding.describe().sentence())
+            .collect()
     }
 }
 

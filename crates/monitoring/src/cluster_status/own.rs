@@ -6,6 +6,8 @@ use crate::alarms::derive::told_ids;
 use crate::http::OwnNames;
 use cluster::raft::{ServerState, WatchReceiver as _, lease, stalled_members};
 use cluster::stalled_disk::stall;
+use diagnosis::wire::set_node_faults;
+use findings::NodeFault;
 use hosts::failover::Site;
 use hosts::{Timestamp, memory};
 use proto::cluster::{self as wire, NodeMemory, NodeStatus, Role, StoreSize};
@@ -44,10 +46,9 @@ impl StatusCollector {
             error,
             warnings,
             ahead,
+            servers_error,
             ..
         } = published;
-        let ahead =
-            ahead.then(|| format!("its hosts file has revision {revision}: {}", publish::AHEAD));
         let size = self.board.stats.sizes();
         let reports = self.board.sinks.reports();
         let failing = reports.iter().filter(|sink| sink.state.is_failing());
@@ -57,8 +58,15 @@ impl StatusCollector {
         });
         let count = |number| u32::try_from(number).unwrap_or(u32::MAX);
         let memory_needed = applied.projection.memory_bytes();
-        let memory_problem = self.memory_problem(memory_needed);
-        let clock_problem = self.clock_problem();
+        let faults = [
+            stall(&self.board.stats).map(|_| NodeFault::DiskStalled),
+            self.clock_fault(),
+            self.board.start_fault.borrow().clone(),
+            ahead.then(|| NodeFault::FileAhead {
+                revision: revision.to_string(),
+            }),
+            self.memory_fault(memory_needed),
+        ];
         let (web_url, web_problem) = match self.board.web.borrow().clone() {
             WebState::Off => (String::new(), String::new()),
             WebState::Open(url) => (url, String::new()),
@@ -66,8 +74,7 @@ impl StatusCollector {
         };
         let leads = metrics.state == ServerState::Leader;
         let vips = self.vips_to_wire();
-        let start_problem = self.board.start_problem.borrow().clone();
-        NodeStatus {
+        let mut status = NodeStatus {
             web_url,
             web_problem,
             leader_since: leads.then(|| timestamp_to_wire(self.leader_since(metrics.current_term))),
@@ -80,13 +87,12 @@ impl StatusCollector {
             address: self.handles.members.own.address.clone(),
             role: role(metrics.state).into(),
             reachable: true,
-            problem: self
-                .disk_problem()
-                .or_else(|| clock_problem.clone())
-                .or_else(|| Some(start_problem.clone()).filter(|it| !it.is_empty()))
-                .or(ahead)
-                .or(memory_problem)
-                .unwrap_or_default(),
+            has_codes: true,
+            // The faults fill these four fields below.
+            faults: Vec::new(),
+            problem: String::new(),
+            clock_problem: String::new(),
+            start_problem: String::new(),
             term: metrics.current_term,
             last_log_index: metrics.last_log_index.unwrap_or(0),
             applied: applied.index().unwrap_or(0),
@@ -100,6 +106,7 @@ impl StatusCollector {
                 error: error.unwrap_or_default(),
                 repairs,
                 warnings,
+                servers_error: servers_error.unwrap_or_default(),
             }),
             certificate_expires_at: Some(timestamp_to_wire(self.handles.tls.borrow().not_after())),
             version: env!("CARGO_PKG_VERSION").into(),
@@ -125,7 +132,6 @@ impl StatusCollector {
             uncalled_leader: (metrics.current_leader)
                 .filter(|id| self.handles.peers.only_hears_for_long(*id))
                 .unwrap_or(0),
-            start_problem,
             // Other nodes get it beside this status.
             instance: 0,
             services: self.board.services.borrow().clone(),
@@ -143,7 +149,6 @@ impl StatusCollector {
             health_port_problem: self.board.health_port_problem.borrow().clone(),
             former_nodes: self.board.former_nodes.borrow().clone(),
             saved_hosts: self.board.saved_hosts.borrow().clone(),
-            clock_problem: clock_problem.unwrap_or_default(),
             held_work: self.held_work(leads, &applied.projection),
             loses_data: self.facts.loses_data,
             alarm_ids: self.alarm_ids(leads),
@@ -173,7 +178,10 @@ impl StatusCollector {
             dns: self.board.dns_port.borrow().clone(),
             leases: self.board.leases.borrow().clone(),
             reservations: self.board.reservations.borrow().clone(),
-        }
+        };
+        let faults = Vec::from_iter(faults.into_iter().flatten());
+        set_node_faults(&mut status, &faults, NodeFault::sentence);
+        status
     }
 
     /// The members that this node does not reach. A peer that is back answers before the next poll of the monitor.
@@ -254,35 +262,25 @@ impl StatusCollector {
         self.facts.is_data_in_memory.then_some(after_reboot)
     }
 
-    /// The problem of a node whose hosts would not fit into its memory at the next start.
-    fn memory_problem(&self, needed: u64) -> Option<String> {
-        let over = memory::check(needed, self.facts.memory_limit?).err()?;
-        Some(format!(
-            "{over}: it will not take part after its next start; {}",
-            memory::REMEDY
-        ))
+    /// The fault of a node whose hosts would not fit into its memory at the next start.
+    fn memory_fault(&self, needed: u64) -> Option<NodeFault> {
+        let shortage = memory::check(needed, self.facts.memory_limit?)
+            .err()?
+            .to_string();
+        Some(NodeFault::MemoryShort { shortage })
     }
 
-    /// The problem of a node that can store no changes at the moment.
-    fn disk_problem(&self) -> Option<String> {
-        stall(&self.board.stats).map(|_| {
-            "its disk does not answer: check the disk and the kernel log, and restart the machine if this lasts"
-                .to_owned()
-        })
-    }
-
-    fn clock_problem(&self) -> Option<String> {
+    fn clock_fault(&self) -> Option<NodeFault> {
         let ms = self.board.clocks.borrow().own_off_ms?;
         if let Some(shown) = self.unset_clock() {
-            return Some(format!(
-                "its clock is not set and shows {shown}: this node cannot lead until it is set"
-            ));
+            return Some(NodeFault::ClockUnset {
+                shown: shown.to_string(),
+            });
         }
-        let way = if ms > 0 { "ahead of" } else { "behind" };
-        Some(format!(
-            "its clock is {} s {way} the other nodes: correct it, because this node cannot lead until then",
-            ms.abs() / 1000
-        ))
+        Some(NodeFault::ClockOff {
+            seconds: (ms.abs() / 1000).to_string(),
+            direction: if ms > 0 { "ahead of" } else { "behind" }.to_owned(),
+        })
     }
 
     /// The time that this node's clock shows, if it was not set since the machine started.

@@ -102,7 +102,7 @@ pub(super) async fn names(node: &Node, query: &Query) -> Vec<Check> {
         let differs = query.current && !resolver.borrow().differences.is_empty();
         let problem = problem.or_else(|| {
             let nodes = differs.then(|| cluster.polled())?;
-            let better = with_better_names(&cluster.own_status(), &nodes)?;
+            let better = with_better_names(cluster.handles.id, &nodes)?;
             Some(format!("it has wrong names that {better} answers rightly"))
         });
         checks.push(Check::new("resolver", problem));

@@ -1,58 +1,65 @@
 //! The problems that put the replicated data at risk.
 
-use super::{AlarmKind, Cause, Problem, Remedy, Reporter};
 use crate::peer_monitor::diverging;
+use findings::faults::machine::{MachineFault, SavedHosts};
+use findings::{Finding, Subject};
 use proto::cluster::NodeStatus;
 
-/// A reboot would delete the data of a node that is not set up to join again.
-pub(super) fn in_memory(status: &NodeStatus) -> Option<Problem<'_>> {
-    let node = status.loses_data.then_some(&*status.name)?;
-    let fact = format!("{node} keeps its data in memory, and cannot start after a reboot");
-    let remedy =
-        Remedy::by_hand("move the data to a disk (docs/operating.md, Data on another disk)");
-    let problem = Cause::DataInMemory.degrades(fact, remedy).advised(": ");
-    let ends = format!("{node} no longer keeps its data in memory, or was removed.");
-    Some(problem.announces((AlarmKind::DataInMemory, node, Reporter::Node), ends))
+/// The prefix of a marker file, which says that a former node has saved its hosts. The name of that node follows.
+pub const SAVED_ON: &str = "saved-hosts-on-";
+
+pub(super) fn in_memory(node: &NodeStatus) -> Option<Finding> {
+    node.loses_data
+        .then(|| Subject::node(&node.name).has(MachineFault::DataInMemory))
 }
 
-/// Files that the next start of a node needs are gone. Its data is then only in its memory.
-pub(super) fn lost_files(status: &NodeStatus) -> Option<Problem<'_>> {
-    let (node, cause) = (&*status.name, &status.start_problem);
-    let fact = (!cause.is_empty()).then(|| format!("{node}: {cause}"))?;
-    let problem = Cause::FilesLost.degrades(fact, Remedy::by_hand("put its files back"));
-    let alarm = (AlarmKind::DataInMemory, node, Reporter::Node);
-    let ends = format!("{node} has the files for its next start again.");
-    Some(problem.divided("; ").announces(alarm, ends).about("files"))
-}
-
-/// Nodes have different states at one log index or revision.
-pub(super) fn different_states(nodes: &[NodeStatus]) -> Option<Problem<'_>> {
+pub(super) fn different_states(nodes: &[NodeStatus]) -> Option<Finding> {
     let (first, others) = nodes.split_first()?;
-    let differences = Some(diverging(first, others).join("; ")).filter(|it| !it.is_empty())?;
-    let remedy = Remedy::by_hand(
-        "find the node with the older copy, and let it join again (docs/operating.md)",
-    );
-    Some(
-        Cause::StatesDiffer
-            .degrades(differences.clone(), remedy)
-            .raises(
-                (AlarmKind::StatesDiffer, "", Reporter::Leader),
-                format!("Nodes have different data: {differences}."),
-                "All nodes have the same data again.".to_owned(),
-            ),
-    )
+    let differences = diverging(first, others);
+    if differences.is_empty() {
+        return None;
+    }
+    Some(Subject::cluster().has(MachineFault::StatesDiffer { differences }))
 }
 
-/// The nodes that a recovery or a restore of `node` has left behind, and that still run.
-pub(super) fn former_nodes(node: &NodeStatus) -> impl Iterator<Item = Problem<'_>> {
-    node.former_nodes.iter().map(|former| {
-        let fact = format!(
-            "the former node {former} still runs, and may accept changes that this cluster lacks"
-        );
-        let remedy = Remedy::by_hand("stop its service (docs/recovery.md, Former nodes)");
-        let problem = Cause::FormerNode.degrades(fact, remedy).advised(": ");
-        let alarm = (AlarmKind::FormerNode, &*node.name, Reporter::Node);
-        let ends = format!("The former node {former} no longer answers.");
-        problem.announces(alarm, ends).capitalized().about(former)
-    })
+pub(super) fn former_nodes(node: &NodeStatus) -> impl Iterator<Item = Finding> {
+    let all = node.former_nodes.iter().cloned();
+    all.map(|former| Subject::node(&node.name).has(MachineFault::FormerNode { former }))
+}
+
+/// The files with saved hosts in the data directory of `node`. A former node that has joined again reports a file about
+/// which another node has a note. The problem stays with the note, whose alarm has begun first.
+pub(super) fn saved_hosts(nodes: &[NodeStatus], node: &NodeStatus) -> Option<Finding> {
+    let mut all = Vec::new();
+    for (note, former) in notes(node) {
+        let joined_again = nodes.iter().find(|member| member.name == former);
+        all.push(SavedHosts::Noted {
+            note: note.to_owned(),
+            former: former.to_owned(),
+            files: joined_again.map(own_files).unwrap_or_default(),
+        });
+    }
+    let is_noted = nodes
+        .iter()
+        .flat_map(notes)
+        .any(|(_, former)| former == node.name);
+    let files = own_files(node);
+    if !is_noted && !files.is_empty() {
+        all.push(SavedHosts::Own(files));
+    }
+    (!all.is_empty()).then(|| Subject::node(&node.name).has(MachineFault::HostsSaved(all)))
+}
+
+/// The path of each note of a node, with the name of the former node.
+fn notes(node: &NodeStatus) -> impl Iterator<Item = (&str, &str)> {
+    let files = node.saved_hosts.iter();
+    files.filter_map(|file| Some((&**file, file.rsplit_once(SAVED_ON)?.1)))
+}
+
+fn own_files(node: &NodeStatus) -> Vec<String> {
+    let files = node.saved_hosts.iter();
+    files
+        .filter(|file| !file.contains(SAVED_ON))
+        .cloned()
+        .collect()
 }

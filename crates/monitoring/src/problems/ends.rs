@@ -1,12 +1,12 @@
 //! The evidence that a problem is over. A missing problem is none: its node may be silent, or may have just started.
 //!
 //! Each function returns the text of the end, or `None` if the survey cannot tell. No function needs an earlier poll: the
-//! subject of an alarm is the one from which its id can be computed again.
+//! stored alarm has its code and its object.
 
-use super::{AlarmKind, Survey, alarm_id, failover, routers, takes_part, vip};
+use super::{Survey, alarm_id, failover, routers, takes_part, vip};
 use crate::alarms::OpenAlarm;
-use crate::resolver::PORT_WAITING;
 use cluster::clock_skew::TOLERANCE_MS;
+use findings::{AlarmKind, Code, legacy};
 use identity::uri_name::ClusterId;
 use proto::cluster::{NodeStatus, hook, resolver_check};
 
@@ -16,6 +16,12 @@ pub(super) struct Case<'a> {
     pub(super) open: &'a OpenAlarm,
     /// The leader, unless it has just started.
     pub(super) leader: Option<&'a NodeStatus>,
+    /// The code of the problem, if it is known.
+    pub(super) code: Option<Code>,
+    /// Whether the alarm follows from the own verdicts of a node. Only that node has evidence of its end.
+    pub(super) was_alone: bool,
+    object: &'a str,
+    text_at_end: &'a str,
     cluster: ClusterId,
 }
 
@@ -30,10 +36,25 @@ impl Survey {
             .leader()
             .ok()
             .filter(|it| !self.starting.contains(&it.id));
+        let stored = match &open.finding {
+            Some(finding) => legacy::StoredEnd {
+                text: &open.text_at_end,
+                object: &finding.object,
+                code: Code::parse(&finding.code),
+                was_alone: finding.was_alone,
+            },
+            None => legacy::read_alarm_end(&open.text_at_end, |object| {
+                alarm_id(cluster, &open.kind, "", object) == open.id
+            }),
+        };
         Case {
             survey: self,
             open,
             leader,
+            code: stored.code,
+            was_alone: stored.was_alone,
+            object: stored.object,
+            text_at_end: stored.text,
             cluster,
         }
         .end()
@@ -45,7 +66,7 @@ impl<'a> Case<'a> {
         let kind = AlarmKind::parse(&self.open.kind);
         let is_over = match kind {
             Some(kind) if kind.is_about_names() => return failover::end(self),
-            Some(AlarmKind::Vip) if self.subject().is_some() => {
+            Some(AlarmKind::Vip) if self.object().is_some() => {
                 return vip::ends::holders_end(self);
             }
             Some(AlarmKind::Router) => return routers::end(self),
@@ -122,7 +143,7 @@ impl<'a> Case<'a> {
     fn resolver_end(&self, node: &NodeStatus) -> Option<String> {
         let name = &node.name;
         match (self.is(name, "port"), &node.dns, &node.resolver) {
-            (true, Some(port), _) => self.stored_if(port.problem != PORT_WAITING),
+            (true, Some(port), _) => self.stored_if(!port.is_waiting),
             (true, None, _) => Some(format!("{name} has no DNS port any more.")),
             (false, _, Some(check)) => self.stored_if(match check.state() {
                 resolver_check::State::Checking => check.answered_revision > 0,
@@ -160,13 +181,9 @@ impl<'a> Case<'a> {
         alarm_id(self.cluster, &self.open.kind, node, object) == self.open.id
     }
 
-    /// The name or address that an alarm of the whole cluster is about. In all versions, the stored text begins with it.
-    pub(super) fn subject(&self) -> Option<&'a str> {
-        let text = &self.open.text_at_end;
-        let mut beginnings = text
-            .match_indices([' ', ','])
-            .filter_map(|(end, _)| text.get(..end));
-        beginnings.find(|it| self.is("", it))
+    /// The name or address that an alarm of the whole cluster is about.
+    pub(super) fn object(&self) -> Option<&'a str> {
+        Some(self.object).filter(|object| !object.is_empty() && self.is("", object))
     }
 
     /// The member that has the problem, or has reported it.
@@ -197,7 +214,7 @@ impl<'a> Case<'a> {
 
     /// The text that was stored with the beginning.
     pub(super) fn stored_if(&self, is_over: bool) -> Option<String> {
-        is_over.then(|| self.open.text_at_end.clone())
+        is_over.then(|| self.text_at_end.to_owned())
     }
 }
 

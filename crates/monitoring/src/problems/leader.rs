@@ -3,6 +3,7 @@
 use super::third_vote::why_stopped;
 use ::third_vote::is_third_vote;
 use cluster::members::is_suspended;
+use findings::faults::members::Stop;
 use proto::cluster::{NodeStatus, Role, ThirdVote};
 
 /// Returns the leader that accepts changes, or the reason why there is none. `confirmed` are the ids of the leaders that
@@ -12,55 +13,42 @@ pub(super) fn working_leader<'a>(
     confirmed: &[u64],
     voters: &[u64],
     third_vote: Option<&ThirdVote>,
-) -> Result<&'a NodeStatus, String> {
+) -> Result<&'a NodeStatus, Stop> {
     let working = nodes.iter().filter(|node| confirmed.contains(&node.id));
     if let Some(leader) = working.max_by_key(|node| node.term) {
-        return match is_blocked(leader, voters) {
-            true => Err(format!(
-                "leader {} commits no changes: {EFFECT}",
-                leader.name
-            )),
-            false => Ok(leader),
-        };
-    }
-    let down: Vec<&str> = nodes
-        .iter()
-        .filter(|node| !takes_part(node))
-        .map(|node| node.name.as_str())
-        .collect();
-    let down = down.join(", ");
-    if voters.is_empty() {
-        return Err(match down.is_empty() {
-            true => "the cluster is not formed yet".into(),
-            false => format!("the cluster is not formed yet: it waits for {down}"),
-        });
-    }
-    let answering = nodes
-        .iter()
-        .filter(|node| takes_part(node) && voters.contains(&node.id))
-        .count();
-    if answering < voters.len() / 2 + 1 {
-        if let Some(third_vote) = third_vote {
-            return Err(why_stopped(third_vote, nodes, &down));
+        if is_blocked(leader, voters) {
+            let leader = leader.name.clone();
+            return Err(Stop::Blocked { leader });
         }
-        let answer = match answering {
-            1 => "answers",
-            _ => "answer",
-        };
-        return Err(format!(
-            "only {answering} of {} voting nodes {answer} (not {down}): {EFFECT}; {WAY_OUT}",
-            voters.len()
-        ));
+        return Ok(leader);
+    }
+    let down = nodes.iter().filter(|node| !takes_part(node));
+    let down = down.map(|node| node.name.clone()).collect();
+    if voters.is_empty() {
+        return Err(Stop::NotFormed { down });
+    }
+    let voting = nodes
+        .iter()
+        .filter(|node| takes_part(node) && voters.contains(&node.id));
+    let (answering, voters) = (voting.count(), voters.len());
+    if answering <= voters / 2 {
+        return Err(match third_vote {
+            Some(third_vote) => why_stopped(third_vote, nodes, down),
+            None => Stop::TooFew {
+                answering,
+                voters,
+                down,
+            },
+        });
     }
     let leaders = nodes
         .iter()
         .filter(|node| node.reachable && node.role() == Role::Leader);
     Err(match leaders.max_by_key(|node| node.term) {
-        Some(leader) => format!("no majority confirms leader {}: {EFFECT}", leader.name),
-        None if down.is_empty() => ELECTION.into(),
-        None => format!(
-            "an election is under way, or this node cannot reach the leader (no answer from {down})"
-        ),
+        Some(leader) => Stop::Unconfirmed {
+            leader: leader.name.clone(),
+        },
+        None => Stop::Election { down },
     })
 }
 
@@ -79,18 +67,10 @@ pub(crate) fn takes_part(node: &NodeStatus) -> bool {
     node.reachable && !is_suspended(node)
 }
 
-/// The reason if all nodes answer, and none leads.
-pub(super) const ELECTION: &str = "an election is under way";
-
-/// What follows from a missing majority.
-pub(super) const EFFECT: &str = "hosts cannot be changed, and the last hosts files stay in use";
-
-/// Where to continue if the nodes of a majority never come back.
-pub(super) const WAY_OUT: &str = "if the majority is lost for good, run `router-hosts cluster recover` on a machine that is left";
-
 #[cfg(test)]
 mod tests {
     use super::*;
+    use findings::faults::members::{EFFECT, WAY_OUT};
     use proto::cluster::NodeMemory;
 
     const VOTERS: [u64; 3] = [1, 2, 3];
@@ -133,8 +113,10 @@ mod tests {
         let leader = |confirmed: &[u64]| working_leader(&nodes, confirmed, &VOTERS, None).cloned();
         assert_eq!(leader(&[3]), Ok(nodes[2].clone()));
         assert_eq!(leader(&[1, 3]), Ok(nodes[2].clone()));
-        let reason = format!("no majority confirms leader n3: {EFFECT}");
-        assert_eq!(leader(&[]), Err(reason));
+        let unconfirmed = Stop::Unconfirmed {
+            leader: "n3".into(),
+        };
+        assert_eq!(leader(&[]), Err(unconfirmed));
     }
 
     #[test]
@@ -173,7 +155,9 @@ mod tests {
                 "the cluster is not formed yet: it waits for n3",
             ),
         ] {
-            let reason = working_leader(&nodes, &[], voters, None).unwrap_err();
+            let reason = working_leader(&nodes, &[], voters, None)
+                .unwrap_err()
+                .to_string();
             assert_eq!(reason, expected);
         }
     }
@@ -186,7 +170,9 @@ mod tests {
             problem: "n1 has no folder".into(),
             ..ThirdVote::default()
         };
-        let reason = working_leader(&nodes, &[], &voters, Some(&third_vote)).unwrap_err();
+        let reason = working_leader(&nodes, &[], &voters, Some(&third_vote))
+            .unwrap_err()
+            .to_string();
         assert_eq!(
             reason,
             format!("no answer from n2, and n1 has no folder: {EFFECT}; {WAY_OUT}")

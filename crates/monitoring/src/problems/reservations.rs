@@ -1,76 +1,63 @@
 //! The problems of the files with reservations, on nodes and on routers.
 
-use super::{Cause, Problem, Remedy, Survey};
-use crate::dhcp_servers::CONNECT_ROUTER;
-use hosts::counted;
-use proto::cluster::{NodeStatus, ReservationFile};
+use super::Survey;
+use diagnosis::wire;
+use findings::faults::reservations::ReservationFault;
+use findings::{Finding, Machine, Subject, SubjectKind};
+use proto::cluster::ReservationFile;
 
-pub(super) fn problems(survey: &Survey) -> impl Iterator<Item = Problem<'_>> {
-    let nodes = survey.nodes.iter();
-    let nodes = nodes.filter_map(|it| Some((&*it.name, Some(it), it.reservations.as_ref()?)));
-    let routers = survey.routers.iter().filter_map(|it| {
-        let copy = it.report.as_ref()?.copy.as_ref()?;
-        Some((&*it.name, None, copy.reservations.as_ref()?))
+pub(super) fn findings(survey: &Survey) -> impl Iterator<Item = Finding> {
+    let nodes = survey.nodes.iter().filter_map(|node| {
+        Some((
+            Subject::node(&node.name),
+            node.reservations.as_ref()?,
+            Some(wire::machine(node)),
+        ))
     });
-    let all = nodes.chain(routers).flat_map(|(name, node, file)| {
-        let first = match file.is_unread {
-            true => unconnected(name, node, file),
-            false => unwritten(name, file)
-                .or_else(|| outdated(name, file))
-                .or_else(|| different(name, file)),
-        };
-        [first, taken(file)]
+    let routers = survey.routers.iter().filter_map(|router| {
+        let file = router
+            .report
+            .as_ref()?
+            .copy
+            .as_ref()?
+            .reservations
+            .as_ref()?;
+        Some((SubjectKind::Router.named(&router.name), file, None))
     });
-    all.flatten()
-}
-
-fn unconnected<'a>(
-    name: &str,
-    node: Option<&NodeStatus>,
-    file: &ReservationFile,
-) -> Option<Problem<'a>> {
-    let is_lacking = file.needed > 0 && !file.settings.is_empty();
-    let count = counted(is_lacking.then_some(file.needed)?, "reservation");
-    let fact =
-        format!("the DHCP server of {name} lacks {count}, and gives such a device another address");
-    let remedy = node.map_or_else(|| Remedy::by_hand(CONNECT_ROUTER), Remedy::connect);
-    Some(
-        Cause::ReservationsUnread
-            .remarks(fact, remedy)
-            .advised(": "),
-    )
-}
-
-fn outdated<'a>(name: &str, file: &ReservationFile) -> Option<Problem<'a>> {
-    (file.needs_restart && (file.needed > 0 || !file.overridden.is_empty())).then(|| {
-        let fact = format!("the DHCP server of {name} has not read its changed settings, and may give other addresses than the reserved ones");
-        let remedy = Remedy::ByHand(format!("restart dnsmasq or Pi-hole on {name}; a reload is not enough"));
-        Cause::ReservationsUnread.remarks(fact, remedy).advised(": ")
+    nodes.chain(routers).flat_map(|(subject, file, machine)| {
+        let faults = of_server(file, machine).into_iter().chain(taken(file));
+        faults.map(move |fault| subject.clone().has(fault))
     })
 }
 
-fn taken<'a>(file: &ReservationFile) -> Option<Problem<'a>> {
-    let fact = Some(file.taken.clone()).filter(|it| !it.is_empty())?;
-    let problem = Cause::ReservationDiffers.remarks(fact, Remedy::by_hand(&file.taken_remedy));
-    Some(problem.advised(": "))
+/// The first reason why the DHCP server does not use the reservations.
+fn of_server(file: &ReservationFile, machine: Option<Machine>) -> Option<ReservationFault> {
+    let needed = file.needed;
+    if file.is_unread {
+        let serves_dhcp = !file.settings.is_empty();
+        return (serves_dhcp && needed > 0).then_some(ReservationFault::Unread { needed, machine });
+    }
+    if !file.problem.is_empty() {
+        let error = file.problem.clone();
+        return Some(ReservationFault::Unwritten { error });
+    }
+    if file.needs_restart && (needed > 0 || !file.overridden.is_empty()) {
+        return Some(ReservationFault::Outdated);
+    }
+    if file.differences.is_empty() {
+        return None;
+    }
+    Some(ReservationFault::Overridden {
+        differences: file.differences.clone(),
+        more: (file.overridden.len() / MAC_BYTES).saturating_sub(file.differences.len()),
+    })
 }
 
-fn unwritten<'a>(name: &str, file: &ReservationFile) -> Option<Problem<'a>> {
-    let cause = Some(&file.problem).filter(|it| !it.is_empty())?;
-    let fact = format!("the DHCP server of {name} keeps its old reservations: {cause}");
-    let remedy = format!("correct that on {name}; the file is then written by itself");
-    Some(Cause::ReservationsUnwritten.degrades(fact, Remedy::ByHand(remedy)))
+fn taken(file: &ReservationFile) -> Option<ReservationFault> {
+    (!file.taken.is_empty()).then(|| ReservationFault::Taken {
+        fact: file.taken.clone(),
+        remedy: file.taken_remedy.clone(),
+    })
 }
 
-fn different<'a>(name: &str, file: &ReservationFile) -> Option<Problem<'a>> {
-    let mut all = Some(file.differences.clone()).filter(|it| !it.is_empty())?;
-    let more = (file.overridden.len() / 6).saturating_sub(all.len());
-    all.extend((more > 0).then(|| counted(more, "more difference").to_string()));
-    let fact = format!(
-        "the DHCP server of {name} uses its own {}",
-        all.join(", and ")
-    );
-    let remedy = "correct or delete that entry in its settings and restart it, or change the host";
-    let problem = Cause::ReservationDiffers.remarks(fact, Remedy::by_hand(remedy));
-    Some(problem.advised(": "))
-}
+const MAC_BYTES: usize = 6;

@@ -1,11 +1,11 @@
-//! The problems of routers. A router has one alarm, whatever its fault is.
-//!
-//! No remedy is a command alone: `router add` asks for a password, or prints settings that the user must enter.
+//! The problems of routers.
 
+use super::Survey;
 use super::ends::Case;
-use super::{AlarmKind, Cause, Problem, Remedy, Reporter, Survey};
 use crate::routers::is_failing;
-use hosts::shell::{Shell, Task};
+use diagnosis::wire::difference;
+use findings::faults::routers::{Broken, Lack, RouterFault, Row};
+use findings::{Finding, SubjectKind};
 use hosts::trust::RouterKind;
 use proto::cluster::router_copy::Fault;
 use proto::cluster::router_report::State;
@@ -13,90 +13,79 @@ use proto::cluster::{Router, RouterReport};
 use std::collections::BTreeMap;
 
 /// The router is wrong or silent, or no node can look after it.
-pub(super) fn failing<'a>(survey: &Survey, router: &'a Router) -> Option<Problem<'a>> {
+pub(super) fn failing(survey: &Survey, router: &Router) -> Option<Finding> {
     let report = router.report.as_ref().filter(|_| is_failing(router))?;
-    let name = &router.name;
-    let (cause, remedy) = match report.state() {
-        State::Wrong => (Cause::RouterWrong, repair(router, report)),
-        State::Silent => {
-            let remove = command(&["router", "remove", name]);
-            let check = "check its power, its link, and that its resolver runs and accepts TCP";
-            (
-                Cause::RouterSilent,
-                format!("{check}; if it is gone, run {remove}"),
-            )
-        }
-        _ => (Cause::RouterUnattended, attend(report).to_owned()),
+    let detail = report.detail.clone();
+    let fault = match report.state() {
+        State::Wrong => RouterFault::Wrong {
+            detail,
+            row: Row {
+                address: router.address.clone(),
+                kind: router.kind.clone(),
+                site: router.site.clone(),
+            },
+            broken: broken(router, report),
+        },
+        State::Silent => RouterFault::Silent { detail },
+        _ => RouterFault::Unattended {
+            detail,
+            lack: lack(survey, router, report),
+        },
     };
-    let fact = format!("the router {name} {}", report.detail);
-    let problem = cause.degrades(fact, Remedy::ByHand(remedy)).advised(": ");
-    let ends = format!("{name} answers like the cluster again.");
-    let problem = problem.announces((AlarmKind::Router, "", Reporter::Leader), ends);
-    // The rows have the sites of silent nodes.
-    let mut rows = survey.machines.iter().filter(|it| it.site == router.site);
-    let silent = rows.find(|row| survey.silent_names().contains(&&*row.name));
-    let silent = silent.filter(|_| report.detail.ends_with(" answers") && router.node_id == 0);
-    let problem = problem.capitalized().about(name);
-    Some(problem.following(AlarmKind::NodeSilent, silent.map(|it| &*it.name)))
+    Some(SubjectKind::Router.named(&router.name).has(fault))
 }
 
-fn repair(router: &Router, report: &RouterReport) -> String {
-    let mut words = vec!["router", "add", &router.address, "--kind", &router.kind];
-    if !router.site.is_empty() {
-        words.extend(["--site", &router.site]);
-    }
-    let (add, port) = (command(&words), router.ssh_port);
+fn broken(router: &Router, report: &RouterReport) -> Broken {
     let is_secondary = RouterKind::parse(&router.kind).is_some_and(RouterKind::is_secondary);
-    match report.copy.as_ref().map(|it| it.fault()) {
-        Some(Fault::HostKeyChanged) => format!("if you have reset or replaced it, run {add}"),
-        Some(Fault::Unreachable) => {
-            format!(
-                "start its SSH server, and let {} reach its port {port}",
-                router.node
-            )
-        }
-        Some(Fault::TooLarge) => "free memory and flash on it, or delete hosts".to_owned(),
-        Some(_) => format!("run {add}"),
-        None if is_secondary => format!("give its Unbound the settings that {add} prints"),
-        None => format!(
-            "give it the settings that {add} prints, check the resolvers to which it forwards, and empty its cache"
-        ),
+    match report.copy.as_ref().map(|copy| copy.fault()) {
+        Some(Fault::HostKeyChanged) => Broken::HostKey,
+        Some(Fault::Unreachable) => Broken::Ssh {
+            node: router.node.clone(),
+            port: router.ssh_port,
+        },
+        Some(Fault::TooLarge) => Broken::Space,
+        Some(_) => Broken::Copy,
+        None if is_secondary => Broken::Transfer,
+        None => Broken::Forwarding,
     }
 }
 
-fn attend(report: &RouterReport) -> &'static str {
-    if report.detail.contains("[checks] allow") {
-        "add its address there in the configuration of a node, and restart that node"
-    } else if report.copy.is_some() {
-        "install ssh or dbclient on the machine of a node of its site"
-    } else {
-        "start such a node, or remove the router and add it with the site of a node"
+fn lack(survey: &Survey, router: &Router, report: &RouterReport) -> Lack {
+    if report.is_not_allowed {
+        return Lack::Permission;
+    }
+    if report.copy.is_some() {
+        return Lack::SshClient;
+    }
+    // The rows have the sites of silent nodes.
+    let mut rows = survey.machines.iter().filter(|row| row.site == router.site);
+    let silent = rows.find(|row| survey.silent_names().contains(&&*row.name));
+    Lack::Node {
+        silent: silent.map(|row| row.name.clone()),
     }
 }
 
-fn command(words: &[&str]) -> String {
-    format!("`{}`", Shell::default().spell(Task::Run(words)))
-}
-
-/// The names that the router answers otherwise than the cluster, by their causes.
-pub(super) fn differences(router: &Router) -> impl Iterator<Item = Problem<'_>> {
+/// The names that the router answers otherwise than the cluster: one finding for each cause.
+pub(super) fn differences(router: &Router) -> impl Iterator<Item = Finding> {
     let mut by_cause = BTreeMap::<_, Vec<_>>::new();
     let report = router.report.iter().filter(|_| !is_failing(router));
-    for one in report.flat_map(|it| &it.differences) {
-        by_cause.entry(&*one.problem).or_default().push(&*one.name);
+    for name in report.flat_map(|it| &it.differences) {
+        by_cause
+            .entry(difference(name))
+            .or_default()
+            .push(name.name.clone());
     }
-    by_cause.into_iter().map(|(cause, names)| {
-        let (names, router) = (names.join(", "), &router.name);
-        let sentence = format!("the answer for {names} differs on the router {router}: {cause}");
-        let look = Remedy::by_hand("see `router-hosts explain NAME`");
-        Cause::NamesDiffer.remarks(sentence, look).divided("; ")
+    by_cause.into_iter().map(|(difference, names)| {
+        SubjectKind::Router
+            .named(&router.name)
+            .has(RouterFault::NamesDiffer { names, difference })
     })
 }
 
 /// Only a check that has ended is evidence: a node that has just taken over has found nothing yet.
 pub(super) fn end(case: &Case<'_>) -> Option<String> {
     case.leader?;
-    let (survey, name) = (case.survey, case.subject()?);
+    let (survey, name) = (case.survey, case.object()?);
     let Some(router) = survey.routers.iter().find(|it| it.name == name) else {
         return Some(format!("The router {name} was removed."));
     };

@@ -1,10 +1,14 @@
 //! What one node knows of the cluster at one moment, and the list of problems that follows from it: a pure function.
 
 use super::{
-    Outages, Problem, certificates, clocks, data, failover, files, leader, links, machine, members,
-    resolver, routers, saved_hosts, settings, third_vote, vacancies, vip,
+    Outages, certificates, clocks, data, failover, files, leader, machine, members, reservations,
+    resolver, routers, settings, third_vote, vacancies, vip,
 };
 use cluster::clock_skew::TOLERANCE_MS;
+use diagnosis::dns::{Judgement, Reports, judge};
+use findings::faults::members::Stop;
+use findings::faults::settings::BackupEnd;
+use findings::{Description, Finding};
 use hosts::Timestamp;
 use proto::cluster::{BackupStatus, Destination, Machine, NodeStatus, Router, ThirdVote};
 use std::collections::BTreeMap;
@@ -43,14 +47,18 @@ pub(crate) struct Survey {
     pub(crate) has_no_clock: bool,
     /// The effects of the verdicts that this node has applied.
     pub(crate) outages: Outages,
-    /// The schedule of backups, with its problem.
+    /// The schedule of backups.
     pub(crate) backup: BackupStatus,
-    /// Whether the caller that runs this schedule has lost its access.
-    pub(crate) is_backup_revoked: bool,
+    /// Why this schedule counts as ended.
+    pub(crate) backup_end: Option<BackupEnd>,
     /// The destinations of alarms.
     pub(crate) destinations: Vec<Destination>,
     /// The rows of machines.
     pub(crate) machines: Vec<Machine>,
+    /// Whether each machine with a site, a resolver or an address has a row.
+    pub(crate) has_rows: bool,
+    /// Whether the last report of each member had codes, also that of a member that is silent now.
+    pub(crate) all_have_codes: bool,
     /// The routers, each with the report of its node.
     pub(crate) routers: Vec<Router>,
     /// The number of enabled hosts of each site.
@@ -60,35 +68,38 @@ pub(crate) struct Survey {
 }
 
 impl Survey {
-    /// Returns all problems, in the order in which the status names those with the same effect.
-    pub(crate) fn problems(&self) -> Vec<Problem<'_>> {
+    /// The words for all findings.
+    pub(crate) fn problems(&self) -> Vec<Description> {
+        self.findings().iter().map(Finding::describe).collect()
+    }
+
+    /// Returns all findings, in the order in which the status names those of the same severity.
+    pub(super) fn findings(&self) -> Vec<Finding> {
         let each = || self.nodes.iter();
         let mut all = Vec::new();
         all.extend(members::no_majority(self));
         all.extend(each().filter_map(|node| members::silent(self, node)));
-        all.extend(third_vote::problems(self));
+        all.extend(third_vote::findings(self));
         all.extend(members::not_following(self));
         all.extend(each().flat_map(|leader| members::cut_off(self, leader)));
-        all.extend(each().flat_map(|leader| links::stalled(&self.nodes, leader)));
-        all.extend(each().filter_map(|node| links::uncalled(&self.nodes, node)));
+        all.extend(members::partial_links(&self.nodes));
         all.extend(members::slow_links(self));
         all.extend(each().filter_map(|node| files::late(self, node)));
         all.extend(each().filter_map(files::unwritten_servers));
         all.extend(each().flat_map(files::failed_hooks));
-        all.extend(resolver::problems(&self.nodes));
+        all.extend(each().flat_map(resolver::findings));
+        all.extend(resolver::differences(&self.nodes));
         all.extend(resolver::unchecked(&self.nodes));
         all.extend(each().filter_map(files::outdated_hook));
         all.extend(each().filter_map(resolver::wrong_secondary));
         all.extend(each().filter_map(|node| certificates::ending(node, self.tls_time)));
-        all.extend(each().filter_map(machine::fault));
+        all.extend(each().flat_map(machine::reported));
         all.extend(each().filter_map(machine::full_memory));
-        all.extend(each().filter_map(clocks::wrong));
         all.extend(clocks::different(self));
         all.extend(each().filter_map(data::in_memory));
-        all.extend(each().filter_map(data::lost_files));
         all.extend(each().flat_map(machine::services));
         all.extend(data::different_states(&self.nodes));
-        all.extend(each().filter_map(|node| saved_hosts::problem(&self.nodes, node)));
+        all.extend(each().filter_map(|node| data::saved_hosts(&self.nodes, node)));
         all.extend(each().flat_map(data::former_nodes));
         all.extend(clocks::unset(self));
         all.extend(each().filter_map(clocks::held_work));
@@ -96,8 +107,8 @@ impl Survey {
         all.extend(members::learners(self));
         all.extend(each().filter_map(failover::deciding_alone));
         all.extend(failover::failing_answers(&self.nodes));
-        all.extend(vip::problems(self));
-        all.extend(vacancies::problems(self));
+        all.extend(vip::findings(self));
+        all.extend(vacancies::findings(self));
         all.extend(settings::missing_backup(self));
         all.extend(self.destinations.iter().filter_map(settings::failing));
         all.extend(
@@ -106,15 +117,26 @@ impl Survey {
                 .filter_map(|it| routers::failing(self, it)),
         );
         all.extend(self.routers.iter().flat_map(routers::differences));
-        all.extend(super::reservations::problems(self));
-        all.extend(self.outages.problems());
+        all.extend(reservations::findings(self));
+        all.extend(self.outages.findings());
         all
     }
 
     /// The leader that accepts changes, or the reason why there is none.
-    pub(crate) fn leader(&self) -> Result<&NodeStatus, String> {
+    pub(crate) fn leader(&self) -> Result<&NodeStatus, Stop> {
         let third_vote = self.third_vote.as_ref();
         leader::working_leader(&self.nodes, &self.confirmed, &self.voters, third_vote)
+    }
+
+    /// Whether DNS works. The problems of hosts files have their own conditions, so no file counts as outdated here.
+    pub(super) fn judgement(&self) -> Judgement<'_> {
+        judge(&Reports {
+            nodes: &self.nodes,
+            rows: &self.machines,
+            has_rows: self.has_rows,
+            routers: &self.routers,
+            outdated: Vec::new(),
+        })
     }
 
     /// The name of this node.

@@ -1,6 +1,7 @@
 //! The table of all problems: each row has a state of a cluster, with the verdict, the explanation and the alarms.
 
 mod causes;
+mod codes;
 mod files;
 mod machines;
 mod members;
@@ -9,9 +10,13 @@ mod routers;
 mod services;
 
 pub(crate) use super::failover::tests::outages;
-use super::list::all_answer;
 use super::*;
 use crate::cluster_status::third_vote::combined;
+use diagnosis::wire::{set_difference, set_node_faults, set_obstacle};
+use findings::faults::members::EFFECT;
+use findings::faults::resolver::Difference;
+use findings::faults::settings::{BackupEnd, BackupFailure};
+use findings::{Code, Description, NodeFault, Obstacle, Remedy, all_answer};
 use hosts::Timestamp;
 use hosts::failover::Mode;
 use proto::cluster::virtual_address::State;
@@ -23,8 +28,7 @@ use proto::convert::timestamp_to_wire;
 use std::collections::BTreeSet;
 
 struct Row {
-    /// The variant of [`Cause`].
-    problem: &'static str,
+    code: Code,
     /// Turns a healthy cluster of n1, n2 and n3, in which n1 leads and answers, into one with the problem.
     cause: fn(&mut Survey),
     verdict: &'static str,
@@ -50,19 +54,19 @@ fn each_problem_has_its_verdict_its_sentence_and_its_alarm() {
     for row in rows() {
         let survey = survey(row.cause);
         let problems = survey.problems();
-        let is_variant = |one: &Problem<'_>| format!("{:?}", one.cause) == row.problem;
+        let is_variant = |one: &Description| one.code == row.code;
         assert!(
             problems.iter().any(is_variant),
-            "{}: {problems:?}",
-            row.problem
+            "{:?}: {problems:?}",
+            row.code
         );
         let expected = (row.verdict, row.explanation.to_owned());
-        assert_eq!(status(&survey), expected, "{}", row.problem);
-        assert_eq!(alarms(&survey), row.alarms, "{}", row.problem);
+        assert_eq!(status(&survey), expected, "{:?}", row.code);
+        assert_eq!(alarms(&survey), row.alarms, "{:?}", row.code);
 
         let listed = listed(&problems, ClusterId::from_u128(7));
         let degrades = listed.iter().any(|one| one.degrades);
-        assert_eq!(degrades, row.verdict != "healthy", "{}", row.problem);
+        assert_eq!(degrades, row.verdict != "healthy", "{:?}", row.code);
         let first = (!degrades).then(|| all_answer(survey.nodes.len()));
         let texts = listed.into_iter().map(|one| one.text);
         let sentences: Vec<_> = first.into_iter().chain(texts).collect();
@@ -111,15 +115,6 @@ fn an_alarm_names_the_holder_of_the_third_vote() {
     }
 }
 
-#[test]
-fn each_variant_has_a_row() {
-    let source = include_str!("../problems.rs");
-    let (_, variants) = source.split_once("enum Cause {").unwrap();
-    let (variants, _) = variants.split_once("\n}").unwrap();
-    let names = BTreeSet::from_iter(variants.split_terminator(',').map(str::trim));
-    assert_eq!(names, rows().map(|row| row.problem).collect());
-}
-
 /// The manual has the same rows in the same order, each with a part of the explanation and its first alarm.
 #[test]
 fn the_manual_has_the_same_table() {
@@ -138,12 +133,13 @@ fn the_manual_has_the_same_table() {
             .collect();
         let has_words = |words: &str| row.explanation.contains(words.trim());
         assert!(
-            !cells[2].is_empty() && cells[2].split('…').all(has_words),
-            "{}: {line}",
-            row.problem
+            !cells[3].is_empty() && cells[3].split('…').all(has_words),
+            "{:?}: {line}",
+            row.code
         );
         let alarm = row.alarms.first().and_then(|alarm| alarm.split(' ').next());
-        assert_eq!(cells[3..5], [row.verdict, alarm.unwrap_or("")], "{line}");
+        assert_eq!(cells[2], row.code.as_str(), "{line}");
+        assert_eq!(cells[4..6], [row.verdict, alarm.unwrap_or("")], "{line}");
     }
     assert_eq!(lines.len(), rows().count());
 }
@@ -191,13 +187,10 @@ fn remarks_come_last_and_a_lost_majority_has_only_its_causes() {
         suspend(s, 3);
     });
     let (_, explanation) = status(&survey);
-    let begin = "n3: the hosts need about 51 MiB; the certificate of n1";
-    assert!(explanation.starts_with(begin), "{explanation}");
+    let begin = format!("{SUSPENDED}; the certificate of n1");
+    assert!(explanation.starts_with(&begin), "{explanation}");
     survey.confirmed.clear();
-    let causes = format!(
-        "no majority confirms leader n1: {}; n3: the hosts need about 51 MiB",
-        leader::EFFECT
-    );
+    let causes = format!("no majority confirms leader n1: {EFFECT}; {SUSPENDED}");
     assert_eq!(status(&survey), ("no quorum", causes));
 }
 
@@ -312,8 +305,43 @@ pub(crate) fn silence(survey: &mut Survey, id: u64) {
     };
 }
 
+/// Lets a node report a fault of its own.
+pub(crate) fn report(survey: &mut Survey, id: u64, fault: NodeFault) {
+    set_node_faults(node(survey, id), &[fault], NodeFault::sentence);
+}
+
+/// Ends the schedule of backups, which root on the node with this `identity` runs.
+pub(crate) fn end_backups(survey: &mut Survey, identity: &str) {
+    survey.backup_end = Some(BackupEnd {
+        by: format!("admin:root@{identity}").parse().unwrap(),
+        directory: "/my nas".into(),
+        why: BackupFailure::Failed("disk full".into()),
+    });
+}
+
+/// Lets the resolver of a node answer `name` otherwise than the cluster.
+fn differ(survey: &mut Survey, id: u64, name: &str, difference: Difference) {
+    let mut compared = proto::cluster::ComparedName {
+        name: name.into(),
+        ..Default::default()
+    };
+    set_difference(&mut compared, difference);
+    node(survey, id)
+        .resolver
+        .get_or_insert_default()
+        .differences
+        .push(compared);
+}
+
+const SUSPENDED: &str = "n3: it does not take part: the hosts need about 51 MiB; it has no hosts file; delete hosts or \
+    snapshots, or give it more memory";
+
 pub(super) fn suspend(survey: &mut Survey, id: u64) {
-    node(survey, id).problem = "the hosts need about 51 MiB".into();
+    let (shortage, file) = (
+        "the hosts need about 51 MiB".into(),
+        "it has no hosts file".into(),
+    );
+    report(survey, id, NodeFault::Suspended { shortage, file });
     node(survey, id).memory = Some(NodeMemory {
         suspended: true,
         ..NodeMemory::default()
@@ -342,6 +370,7 @@ pub(crate) fn stop_dnsmasq(survey: &mut Survey) {
         state: resolver_check::State::Wrong.into(),
         problem: "accepts no TCP connection (connection refused)".into(),
         path: "resolver".into(),
+        symptom: resolver_check::Symptom::Refused.into(),
         ..ResolverCheck::default()
     });
 }

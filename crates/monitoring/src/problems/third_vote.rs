@@ -1,152 +1,99 @@
 //! The problems of two nodes with a third vote.
 
-use super::leader::{EFFECT, ELECTION, WAY_OUT, takes_part};
-use super::{AlarmKind, Cause, Problem, Remedy, Reporter, Survey};
+use super::Survey;
+use super::leader::takes_part;
 use crate::cluster_status::third_vote::why_not_alone;
+use findings::faults::members::Stop;
+use findings::faults::third_vote::VoteFault;
+use findings::{Finding, Subject};
 use hosts::Timestamp;
 use proto::cluster::{NodeStatus, ThirdVote};
 use proto::convert::timestamp_from_wire;
 
 /// What needs attention although changes succeed: one node continues alone, or a node could not.
-pub(super) fn problems(survey: &Survey) -> Vec<Problem<'_>> {
-    let Some(third_vote) = &survey.third_vote else {
+pub(super) fn findings(survey: &Survey) -> Vec<Finding> {
+    let Some(vote) = &survey.third_vote else {
         return missing(survey).into_iter().collect();
     };
     let mut nodes = survey.nodes.iter();
     let is_one_away = nodes.any(|node| survey.voters.contains(&node.id) && !takes_part(node));
-    let holder = holder(third_vote, &survey.nodes);
-    let cause = third_vote.problem.as_str();
-    let mut problems = Vec::new();
+    let holder = holder(vote, &survey.nodes);
+    let mut all = Vec::new();
     match holder {
-        Some((node, since)) if is_one_away => {
-            let other = survey.silent_names().first().copied();
-            problems.push(alone(node, since, third_vote).following(AlarmKind::NodeSilent, other));
+        Some((node, since)) if is_one_away => all.push(Subject::node(node).has(VoteFault::Alone {
+            since,
+            changes: vote.changes_alone,
+            first_revision: vote.first_alone,
+            silent: survey.silent_names().first().map(|name| (*name).to_owned()),
+        })),
+        Some((node, _)) if vote.problem.is_empty() => {
+            all.push(Subject::node(node).has(VoteFault::Held))
         }
-        Some((node, _)) if cause.is_empty() => problems.push(Cause::ThirdVoteHeld.degrades(format!(
-            "{node} has the third vote until the other node has all changes: if {node} fails now, changes stop"
-        ), Remedy::Wait)),
         _ => {}
     }
-    if !cause.is_empty() {
-        let is_alone = is_one_away && holder.is_some();
-        problems.push(unusable(cause, is_alone, is_one_away));
-        return problems;
+    if !vote.problem.is_empty() {
+        all.push(Subject::cluster().has(VoteFault::Unusable {
+            why: vote.problem.clone(),
+            is_one_away,
+            is_held: holder.is_some(),
+        }));
+        return all;
     }
-    let is_waiting = |node: &&NodeStatus| {
-        node.vote_folder
-            .as_ref()
-            .is_some_and(|folder| folder.is_waiting)
-    };
-    let waiting = survey.nodes.iter().filter(is_waiting);
-    // A disk that was asleep is no fault. After 10 s, the node reports the folder as unusable.
-    problems.extend(waiting.map(|NodeStatus { name: node, .. }| {
-        Cause::ThirdVoteWaiting.remarks(
-            format!("the folder of the third vote has not answered {node} yet: ask again in 10 s"),
-            Remedy::Wait,
-        )
-    }));
-    problems
+    // After 10 s, such a node reports the folder as unusable.
+    let waiting = survey
+        .nodes
+        .iter()
+        .filter(|node| node.vote_folder.iter().any(|it| it.is_waiting));
+    all.extend(waiting.map(|node| Subject::node(&node.name).has(VoteFault::Waiting)));
+    all
 }
 
-/// One of two nodes continues alone. This is no alarm, because the silence of the other node is one.
-fn alone<'a>(node: &str, since: Timestamp, third_vote: &ThirdVote) -> Problem<'a> {
-    let first = third_vote.first_alone;
-    let changes = match third_vote.changes_alone {
-        0 => String::new(),
-        1 => format!(": 1 change, revision {first}, is on {node} only"),
-        changes => format!(": {changes} changes, from revision {first} on, are on {node} only"),
-    };
-    let sentence = format!("{node} continues with the third vote since {since}{changes}");
-    Cause::NodeAlone.degrades(
-        sentence,
-        Remedy::by_hand("start the other node, or replace it"),
-    )
-}
-
-/// One of two nodes could not take the third vote. A node that `is_alone` could not take it again after a restart.
-fn unusable<'a>(cause: &str, is_alone: bool, is_one_away: bool) -> Problem<'a> {
-    let event = match is_alone {
-        true => "it restarts",
-        false => "a node fails",
-    };
-    let sentence = format!("if {event} now, changes stop: {cause}");
-    // The command needs both nodes.
-    let remedy = match is_one_away {
-        true => Remedy::by_hand("repair the folder, and start the other node"),
-        false => Remedy::anywhere(VOTE_ADD).noting("repair the folder first"),
-    };
-    Cause::ThirdVoteUnusable.degrades(sentence, remedy).raises(
-        ALARM,
-        format!("If {event} now, changes stop: {cause}; repair the folder, then run `router-hosts cluster vote add`."),
-        WORKS.to_owned(),
-    )
-}
-
-/// The problem of two voting nodes without a third vote, if either was given a folder for one.
-fn missing(survey: &Survey) -> Option<Problem<'_>> {
+/// Two voting nodes have no third vote, although one of them was given a folder for it.
+fn missing(survey: &Survey) -> Option<Finding> {
     let nodes = survey.nodes.iter();
-    let voting = nodes.filter(|node| survey.voters.contains(&node.id) && takes_part(node));
-    let mut folders = voting.clone().filter_map(|node| node.vote_folder.as_ref());
-    if survey.voters.len() != 2 || folders.all(|folder| folder.path.is_empty()) {
+    let mut voting = nodes.filter(|node| survey.voters.contains(&node.id) && takes_part(node));
+    let folders = Vec::from_iter(
+        voting
+            .clone()
+            .filter_map(|node| Some(&node.vote_folder.as_ref()?.path)),
+    );
+    let named = folders.iter().find(|path| !path.is_empty())?;
+    if survey.voters.len() != 2 {
         return None;
     }
     let refusal = || {
         let folder = survey.leader().ok()?.vote_folder.as_ref()?;
         Some(folder.not_created.clone()).filter(|why| !why.is_empty())
     };
-    let fact = |cause: &str| {
-        format!("the third vote was not created, so changes need both nodes: {cause}")
+    let fault = match voting.find_map(why_not_alone).or_else(refusal) {
+        Some(why) => VoteFault::NotCreated {
+            why,
+            folder_of_one: folders
+                .iter()
+                .any(|path| path.is_empty())
+                .then(|| (*named).clone()),
+        },
+        None => VoteFault::Untested,
     };
-    let problem = match voting.clone().find_map(why_not_alone).or_else(refusal) {
-        Some(cause) => {
-            // The command gives the folder of one node to a node that has none.
-            let paths = voting.filter_map(|node| Some(&*node.vote_folder.as_ref()?.path));
-            let (lacking, named): (Vec<_>, Vec<_>) = paths.partition(|path| path.is_empty());
-            let remedy = match lacking.is_empty() {
-                true => Remedy::anywhere(VOTE_ADD).noting("correct that first"),
-                false => Remedy::anywhere(&[VOTE_ADD, &named].concat())
-                    .noting("it needs that folder on both machines: mount it where it is missing"),
-            };
-            Cause::ThirdVoteMissing
-                .degrades(fact(&cause), remedy)
-                .advised("; correct that, then ")
-        }
-        None => Cause::ThirdVoteMissing.degrades(
-            fact("the nodes have not tested its folder yet"),
-            Remedy::Wait,
-        ),
-    };
-    Some(problem.announces(ALARM, WORKS.to_owned()).capitalized())
+    Some(Subject::cluster().has(fault))
 }
 
-const VOTE_ADD: &[&str] = &["cluster", "vote", "add"];
-
-const ALARM: (AlarmKind, &str, Reporter) = (AlarmKind::ThirdVote, "", Reporter::Leader);
-
-const WORKS: &str = "The third vote works, or is no longer wanted.";
-
 /// Why one of the two nodes accepts no changes. `down` are the names of those that take no part.
-pub(super) fn why_stopped(third_vote: &ThirdVote, nodes: &[NodeStatus], down: &str) -> String {
-    let mut silent = nodes.iter().filter(|node| !takes_part(node));
+pub(super) fn why_stopped(vote: &ThirdVote, nodes: &[NodeStatus], down: Vec<String>) -> Stop {
     // A node that cannot use the folder knows only an earlier name of the file.
-    if third_vote.problem.is_empty()
-        && silent.any(|node| node.id == third_vote.held_by)
-        && let Some((holder, since)) = holder(third_vote, nodes)
-    {
-        return format!(
-            "{holder} has the third vote since {since} and may have newer hosts: connect this node to {holder}, or start \
-             {holder}; hosts cannot be changed here, and the last hosts files stay in use; {WAY_OUT}"
-        );
+    if !vote.problem.is_empty() {
+        let why = vote.problem.clone();
+        return Stop::VoteUnusable { why, down };
     }
-    let silent = match down {
-        "" => String::new(),
-        down => format!("no answer from {down}"),
-    };
-    match third_vote.problem.as_str() {
-        "" if silent.is_empty() => ELECTION.to_owned(),
-        "" => format!("an election is under way ({silent})"),
-        problem if silent.is_empty() => format!("{problem}: {EFFECT}"),
-        problem => format!("{silent}, and {problem}: {EFFECT}; {WAY_OUT}"),
+    let is_holder_down = nodes
+        .iter()
+        .any(|node| node.id == vote.held_by && !takes_part(node));
+    match holder(vote, nodes) {
+        Some((holder, since)) if is_holder_down => Stop::VoteHeld {
+            holder: holder.to_owned(),
+            since,
+        },
+        _ => Stop::VoteElection { down },
     }
 }
 
@@ -161,6 +108,7 @@ fn holder<'a>(third_vote: &ThirdVote, nodes: &'a [NodeStatus]) -> Option<(&'a st
 mod tests {
     use super::super::tests::{folder, hold, node, pair, silence, status, survey};
     use super::*;
+    use findings::faults::members::{EFFECT, WAY_OUT};
 
     const SINCE: &str = "2026-11-20T18:00:00.000Z";
 
@@ -202,7 +150,7 @@ mod tests {
             silence(s, 2);
             s.confirmed.clear();
         });
-        survey.leader().unwrap_err()
+        survey.leader().unwrap_err().to_string()
     }
 
     #[test]

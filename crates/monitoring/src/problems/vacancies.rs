@@ -1,6 +1,10 @@
 //! Virtual addresses and sites that no member has (ADR 54), and members outside the sites. A silent member counts with its row.
 
-use super::{AlarmKind, Cause, Problem, Remedy, Reporter, Survey, resolver, vip};
+use super::{Survey, resolver, vip};
+use diagnosis::wire;
+use findings::faults::sites::{OtherSites, SiteFault, Vacancy};
+use findings::faults::vip::VipFault;
+use findings::{Fault, Finding, Subject, SubjectKind};
 use proto::cluster::{Machine, NodeStatus};
 use std::collections::BTreeSet;
 
@@ -10,66 +14,39 @@ pub(crate) const SITES_MAX: usize = 8;
 /// In how many characters a mistyped site differs from the intended one.
 const TYPOS_MAX: usize = 2;
 
-pub(super) fn problems(survey: &Survey) -> Vec<Problem<'_>> {
+pub(super) fn findings(survey: &Survey) -> Vec<Finding> {
     let (nodes, rows) = (&*survey.nodes, &*survey.machines);
     let addresses = rows.iter().flat_map(|row| &row.addresses);
-    let addresses = BTreeSet::from_iter(addresses.map(|it| &*it.address));
-    let addresses = addresses.into_iter();
-    let sites = survey.hosts_by_site.iter().filter_map(|(site, count)| {
-        let sentence = missing_site(site, *count, nodes, rows)?;
-        let had = Vec::from_iter(rows.iter().filter(|row| row.vacant && row.site == *site));
-        if had.is_empty() {
-            return Some(
-                Cause::SiteUnknown
-                    .remarks(sentence, Remedy::Wait)
-                    .divided(": "),
-            );
-        }
-        let mut problem = Cause::SiteVacant
-            .degrades(sentence, Remedy::Wait)
-            .divided(": ");
-        // A node with another site would lose the hosts of that site.
-        if let Some(node) = heir(&had, nodes, |it| {
-            it.site.is_empty() && resolver::has_file(it)
-        }) {
-            problem.remedy = Remedy::set_site(node, site).noting(&instead(&had, nodes));
-        }
-        Some(problem)
-    });
-    let mut sites = Vec::from_iter(sites);
-    hosts::sort::by_key(&mut sites, |it| it.effect);
-    sites.truncate(SITES_MAX);
+    let addresses = BTreeSet::from_iter(addresses.map(|it| &*it.address)).into_iter();
     let addresses = addresses.filter_map(|address| missing_address(address, nodes, rows));
+    let sites = survey.hosts_by_site.iter();
+    let mut sites =
+        Vec::from_iter(sites.filter_map(|(site, hosts)| missing_site(site, *hosts, nodes, rows)));
+    // A site that has lost its machines is worse than a mistyped one.
+    hosts::sort::by_key(&mut sites, |it| {
+        !matches!(it.fault, Fault::Site(SiteFault::Vacant { .. }))
+    });
+    sites.truncate(SITES_MAX);
     let outside = nodes.iter().filter_map(|node| outside_sites(survey, node));
     addresses.chain(sites).chain(outside).collect()
 }
 
 /// A node without a site lacks names. If its site only has no hosts, as after a typo, the names of a single site are no loss.
-fn outside_sites<'a>(survey: &Survey, node: &NodeStatus) -> Option<Problem<'a>> {
-    let NodeStatus { name, site, .. } = node;
-    (resolver::has_file(node) && !survey.hosts_by_site.contains_key(site)).then_some(())?;
+fn outside_sites(survey: &Survey, node: &NodeStatus) -> Option<Finding> {
+    if !resolver::has_file(node) || survey.hosts_by_site.contains_key(&node.site) {
+        return None;
+    }
     let names = survey.site_only_names.iter();
-    let mut lacking = names.filter(|(_, sites)| site.is_empty() || *sites > 1);
-    let (first, _) = lacking.next()?;
-    let more = match lacking.count() {
-        0 => String::new(),
-        count => format!(" and {}", hosts::counted(count, "other name")),
-    };
-    let fact = match site.is_empty() {
-        true => format!("{name} has no site, so it lacks {first}{more}"),
-        false => format!("{name} has the site {site} without hosts, so it lacks {first}{more}"),
-    };
-    let remedy = Remedy::ByHand(format!(
-        "run `router-hosts config set site SITE` on {name}, or add an address without a site"
-    ));
-    Some(Cause::SiteMissing.remarks(fact, remedy).advised(": "))
+    let mut lacking = names.filter(|(_, sites)| node.site.is_empty() || *sites > 1);
+    let (first_name, _) = lacking.next()?;
+    Some(Subject::node(&node.name).has(SiteFault::NodeOutside {
+        site: node.site.clone(),
+        first_name: first_name.clone(),
+        other_names: lacking.count(),
+    }))
 }
 
-fn missing_address<'a>(
-    address: &'a str,
-    nodes: &[NodeStatus],
-    rows: &[Machine],
-) -> Option<Problem<'a>> {
+fn missing_address(address: &str, nodes: &[NodeStatus], rows: &[Machine]) -> Option<Finding> {
     let has_it = |row: &&Machine| row.addresses.iter().any(|it| it.address == address);
     let had = Vec::from_iter(rows.iter().filter(has_it));
     let mut reported = nodes.iter().flat_map(|node| &node.vips);
@@ -77,92 +54,75 @@ fn missing_address<'a>(
         return None;
     }
     let mut stored = had.iter().flat_map(|row| &row.addresses);
-    let stored = stored.find(|it| it.address == address)?;
-    let fact = format!("no machine has {address}, which {} had", names(&had));
-    let advice = format!(
-        "run `{}` on a machine, or {}",
-        vip::add_command(stored),
-        forget(&had, nodes)
-    );
+    let options = vip::options_for_others(stored.find(|it| it.address == address)?);
     let is_fit =
-        |it: &NodeStatus| it.resolver.is_some() && had.iter().any(|row| row.site == it.site);
-    let remedy = match heir(&had, nodes, is_fit) {
-        Some(node) => vip::add(stored, node).noting(&instead(&had, nodes)),
-        None => Remedy::by_hand(&advice),
-    };
-    let problem = Cause::VipVacant
-        .degrades(fact, remedy)
-        .adding(format!(": {advice}"));
-    // The alarm of the holders stays open if the last machine is removed.
-    let alarm = (AlarmKind::Vip, "", Reporter::Leader);
-    let ends = format!("{address} has a machine again.");
-    Some(problem.announces(alarm, ends).capitalized().about(address))
+        |node: &NodeStatus| node.resolver.is_some() && had.iter().any(|row| row.site == node.site);
+    let vacancy = vacancy(&had, nodes, is_fit);
+    Some(Subject::address(address).has(VipFault::Vacant { options, vacancy }))
 }
 
-/// The sentence about a site with `count` hosts, if it is known that no member has that site.
+/// The finding about a site with this many `hosts`, if it is known that no member has that site.
 pub(crate) fn missing_site(
     site: &str,
-    count: usize,
+    hosts: usize,
     nodes: &[NodeStatus],
     rows: &[Machine],
-) -> Option<String> {
-    let sites = nodes.iter().map(|node| match node.reachable {
-        true => Some(&*node.site),
-        false => Some(&*rows.iter().find(|row| row.node == node.id)?.site),
-    });
-    let sites = Vec::from_iter(sites);
+) -> Option<Finding> {
+    // `None` for a silent member without a row.
+    let sites = Vec::from_iter(nodes.iter().map(|node| {
+        if node.reachable {
+            return Some(&*node.site);
+        }
+        Some(&*rows.iter().find(|row| row.node == node.id)?.site)
+    }));
     if sites.contains(&Some(site)) {
         return None;
     }
-    let hosts = format!("{count} host{}", if count == 1 { "" } else { "s" });
-    let fact = format!("no node has the site {site} with its {hosts}");
-    let set = format!("run `router-hosts config set site {site}` on a machine");
+    let subject = SubjectKind::Site.named(site);
     let had = Vec::from_iter(rows.iter().filter(|row| row.vacant && row.site == site));
     if !had.is_empty() {
-        let (names, forget) = (names(&had), forget(&had, nodes));
-        return Some(format!("{fact}, which {names} had: {set}, or {forget}"));
+        // A node with another site would lose the hosts of that site.
+        let vacancy = vacancy(&had, nodes, |node| {
+            node.site.is_empty() && resolver::has_file(node)
+        });
+        return Some(subject.has(SiteFault::Vacant { hosts, vacancy }));
     }
     let sites = sites.into_iter().collect::<Option<Vec<_>>>()?;
-    let named = sites.into_iter().filter(|it| !it.is_empty());
-    Some(match named.min_by_key(|it| strsim::levenshtein(it, site)) {
+    let named = sites.into_iter().filter(|other| !other.is_empty());
+    let others = match named.min_by_key(|other| strsim::levenshtein(other, site)) {
         Some(nearest) if strsim::levenshtein(nearest, site) <= TYPOS_MAX => {
-            format!("{fact}: correct the name if you mean {nearest}, or {set}")
+            OtherSites::Similar(nearest.to_owned())
         }
-        Some(_) => format!("{fact}: {set} there, or correct the name"),
-        None => format!("{fact}: {set}"),
-    })
+        Some(_) => OtherSites::Unlike,
+        None => OtherSites::None,
+    };
+    Some(subject.has(SiteFault::Unknown { hosts, others }))
 }
 
-/// The node that can take over from the machines that `had` something: best one that has replaced such a machine.
-fn heir<'a>(
+/// The removed machines that `had` something. Their heir is best a node that has replaced one of them.
+fn vacancy(
     had: &[&Machine],
-    nodes: &'a [NodeStatus],
+    nodes: &[NodeStatus],
     is_fit: impl Fn(&NodeStatus) -> bool,
-) -> Option<&'a NodeStatus> {
+) -> Vacancy {
     let fit = nodes.iter().filter(|node| is_fit(node));
-    fit.min_by_key(|node| had.iter().all(|row| row.replaced_by != node.id))
-}
-
-fn instead(had: &[&Machine], nodes: &[NodeStatus]) -> String {
-    format!("if it is no longer needed, {} instead", forget(had, nodes))
-}
-
-fn names(rows: &[&Machine]) -> String {
-    Vec::from_iter(rows.iter().map(|row| &*row.name)).join(" and ")
-}
-
-/// The commands that delete vacant `rows`. A member may have the same name, so such a row is named by its id.
-fn forget(rows: &[&Machine], nodes: &[NodeStatus]) -> String {
-    let commands = rows.iter().map(|row| {
-        match nodes
+    let heir = fit.min_by_key(|node| had.iter().all(|row| row.replaced_by != node.id));
+    let machines = had.iter().map(|row| {
+        // A member may have the same name, so such a row is named by its id.
+        let is_ambiguous = nodes
             .iter()
-            .any(|it| it.name.eq_ignore_ascii_case(&row.name))
-        {
-            true => format!("`router-hosts cluster remove {}`", row.node),
-            false => format!("`router-hosts cluster remove {}`", row.name),
-        }
+            .any(|node| node.name.eq_ignore_ascii_case(&row.name));
+        let key = if is_ambiguous {
+            row.node.to_string()
+        } else {
+            row.name.clone()
+        };
+        (row.name.clone(), key)
     });
-    format!("forget it with {}", Vec::from_iter(commands).join(" and "))
+    Vacancy {
+        machines: machines.collect(),
+        heir: heir.map(wire::machine),
+    }
 }
 
 #[cfg(test)]
@@ -173,8 +133,8 @@ mod tests {
     fn an_unlike_site_is_not_taken_for_the_intended_one() {
         let mut node = NodeStatus::default();
         (node.reachable, node.site) = (true, "berlin".into());
-        let text = missing_site("paris", 1, &[node], &[]).unwrap();
-        let end = "site paris` on a machine there, or correct the name";
-        assert!(text.ends_with(end), "{text}");
+        let found = missing_site("paris", 1, &[node], &[]).unwrap();
+        let others = OtherSites::Unlike;
+        assert_eq!(found.fault, SiteFault::Unknown { hosts: 1, others }.into());
     }
 }

@@ -130,8 +130,14 @@ impl ClusterService for ClusterApi {
 
     async fn status(&self, request: Request<StatusRequest>) -> CallResult<StatusResponse> {
         caller(&request, Permission::Read)?;
-        let StatusRequest { without_file_hash } = request.into_inner();
-        let status = self.cluster.status(!without_file_hash).await;
+        let StatusRequest {
+            without_file_hash,
+            reads_codes,
+        } = request.into_inner();
+        let mut status = self.cluster.status(!without_file_hash).await;
+        if !reads_codes {
+            diagnosis::earlier::reword(&mut status);
+        }
         Ok(Response::new(status))
     }
 

@@ -215,6 +215,7 @@ impl PeerService for PeerApi {
             checks_instance,
             checks_vote_folder,
             notes_hash,
+            reads_codes,
         } = request.into_inner();
         self.check_newcomer(from, route.as_ref())?;
         if joins && self.membership.surely_lacks(from).await {
@@ -230,10 +231,13 @@ impl PeerService for PeerApi {
         if checks_vote_folder {
             self.handles.third_vote.check().await;
         }
-        let node = match without_file_hash {
+        let mut node = match without_file_hash {
             true => self.cluster.own_status(),
             false => self.cluster.own_status_with_hash().await,
         };
+        if !reads_codes {
+            diagnosis::earlier::reword_node(&mut node);
+        }
         let mut status = self.peer_status(node);
         if let Some(hash) = notes_hash {
             status.notes = self.alarms.gossip.lines_for(from, hash);

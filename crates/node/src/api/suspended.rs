@@ -13,6 +13,9 @@ use super::peer::{check_route, is_newcomer};
 use super::streaming::AnswerStream;
 use super::{grpc_status, metadata};
 use cluster::peers::{self, Peers};
+use diagnosis::earlier;
+use diagnosis::wire::set_node_faults;
+use findings::NodeFault;
 use futures::future::{join_all, ready};
 use futures::stream::{self, StreamExt as _};
 use hosts::failover::Site;
@@ -52,7 +55,7 @@ pub struct SuspendedNode {
     /// Why it is suspended.
     pub over: OverMemory,
     /// The reason, the next step and the state of the hosts file, for people.
-    pub problem: String,
+    pub fault: NodeFault,
     /// Its certificates.
     pub tls: watch::Receiver<Arc<Tls>>,
     /// The term of its newest vote.
@@ -82,12 +85,12 @@ impl SuspendedNode {
 
     fn status(&self) -> NodeStatus {
         let Member { name, address } = self.member.clone();
-        NodeStatus {
+        let mut status = NodeStatus {
             id: self.own.node,
             name,
             address,
             reachable: true,
-            problem: self.problem.clone(),
+            has_codes: true,
             term: self.term,
             last_log_index: self.last_index,
             certificate_expires_at: Some(timestamp_to_wire(self.tls.borrow().not_after())),
@@ -100,7 +103,13 @@ impl SuspendedNode {
             site: Site::text_of(self.site.as_ref()),
             newest_format: self.newest_format,
             ..Default::default()
-        }
+        };
+        set_node_faults(
+            &mut status,
+            std::slice::from_ref(&self.fault),
+            NodeFault::sentence,
+        );
+        status
     }
 
     /// The answer to a call of a client, which then tries another node.
@@ -109,7 +118,7 @@ impl SuspendedNode {
     }
 
     fn refused(&self, code: Code) -> Status {
-        let message = format!("{}: {}", self.member.name, self.problem);
+        let message = format!("{}: {}", self.member.name, self.fault.sentence());
         grpc_status::refused(code, "NODE_SUSPENDED", message)
     }
 
@@ -118,7 +127,13 @@ impl SuspendedNode {
         self: Arc<Self>,
         request: Request<StatusRequest>,
     ) -> CallResult<StatusResponse> {
-        let (_, StatusRequest { without_file_hash }) = Call::open(request, Permission::Read)?;
+        let (
+            _,
+            StatusRequest {
+                without_file_hash,
+                reads_codes,
+            },
+        ) = Call::open(request, Permission::Read)?;
         let members = self.peers.members();
         let others = members
             .iter()
@@ -143,7 +158,7 @@ impl SuspendedNode {
         };
         let troubled = nodes.iter().filter(|node| !node.problem.is_empty());
         let problems = troubled.map(|node| format!("{}: {}", node.name, node.problem));
-        Ok(Response::new(StatusResponse {
+        let mut status = StatusResponse {
             overview: None,
             destinations: Vec::new(),
             backup: None,
@@ -157,7 +172,11 @@ impl SuspendedNode {
             answered_by: self.own.node,
             third_vote: None,
             alarms: Vec::new(),
-        }))
+        };
+        if !reads_codes {
+            earlier::reword(&mut status);
+        }
+        Ok(Response::new(status))
     }
 
     /// `ClusterService.WaitPublished`: the leader waits for all nodes, and reports this one as unreachable.
@@ -181,8 +200,12 @@ impl SuspendedNode {
         let lineage = self.peers.lineage();
         let lineage = lineage.filter(|_| !is_newcomer(self.own, route));
         check_route(self.own, lineage, from, route)?;
+        let mut node = self.status();
+        if !request.get_ref().reads_codes {
+            earlier::reword_node(&mut node);
+        }
         Ok(Response::new(PeerStatus {
-            node: Some(self.status()),
+            node: Some(node),
             // Only a member of a cluster has hosts.
             formed: true,
             initialized: true,

@@ -41,7 +41,7 @@ pub(super) struct Senders {
     pub(super) web: watch::Sender<WebState>,
     pub(super) health_port_problem: watch::Sender<String>,
     pub(super) former_nodes: watch::Sender<Vec<String>>,
-    pub(super) start_problem: watch::Sender<String>,
+    pub(super) start_fault: watch::Sender<Option<findings::NodeFault>>,
     pub(super) services: watch::Sender<Option<Services>>,
 }
 
@@ -91,7 +91,7 @@ pub(super) fn build(
         health_port_problem: senders.health_port_problem.subscribe(),
         saved_hosts: file.saved_hosts.subscribe(),
         former_nodes: senders.former_nodes.subscribe(),
-        start_problem: senders.start_problem.subscribe(),
+        start_fault: senders.start_fault.subscribe(),
         services: senders.services.subscribe(),
         sinks: Watchers::default(),
         stats: core.stats.clone(),

@@ -2,7 +2,7 @@
 
 use cluster::tasks::Tasks;
 use monitoring::cluster_status::StatusCollector;
-use node_config::{Environment, vip};
+use node_config::Environment;
 use proto::cluster::Services;
 use raft_store::Applied;
 use raft_store::blocking::run_blocking;

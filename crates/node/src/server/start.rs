@@ -200,13 +200,7 @@ impl Node {
         if let Some(reservations) = reservations {
             tasks.try_until_stop("reservations", reservations.run());
         }
-        super::start_files::spawn(
-            &mut tasks,
-            &core,
-            &config,
-            file_check,
-            senders.start_problem,
-        );
+        super::start_files::spawn(&mut tasks, &core, &config, file_check, senders.start_fault);
 
         let serving = Serving {
             name: config.name,

@@ -4,6 +4,7 @@
 
 use super::core::Core;
 use cluster::tasks::Tasks;
+use findings::NodeFault;
 use node_config::config::Config;
 use node_config::data_dir::MEMBER;
 use raft_store::StoreStats;
@@ -23,7 +24,7 @@ pub(super) fn spawn(
     core: &Core,
     config: &Config,
     mut certificates: impl FnMut() -> Option<String> + Send + 'static,
-    problem: watch::Sender<String>,
+    fault: watch::Sender<Option<NodeFault>>,
 ) {
     let (work, stats, directory) = (core.handles.work, core.stats.clone(), &config.data_dir);
     if work == Work::Inline {
@@ -38,12 +39,10 @@ pub(super) fn spawn(
     // The first look records the log.
     data.lost(&stats);
     let mut check = move || match data.lost(&stats) {
-        Some(path) => Some(format!(
-            "{} was deleted or replaced; before the node stops, run `router-hosts backup create FILE`, then replace the \
-             node (docs/recovery.md)",
-            path.display()
-        )),
-        None => certificates().map(|why| format!("{why}; put the right file back")),
+        Some(path) => Some(NodeFault::FilesLost {
+            path: path.display().to_string(),
+        }),
+        None => certificates().map(|why| NodeFault::CertificateFilesLost { why }),
     };
     tasks.try_until_stop("start-files", async move {
         let mut before = None;
@@ -52,11 +51,14 @@ pub(super) fn spawn(
             let found;
             (found, check) = run_blocking(work, move || (check(), check)).await?;
             // One look may fall between two steps of a renewal or a purge.
-            let lasting = found.as_ref().filter(|_| before.is_some());
-            let text =
-                lasting.map_or_else(String::new, |it| format!("it cannot start again: {it}"));
-            if problem.send_replace(text.clone()) != text && !text.is_empty() {
-                tracing::error!(problem = text, "this node lacks files for its next start");
+            let lasting = found.clone().filter(|_| before.is_some());
+            if fault.send_replace(lasting.clone()) != lasting
+                && let Some(new) = lasting
+            {
+                tracing::error!(
+                    problem = new.sentence(),
+                    "this node lacks files for its next start"
+                );
             }
             before = found;
         }

@@ -20,6 +20,7 @@ use cluster::connect::{Dialer, Timing};
 use cluster::network::Listener;
 use cluster::peers::Peers;
 use cluster::tasks::{PartResult, Tasks};
+use findings::NodeFault;
 use futures::future::join_all;
 use hosts::Timestamp;
 use hosts::error_chain::chain;
@@ -157,7 +158,7 @@ pub(super) async fn run(
             address: config.advertise.clone(),
         },
         over,
-        problem: problem(config, environment, why).await,
+        fault: fault(config, environment, why).await,
         tls: tls.clone(),
         term: store.term(),
         last_index: store.last_index(),
@@ -213,7 +214,7 @@ pub(super) async fn run(
 }
 
 /// The reason of the suspension for the status, with the next step and the age of the hosts file.
-async fn problem(config: &Config, environment: &Environment, why: Shortage) -> String {
+async fn fault(config: &Config, environment: &Environment, why: Shortage) -> NodeFault {
     let (files, path) = (Arc::clone(&environment.files), config.hosts_path.clone());
     let mark = run_blocking(environment.store.work, move || files.mark(&path)).await;
     let file = match mark.map_err(io::Error::from).flatten() {
@@ -225,7 +226,8 @@ async fn problem(config: &Config, environment: &Environment, why: Shortage) -> S
         Ok(None) => "it has no hosts file".to_owned(),
         Err(cause) => format!("its hosts file cannot be read: {cause}"),
     };
-    format!("it does not take part: {why}; {}; {file}", memory::REMEDY)
+    let shortage = why.to_string();
+    NodeFault::Suspended { shortage, file }
 }
 
 /// Serves the port until it is closed.

@@ -1,12 +1,13 @@
 //! Reports the virtual addresses of this machine, and lets them move before the node stops.
 
 use cluster::tasks::Tasks;
+use diagnosis::wire::{obstacle, set_obstacle};
+use findings::Obstacle;
 use futures::future::join_all;
 use monitoring::cluster_status::StatusCollector;
+use node_config::Environment;
 use node_config::config::Config;
 use node_config::data_dir::REVOKED;
-use node_config::vip::witness::Witness;
-use node_config::{Environment, vip};
 use proto::cluster::{VirtualAddress, virtual_address::State};
 use raft_store::blocking::run_blocking;
 use raft_store::disk::Work;
@@ -19,6 +20,7 @@ use std::{fs, mem};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
+use vip::witness::{Witness, is_proven};
 
 /// Receives the virtual addresses, each with the beginning of its state.
 type Status = watch::Sender<Option<Vec<(VirtualAddress, Instant)>>>;
@@ -102,27 +104,21 @@ async fn follow(path: PathBuf, work: Work, cluster: &StatusCollector, status: St
     loop {
         let path = path.clone();
         let look = move || match vip::read(&path) {
-            Ok(all) => (vip::states(&all), all, vip::is_leaving(&path)),
-            Err(cause) => {
-                let report = VirtualAddress {
-                    state: State::Unfit.into(),
-                    cause,
-                    ..Default::default()
-                };
-                (vec![report], Vec::new(), false)
-            }
+            Ok(all) => (vip::report::states(&all), all, vip::is_leaving(&path)),
+            Err(why) => (vec![vip::report::unreadable(why)], Vec::new(), false),
         };
         match run_blocking(work, look).await {
             Ok((mut now, all, is_leaving)) => {
                 witnesses.retain(|address, _| all.iter().any(|it| it.address == *address));
                 if !all.is_empty() {
-                    let (own, nodes) = (cluster.own_status(), cluster.polled());
+                    let (own, nodes) = (cluster.own_status().id, cluster.polled());
                     for (report, vip) in now.iter_mut().zip(all) {
                         let witness = witnesses.entry(vip.address).or_default();
-                        witness.complete(report, vip.pihole, &own, &nodes);
+                        witness.complete(report, vip.pihole, own, &nodes);
                         if is_leaving && matches!(report.state(), State::Holds | State::Standby) {
-                            (report.cause, report.proven) = (vip::LEAVING.to_owned(), false);
+                            set_obstacle(report, Some(&Obstacle::Leaving));
                         }
+                        report.proven = is_proven(report, own, &nodes);
                     }
                 }
                 faults.count(&mut now);
@@ -147,13 +143,15 @@ async fn follow(path: PathBuf, work: Work, cluster: &StatusCollector, status: St
 /// The part of a report whose change begins a new state. A standby that reaches the full rank may be about to take over.
 fn lasting(report: &VirtualAddress) -> VirtualAddress {
     VirtualAddress {
-        rank: (!report.is_here && report.rank >= u32::from(monitoring::FULL_RANK)).into(),
+        rank: (!report.is_here && report.rank >= u32::from(vip::rank::FULL)).into(),
         unfit_seconds: 0,
         loss_percent: 0,
         upstream_servers: Vec::new(),
         proven: report.takes_part,
         answers: std::collections::HashMap::new(),
         tcp_unanswered: false,
+        answers_itself: false,
+        fails_upstream_alone: false,
         earlier_holder: String::new(),
         ..report.clone()
     }
@@ -169,7 +167,7 @@ impl Faults {
     fn count(&mut self, reports: &mut [VirtualAddress]) {
         let before = mem::take(&mut self.0);
         for report in reports {
-            let is_fit = report.cause.is_empty() || report.takes_part;
+            let is_fit = obstacle(report).is_none() || report.takes_part;
             let (unfit, fit) = match (before.get(&report.address), is_fit) {
                 (None, false) => (Duration::ZERO, Duration::ZERO),
                 (Some(&(unfit, _)), false) => (unfit + INTERVAL, Duration::ZERO),

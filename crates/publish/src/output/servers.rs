@@ -28,7 +28,7 @@ impl Output {
         let (files, site) = (self.files.clone(), self.options.site.clone());
         let is_published = self.rendering.is_some();
         let alias_file = self.options.alias_file.clone().filter(|_| is_published);
-        let before = [servers.failure.clone(), self.aliases_failure.clone()];
+        let before = [servers.warning(), self.aliases_failure.clone()];
         let job = move || {
             if !servers.is_due(&*files, cause) {
                 return (servers, false, None);
@@ -42,10 +42,11 @@ impl Output {
         if let Some(aliases) = aliases {
             self.aliases_failure = aliases.err();
         }
-        let after = [servers.failure.clone(), self.aliases_failure.clone()];
+        let after = [servers.warning(), self.aliases_failure.clone()];
         if is_written || after != before {
             self.published.send_modify(|now| {
                 now.writes += u64::from(is_written);
+                now.servers_error.clone_from(&servers.error);
                 now.warnings
                     .retain(|text| before.iter().flatten().all(|old| old != text));
                 let failures = after.into_iter().flatten();

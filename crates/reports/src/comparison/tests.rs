@@ -10,7 +10,7 @@ pub(crate) fn node(id: u64, not_compared: &str, names: &[(&str, &str, bool)]) ->
         cause: cause.to_owned(),
         problem: cause.to_lowercase(),
         is_answered,
-        answers: Vec::new(),
+        ..pb::ComparedName::default()
     };
     pb::Comparison {
         id,

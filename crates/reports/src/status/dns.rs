@@ -1,10 +1,7 @@
-//! Whether DNS works, at which addresses, and which machines answer. The terminal and the page show only this.
-//!
-//! `works` and `fails` each need a report that says so: the resolver of a silent node may still answer.
+//! The judgement of DNS in words and as JSON: at which addresses it works, and which machines answer.
 
-use super::{NodeStatus, ResolverState, RouterState, Status, Vip};
-use crate::comparison::ComparedName;
-use crate::doctor::machines::{DnsGroup, Machine};
+use diagnosis::dns::{Evidence, Judgement, Kind, Member, Service};
+use findings::listed;
 use serde::Serialize;
 use std::net::SocketAddr;
 
@@ -47,6 +44,9 @@ pub struct DnsAddress {
     pub machine: Option<String>,
     /// The names of the proven standbys.
     pub standbys: Vec<String>,
+    /// Each machine of a virtual address.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub machines: Vec<DnsMachine>,
     /// The second address, which moves with a virtual one.
     pub ipv6: Option<String>,
     /// The site, if the address is only for one.
@@ -56,17 +56,43 @@ pub struct DnsAddress {
     reason: String,
 }
 
+/// A machine of a virtual address.
+#[derive(Serialize, Clone, PartialEq, Eq, Debug, utoipa::ToSchema)]
+pub struct DnsMachine {
+    /// The name of its node.
+    pub name: String,
+    /// Whether it has the address now.
+    pub holds: bool,
+    /// Whether it answers devices with the names: now, or for a standby after a move.
+    pub state: DnsState,
+    /// Why the state is not `works`.
+    pub reason: Option<String>,
+}
+
+impl DnsState {
+    const fn of(evidence: &Evidence) -> Self {
+        match evidence {
+            Evidence::Seen => Self::Works,
+            Evidence::Unknown(_) => Self::Unknown,
+            Evidence::Failed(_) if evidence.has_ended() => Self::Fails,
+            Evidence::Failed(_) => Self::Impaired,
+        }
+    }
+}
+
 impl Dns {
-    pub(crate) fn of(status: &Status) -> Self {
-        let machines = Machine::all(status);
+    pub(crate) fn of(judgement: &Judgement<'_>) -> Self {
         let mut addresses = Vec::new();
-        for group in DnsGroup::all(status, &machines) {
-            match group.address {
-                Some(address) => addresses.push(shared(address, &group, &machines)),
-                None => addresses.extend(group.machines.iter().map(|it| own(it))),
+        for service in &judgement.services {
+            match service.kind {
+                Kind::Virtual(address) => addresses.push(shared(address, service)),
+                Kind::Resolvers => addresses.extend(service.members.iter().map(own)),
+                Kind::Router(router) => addresses.push(DnsAddress {
+                    machine: Some(router.name.clone()),
+                    ..DnsAddress::new(&router.address, "router", service.site, &service.now())
+                }),
             }
         }
-        addresses.extend(status.routers.iter().map(router));
         let has = |state| addresses.iter().any(|it| it.state == state);
         let state = match [DnsState::Fails, DnsState::Impaired, DnsState::Works].map(has) {
             [true, false, false] if !has(DnsState::Unknown) => DnsState::Fails,
@@ -105,170 +131,71 @@ fn line(addresses: &[DnsAddress]) -> String {
     } else {
         "answer"
     };
-    let works = (!places.is_empty())
-        .then(|| format!("DNS works at {}: {} {verb}.", and(&places), and(&names)));
+    let works = (!places.is_empty()).then(|| {
+        format!(
+            "DNS works at {}: {} {verb}.",
+            listed(&places),
+            listed(&names)
+        )
+    });
     let faults = each(DnsState::Fails, "fails").chain(each(DnsState::Impaired, "works in part"));
     let all = faults.chain(works);
     Vec::from_iter(all.chain(each(DnsState::Unknown, "is not confirmed"))).join(" ")
 }
 
-fn and(words: &[String]) -> String {
-    match words {
-        [first @ .., last] if !first.is_empty() => format!("{} and {last}", first.join(", ")),
-        _ => words.concat(),
+impl DnsAddress {
+    fn new(address: &str, kind: &'static str, site: Option<&str>, evidence: &Evidence) -> Self {
+        Self {
+            address: address.to_owned(),
+            kind,
+            state: DnsState::of(evidence),
+            site: site.map(str::to_owned),
+            reason: evidence
+                .doubt()
+                .map(ToString::to_string)
+                .unwrap_or_default(),
+            ..Self::default()
+        }
     }
 }
 
-fn shared(address: &str, group: &DnsGroup<'_>, all: &[Machine<'_>]) -> DnsAddress {
-    let reports = group.machines.iter();
-    let reports = Vec::from_iter(reports.filter_map(|it| Some((it.node, it.vip(address)?))));
-    let any = |test: fn(&Vip) -> bool| reports.iter().any(|(_, it)| test(it));
-    let holders = Vec::from_iter(reports.iter().filter(|(_, it)| it.is_here));
-    let unknown = all.iter().filter(|it| !it.is_known);
-    let mut silent = group.machines.iter().copied().chain(unknown);
-    let silent = silent.find(|it| it.vip(address).is_none());
-    let (state, reason) = match (&holders[..], silent) {
-        ([(node, vip)], _) => held(node, vip, any(|it| it.unanswered)),
-        ([], Some(silent)) => (DnsState::Unknown, no_report(silent.node)),
-        ([], None) if any(|it| it.is_starting || matches!(it.state, "standby" | "unknown")) => (
-            DnsState::Unknown,
-            "no machine reports that it holds the address".to_owned(),
-        ),
-        ([], None) => (DnsState::Fails, "no machine holds the address".to_owned()),
-        (several, _) => {
-            let names = Vec::from_iter(several.iter().map(|(node, _)| node.name.clone()));
-            (
-                DnsState::Impaired,
-                format!("{} hold the address", and(&names)),
-            )
-        }
+fn shared(address: &str, service: &Service<'_>) -> DnsAddress {
+    let name = |member: &Member<'_>| member.machine.name().to_owned();
+    let machine = |member: &Member<'_>| DnsMachine {
+        name: name(member),
+        holds: member.holds(),
+        state: DnsState::of(&member.serves()),
+        reason: member.serves().doubt().map(ToString::to_string),
     };
-    let standbys = (reports.iter())
-        .filter(|(node, it)| it.state == "standby" && it.proven && node.serves_names());
+    let mut second = service
+        .members
+        .iter()
+        .filter_map(|member| Some(&member.report?.ipv6));
     DnsAddress {
-        address: address.to_owned(),
-        kind: "virtual",
-        state,
-        machine: holders.first().map(|(node, _)| node.name.clone()),
-        standbys: standbys.map(|(node, _)| node.name.clone()).collect(),
-        ipv6: reports.iter().find_map(|(_, it)| it.ipv6.clone()),
-        site: group.site.map(str::to_owned),
-        reason,
+        machine: service.holders().next().map(name),
+        standbys: service.standbys().map(name).collect(),
+        machines: service.members.iter().map(machine).collect(),
+        ipv6: second.find(|ip| !ip.is_empty()).cloned(),
+        ..DnsAddress::new(address, "virtual", service.site, &service.now())
     }
-}
-
-/// The state of an address that `node` holds. Its service shows that the resolver answers, and only a check that it has the names.
-fn held(node: &NodeStatus, vip: &Vip, is_unanswered: bool) -> (DnsState, String) {
-    let name = &node.name;
-    match (vip.state, checked(node)) {
-        _ if vip.is_starting => (DnsState::Unknown, format!("{name} is starting")),
-        ("unfit", _) if vip.is_silent() => (DnsState::Fails, no_answer(name)),
-        (_, found @ (DnsState::Fails | DnsState::Impaired, _)) => found,
-        _ if is_unanswered => (
-            DnsState::Impaired,
-            format!("{name} does not answer a standby"),
-        ),
-        _ if vip.lacks_upstream => (
-            DnsState::Impaired,
-            format!("{name} gets no answers for public names"),
-        ),
-        ("holds", found) => found,
-        ("unfit", _) => (
-            DnsState::Impaired,
-            format!("{name} holds the address, and has a fault"),
-        ),
-        _ => (
-            DnsState::Unknown,
-            format!("{name} holds the address, and does not test it"),
-        ),
-    }
-}
-
-/// The result of the resolver check of `node`.
-fn checked(node: &NodeStatus) -> (DnsState, String) {
-    let (name, Some(check)) = (&node.name, &node.resolver) else {
-        let reason = match node.reachable {
-            true => format!("{} has no connected resolver", node.name),
-            false => no_report(node),
-        };
-        return (DnsState::Unknown, reason);
-    };
-    let outdated = || format!("{name} has old answers for the names that were changed last");
-    match check.state {
-        _ if node.serves_names() => differing(name, &check.differences)
-            .or_else(|| node.is_outdated.then(outdated))
-            .map_or((DnsState::Works, String::new()), |it| {
-                (DnsState::Impaired, it)
-            }),
-        ResolverState::Wrong if check.path.as_deref() == Some("resolver") => {
-            (DnsState::Fails, no_answer(name))
-        }
-        ResolverState::Wrong => (DnsState::Impaired, format!("{name} gives wrong answers")),
-        _ => (
-            DnsState::Unknown,
-            format!("the check of {name} has not passed yet"),
-        ),
-    }
-}
-
-/// The first names that `machine` answers otherwise than the cluster; `None` if none is known.
-fn differing(machine: &str, all: &[ComparedName]) -> Option<String> {
-    let mut names = Vec::from_iter(all.iter().take(3).map(|it| it.name.clone()));
-    names.extend((all.len() > names.len()).then(|| "other names".to_owned()));
-    (!all.is_empty()).then(|| format!("{machine} gives wrong answers for {}", and(&names)))
-}
-
-fn no_answer(name: &str) -> String {
-    format!("the resolver of {name} does not answer")
-}
-
-fn no_report(node: &NodeStatus) -> String {
-    format!("there is no report from {}", node.name)
 }
 
 /// A resolver that its node asks at a loopback address is taken to listen at the node's address, too.
-fn own(machine: &Machine<'_>) -> DnsAddress {
-    let (node, check) = (machine.node, machine.node.resolver.as_ref());
+fn own(member: &Member<'_>) -> DnsAddress {
+    let node = member.machine.node;
+    let check = node.resolver.as_ref();
     let asked = check.and_then(|it| it.address.parse::<SocketAddr>().ok());
     let remote = check.filter(|_| asked.is_some_and(|it| !it.ip().is_loopback()));
     let address = remote.map_or(&node.address, |it| &it.address);
     let host = address
         .rsplit_once(':')
         .map_or(&**address, |(host, _)| host);
-    let (state, reason) = checked(node);
+    let address = match asked.map_or(53, |it| it.port()) {
+        53 => host.trim_matches(['[', ']']).to_owned(),
+        port => format!("{host}:{port}"),
+    };
     DnsAddress {
-        address: match asked.map_or(53, |it| it.port()) {
-            53 => host.trim_matches(['[', ']']).to_owned(),
-            port => format!("{host}:{port}"),
-        },
-        kind: "machine",
-        state,
         machine: Some(node.name.clone()),
-        site: machine.site.map(str::to_owned),
-        reason,
-        ..DnsAddress::default()
-    }
-}
-
-fn router(router: &RouterState) -> DnsAddress {
-    let (state, words) = match router.state {
-        "right" => (DnsState::Works, "answers"),
-        "wrong" => (DnsState::Impaired, "has wrong or old names"),
-        "silent" => (DnsState::Fails, "does not answer"),
-        _ => (DnsState::Unknown, "is not checked"),
-    };
-    let machine = format!("the router {}", router.name);
-    let (state, reason) = match differing(&machine, &router.differences) {
-        Some(reason) if state == DnsState::Works => (DnsState::Impaired, reason),
-        _ => (state, format!("{machine} {words}")),
-    };
-    DnsAddress {
-        address: router.address.clone(),
-        kind: "router",
-        state,
-        machine: Some(router.name.clone()),
-        site: router.site.clone(),
-        reason,
-        ..DnsAddress::default()
+        ..DnsAddress::new(&address, "machine", member.machine.site, &member.now())
     }
 }

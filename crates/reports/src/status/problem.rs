@@ -7,6 +7,16 @@ use serde::Serialize;
 /// One problem in the explanation of a status.
 #[derive(Serialize, Clone, PartialEq, Eq, Debug, Default, utoipa::ToSchema)]
 pub struct ListedProblem {
+    /// What kind of problem it is, such as `NODE_SILENT`. Later versions may have more codes. Null if a node before
+    /// version 0.5 has sent a sentence that this version does not know.
+    pub code: Option<String>,
+    /// What has the problem; null without a code.
+    pub subject: Option<Subject>,
+    /// What it means for devices; null without a code.
+    pub effect: Option<String>,
+    /// With `NAMES_DIFFER`: the names.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub names: Vec<String>,
     /// Its part of the explanation.
     pub text: String,
     /// Whether the verdict is worse for it.
@@ -27,6 +37,21 @@ pub struct ListedProblem {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schema(no_recursion, value_type = Vec<ListedProblem>)]
     pub members: Vec<Self>,
+}
+
+/// The thing that a problem or an alarm is about.
+#[derive(Serialize, Clone, PartialEq, Eq, Debug, utoipa::ToSchema)]
+pub struct Subject {
+    /// `cluster`, `node`, `address`, `name`, `site`, `router` or `destination`.
+    pub kind: String,
+    /// Its name or address; empty for the cluster.
+    pub name: String,
+}
+
+impl From<pb::Subject> for Subject {
+    fn from(pb::Subject { kind, name }: pb::Subject) -> Self {
+        Self { kind, name }
+    }
 }
 
 /// What ends a problem.
@@ -55,6 +80,10 @@ impl From<pb::ListedProblem> for ListedProblem {
             text: some(it.text),
         });
         Self {
+            code: some(message.code),
+            subject: message.subject.map(Subject::from),
+            effect: some(message.effect),
+            names: message.names,
             text: message.text,
             degrades: message.degrades,
             alarm: some(message.alarm),
@@ -67,8 +96,13 @@ impl From<pb::ListedProblem> for ListedProblem {
 }
 
 impl ListedProblem {
+    /// Whether it is a problem of this kind.
+    pub fn has_code(&self, code: findings::Code) -> bool {
+        self.code.as_deref() == Some(code.as_str())
+    }
+
     /// The problems that follow from no other one, each with the facts of those that follow from it.
-    pub(crate) fn causes(all: &[Self]) -> impl Iterator<Item = (&Self, Vec<&str>)> {
+    pub fn causes(all: &[Self]) -> impl Iterator<Item = (&Self, Vec<&str>)> {
         let causes = all
             .iter()
             .enumerate()
@@ -173,8 +207,7 @@ mod tests {
         );
         assert!(table(&status).contains(&expected), "{}", table(&status));
         status.problems = vec![status.problems.remove(2)];
-        (status.verdict, status.explanation) =
-            ("healthy", "both nodes answer; cellar is new".into());
+        (status.verdict, status.nodes) = ("healthy", vec![Default::default(); 2]);
         assert!(table(&status).contains(&format!("\nhealthy: both nodes answer\n{warning}")));
     }
 }

@@ -78,16 +78,6 @@ impl ResolverState {
 }
 
 impl NodeStatus {
-    /// Whether a check confirms that the resolver has the names. After the node's start, no check has passed yet.
-    pub fn serves_names(&self) -> bool {
-        matches!(
-            self.resolver
-                .as_ref()
-                .map(|it| (it.state, it.answered_revision)),
-            Some((ResolverState::Right, _) | (ResolverState::Checking, 1..))
-        )
-    }
-
     /// The cell of the column DNS: `right`, `differs`, `outdated`, `checking`, `wrong for 14 s`, or `-` without a check.
     pub fn dns(&self) -> String {
         let Some(check) = &self.resolver else {

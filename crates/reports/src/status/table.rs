@@ -6,6 +6,7 @@ use crate::status::{
 };
 use crate::table::{Table, Tint, or, tinted};
 use crate::{Page, Report};
+use findings::Code;
 use hosts::Timestamp;
 use std::fmt::Display;
 
@@ -158,7 +159,7 @@ impl Status {
         let problems: String = self
             .nodes
             .iter()
-            .flat_map(|node| problems(node, &self.explanation))
+            .flat_map(|node| problems(node, self))
             .map(|(name, problem)| format!("{name}: {problem}\n"))
             .chain(super::dns_port::different_zones(&self.nodes).map(|line| line + "\n"))
             .chain(
@@ -185,10 +186,7 @@ impl Status {
         let mut causes = ListedProblem::causes(&self.problems).peekable();
         let first = match causes.next_if(|(it, _)| it.degrades) {
             Some((first, effects)) => first.lines(&effects),
-            None if !self.problems.is_empty() => format!(
-                "{}\n",
-                self.explanation.split("; ").next().unwrap_or_default()
-            ),
+            None if !self.problems.is_empty() => findings::all_answer(self.nodes.len()) + "\n",
             None if self.explanation.is_empty() => return format!("\n{word}\n"),
             None => format!("{}\n", self.explanation),
         };
@@ -232,41 +230,27 @@ fn holder(third_vote: &ThirdVote) -> String {
 /// The problems of a node, below the table, because they are too long for a cell.
 fn problems<'a>(
     node: &'a NodeStatus,
-    explanation: &'a str,
+    status: &'a Status,
 ) -> impl Iterator<Item = (&'a str, String)> {
     let file = node.published.iter();
     let file = file.flat_map(|file| file.error.iter().chain(&file.warnings));
     let what = file.chain(&node.health_port_problem);
     let what = what.chain(&node.web_problem);
     let dns_port = node.dns.iter().flat_map(|port| &port.problem);
-    // Only an earlier version leaves a closed port out of the explanation.
-    let dns_port = dns_port.filter(|problem| !explanation.contains(*problem));
+    // The list of problems lacks a closed port and failed hooks while there is no majority.
+    let is_listed = |code| status.has_problem(code, &node.name);
+    let dns_port = dns_port.filter(move |_| !is_listed(Code::PortClosed));
     let leases = node.leases.iter();
     let leases = leases.flat_map(|leases| leases.problem.iter().chain(&leases.warnings));
     let what = what.chain(dns_port).chain(leases).cloned();
-    let own = node.problem.as_deref().map(without_ids);
-    let hooks = hooks::problems(node).filter(move |line| {
-        let detail = line.split_once(": ").map_or(&**line, |(_, it)| it);
-        !explanation.contains(detail)
-    });
+    let are_hooks_listed = is_listed(Code::HookFails) || is_listed(Code::AlarmHookFails);
+    let hooks = hooks::problems(node).filter(move |_| !are_hooks_listed);
+    let own = node.problem.clone();
     own.into_iter()
         .chain(what)
         .chain(hooks)
         .chain(sinks::problems(node))
         .map(|problem| (node.name.as_str(), problem))
-}
-
-/// A problem without the ids of node and cluster: its line begins with the name of the node.
-fn without_ids(problem: &str) -> String {
-    let parts = problem
-        .split_once(" of cluster ")
-        .and_then(|(start, rest)| {
-            Some((start.rsplit_once(" node ")?.0, rest.split_once(" at ")?.1))
-        });
-    match parts {
-        Some((start, rest)) => format!("{start} {}", rest.replace(": transport error", "")),
-        None => problem.to_owned(),
-    }
 }
 
 /// The first 12 digits of a hash on a terminal, all of them in a pipe.

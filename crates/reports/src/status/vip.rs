@@ -3,6 +3,8 @@
 use super::{NodeStatus, some};
 use crate::table::{Table, or};
 use crate::{Csv, Page, Report};
+use diagnosis::dns::Judgement;
+use diagnosis::rank::{CLAIMED, FULL};
 use proto::cluster::{self as pb, virtual_address::State};
 use serde::Serialize;
 use std::collections::BTreeMap;
@@ -20,51 +22,41 @@ pub struct Vip {
     pub state: &'static str,
     /// Why the machine is unfit or stopped, why its state is unknown, or why its proof has lapsed.
     pub cause: Option<String>,
+    /// The code of `cause`, such as `VIP_NO_LINK`.
+    pub code: Option<String>,
     /// The machine with the highest rank holds the address: 10 without a resolver, 60 to 91 without IPv6, else 100 to 224; 240 or 250 by a claim.
     pub rank: Option<u32>,
     /// Whether the machine stands by, and gets no answers from the address.
     pub unanswered: bool,
-    /// Whether its keepalived sends as the holder, or hears the holder while its resolver answers another node. A machine before version 0.5 is never proven.
+    /// Whether tests have shown that it answers devices, also for public names: at the address, or for a standby after a move.
     pub proven: bool,
     /// Whether the machine has the address. An unfit one keeps it while no machine is better.
     #[serde(skip)]
     pub is_here: bool,
-    /// Whether its service has just started, and is not ready or not proven yet.
-    #[serde(skip)]
-    pub is_starting: bool,
-    /// Whether its resolver gets no answers from upstream.
-    #[serde(skip)]
-    pub lacks_upstream: bool,
 }
 
 impl Vip {
-    /// Whether the resolver does not answer the service.
-    pub(crate) fn is_silent(&self) -> bool {
-        self.rank == Some(10)
+    /// Adds what the reports of all machines show about that of the node `id`.
+    pub(super) fn judged(self, id: u64, judgement: &Judgement<'_>) -> Self {
+        let member = judgement.member(&self.address, id);
+        let proven = member.is_some_and(|(_, member)| member.answers.is_seen());
+        Self { proven, ..self }
     }
 
     /// The rank with its meaning.
     fn rank_cell(&self) -> String {
         match self.rank {
             None => "-".to_owned(),
-            Some(rank @ 240..) => format!("claim ({rank})"),
-            Some(rank @ 220..) => format!("full ({rank})"),
-            Some(rank) => format!("reduced ({rank} of 220)"),
+            Some(rank) if rank >= CLAIMED.into() => format!("claim ({rank})"),
+            Some(rank) if rank >= FULL.into() => format!("full ({rank})"),
+            Some(rank) => format!("reduced ({rank} of {FULL})"),
         }
     }
 }
 
-/// How long a service may need for its first findings.
-const START_SECONDS: u64 = 10;
-
 impl From<pb::VirtualAddress> for Vip {
     fn from(message: pb::VirtualAddress) -> Self {
-        let is_new = message.seconds.max(message.unfit_seconds) < START_SECONDS;
-        let awaits_proof =
-            message.state() == State::Standby && !message.proven && message.cause.is_empty();
         Self {
-            is_starting: is_new && (awaits_proof || message.cause.contains("has just started")),
-            lacks_upstream: message.upstream_answers == Some(false),
             state: match message.state() {
                 State::Holds => "holds",
                 State::Standby => "standby",
@@ -76,9 +68,10 @@ impl From<pb::VirtualAddress> for Vip {
             interface: message.interface,
             ipv6: some(message.ipv6),
             cause: some(message.cause),
+            code: message.fault.map(|fault| fault.code),
             rank: Some(message.rank).filter(|rank| *rank > 0),
             unanswered: message.unanswered,
-            proven: message.proven,
+            proven: false,
             is_here: message.is_here,
         }
     }

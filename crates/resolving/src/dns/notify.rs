@@ -6,6 +6,7 @@
 
 use super::Port;
 use dns::{SecondaryResponse, UDP_BYTES_MAX, View, Zone, rcode};
+use findings::faults::resolver::Symptom;
 use hosts::{Address, Revision};
 use monitoring::resolver::Wrong;
 use monitoring::secondaries::Secondary;
@@ -108,6 +109,7 @@ impl Port {
                 .as_ref()
                 .filter(|_| was_wrong || since.elapsed() >= tolerated);
             found.wrong = lasting.map(|fault| Wrong {
+                symptom: Symptom::Other,
                 since,
                 revision: wanted.1,
                 answer: fault.to_string(),

@@ -8,7 +8,7 @@ use hosts::failover::{Own, Site};
 use hosts::{Address, Revision};
 use leases::Names;
 use monitoring::http::DnsCounts;
-use monitoring::resolver::{PORT_WAITING, ResolverState};
+use monitoring::resolver::ResolverState;
 use monitoring::secondaries::{Secondaries, Secondary};
 use node_config::config::{AllowedNetworks, Config, DnsConfig};
 use parking_lot::{MappedMutexGuard, Mutex, MutexGuard};
@@ -131,7 +131,10 @@ impl Port {
             zones: config.zones.iter().map(ToString::to_string).collect(),
             addresses: config.listen.iter().map(ToString::to_string).collect(),
             listening: Vec::new(),
-            problem: PORT_WAITING.into(),
+            problem:
+                "the DNS port is not open: this node has not received the state of its cluster yet"
+                    .into(),
+            is_waiting: true,
             has_servers_file: config.servers_file.is_some(),
             has_rebind_protection: config.permitted.is_some(),
             permitted_domains: permitted.map(ToString::to_string).collect(),
@@ -415,6 +418,7 @@ impl Port {
         self.status.send_modify(|status| {
             if let Some(status) = status {
                 status.listening = open.map(ToString::to_string).collect();
+                status.is_waiting = false;
                 status.problem = problems.collect::<Vec<_>>().join("; ");
             }
         });

@@ -7,8 +7,8 @@
 use cluster::network::{Io, Network};
 use dns::query::{Answer, QueryError, Question, is_truncated};
 use dns::rcode;
+use findings::faults::resolver::Symptom;
 use hosts::{Hostname, RecordType};
-use monitoring::resolver::ONLY_TCP;
 use std::io;
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -28,11 +28,23 @@ pub enum NoAnswer {
     #[error("closes the connection without an answer for {}", .0.as_str())]
     Closed(Hostname),
     /// A query over UDP gets no reply, or an error.
-    #[error("does not answer {}{ONLY_TCP}", .0.as_str())]
+    #[error("does not answer {} over UDP, as devices ask, but only over TCP", .0.as_str())]
     OnlyTcp(Hostname),
     /// The reply cannot be used.
     #[error("does not answer {}: {}", .0.as_str(), .1)]
     Unusable(Hostname, QueryError),
+}
+
+impl NoAnswer {
+    /// The end of the sentence about the resolver, and what it shows of the cause.
+    pub(super) fn finding(&self) -> (String, Symptom) {
+        let symptom = match self {
+            Self::Connect(io::ErrorKind::ConnectionRefused) => Symptom::Refused,
+            Self::OnlyTcp(_) => Symptom::OnlyTcp,
+            _ => Symptom::Other,
+        };
+        (self.to_string(), symptom)
+    }
 }
 
 /// Timeout of a connection, and of its reply. dnsmasq answers nothing while it reads a large file: the caller repeats.

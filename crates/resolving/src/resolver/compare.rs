@@ -4,12 +4,14 @@ use super::ask::{NoAnswer, ask, ask_as, ask_confirming, confirm_udp};
 use super::differences::Wanted;
 use cluster::backoff::Backoff;
 use cluster::network::Network;
+use diagnosis::wire::set_difference;
 use dns::check::{Path, asked};
 use dns::compare::{Cause, Compared, Context, NAMES_MAX, own_names, select};
 use dns::dnsmasq::Settings;
 use dns::query::Answer;
 use dns::samples::{Paths, Records};
 use dns::{View, Zones};
+use findings::faults::resolver::Difference;
 use futures::future::join_all;
 use hosts::failover::{Own, Site};
 use hosts::trust::Router;
@@ -90,9 +92,8 @@ pub struct Queries {
     pub(super) wanted: watch::Sender<Wanted>,
 }
 
-const FORWARDED_BY_HAND: &str = "the resolver forwards the other types, such as AAAA and HTTPS, so devices may get the \
-    public answer; add the line `local=/NAME/` to its dnsmasq, for Pi-hole in a container to FTLCONF_misc_dnsmasq_lines; \
-    that also hides the public names below NAME";
+const FORWARDED_BY_HAND: &str = "add the line `local=/NAME/` to its dnsmasq, for Pi-hole in a container to \
+    FTLCONF_misc_dnsmasq_lines; that also hides the public names below NAME";
 
 /// Pi-hole refuses all programs on its machine after 1,000 queries in a minute.
 const QUERY_INTERVAL: Duration = Duration::from_millis(200);
@@ -297,22 +298,30 @@ impl Comparer {
         self.reword(compared, &mut name);
         if self.is_dev && self.state.is_none() && compared.cause == Some(Cause::NoPort) {
             let advice = "start the cluster again with `router-hosts dev --dns 127.0.0.1:0`";
-            name.problem = format!("there is no DNS port; {advice}");
+            set_difference(
+                &mut name,
+                Difference::by_hand("there is no DNS port", advice),
+            );
         }
         if compared.cause == Some(Cause::OwnData)
             && let Some(file) = self.queries.suspects.lock().get(&compared.name)
         {
-            name.problem = match file {
-                Some(file) => format!(
-                    "{} gives the name another address; remove that entry, and restart the resolver",
-                    file.display()
+            let difference = match file {
+                Some(file) => Difference::by_hand(
+                    format!("{} gives the name another address", file.display()),
+                    "remove that entry, and restart the resolver",
                 ),
-                None => "a file of the node lacks changes; see `router-hosts status`".to_owned(),
+                None => Difference::by_hand(
+                    "a file of the node lacks changes",
+                    "see `router-hosts status`",
+                ),
             };
+            set_difference(&mut name, difference);
         }
         let sees_no_settings = self.router.is_none() && self.settings.borrow().is_none();
         if sees_no_settings && compared.cause == Some(Cause::Forwarded) {
-            FORWARDED_BY_HAND.clone_into(&mut name.problem);
+            let fact = Cause::Forwarded.difference().fact;
+            set_difference(&mut name, Difference::by_hand(fact, FORWARDED_BY_HAND));
         }
         name
     }
@@ -406,12 +415,16 @@ fn to_wire(compared: &Compared) -> ComparedName {
         resolver: row.resolver.iter().map(Answer::to_string).collect(),
         differs: row.differs,
     });
-    ComparedName {
+    let mut name = ComparedName {
         name: compared.name.to_string(),
         answers: answers.collect(),
         cause: compared.cause.map_or("", |cause| cause.code()).to_owned(),
-        problem: compared.cause.iter().map(ToString::to_string).collect(),
         // A deleted name has no data that could be missing, and may have a public answer.
         is_answered: compared.is_answered || !compared.exists(),
+        ..ComparedName::default()
+    };
+    if let Some(cause) = compared.cause {
+        set_difference(&mut name, cause.difference());
     }
+    name
 }

@@ -1,11 +1,13 @@
 //! How check and comparison differ at a router: it gets only some names, and `dns connect` does not run there.
 
 use super::compare::{Comparer, Queries};
+use diagnosis::wire::set_difference;
 use dns::Zones;
 use dns::check::Scope;
 use dns::compare::{Cause, Compared, Row};
 use dns::local_domain::is_private;
 use dns::samples::{Paths, Records};
+use findings::faults::resolver::Difference;
 use hosts::Data;
 use hosts::trust::Router;
 use monitoring::resolver::ResolverState;
@@ -117,20 +119,24 @@ impl Comparer {
     /// Replaces the remedies that are for the machine of a node.
     pub(super) fn reword(&self, compared: &Compared, name: &mut ComparedName) {
         let cause = compared.cause;
-        let words = match cause.filter(|_| self.router.is_some()) {
-            Some(Cause::NoPort) => {
-                "a copy of the hosts file has no wildcards and no other records; let devices ask the virtual address"
-            }
-            Some(Cause::NoZone) => {
-                "it is in no domain that the router gets; run `router-hosts router add` for it again, with `--domain` for each of its domains and for this one"
-            }
-            Some(Cause::PathMissing(_)) => {
-                "the router does not follow the cluster; see `router-hosts status`"
-            }
-            Some(Cause::Forwarded) => {
-                "the router forwards the other types, such as AAAA and HTTPS, so devices may get the public answer; add \
-                 `local=/DOMAIN/` to its dnsmasq if the domain has no public names"
-            }
+        let (fact, remedy) = match cause.filter(|_| self.router.is_some()) {
+            Some(Cause::NoPort) => (
+                "a copy of the hosts file has no wildcards and no other records",
+                "let devices ask the virtual address",
+            ),
+            Some(Cause::NoZone) => (
+                "it is in no domain that the router gets",
+                "run `router-hosts router add` for it again, with `--domain` for each of its domains and for this one",
+            ),
+            Some(Cause::PathMissing(_)) => (
+                "the router does not follow the cluster",
+                "see `router-hosts status`",
+            ),
+            Some(Cause::Forwarded) => (
+                "the router forwards the other types, such as AAAA and HTTPS, so devices may get the public answer",
+                "add \
+                 `local=/DOMAIN/` to its dnsmasq if the domain has no public names",
+            ),
             Some(Cause::OwnData) => {
                 let has_ours = |row: &Row| {
                     row.resolver
@@ -138,15 +144,18 @@ impl Comparer {
                         .all(|it| row.cluster.data.is_subset(&it.data))
                 };
                 name.is_answered |= compared.rows.iter().all(has_ours);
-                "the router has an entry of its own, as in its /etc/hosts or its host overrides, or an old answer in its \
-                 cache; delete that entry, or empty the cache"
+                (
+                    "the router has an entry of its own, as in its /etc/hosts or its host overrides, or an old answer in its \
+                 cache",
+                    "delete that entry, or empty the cache",
+                )
             }
             _ => return,
         };
         if matches!(cause, Some(Cause::NoPort | Cause::NoZone)) {
             "NOT_SERVED".clone_into(&mut name.cause);
         }
-        words.clone_into(&mut name.problem);
+        set_difference(name, Difference::by_hand(fact, remedy));
     }
 }
 

@@ -61,12 +61,13 @@ function Problems({ status: { nodes, problems = [], alarms = [] } }) {
     web_problem && `${name} serves no page: ${web_problem}`,
     ...(reachable && leases ? [leases.problem, ...leases.warnings] : []).map((text) => text && `Leases on ${name}: ${text}`),
   ]);
-  /** @type {{ text: string, isBad?: boolean, since?: string | null, remedy?: Remedy, members?: Problem[], effects?: Problem[] }[]} */
+  /** @type {{ text: string, isBad?: boolean, since?: string | null, remedy?: Remedy, names?: string[], code?: string | null, members?: Problem[], effects?: Problem[] }[]} */
   const lines = [...causes, ...alarms.filter((it) => !known.has(it)).map((it) => ({ ...it, isBad: isDown(it) })), ...remarks.flatMap((text) => (text ? [{ text }] : []))];
   return lines.length > 0 && html`
-    <ul class="card problems" aria-label="Problems">${[...lines.filter((it) => it.isBad), ...lines.filter((it) => !it.isBad)].map(({ text, isBad, since, remedy, members, effects = [] }) => html`
-      <li key=${members ? text.replace(/\d+/g, '') : text}><${State} tone=${isBad ? 'bad' : 'warn'} /><div>
+    <ul class="card problems" aria-label="Problems">${[...lines.filter((it) => it.isBad), ...lines.filter((it) => !it.isBad)].map(({ text, code, isBad, since, remedy, names = [], members, effects = [] }) => html`
+      <li key=${members ? code : text}><${State} tone=${isBad ? 'bad' : 'warn'} /><div>
         <${Fact} text=${text} members=${members} />${since && html` <small>Alarm for ${elapsed(since)}</small>`}${remedy && !members && html`<${Steps} ...${remedy} said=${text} />`}
+        ${names.length > 0 && html`<p>Explain: ${names.map((name, index) => html`${index > 0 && ', '}<a class="inline" href="#/explain/${name}">${name}</a>`)}</p>`}
         ${effects.length > 0 && html`
           <p>As a result:</p>
           <ul aria-label="As a result">${effects.map((it) => html`<li><${Fact} text=${factOf(it)} members=${it.members} /></li>`)}</ul>`}

@@ -66,11 +66,13 @@ function duty(node, { dns: { addresses }, machines = [] }) {
     const edge = own.every((it) => it.state === 'works') ? 'serving' : own.every((it) => it.state === 'unknown') ? 'unproven' : 'failing';
     return [edge, `${held(node).length ? 'Holds' : 'Asked at'} ${listed(own.map((it) => it.address))}`];
   }
-  const second = vips.find((it) => it.state === 'holds');
+  // The node has judged each machine of each address.
+  const judged = addresses.flatMap((address) => (address.machines ?? []).filter((it) => it.name === name).map((it) => ({ ...it, address: address.address })));
+  const second = judged.find((it) => it.holds);
   if (second) return ['failing', `Also holds ${second.address}`];
-  if (addresses.some((it) => it.standbys.includes(name))) return ['standby', 'Stands by'];
-  if (vips.some((it) => it.state === 'standby')) return ['unproven', 'Stands by, not proven'];
-  if (vips.length) return vips.every((it) => it.state === 'unknown') ? ['unproven', 'Unknown'] : ['failing', 'Cannot take over'];
+  if (judged.some((it) => it.state === 'works')) return ['standby', 'Stands by'];
+  if (judged.some((it) => it.state !== 'fails')) return ['unproven', 'Stands by, not proven'];
+  if (vips.length) return ['failing', 'Cannot take over'];
   return ['apart', published && !published.path ? 'Only votes' : ''];
 }
 
@@ -112,8 +114,7 @@ function MemberBox({ node }) {
   // Nodes that do not answer may have newer changes.
   const current = state.status?.verdict === 'no quorum' ? [undefined, 'Unknown'] : ['ok', 'Current'];
   const file = !published?.path ? [undefined, published ? 'None (witness)' : '–'] : published.error ? ['bad', 'Not written'] : isCurrent ? current : ['wait', 'Outdated'];
-  const isOutdated = node.published?.error || state.status?.problems?.some((it) => it.text.startsWith(`the hosts file of ${node.name} lacks changes`));
-  const flaw = resolver && resolver.state !== 'wrong' && (resolver.differences?.length ? 'Differs' : isOutdated && 'Outdated');
+  const flaw = resolver && resolver.state !== 'wrong' && (resolver.differences?.length ? 'Differs' : node.is_outdated && 'Outdated');
   const dns = isSilent(node) ? ['bad', 'No answer'] : flaw ? ['warn', flaw] : resolver ? [RESOLVER[resolver.state], capital(resolver.state) + (resolver.path ? `: ${resolver.path}` : '')] : [undefined, 'Not checked'];
   const trouble = problem ?? published?.error ?? (resolver?.problem && `the resolver ${resolver.problem}`);
   return html`

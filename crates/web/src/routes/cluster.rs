@@ -31,7 +31,10 @@ pub(crate) async fn doctor(mut call: Call, _: Query<ReadOptions>) -> Result<Repl
     // A suspended node has no names. The answer then calls them unknown, and has the cause among its problems.
     let shown = call.client.show_failover(None, Consistency::Local).await;
     let names = shown.ok().map(|shown| shown.names);
-    Ok(Reply::json(&Doctor::of(&status, names.as_deref())))
+    Ok(Reply::json(&client::doctor::examine(
+        &status,
+        names.as_deref(),
+    )))
 }
 
 /// The next leader.

@@ -1,7 +1,7 @@
 //! The file of the virtual addresses: an accepted one is written and read without a change, and no interface can change
 //! the form of the configuration of keepalived.
 
-use node_config::vip::{ADDRESSES_MAX, parse, text};
+use vip::{ADDRESSES_MAX, parse, text};
 
 /// Parses the input as `vip.toml`.
 pub fn run(bytes: &[u8]) {

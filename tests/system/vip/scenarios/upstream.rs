@@ -11,6 +11,7 @@ const LINES: &str = "server=192.168.1.99 no-resolv\n";
 fn dhcp_makes_no_lasting_loop() {
     side_by_side(named![
         a_script_is_warned_and_the_remedy_returns_to_the_earlier_server,
+        a_resolver_without_an_upstream_server_gets_the_gateway,
         a_terminal_is_asked_and_the_step_is_undone,
         two_members_without_a_virtual_address_find_the_gateway,
     ]);
@@ -61,6 +62,19 @@ fn a_script_is_warned_and_the_remedy_returns_to_the_earlier_server() {
         &lan.device,
         "dig @192.168.1.53 a.example.com | grep NXDOMAIN",
     );
+}
+
+fn a_resolver_without_an_upstream_server_gets_the_gateway() {
+    let lan = Lan::of_one_with_lease();
+    lan.run(A, "ip route replace default via 192.168.1.99");
+    lan.lease(A, "127.0.0.1");
+    Printed::of(
+        "NoUpstream",
+        "n11 has no upstream server",
+        &[&lan.machines[A]],
+    )
+    .ends_it();
+    assert_eq!(lan.run(A, PINNED), LINES);
 }
 
 fn a_terminal_is_asked_and_the_step_is_undone() {

@@ -104,6 +104,8 @@ impl ClusterService for Service {
                 problem: String::new(),
             }),
             alarms: vec![pb::Alarm {
+                code: String::new(),
+                subject: None,
                 id: "c0ffee".to_owned(),
                 kind: "NODE_SILENT".to_owned(),
                 node: "n2".to_owned(),

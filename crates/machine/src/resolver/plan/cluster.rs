@@ -5,11 +5,11 @@ use client::client_files::ClientFiles;
 use client::settings::SYSTEM_DIRECTORY;
 use hosts::Host;
 use node_config::config::Config;
-use node_config::vip::{self, Interfaces, Vip};
 use reports::failure::Failure;
 use reports::status::NodeStatus;
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
+use vip::{Interfaces, Vip};
 
 /// The timeout of each call. It is short, because the command also works without these answers.
 const CALL_TIME: Duration = Duration::from_secs(5);

@@ -15,6 +15,14 @@ pub(super) fn body(message: &Message, sender: &str, url: &Url) -> String {
         "title": format!("{kind} {state}"), "text": text, "message": text, "content": text,
         "allowed_mentions": { "parse": [] },
     });
+    if let Some((fields, finding)) = body.as_object_mut().zip(message.alarm.finding.as_ref()) {
+        let subject =
+            json!({ "kind": finding.subject.kind.as_str(), "name": finding.subject.name });
+        fields.extend([
+            ("code".to_owned(), json!(finding.code)),
+            ("subject".to_owned(), subject),
+        ]);
+    }
     // Gotify before 3.0 rejects a message whose `id` is no number.
     if let Some(fields) = body.as_object_mut().filter(|_| url.is_gotify()) {
         fields.remove("id");

@@ -4,7 +4,7 @@ use super::super::Outages;
 use super::super::failover::tests::{address, judge, named, outages, run};
 use super::super::tests::{failed_hook, node, silence, status, survey, suspend, upstreams, vips};
 use super::*;
-use crate::alarms::DECIDED_ALONE;
+use crate::alarms::derive::seen;
 use hosts::Command;
 use hosts::failover::{FailoverCommand, Fault, Mode};
 use proto::cluster::virtual_address::State::{Holds, Standby, Stopped};
@@ -13,20 +13,11 @@ const CLUSTER: ClusterId = ClusterId::from_u128(7);
 
 /// What is stored of the alarms of a survey.
 pub(in super::super) fn open(survey: &Survey) -> Vec<OpenAlarm> {
-    let alarms = survey.problems().into_iter().filter_map(|one| one.alarm);
-    Vec::from_iter(alarms.map(|it| {
-        OpenAlarm {
-            id: it.id(CLUSTER),
-            kind: it.kind.as_str().to_owned(),
-            node: if it.node.is_empty() {
-                survey.own_name()
-            } else {
-                it.node
-            }
-            .to_owned(),
-            text_at_end: it.ends,
-        }
-    }))
+    let alarms = seen(CLUSTER, survey.clone().into(), &[]).alarms;
+    alarms
+        .iter()
+        .map(|alarm| alarm.stored(str::to_owned))
+        .collect()
 }
 
 type Change<'a> = &'a dyn Fn(&mut Survey);
@@ -35,11 +26,14 @@ type Change<'a> = &'a dyn Fn(&mut Survey);
 #[track_caller]
 fn check(fault: Change<'_>, later: &[(Change<'_>, &str)]) {
     let open = open(&survey(fault)).remove(0);
-    let ends = later
-        .iter()
-        .map(|(state, _)| survey(state).end(CLUSTER, &open).unwrap_or_default());
     let expected = Vec::from_iter(later.iter().map(|(_, text)| *text));
-    assert_eq!(Vec::from_iter(ends), expected);
+    // An alarm that is open at an upgrade has the earlier form.
+    for line in [open.line(), open.earlier_line()] {
+        let open = OpenAlarm::parse(&open.id, &line);
+        let end =
+            |(state, _): &(Change<'_>, &str)| survey(state).end(CLUSTER, &open).unwrap_or_default();
+        assert_eq!(Vec::from_iter(later.iter().map(end)), expected, "{line}");
+    }
 }
 
 #[test]
@@ -316,7 +310,7 @@ fn the_end_of_a_name_or_an_address_says_what_is_true_now() {
     silence(&mut without_n3, 3);
     let back = "db.lan is back on its first choice, 10.0.0.1.";
     assert_eq!(without_n3.end(CLUSTER, &moved).unwrap(), back);
-    moved.text_at_end += DECIDED_ALONE;
+    moved.finding.as_mut().unwrap().was_alone = true;
     assert_eq!(without_n3.end(CLUSTER, &moved), None);
     assert_eq!(survey(up).end(CLUSTER, &moved).unwrap(), back);
 }

@@ -2,11 +2,16 @@
 
 use super::super::tests::{status, survey};
 use super::*;
+use findings::{Description, Remedy};
 use hosts::failover::{Check, FailoverCommand, Fault, Judgement, SetFailover, Timing};
 use hosts::trust::node_identity;
 use hosts::{Command, Decision, RequestId, Revision, Stamp, Timestamp, decide};
 
 impl Outages {
+    fn problems(&self) -> impl Iterator<Item = Description> {
+        self.findings().map(|finding| finding.describe())
+    }
+
     pub(crate) fn of(hosts: &Projection) -> Self {
         Self::without(hosts, &[], &[])
     }
@@ -170,8 +175,12 @@ fn targets_that_wait_are_not_counted_as_down_and_follow_no_other_check() {
     let survey = survey(|s| s.outages = Outages::without(&hosts, &[], &[leader]));
     let end = "is down (tcp:80: refused); 4 addresses are up again, and wait for their return";
     assert!(status(&survey).1.ends_with(end), "{:?}", status(&survey));
-    let moved = survey.outages.moved[0].moved();
-    assert_eq!(moved.follows, None);
+    let moved = survey
+        .outages
+        .problems()
+        .find(|it| it.code == Code::NameMoved)
+        .unwrap();
+    assert_eq!(moved.cause, None);
     assert!(moved.alarm.unwrap().begins.contains("is up again"));
 }
 
@@ -180,9 +189,10 @@ fn only_a_silent_address_may_be_behind_a_broken_link() {
     for (fault, expected) in [(Fault::Timeout, true), (Fault::Refused, false)] {
         let mut hosts = named(Mode::Failback, 2, None);
         judge(&mut hosts, &[1], Some(fault));
-        let mut dead = Outages::of(&hosts).addresses.remove(0);
-        dead.unheard_site = "paris".parse().ok();
-        assert_eq!(dead.down().remedy.to_string().contains("link"), expected);
+        let mut outages = Outages::of(&hosts);
+        outages.addresses[0].dead.unheard_site = "paris".parse().ok();
+        let dead = outages.problems().last().unwrap();
+        assert_eq!(dead.remedy.to_string().contains("link"), expected);
     }
 }
 

@@ -23,7 +23,7 @@ fn list(survey: &Survey) -> Vec<String> {
 
 fn hook_finds_no_dnsmasq(survey: &mut Survey) {
     let mut hook = failed_hook("reload-dnsmasq", hook::Event::Success);
-    hook.detail += "; last output: dnsmasq is stopped";
+    hook.finds_no_resolver = true;
     node(survey, 2).hooks = vec![hook];
 }
 
@@ -90,7 +90,7 @@ fn a_resolver_that_runs_without_its_pid_file_is_restarted() {
 fn an_unwritable_servers_file_is_the_cause_of_a_missing_wildcard() {
     let survey = survey(|s| {
         let file = node(s, 2).published.get_or_insert_default();
-        file.warnings = vec!["DNS records do not reach dnsmasq: read-only; run `this`".into()];
+        file.servers_error = "read-only".into();
         let check = node(s, 2).resolver.get_or_insert_default();
         check.differences.push(Default::default());
         check.differences[0].cause = "OWN_DATA".into();
@@ -123,23 +123,20 @@ fn a_dead_machine_explains_the_vote_its_backup_and_the_router_of_its_site() {
         hold(s, 1);
         silence(s, 2);
         s.machines = vec![row(2, "n2")];
-        s.backup.problem = "the daily backup is late: run it".into();
-        s.backup.schedule_by = "admin:root@n2.2".into();
+        end_backups(s, "n2.2");
         let mut router = proto::cluster::Router {
             name: "gate".into(),
             site: "berlin".into(),
             ..Default::default()
         };
-        router.report.get_or_insert_default().detail = format!(
-            "{}: no node of the site berlin answers",
-            crate::routers::UNATTENDED
-        );
+        let report = router.report.get_or_insert_default();
+        (report.detail, report.is_unattended) = (crate::routers::UNATTENDED.into(), true);
         s.routers = vec![router];
     });
     let expected = [
         "n2 cannot be reached",
         "0 > n1 continues with the",
-        "0 > the daily backup is",
+        "0 > the daily backup on",
         "0 > the router gate has",
     ];
     assert_eq!(list(&survey), expected);

@@ -4,7 +4,7 @@ use super::*;
 
 pub(super) const ROWS: &[Row] = &[
     Row {
-        problem: "FileUnwritable",
+        code: Code::FileUnwritable,
         cause: |s| {
             node(s, 2).published = Some(Published {
                 error: "disk full".into(),
@@ -16,35 +16,45 @@ pub(super) const ROWS: &[Row] = &[
         alarms: &["FILE_LATE n2 by Node"],
     },
     Row {
-        problem: "FileStale",
+        code: Code::ServersUnwritable,
+        cause: |s| {
+            node(s, 2).published.get_or_insert_default().servers_error = "read-only".into();
+        },
+        verdict: "degraded",
+        explanation: "DNS records do not reach the dnsmasq of n2: read-only: correct that on n2; if the file or a \
+                      permission is missing, run `router-hosts dns connect --apply` on n2",
+        alarms: &["FILE_LATE n2 by Node"],
+    },
+    Row {
+        code: Code::FileStale,
         cause: |s| s.stale_since = [(2, after(-30))].into(),
         verdict: "degraded",
         explanation: "the hosts file of n2 lacks changes since 2026-11-20T17:59:30.000Z",
         alarms: &["FILE_LATE n2 by NodeAndLeader"],
     },
     Row {
-        problem: "Suspended",
+        code: Code::Suspended,
         cause: |s| suspend(s, 3),
         verdict: "degraded",
-        explanation: "n3: the hosts need about 51 MiB",
+        explanation: SUSPENDED,
         alarms: &["FILE_LATE n3 by Leader"],
     },
     Row {
-        problem: "HookFails",
+        code: Code::HookFails,
         cause: |s| node(s, 2).hooks = vec![failed_hook("reload", hook::Event::Success)],
         verdict: "degraded",
         explanation: "n2: the hook `reload` failed at revision 5: exit status 1",
         alarms: &["HOOK_FAILS n2 by Node"],
     },
     Row {
-        problem: "HookFails",
+        code: Code::AlarmHookFails,
         cause: |s| node(s, 2).hooks = vec![failed_hook("mail", hook::Event::Alarm)],
         verdict: "degraded",
         explanation: "n2: the hook `mail` failed: exit status 1",
         alarms: &[],
     },
     Row {
-        problem: "ResolverWrong",
+        code: Code::ResolverWrong,
         cause: |s| {
             node(s, 2).resolver = Some(ResolverCheck {
                 address: "127.0.0.1:53".into(),
@@ -60,16 +70,17 @@ pub(super) const ROWS: &[Row] = &[
         alarms: &["RESOLVER_WRONG n2 by Node"],
     },
     Row {
-        problem: "ResolverStopped",
+        code: Code::ResolverStopped,
         cause: stop_dnsmasq,
         verdict: "degraded",
         explanation: "dnsmasq is stopped on n2, or does not listen at 127.0.0.1:53: run `systemctl restart dnsmasq` on n2",
         alarms: &["RESOLVER_WRONG n2 by Node"],
     },
     Row {
-        problem: "PortClosed",
+        code: Code::PortClosed,
         cause: |s| {
-            node(s, 1).dns.get_or_insert_default().problem = crate::resolver::PORT_WAITING.into();
+            let waiting = node(s, 1).dns.get_or_insert_default();
+            (waiting.problem, waiting.is_waiting) = ("the DNS port is not open yet".into(), true);
             node(s, 2).dns.get_or_insert_default().problem = "the address is in use".into();
             let check = node(s, 2).resolver.get_or_insert_default();
             (check.state, check.path) = (resolver_check::State::Wrong.into(), "port".into());
@@ -79,15 +90,15 @@ pub(super) const ROWS: &[Row] = &[
         alarms: &["RESOLVER_WRONG n2 by Node"],
     },
     Row {
-        problem: "NamesDiffer",
+        code: Code::NamesDiffer,
         cause: |s| {
             for (id, name) in [(1, "b.lan"), (2, "a.lan"), (2, "b.lan")] {
-                let check = node(s, id).resolver.get_or_insert_default();
-                check.differences.push(proto::cluster::ComparedName {
-                    name: name.into(),
-                    problem: "a block list has the name".into(),
-                    ..Default::default()
-                });
+                differ(
+                    s,
+                    id,
+                    name,
+                    Difference::by_hand("a block list has the name", ""),
+                );
             }
         },
         verdict: "healthy",
@@ -95,7 +106,30 @@ pub(super) const ROWS: &[Row] = &[
         alarms: &[],
     },
     Row {
-        problem: "SettingsUnreadable",
+        code: Code::NotLocalised,
+        cause: |s| {
+            vips(s, &[State::Holds]);
+            node(s, 1).vips[0].own_addresses = vec!["10.0.0.1".into()];
+            node(s, 1).resolver.get_or_insert_default().localised_names =
+                [("10.0.0.1".into(), "nas.lan".into())].into();
+        },
+        verdict: "healthy",
+        explanation: "all 3 nodes answer; 10.0.0.53 answers nas.lan also with its addresses in other networks, because \
+                      `localise-queries` of dnsmasq has no effect at a virtual address",
+        alarms: &[],
+    },
+    Row {
+        code: Code::NoUpstream,
+        cause: |s| {
+            node(s, 2).resolver.get_or_insert_default().lacks_upstream = true;
+        },
+        verdict: "healthy",
+        explanation: "all 3 nodes answer; the resolver of n2 has no upstream server, so public names fail (resolv.conf names no \
+                      other machine): run `router-hosts dns connect --apply --pin-upstream` on n2",
+        alarms: &[],
+    },
+    Row {
+        code: Code::SettingsUnreadable,
         cause: |s| {
             node(s, 2).resolver.get_or_insert_default().settings_problem =
                 "the settings of dnsmasq: a file includes itself".into()
@@ -105,7 +139,7 @@ pub(super) const ROWS: &[Row] = &[
         alarms: &[],
     },
     Row {
-        problem: "StepMissing",
+        code: Code::StepMissing,
         cause: |s| {
             let fault = "gives devices 127.0.1.1 for n2 instead of 10.0.0.2";
             node(s, 2).resolver.get_or_insert_default().missing_steps = vec![fault.into()];
@@ -116,7 +150,7 @@ pub(super) const ROWS: &[Row] = &[
         alarms: &[],
     },
     Row {
-        problem: "ResolverUnchecked",
+        code: Code::ResolverUnchecked,
         cause: |s| {
             node(s, 1).resolver = Some(ResolverCheck::default());
             // n3 is a witness.
@@ -129,7 +163,7 @@ pub(super) const ROWS: &[Row] = &[
         alarms: &[],
     },
     Row {
-        problem: "HookOutdated",
+        code: Code::HookOutdated,
         cause: |s| {
             node(s, 2).hooks.push(Hook {
                 is_outdated: true,
@@ -142,7 +176,7 @@ pub(super) const ROWS: &[Row] = &[
         alarms: &[],
     },
     Row {
-        problem: "SecondaryWrong",
+        code: Code::SecondaryWrong,
         cause: |s| {
             let port = node(s, 2).dns.get_or_insert_default();
             port.secondary_problems = vec!["10.0.0.2:53 does not respond".into()];

@@ -4,7 +4,7 @@ use super::*;
 
 pub(super) const ROWS: &[Row] = &[
     Row {
-        problem: "CertificateEnds",
+        code: Code::CertificateEnds,
         cause: |s| node(s, 2).certificate_expires_at = Some(timestamp_to_wire(after(-1))),
         verdict: "degraded",
         explanation: "the certificate of n2, or its CA, expired at 2026-11-20T17:59:59.000Z, and new connections to this \
@@ -12,7 +12,7 @@ pub(super) const ROWS: &[Row] = &[
         alarms: &["CERTIFICATE_ENDS n2 by Node"],
     },
     Row {
-        problem: "CertificateEnds",
+        code: Code::CertificateEnds,
         cause: |s| node(s, 2).certificate_expires_at = Some(timestamp_to_wire(after(7200))),
         verdict: "healthy",
         explanation: "all 3 nodes answer; the certificate of n2, or its CA, expires at 2026-11-20T20:00:00.000Z, in 2 \
@@ -20,18 +20,18 @@ pub(super) const ROWS: &[Row] = &[
         alarms: &["CERTIFICATE_ENDS n2 by Node"],
     },
     Row {
-        problem: "ClockWrong",
+        code: Code::ClockWrong,
         cause: |s| {
-            node(s, 2).problem = "its clock is 400 s behind the other nodes".into();
-            node(s, 2).clock_problem = node(s, 2).problem.clone();
+            let (seconds, direction) = ("400".into(), "behind".into());
+            report(s, 2, NodeFault::ClockOff { seconds, direction });
             s.clock_ahead_ms = [(2, -400_000)].into();
         },
         verdict: "degraded",
-        explanation: "n2: its clock is 400 s behind the other nodes",
+        explanation: "n2: its clock is 400 s behind the other nodes: correct it, because this node cannot lead until then",
         alarms: &["CLOCK_WRONG n2 by Node"],
     },
     Row {
-        problem: "ClocksDiffer",
+        code: Code::ClocksDiffer,
         cause: |s| {
             pair(s);
             s.clock_ahead_ms = [(2, -400_000)].into();
@@ -41,14 +41,14 @@ pub(super) const ROWS: &[Row] = &[
         alarms: &["CLOCK_WRONG by Leader"],
     },
     Row {
-        problem: "NoClock",
+        code: Code::NoClock,
         cause: |s| (s.has_no_clock, s.now) = (true, Timestamp::from_millis(0)),
         verdict: "healthy",
         explanation: "all 3 nodes answer; no clock is set (n1 shows 1970-01-01T00:00:00.000Z), so changes get wrong times",
         alarms: &[],
     },
     Row {
-        problem: "WorkHeld",
+        code: Code::WorkHeld,
         cause: |s| {
             node(s, 1).held_work =
                 "the clock of n1 is new: 2 hosts are deleted at 19:00 UTC".into();
@@ -58,7 +58,7 @@ pub(super) const ROWS: &[Row] = &[
         alarms: &[],
     },
     Row {
-        problem: "StatesDiffer",
+        code: Code::StatesDiffer,
         cause: |s| (node(s, 1).digest, node(s, 2).digest) = ("a".into(), "b".into()),
         verdict: "degraded",
         explanation: "n1 and n2 differ at log index 5: one may have run on an older copy of its data \
@@ -66,7 +66,7 @@ pub(super) const ROWS: &[Row] = &[
         alarms: &["STATES_DIFFER by Leader"],
     },
     Row {
-        problem: "HostsSaved",
+        code: Code::HostsSaved,
         cause: |s| node(s, 2).saved_hosts = vec!["/data/saved.json".into()],
         verdict: "degraded",
         explanation: "n2 had changes that the cluster lacks, and has saved its hosts in /data/saved.json, without access or routers: compare them \
@@ -74,7 +74,7 @@ pub(super) const ROWS: &[Row] = &[
         alarms: &["HOSTS_SAVED n2 by Node"],
     },
     Row {
-        problem: "FormerNode",
+        code: Code::FormerNode,
         cause: |s| node(s, 2).former_nodes = vec!["nas at nas:50051".into()],
         verdict: "degraded",
         explanation: "the former node nas at nas:50051 still runs, and may accept changes that this cluster lacks: stop \
@@ -82,24 +82,24 @@ pub(super) const ROWS: &[Row] = &[
         alarms: &["FORMER_NODE n2 by Node"],
     },
     Row {
-        problem: "SlowDisk",
+        code: Code::SlowDisk,
         cause: |s| node(s, 2).flush_ms = Some(500),
         verdict: "healthy",
         explanation: "all 3 nodes answer; the disk of n2 needs 500 ms per flush, which can delay changes",
         alarms: &["SLOW_DISK n2 by Node"],
     },
     Row {
-        problem: "SlowDisk",
+        code: Code::DiskStalled,
         cause: |s| {
             node(s, 2).flush_ms = Some(5000);
-            node(s, 2).problem = "its disk does not answer".into();
+            report(s, 2, NodeFault::DiskStalled);
         },
         verdict: "degraded",
-        explanation: "n2: its disk does not answer",
+        explanation: "n2: its disk does not answer: check the disk and the kernel log, and restart the machine if this lasts",
         alarms: &["SLOW_DISK n2 by Node"],
     },
     Row {
-        problem: "MemoryFull",
+        code: Code::MemoryFull,
         cause: |s| {
             node(s, 2).memory = Some(NodeMemory {
                 limit_bytes: 64 << 20,
@@ -112,7 +112,7 @@ pub(super) const ROWS: &[Row] = &[
         alarms: &[],
     },
     Row {
-        problem: "DataInMemory",
+        code: Code::DataInMemory,
         cause: |s| node(s, 2).loses_data = true,
         verdict: "degraded",
         explanation: "n2 keeps its data in memory, and cannot start after a reboot: move the data to a disk \
@@ -120,24 +120,41 @@ pub(super) const ROWS: &[Row] = &[
         alarms: &["DATA_IN_MEMORY n2 by Node"],
     },
     Row {
-        problem: "FilesLost",
-        cause: |s| node(s, 2).start_problem = "it cannot start again: no key; put it back".into(),
+        code: Code::CertificateFilesLost,
+        cause: |s| {
+            report(
+                s,
+                2,
+                NodeFault::CertificateFilesLost {
+                    why: "no key".into(),
+                },
+            )
+        },
         verdict: "degraded",
-        explanation: "n2: it cannot start again: no key; put it back",
+        explanation: "n2: it cannot start again: no key; put the right file back",
         alarms: &["DATA_IN_MEMORY n2 by Node"],
     },
     Row {
-        problem: "ServiceDisabled",
+        code: Code::ServiceDisabled,
         cause: |s| node(s, 2).services.get_or_insert_default().disabled = vec!["a.timer".into()],
         verdict: "healthy",
         explanation: "all 3 nodes answer; a.timer does not start when n2 boots: run `systemctl enable --now a.timer` on n2",
         alarms: &[],
     },
     Row {
-        problem: "NodeFault",
-        cause: |s| node(s, 2).problem = "it will not take part after its next start".into(),
+        code: Code::MemoryShort,
+        cause: |s| {
+            report(
+                s,
+                2,
+                NodeFault::MemoryShort {
+                    shortage: "the hosts need about 51 MiB".into(),
+                },
+            )
+        },
         verdict: "degraded",
-        explanation: "n2: it will not take part after its next start",
+        explanation: "n2: the hosts need about 51 MiB: it will not take part after its next start; delete hosts or snapshots, or \
+                      give it more memory",
         alarms: &[],
     },
 ];

@@ -4,7 +4,7 @@ use super::*;
 
 pub(super) const ROWS: &[Row] = &[
     Row {
-        problem: "NoMajority",
+        code: Code::NoMajority,
         cause: |s| {
             silence(s, 2);
             silence(s, 3);
@@ -21,7 +21,7 @@ pub(super) const ROWS: &[Row] = &[
         ],
     },
     Row {
-        problem: "NodeSilent",
+        code: Code::NodeSilent,
         cause: |s| {
             silence(s, 3);
             s.silent_since.insert(3, NOW);
@@ -31,14 +31,14 @@ pub(super) const ROWS: &[Row] = &[
         alarms: &["NODE_SILENT n3 by Leader"],
     },
     Row {
-        problem: "CutOff",
+        code: Code::CutOff,
         cause: |s| node(s, 1).unreached = vec![3],
         verdict: "degraded",
         explanation: "n3 receives no changes: leader n1 cannot reach it",
         alarms: &[],
     },
     Row {
-        problem: "Stalled",
+        code: Code::Stalled,
         cause: |s| (node(s, 1).stalled, s.stale_since) = (vec![3], [(3, after(-60))].into()),
         verdict: "degraded",
         explanation: "n3 takes no entries from leader n1, although heartbeats pass: check whether the link from n1 to n3 \
@@ -46,7 +46,7 @@ pub(super) const ROWS: &[Row] = &[
         alarms: &["FILE_LATE n3 by Leader"],
     },
     Row {
-        problem: "LeaderUncalled",
+        code: Code::LeaderUncalled,
         cause: |s| (node(s, 3).uncalled_leader, node(s, 1).address) = (1, "a:1".into()),
         verdict: "degraded",
         explanation: "n3 hears leader n1, but cannot call it at a:1: permit that port in the firewall of n1, or run \
@@ -54,14 +54,14 @@ pub(super) const ROWS: &[Row] = &[
         alarms: &[],
     },
     Row {
-        problem: "NotFollowing",
+        code: Code::NotFollowing,
         cause: |s| (s.own, s.followed) = (2, None),
         verdict: "degraded",
         explanation: "n2 does not follow leader n1 yet",
         alarms: &[],
     },
     Row {
-        problem: "SlowLinks",
+        code: Code::SlowLinks,
         cause: |s| node(s, 1).slow_majority_ms = 400,
         verdict: "degraded",
         explanation: "changes may fail: the round trip from leader n1 to a majority takes 400 ms; repair the network, or \
@@ -69,7 +69,7 @@ pub(super) const ROWS: &[Row] = &[
         alarms: &["SLOW_LINKS by Leader"],
     },
     Row {
-        problem: "Learner",
+        code: Code::Learner,
         cause: |s| {
             s.voters.pop();
             node(s, 3).role = Role::Learner.into();
@@ -79,7 +79,7 @@ pub(super) const ROWS: &[Row] = &[
         alarms: &[],
     },
     Row {
-        problem: "NodeAlone",
+        code: Code::NodeAlone,
         cause: |s| {
             pair(s);
             hold(s, 1);
@@ -90,7 +90,7 @@ pub(super) const ROWS: &[Row] = &[
         alarms: &["NODE_SILENT n2 by Leader"],
     },
     Row {
-        problem: "ThirdVoteHeld",
+        code: Code::ThirdVoteHeld,
         cause: |s| {
             pair(s);
             hold(s, 1);
@@ -100,7 +100,7 @@ pub(super) const ROWS: &[Row] = &[
         alarms: &[],
     },
     Row {
-        problem: "ThirdVoteUnusable",
+        code: Code::ThirdVoteUnusable,
         cause: |s| {
             pair(s);
             folder(s, 2).problem = "it is not mounted".into();
@@ -110,7 +110,7 @@ pub(super) const ROWS: &[Row] = &[
         alarms: &["THIRD_VOTE by Leader"],
     },
     Row {
-        problem: "ThirdVoteMissing",
+        code: Code::ThirdVoteMissing,
         cause: |s| {
             pair(s);
             s.voters.pop();
@@ -122,7 +122,7 @@ pub(super) const ROWS: &[Row] = &[
         alarms: &["THIRD_VOTE by Leader"],
     },
     Row {
-        problem: "ThirdVoteWaiting",
+        code: Code::ThirdVoteWaiting,
         cause: |s| {
             pair(s);
             folder(s, 2).is_waiting = true;

@@ -4,13 +4,13 @@ use super::services::row;
 use super::*;
 use crate::problems::failover::tests::{judge, named};
 use hosts::failover::Fault;
-use proto::cluster::{ComparedName, NodeShell};
+use proto::cluster::NodeShell;
 
 /// Further states than those of the rows, in which a problem has a command.
 const FURTHER: &[fn(&mut Survey)] = &[
     |s| {
         vips(s, &[State::Holds, State::Stopped]);
-        node(s, 2).vips[0].cause = VIP_STOPPED.into();
+        set_obstacle(&mut node(s, 2).vips[0], Some(&Obstacle::ServiceStopped));
         node(s, 2).shell.get_or_insert_default().has_procd = true;
     },
     |s| {
@@ -26,17 +26,12 @@ const FURTHER: &[fn(&mut Survey)] = &[
     },
     |s| {
         for id in [1, 2] {
-            let name = ComparedName {
-                name: "a.lan".into(),
-                problem: "there is no DNS port; run `sudo router-hosts dns connect --apply` there"
-                    .into(),
-                ..Default::default()
-            };
-            node(s, id)
-                .resolver
-                .get_or_insert_default()
-                .differences
-                .push(name);
+            differ(
+                s,
+                id,
+                "a.lan",
+                Difference::until_connected("there is no DNS port", ""),
+            );
         }
     },
     |s| {
@@ -74,7 +69,7 @@ fn commands(directory: &str) -> BTreeSet<String> {
             .problems()
             .into_iter()
             .filter_map(|one| match one.remedy {
-                Remedy::Run { on, command, .. } => Some(format!("{:?} {on}: {command}", one.cause)),
+                Remedy::Run { on, command, .. } => Some(format!("{:?} {on}: {command}", one.code)),
                 Remedy::ByHand(_) | Remedy::Wait => None,
             });
         Vec::from_iter(lines)
@@ -91,6 +86,7 @@ HookOutdated n2: sudo router-hosts dns connect --apply
 NameMoved : router-hosts failover return db.lan
 NamesDiffer n1: sudo router-hosts dns connect --apply
 NamesDiffer n2: sudo router-hosts dns connect --apply
+NoUpstream n2: sudo router-hosts dns connect --apply --pin-upstream
 ReservationsUnread n2: sudo router-hosts dns connect --apply
 ResolverStopped n2: sudo systemctl restart dnsmasq
 ResolverUnchecked n2: sudo router-hosts dns connect --apply
@@ -107,9 +103,9 @@ VipAlone n2: sudo router-hosts vip add 10.0.0.53 --ipv6 fd00::53 --router-id 7 -
 VipClaimed n2: sudo systemctl restart router-hosts-vip
 VipLoop n2: sudo router-hosts dns connect --apply --pin-upstream
 VipOptions n1: sudo router-hosts vip add 10.0.0.53 --ipv6 fd00::53 --prefer
+VipServiceOutdated n2: sudo systemctl restart router-hosts-vip
+VipServiceStopped n2: sudo /etc/init.d/router-hosts-vip restart
 VipSites n1: sudo router-hosts config set site paris
-VipUnfit n2: sudo /etc/init.d/router-hosts-vip restart
-VipUnfit n2: sudo systemctl restart router-hosts-vip
 VipVacant n2: sudo router-hosts vip add 10.0.0.53";
     assert_eq!(Vec::from_iter(commands("")).join("\n"), expected);
     let for_system = commands("/srv/lab")
@@ -137,7 +133,7 @@ fn each_problem_with_a_command_has_a_test_that_runs_it() {
 fn a_fact_has_no_command_and_a_remedy_by_hand_has_words() {
     for cause in rows().map(|row| row.cause).chain(FURTHER.iter().copied()) {
         for one in survey(cause).problems() {
-            let fact = one.fact.as_deref().unwrap_or_default();
+            let fact = &one.fact;
             assert!(
                 !fact.contains("`router-hosts") && one.remedy != Remedy::by_hand(""),
                 "{one:?}"
@@ -169,7 +165,7 @@ fn the_only_site_can_also_be_removed_unless_it_has_hosts() {
             node(s, 2).site = "paris".into();
             s.hosts_by_site = hosts.iter().cloned().collect();
         });
-        let note = survey.problems()[0].remedy.to_wire().text;
+        let note = diagnosis::wire::remedy_to_wire(&survey.problems()[0].remedy).text;
         let unset = "run `router-hosts config unset site` on n2";
         assert_eq!(note.contains(unset), is_offered, "{note}");
     }
@@ -183,7 +179,7 @@ fn a_silent_machine_can_be_replaced_only_with_a_majority() {
             change(s);
         });
         let mut all = survey.problems().into_iter();
-        let silent = all.find(|it| matches!(it.cause, Cause::NodeSilent));
+        let silent = all.find(|it| it.code == Code::NodeSilent);
         let silent = silent.unwrap();
         let remedy = silent.remedy.to_string();
         assert!(silent.alarm.unwrap().begins.contains(&remedy));

@@ -9,7 +9,7 @@ use proto::cluster::{ReservationFile, RouterCopy, RouterReport};
 
 pub(super) const ROWS: &[Row] = &[
     Row {
-        problem: "RouterWrong",
+        code: Code::RouterWrong,
         cause: |s| {
             found(
                 s,
@@ -23,7 +23,7 @@ pub(super) const ROWS: &[Row] = &[
         alarms: &["ROUTER by Leader"],
     },
     Row {
-        problem: "RouterWrong",
+        code: Code::RouterWrong,
         cause: |s| {
             found(s, State::Wrong, "has another host key");
             s.routers[0].kind = "openwrt".into();
@@ -38,7 +38,7 @@ pub(super) const ROWS: &[Row] = &[
         alarms: &["ROUTER by Leader"],
     },
     Row {
-        problem: "RouterSilent",
+        code: Code::RouterSilent,
         cause: |s| found(s, State::Silent, "accepts no TCP connection (timed out)"),
         verdict: "degraded",
         explanation: "the router hall accepts no TCP connection (timed out): check its power, its link, and that its resolver \
@@ -46,7 +46,7 @@ pub(super) const ROWS: &[Row] = &[
         alarms: &["ROUTER by Leader"],
     },
     Row {
-        problem: "RouterUnattended",
+        code: Code::RouterUnattended,
         cause: |s| {
             s.nodes.iter_mut().for_each(|it| it.site = "paris".into());
             survey_router(s);
@@ -57,7 +57,7 @@ pub(super) const ROWS: &[Row] = &[
         alarms: &["ROUTER by Leader"],
     },
     Row {
-        problem: "ReservationsUnwritten",
+        code: Code::ReservationsUnwritten,
         cause: |s| {
             node(s, 2).reservations = Some(ReservationFile {
                 problem: "the disk is full".into(),
@@ -69,7 +69,7 @@ pub(super) const ROWS: &[Row] = &[
         alarms: &[],
     },
     Row {
-        problem: "ReservationsUnread",
+        code: Code::ReservationsOutdated,
         cause: |s| {
             node(s, 2).reservations = Some(ReservationFile {
                 needs_restart: true,
@@ -83,7 +83,7 @@ pub(super) const ROWS: &[Row] = &[
         alarms: &[],
     },
     Row {
-        problem: "ReservationDiffers",
+        code: Code::ReservationDiffers,
         cause: |s| {
             node(s, 2).reservations = Some(ReservationFile {
                 overridden: vec![2; 12].into(),
@@ -97,7 +97,7 @@ pub(super) const ROWS: &[Row] = &[
         alarms: &[],
     },
     Row {
-        problem: "ReservationsUnread",
+        code: Code::ReservationsUnread,
         cause: |s| {
             node(s, 2).reservations = Some(ReservationFile {
                 is_unread: true,
@@ -112,7 +112,7 @@ pub(super) const ROWS: &[Row] = &[
         alarms: &[],
     },
     Row {
-        problem: "ReservationDiffers",
+        code: Code::ReservationTaken,
         cause: |s| {
             node(s, 2).reservations = Some(ReservationFile {
                 taken: "tv.lan lacks its reserved address".into(),

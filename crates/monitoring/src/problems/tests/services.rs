@@ -4,7 +4,7 @@ use super::*;
 
 pub(super) const ROWS: &[Row] = &[
     Row {
-        problem: "DecidesAlone",
+        code: Code::DecidesAlone,
         cause: |s| {
             node(s, 3).alone = Some(proto::cluster::Alone {
                 since: Some(timestamp_to_wire(Timestamp::from_millis(60_000))),
@@ -16,7 +16,7 @@ pub(super) const ROWS: &[Row] = &[
         alarms: &[],
     },
     Row {
-        problem: "AnswerFails",
+        code: Code::AnswerFails,
         cause: |s| {
             // The other node of Berlin reaches the address.
             for (id, site) in [(2, "berlin"), (3, "paris")] {
@@ -31,14 +31,14 @@ pub(super) const ROWS: &[Row] = &[
         alarms: &["ADDRESS_DOWN by Leader"],
     },
     Row {
-        problem: "VipHolders",
+        code: Code::VipUnheld,
         cause: |s| vips(s, &[State::Standby, State::Standby]),
         verdict: "degraded",
         explanation: "10.0.0.53 is held by no node, so devices get no answers: see `router-hosts vip list`",
         alarms: &["VIP by Leader"],
     },
     Row {
-        problem: "VipHolders",
+        code: Code::VipStranger,
         cause: |s| {
             vips(s, &[State::Standby, State::Standby]);
             node(s, 2).vips[0].takes_part = true;
@@ -49,14 +49,14 @@ pub(super) const ROWS: &[Row] = &[
         alarms: &["VIP by Leader"],
     },
     Row {
-        problem: "VipHolders",
+        code: Code::VipHolders,
         cause: |s| vips(s, &[State::Holds, State::Holds]),
         verdict: "degraded",
         explanation: "10.0.0.53 is held by n1 and n2: permit VRRP, IP protocol 112, in the firewall",
         alarms: &["VIP by Leader"],
     },
     Row {
-        problem: "VipUnfit",
+        code: Code::VipUnfit,
         cause: |s| {
             vips(s, &[State::Holds, State::Stopped]);
             let changing = &mut node(s, 2).vips[0];
@@ -67,17 +67,18 @@ pub(super) const ROWS: &[Row] = &[
         alarms: &["VIP n2 by Node"],
     },
     Row {
-        problem: "VipUnfit",
+        code: Code::VipServiceOutdated,
         cause: |s| {
             vips(s, &[State::Holds, State::Unspecified]);
-            node(s, 2).vips[0].cause = "its service runs with an earlier version".into();
+            set_obstacle(&mut node(s, 2).vips[0], Some(&Obstacle::ServiceOutdated));
         },
         verdict: "healthy",
-        explanation: "all 3 nodes answer; n2: its service runs with an earlier version",
+        explanation: "all 3 nodes answer; n2: the service router-hosts-vip runs with earlier settings or an earlier version: \
+            restart it",
         alarms: &[],
     },
     Row {
-        problem: "VipUnfit",
+        code: Code::VipUnfit,
         cause: |s| {
             vips(s, &[State::Unfit, State::Standby]);
             node(s, 1).vips[0].is_here = true;
@@ -87,7 +88,7 @@ pub(super) const ROWS: &[Row] = &[
         alarms: &["VIP n1 by Node"],
     },
     Row {
-        problem: "VipUnanswered",
+        code: Code::VipUnanswered,
         cause: |s| {
             vips(s, &[State::Holds, State::Standby]);
             node(s, 2).vips[0].unanswered = true;
@@ -97,7 +98,7 @@ pub(super) const ROWS: &[Row] = &[
         alarms: &["VIP by Leader"],
     },
     Row {
-        problem: "VipClaimed",
+        code: Code::VipClaimed,
         cause: |s| {
             vips(s, &[State::Standby, State::Holds]);
             node(s, 2).vips[0].rank = 240;
@@ -108,22 +109,22 @@ pub(super) const ROWS: &[Row] = &[
         alarms: &["VIP by Leader"],
     },
     Row {
-        problem: "VipClaimed",
+        code: Code::VipKept,
         cause: |s| {
             vips(s, &[State::Standby]);
             let standby = &mut node(s, 1).vips[0];
             (standby.takes_part, standby.rank) = (true, 220);
             s.machines = vec![row(3, "n3")];
             silence(s, 3);
-            s.silent_since.insert(3, NOW);
+            s.silent_since.insert(3, after(-8));
         },
         verdict: "degraded",
-        explanation: "n3 has been unreachable since 2026-11-20T18:00:00.000Z; n3 keeps 10.0.0.53 without its node, so \
+        explanation: "n3 has been unreachable since 2026-11-20T17:59:52.000Z; n3 keeps 10.0.0.53 without its node, so \
             devices may get old names: check the firewall of n1, then restart the service router-hosts-vip on n3",
         alarms: &["NODE_SILENT n3 by Leader"],
     },
     Row {
-        problem: "VipUnanswered",
+        code: Code::VipNoTcp,
         cause: |s| {
             vips(s, &[State::Holds, State::Standby]);
             node(s, 2).vips[0].tcp_unanswered = true;
@@ -133,7 +134,7 @@ pub(super) const ROWS: &[Row] = &[
         alarms: &["VIP by Leader"],
     },
     Row {
-        problem: "VipOptions",
+        code: Code::VipOptions,
         cause: |s| {
             vips(s, &[State::Holds, State::Standby]);
             let first = &mut node(s, 1).vips[0];
@@ -147,7 +148,7 @@ pub(super) const ROWS: &[Row] = &[
         alarms: &["VIP by Leader"],
     },
     Row {
-        problem: "VipLoss",
+        code: Code::VipLoss,
         cause: |s| {
             vips(s, &[State::Holds, State::Standby]);
             node(s, 2).vips[0].loss_percent = 9;
@@ -158,7 +159,24 @@ pub(super) const ROWS: &[Row] = &[
         alarms: &["VIP by Leader"],
     },
     Row {
-        problem: "VipLoop",
+        code: Code::VipNarrower,
+        cause: |s| {
+            vips(s, &[State::Holds, State::Standby]);
+            for (id, prefix_length) in [(1, 24), (2, 25)] {
+                let report = &mut node(s, id).vips[0];
+                (
+                    report.takes_part,
+                    report.reach.get_or_insert_default().prefix_length,
+                ) = (true, prefix_length);
+            }
+        },
+        verdict: "healthy",
+        explanation: "all 3 nodes answer; n2 would answer fewer devices at 10.0.0.53 than n1 (its own address has the prefix \
+            length /25 instead of /24): give both the prefix length of the LAN",
+        alarms: &[],
+    },
+    Row {
+        code: Code::VipLoop,
         cause: |s| {
             upstreams(s, 0);
             node(s, 2).vips[0].upstream_servers = vec!["10.0.0.53".into()];
@@ -169,21 +187,21 @@ pub(super) const ROWS: &[Row] = &[
         alarms: &["VIP n2 by Leader"],
     },
     Row {
-        problem: "VipUpstream",
+        code: Code::VipUpstream,
         cause: |s| upstreams(s, 25),
         verdict: "degraded",
         explanation: "the resolver of n2 gets no answers from its upstream server: check its settings and its route",
         alarms: &["VIP n2 by Leader"],
     },
     Row {
-        problem: "VipUpstream",
+        code: Code::VipUpstream,
         cause: |s| upstreams(s, 24),
         verdict: "healthy",
         explanation: "all 3 nodes answer; the resolver of n2 gets no answers from its upstream server: the Internet may be down",
         alarms: &[],
     },
     Row {
-        problem: "VipAlone",
+        code: Code::VipAlone,
         cause: |s| {
             vips(s, &[State::Holds]);
             node(s, 2).resolver = Some(ResolverCheck::default());
@@ -197,7 +215,7 @@ pub(super) const ROWS: &[Row] = &[
         alarms: &[],
     },
     Row {
-        problem: "VipSites",
+        code: Code::VipSites,
         cause: |s| {
             vips(s, &[State::Holds, State::Standby]);
             node(s, 2).site = "paris".into();
@@ -208,7 +226,7 @@ pub(super) const ROWS: &[Row] = &[
         alarms: &[],
     },
     Row {
-        problem: "VipVacant",
+        code: Code::VipVacant,
         cause: |s| s.machines = vec![row(7, "attic"), row(8, "n2")],
         verdict: "degraded",
         explanation: "no machine has 10.0.0.53, which attic and n2 had: run `router-hosts vip add 10.0.0.53` on a machine, or \
@@ -216,7 +234,7 @@ pub(super) const ROWS: &[Row] = &[
         alarms: &["VIP by Leader"],
     },
     Row {
-        problem: "SiteVacant",
+        code: Code::SiteVacant,
         cause: |s| {
             s.machines = vec![row(7, "attic")];
             s.machines[0].addresses.clear();
@@ -228,7 +246,7 @@ pub(super) const ROWS: &[Row] = &[
         alarms: &[],
     },
     Row {
-        problem: "SiteUnknown",
+        code: Code::SiteUnknown,
         cause: |s| {
             (node(s, 1).site, node(s, 2).site) = ("paris".into(), "berlin".into());
             s.hosts_by_site = [("berlin".into(), 3), ("berlni".into(), 1)].into();
@@ -239,7 +257,7 @@ pub(super) const ROWS: &[Row] = &[
         alarms: &[],
     },
     Row {
-        problem: "SiteMissing",
+        code: Code::SiteMissing,
         cause: |s| {
             (node(s, 1).site, node(s, 3).site) = ("berlin".into(), "berlni".into());
             s.hosts_by_site = [("berlin".into(), 3)].into();
@@ -255,18 +273,29 @@ pub(super) const ROWS: &[Row] = &[
         alarms: &[],
     },
     Row {
-        problem: "BackupMissing",
+        code: Code::BackupMissing,
         cause: |s| {
-            s.backup.problem = "the daily backup on n3 has failed: run `it` there".into();
-            (s.backup.schedule_by, s.backup.directory) =
-                ("admin:root@n3.3".into(), "/my nas".into());
+            end_backups(s, "n3.3");
         },
         verdict: "degraded",
-        explanation: "the daily backup on n3 has failed: run `it` there",
+        explanation: "the daily backup on n3 has failed (disk full): run `router-hosts backup schedule '/my nas'` there or on \
+            another machine",
         alarms: &["BACKUP_MISSING by Leader"],
     },
     Row {
-        problem: "DestinationFails",
+        code: Code::BackupDirectoryMissing,
+        cause: |s| {
+            node(s, 2)
+                .services
+                .get_or_insert_default()
+                .missing_directory = "/mnt/nas".into();
+        },
+        verdict: "healthy",
+        explanation: "all 3 nodes answer; n2 lacks /mnt/nas, the directory for its backups: mount or create it",
+        alarms: &[],
+    },
+    Row {
+        code: Code::DestinationFails,
         cause: |s| {
             s.destinations = vec![proto::cluster::Destination {
                 name: "phone".into(),
@@ -280,28 +309,28 @@ pub(super) const ROWS: &[Row] = &[
         alarms: &[],
     },
     Row {
-        problem: "NameDown",
+        code: Code::NameDown,
         cause: |s| s.outages = outages(Mode::Elected, 2, &[1, 2]),
         verdict: "healthy",
         explanation: "all 3 nodes answer; db.lan has no healthy address, and stays on 10.0.0.1",
         alarms: &["NAME_DOWN by Leader"],
     },
     Row {
-        problem: "NameMoved",
+        code: Code::NameMoved,
         cause: |s| s.outages = outages(Mode::Failback, 2, &[1]),
         verdict: "healthy",
         explanation: "all 3 nodes answer; db.lan has moved to 10.0.0.2; 10.0.0.1 is down (tcp:5432: refused)",
         alarms: &["NAME_MOVED by Leader", "ADDRESS_DOWN by Leader"],
     },
     Row {
-        problem: "AddressDown",
+        code: Code::AddressDown,
         cause: |s| s.outages = outages(Mode::Failback, 2, &[2]),
         verdict: "healthy",
         explanation: "all 3 nodes answer; 10.0.0.2 is down (tcp:5432: refused)",
         alarms: &["ADDRESS_DOWN by Leader"],
     },
     Row {
-        problem: "NameMixed",
+        code: Code::NameMixed,
         cause: |s| s.outages = failover::tests::mixed(&[]),
         verdict: "healthy",
         explanation: "all 3 nodes answer; db.lan is not autonomous, because its host 10.0.0.9 has no check",
@@ -338,7 +367,7 @@ fn two_members_that_forward_to_each_other_are_a_loop_and_a_chain_is_none() {
             node(s, 2).resolver.get_or_insert_default().upstream_servers = servers;
         });
         let all = survey.problems();
-        let found = all.iter().filter(|it| it.cause == Cause::VipLoop);
+        let found = all.iter().filter(|it| it.code == Code::VipLoop);
         assert_eq!(found.count(), loops);
     }
 }
@@ -364,17 +393,21 @@ fn a_silent_member_counts_with_its_row_and_may_have_any_site_without_one() {
             silence(s, 3);
             (s.machines, s.hosts_by_site) = (rows, [("berlin".into(), 1)].into());
         });
-        Vec::from_iter(vacancies::problems(&survey).iter().map(|it| it.cause))
+        Vec::from_iter(
+            vacancies::findings(&survey)
+                .iter()
+                .map(|it| it.describe().code),
+        )
     };
     assert_eq!(causes(vec![row(3, "n3"), row(7, "attic")]), []);
     assert_eq!(causes(vec![]), []);
-    let both = [Cause::VipVacant, Cause::SiteVacant];
+    let both = [Code::VipVacant, Code::SiteVacant];
     assert_eq!(causes(vec![row(7, "attic")]), both);
 }
 
 #[test]
 fn two_sites_may_each_have_a_holder_unless_their_nodes_talk_in_its_network() {
-    let both = [Cause::VipSites, Cause::VipHolders];
+    let both = [Code::VipSites, Code::VipHolders];
     for (network, expected) in [("10.0.0", &both[..]), ("100.64.0", &[])] {
         let survey = survey(|s| {
             vips(s, &[State::Holds, State::Holds]);
@@ -384,7 +417,63 @@ fn two_sites_may_each_have_a_holder_unless_their_nodes_talk_in_its_network() {
                 node(s, id).vips[0].own_addresses = vec![format!("10.0.0.{id}")];
             }
         });
-        let causes = Vec::from_iter(vip::problems(&survey).iter().map(|it| it.cause));
+        let causes = Vec::from_iter(vip::findings(&survey).iter().map(|it| it.describe().code));
         assert_eq!(causes, expected);
+    }
+}
+
+/// The codes of the problems that degrade the cluster.
+fn degrading(cause: impl FnOnce(&mut Survey)) -> Vec<Code> {
+    let problems = survey(cause).problems().into_iter();
+    let degrading = problems.filter(|it| it.severity == findings::Severity::Degrades);
+    degrading.map(|it| it.code).collect()
+}
+
+#[test]
+fn a_holder_whose_upstream_server_fails_is_at_fault_only_if_another_machine_gets_answers() {
+    for (fails_alone, expected) in [(true, &[Code::VipUpstream][..]), (false, &[])] {
+        let found = degrading(|s| {
+            vips(s, &[State::Holds, State::Standby]);
+            node(s, 2).vips[0].upstream_answers = Some(true);
+            let holder = &mut node(s, 1).vips[0];
+            (holder.upstream_answers, holder.seconds) = (Some(false), 0);
+            holder.fails_upstream_alone = fails_alone;
+        });
+        assert_eq!(found, expected);
+    }
+}
+
+#[test]
+fn lost_packets_stay_a_problem_when_the_machine_that_missed_them_takes_the_address() {
+    let found = degrading(|s| {
+        vips(s, &[State::Standby, State::Holds]);
+        node(s, 2).vips[0].loss_percent = 10;
+    });
+    assert_eq!(found, [Code::VipLoss]);
+}
+
+#[test]
+fn a_service_that_hangs_is_a_problem_at_once() {
+    let found = degrading(|s| {
+        vips(s, &[State::Stopped, State::Standby]);
+        let holder = &mut node(s, 1).vips[0];
+        (holder.is_here, holder.seconds) = (true, 0);
+        set_obstacle(holder, Some(&Obstacle::ServiceHangs));
+    });
+    assert_eq!(found, [Code::VipServiceHangs]);
+}
+
+#[test]
+fn a_silent_machine_that_keeps_the_address_is_named_whatever_the_rank_of_the_standby() {
+    for (silent_seconds, is_named) in [(7, false), (8, true)] {
+        let found = degrading(|s| {
+            vips(s, &[State::Standby]);
+            let standby = &mut node(s, 1).vips[0];
+            (standby.takes_part, standby.rank, standby.seconds) = (true, 212, 0);
+            s.machines = vec![row(3, "n3")];
+            silence(s, 3);
+            s.silent_since.insert(3, after(-silent_seconds));
+        });
+        assert_eq!(found.contains(&Code::VipKept), is_named);
     }
 }

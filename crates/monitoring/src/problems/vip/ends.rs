@@ -1,45 +1,49 @@
 //! The evidence that ends an alarm about a virtual address.
 
-use super::{SETTLED_SECONDS, answers_again, heard_holder};
+use super::{Lan, SETTLED_SECONDS};
 use crate::problems::ends::Case;
+use findings::Code;
 use proto::cluster::virtual_address::State;
 use proto::cluster::{NodeStatus, VirtualAddress};
-use std::collections::BTreeMap;
 
 /// The end of the alarm about the holders and the answers of an address. A silent node may be one of its machines.
 pub(in crate::problems) fn holders_end(case: &Case<'_>) -> Option<String> {
-    let address = case.leader.and(case.subject())?;
-    let mut sites: BTreeMap<_, Vec<_>> = BTreeMap::new();
-    for node in &case.survey.nodes {
-        for vip in node.vips.iter().filter(|it| it.address == address) {
-            let site = &heard_holder(node, address, &case.survey.nodes)
-                .unwrap_or(node)
-                .site;
-            sites.entry(site).or_default().push(vip);
-        }
-    }
+    let address = case.leader.and(case.object())?;
+    let judgement = case.survey.judgement();
+    let lans = Vec::from_iter(judgement.at(address).filter_map(Lan::of));
     let mut all = case.survey.nodes.iter().flat_map(|it| &it.vips);
     let is_complete = case.all_report() && all.all(|it| !it.address.is_empty());
-    if sites.is_empty() {
+    if lans.is_empty() {
         return is_complete
             .then(|| format!("{address} is no longer a virtual address of any node."));
     }
-    let was_unanswered = case.open.text_at_end == answers_again(address);
-    let is_right = |machines: &Vec<&VirtualAddress>| {
-        let is_asked = machines.iter().any(|it| it.state() == State::Standby);
-        machines.iter().all(|it| it.seconds >= SETTLED_SECONDS)
-            && machines.iter().filter(|it| it.is_here).count() == 1
-            && (!was_unanswered || is_asked || (is_complete && machines.len() == 1))
+    let was_unanswered = matches!(
+        case.code,
+        Some(Code::VipUnanswered | Code::VipNoTcp | Code::VipClaimed)
+    );
+    let is_right = |lan: &Lan<'_>| {
+        let is_asked = lan
+            .find(|report| report.state() == State::Standby)
+            .is_some();
+        let is_alone = is_complete && lan.machines.len() == 1;
+        lan.settled().count() == lan.machines.len()
+            && lan
+                .machines
+                .iter()
+                .filter(|(_, report)| report.is_here)
+                .count()
+                == 1
+            && (!was_unanswered || is_asked || is_alone)
     };
-    match (
-        sites.values().all(is_right),
-        case.survey.silent_names().is_empty(),
-    ) {
-        (true, false) => Some(format!(
-            "{address} has one holder among the nodes that answer."
-        )),
-        (is_right, _) => case.stored_if(is_right),
+    if !lans.iter().all(is_right) {
+        return None;
     }
+    if !case.survey.silent_names().is_empty() {
+        return Some(format!(
+            "{address} has one holder among the nodes that answer."
+        ));
+    }
+    case.stored_if(true)
 }
 
 /// The end of an alarm about one machine: it cannot take an address, or gets no answers from upstream.

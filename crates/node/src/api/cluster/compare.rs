@@ -6,8 +6,10 @@ use crate::api::call::{Call, CallResult};
 use crate::api::{grpc_status, metadata};
 use cluster::Handles;
 use cluster::peers::ANSWER_GRACE;
+use diagnosis::wire::set_difference;
 use dns::compare::NAMES_MAX;
 use dns::samples::Records;
+use findings::faults::resolver::Difference;
 use futures::future::{try_join, try_join_all};
 use hosts::{RecordName, Revision};
 use monitoring::cluster_status::StatusCollector;
@@ -142,14 +144,17 @@ async fn compare_one(
         Ok((compared, why)) => {
             comparison.names = compared.iter().map(|it| comparer.report(it)).collect();
             let file = published.borrow();
-            let failure = monitoring::servers_failure(&file.warnings);
+            let failure = file.servers_error.as_ref();
             if let Some(cause) = failure.filter(|_| comparer.router.is_none()) {
                 for name in comparison
                     .names
                     .iter_mut()
                     .filter(|it| it.cause == "OWN_DATA")
                 {
-                    name.problem = format!("{cause}; see `router-hosts status`");
+                    set_difference(
+                        name,
+                        Difference::by_hand(cause, "see `router-hosts status`"),
+                    );
                 }
             }
             why

@@ -249,7 +249,7 @@ fn names_in(hosts: &Projection, own: &[String]) -> Vec<String> {
 
 /// The IPv4 addresses of this machine for which the root counts. Those of IPv6 change too often.
 fn interfaces() -> Vec<String> {
-    let own = node_config::vip::Interfaces::list();
+    let own = vip::Interfaces::list();
     let all = own
         .all()
         .map(|(ip, _)| ip)

@@ -1,0 +1,107 @@
+//! What the next failure would cost, and what to do about it. A pure function of the status and the failover names.
+
+mod advice;
+mod costs;
+
+use diagnosis::dns::{Judgement, Kind, Machine};
+use findings::Code;
+use reports::doctor::{Doctor, Outcome, Part};
+use reports::failover::Name;
+use reports::status::Status;
+
+/// Examines a cluster. `names` are its failover names; `None` if they could not be read.
+pub fn examine(status: &Status, names: Option<&[Name]>) -> Doctor {
+    let judgement = status.judgement();
+    let failures = costs::all(status, names, &judgement);
+    let changes_need = failures
+        .iter()
+        .filter(|cost| cost.part == Part::Node && cost.changes == Outcome::Ends);
+    let changes = Need {
+        has_ended: status.verdict == "no quorum",
+        nodes: changes_need.map(|cost| &*cost.name).collect(),
+    };
+    let is_needed =
+        |machine: &&Machine<'_>| judgement.ends_without(&|lost| lost.node.id == machine.node.id);
+    let dns = Need {
+        has_ended: judgement.ends_without(&|_| false),
+        nodes: judgement
+            .machines
+            .iter()
+            .filter(is_needed)
+            .map(Machine::name)
+            .collect(),
+    };
+    let has_ended = changes.has_ended || dns.has_ended;
+    let names = judgement.machines.iter().map(Machine::name);
+    let critical = names.filter(|name| changes.nodes.contains(name) || dns.nodes.contains(name));
+    let starting = starting(status, &judgement);
+    let mut danger = danger(&changes, &dns, has_only_router_left(&judgement));
+    if let Some(danger) = danger
+        .as_mut()
+        .filter(|_| !has_ended && !starting.is_empty())
+    {
+        *danger += &format!("; still starting: {}", starting.join(", "));
+    }
+    Doctor {
+        critical: critical.map(str::to_owned).collect(),
+        has_ended,
+        danger,
+        todo: advice::all(status, &judgement, &starting),
+        starting,
+        failures,
+    }
+}
+
+/// What changes or DNS depend on.
+struct Need<'a> {
+    has_ended: bool,
+    /// The nodes whose failure would end it.
+    nodes: Vec<&'a str>,
+}
+
+/// The nodes that wait for their vote, or for the service of a virtual address.
+fn starting(status: &Status, judgement: &Judgement<'_>) -> Vec<String> {
+    let is_starting = |machine: &&Machine<'_>| {
+        let mut members = judgement
+            .services
+            .iter()
+            .flat_map(|service| &service.members);
+        status.has_problem(Code::Learner, machine.name())
+            || members
+                .any(|member| member.machine.node.id == machine.node.id && member.is_starting())
+    };
+    let starting = judgement.machines.iter().filter(is_starting);
+    starting.map(|machine| machine.name().to_owned()).collect()
+}
+
+/// Whether the cluster has one machine, and a router keeps the names without it.
+fn has_only_router_left(judgement: &Judgement<'_>) -> bool {
+    let mut routers = judgement
+        .services
+        .iter()
+        .filter(|it| matches!(it.kind, Kind::Router(_)));
+    judgement.machines.len() == 1 && routers.any(|router| router.without(&|_| true).is_seen())
+}
+
+fn danger(changes: &Need<'_>, dns: &Need<'_>, has_router: bool) -> Option<String> {
+    match (changes.has_ended, dns.has_ended) {
+        (true, true) => return Some("changes and DNS have ended already".to_owned()),
+        (true, false) => return Some("changes have ended already".to_owned()),
+        (false, true) => return Some("DNS has ended already".to_owned()),
+        (false, false) => {}
+    }
+    let (changes, dns) = (changes.nodes.join(" or "), dns.nodes.join(" or "));
+    Some(match (&*changes, &*dns) {
+        ("", "") => return None,
+        (_, "") if has_router => {
+            format!("the names stay on the router, but changes need {changes}")
+        }
+        (_, "") => format!("changes end if {changes} fails"),
+        ("", _) => format!("DNS ends if {dns} fails"),
+        _ if changes == dns => format!("changes and DNS end if {dns} fails"),
+        _ => format!("changes end if {changes} fails, and DNS ends if {dns} fails"),
+    })
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,232 @@
+//! The list of things to do: the problems of the status, and then what the setup lacks.
+
+use diagnosis::dns::{Judgement, Kind, Machine, Service};
+use diagnosis::wire;
+use findings::Code;
+use findings::faults::vip::Options;
+use hosts::shell::{Shell, Task};
+use reports::doctor::{Advice, Level};
+use reports::status::{ListedProblem, Status};
+
+pub(super) fn all(status: &Status, judgement: &Judgement<'_>, starting: &[String]) -> Vec<Advice> {
+    let (machines, services) = (&*judgement.machines, &judgement.services);
+    let problems = ListedProblem::causes(&status.problems).filter(|(it, _)| !is_repeated(it));
+    let mut all: Vec<_> = problems.map(|(it, _)| problem(status, it)).collect();
+    all.extend(starting.iter().map(|node| Advice {
+        level: Level::Warning,
+        text: format!("{node} is starting: look again in some seconds"),
+        command: None,
+        on: Vec::new(),
+    }));
+    all.extend(vote(status));
+    all.extend(resolvers(machines));
+    all.extend(machines.iter().filter_map(optional_steps));
+    all.extend(
+        services
+            .iter()
+            .filter_map(|service| address(status, machines, service)),
+    );
+    let has_destination = |beats| status.destinations.iter().any(|it| it.heartbeat == beats);
+    let has_schedule = status.backup.iter().any(|it| it.schedule.is_some());
+    for (exists, text, command) in [
+        (
+            has_destination(false),
+            "No destination gets alarms",
+            "router-hosts alarm add URL --summary",
+        ),
+        (
+            has_destination(true),
+            "No service notices if all nodes fail",
+            "router-hosts alarm add URL --heartbeat",
+        ),
+        (
+            has_schedule,
+            "No node makes a daily backup",
+            &as_root(&["backup", "schedule", "DIR"], machines),
+        ),
+    ] {
+        all.extend((!exists).then(|| advice(Level::Risk, text, command, &[])));
+    }
+    let has_address = services
+        .iter()
+        .any(|service| service.virtual_address().is_some());
+    let mut resolvers = services
+        .iter()
+        .filter(|service| matches!(service.kind, Kind::Resolvers));
+    if !has_address && let Some(several) = resolvers.find(|service| service.members.len() > 1) {
+        let text = "With one virtual address, no device waits for a resolver that is off";
+        let on = machines_of(several);
+        let command = as_root(&["vip", "add", "IP"], on.iter().copied());
+        all.push(advice(Level::Suggestion, text, &command, &on));
+    }
+    hosts::sort::by_key(&mut all, |it| it.level as u8);
+    all
+}
+
+/// Whether another advice says the same as this warning, and more exactly.
+fn is_repeated(problem: &ListedProblem) -> bool {
+    let repeated = [Code::VipAlone, Code::Learner, Code::ResolverUnchecked];
+    repeated.into_iter().any(|code| problem.has_code(code))
+}
+
+/// Version 0.3 has no remedies. The text of its alarm has the next step, so it replaces the sentence of the problem.
+fn problem(status: &Status, problem: &ListedProblem) -> Advice {
+    let mut alarms = status.alarms.iter();
+    let alarm = alarms.find(|it| Some(&it.id) == problem.alarm.as_ref());
+    let remedy = problem.remedy.as_ref();
+    let text = match (&problem.fact, remedy.and_then(|it| it.text.as_ref())) {
+        (Some(fact), Some(advice)) => format!("{fact}: {advice}"),
+        (Some(fact), None) => fact.clone(),
+        (None, _) => alarm.map_or(&problem.text, |it| &it.text).clone(),
+    };
+    Advice {
+        level: match problem.degrades {
+            true => Level::Problem,
+            false => Level::Warning,
+        },
+        text,
+        command: remedy.and_then(|it| it.command.clone()),
+        on: Vec::from_iter(remedy.and_then(|it| it.node.clone())),
+    }
+}
+
+/// A cluster that is too small for a spare vote. In a larger one, a problem says why a vote is missing.
+fn vote(status: &Status) -> Option<Advice> {
+    let (text, command) = match (&status.nodes[..], &status.third_vote) {
+        ([only], _) => (
+            format!(
+                "Only {} has the hosts. Add two nodes, or one and a vote file",
+                only.name
+            ),
+            "router-hosts invite",
+        ),
+        ([_, _], None) => (
+            "Changes need both nodes. Add a third one, or a vote file on a NAS".to_owned(),
+            "router-hosts cluster vote add FOLDER",
+        ),
+        _ => return None,
+    };
+    Some(advice(Level::Risk, &text, command, &[]))
+}
+
+fn resolvers(machines: &[Machine<'_>]) -> Option<Advice> {
+    // A witness writes no hosts file.
+    let has_file = |machine: &Machine<'_>| {
+        machine
+            .node
+            .published
+            .iter()
+            .any(|file| !file.path.is_empty())
+    };
+    let lacks = |machine: &&Machine<'_>| has_file(machine) && !machine.has_resolver;
+    let lacking: Vec<_> = machines.iter().filter(lacks).collect();
+    let command = as_root(&["dns", "connect", "--apply"], lacking.iter().copied());
+    let text = "A node has no connected resolver";
+    (!lacking.is_empty()).then(|| advice(Level::Risk, text, &command, &lacking))
+}
+
+/// Only a suggestion, because a user may have left these steps out.
+fn optional_steps(machine: &Machine<'_>) -> Option<Advice> {
+    let steps = &machine.node.resolver.as_ref()?.optional_steps;
+    let text = format!("The resolver lacks {}", steps.join("; "));
+    let command = as_root(&["dns", "connect", "--apply"], [machine]);
+    (!steps.is_empty()).then(|| advice(Level::Suggestion, &text, &command, &[machine]))
+}
+
+/// A virtual address that has one machine, or that a resolver of its sites lacks.
+fn address(status: &Status, machines: &[Machine<'_>], service: &Service<'_>) -> Option<Advice> {
+    let (address, sharing) = (service.virtual_address()?, machines_of(service));
+    let lacks = |machine: &&Machine<'_>| {
+        machine.node.reachable
+            && machine.has_resolver
+            && service.is_at(machine.site)
+            && sharing.iter().all(|one| one.node.id != machine.node.id)
+    };
+    let lacking: Vec<_> = machines.iter().filter(lacks).collect();
+    let (level, text) = match (&sharing[..], lacking.is_empty()) {
+        ([_], _) if service.is_uncertain || machines.iter().any(|it| !it.is_known) => return None,
+        ([only], false) => (
+            Level::Risk,
+            format!("Only {} can hold {address}", only.name()),
+        ),
+        ([only], true) => (
+            Level::Risk,
+            format!(
+                "Only {} can hold {address}. Add it on another machine with a resolver in that network",
+                only.name()
+            ),
+        ),
+        (_, false) => (
+            Level::Suggestion,
+            format!("A further node could hold {address}, if it is in that network"),
+        ),
+        (_, true) => return None,
+    };
+    let arguments = options(status, service, address).arguments(address);
+    let words = Vec::from_iter(arguments.iter().map(String::as_str));
+    let on = if lacking.is_empty() {
+        &sharing
+    } else {
+        &lacking
+    };
+    Some(advice(
+        level,
+        &text,
+        &as_root(&words, on.iter().copied()),
+        &lacking,
+    ))
+}
+
+fn machines_of<'a, 'b>(service: &'b Service<'a>) -> Vec<&'b Machine<'a>> {
+    service
+        .members
+        .iter()
+        .map(|member| &member.machine)
+        .collect()
+}
+
+/// The options of `vip add` on the machines of `service`. Until a machine has a row, only its second address is known;
+/// `vip add` then names the id of VRRP itself.
+fn options(status: &Status, service: &Service<'_>, address: &str) -> Options {
+    let is_member = |id| {
+        service
+            .members
+            .iter()
+            .any(|member| member.machine.node.id == id)
+    };
+    let rows = status.machines.iter().filter(|row| is_member(row.node));
+    let stored = rows
+        .flat_map(|row| &row.addresses)
+        .find(|it| it.address == address);
+    let ipv6 = match service.members.iter().find_map(|member| member.report) {
+        Some(report) => report.ipv6.clone(),
+        None => stored.and_then(|it| it.ipv6.clone()).unwrap_or_default(),
+    };
+    Options {
+        ipv6,
+        router_id: stored.map_or(0, |it| it.router_id),
+        no_upstream_check: stored.is_some_and(|it| it.no_upstream_check),
+        prefer: false,
+    }
+}
+
+/// A command for each of these machines: it has sudo only if all that answer have it.
+fn as_root<'a>(words: &[&str], on: impl IntoIterator<Item = &'a Machine<'a>>) -> String {
+    let has_sudo = on
+        .into_iter()
+        .all(|it| wire::machine(it.node).shell.has_sudo || !it.node.reachable);
+    Shell {
+        has_sudo,
+        ..Shell::default()
+    }
+    .spell(Task::RunAsRoot(words))
+}
+
+fn advice(level: Level, text: &str, command: &str, on: &[&Machine<'_>]) -> Advice {
+    Advice {
+        level,
+        text: text.to_owned(),
+        command: Some(command.to_owned()),
+        on: on.iter().map(|it| it.name().to_owned()).collect(),
+    }
+}

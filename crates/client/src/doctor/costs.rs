@@ -1,0 +1,129 @@
+//! What still works after the failure of a node, a site or the vote file.
+
+use diagnosis::dns::{Evidence, Judgement, Kind, Machine, Service};
+use reports::doctor::{Cost, DnsOutcome, Outcome, Part};
+use reports::failover::Name;
+use reports::status::{NodeStatus, Status};
+use std::collections::BTreeSet;
+
+/// Whether a failure takes a machine with it.
+type Lost<'a> = &'a dyn Fn(&Machine<'_>) -> bool;
+
+pub(super) fn all(status: &Status, names: Option<&[Name]>, judgement: &Judgement<'_>) -> Vec<Cost> {
+    let machines = &*judgement.machines;
+    let cost = |part, name: &str, lost: Lost<'_>| {
+        let changes = changes(status, machines, lost);
+        let answering = || machines.iter().filter(|it| it.node.reachable);
+        let left: Vec<_> = answering().filter(|it| !lost(it)).collect();
+        let dns = judgement.services.iter().map(|service| {
+            let has_failed = matches!(service.kind, Kind::Router(router) if part == Part::Router && router.name == name);
+            DnsOutcome {
+                address: address(service),
+                site: service.site.map(str::to_owned),
+                outcome: if has_failed { Outcome::Ends } else { outcome(&service.without(lost)) },
+            }
+        });
+        Cost {
+            part,
+            name: name.to_owned(),
+            is_down: match part {
+                Part::VoteFile => status.third_vote.iter().any(|it| it.problem.is_some()),
+                Part::Router => {
+                    (status.routers.iter()).any(|it| it.name == name && it.state == "silent")
+                }
+                Part::Node | Part::Site => !answering().any(lost),
+            },
+            changes,
+            dns: dns.collect(),
+            failover: names.map_or(Some(Outcome::Unknown), |it| failover(it, changes, &left)),
+            backups: backups(status, part, &left),
+        }
+    };
+    let node = |one: &Machine<'_>| cost(Part::Node, one.name(), &|it| it.node.id == one.node.id);
+    let mut all: Vec<_> = machines.iter().map(node).collect();
+    let sites: BTreeSet<_> = machines.iter().map(|it| it.site).collect();
+    // The failure of the only site is that of everything.
+    for site in sites.iter().flatten().filter(|_| sites.len() > 1) {
+        all.push(cost(Part::Site, site, &|it| it.site == Some(site)));
+    }
+    if status.third_vote.is_some() {
+        all.push(cost(Part::VoteFile, "", &|_| false));
+    }
+    all.extend((status.routers.iter()).map(|it| cost(Part::Router, &it.name, &|_| false)));
+    all
+}
+
+fn address(service: &Service<'_>) -> Option<String> {
+    match service.kind {
+        Kind::Virtual(address) => Some(address.to_owned()),
+        Kind::Router(router) => Some(router.address.clone()),
+        Kind::Resolvers => None,
+    }
+}
+
+/// A machine with a fault may still answer some queries, so only the lack of all answers is an end.
+const fn outcome(evidence: &Evidence) -> Outcome {
+    match evidence {
+        Evidence::Seen => Outcome::Continues,
+        _ if evidence.has_ended() => Outcome::Ends,
+        _ => Outcome::Unknown,
+    }
+}
+
+/// The spare voters of the status exclude those that have failed already, so only the others count here. Two nodes need
+/// no vote file, and a node that holds the file needs it only at its next start.
+fn changes(status: &Status, machines: &[Machine<'_>], lost: Lost<'_>) -> Outcome {
+    let votes = |node: &&NodeStatus| {
+        matches!(node.role, "leader" | "voter")
+            && node.problem.is_none()
+            && !node.is_cut_off
+            && !node.memory.iter().any(|memory| memory.suspended)
+    };
+    let is_lost = |node: &&NodeStatus| machines.iter().any(|it| it.node.id == node.id && lost(it));
+    let mut voters = status.nodes.iter().filter(votes).filter(is_lost);
+    let holder = status
+        .third_vote
+        .as_ref()
+        .and_then(|it| it.held_by.as_ref());
+    let continues = match (status.verdict, holder, status.spare_voters) {
+        ("no quorum", ..) => false,
+        ("unknown", ..) | (_, None, None) => return Outcome::Unknown,
+        (_, Some(holder), _) => voters.all(|node| node.name != *holder),
+        (_, None, Some(spare)) => voters.count() <= spare as usize,
+    };
+    match continues {
+        true => Outcome::Continues,
+        false => Outcome::Ends,
+    }
+}
+
+/// Without a majority, only autonomous names move. The list of a site matters only while the site has a node.
+fn failover(names: &[Name], changes: Outcome, left: &[&Machine<'_>]) -> Option<Outcome> {
+    let is_checked = |name: &&Name| name.candidates.iter().any(|it| it.check.is_some());
+    let mut checked = names.iter().filter(is_checked).peekable();
+    checked.peek()?;
+    let has_site = |site: &String| left.iter().any(|it| it.site == Some(site));
+    let (autonomous, shared): (Vec<&Name>, Vec<_>) = checked
+        .filter(|name| name.site.as_ref().is_none_or(has_site))
+        .partition(|name| name.autonomous);
+    Some(match changes {
+        _ if left.is_empty() || (autonomous.is_empty() && shared.is_empty()) => Outcome::Ends,
+        _ if shared.is_empty() => Outcome::Continues,
+        Outcome::Ends if !autonomous.is_empty() => Outcome::Partly,
+        changes => changes,
+    })
+}
+
+fn backups(status: &Status, part: Part, left: &[&Machine<'_>]) -> Option<Outcome> {
+    let backups = status.backup.as_ref()?;
+    let may_miss =
+        |node: &NodeStatus| node.may_miss_backups && left.iter().any(|it| it.node.id == node.id);
+    Some(match &backups.schedule.as_ref()?.node {
+        _ if backups.problem.is_some() => Outcome::Ends,
+        Some(node) if left.iter().all(|it| it.name() != node) => Outcome::Ends,
+        _ if status.nodes.iter().any(may_miss) => Outcome::Unknown,
+        // The directory may be on the machine of the vote file, and a client may run anywhere.
+        Some(_) if part != Part::VoteFile => Outcome::Continues,
+        _ => Outcome::Unknown,
+    })
+}

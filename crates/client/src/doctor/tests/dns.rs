@@ -1,0 +1,198 @@
+//! The line about DNS in the status, for the homes of these tests.
+
+use super::*;
+use reports::status::{Brief, DnsState};
+
+/// Compares the state and the line of a home. Silent nodes have the virtual address by their rows.
+#[track_caller]
+fn check(nodes: Vec<pb::NodeStatus>, state: DnsState, line: &str) {
+    let mut status = status(0, nodes, None);
+    edit(&mut status, |answer| {
+        let silent = answer.nodes.iter().filter(|it| !it.reachable);
+        answer.machines = silent.map(|it| row(&it.name, None)).collect();
+    });
+    let dns = status.dns;
+    assert_eq!((dns.state, &*dns.line.replace(VIP, "VIP")), (state, line));
+}
+
+fn holder(change: impl Fn(&mut pb::NodeStatus)) -> pb::NodeStatus {
+    let mut holder = node("a", "", Some(State::Holds));
+    change(&mut holder);
+    holder
+}
+
+fn fail(node: &mut pb::NodeStatus, path: &str) {
+    let check = node.resolver.get_or_insert_default();
+    check.set_state(pb::resolver_check::State::Wrong);
+    check.path = path.into();
+}
+
+#[test]
+fn a_virtual_address_works_or_fails_only_by_a_report() {
+    use DnsState::{Fails, Impaired, Unknown, Works};
+    let b = |state| node("b", "", Some(state));
+    check(
+        vec![holder(|_| {}), silent("b")],
+        Works,
+        "DNS works at VIP: a answers.",
+    );
+    let unknown = "DNS is not confirmed at VIP: there is no report from a.";
+    check(vec![silent("a"), b(State::Stopped)], Unknown, unknown);
+    let moving = "DNS is not confirmed at VIP: no machine reports that it holds the address.";
+    check(vec![b(State::Standby)], Unknown, moving);
+    check(
+        vec![b(State::Stopped)],
+        Fails,
+        "DNS fails at VIP: no machine holds the address.",
+    );
+    let dead = holder(|it| (it.vips[0].state, it.vips[0].rank) = (State::Unfit.into(), 10));
+    check(
+        vec![dead],
+        Fails,
+        "DNS fails at VIP: the resolver of a does not answer.",
+    );
+    let mut asking = b(State::Standby);
+    asking.vips[0].unanswered = true;
+    let offline = holder(|it| it.vips[0].upstream_answers = Some(false));
+    let full = holder(|it| it.published.get_or_insert_default().error = "no space".into());
+    let mut differs = full.clone();
+    let names = &mut differs.resolver.get_or_insert_default().differences;
+    names.push(pb::ComparedName::default());
+    names[0].name = "tv.lan".into();
+    let old = "a has old answers for the names that were changed last";
+    for (nodes, reason) in [
+        (vec![full], old),
+        (vec![differs], "a gives wrong answers for tv.lan"),
+        (
+            vec![holder(|it| fail(it, "hosts file"))],
+            "a gives wrong answers",
+        ),
+        (vec![offline], "a gets no answers for public names"),
+        (
+            vec![holder(|it| it.vips[0].upstream_servers = vec![VIP.into()])],
+            "a forwards public names in a loop",
+        ),
+        (vec![holder(|_| {}), asking], "a does not answer a standby"),
+        (
+            vec![holder(|_| {}), b(State::Holds)],
+            "a and b hold the address",
+        ),
+    ] {
+        check(
+            nodes,
+            Impaired,
+            &format!("DNS works in part at VIP: {reason}."),
+        );
+    }
+    let sites =
+        [("a", "berlin"), ("b", "paris")].map(|(name, site)| node(name, site, Some(State::Holds)));
+    check(
+        sites.into(),
+        Works,
+        "DNS works at VIP in berlin and VIP in paris: a and b answer.",
+    );
+}
+
+#[test]
+fn a_machine_has_the_names_only_by_a_check() {
+    let line = "DNS is not confirmed at VIP: a has no connected resolver.";
+    check(
+        vec![holder(|it| it.resolver = None)],
+        DnsState::Unknown,
+        line,
+    );
+    let [mut unchecked, mut wrong] = ["b", "c"].map(|it| node(it, "", Some(State::Standby)));
+    unchecked.resolver = None;
+    fail(&mut wrong, "hosts file");
+    let status = status(1, vec![holder(|_| {}), unchecked, wrong], None);
+    assert_eq!(doctor(&status).failures[0].dns[0].outcome, Outcome::Unknown);
+    assert!(status.dns.addresses[0].standbys.is_empty());
+}
+
+#[test]
+fn without_a_virtual_address_each_resolver_and_each_router_counts() {
+    let mut nodes =
+        [("a", "10.0.0.1:50051"), ("b", "[fd00::2]:50051")].map(|(name, address)| pb::NodeStatus {
+            address: address.into(),
+            ..plain(name)
+        });
+    let both = "DNS works at 10.0.0.1 and fd00::2: a and b answer.";
+    check(nodes.to_vec(), DnsState::Works, both);
+    fail(&mut nodes[1], "resolver");
+    let one = "DNS fails at fd00::2: the resolver of b does not answer. DNS works at 10.0.0.1: a answers.";
+    check(nodes.to_vec(), DnsState::Impaired, one);
+
+    nodes[0].resolver = None;
+    let mut status = status(0, nodes[..1].to_vec(), None);
+    assert!(status.dns.line.starts_with("DNS is not checked"));
+    for (state, expected) in [
+        (pb::router_report::State::Right, DnsState::Works),
+        (pb::router_report::State::Silent, DnsState::Fails),
+        (pb::router_report::State::Unchecked, DnsState::Unknown),
+    ] {
+        edit(&mut status, |it| {
+            it.routers = vec![router("openwrt", state)]
+        });
+        assert_eq!(status.dns.state, expected);
+    }
+}
+
+#[test]
+fn the_status_begins_with_the_line_and_marks_the_holder_also_without_a_majority() {
+    let standby = |name, proven| {
+        let mut node = node(name, "", Some(State::Standby));
+        node.vips[0].takes_part = proven;
+        node
+    };
+    // Version 0.4 proves no standby.
+    let answer = pb::StatusResponse {
+        verdict: pb::Verdict::NoQuorum.into(),
+        nodes: vec![
+            holder(|_| {}),
+            standby("b", true),
+            standby("c", false),
+            silent("d"),
+        ],
+        ..Default::default()
+    };
+    let (status, now) = (&answer.into(), hosts::Timestamp::default());
+    let page = Page {
+        width: None,
+        color: false,
+    };
+    let table = Brief { status, now }.table(page);
+    let first = "DNS works at 192.168.1.53: a answers.\n\nNODE";
+    assert!(
+        table.starts_with(first) && status.table(page).starts_with(first),
+        "{table}"
+    );
+    let marked = table
+        .lines()
+        .filter(|it| it.ends_with("right, holds the address"));
+    assert!(marked.map(|it| &it[..1]).eq(["a"]), "{table}");
+    assert_eq!(status.dns.addresses[0].standbys, ["b"]);
+}
+
+#[test]
+fn a_holder_works_only_if_a_query_was_answered_at_the_address() {
+    let unasked = || holder(|it| it.vips[0].answers_itself = false);
+    let unknown =
+        "DNS is not confirmed at VIP: no test has reached the resolver of a as devices do.";
+    check(vec![unasked()], DnsState::Unknown, unknown);
+    let standby = node("b", "", Some(State::Standby));
+    check(
+        vec![unasked(), standby],
+        DnsState::Works,
+        "DNS works at VIP: a answers.",
+    );
+
+    let mut dead = unasked();
+    dead.vips[0].set_state(State::Unfit);
+    let address = format!("{VIP}:53");
+    set_obstacle(
+        &mut dead.vips[0],
+        Some(&Obstacle::AddressSilent { address }),
+    );
+    let fails = "DNS fails at VIP: a holds the address, and its resolver does not answer there.";
+    check(vec![dead], DnsState::Fails, fails);
+}

@@ -1,0 +1,139 @@
+//! Converts findings from and to the messages of the status.
+
+use findings::faults::resolver::{Difference, Symptom};
+use findings::{Code, Machine, NodeFault, Obstacle, Remedy, Subject};
+use hosts::shell::Shell;
+use proto::cluster::resolver_check::Symptom as WireSymptom;
+use proto::cluster::{self as pb, ComparedName, NodeStatus, ResolverCheck, VirtualAddress};
+
+/// The obstacle that a machine reports at an address. One of a later version keeps its sentence.
+pub fn obstacle(report: &VirtualAddress) -> Option<Obstacle> {
+    if report.fault.is_none() && report.cause.is_empty() {
+        return None;
+    }
+    let known = report
+        .fault
+        .as_ref()
+        .and_then(|fault| Obstacle::from_values(Code::parse(&fault.code)?, &fault.values));
+    Some(known.unwrap_or_else(|| Obstacle::Other {
+        words: report.cause.clone(),
+    }))
+}
+
+/// Puts an obstacle into a report, or takes it out.
+pub fn set_obstacle(report: &mut VirtualAddress, obstacle: Option<&Obstacle>) {
+    report.cause = obstacle.map(ToString::to_string).unwrap_or_default();
+    report.fault = obstacle.map(|it| fault(it.code(), it.values()));
+}
+
+/// The faults that a node reports about itself. One of a later version keeps its sentence.
+pub fn node_faults(node: &NodeStatus) -> impl Iterator<Item = NodeFault> {
+    node.faults.iter().map(|fault| {
+        let known =
+            Code::parse(&fault.code).and_then(|code| NodeFault::from_values(code, &fault.values));
+        known.unwrap_or_else(|| NodeFault::Other {
+            words: node.problem.clone(),
+        })
+    })
+}
+
+/// Puts the faults of a node into its report, the most urgent one first. `worded` makes the text of one.
+pub fn set_node_faults(
+    node: &mut NodeStatus,
+    faults: &[NodeFault],
+    worded: fn(&NodeFault) -> String,
+) {
+    let first_of = |codes: [Code; 2]| {
+        let found = faults.iter().find(|fault| codes.contains(&fault.code()));
+        found.map(worded).unwrap_or_default()
+    };
+    node.problem = faults.first().map(worded).unwrap_or_default();
+    node.clock_problem = first_of([Code::ClockWrong, Code::ClockUnset]);
+    node.start_problem = first_of([Code::FilesLost, Code::CertificateFilesLost]);
+    node.faults = faults
+        .iter()
+        .map(|it| fault(it.code(), it.values()))
+        .collect();
+}
+
+pub(crate) fn fault(code: Code, values: Vec<String>) -> pb::Fault {
+    pb::Fault {
+        code: code.as_str().to_owned(),
+        values,
+    }
+}
+
+/// What the wrong answer of a check shows of its cause.
+pub fn symptom(check: &ResolverCheck) -> Symptom {
+    match check.symptom() {
+        WireSymptom::Other => Symptom::Other,
+        WireSymptom::Refused => Symptom::Refused,
+        WireSymptom::OnlyTcp => Symptom::OnlyTcp,
+        WireSymptom::Cached => Symptom::Cached,
+    }
+}
+
+/// The value of [`ResolverCheck::symptom`].
+pub const fn symptom_to_wire(symptom: Symptom) -> WireSymptom {
+    match symptom {
+        Symptom::Other => WireSymptom::Other,
+        Symptom::Refused => WireSymptom::Refused,
+        Symptom::OnlyTcp => WireSymptom::OnlyTcp,
+        Symptom::Cached => WireSymptom::Cached,
+    }
+}
+
+/// Why a resolver answers this name otherwise than the cluster.
+pub fn difference(name: &ComparedName) -> Difference {
+    Difference {
+        fact: name.fact.clone(),
+        connect_helps: name.connect_helps,
+        by_hand: name.by_hand.clone(),
+    }
+}
+
+/// Puts the cause of a difference into a compared name.
+pub fn set_difference(name: &mut ComparedName, difference: Difference) {
+    name.problem = difference.to_string();
+    (name.fact, name.connect_helps, name.by_hand) = (
+        difference.fact,
+        difference.connect_helps,
+        difference.by_hand,
+    );
+}
+
+/// What a command for the machine of `node` must respect.
+pub fn machine(node: &NodeStatus) -> Machine {
+    let reported = node.shell.clone().unwrap_or_default();
+    Machine {
+        name: node.name.clone(),
+        shell: Shell {
+            has_sudo: reported.has_sudo,
+            has_procd: reported.has_procd,
+            ..Shell::default()
+        },
+        directory: reported.directory,
+    }
+}
+
+/// The message for a subject.
+pub fn subject_to_wire(subject: &Subject) -> pb::Subject {
+    pb::Subject {
+        kind: subject.kind.as_str().to_owned(),
+        name: subject.name.clone(),
+    }
+}
+
+/// The message for a remedy.
+pub fn remedy_to_wire(remedy: &Remedy) -> pb::Remedy {
+    let (node, command, text) = match remedy.clone() {
+        Remedy::Run { on, command, note } => (on, command, note),
+        Remedy::ByHand(text) => (String::new(), String::new(), text),
+        Remedy::Wait => Default::default(),
+    };
+    pb::Remedy {
+        command,
+        node,
+        text,
+    }
+}

@@ -1,0 +1,260 @@
+//! Failover names that are not on their first choice, and addresses that are down.
+//!
+//! These are faults of the services behind the names, so they leave the verdict about the cluster as it is.
+
+use crate::{AlarmKind, Code, Description, Remedy, Reporter};
+use hosts::Timestamp;
+use hosts::failover::{Site, Why};
+
+/// A fault of a failover name or of its address.
+#[derive(Clone, Debug, PartialEq)]
+pub enum FailoverFault {
+    /// The node that is the subject has no majority, and follows its own verdicts. The missing majority and each move are
+    /// alarms, so this is none.
+    DecidesAlone {
+        since: Timestamp,
+        moved_names: usize,
+    },
+    /// All nodes of the site that is the subject find an address down that they answer, and the majority finds it up.
+    AnswerFails {
+        /// As the nodes report it: `10.1.0.21, the answer for www.lan in paris`.
+        answer: String,
+    },
+    /// The name that is the subject has no healthy address.
+    NameDown(Name),
+    /// The name that is the subject is on a standby.
+    NameMoved(Name),
+    /// A check of the address that is the subject fails.
+    AddressDown(DeadAddress),
+    /// A host outside the lists weakens a name of the cluster.
+    NameMixed { fact: String, remedy: String },
+}
+
+/// A name, as the nodes of one site publish it.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Name {
+    /// The hostname, and the site if it has one: `db.lan in berlin`.
+    pub label: String,
+    /// The hostname alone.
+    pub hostname: String,
+    /// The published addresses.
+    pub answer: String,
+    /// Why they are published.
+    pub why: Why,
+    /// Whether one of them has no check.
+    pub is_unchecked: bool,
+    /// The best of its addresses that are down, if it has moved for that reason.
+    pub left: Option<String>,
+    /// The family of addresses of which none is healthy, although another family has one.
+    pub lost_family: Option<&'static str>,
+    /// Whether the service that it lacks works again, and only waits for its verdict.
+    pub is_recovering: bool,
+    /// The verdicts from which this follows.
+    pub source: Source,
+}
+
+/// The verdicts from which a fault follows, the most recent ones first.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Source {
+    /// Those of this node, which decides alone.
+    Own,
+    /// Those of the cluster.
+    Shared,
+    /// The last ones of a site of which no node answers.
+    LastKnown(Site),
+}
+
+/// An address with at least one target that is down.
+#[derive(Clone, Debug, PartialEq)]
+pub struct DeadAddress {
+    /// The checks that fail, each with its reason.
+    pub checks: Vec<String>,
+    /// Whether the machine gives no reply at all. One that replies is neither off nor behind a broken link.
+    pub is_off: bool,
+    /// If all its checks pass again: the seconds until the last verdict.
+    pub wait: Option<u64>,
+    /// Whether a host of these checks is enabled and not drained.
+    pub is_in_use: bool,
+    /// The verdicts from which this follows.
+    pub source: Source,
+    /// A site that lists it, and of which no node answers. The address may be behind the same broken link.
+    pub unheard_site: Option<Site>,
+    /// The node on the machine with this address, if it does not answer.
+    pub silent_node: Option<String>,
+}
+
+impl FailoverFault {
+    pub(crate) fn describe(&self, subject: &str) -> Description {
+        match self {
+            Self::DecidesAlone { since, moved_names } => {
+                let moved = hosts::counted(*moved_names, "name");
+                let fact = format!("{subject} decides alone since {since}, and has moved {moved}");
+                Code::DecidesAlone
+                    .degrades(fact, Remedy::by_hand("repair its link to the other nodes"))
+            }
+            Self::AnswerFails { answer } => {
+                let fact = format!("{answer}, is down for all nodes of that site");
+                let remedy = "repair the link, or give the site its own list with `router-hosts failover set --site`";
+                let begins = format!("{fact}: {remedy}.");
+                let ends =
+                    format!("{answer}, is up for that site again, or is no longer answered.");
+                Code::AnswerFails
+                    .remarks(fact, Remedy::by_hand(remedy))
+                    .raises((AlarmKind::AddressDown, "", Reporter::Leader), begins, ends)
+                    .about(answer)
+            }
+            Self::NameDown(name) => name.source.marks(name.down()),
+            Self::NameMoved(name) => name.source.marks(name.moved()),
+            Self::AddressDown(dead) => dead.source.marks(dead.describe(subject)),
+            Self::NameMixed { fact, remedy } => {
+                Code::NameMixed.remarks(fact.clone(), Remedy::by_hand(remedy))
+            }
+        }
+    }
+}
+
+/// Marks a `text` that follows from the verdicts of a `site` of which no node answers.
+pub fn last_known(text: &str, site: &str) -> String {
+    format!("{text} (last known; no node of {site} answers)")
+}
+
+impl Source {
+    /// Adapts a description to its verdicts. After old ones, the service may run again.
+    fn marks(&self, mut described: Description) -> Description {
+        described.matters_without_majority = *self == Self::Own;
+        if let Self::LastKnown(site) = self {
+            described.fact = last_known(&described.fact, site.as_str());
+            described.remedy =
+                Remedy::ByHand(format!("repair the link to {site}, or start its nodes"));
+            if let Some(alarm) = &mut described.alarm {
+                alarm.begins = format!("{}: {}.", described.fact, described.remedy);
+            }
+        }
+        described
+    }
+}
+
+impl Name {
+    /// A node that decides alone reports its own answers.
+    fn reporter(&self) -> Reporter {
+        match self.source {
+            Source::Own => Reporter::Everyone,
+            _ => Reporter::Leader,
+        }
+    }
+
+    fn down(&self) -> Description {
+        let Self {
+            label,
+            hostname,
+            answer,
+            ..
+        } = self;
+        let (lacks, step) = match (self.why, self.lost_family) {
+            (Why::NoAddress, _) => (
+                "address".to_owned(),
+                "enable one of its hosts, or resume a drained address",
+            ),
+            (_, Some(family)) => (format!("healthy {family} address"), "start its service"),
+            (_, None) => (
+                format!("healthy address, and stays on {answer}"),
+                "start its service",
+            ),
+        };
+        let fact = format!("{label} has no {lacks}");
+        let remedy = if self.is_recovering {
+            Remedy::Wait
+        } else {
+            Remedy::by_hand(step)
+        };
+        let begins =
+            format!("{fact}: {step}; `router-hosts failover show {hostname}` has the reasons.");
+        let ends = format!("{label} has a healthy address again, or is no longer checked.");
+        Code::NameDown
+            .remarks(fact, remedy)
+            .raises((AlarmKind::NameDown, "", self.reporter()), begins, ends)
+            .about(label)
+    }
+
+    fn moved(&self) -> Description {
+        let Self {
+            label,
+            hostname,
+            answer,
+            ..
+        } = self;
+        let mut fact = format!("{label} has moved to {answer}");
+        if self.is_unchecked && self.why == Why::Failover {
+            fact += " (not checked, so it may be down, too)";
+        }
+        let (begins, remedy) = if self.why == Why::Stayed {
+            (
+                format!(
+                    "{fact}, and stays there: `router-hosts failover return {hostname}` moves it back."
+                ),
+                Remedy::anywhere(&["failover", "return", hostname]),
+            )
+        } else if self.is_recovering {
+            (
+                format!("{fact}; its first choice is up again, and waits for its return."),
+                Remedy::Wait,
+            )
+        } else {
+            (
+                format!(
+                    "{fact}, because its first choice is down: `router-hosts failover show {hostname}` has the reasons."
+                ),
+                Remedy::by_hand("start the service of its first choice"),
+            )
+        };
+        let ends = format!("{label} is no longer on a standby because of a failure.");
+        // No node reports the address while this one decides alone.
+        let left = self.left.as_deref().filter(|_| self.source != Source::Own);
+        Code::NameMoved
+            .remarks(fact, remedy)
+            .following(AlarmKind::AddressDown, left)
+            .raises((AlarmKind::NameMoved, "", self.reporter()), begins, ends)
+            .about(label)
+    }
+}
+
+impl DeadAddress {
+    fn describe(&self, address: &str) -> Description {
+        let checks =
+            Vec::from_iter(self.checks.iter().take(CHECKS_MAX).map(String::as_str)).join(", ");
+        let fact = match (self.wait, self.checks.len().saturating_sub(CHECKS_MAX)) {
+            (Some(seconds), _) => format!("{address} is up again, and can return in {seconds} s"),
+            (None, 0) => format!("{address} is down ({checks})"),
+            (None, more) => format!("{address} is down ({checks}, and {more} more)"),
+        };
+        let remedy = match (self.wait, &self.unheard_site) {
+            (Some(_), _) => Remedy::Wait,
+            _ if !self.is_in_use => {
+                Remedy::by_hand("start its service before you use the address again")
+            }
+            (_, Some(site)) if self.is_off => Remedy::ByHand(format!(
+                "repair the link to {site} if the address is there, or else start its service"
+            )),
+            // A drain needs a majority.
+            _ if self.source == Source::Own => Remedy::by_hand("start its service"),
+            _ => Remedy::ByHand(format!(
+                "start its service, or run `router-hosts failover drain {address}` during maintenance"
+            )),
+        };
+        let begins = format!("{fact}: {remedy}.");
+        let silent = self.silent_node.as_deref().filter(|_| self.is_off);
+        let described = Code::AddressDown
+            .remarks(fact, remedy)
+            .following(AlarmKind::NodeSilent, silent);
+        if !self.is_in_use {
+            return described;
+        }
+        let ends = format!("{address} is up again, or is no longer in use.");
+        described
+            .raises((AlarmKind::AddressDown, "", Reporter::Leader), begins, ends)
+            .about(address)
+    }
+}
+
+/// How many failing checks of an address the sentence names.
+const CHECKS_MAX: usize = 3;

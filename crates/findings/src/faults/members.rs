@@ -1,0 +1,320 @@
+//! The faults of the leader and the members: who answers, who follows, and who votes.
+
+use super::files::is_complete;
+use crate::{AlarmKind, Code, Description, Remedy, Reporter, Severity};
+use hosts::Timestamp;
+use std::fmt;
+
+/// A fault of the node that is the subject, unless the variant says otherwise.
+#[derive(Clone, Debug, PartialEq)]
+pub enum MemberFault {
+    /// The cluster has no leader that accepts changes, as the node `seen_by` finds.
+    NoMajority {
+        stop: Stop,
+        seen_by: String,
+        /// The members that do not answer.
+        silent: Vec<String>,
+        third_vote: ThirdVote,
+    },
+    /// The cluster accepts no changes, because of the link of `node`. The leader runs, so no election or recovery helps.
+    LinkStopsChanges { node: String, link: Link },
+    /// The node does not answer.
+    Silent {
+        /// Unknown during the first seconds.
+        since: Option<Timestamp>,
+        /// Whether the cluster has a majority, which an invitation needs.
+        can_be_replaced: bool,
+        makes_backups: bool,
+    },
+    /// The node forwards changes to another node than the leader, or to none.
+    NotFollowing { leader: String },
+    /// The leader cannot reach the node.
+    CutOff { leader: String },
+    /// Heartbeats pass between the node and the leader, and other messages do not.
+    Link(Link),
+    /// The round trip from the leader of the cluster to a majority is too long for the leader's lease.
+    SlowLinks { leader: String, round_trip_ms: u32 },
+    /// The node will get a vote.
+    Learner,
+}
+
+/// A link on which only heartbeats pass.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Link {
+    /// The node takes no entries from the leader.
+    Stalled { leader: String },
+    /// The node hears the leader, but cannot call it.
+    Uncalled { leader: String, address: String },
+}
+
+/// What a node without a majority knows of the third vote.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ThirdVote {
+    /// The cluster has none.
+    Absent,
+    /// The other node holds it, and may accept changes.
+    HeldElsewhere,
+    /// It is free, unusable, or with this node.
+    Other,
+}
+
+/// Why no leader accepts changes. `down` are the nodes that take no part. The display has the advice, too.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Stop {
+    /// Too few voters take the entries of the leader.
+    Blocked { leader: String },
+    /// The cluster waits for its first members.
+    NotFormed { down: Vec<String> },
+    /// Fewer than a majority of the voters answer.
+    TooFew {
+        answering: usize,
+        voters: usize,
+        down: Vec<String>,
+    },
+    /// A node calls itself the leader, but no majority confirms that.
+    Unconfirmed { leader: String },
+    /// A majority answers, and no node leads.
+    Election { down: Vec<String> },
+    /// The silent one of two nodes has the third vote.
+    VoteHeld { holder: String, since: Timestamp },
+    /// One of two nodes is about to take the third vote.
+    VoteElection { down: Vec<String> },
+    /// One of two nodes cannot take the third vote.
+    VoteUnusable { why: String, down: Vec<String> },
+}
+
+impl MemberFault {
+    pub(crate) fn describe(&self, node: &str) -> Description {
+        match self {
+            Self::NoMajority {
+                stop,
+                seen_by,
+                silent,
+                third_vote,
+            } => no_majority(stop, seen_by, silent, *third_vote),
+            Self::LinkStopsChanges { node, link } => {
+                let Description { fact, remedy, .. } = link.describe(node);
+                let fact = format!("hosts cannot be changed here: {fact}");
+                Code::NoMajority
+                    .described(Severity::Stops, fact, remedy)
+                    .advised(": ")
+                    .announces(NO_QUORUM, MAJORITY_IS_BACK.to_owned())
+                    .capitalized()
+            }
+            Self::Silent {
+                since,
+                can_be_replaced,
+                makes_backups,
+            } => silent(node, *since, *can_be_replaced, *makes_backups),
+            Self::NotFollowing { leader } => {
+                let fact = format!("{node} does not follow leader {leader} yet");
+                Code::NotFollowing.degrades(fact, Remedy::Wait)
+            }
+            Self::CutOff { leader } => {
+                let fact = format!("{node} receives no changes: leader {leader} cannot reach it");
+                let remedy =
+                    format!("repair the network, or the firewall, between {leader} and {node}");
+                Code::CutOff.degrades(fact, Remedy::ByHand(remedy))
+            }
+            Self::Link(link) => link.describe(node),
+            Self::SlowLinks {
+                leader,
+                round_trip_ms,
+            } => {
+                let fact = format!(
+                    "changes may fail: the round trip from leader {leader} to a majority takes {round_trip_ms} ms"
+                );
+                let remedy =
+                    "repair the network, or raise `election_timeout` in `[raft]` on all nodes";
+                let ends = "The links of the leader are fast enough again.".to_owned();
+                Code::SlowLinks
+                    .degrades(fact, Remedy::by_hand(remedy))
+                    .advised("; ")
+                    .announces((AlarmKind::SlowLinks, "", Reporter::Leader), ends)
+                    .capitalized()
+            }
+            Self::Learner => {
+                let fact = format!(
+                    "{node} does not vote: it gets a vote after it has kept up for some seconds"
+                );
+                Code::Learner.remarks(fact, Remedy::Wait)
+            }
+        }
+    }
+}
+
+fn no_majority(stop: &Stop, seen_by: &str, silent: &[String], vote: ThirdVote) -> Description {
+    let start = format!(
+        "start the nodes that do not answer ({}), or repair the network between them",
+        silent.join(", ")
+    );
+    let next_step = match vote {
+        _ if silent.is_empty() => None,
+        // The other node may accept changes, which a recovery would discard.
+        ThirdVote::HeldElsewhere => None,
+        ThirdVote::Other => Some(start),
+        ThirdVote::Absent => Some(format!("{start}; {WAY_OUT}")),
+    };
+    let in_alarm = match &next_step {
+        Some(step) => format!("; {step}"),
+        None if silent.is_empty() => "; see `router-hosts cluster status`".to_owned(),
+        None => String::new(),
+    };
+    let remedy = match (next_step, stop) {
+        (Some(step), _) => Remedy::ByHand(step),
+        (None, Stop::Election { down } | Stop::VoteElection { down }) if down.is_empty() => {
+            Remedy::Wait
+        }
+        (None, _) => Remedy::by_hand(
+            "start the other nodes, repair the network between them, or look at their logs",
+        ),
+    };
+    let fact = stop.fact();
+    let begins =
+        format!("{seen_by} sees no leader with a majority of the nodes: {fact}{in_alarm}.");
+    Code::NoMajority
+        .described(Severity::Stops, fact, remedy)
+        .adding(stop.advice())
+        .raises(NO_QUORUM, begins, MAJORITY_IS_BACK.to_owned())
+}
+
+fn silent(
+    node: &str,
+    since: Option<Timestamp>,
+    can_be_replaced: bool,
+    makes_backups: bool,
+) -> Description {
+    let fact = match since {
+        Some(since) => format!("{node} has been unreachable since {since}"),
+        None => format!("{node} cannot be reached"),
+    };
+    let mut remedy =
+        "check its power and its network, and whether router-hosts runs there".to_owned();
+    if can_be_replaced {
+        let invite = Remedy::anywhere(&["invite", "--replaces", node]);
+        remedy += &format!("; if the machine is lost, {invite}");
+        if makes_backups {
+            remedy += ", and the new one can take over the daily backup";
+        }
+    }
+    Code::NodeSilent
+        .degrades(fact, Remedy::by_hand(&remedy))
+        .raises(
+            (AlarmKind::NodeSilent, node, Reporter::Leader),
+            format!("{node} does not answer: {remedy}."),
+            format!("{node} answers again, or was removed from the cluster."),
+        )
+}
+
+impl Link {
+    fn describe(&self, node: &str) -> Description {
+        match self {
+            Self::Stalled { leader } => {
+                let fact = format!(
+                    "{node} takes no entries from leader {leader}, although heartbeats pass"
+                );
+                let remedy = format!(
+                    "check whether the link from {leader} to {node} loses large packets, and give both machines an MTU that it carries"
+                );
+                Code::Stalled
+                    .degrades(fact, Remedy::ByHand(remedy))
+                    .advised(": ")
+                    .announces(
+                        (AlarmKind::FileLate, node, Reporter::Leader),
+                        is_complete(node),
+                    )
+            }
+            // No alarm: that node sees no majority, which is an alarm.
+            Self::Uncalled { leader, address } => {
+                let fact = format!("{node} hears leader {leader}, but cannot call it at {address}");
+                let remedy = format!(
+                    "permit that port in the firewall of {leader}, or run `router-hosts config set address ADDRESS` there if its \
+                     address has changed"
+                );
+                Code::LeaderUncalled
+                    .degrades(fact, Remedy::ByHand(remedy))
+                    .advised(": ")
+            }
+        }
+    }
+}
+
+impl Stop {
+    fn fact(&self) -> String {
+        match self {
+            Self::Blocked { leader } => format!("leader {leader} commits no changes: {EFFECT}"),
+            Self::NotFormed { down } if down.is_empty() => {
+                "the cluster is not formed yet".to_owned()
+            }
+            Self::NotFormed { down } => {
+                format!(
+                    "the cluster is not formed yet: it waits for {}",
+                    down.join(", ")
+                )
+            }
+            Self::TooFew {
+                answering,
+                voters,
+                down,
+            } => {
+                let answer = if *answering == 1 { "answers" } else { "answer" };
+                let down = down.join(", ");
+                format!("only {answering} of {voters} voting nodes {answer} (not {down}): {EFFECT}")
+            }
+            Self::Unconfirmed { leader } => {
+                format!("no majority confirms leader {leader}: {EFFECT}")
+            }
+            Self::Election { down } | Self::VoteElection { down } if down.is_empty() => {
+                "an election is under way".to_owned()
+            }
+            Self::Election { down } => format!(
+                "an election is under way, or this node cannot reach the leader (no answer from {})",
+                down.join(", ")
+            ),
+            Self::VoteElection { down } => {
+                format!(
+                    "an election is under way (no answer from {})",
+                    down.join(", ")
+                )
+            }
+            Self::VoteHeld { holder, since } => format!(
+                "{holder} has the third vote since {since} and may have newer hosts: connect this node to {holder}, or start \
+                 {holder}; hosts cannot be changed here, and the last hosts files stay in use"
+            ),
+            Self::VoteUnusable { why, down } if down.is_empty() => format!("{why}: {EFFECT}"),
+            Self::VoteUnusable { why, down } => {
+                format!("no answer from {}, and {why}: {EFFECT}", down.join(", "))
+            }
+        }
+    }
+
+    /// The way out, if the missing nodes may never come back.
+    fn advice(&self) -> String {
+        let may_be_lost = match self {
+            Self::TooFew { .. } | Self::VoteHeld { .. } => true,
+            Self::VoteUnusable { down, .. } => !down.is_empty(),
+            _ => false,
+        };
+        if may_be_lost {
+            return format!("; {WAY_OUT}");
+        }
+        String::new()
+    }
+}
+
+impl fmt::Display for Stop {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(out, "{}{}", self.fact(), self.advice())
+    }
+}
+
+const NO_QUORUM: (AlarmKind, &str, Reporter) = (AlarmKind::NoQuorum, "", Reporter::Everyone);
+
+const MAJORITY_IS_BACK: &str =
+    "A leader has a majority of the nodes again, and hosts can be changed.";
+
+/// What follows from a missing majority.
+pub const EFFECT: &str = "hosts cannot be changed, and the last hosts files stay in use";
+
+/// Where to continue if the nodes of a majority never come back.
+pub const WAY_OUT: &str = "if the majority is lost for good, run `router-hosts cluster recover` on a machine that is left";

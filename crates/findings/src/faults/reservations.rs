@@ -1,0 +1,75 @@
+//! The faults of the files with reservations, on nodes and on routers.
+
+use crate::{Code, Description, Machine, Remedy};
+use hosts::counted;
+
+/// A fault of the DHCP server of the node or the router that is the subject.
+#[derive(Clone, Debug, PartialEq)]
+pub enum ReservationFault {
+    /// The server does not read the file, which has reservations that devices need. A router has no `machine`.
+    Unread {
+        needed: u32,
+        machine: Option<Machine>,
+    },
+    /// The file cannot be written.
+    Unwritten { error: String },
+    /// The settings of the server are newer than its process.
+    Outdated,
+    /// The server's own reservations win over hosts: the first `differences` in words, and `more`.
+    Overridden {
+        differences: Vec<String>,
+        more: usize,
+    },
+    /// Another device has a reserved address.
+    Taken { fact: String, remedy: String },
+}
+
+/// How a router gets the file with the reservations.
+pub const CONNECT_ROUTER: &str =
+    "run `router-hosts router add` for it again; OpenWrt must have no other dhcphostsfile";
+
+impl ReservationFault {
+    pub(crate) fn describe(&self, name: &str) -> Description {
+        let server = format!("the DHCP server of {name}");
+        match self {
+            Self::Unread { needed, machine } => {
+                let lacking = counted(*needed, "reservation");
+                let fact =
+                    format!("{server} lacks {lacking}, and gives such a device another address");
+                let remedy = match machine {
+                    Some(machine) => machine.connect(),
+                    None => Remedy::by_hand(CONNECT_ROUTER),
+                };
+                Code::ReservationsUnread.remarks(fact, remedy).advised(": ")
+            }
+            Self::Unwritten { error } => {
+                let fact = format!("{server} keeps its old reservations: {error}");
+                let remedy = format!("correct that on {name}; the file is then written by itself");
+                Code::ReservationsUnwritten.degrades(fact, Remedy::ByHand(remedy))
+            }
+            Self::Outdated => {
+                let fact = format!(
+                    "{server} has not read its changed settings, and may give other addresses than the reserved ones"
+                );
+                let remedy =
+                    format!("restart dnsmasq or Pi-hole on {name}; a reload is not enough");
+                Code::ReservationsOutdated
+                    .remarks(fact, Remedy::ByHand(remedy))
+                    .advised(": ")
+            }
+            Self::Overridden { differences, more } => {
+                let mut fact = format!("{server} uses its own {}", differences.join(", and "));
+                if *more > 0 {
+                    fact += &format!(", and {}", counted(*more, "more difference"));
+                }
+                let remedy = "correct or delete that entry in its settings and restart it, or change the host";
+                Code::ReservationDiffers
+                    .remarks(fact, Remedy::by_hand(remedy))
+                    .advised(": ")
+            }
+            Self::Taken { fact, remedy } => Code::ReservationTaken
+                .remarks(fact.clone(), Remedy::by_hand(remedy))
+                .advised(": "),
+        }
+    }
+}

@@ -1,0 +1,340 @@
+//! The faults on the way from a node to its resolver.
+
+use crate::{AlarmKind, Code, Description, Machine, Remedy, Reporter};
+use hosts::shell::{Task, word};
+use std::fmt;
+
+/// A fault of the resolver of the node that is the subject.
+#[derive(Clone, Debug, PartialEq)]
+pub enum ResolverFault {
+    /// An address of the node's DNS port cannot be opened.
+    PortClosed { why: String },
+    /// The port of the resolver is closed.
+    Stopped { resolver: Resolver, address: String },
+    /// A path to the resolver has failed for 5 s or longer.
+    Wrong(Box<WrongAnswer>),
+    /// A file of the resolver's settings cannot be read.
+    SettingsUnreadable { why: String },
+    /// The resolver has a fault that `dns connect` corrects, and that no answer of the check shows.
+    StepMissing { fault: String, machine: Machine },
+    /// The resolver has no upstream server. A network may be so on purpose.
+    NoUpstream(Machine),
+    /// The virtual `address` answers `name` with more addresses than the machine's own address does.
+    NotLocalised { name: String, address: String },
+    /// The resolvers of `nodes` answer `names` otherwise than the cluster. With several nodes, the subject is the cluster.
+    NamesDiffer {
+        names: Vec<String>,
+        nodes: Vec<String>,
+        difference: Difference,
+        /// The machine of the first node.
+        machine: Machine,
+    },
+    /// The resolver has old addresses for `names`, because the hosts file cannot be written.
+    NamesUnwritten { names: Vec<String> },
+    /// The node checks no resolver, although another node does. A hook of the user may still reload the resolver.
+    Unchecked(Machine),
+    /// A secondary on another machine does not have the zones of the node.
+    SecondaryWrong { why: String },
+}
+
+/// What the hooks of a node tell about its resolver.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Resolver {
+    /// The machine on which it runs.
+    pub machine: Machine,
+    /// The name of its program and its service, if `dns connect` has written a hook for it.
+    pub program: Option<&'static str>,
+    /// Whether a hook has found no process of it.
+    pub lacks_process: bool,
+}
+
+/// A wrong or missing answer in the resolver check.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct WrongAnswer {
+    /// The resolver that gave it.
+    pub resolver: Resolver,
+    /// The address at which the resolver was asked.
+    pub address: String,
+    /// What the resolver does, as the end of a sentence.
+    pub answer: String,
+    /// What the answer shows of its cause.
+    pub symptom: Symptom,
+    /// The name of the path that fails; empty from version 0.2.
+    pub path: String,
+    /// Whether that path is the DNS port of the node.
+    pub is_of_port: bool,
+    /// The revision that is checked.
+    pub revision: u64,
+    /// The file of that path, if not all users may read it.
+    pub unreadable_file: Option<String>,
+}
+
+/// What a wrong answer shows of its cause.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Symptom {
+    /// Nothing.
+    #[default]
+    Other,
+    /// The port of the resolver is closed.
+    Refused,
+    /// Only a query over UDP gets no answer.
+    OnlyTcp,
+    /// The answer is from the cache of a resolver that the node cannot reload.
+    Cached,
+}
+
+/// Why a resolver answers a name otherwise than the cluster. The display names neither the node nor the name.
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Difference {
+    /// The cause.
+    pub fact: String,
+    /// Whether `dns connect` removes that cause.
+    pub connect_helps: bool,
+    /// What to do by hand, also if `dns connect` does not help; may be empty.
+    pub by_hand: String,
+}
+
+/// The remedy for an answer from a cache.
+pub const EMPTY_CACHE: &str = "empty the cache, in a Pi-hole container with `pihole reloaddns`, and let the resolver \
+                               reload the hosts file after each change (docs/guides/pi-hole.md)";
+
+impl ResolverFault {
+    pub(crate) fn describe(&self, node: &str) -> Description {
+        match self {
+            Self::PortClosed { why } => {
+                let fact = format!("{node} answers no DNS records (path: port): {why}");
+                let remedy =
+                    format!("free that address on {node}, or change `listen` in its table `[dns]`");
+                let ends = format!("The DNS port of {node} is open again.");
+                Code::PortClosed
+                    .degrades(fact, Remedy::ByHand(remedy))
+                    .announces((AlarmKind::ResolverWrong, node, Reporter::Node), ends)
+                    .about("port")
+            }
+            Self::Stopped { resolver, address } => stopped(node, resolver, address),
+            Self::Wrong(wrong) => wrong.describe(node),
+            Self::SettingsUnreadable { why } => {
+                let remedy = Remedy::ByHand(format!("correct that file on {node}"));
+                Code::SettingsUnreadable.remarks(format!("{node}: {why}"), remedy)
+            }
+            Self::StepMissing { fault, machine } => until_connected(
+                Code::StepMissing,
+                format!("the resolver of {node} {fault}"),
+                machine,
+            ),
+            Self::NoUpstream(machine) => {
+                let fact = format!(
+                    "the resolver of {node} has no upstream server, so public names fail (resolv.conf names no other machine)"
+                );
+                let remedy = machine
+                    .pin_upstream()
+                    .noting("if that is intended, give dnsmasq only the line `no-resolv`");
+                Code::NoUpstream.remarks(fact, remedy).advised(": ")
+            }
+            Self::NotLocalised { name, address } => {
+                let fact = format!(
+                    "{address} answers {name} also with its addresses in other networks, because `localise-queries` of dnsmasq has no effect at a virtual address"
+                );
+                let remedy = "give each of those addresses its own name, or switch that option off";
+                Code::NotLocalised.remarks(fact, Remedy::by_hand(remedy))
+            }
+            Self::NamesDiffer {
+                names,
+                nodes,
+                difference,
+                machine,
+            } => difference.describe(names, &nodes.join(", "), Some(machine)),
+            Self::NamesUnwritten { names } => Difference::by_hand(
+                "its hosts file lacks changes",
+                "let the node write that file again",
+            )
+            .describe(names, node, None)
+            .following(AlarmKind::FileLate, Some(node)),
+            Self::Unchecked(machine) => until_connected(
+                Code::ResolverUnchecked,
+                format!("no resolver is checked on {node}"),
+                machine,
+            ),
+            Self::SecondaryWrong { why } => {
+                let remedy = "check that the secondary runs and transfers the zones (docs/dns-port.md, Secondaries)";
+                Code::SecondaryWrong.remarks(
+                    format!("a secondary of {node}: {why}"),
+                    Remedy::by_hand(remedy),
+                )
+            }
+        }
+    }
+}
+
+fn stopped(node: &str, resolver: &Resolver, address: &str) -> Description {
+    let mut fact = format!(
+        "{} is stopped on {node}",
+        resolver.program.unwrap_or("the resolver")
+    );
+    if !resolver.lacks_process {
+        fact += &format!(", or does not listen at {address}");
+    }
+    let described = Code::ResolverStopped
+        .degrades(fact, resolver.restart("start it"))
+        .advised(": ")
+        .announces(
+            (AlarmKind::ResolverWrong, node, Reporter::Node),
+            answers_again(node),
+        );
+    match resolver.program {
+        Some(_) => described,
+        None => described.capitalized(),
+    }
+}
+
+/// A remark that `dns connect` ends.
+pub(super) fn until_connected(code: Code, fact: String, machine: &Machine) -> Description {
+    code.remarks(fact, machine.connect())
+        .adding(format!(": {RUN_CONNECT}"))
+}
+
+impl Resolver {
+    /// A start would do nothing for a resolver that runs without its pid file.
+    pub(super) fn restart(&self, by_hand: &str) -> Remedy {
+        match self.program {
+            Some(program) => self.machine.run(Task::Restart(program), by_hand),
+            None => Remedy::by_hand(by_hand),
+        }
+    }
+}
+
+impl WrongAnswer {
+    fn describe(&self, node: &str) -> Description {
+        let mut fact = format!("the resolver of {node}, {}, {}", self.address, self.answer);
+        if let Some(file) = &self.unreadable_file {
+            fact += &format!(", and the mode of {file} does not let all users read it");
+        }
+        fact += &match &*self.path {
+            "" => format!(" (revision {})", self.revision),
+            path => format!(" (path: {path}, revision {})", self.revision),
+        };
+        let (remedy, in_alarm) = self.remedy();
+        let begins = format!(
+            "{fact}: {}.",
+            in_alarm.unwrap_or_else(|| remedy.to_string())
+        );
+        Code::ResolverWrong
+            .degrades(fact, remedy)
+            .raises(
+                (AlarmKind::ResolverWrong, node, Reporter::Node),
+                begins,
+                answers_again(node),
+            )
+            .capitalized()
+    }
+
+    /// The remedy, and the next step in the alarm if that has other words.
+    fn remedy(&self) -> (Remedy, Option<String>) {
+        let (resolver, machine) = (&self.resolver, &self.resolver.machine);
+        if self.symptom == Symptom::Cached {
+            return (Remedy::by_hand(EMPTY_CACHE), None);
+        }
+        if self.symptom == Symptom::OnlyTcp {
+            let pass = "let the firewall pass UDP to the resolver and to the DNS port of the node, also on loopback";
+            return (Remedy::by_hand(pass), None);
+        }
+        if let Some(file) = &self.unreadable_file {
+            let chmod = machine.run_line(format!("{}chmod a+r {}", machine.sudo(), word(file)));
+            return (
+                chmod.noting(&format!("if the command does not help, {RUN_CONNECT}")),
+                None,
+            );
+        }
+        if resolver.lacks_process {
+            let why = "the hook finds no process to reload, so the pid file may be lost";
+            return (resolver.restart("restart the resolver").noting(why), None);
+        }
+        if self.is_of_port && resolver.program.is_none() {
+            let adguard =
+                "AdGuard Home needs the rule that the command prints, and another domain for DHCP";
+            return (
+                machine.connect().noting(adguard),
+                Some(format!("{RUN_CONNECT}; {adguard}")),
+            );
+        }
+        (
+            machine.connect(),
+            Some(format!("check that it runs, and {RUN_CONNECT}")),
+        )
+    }
+}
+
+impl Difference {
+    /// A cause that the user must remove by hand.
+    pub fn by_hand(fact: impl Into<String>, remedy: impl Into<String>) -> Self {
+        Self {
+            fact: fact.into(),
+            connect_helps: false,
+            by_hand: remedy.into(),
+        }
+    }
+
+    /// A cause that `dns connect` removes. `otherwise` may be empty.
+    pub fn until_connected(fact: &str, otherwise: &str) -> Self {
+        Self {
+            connect_helps: true,
+            ..Self::by_hand(fact, otherwise)
+        }
+    }
+
+    /// The finding that `names` differ on `place`. A router has no `machine`.
+    pub(super) fn describe(
+        &self,
+        names: &[String],
+        place: &str,
+        machine: Option<&Machine>,
+    ) -> Description {
+        let remedy = match (machine.filter(|_| self.connect_helps), &*self.by_hand) {
+            (Some(machine), "") => machine.connect(),
+            (Some(machine), other) => machine
+                .connect()
+                .noting(&format!("if the command does not help, {other}")),
+            (None, _) => {
+                let explain = || "see `router-hosts explain NAME`".to_owned();
+                Remedy::ByHand(self.advice().unwrap_or_else(explain))
+            }
+        };
+        let fact = format!(
+            "the answer for {} differs on {place}: {}",
+            names.join(", "),
+            self.fact
+        );
+        Description {
+            advice: self
+                .advice()
+                .map(|advice| format!("; {advice}"))
+                .unwrap_or_default(),
+            names: names.to_vec(),
+            ..Code::NamesDiffer.remarks(fact, remedy)
+        }
+    }
+
+    fn advice(&self) -> Option<String> {
+        match (self.connect_helps, &*self.by_hand) {
+            (false, "") => None,
+            (false, by_hand) => Some(by_hand.to_owned()),
+            (true, "") => Some(RUN_CONNECT.to_owned()),
+            (true, other) => Some(format!("{RUN_CONNECT}, or {other}")),
+        }
+    }
+}
+
+impl fmt::Display for Difference {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.advice() {
+            Some(advice) => write!(out, "{}; {advice}", self.fact),
+            None => out.write_str(&self.fact),
+        }
+    }
+}
+
+fn answers_again(node: &str) -> String {
+    format!("The resolver of {node} answers like the cluster again.")
+}
+
+const RUN_CONNECT: &str = "run `router-hosts dns connect --apply` there";

@@ -1,0 +1,146 @@
+//! The faults of routers. A router has one alarm, whatever its fault is.
+//!
+//! No remedy is a command alone: `router add` asks for a password, or prints settings that the user must enter.
+
+use super::resolver::Difference;
+use crate::remedy::command;
+use crate::{AlarmKind, Code, Description, Remedy, Reporter};
+
+/// A fault of the router that is the subject. `detail` is what the router does, as the end of a sentence.
+#[derive(Clone, Debug, PartialEq)]
+pub enum RouterFault {
+    /// The router answers wrongly, or its copy cannot be written.
+    Wrong {
+        detail: String,
+        row: Row,
+        broken: Broken,
+    },
+    /// The router does not answer.
+    Silent { detail: String },
+    /// No node can look after the router.
+    Unattended { detail: String, lack: Lack },
+    /// The router answers `names` otherwise than the cluster.
+    NamesDiffer {
+        names: Vec<String>,
+        difference: Difference,
+    },
+}
+
+/// The arguments with which a router was added.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Row {
+    /// Its address.
+    pub address: String,
+    /// Its kind.
+    pub kind: String,
+    /// Its site; may be empty.
+    pub site: String,
+}
+
+/// The part of a router's connection that does not work.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Broken {
+    /// It has another SSH host key.
+    HostKey,
+    /// The `node` that looks after it cannot reach its SSH server.
+    Ssh { node: String, port: u32 },
+    /// The copy does not fit.
+    Space,
+    /// Another part of the copy.
+    Copy,
+    /// It transfers the zones.
+    Transfer,
+    /// It forwards queries.
+    Forwarding,
+}
+
+/// What the nodes lack to look after a router.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Lack {
+    /// The address of the router in `[checks] allow`.
+    Permission,
+    /// A client of SSH.
+    SshClient,
+    /// No node of the router's site answers. `silent` is a member that has that site.
+    Node { silent: Option<String> },
+}
+
+impl RouterFault {
+    pub(crate) fn describe(&self, router: &str) -> Description {
+        let failing = |code: Code, detail: &str, remedy: String| {
+            let ends = format!("{router} answers like the cluster again.");
+            code.degrades(
+                format!("the router {router} {detail}"),
+                Remedy::ByHand(remedy),
+            )
+            .advised(": ")
+            .announces((AlarmKind::Router, "", Reporter::Leader), ends)
+            .capitalized()
+            .about(router)
+        };
+        match self {
+            Self::Wrong {
+                detail,
+                row,
+                broken,
+            } => failing(Code::RouterWrong, detail, broken.remedy(row)),
+            Self::Silent { detail } => {
+                let remedy = format!(
+                    "check its power, its link, and that its resolver runs and accepts TCP; if it is gone, run `{}`",
+                    command(&["router", "remove", router])
+                );
+                failing(Code::RouterSilent, detail, remedy)
+            }
+            Self::Unattended { detail, lack } => {
+                let (remedy, silent) = match lack {
+                    Lack::Permission => (
+                        "add its address there in the configuration of a node, and restart that node",
+                        None,
+                    ),
+                    Lack::SshClient => (
+                        "install ssh or dbclient on the machine of a node of its site",
+                        None,
+                    ),
+                    Lack::Node { silent } => (
+                        "start such a node, or remove the router and add it with the site of a node",
+                        silent.as_deref(),
+                    ),
+                };
+                failing(Code::RouterUnattended, detail, remedy.to_owned())
+                    .following(AlarmKind::NodeSilent, silent)
+            }
+            Self::NamesDiffer { names, difference } => {
+                difference.describe(names, &format!("the router {router}"), None)
+            }
+        }
+    }
+}
+
+impl Broken {
+    fn remedy(
+        &self,
+        Row {
+            address,
+            kind,
+            site,
+        }: &Row,
+    ) -> String {
+        let mut words = vec!["router", "add", address, "--kind", kind];
+        if !site.is_empty() {
+            words.extend(["--site", site]);
+        }
+        let add = command(&words);
+        match self {
+            Self::HostKey => format!("if you have reset or replaced it, run `{add}`"),
+            Self::Ssh { node, port } => {
+                format!("start its SSH server, and let {node} reach its port {port}")
+            }
+            Self::Space => "free memory and flash on it, or delete hosts".to_owned(),
+            Self::Copy => format!("run `{add}`"),
+            Self::Transfer => format!("give its Unbound the settings that `{add}` prints"),
+            Self::Forwarding => format!(
+                "give it the settings that `{add}` prints, check the resolvers to which it forwards, and empty its cache"
+            ),
+        }
+    }
+}

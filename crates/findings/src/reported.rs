@@ -1,0 +1,105 @@
+//! The faults that a node reports about its own machine. They cross the wire as a code and a list of values.
+
+use crate::Code;
+use std::fmt;
+
+/// Defines an enum of faults from rows with the variant, its values, its code and its fact. The facts are the display.
+macro_rules! reported {
+    (
+        $(#[$doc:meta])* $name:ident:
+        $($variant:ident $({ $($value:ident),* })? $code:ident $fact:literal)*
+    ) => {
+        $(#[$doc])*
+        #[derive(Clone, Debug, PartialEq, Eq)]
+        pub enum $name {
+            $(#[doc = concat!("`", $fact, "`")] $variant $({ $($value: String),* })?,)*
+        }
+
+        impl $name {
+            /// The code of the fault.
+            pub const fn code(&self) -> Code {
+                match self {
+                    $(Self::$variant { .. } => Code::$code,)*
+                }
+            }
+
+            /// The data of the fault, in their order on the wire. A later version may only append values.
+            pub fn values(&self) -> Vec<String> {
+                match self {
+                    $(Self::$variant $({ $($value),* })? => vec![$($($value.clone()),*)?],)*
+                }
+            }
+
+            /// The fault with this code and these values; `None` for another code, or if a value is missing.
+            pub fn from_values(code: Code, values: &[String]) -> Option<Self> {
+                let mut values = values.iter().cloned();
+                match code {
+                    $(Code::$code => Some(Self::$variant $({ $($value: values.next()?),* })?),)*
+                    _ => None,
+                }
+            }
+        }
+
+        impl fmt::Display for $name {
+            fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+                match self {
+                    $(Self::$variant $({ $($value),* })? => write!(out, $fact),)*
+                }
+            }
+        }
+    };
+}
+
+reported! {
+    /// Why a machine cannot take a virtual address, or why it is not known whether it can.
+    Obstacle:
+    SettingsUnreadable { why } VipSettingsUnreadable "{why}"
+    KeepalivedMissing VipKeepalivedMissing "keepalived is not installed"
+    ServiceStopped VipServiceStopped "the service router-hosts-vip does not run"
+    ServiceHangs VipServiceHangs "the service router-hosts-vip hangs, or cannot write to /var/run"
+    ServiceStarting VipServiceStarting "the service router-hosts-vip has just started, or keeps ending"
+    ServiceOutdated VipServiceOutdated "the service router-hosts-vip runs with earlier settings or an earlier version: restart it"
+    NoNetwork { interface } VipNoNetwork "{interface} has no address in that network"
+    NoLink { interface } VipNoLink "{interface} has no link"
+    ArpOff { interface } VipArpOff "ARP is off on {interface}"
+    ResolverSilent { address } VipResolverSilent "the resolver does not answer at {address}"
+    AddressSilent { address } VipAddressSilent "the resolver answers only at its other addresses, not at {address}"
+    NotListening { why } VipNotListening "{why}"
+    Unreached { asker, address } VipUnreached "{asker} gets no answers from it at {address}, so its firewall may block port 53"
+    SendsNothing VipSendsNothing "its keepalived sends nothing"
+    HearsNoHolder { interface } VipHearsNoHolder "its keepalived hears no holder on {interface}"
+    Ipv6Off { interface } VipIpv6Off "IPv6 is off on {interface}"
+    Ipv6Missing { interface, address } VipIpv6Missing "{interface} lacks {address}"
+    Misrouted { route } VipMisrouted "some devices get no answers from it, because of its route `{route}`"
+    Shared { mac } VipShared "another device has that address, too, with the MAC {mac}"
+    Filtered { rule } VipFiltered "it is not confirmed that devices would get answers, because the firewall has the rule `{rule}`"
+    Untested { failure } VipUntested "it is not proven, because it {failure}"
+    CannotAsk VipCannotAsk "it is not proven, because it cannot ask the address: its own firewall drops the queries"
+    Lapsed VipLapsed "not proven for some seconds"
+    Leaving VipLeaving "a command is giving up an address of this machine"
+    Other { words } VipUnfit "{words}"
+}
+
+impl Obstacle {
+    /// Whether the machine works as a standby, and only lacks the result of one of its tests.
+    pub const fn is_only_untested(&self) -> bool {
+        matches!(
+            self,
+            Self::Filtered { .. } | Self::Untested { .. } | Self::CannotAsk
+        )
+    }
+}
+
+reported! {
+    /// Why a node cannot store changes, lead, or start again.
+    NodeFault:
+    DiskStalled DiskStalled "its disk does not answer"
+    ClockUnset { shown } ClockUnset "its clock is not set and shows {shown}"
+    ClockOff { seconds, direction } ClockWrong "its clock is {seconds} s {direction} the other nodes"
+    FilesLost { path } FilesLost "it cannot start again: {path} was deleted or replaced"
+    CertificateFilesLost { why } CertificateFilesLost "it cannot start again: {why}"
+    FileAhead { revision } FileAhead "its hosts file has revision {revision}"
+    MemoryShort { shortage } MemoryShort "{shortage}: it will not take part after its next start"
+    Suspended { shortage, file } Suspended "it does not take part: {shortage}; {file}"
+    Other { words } NodeFault "{words}"
+}

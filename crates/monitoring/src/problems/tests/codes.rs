@@ -1,0 +1,61 @@
+//! What each code must have.
+
+use super::*;
+use findings::faults::machine::MachineFault;
+use findings::faults::vip_machine::{Blocked, Standing, VipMachineFault};
+use findings::{Finding, Subject};
+
+/// A finding for each code that a node reports about its own machine.
+fn reported() -> impl Iterator<Item = Finding> {
+    Code::ALL.iter().filter_map(|code| {
+        let values = ["first".to_owned(), "second".to_owned()];
+        if let Some(fault) = NodeFault::from_values(*code, &values) {
+            return Some(Subject::node("n2").has(MachineFault::Reported(fault)));
+        }
+        let blocked = Blocked {
+            machine: findings::Machine::default(),
+            address: "10.0.0.53".into(),
+            ipv6: String::new(),
+            obstacle: Obstacle::from_values(*code, &values)?,
+            standing: Standing::Unable,
+            is_resolver_silent: false,
+        };
+        Some(Subject::node("n2").has(VipMachineFault::Blocked(Box::new(blocked))))
+    })
+}
+
+#[test]
+fn each_code_has_a_sentence_an_effect_and_a_remedy() {
+    let of_rows = rows().flat_map(|row| survey(row.cause).findings());
+    let all = Vec::from_iter(of_rows.chain(reported()).map(|finding| finding.describe()));
+    for code in Code::ALL {
+        let found = all.iter().find(|it| it.code == *code);
+        let found = found.unwrap_or_else(|| panic!("{code:?} has no row"));
+        assert!(
+            !found.fact.is_empty() && code.effect().ends_with('.'),
+            "{found:?}"
+        );
+        assert!(!found.remedy.to_string().is_empty(), "{found:?}");
+        assert_eq!(Code::parse(code.as_str()), Some(*code));
+    }
+}
+
+#[test]
+fn the_manual_has_each_code() {
+    let page = include_str!("../../../../../docs/monitoring.md");
+    let missing = Code::ALL
+        .iter()
+        .filter(|code| !page.contains(&format!("`{}`", code.as_str())));
+    assert_eq!(Vec::from_iter(missing), [&Code::NodeFault; 0]);
+}
+
+#[test]
+fn each_listed_problem_has_its_code_and_its_subject() {
+    let problems = survey(|s| silence(s, 3)).problems();
+    let listed = listed(&problems, ClusterId::from_u128(7)).remove(0);
+    let subject = listed.subject.unwrap();
+    assert_eq!(
+        [listed.code, subject.kind, subject.name],
+        ["NODE_SILENT", "node", "n3"]
+    );
+}

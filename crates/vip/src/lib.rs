@@ -1,0 +1,20 @@
+//! The virtual addresses of a machine (ADR 49).
+//!
+//! `vip run` sends the [`questions`], derives the machine's [`rank`], and writes its [`observations`] to a file; keepalived
+//! moves the address. The node makes its [`report`] from that file, and its [`witness`] adds what only other machines can
+//! see. `diagnosis::dns` judges the reports of all machines. Functions that read files or interfaces block.
+#![forbid(unsafe_code)]
+
+mod interfaces;
+pub mod observations;
+pub mod questions;
+pub mod rank;
+pub mod report;
+mod service;
+mod settings;
+pub mod vrrp;
+pub mod witness;
+
+pub use interfaces::Interfaces;
+pub use service::{RUNTIME_DIRECTORY, is_running, keepalived};
+pub use settings::{ADDRESSES_MAX, FILE, Vip, is_leaving, parse, read, text};
