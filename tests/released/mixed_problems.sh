@@ -23,28 +23,34 @@ stop() {
 member() {
   "$2" cluster "${@:3}" --dir "$work/n$1" --name "n$1" --address "127.0.48.$1:19051" --no-service >/dev/null 2>&1
 }
-# view PROGRAM NUMBER: the problems that this client gets from this node. A status with problems has the exit code 1.
-view() {
-  { "$1" -s "127.0.48.$2:19051" status 2>/dev/null || true; } | jq -c '[.problems[] | [.reason, .node]] | sort'
+# problems PROGRAM NUMBER FILTER: what this client gets from this node. A degraded status has another exit code than 0.
+problems() {
+  { "$1" -s "127.0.48.$2:19051" status 2>/dev/null || true; } | jq -cr ".problems // [] | $3"
 }
-# all_show REASONS: waits until the four views are equal and have these reasons.
+# are_equal COUNT: whether the input has so many lines, all equal.
+are_equal() {
+  [ "$(uniq -c | awk '{ print $1 }')" = "$1" ]
+}
+# all_show CODES: waits until the four views are equal, and the new client gets these codes from both versions.
 all_show() {
-  local views
+  local views codes
   for _ in $(seq 100); do
-    views=$(for program in "$old" "$new"; do view "$program" 1 && view "$program" 2; done)
-    if [ "$(uniq -c <<<"$views" | awk '{ print $1 }')" = 4 ] &&
-      [ "$(head -n 1 <<<"$views" | jq -r 'map(.[0]) | unique | join(" ")')" = "$1" ]; then
-      echo "equal: $(head -n 1 <<<"$views")"
+    views=$(for number in 1 2; do
+      for program in "$old" "$new"; do problems "$program" $number 'map({text, degrades, alarm, remedy})'; done
+    done)
+    codes=$(for number in 1 2; do problems "$new" $number 'map(.code) | unique | "[" + join(" ") + "]"'; done)
+    if are_equal 4 <<<"$views" && are_equal 3 <<<"$codes"$'\n'"[$1]"; then
+      echo "equal: ${1:-no problem}"
       return
     fi
     sleep 0.3
   done
-  printf 'expected %s, but got:\n%s\n' "$1" "$views" >&2
+  printf 'expected %s, but got:\n%s\n%s\n' "$1" "$codes" "$views" >&2
   return 1
 }
 # hook NUMBER: gives the node a hook that fails.
 hook() {
-  printf '\n[[hooks]]\nname = "broken"\ncommand = ["false"]\n' >>"$work/n$1/node.toml"
+  printf '\n[[hooks.on_success]]\nname = "broken"\ncommand = "false"\n' >>"$work/n$1/node.toml"
 }
 
 member 1 "$old" init
@@ -67,7 +73,7 @@ done
 
 stop 1 && hook 1 && start 1 "$old"
 stop 2 && hook 2 && start 2 "$new"
-until "$new" host add nas.lan 10.0.0.7 --replace >/dev/null 2>&1; do sleep 0.2; done
+until "$new" host add nas.lan 10.0.0.7 >/dev/null 2>&1; do sleep 0.2; done
 for leader in n1 n2; do
   all_show HOOK_FAILS
   "$new" cluster transfer-leader $leader >/dev/null
