@@ -56,7 +56,7 @@
  *   leases?: { own: number, sources: string[], problem: string | null, warnings: string[] },
  *   vips?: { address: string, interface: string, state: string, cause: string | null, unanswered?: boolean, proven?: boolean }[],
  *   alone?: { since: string | null }, web_url?: string, web_problem?: string, behind?: number, round_trip_ms?: number, flush_ms?: number,
- *   silent_since?: string }} Member
+ *   silent_since?: string, is_outdated?: boolean }} Member
  * @typedef {{ state: string, held_by: string | null, seen_at: string | null, problem: string | null,
  *   changes_on_one_node: number }} ThirdVote
  * @typedef {{ kind: string, command: string | null, node: string | null, text: string | null }} Remedy
@@ -65,8 +65,9 @@
  * @typedef {{ steps: { text: string, lines: string | null }[], warnings?: string[] }} RouterSteps
  * @typedef {{ text: string, degrades: boolean, alarm?: string, fact?: string, remedy?: Remedy, follows?: number, members?: Problem[] }} Problem
  * @typedef {'works' | 'impaired' | 'fails' | 'unknown'} DnsState
+ * @typedef {{ name: string, holds: boolean, state: DnsState, reason: string | null }} DnsMachine
  * @typedef {{ address: string, kind: 'virtual' | 'machine' | 'router', state: DnsState, machine: string | null, standbys: string[],
- *   ipv6: string | null, site: string | null }} DnsAddress
+ *   ipv6: string | null, site: string | null, machines?: DnsMachine[] }} DnsAddress
  * @typedef {{ verdict: string, explanation: string, nodes: Member[], routers?: Router[], third_vote?: ThirdVote, spare_voters?: number,
  *   dns: { state: DnsState, line: string, addresses: DnsAddress[] }, problems?: Problem[],
  *   machines?: { node: number, checks_resolver: boolean, addresses: object[] }[],
