@@ -178,7 +178,7 @@ fn two_machines_do_not_give_up_the_address_at_once() {
     lan.run(B, &held);
     until(&lan.machines[B], "[ -e /tmp/passed ]");
     for command in [remove, "router-hosts cluster leave --yes"] {
-        lan.machines[A].fails(command, &["a command on n12 is giving it up, too"]);
+        lan.machines[A].fails(command, &["a command on n12 is giving up the address"]);
     }
     lan.run(B, "touch /tmp/go");
     until(&lan.machines[B], "[ -e /tmp/removed ]");

@@ -67,7 +67,7 @@ fn a_script_is_warned_and_the_remedy_returns_to_the_earlier_server() {
 fn a_resolver_without_an_upstream_server_gets_the_gateway() {
     let lan = Lan::of_one_with_lease();
     lan.run(A, "ip route replace default via 192.168.1.99");
-    lan.lease(A, "127.0.0.1");
+    lan.lease(A, "192.168.1.11");
     Printed::of(
         "NoUpstream",
         "n11 has no upstream server",
