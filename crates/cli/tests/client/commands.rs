@@ -346,6 +346,8 @@ fn a_cluster_is_shown_with_its_verdict() {
         json!([{
             "id": "c0ffee",
             "kind": "NODE_SILENT",
+            "code": null,
+            "subject": null,
             "node": "n2",
             "text": "n2 does not answer",
             "since": "1970-01-01T00:15:00.000Z",
