@@ -42,7 +42,7 @@ rm -f /etc/systemd/system/router-hosts-vip.service /etc/systemd/system/multi-use
 # `router-hosts dns connect` and the node write these. Most are left only if `dns withdraw` has failed.
 rm -f /etc/dnsmasq.d/router-hosts-connect.conf /etc/dnsmasq.router-hosts
 rm -f /etc/unbound/unbound.conf.d/router-hosts-connect.conf /var/lib/unbound/router-hosts-*.zone
-rm -rf /tmp/hosts/router-hosts-leases /run/router-hosts-leases /etc/router-hosts-reservations
+rm -rf /tmp/hosts/router-hosts-leases /run/router-hosts-leases /etc/router-hosts-reservations /etc/unbound/router-hosts
 rm -f /tmp/hosts/router-hosts /etc/.hosts.before-router-hosts /lib/upgrade/router-hosts-kept.sh
 # The names of the cluster would stay as they are now.
 if grep -qs '^# BEGIN router-hosts' /etc/hosts && grep -q '^# END router-hosts' /etc/hosts; then

@@ -2,6 +2,7 @@
 //!
 //! Scripts take the place of systemd, procd, `uci` and Pi-hole's own commands.
 
+mod moving_in;
 mod pihole;
 mod records;
 mod removal;

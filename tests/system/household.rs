@@ -1,6 +1,6 @@
 //! A year of a household: a seed chooses what the owner does and what fails, and eight invariants hold after each step.
 //!
-//! Each box has the real program, dnsmasq and keepalived. The test uses only the command line, so the program can be a
+//! Each box has the real program, dnsmasq or Unbound, and keepalived. The test uses only the command line, so the program can be a
 //! release. tests/README.md has the variables.
 
 mod choice;
@@ -39,7 +39,7 @@ fn a_household_keeps_its_invariants() {
     }
     let namespaces = ["--mount", "--net", "--pid", "--kill-child", "--mount-proc"];
     needs::namespaces(&namespaces);
-    needs::programs(&["dnsmasq", "keepalived", "nft", "pgrep", "bindfs"]);
+    needs::programs(&["dnsmasq", "unbound", "keepalived", "nft", "pgrep", "bindfs"]);
     let dir = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
     let mut unshare = Command::new("setpriv");
     unshare
@@ -117,7 +117,7 @@ fn live(dir: &Path) {
 
 /// Consecutive seeds take the shapes in turn.
 fn shape_of(seed: u64) -> Shape {
-    Shape::ALL[usize::try_from(seed % 7).unwrap()]
+    Shape::ALL[usize::try_from(seed % 8).unwrap()]
 }
 
 static BEGUN: LazyLock<Instant> = LazyLock::new(Instant::now);

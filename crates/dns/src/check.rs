@@ -332,12 +332,15 @@ impl Check {
             true => one.is_sample || one.now.is_empty(),
             false => one.states().any(|state| of_kind(state) == ours),
         };
+        // A new address shows that the resolver has read the file. The old one is then from an entry of its own.
+        let now = of_kind(&one.now);
+        let has_read = now.is_subset(&ours) && !now.is_subset(&one.before) && !one.is_sample;
         (!is_right).then(|| Mismatch {
             text: match one.now.is_empty() {
                 true => format!("still answers the deleted name {} with {answer}", one.name),
-                false => mismatch(&one.name, answer, &of_kind(&one.now)),
+                false => mismatch(&one.name, answer, &now),
             },
-            is_of_file: !is_overridden && self.is_in_file(one, query.kind),
+            is_of_file: !is_overridden && !has_read && self.is_in_file(one, query.kind),
         })
     }
 

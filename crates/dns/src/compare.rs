@@ -8,10 +8,11 @@ use crate::answer::{Asker, Transport, answer};
 use crate::check::{Path, asked};
 use crate::codes::rcode;
 use crate::dnsmasq::Settings;
-use crate::local_domain::{domain_of, is_local};
+use crate::local_domain::{domain_of, is_local, is_private};
 use crate::query::{Answer, Question};
 use crate::routes::is_top_of_public_domain;
-use crate::samples::{Paths, Records};
+use crate::samples::{Hosts, Paths, Records};
+use crate::ways::{Ways, zone_for};
 use crate::zone::View;
 use findings::faults::resolver::{Difference, EMPTY_CACHE};
 use hosts::{Data, Hostname, Lookup, Names, RecordName, RecordType, Revision};
@@ -147,6 +148,14 @@ pub fn own_names(settings: &Settings, machine: &str) -> Vec<Hostname> {
     all.filter_map(|name| Hostname::parse(&name).ok()).collect()
 }
 
+impl Row {
+    /// Whether the resolver was asked, and lacks data of the cluster.
+    pub fn lacks_data(&self) -> bool {
+        let mut answers = self.resolver.iter();
+        answers.any(|answer| !self.cluster.data.is_subset(&answer.data))
+    }
+}
+
 impl Compared {
     /// The answers of the cluster, to which the caller adds those of the resolver.
     pub fn new(view: &View, name: RecordName) -> Self {
@@ -168,6 +177,12 @@ impl Compared {
     pub fn confirms(&self, kind: RecordType, answer: &Answer) -> bool {
         let is_equal = |row: &Row| row.kind == kind && row.cluster.data == answer.data;
         !answer.data.is_empty() && self.rows.iter().any(is_equal)
+    }
+
+    /// Whether the resolver lacks data of the name, although the name has a way to the resolver.
+    pub fn is_missing(&self) -> bool {
+        let lacks_data = self.rows.iter().any(|row| row.differs && row.lacks_data());
+        lacks_data && !self.is_final()
     }
 
     /// Whether a reload of the resolver cannot change the result.
@@ -232,9 +247,7 @@ impl Compared {
             further.extend(more.into_iter().cloned());
         }
         let is_asked = self.rows.iter().all(|row| row.resolver.is_some());
-        let unserved = context.unserved(&self.name, &name);
-        let unserved =
-            unserved.filter(|cause| *cause == Cause::AliasAtTop || !is_asked || lacking.is_some());
+        let unserved = context.unserved(&name);
         if unserved.is_some() {
             (self.cause, self.is_answered) = (unserved, false);
         } else if self.rows.iter().any(|row| row.differs) {
@@ -285,6 +298,7 @@ impl Compared {
         let Some(row) = lacking else {
             let is_forwarded = match context.settings {
                 Some(settings) => !is_local(settings, name),
+                None if context.paths.hosts == Hosts::LocalData => false,
                 None => context.view.zones().find(name.as_str()).is_none(),
             };
             return match self.is_answered {
@@ -303,7 +317,8 @@ impl Compared {
             return Cause::OtherZone;
         }
         let is_lease = context.view.leases().address(end.as_str()).is_some();
-        if is_lease && context.paths.records == Records::Transferred {
+        let is_from_zone = context.paths.hosts == Hosts::Zones || row.cluster.alias.is_some();
+        if is_lease && is_from_zone && context.paths.records == Records::Transferred {
             return Cause::NoLeases;
         }
         let leases = context.view.leases();
@@ -328,7 +343,8 @@ impl Compared {
             rules.any(|rule| rule.domain == name.as_str())
         };
         let is_wildcard = matches!(context.view.lookup(name.as_str()), Lookup::Wildcard(_));
-        if !name.as_str().contains('.') || context.settings.is_some_and(has_rule) {
+        let is_short = !name.as_str().contains('.') && context.paths.hosts == Hosts::File;
+        if is_short || context.settings.is_some_and(has_rule) {
             Cause::OwnRule
         } else if is_set("filterwin2k") && row.kind == RecordType::SRV && further.is_empty() {
             Cause::Filtered
@@ -346,29 +362,21 @@ impl Compared {
 
 impl Context<'_> {
     /// Why the rows of a name cannot reach the resolver, by the node's own settings.
-    fn unserved(&self, name: &RecordName, asked: &Hostname) -> Option<Cause> {
-        let (Lookup::Rows(rows) | Lookup::Wildcard(rows)) = self.view.lookup(asked.as_str()) else {
-            return None;
+    fn unserved(&self, asked: &Hostname) -> Option<Cause> {
+        let ways = Ways {
+            paths: self.paths,
+            zones: self.view.zones(),
+            // If dnsmasq forwards no zone at all, the failing path is the cause.
+            settings: self
+                .settings
+                .filter(|_| !self.failing.contains(&Path::Port)),
         };
-        let (zones, records) = (self.view.zones(), self.paths.records);
-        // A secondary gets the hosts through the port, too.
-        let mut of_port = rows
-            .iter()
-            .filter(|row| row.is_record() || records == Records::Transferred);
-        let kind = of_port.next()?.data.kind();
-        if records == Records::None {
-            Some(Cause::NoPort)
-        } else if kind == RecordType::CNAME && zones.exactly(asked.as_str()).is_some() {
-            Some(Cause::AliasAtTop)
-        } else {
-            let zone = zones.find(name.hostname.as_str());
-            // The sample of the port passes if dnsmasq forwards one zone.
-            let is_left_out = records == Records::ByZone
-                && !self.failing.contains(&Path::Port)
-                && zone
-                    .zip(self.settings)
-                    .is_some_and(|(zone, it)| !it.forwards(zone.as_str()));
-            (is_left_out || zone.is_none() && records != Records::ByName).then_some(Cause::NoZone)
+        match self.view.lookup(asked.as_str()) {
+            Lookup::Rows(rows) => rows.iter().find_map(|row| ways.obstacle(asked, row)),
+            Lookup::Wildcard(rows) => rows
+                .iter()
+                .find_map(|row| ways.obstacle(&row.hostname, row)),
+            Lookup::Empty | Lookup::Absent => None,
         }
     }
 
@@ -484,15 +492,19 @@ impl Cause {
         }
     }
 
-    /// The cause in words, with its remedy.
-    pub fn difference(self) -> Difference {
+    /// Whether the name has no way to the resolver.
+    pub const fn lacks_way(self) -> bool {
+        matches!(self, Self::NoPort | Self::NoZone)
+    }
+
+    /// The cause in words, with its remedy for `name`.
+    pub fn difference(self, name: &RecordName) -> Difference {
         match self {
             Self::Stopped => Difference::by_hand("the resolver does not answer", "start it"),
             Self::NoPort => Difference::until_connected("there is no DNS port", ""),
-            Self::NoZone => Difference::by_hand(
-                "it is in no zone that the resolver gets",
-                format!("run `{CONNECT} --zone DOMAIN` there"),
-            ),
+            Self::NoZone => {
+                Difference::by_hand("it is in no zone that the resolver gets", zone_remedy(name))
+            }
             Self::NoLeases => Difference::by_hand(
                 "a secondary gets no names of leases",
                 "make the device a host with `router-hosts lease keep`",
@@ -561,6 +573,19 @@ impl Cause {
                 "look for the name in its settings, or empty its cache",
             ),
         }
+    }
+}
+
+/// What gives `name` a zone at the resolver of a node.
+pub fn zone_remedy(name: &RecordName) -> String {
+    let Some(zone) = zone_for(name) else {
+        return "use a name in a domain, such as NAME.lan".to_owned();
+    };
+    let zone = zone.as_str();
+    let command = format!("run `{CONNECT} --zone {zone}` there");
+    match name.wildcard || is_private(zone) {
+        true => command,
+        false => format!("{command}, which hides the public names in {zone}"),
     }
 }
 

@@ -147,6 +147,16 @@ impl Settings {
         rules
     }
 
+    /// The domains to which `address` gives an address.
+    pub fn addressed(&self) -> impl Iterator<Item = String> {
+        let rules = self
+            .values("address")
+            .filter_map(|value| value.strip_prefix('/')?.rsplit_once('/'));
+        let lists = rules.filter(|(_, address)| !address.is_empty());
+        let domains = lists.flat_map(|(domains, _)| domains.split('/'));
+        domains.map(|domain| domain.trim_matches(['.', '*']).to_ascii_lowercase())
+    }
+
     /// Whether a rule gives this domain to a server.
     pub fn forwards(&self, domain: &str) -> bool {
         let mut rules = self.rules().into_iter();

@@ -10,6 +10,10 @@
 //! | [`check`] | selects the names to ask after a write of the hosts file, and judges the answers |
 //! | [`samples`] | selects the names that stand for the leases and for the DNS port |
 //! | [`compare`] | compares the answers of a resolver with the cluster's, and finds the cause of a difference |
+//! | [`all_names`] | the questions for all names, or for a sample of them |
+//! | [`ways`] | finds the names that cannot reach a resolver |
+//! | [`own_lines`] | finds the line of the user that causes a difference |
+//! | [`local_data`] | makes the local data for Unbound |
 //! | [`dnsmasq`] | parses the settings of dnsmasq |
 //! | [`ShortNames`] | completes short names, as dnsmasq does with `expand-hosts` |
 //! | [`routes`] | makes the servers file of dnsmasq, and the aliases of the second hosts file |
@@ -17,13 +21,16 @@
 
 #![forbid(unsafe_code)]
 
+pub mod all_names;
 mod answer;
 pub mod check;
 mod codes;
 pub mod compare;
 pub mod dnsmasq;
 mod index;
+pub mod local_data;
 pub mod local_domain;
+pub mod own_lines;
 pub mod query;
 mod request;
 mod response;
@@ -35,6 +42,7 @@ mod short_names;
 mod transfer;
 pub mod tsig;
 pub mod update;
+pub mod ways;
 mod zone;
 
 pub use answer::{Asker, Outcome, PORT_SAMPLE_ADDRESS, Transport, answer, error_reply};
@@ -43,4 +51,4 @@ pub use index::Index;
 pub use response::UDP_BYTES_MAX;
 pub use short_names::ShortNames;
 pub use transfer::{SecondaryResponse, Transfer, is_transfer, notify, serial_query};
-pub use zone::{View, Zone, Zones};
+pub use zone::{View, Zone, Zones, is_within};

@@ -32,6 +32,11 @@ pub enum Safety {
     /// This upstream server seems to have names in it.
     #[display("the upstream server {} seems to have names in it", _0.ip())]
     Served(SocketAddr),
+    /// `address=` gives this name in the domain an address. With the line, dnsmasq would answer NXDOMAIN for the other types of the name.
+    #[display(
+        "musl, the C library of Alpine and OpenWrt, would no longer find {_0}, which has an `address=` line"
+    )]
+    Addressed(String),
 }
 
 /// The most domains that are examined: each safe one is a line, and each other one a message.
@@ -60,7 +65,12 @@ pub fn examine<'a>(
                     is_within(text, one.domain.as_str()) || is_within(one.domain.as_str(), text)
                 };
                 let found = served.iter().find(overlaps);
-                found.map_or(Safety::Safe, |one| Safety::Served(one.server))
+                let addressed = settings.addressed().find(|name| is_within(name, text));
+                match (found, addressed) {
+                    (Some(found), _) => Safety::Served(found.server),
+                    (None, Some(name)) => Safety::Addressed(name),
+                    (None, None) => Safety::Safe,
+                }
             }
         };
         if safety == Safety::Safe {
@@ -197,6 +207,15 @@ mod tests {
                 "{settings} {upstream}"
             );
         }
+    }
+
+    #[test]
+    fn a_domain_with_a_name_of_an_address_line_is_not_safe() {
+        let found = examined("address=/example.com/nuc.lan/192.168.1.29", &[], "");
+        assert_eq!(
+            found,
+            [("lan".to_owned(), Safety::Addressed("nuc.lan".into()))]
+        );
     }
 
     #[test]

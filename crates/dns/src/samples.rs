@@ -19,13 +19,26 @@ pub struct Sample {
     address: Ipv4Addr,
 }
 
-/// The paths that a node has beside its hosts file.
+/// The paths from a node to a resolver.
 #[derive(Copy, Clone, Debug)]
 pub struct Paths {
+    /// How the resolver gets the hosts.
+    pub hosts: Hosts,
     /// How the resolver gets the answers of the DNS port.
     pub records: Records,
     /// The node writes the names of leases into a file.
     pub has_second_file: bool,
+}
+
+/// How a resolver gets the hosts.
+#[derive(Copy, Clone, PartialEq, Eq, Debug)]
+pub enum Hosts {
+    /// The resolver reads the hosts file, or a copy of it.
+    File,
+    /// The resolver is an Unbound that gets local data from the node.
+    LocalData,
+    /// The resolver gets only the hosts in the zones, as it gets the records.
+    Zones,
 }
 
 /// How a resolver gets the answers of the DNS port.
@@ -69,6 +82,8 @@ impl Paths {
             let path = match *name == row.name {
                 // The lease file of a DHCP server that was switched off.
                 true if settings.is_some_and(|settings| !settings.has_dhcp()) => continue,
+                // Such a resolver is no DHCP server.
+                true if self.hosts == Hosts::Zones => continue,
                 true => Path::DhcpServer,
                 false if self.has_second_file => Path::SecondFile,
                 false => {
@@ -154,6 +169,7 @@ mod tests {
             let zones = ["10.in-addr.arpa", "home", "lan"].map(|zone| zone.parse().unwrap());
             let view = View::new(&projection(rows), None, Zones::new(zones.into(), true));
             let paths = Paths {
+                hosts: Hosts::File,
                 records,
                 has_second_file: false,
             };
@@ -186,6 +202,7 @@ mod tests {
     #[test]
     fn the_own_leases_are_sampled_only_while_the_resolver_may_serve_dhcp() {
         let paths = Paths {
+            hosts: Hosts::File,
             records: Records::None,
             has_second_file: true,
         };

@@ -60,7 +60,8 @@ impl Zone {
     }
 }
 
-fn is_within(name: &str, domain: &str) -> bool {
+/// Whether `name` is `domain` or below it. The empty domain is the root.
+pub fn is_within(name: &str, domain: &str) -> bool {
     let rest = name.strip_suffix(domain);
     domain.is_empty() || rest.is_some_and(|rest| rest.is_empty() || rest.ends_with('.'))
 }
@@ -194,7 +195,8 @@ impl View {
         &self.short_names
     }
 
-    pub(crate) const fn visible(&self) -> &Projection {
+    /// The rows that the site of the node publishes.
+    pub const fn visible(&self) -> &Projection {
         &self.visible
     }
 

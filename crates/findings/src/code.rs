@@ -64,6 +64,7 @@ codes! {
     ResolverStopped "RESOLVER_STOPPED" Dns "Devices that ask this machine get no answers."
     PortClosed "PORT_CLOSED" Other "Devices that ask this machine get hosts, but no wildcards and records."
     NamesDiffer "NAMES_DIFFER" Other "Devices may get other answers for these names than the cluster has."
+    NamesMissing "NAMES_MISSING" Other "Devices that ask this resolver get no answers for these names, or wrong ones."
     NotLocalised "NOT_LOCALISED" Other "A device may get an address of this name that is in another network."
     NoUpstream "NO_UPSTREAM" Dns "Devices that ask this machine may not find names on the Internet."
     SettingsUnreadable "SETTINGS_UNREADABLE" Other "Devices notice nothing, but the cause of a wrong answer may stay unknown."

@@ -22,6 +22,7 @@ mod rendered_lines;
 mod rendering;
 mod text;
 mod toml_text;
+pub mod unbound;
 
 pub use csv::escape_formula;
 pub use export::Export;

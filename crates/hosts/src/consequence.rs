@@ -97,6 +97,10 @@ impl Consequence {
     pub const MAC_KEPT: &'static str = "MAC_KEPT";
     /// A host outside the lists of a failover name changes what the name does.
     pub const OUTSIDE_LIST: &'static str = "OUTSIDE_LIST";
+    /// A router does not get a name, because that is outside its domains.
+    pub const OUTSIDE_ROUTER: &'static str = "OUTSIDE_ROUTER";
+    /// The resolver of a node does not get a host, because that is outside its zones.
+    pub const OUTSIDE_ZONES: &'static str = "OUTSIDE_ZONES";
     const LOST_CHECK: &'static str = "LOST_CHECK";
     const LOST_AUTONOMY: &'static str = "LOST_AUTONOMY";
     /// A list loses its check or its autonomy.

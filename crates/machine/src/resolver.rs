@@ -7,6 +7,7 @@
 //! `openwrt`, `pihole` and `unbound` read and change the settings of one resolver each.
 
 mod additions;
+mod answers;
 pub(crate) mod files;
 pub(crate) mod find;
 pub(crate) mod leases;
@@ -32,13 +33,16 @@ use crate::User;
 use crate::system::own_node::{OwnNode, config_path, load};
 use crate::system::{Service, require_linux, require_root};
 use additions::{Additions, Step};
+use answers::Answers;
 use find::Resolver;
+use hosts::Hostname;
 use plan::Plan;
 use publish::resolver_settings as settings;
 use report::ConnectionState;
 use reports::failure::{Failure, reasons};
+use std::collections::BTreeSet;
 use std::net::IpAddr;
-use switch::Switch;
+use switch::{Failed, Switch};
 use withdraw::{reload_resolver, reservations_warning, withdraw_leases};
 
 pub(crate) const ONLY_ROOT: &str =
@@ -56,9 +60,9 @@ pub async fn connect(arguments: &Connect, user: &impl User) -> Result<Connection
     let resolver = Resolver::find(arguments.resolver)
         .or_else(server)
         .ok_or_else(not_found)?;
-    let plan = Plan::new(&node, resolver, arguments).await?;
+    let plan = Plan::new(&node, resolver, arguments, Vec::new()).await?;
     let mut report = match arguments.apply {
-        true => apply(&node, &plan).await?,
+        true => apply(&node, &plan, arguments).await?,
         false => plan.report(),
     };
     if plan.steps.is_empty() && plan.obstacle.is_none() {
@@ -159,24 +163,81 @@ fn not_found() -> Failure {
     Failure::of(reasons::NO_RESOLVER, message)
 }
 
-async fn apply(node: &OwnNode, plan: &Plan) -> Result<Connection, Failure> {
+/// Performs the steps. If the step for a domain breaks an answer, it performs the others without that one.
+async fn apply(node: &OwnNode, first: &Plan, arguments: &Connect) -> Result<Connection, Failure> {
+    let (mut spared, mut notes, mut later) = (Vec::new(), Vec::new(), None);
+    loop {
+        let plan = later.as_ref().unwrap_or(first);
+        let Failed { failure, loss } = match perform(node, plan, arguments).await {
+            Ok(connected) => {
+                return Ok(Connection {
+                    taken_back: notes,
+                    ..connected
+                });
+            }
+            Err(failed) => failed,
+        };
+        let culprit = loss.as_ref().and_then(|loss| {
+            let around = plan
+                .kept_local
+                .iter()
+                .filter(|it| dns::is_within(loss.name.as_str(), it.as_str()));
+            around.max_by_key(|it| it.as_str().len())
+        });
+        let (Some(loss), Some(domain)) = (&loss, culprit) else {
+            return Err(match &plan.front {
+                Some(advice) => failure.hint(advice),
+                None => failure,
+            });
+        };
+        let kind = plan.resolver.kind;
+        notes.push(format!(
+            "The step for the domain {domain} was taken back, because {kind} then {loss}. Import the entry for that name, \
+             delete it, and run the command again."
+        ));
+        spared.push(domain.clone());
+        switch::until_started(&node.config.listen).await?;
+        let resolver = Resolver::find(Some(kind)).ok_or(failure)?;
+        later = Some(Plan::new(node, resolver, arguments, spared.clone()).await?);
+    }
+}
+
+async fn perform(node: &OwnNode, plan: &Plan, arguments: &Connect) -> Result<Connection, Failed> {
     if let Some(obstacle) = &plan.obstacle {
-        return Err(Failure::of(reasons::RESOLVER_MANUAL, obstacle));
+        return Err(Failure::of(reasons::RESOLVER_MANUAL, obstacle).into());
     }
     let before = Additions::read(&node.path)?;
     let after = before.with(&plan.steps, plan.lines_for);
-    let switch = Switch::new(node, &before, &after);
-    let connected = switch.connect(plan).await;
-    let (restarted, answer) = connected.map_err(|failure| match &plan.front {
-        Some(advice) => failure.hint(advice),
-        None => failure,
-    })?;
+    let earlier = match plan.steps.is_empty() {
+        true => Answers::default(),
+        false => answers_to_keep(node, plan, arguments).await?,
+    };
+    let (restarted, answer) = Switch::new(node, &before, &after)
+        .connect(plan, earlier)
+        .await?;
     Ok(Connection {
         state: ConnectionState::Connected,
         restarted,
         answer: Some(answer),
         ..plan.report()
     })
+}
+
+/// The present answers, apart from those for the hosts of the cluster, and the public ones in a domain that the user hides.
+async fn answers_to_keep(
+    node: &OwnNode,
+    plan: &Plan,
+    arguments: &Connect,
+) -> Result<Answers, Failure> {
+    let hosts = published(&node.config.hosts_path)?;
+    let hosts = BTreeSet::from_iter(hosts.iter().flat_map(|host| host.names()));
+    let is_hidden = |name: &Hostname| {
+        let mut typed = arguments.local.iter().chain(&arguments.zone);
+        typed.any(|domain| dns::is_within(name.as_str(), domain.as_str()))
+    };
+    let intended =
+        |name: &Hostname, is_relayed: bool| hosts.contains(name) || (is_relayed && is_hidden(name));
+    Ok(Answers::of(&plan.resolver, plan.address, intended).await)
 }
 
 async fn remove_additions(node: &OwnNode) -> Result<Connection, Failure> {
@@ -224,6 +285,7 @@ async fn change_additions(
         notes: Vec::new(),
         restarted: Switch::new(node, &before, &after).disconnect().await?,
         answer: None,
+        taken_back: Vec::new(),
         unsolved: Vec::new(),
     })
 }

@@ -25,6 +25,7 @@ use hosts_formats::{
 };
 use thiserror::Error;
 
+use crate::cleanup::{Cleanup, Fates, Needed};
 use crate::memory::FILE_COPIES;
 use crate::{
     Existing, Program, ReservationCounts, adguard, archive, journals, pihole, text, zone_file,
@@ -80,6 +81,11 @@ pub enum ContentError {
         "it is one page of a list, and an exact import would delete the names of the other pages"
     )]
     OnePage,
+    /// The import is exact, and these statements of another program may hold names.
+    #[error(
+        "it has statements that may hold names and cannot be imported, and an exact import would delete those names"
+    )]
+    NotUnderstood(Notes),
     /// No format recognises it, and no line is one of a hosts file. The note is about one line.
     #[error("its format is unknown, and no line is that of a hosts file")]
     UnknownFormat(Note),
@@ -142,6 +148,8 @@ pub struct Content {
     unresolved: Option<(Program, Vec<u8>, Options)>,
     /// The number of sent rows whose host is sent again with its id. A node counts them as further, skipped hosts.
     pub doubled: usize,
+    /// The program of a converted file, and what became of its lines.
+    fates: Option<(Program, Fates)>,
     /// Why an exact import rejects it.
     exact_error: Option<ContentError>,
     /// The fields whose keys its records lack; `None` unless it is JSON that lists the records, possibly none.
@@ -393,6 +401,7 @@ impl Content {
             lines: None,
             unresolved: None,
             doubled: 0,
+            fates: None,
             exact_error: None,
             absent_of_records: None,
             absent: parsed
@@ -430,7 +439,7 @@ impl Content {
     ///
     /// # Errors
     /// The import is exact, and the file of another program has invalid entries that are not skipped: the import would delete
-    /// their hosts and records. Or it is exact, and the file is one page of a list.
+    /// their hosts and records. The same holds for statements that may hold names and are not understood. Or it is exact, and the file is one page of a list.
     pub fn for_mode(mut self, mode: ConflictMode) -> Result<Self, ContentError> {
         self.lists_macs &= mode.is_exact();
         if mode.is_exact() && self.format == FileFormat::Json && json::is_page(&self.bytes) {
@@ -525,6 +534,18 @@ impl Content {
         content.summary.format = self.summary.format;
         content.summary.detected = self.summary.detected;
         Ok(content)
+    }
+
+    /// What the user can delete in the `original` file after the import. `None` unless its hosts are imported, and a
+    /// resolver of another program answers from it.
+    pub fn cleanup(&self, original: &[u8], needed: Needed<'_>) -> Option<Cleanup> {
+        let (program, fates) = self.fates.as_ref().filter(|_| self.take != Take::Records)?;
+        let needed = Needed {
+            reservations: needed.reservations || !self.has_macs,
+            records: needed.records || self.take == Take::Hosts,
+            ..needed
+        };
+        fates.cleanup(*program, original, needed)
     }
 
     /// Translates the lines in an answer of a node to those of the original file.

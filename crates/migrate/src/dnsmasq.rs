@@ -7,10 +7,12 @@ mod devices;
 mod dns;
 mod domains;
 mod ethers;
+pub(crate) mod families;
 mod host_file;
 
 use std::borrow::Cow;
-use std::collections::{BTreeMap, HashMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
+use std::iter::successors;
 use std::net::IpAddr;
 
 use hosts::limits::{FILE_LINE_BYTES_MAX, IMPORT_ROWS_MAX};
@@ -20,7 +22,8 @@ use self::devices::{Device, LastEntries, Later};
 use self::domains::Domains;
 use crate::known::Known;
 use crate::leases;
-use crate::limits::NAMES_MAX;
+use crate::left_out::is_of_node;
+use crate::limits::{LEFT_OUT_MAX, NAMES_MAX};
 use crate::records::{Records, WhyLeftOut, completed};
 use crate::text::{Fit, fits, statements};
 
@@ -132,6 +135,7 @@ where
         defined: needs_kinds.then(|| HashMap::with_capacity(hosts)),
         aliases: HashSet::new(),
         short: Vec::new(),
+        addressed: BTreeSet::new(),
         last_entries: LastEntries::of(named("dhcp-host")),
     };
     if let Some(domain) = &reader.domains.default {
@@ -140,6 +144,7 @@ where
     reader.each(named("host-record"), Reader::host_record);
     reader.each(named("dhcp-host"), Reader::dhcp_host);
     reader.each(named("address"), Reader::address);
+    reader.fill_gaps();
     reader.each(named("cname"), Reader::cname);
     reader.each(settings(), Reader::other);
     reader.complete_hosts();
@@ -253,6 +258,8 @@ struct Reader {
     aliases: HashSet<String>,
     /// Short names, which may be completed if nothing else defines the long one.
     short: Vec<(u32, IpAddr, String)>,
+    /// The first domains of `address` apart from those of block lists, each with its line and its address.
+    addressed: BTreeSet<(String, u32, String)>,
     last_entries: LastEntries,
 }
 
@@ -300,6 +307,11 @@ impl Reader {
     fn dhcp_host(&mut self, setting: &Setting<'_>) {
         let device = Device::parse(setting);
         let later = self.last_entries.displacing(&device);
+        if self.last_entries.has_several_networks(&device) && !device.is_ignored {
+            // The name has only the address of the present lease, so no host can replace the entry.
+            self.records.reservations.counts.left_out += 1;
+            return self.leave_out(setting, WhyLeftOut::SeveralNetworks);
+        }
         let mut entry = device.entry;
         if device.is_ignored {
             return self.leave_out(setting, WhyLeftOut::Ignores);
@@ -353,25 +365,67 @@ impl Reader {
             }
         };
         for name in names {
-            let record = format!("/{name}/{address}");
-            let domain = name.trim_start_matches(['*', '.']);
-            // `*nas.lan` matches `mynas.lan`, too.
-            let is_suffix = name.starts_with('*') && !name.starts_with("*.");
-            let (name, why) = match name.strip_prefix('.').unwrap_or(name) {
-                "#" | "" => (None, WhyLeftOut::Wildcard),
-                name if name.starts_with('*') => (None, WhyLeftOut::Wildcard),
-                name => (Some(name), WhyLeftOut::Subdomains),
+            self.address_of(setting.line, name, address, addresses);
+            let domain = canonical(name.trim_start_matches(['*', '.']));
+            let answers = address
+                .parse::<IpAddr>()
+                .is_ok_and(|ip| !ip.is_unspecified());
+            if answers && self.addressed.len() < LEFT_OUT_MAX {
+                self.addressed
+                    .insert((domain, setting.line, address.to_owned()));
+            }
+        }
+    }
+
+    /// Adds the host and the wildcard for one name of `address`. `addresses` are those that the text `address` stands for.
+    fn address_of(&mut self, line: u32, name: &str, address: &str, addresses: &[&str]) {
+        let record = format!("/{name}/{address}");
+        let domain = name.trim_start_matches(['*', '.']);
+        // `*nas.lan` matches `mynas.lan`, too.
+        let is_suffix = name.starts_with('*') && !name.starts_with("*.");
+        let (name, why) = match name.strip_prefix('.').unwrap_or(name) {
+            "#" | "" => (None, WhyLeftOut::Wildcard),
+            name if name.starts_with('*') => (None, WhyLeftOut::Wildcard),
+            name => (Some(name), WhyLeftOut::Subdomains),
+        };
+        self.records.leave_out(line, &record, why);
+        for address in addresses
+            .iter()
+            .filter(|_| !matches!(domain, "#" | "") && !is_suffix)
+        {
+            self.records.wildcard_instead(domain, address);
+        }
+        for address in addresses.iter().filter(|_| name.is_some()) {
+            self.host(line, address, name.as_slice(), Kind::Address);
+            self.records.one_family.add(line, domain, address);
+        }
+    }
+
+    /// `address` also answers for the names between its domain and a name of another `address` below. In the cluster, those
+    /// names exist, so no wildcard covers them: each gets the entries of the domain.
+    fn fill_gaps(&mut self) {
+        let addressed = std::mem::take(&mut self.addressed);
+        let at = |domain: &str| {
+            let from = addressed.range((domain.to_owned(), 0, String::new())..);
+            Vec::from_iter(from.take_while(|(other, ..)| other == domain))
+        };
+        let mut gaps = BTreeSet::new();
+        for (name, ..) in &addressed {
+            let above = successors(Some(name.as_str()), |name| Some(name.split_once('.')?.1));
+            let above = Vec::from_iter(above.skip(1));
+            let Some(count) = above.iter().position(|domain| !at(domain).is_empty()) else {
+                continue;
             };
-            self.records.leave_out(setting.line, &record, why);
-            for address in addresses
-                .iter()
-                .filter(|_| !matches!(domain, "#" | "") && !is_suffix)
-            {
-                self.records.wildcard_instead(domain, address);
+            let (between, rest) = above.split_at(count);
+            for (_, line, address) in rest.iter().take(1).flat_map(|domain| at(domain)) {
+                gaps.extend(between.iter().map(|gap| (*line, *gap, address)));
             }
-            for address in addresses.iter().filter(|_| name.is_some()) {
-                self.host(setting.line, address, name.as_slice(), Kind::Address);
+            if gaps.len() >= LEFT_OUT_MAX {
+                break;
             }
+        }
+        for (line, gap, address) in gaps {
+            self.address_of(line, gap, address, &[address]);
         }
     }
 
@@ -394,6 +448,9 @@ impl Reader {
             DISABLED => WhyLeftOut::Disabled,
             "domain" if domains::is_of_interface(setting) => WhyLeftOut::DomainOfInterface,
             "interface-name" | "dynamic-host" => WhyLeftOut::UnknownAddress,
+            "addn-hosts" | "dhcp-hostsfile" | "servers-file" if is_of_node(&setting.value) => {
+                return;
+            }
             "addn-hosts" | "hostsdir" | "dhcp-hostsfile" | "dhcp-hostsdir" | "conf-file"
             | "conf-dir" | "servers-file" | "read-ethers" | "conf-script" => WhyLeftOut::OtherFile,
             "ptr-record" => {
@@ -404,14 +461,15 @@ impl Reader {
             }
             "server" | "local" => match setting.domains() {
                 Some((names, "")) => return self.local_domains(setting.line, names),
-                Some(_) => WhyLeftOut::Forwarder,
-                None => WhyLeftOut::OtherRecord,
+                Some(_) if !setting.value.starts_with("/#/") => WhyLeftOut::Forwarder,
+                // An upstream server.
+                _ => return,
             },
             name if !is_option_name(name) => WhyLeftOut::Syntax("it is not `OPTION=VALUE`"),
             // These are read in other passes. A blank line has no name.
             "" | "address" | "cname" | "dhcp-host" | "host-record" => return,
             name if WITHOUT_NAMES.has(name) => return,
-            _ => WhyLeftOut::Unknown,
+            _ => WhyLeftOut::unknown(!setting.value.bytes().all(|b| b.is_ascii_digit())),
         };
         let is_record = why == WhyLeftOut::OtherRecord;
         self.leave_out(setting, why);
@@ -423,6 +481,7 @@ impl Reader {
     /// Adds domains that are not forwarded.
     fn local_domains<'a>(&mut self, line: u32, names: impl Iterator<Item = &'a str>) {
         for name in names {
+            self.records.one_family.keep_local(name);
             // An empty one stands for names without a dot.
             if !name.is_empty() && !self.domains.contains(name) {
                 self.records.local_domain(line, name);

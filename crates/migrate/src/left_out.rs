@@ -105,6 +105,14 @@ pub enum WhyLeftOut {
         "this setting is unknown: if it defines names, add them with `host add` or `record add`"
     )]
     Unknown,
+    /// The reader does not know the setting, whose value is a switch or a number.
+    #[error("this setting is unknown, and has no name")]
+    UnknownSwitch,
+    /// It is one of several reservations for one MAC, and the DHCP server chooses by the network of the device.
+    #[error(
+        "its MAC has addresses in several networks, and a host has one: keep the entry in the DHCP server"
+    )]
+    SeveralNetworks,
     /// The program answers it only to some clients.
     #[error("the program answers it only to some clients: keep this setting in the resolver")]
     SomeClients,
@@ -162,6 +170,23 @@ impl From<InvalidHostname> for WhyLeftOut {
 }
 
 impl WhyLeftOut {
+    /// The reason for an unknown setting. Only a value that `is_text` may hold a name.
+    pub(crate) const fn unknown(is_text: bool) -> Self {
+        if is_text {
+            Self::Unknown
+        } else {
+            Self::UnknownSwitch
+        }
+    }
+
+    /// Whether the reader has not understood the entry, which may hold a name.
+    pub(crate) const fn may_hold_names(&self) -> bool {
+        matches!(
+            self,
+            Self::Unknown | Self::Doubtful(_) | Self::InlineHosts | Self::Computed
+        )
+    }
+
     /// Whether the entry is wrong, and not only of a kind that is not imported.
     pub(crate) const fn is_invalid(&self) -> bool {
         matches!(
@@ -184,4 +209,19 @@ impl WhyLeftOut {
         };
         words.to_owned()
     }
+}
+
+/// Whether a setting names a file of a node. `dns connect` and `router add` have added such settings.
+pub(crate) fn is_of_node(path: &str) -> bool {
+    let places = [
+        "/etc/dnsmasq.router-hosts",
+        "/etc/pihole/router-hosts",
+        "/etc/router-hosts",
+        "/etc/unbound/router-host",
+        "/run/router-hosts",
+        "/tmp/hosts/router-hosts",
+        "/tmp/router-hosts",
+        "/var/lib/unbound/router-hosts-",
+    ];
+    places.iter().any(|place| path.starts_with(place))
 }

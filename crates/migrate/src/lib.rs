@@ -13,6 +13,7 @@ mod adguard;
 mod archive;
 mod blocky;
 mod changed_aliases;
+mod cleanup;
 mod config_xml;
 mod content;
 mod corefile;
@@ -37,6 +38,7 @@ mod unifi;
 mod yaml;
 mod zone_file;
 
+pub use cleanup::{Cleanup, Means, Needed};
 pub use content::{Content, ContentError, ImportFormat, Note, Notes, Options, Summary, Take};
 pub use existing::Existing;
 use hosts::limits::{FILE_LINE_BYTES_MAX, PARSER_WORDS_CHARS_MAX};

@@ -3,6 +3,7 @@
 //! The sections are translated to settings of dnsmasq, as the init script of OpenWrt does
 //! (`package/network/services/dnsmasq/files/dnsmasq.init`).
 
+pub(crate) mod removal;
 mod uci;
 
 use std::collections::BTreeSet;

@@ -3,6 +3,8 @@
 //!
 //! Pi-hole is dnsmasq with another configuration: a hosts file, and settings of dnsmasq.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use hosts::limits::FILE_LINE_BYTES_MAX;
 use hosts_formats::{ParseFault, TomlCharacter};
 use toml::Spanned;
@@ -171,6 +173,57 @@ fn toml_records(text: &str, archive: Option<&[Member]>) -> Result<Records, (u32,
     Ok(dnsmasq::add(records, domain.chain(devices)))
 }
 
+/// The commands that write the lists of a `pihole.toml` without the entries on the `whole` lines. Only the lines of such
+/// entries remain in `whole`.
+pub(crate) fn removal(text: &str, whole: &mut BTreeSet<u32>) -> Vec<String> {
+    let (lines, config) = (Lines::of(text), DeTable::parse(text));
+    let (mut commands, mut deleted) = (Vec::new(), BTreeSet::new());
+    // The forwarders are never imported.
+    for path in LISTS.into_iter().filter(|path| *path != "dns.revServers") {
+        let list =
+            config
+                .as_ref()
+                .ok()
+                .zip(path.split_once('.'))
+                .and_then(|(config, (table, key))| {
+                    config
+                        .get_ref()
+                        .get(table)?
+                        .get_ref()
+                        .get(key)?
+                        .get_ref()
+                        .as_array()
+                });
+        let items = list.into_iter().flat_map(|items| items.iter());
+        let items: Option<Vec<_>> = items
+            .map(|item| Some((lines.at(item.span().start), item.get_ref().as_str()?)))
+            .collect();
+        // A line may have entries and other settings of dnsmasq.
+        let mut counts = BTreeMap::<u32, usize>::new();
+        for (line, _) in items
+            .iter()
+            .flatten()
+            .filter(|_| path == "misc.dnsmasq_lines")
+        {
+            *counts.entry(*line).or_default() += 1;
+        }
+        let can_go = |(line, _): &(u32, &str)| {
+            whole.contains(line) && counts.get(line).is_none_or(|count| *count == 1)
+        };
+        let (gone, kept): (Vec<_>, Vec<_>) = items.into_iter().flatten().partition(can_go);
+        if !gone.is_empty() {
+            deleted.extend(gone.into_iter().map(|(line, _)| line));
+            let kept = serde_json::Value::from_iter(kept.into_iter().map(|(_, item)| item));
+            commands.push(format!(
+                "sudo pihole-FTL --config {path} {}",
+                hosts::shell::word(&kept.to_string())
+            ));
+        }
+    }
+    *whole = deleted;
+    commands
+}
+
 /// Lists unknown keys, and lists of names that have another type.
 fn list_unread(records: &mut Records, config: &DeTable<'_>, lines: &Lines<'_>) {
     for (table, keys) in config {
@@ -195,7 +248,11 @@ fn list_unread(records: &mut Records, config: &DeTable<'_>, lines: &Lines<'_>) {
             if is_list && !is_texts() {
                 records.leave_out(line, &path, WhyLeftOut::Syntax("it is not a list of texts"));
             } else if !is_list && !SETTINGS.has(&path) {
-                records.unknown(line, &path);
+                let is_text = !matches!(
+                    value.get_ref(),
+                    DeValue::Boolean(_) | DeValue::Integer(_) | DeValue::Float(_)
+                );
+                records.unknown_with(line, &path, is_text);
             }
         }
     }

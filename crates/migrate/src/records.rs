@@ -19,6 +19,8 @@ use hosts_formats::{ParseFault, Place, Row};
 use self::dns::{Attributes, Candidate, Entry};
 use self::reservations::{ReservationCounts, Reservations};
 use crate::changed_aliases::ChangedAliases;
+use crate::cleanup::Fates;
+use crate::dnsmasq::families::OneFamily;
 use crate::existing::Existing;
 pub(crate) use crate::left_out::{LeftOut, WhyLeftOut};
 use crate::limits::{ALIAS_NAMES_MAX, INVALID_MAX, LEFT_OUT_MAX, NAMES_MAX, RECORD_CHARS_MAX};
@@ -51,6 +53,9 @@ pub struct Migrated {
     /// Whether it has reverse names that none of its hosts has.
     pub(crate) has_reverse_records: bool,
     candidates: Vec<Candidate>,
+    pub(crate) fates: Fates,
+    /// The names whose other address family the program asks its upstream server for.
+    pub(crate) one_family: OneFamily,
 }
 
 impl Migrated {
@@ -125,6 +130,8 @@ pub(crate) struct Records {
     pub(crate) host_ttl: Option<u32>,
     pub(crate) short_lease: Option<u32>,
     pub(crate) latin_text: Option<u32>,
+    fates: Fates,
+    pub(crate) one_family: OneFamily,
     kinds: Kinds,
     /// The number of invalid records among those left out.
     invalid: usize,
@@ -215,6 +222,7 @@ impl Records {
         if valid.is_empty() {
             return;
         }
+        self.fates.name(line);
         if self.attributes.ttl.is_some() {
             self.host_ttl.get_or_insert(line);
         }
@@ -241,6 +249,7 @@ impl Records {
 
     /// Adds a further name for a host, which may come later in the file.
     pub(crate) fn alias(&mut self, line: u32, name: &str, target: &str) {
+        self.fates.name(line);
         match (Hostname::parse(name), Hostname::parse(target)) {
             (Ok(_), Ok(_)) if self.aliases.len() == NAMES_MAX => self.reject_names_from(line),
             (Ok(name), Ok(target)) => self.aliases.push(Alias {
@@ -262,6 +271,7 @@ impl Records {
     /// Defines the name that a reverse lookup of an address returns. The address may be in the form
     /// `5.0.0.10.in-addr.arpa`. The record is left out if no host has this address and name, or for a second name.
     pub(crate) fn reverse(&mut self, line: u32, address: &str, name: &str) {
+        self.fates.name(line);
         let record = format!("{address} {name}");
         let parsed = match reverse_address(address) {
             Some(address) => Ok(address),
@@ -333,12 +343,18 @@ impl Records {
 
     /// Lists an unknown key once, however many entries have it. Its value is not shown: it may be a secret.
     pub(crate) fn unknown(&mut self, line: u32, key: &str) {
-        if !self.unknown.contains(key) {
-            if self.unknown.len() < LEFT_OUT_MAX {
-                self.unknown.insert(key.to_owned());
-            }
-            self.leave_out(line, key, WhyLeftOut::Unknown);
+        self.unknown_with(line, key, true);
+    }
+
+    /// As [`Self::unknown`]. Only a value that `is_text` may hold a name.
+    pub(crate) fn unknown_with(&mut self, line: u32, key: &str, is_text: bool) {
+        if self.unknown.contains(key) {
+            return self.fates.leave_out(line);
         }
+        if self.unknown.len() < LEFT_OUT_MAX {
+            self.unknown.insert(key.to_owned());
+        }
+        self.leave_out(line, key, WhyLeftOut::unknown(is_text));
     }
 
     /// Rejects the file, because the host in `line` exceeds the maximum of one import.
@@ -362,6 +378,9 @@ impl Records {
                     format!("more than {INVALID_MAX} records are invalid, this one too: {why}");
                 self.reject(line, &why);
             }
+        }
+        if why != WhyLeftOut::ReverseOfHost {
+            self.fates.leave_out(line);
         }
         self.left_out_total += 1;
         let is_listed = self.kinds.count(&why) <= LEFT_OUT_MAX;
@@ -443,6 +462,7 @@ impl Records {
             return Err(rejected);
         }
         self.check_local_domains();
+        self.one_family.finish();
         let has_reverse_records = self.order_reverse_names(take, existing);
         self.attributes = Attributes::default();
         let candidates = self.finish_records();
@@ -480,6 +500,8 @@ impl Records {
             changed_aliases,
             has_reverse_records,
             candidates,
+            fates: self.fates,
+            one_family: self.one_family,
         };
         dns::sort_by_line(&mut migrated);
         Ok(migrated)

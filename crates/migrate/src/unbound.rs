@@ -5,29 +5,14 @@ use std::collections::{BTreeSet, HashMap};
 use hosts::Address;
 use hosts::limits::FILE_LINE_BYTES_MAX;
 use hosts_formats::ParseFault;
+use hosts_formats::unbound::{CLAUSES, attribute, value, without_quotes};
 
 use crate::known::Known;
+use crate::left_out::is_of_node;
 use crate::records::dns::Attributes;
 use crate::records::{Records, WhyLeftOut};
 use crate::text::{Fit, fits, statements};
 use crate::zone_file;
-
-/// The parts of a file.
-const CLAUSES: [&str; 13] = [
-    "auth-zone",
-    "cachedb",
-    "dnscrypt",
-    "dnstap",
-    "dynlib",
-    "forward-zone",
-    "ipset",
-    "python",
-    "remote-control",
-    "rpz",
-    "server",
-    "stub-zone",
-    "view",
-];
 
 /// Whether a text is a configuration of unbound.
 pub(crate) fn recognises(text: &str) -> bool {
@@ -203,11 +188,18 @@ impl<'a> Reader<'a> {
                 | "inform" | "noview" | "ipset" | "block_a" => return,
                 _ => WhyLeftOut::Unknown,
             },
+            // The upstream servers.
+            "name" if self.clause == "forward-zone" && value == "." => return,
+            "include" | "include-toplevel" | "zonefile" if is_of_node(value) => return,
             "name" if matches!(self.clause, "forward-zone" | "stub-zone") => WhyLeftOut::Forwarder,
             "name" if self.clause != "view" => WhyLeftOut::OtherRecord,
             "include" | "include-toplevel" | "zonefile" => WhyLeftOut::OtherFile,
             _ if WITHOUT_NAMES.has(key) => return,
-            _ => return self.records.unknown(line, key),
+            _ => {
+                let is_switch =
+                    matches!(value, "yes" | "no") || value.bytes().all(|b| b.is_ascii_digit());
+                return self.records.unknown_with(line, key, !is_switch);
+            }
         };
         self.records.leave_out(line, &text(), why);
     }
@@ -303,46 +295,6 @@ fn is_record(key: &str) -> bool {
 fn blocks(kind: &str) -> bool {
     kind.starts_with("always_") && kind != "always_transparent"
         || matches!(kind, "deny" | "refuse" | "inform_deny")
-}
-
-/// The key at the start of `key: values`, and the rest of the line.
-fn attribute(line: &str) -> Option<(&str, &str)> {
-    let line = line.trim_start();
-    let is_key = |c: char| c.is_ascii_alphanumeric() || c == '-' || c == '_';
-    let (key, rest) = line.split_at(line.find(|c| !is_key(c))?);
-    let rest = rest.strip_prefix(':')?;
-    // An IPv6 address begins with digits and a colon, too.
-    (!key.bytes().all(|b| b.is_ascii_hexdigit())).then_some((key, rest))
-}
-
-/// The next value with its quotes, and the rest of the line. A `#` begins a comment only after a blank.
-fn value(text: &str) -> Option<(&str, &str)> {
-    let text = text.trim_start();
-    let end = match text.chars().next()? {
-        '#' => return None,
-        quote @ ('"' | '\'') => {
-            let mut is_escaped = false;
-            let end = text.get(1..)?.find(|c| {
-                let protected = std::mem::take(&mut is_escaped);
-                is_escaped = !protected && c == '\\';
-                !protected && c == quote
-            });
-            end.map(|end| end + 2)
-        }
-        _ => text.find(char::is_whitespace),
-    };
-    Some(text.split_at(end.unwrap_or(text.len())))
-}
-
-fn without_quotes(value: &str) -> &str {
-    // The data of a TXT record has quotes of the other kind.
-    let inner = |quote| {
-        value
-            .strip_prefix(quote)?
-            .strip_suffix(quote)
-            .filter(|inner| inner.contains(' '))
-    };
-    inner('\'').unwrap_or_else(|| value.trim_matches(['"', '\'']))
 }
 
 /// The attributes in `unbound.conf(5)` that define no names.

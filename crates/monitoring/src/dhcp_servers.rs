@@ -77,6 +77,11 @@ impl DhcpServer {
         is_unknown || host.site().is_none_or(|it| Some(it) == self.site.as_ref())
     }
 
+    /// Whether it is the machine of a node, and has this address.
+    pub fn is_node_at(&self, address: IpAddr) -> bool {
+        !self.is_router && self.addresses.contains(&address)
+    }
+
     /// Whether it gets reservations, or has never reported.
     pub fn may_get_reservations(&self) -> bool {
         self.has_leases.is_none() || self.file.as_ref().is_some_and(|it| !it.is_unread)

@@ -1,7 +1,7 @@
 //! The result of the resolver check of this node, for the status and for `--wait=answering`.
 
-use diagnosis::wire::symptom_to_wire;
-use findings::faults::resolver::Symptom;
+use diagnosis::wire::{set_difference, symptom_to_wire};
+use findings::faults::resolver::{Difference, Symptom};
 use hosts::{Hostname, Revision};
 use proto::cluster::{ComparedName, DnsPort, ResolverCheck, publish_outcome, resolver_check};
 use std::collections::BTreeMap;
@@ -46,6 +46,8 @@ pub struct ResolverState {
     pub localised_names: BTreeMap<String, String>,
     /// The files of this node that not all users may read, by their paths. The resolver may be one who can.
     pub unreadable: BTreeMap<Path, String>,
+    /// What the node knows to keep names from a path. It counts only while the answers on that path are wrong.
+    pub causes: BTreeMap<Path, Difference>,
 }
 
 /// A wrong or missing answer.
@@ -80,7 +82,16 @@ impl ResolverState {
             lacks_upstream: false,
             localised_names: BTreeMap::new(),
             unreadable: BTreeMap::new(),
+            causes: BTreeMap::new(),
         }
+    }
+
+    /// Sets or removes an entry of [`Self::causes`].
+    pub fn set_cause(&mut self, path: Path, cause: Option<Difference>) {
+        match cause {
+            Some(cause) => self.causes.insert(path, cause),
+            None => self.causes.remove(&path),
+        };
     }
 
     /// How long a path has failed; zero during the first 5 s.
@@ -103,7 +114,13 @@ impl ResolverState {
             (None, true) => resolver_check::State::Checking,
             (None, false) => resolver_check::State::Right,
         };
+        let cause = path.and_then(|path| self.causes.get(path)).map(|cause| {
+            let mut wire = ComparedName::default();
+            set_difference(&mut wire, cause.clone());
+            wire
+        });
         ResolverCheck {
+            cause,
             address: self.address.to_string(),
             state: state.into(),
             answered_revision: self.answered.unwrap_or_default().get(),

@@ -80,6 +80,10 @@ pub struct Config {
     pub alarm_hooks: Vec<AlarmHook>,
     /// The resolver whose answers the node checks; `None`: there is no check.
     pub resolver: Option<SocketAddr>,
+    /// Whether that resolver reads no hosts file, and gets only the names in the zones.
+    pub resolver_gets_only_zones: bool,
+    /// Where the node gives Unbound its local data; `None`: it does not.
+    pub unbound: Option<publish::unbound::Places>,
     /// The DNS port; `None`: there is none.
     pub dns: Option<DnsConfig>,
     /// The names of DHCP devices; `None`: the node takes no part in them.

@@ -52,6 +52,7 @@ pub mod reservation_file;
 pub mod resolver_settings;
 pub mod servers_file;
 mod target_path;
+pub mod unbound;
 mod wait;
 mod withdraw;
 

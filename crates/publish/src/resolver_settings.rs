@@ -16,10 +16,11 @@ use std::net::{IpAddr, SocketAddr};
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::time::{Duration, UNIX_EPOCH};
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use dns::ShortNames;
 use dns::dnsmasq::{Settings, is_included, resolv_conf};
+use dns::own_lines::OwnLine;
 use dns::routes::HEADER;
 use raft_store::blocking::run_blocking;
 use tokio::sync::watch;
@@ -41,8 +42,8 @@ pub struct ResolverSettings {
     pub is_pihole: bool,
     /// The first file that is unreadable, too large or includes itself, and what to do, in one line.
     pub problem: Option<String>,
-    /// The values of `host-record`, each with its file.
-    pub host_records: Vec<(PathBuf, String)>,
+    /// The lines with names.
+    pub own_lines: Vec<OwnLine>,
 }
 
 /// The search for the settings that name the files of a node.
@@ -221,14 +222,9 @@ pub fn dhcp_text(settings: &Settings, ours: Option<&Path>) -> String {
     all
 }
 
-/// Whether settings have changed since dnsmasq or Pi-hole wrote its process id: SIGHUP reads no options. The files that
-/// OpenWrt and Pi-hole generate do not count, because these restart dnsmasq if they change one.
-///
-/// `listed` has the files of the directories as dnsmasq has read them. The time of a directory alone does not tell of a
-/// deleted file, because the swap file of an editor changes it, too.
-pub fn needs_restart(found: &ResolverSettings, listed: &mut Option<BTreeSet<PathBuf>>) -> bool {
-    let modified = |path: &Path| fs::metadata(path).and_then(|it| it.modified()).ok();
-    let named = found.settings.values("pid-file").map(PathBuf::from);
+/// When dnsmasq or Pi-hole has last written its process id.
+pub fn start_time(settings: &Settings) -> Option<SystemTime> {
+    let named = settings.values("pid-file").map(PathBuf::from);
     let of_service = fs::read_dir("/var/run/dnsmasq")
         .into_iter()
         .flatten()
@@ -237,7 +233,20 @@ pub fn needs_restart(found: &ResolverSettings, listed: &mut Option<BTreeSet<Path
     let of_service = of_service.filter(|it| it.extension().is_some_and(|it| it == "pid"));
     let usual = ["/var/run/dnsmasq.pid", "/run/pihole-FTL.pid"].map(PathBuf::from);
     let pid_files = named.chain(of_service).chain(usual);
-    let Some(started) = pid_files.filter_map(|it| modified(&it)).max() else {
+    pid_files.filter_map(|it| modified(&it)).max()
+}
+
+fn modified(path: &Path) -> Option<SystemTime> {
+    fs::metadata(path).and_then(|it| it.modified()).ok()
+}
+
+/// Whether settings have changed since dnsmasq or Pi-hole wrote its process id: SIGHUP reads no options. The files that
+/// OpenWrt and Pi-hole generate do not count, because these restart dnsmasq if they change one.
+///
+/// `listed` has the files of the directories as dnsmasq has read them. The time of a directory alone does not tell of a
+/// deleted file, because the swap file of an editor changes it, too.
+pub fn needs_restart(found: &ResolverSettings, listed: &mut Option<BTreeSet<PathBuf>>) -> bool {
+    let Some(started) = start_time(&found.settings) else {
         return false;
     };
     let included = directories(&found.settings).flat_map(|(directory, filters)| {
@@ -322,7 +331,7 @@ pub fn text(path: &Path) -> String {
 }
 
 /// The paths that were looked at, with their metadata before the reading.
-type Marks = Vec<(PathBuf, Option<FileMark>)>;
+pub(crate) type Marks = Vec<(PathBuf, Option<FileMark>)>;
 
 /// Reads one set of files after the other.
 struct Reader<'a> {
@@ -444,11 +453,8 @@ impl<'a> Reader<'a> {
             self.marks.pop();
         } else if !is_cut && self.bytes + text.len() <= SETTINGS_BYTES_MAX {
             self.bytes += text.len();
-            let settings = Settings::of_file(&text);
-            let records = settings.values("host-record");
-            let records = records.map(|it| (path.to_owned(), it.to_owned()));
-            self.found.host_records.extend(records);
-            self.include(settings);
+            self.found.own_lines.extend(foreign::own_lines(path, &text));
+            self.include(Settings::of_file(&text));
         } else if !is_block_list(&text) {
             self.report(path, TOO_MUCH);
         }
@@ -519,7 +525,7 @@ fn is_block_list(text: &str) -> bool {
     whole.is_some_and(|(lines, _)| lines.lines().all(blocks))
 }
 
-fn mark(path: &Path) -> Option<FileMark> {
+pub(crate) fn mark(path: &Path) -> Option<FileMark> {
     RealFiles::new().mark(path).ok().flatten()
 }
 

@@ -55,7 +55,7 @@ pub struct ResolverWarning {
     pub cause: String,
     /// The compared names with this cause. Of a large change, only one name of each kind and domain is compared.
     pub names: Vec<String>,
-    /// The nodes with this cause.
+    /// The nodes with this cause. A router is `the router NAME`.
     pub nodes: Vec<String>,
     /// The names, the nodes, the cause and the remedy as a sentence.
     pub message: String,
@@ -65,7 +65,13 @@ impl ResolverWarning {
     /// One warning for each cause and remedy. A node that has not compared gives none, except for its own settings.
     pub fn all(nodes: &[pb::Comparison]) -> Vec<Self> {
         let mut causes: Vec<(&str, bool, Self)> = Vec::new();
-        for node in nodes {
+        let routers = nodes.iter().flat_map(|node| &node.routers);
+        let routers = routers.map(|router| (router, format!("the router {}", router.name)));
+        for (node, place) in nodes
+            .iter()
+            .map(|node| (node, node.name.clone()))
+            .chain(routers)
+        {
             for name in node.names.iter().filter(|name| !name.cause.is_empty()) {
                 if causes.iter().all(|(problem, ..)| *problem != name.problem) {
                     causes.push((&name.problem, true, Self::default()));
@@ -75,7 +81,7 @@ impl ResolverWarning {
                     *is_answered &= name.is_answered;
                     warning.cause.clone_from(&name.cause);
                     add_once(&mut warning.names, &name.name);
-                    add_once(&mut warning.nodes, &node.name);
+                    add_once(&mut warning.nodes, &place);
                 }
             }
         }
@@ -91,6 +97,11 @@ impl ResolverWarning {
             Self { message, ..warning }
         });
         described.collect()
+    }
+
+    /// Whether the names have no way to a resolver.
+    pub fn lacks_way(&self) -> bool {
+        matches!(&*self.cause, "NO_PORT" | "NO_ZONE" | "NOT_SERVED")
     }
 
     /// The warning that the comparison has failed with this error.

@@ -1,16 +1,18 @@
 //! Reports of imported and written files.
 
+mod cleanup;
 mod file;
 mod records;
 
+pub use cleanup::Cleanup;
 pub use file::not_imported;
 pub use records::ImportedRecords;
 
 use crate::change::{CommitInfo, commit_records};
 use crate::difference_lines::difference_lines;
 use crate::failure::{FileLine, FileLines};
-use crate::lines_table;
 use crate::snapshot::DifferenceView;
+use crate::table::notes_table;
 use crate::table::{record, records};
 use crate::{Page, Report, escape_controls};
 use hosts::{Consequence, Difference, Host, counted};
@@ -95,6 +97,9 @@ pub struct Imported {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<Vec<DifferenceView>>)]
     pub changes: Option<Changes>,
+    /// What to delete in the file of another program; only from the command line, and not after a dry run.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub cleanup: Option<Cleanup>,
 }
 
 /// The content of an imported file that does not become hosts, and the format.
@@ -194,16 +199,16 @@ impl FileContent {
         }
     }
 
-    /// The detected format, and the lines that were left out.
+    /// The detected format, and the numbers of what it has.
     fn table(&self) -> String {
         let Self {
             format: _,
             detected,
             hosts,
             records,
-            invalid: _, // listed on standard error, before the import
+            invalid: _, // in the table of lines
             invalid_total: _,
-            omitted,
+            omitted: _,
             omitted_total,
             reservations,
             skipped_local: _, // a warning
@@ -235,10 +240,6 @@ impl FileContent {
                 text.push_str(": keep the listed ones in the DHCP server");
             }
             text.push('\n');
-        }
-        if *omitted_total > 0 {
-            let (shown, total) = (omitted.clone(), *omitted_total);
-            text.push_str(&escape_controls(&lines_table(&FileLines { shown, total })));
         }
         text
     }
@@ -276,6 +277,7 @@ impl Imported {
             are_records: false,
             content: file,
             changes: changes.map(Changes),
+            cleanup: None,
         };
         report.with_records(content, summary.records.unwrap_or_default().into())
     }
@@ -285,6 +287,47 @@ impl Imported {
         FileLines {
             shown: self.warnings.clone(),
             total: self.warnings_total,
+        }
+    }
+
+    /// One table with all that there is to say about lines. Only an invalid line is a problem.
+    fn lines_table(&self) -> String {
+        let content = &self.content;
+        let skipped_total = if self.left_out.is_empty() {
+            0
+        } else {
+            self.left_out_total
+        };
+        let mut all = FileLines {
+            shown: Vec::new(),
+            total: content.invalid_total
+                + content.omitted_total
+                + self.warnings_total
+                + skipped_total,
+        };
+        for (lines, title) in [
+            (&content.invalid, "problem, skipped: "),
+            (&content.omitted, ""),
+            (&self.left_out, "skipped: "),
+            (&self.warnings, "warning: "),
+        ] {
+            for line in lines {
+                // A MAC that the node has left out is a warning, and an omitted entry.
+                if title == "warning: " && content.omitted.contains(line) {
+                    all.total -= 1;
+                    continue;
+                }
+                let message = format!("{title}{}", line.message);
+                all.shown.push(FileLine {
+                    message,
+                    ..line.clone()
+                });
+            }
+        }
+        hosts::sort::by_key(&mut all.shown, |line| line.line);
+        match all.total {
+            0 => String::new(),
+            _ => escape_controls(&notes_table(&all)),
         }
     }
 
@@ -338,14 +381,15 @@ impl Report for Imported {
             left_out_total,
             at,
             deleted,
-            warnings: _, // on standard error
+            cleanup,
+            warnings: _, // in the table of lines
             warnings_total: _,
             records,
             are_records,
             content,
             changes: _, // on standard error, as those of `edit`
         } = self;
-        let mut text = content.table();
+        let mut text = content.table() + &self.lines_table();
         let rows = counted(processed, if *are_records { "record" } else { "host" });
         let records = records
             .as_ref()
@@ -365,15 +409,16 @@ impl Report for Imported {
                  {updated} updated{deleted}, {skipped} skipped{records}\n"
             ),
         });
-        let (shown, total) = (left_out.clone(), *left_out_total);
-        if shown.is_empty() && total > 0 {
+        if left_out.is_empty() && *left_out_total > 0 {
             text.push_str(&format!(
-                "{total} of the skipped lines differ from the existing host\n"
+                "{left_out_total} of the skipped lines differ from the existing host\n"
             ));
-        } else if total > 0 {
-            text.push_str("skipped lines that differ from the existing host:\n");
-            text.push_str(&lines_table(&FileLines { shown, total }));
         }
+        text.extend(
+            cleanup
+                .iter()
+                .map(|cleanup| escape_controls(&cleanup.text())),
+        );
         text
     }
 

@@ -167,7 +167,16 @@ pub fn or(value: Option<impl Display>, absent: &str) -> String {
 }
 
 /// A table of lines and their errors. Its last line counts the errors that are not listed.
-pub fn lines_table(FileLines { shown, total }: &FileLines) -> String {
+pub fn lines_table(lines: &FileLines) -> String {
+    titled_lines("PROBLEM", lines)
+}
+
+/// As [`lines_table`], for messages that are no errors.
+pub fn notes_table(lines: &FileLines) -> String {
+    titled_lines("NOTE", lines)
+}
+
+fn titled_lines(title: &'static str, FileLines { shown, total }: &FileLines) -> String {
     let page = Page {
         width: None,
         color: false,
@@ -178,7 +187,7 @@ pub fn lines_table(FileLines { shown, total }: &FileLines) -> String {
             (0, None) => "-".to_owned(),
             (line, None) => line.to_string(),
         })
-        .fixed("PROBLEM", |error| &error.message)
+        .fixed(title, |error| &error.message)
         .text(page);
     if let Some(more @ 1..) = total.checked_sub(shown.len()) {
         text.push_str(&format!("and {more} more\n"));

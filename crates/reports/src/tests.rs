@@ -377,6 +377,7 @@ fn reports_are_valid_json_and_csv_rows_have_equal_lengths() {
         },
     ] {
         check(&Imported {
+            cleanup: None,
             records: None,
             are_records: false,
             dry_run: matches!(at, Imports::DryRun { .. }),

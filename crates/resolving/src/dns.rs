@@ -18,6 +18,34 @@ mod signed;
 mod tcp;
 mod udp;
 
+use dns::samples::Hosts;
+use node_config::config::Config;
+use std::net::SocketAddr;
+
 pub use notify::secondaries;
 pub use port::{Dnsmasq, Inputs, Port, Reports};
 pub use signed::Signed;
+
+/// The address of the resolver on the machine of a node: that of `[resolver]`, or else that of a secondary.
+pub fn local_resolver(config: &Config) -> Option<SocketAddr> {
+    let mut secondaries = config.dns.iter().flat_map(secondaries);
+    let local = || secondaries.find(|one| one.is_local).map(|one| one.address);
+    config.resolver.or_else(local)
+}
+
+/// How that resolver gets the hosts.
+pub fn hosts_path(config: &Config) -> Hosts {
+    let is_secondary = |address| {
+        config
+            .dns
+            .iter()
+            .any(|dns| dns.servers_file.is_none() && dns.transfer.contains(&address))
+    };
+    if config.unbound.is_some() {
+        Hosts::LocalData
+    } else if config.resolver_gets_only_zones || local_resolver(config).is_some_and(is_secondary) {
+        Hosts::Zones
+    } else {
+        Hosts::File
+    }
+}

@@ -5,18 +5,23 @@
 //! connects every 2 s and asks every 30 s. A path that has failed for 5 s is reported, and the hooks run again. A single
 //! name that is wrong for 5 s ends its round instead, and fails only the waits for its own change.
 
+mod all_names;
 mod ask;
 pub mod compare;
 mod differences;
 mod examine;
 mod files;
+mod left_over;
+mod local_data;
 mod machine;
+mod report;
 mod router;
 #[cfg(test)]
 mod tests;
 
 pub use ask::{NoAnswer, ask, connect};
 pub use examine::Conflicts;
+pub use local_data::LocalDataWriter;
 pub use machine::Machine;
 
 use cluster::backoff::Backoff;
@@ -27,7 +32,7 @@ use dns::compare::Compared;
 use dns::query::Answer;
 use dns::samples::Sample;
 use findings::faults::resolver::Symptom;
-use futures::future::{join, join_all, try_join3};
+use futures::future::{join, join_all, try_join4};
 use hosts::{Hostname, RecordType, Revision};
 use monitoring::resolver::{ResolverState, Wrong};
 use publish::Written;
@@ -75,6 +80,8 @@ pub struct ResolverCheck {
     pub run_hooks: Arc<Notify>,
     /// The results of the hooks.
     pub hook_reports: watch::Receiver<Vec<HookReport>>,
+    /// False for a secondary on a node without `[resolver]`: its serials decide which revision it answers.
+    pub samples_paths: bool,
     /// `None` if the machine is simulated.
     pub machine: Option<Machine>,
 }
@@ -102,12 +109,28 @@ impl ResolverCheck {
     /// A thread that compares names has panicked.
     pub async fn run(self) -> Result<(), JoinError> {
         let wanted = &self.comparer.queries.wanted;
-        let all = try_join3(
-            self.follow_paths(wanted),
+        let paths = async {
+            match self.samples_paths {
+                true => self.follow_paths(wanted).await,
+                false => self.follow_changes(wanted).await,
+            }
+        };
+        let all = try_join4(
+            paths,
+            self.follow_all_names(),
             self.follow_differences(wanted),
             self.follow_machine(),
         );
         all.await.map(drop)
+    }
+
+    /// Has one name of each kind and domain compared after each change.
+    async fn follow_changes(&self, wanted: &watch::Sender<Wanted>) -> Result<(), JoinError> {
+        let mut written = self.written.clone();
+        loop {
+            next(&mut written).await;
+            wanted.send_modify(|wanted| wanted.survey = true);
+        }
     }
 
     async fn follow_paths(&self, wanted: &watch::Sender<Wanted>) -> Result<(), JoinError> {
@@ -145,6 +168,7 @@ impl ResolverCheck {
                 found = next_settings(&mut settings) => {
                     self.state.send_modify(|state| state.settings_problem = found);
                     wanted.send_modify(|wanted| wanted.survey = true);
+                    self.comparer.queries.ask_all();
                     true
                 }
                 () = self.comparer.queries.again.notified() => true,
@@ -276,7 +300,9 @@ impl Rounds<'_> {
                     let host = asked(&query.name);
                     self.task.state.send_modify(|it| it.answered_host = host);
                 }
-                Ok((Some(it), answer)) if it.is_of_file => {
+                Ok((Some(it), answer))
+                    if it.is_of_file && comparer.overriding_line(&query.name).is_none() =>
+                {
                     let is_cached = answer.is_relayed && comparer.is_apart();
                     let finding = if is_cached {
                         (format!("{it}, from its cache"), Symptom::Cached)
@@ -423,6 +449,9 @@ impl Rounds<'_> {
         }
         if is_repaired {
             self.wanted.send_modify(|wanted| wanted.survey = true);
+        }
+        if is_repaired || is_back {
+            self.task.comparer.queries.ask_all();
         }
     }
 

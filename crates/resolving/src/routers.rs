@@ -223,6 +223,7 @@ impl Routers {
             state: state.clone(),
             run_hooks: Arc::default(),
             hook_reports: watch::channel(Vec::new()).1,
+            samples_paths: true,
             machine: None,
         };
         let reports = async {

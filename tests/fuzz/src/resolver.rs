@@ -1,9 +1,10 @@
-//! Replies of a resolver and settings of dnsmasq: nothing panics, no line is proposed twice, and parking is final.
+//! Replies of a resolver and settings of dnsmasq and Unbound: nothing panics, no line is proposed twice, and parking is final.
 
 use dns::dnsmasq::{Settings, resolv_conf, version};
 use dns::local_domain::{Safety, examine, is_local};
 use dns::query::{Family, Question};
 use dns::routes::{Routes, parked};
+use dns::{local_data::LocalData, own_lines};
 use hosts::{Hostname, RecordType};
 
 use crate::dns_answer::HOSTS;
@@ -25,6 +26,7 @@ pub fn run(bytes: &[u8]) {
     let text = String::from_utf8_lossy(bytes);
     assert!(resolv_conf(&text, "search").all(|word| !word.is_empty()));
     assert!(version(&text).is_none() || text.contains('.'));
+    read_as_unbound(&text);
     let port = "127.0.0.1:5300".parse().unwrap();
     let once = parked(&text, port);
     assert_eq!(parked(&once, port), once);
@@ -45,6 +47,7 @@ pub fn run(bytes: &[u8]) {
     let arguments = Settings::of_arguments(text.split('\0'));
     for mut settings in [of_file, arguments] {
         assert!(settings.address().is_none_or(|address| address.port() != 0));
+        assert!(own_lines::of_dnsmasq(&settings).len() <= 2 * bytes.len());
         assert!(settings.servers().count() <= bytes.len());
         for (domain, safety) in examine(&settings, &[], [&name].into_iter()) {
             assert!(!is_local(&settings, &domain), "{domain:?}");
@@ -54,4 +57,21 @@ pub fn run(bytes: &[u8]) {
             }
         }
     }
+}
+
+/// Only lines about the wanted name are kept, and what the node reads of its own file is stable.
+fn read_as_unbound(text: &str) {
+    use publish::unbound::settings::Settings;
+    assert!(Settings::of_text(text, None).lines.len() <= text.len());
+    for line in Settings::of_text(text, Some(&["tv.lan"].into())).lines {
+        assert!(
+            dns::is_within(&line.name, "tv.lan") || dns::is_within("tv.lan", &line.name),
+            "{line:?}"
+        );
+    }
+    let (data, outdated) = LocalData::parse(text);
+    assert_eq!(
+        LocalData::parse(&data.text(|_| false, &outdated)),
+        (data, outdated)
+    );
 }

@@ -95,20 +95,17 @@ fn unbound_follows_the_zones_by_transfer() {
     let connect = format!("{APPLY} unbound --zone 1.168.192.in-addr.arpa");
     has(
         &machine.run(&connect),
-        &[
-            "Restarted Unbound and router-hosts.",
-            "answers tv.",
-            "(1, such as tv)",
-        ],
+        &["Restarted Unbound and router-hosts.", "answers tv"],
     );
     has(&machine.run(&connect), &["No step is missing."]);
     machine.until("dig @127.0.0.1 +short tv.home.arpa | grep -x 192.168.1.7");
     machine.until("dig @127.0.0.1 +short -x 192.168.1.7 | grep -x tv.lan.");
+    machine.until("dig @127.0.0.1 +short tv | grep -x 192.168.1.7");
     follows_changes(&machine);
     serves_wildcards(&machine);
 
     super::removal::debian(&machine, "remove");
-    let left = "find /etc/unbound /var/lib/unbound -name '*router-hosts*'; dig @127.0.0.1 +short tv.home.arpa";
+    let left = "find /etc/unbound /var/lib/unbound -type f -path '*router-hosts*'; dig @127.0.0.1 +short tv.home.arpa";
     assert_eq!(machine.run(left), "");
     super::removal::debian(&machine, "configure");
     machine.until("dig @127.0.0.1 +short tv.home.arpa | grep -x 192.168.1.7");
@@ -131,7 +128,7 @@ fn unbound_replaces_a_connected_dnsmasq() {
     machine.run(&format!("{APPLY}; systemctl stop dnsmasq; {UNBOUND}"));
     has(
         &machine.run(APPLY),
-        &["reload-dnsmasq", "[reservations]", "[resolver]"],
+        &["reload-dnsmasq", "[reservations]", "[unbound]"],
     );
     machine.run("router-hosts host add new.lan 192.168.1.8 --wait");
     machine.until("router-hosts status -f table | grep '^DNS works at'");

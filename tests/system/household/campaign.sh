@@ -29,7 +29,7 @@ report() {
     for log in "${ran[@]}"; do
         grep -aq '^test result: ok' "$log" || { echo "FAILED: $log" && sed -n '/panicked at/,$p' "$log" && status=1; }
     done
-    for shape in pair trio sites duo dual dhcp routers; do
+    for shape in pair trio sites duo dual dhcp routers unbound; do
         sed -n "s/.* s: $shape: \([0-9]*\) steps.*/\1/p" "${ran[@]}" | awk -v shape=$shape '{ n += $1 } END { print shape ": " n + 0 " steps" }'
     done
 }

@@ -7,7 +7,7 @@ use super::model::{Entry, Model, Names};
 use super::network::Alarm;
 use super::steps::Fault::{self, *};
 use super::steps::{
-    Alteration, FAILOVER, HOSTS, Kind, Name, Place, Server, Shape, Step, WILDCARDS, names,
+    Alteration, FAILOVER, HOSTS, Kind, Name, Place, Server, Shape, Step, WILDCARDS,
 };
 
 /// The answer for a name without an address.
@@ -39,7 +39,10 @@ impl Model {
             }
             _ => [NO_ADDRESS.to_owned()].into(),
         };
-        names().map(|name| (name, answers(name))).collect()
+        self.shape
+            .names()
+            .map(|name| (name, answers(name)))
+            .collect()
     }
 
     /// The first healthy server, and the next one while that waits. Without a healthy one, the last answer stays.

@@ -159,7 +159,7 @@ impl House {
     }
 
     pub(crate) fn begin(&mut self, fault: Fault) -> Result<(), String> {
-        let script = match (fault, unit(fault)) {
+        let script = match (fault, unit(self.model.shape, fault)) {
             (_, Some((place, unit))) => {
                 fs::write(self.broken(place, unit), "").unwrap();
                 format!("systemctl crash {unit}")
@@ -176,7 +176,7 @@ impl House {
     }
 
     pub(crate) fn repair(&mut self, fault: Fault) -> Result<(), String> {
-        let script = match (fault, unit(fault)) {
+        let script = match (fault, unit(self.model.shape, fault)) {
             (_, Some((place, unit))) => {
                 fs::remove_file(self.broken(place, unit)).unwrap();
                 if !self.model.is_on(place) {
@@ -220,10 +220,10 @@ impl House {
     }
 }
 
-pub(crate) fn unit(fault: Fault) -> Option<(Place, &'static str)> {
+pub(crate) fn unit(shape: Shape, fault: Fault) -> Option<(Place, &'static str)> {
     match fault {
         Node(it) => Some((it, "router-hosts")),
-        Resolver(it) => Some((it, "dnsmasq")),
+        Resolver(it) => Some((it, shape.resolver())),
         Keepalived(it) => Some((it, "router-hosts-vip")),
         _ => None,
     }

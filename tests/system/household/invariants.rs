@@ -15,7 +15,7 @@ use super::network::{NO_REPLY, PUBLIC_ANSWER, VIRTUAL_ADDRESS, VIRTUAL_ADDRESSES
 use super::note;
 use super::owner::KEEP;
 use super::steps::Fault::*;
-use super::steps::{FAILOVER, HOSTS, Kind, Place, Shape, Step, names};
+use super::steps::{FAILOVER, HOSTS, Kind, Place, Shape, Step};
 
 const ANSWERS: &str = "1, the device gets the answers";
 const HEALTHY: &str = "2, healthy is true";
@@ -65,15 +65,15 @@ pub(crate) fn list(value: &Value) -> &[Value] {
 }
 
 /// The names of the model, and then a public one.
-pub(crate) fn asked_names(public: &str) -> Vec<&str> {
-    [&Vec::from_iter(names())[..], &[public]].concat()
+pub(crate) fn asked_names(shape: Shape, public: &str) -> Vec<&str> {
+    [&Vec::from_iter(shape.names())[..], &[public]].concat()
 }
 
 /// The answers of a server for [`asked_names`]. No cache has the public name.
-fn answers(server: &str) -> Vec<String> {
+fn answers(shape: Shape, server: &str) -> Vec<String> {
     static COUNT: AtomicU32 = AtomicU32::new(0);
     let public = format!("{}.example.com", COUNT.fetch_add(1, Ordering::Relaxed));
-    ask(server, &asked_names(&public))
+    ask(server, &asked_names(shape, &public))
 }
 
 /// The errors and warnings at any depth of a status.
@@ -270,11 +270,11 @@ impl House {
         let shared = VIRTUAL_ADDRESSES.map(|it| (1, it.to_owned()));
         let direct = (model.shape == Shape::Sites).then(|| (2, model.address(2)));
         let got = |(lan, server): (u8, String)| {
-            let mut got = answers(&server);
+            let mut got = answers(model.shape, &server);
             // On a lossy link, one pass has all its replies only by chance.
             if matches!(model.trouble, Some((_, Kind::Lossy))) {
                 for _ in 0..2 {
-                    let again = got.iter_mut().zip(answers(&server));
+                    let again = got.iter_mut().zip(answers(model.shape, &server));
                     again
                         .filter(|(it, _)| *it == NO_REPLY)
                         .for_each(|(it, new)| *it = new);
@@ -321,7 +321,7 @@ impl House {
         let all =
             |test: &dyn Fn(Place) -> bool| !best.is_empty() && best.iter().all(|&it| test(it));
         let right = model.answers(&model.data.names, lan);
-        for (name, got) in names().zip(got) {
+        for (name, got) in model.shape.names().zip(got) {
             let right = &right[name];
             let has_it = |it| {
                 model
@@ -344,15 +344,15 @@ impl House {
         let model = &self.model;
         let is_asked = |&it: &Place| model.replies(it) && !model.has(Uninstalled(it));
         for place in model.members().filter(is_asked) {
-            let got = ask(&model.address(place), &Vec::from_iter(names()));
-            for (name, got) in names().zip(got) {
+            let got = ask(&model.address(place), &Vec::from_iter(model.shape.names()));
+            for (name, got) in model.shape.names().zip(got) {
                 let right = model.promised(place, name);
                 ensure(right.is_none_or(|it| it.contains(&got)), || {
                     let resolver = model.name(place);
                     format!("on {resolver}, {name} is {got} instead of {right:?}")
                 })?;
             }
-            if model.is_recent && model.shape != Shape::Duo {
+            if model.is_recent && !matches!(model.shape, Shape::Duo | Shape::Unbound) {
                 let (name, right) = (model.name(place), model.node_address(place));
                 let got = ask(&model.address(place), &[&name]).remove(0);
                 ensure(got == right, || {
@@ -380,7 +380,9 @@ impl House {
     fn healthy_is_true(&self, got: &Got, statuses: &[(Place, Value)]) -> Result<(), String> {
         let (model, lan, server, got) = (&self.model, got.lan, &got.server, &got.answers);
         let right = model.answers(&model.data.names, lan);
-        let wrong = names()
+        let wrong = model
+            .shape
+            .names()
             .zip(got)
             .find(|(name, got)| !right[name].contains(*got));
         let healthy = statuses.iter().find(|(_, it)| it["verdict"] == "healthy");
@@ -650,7 +652,10 @@ impl House {
         let is_asked = |&it: &Place| model.replies(it) && model.has_upstream(it);
         let removed = model.members().filter(|&it| model.has(Uninstalled(it)));
         removed.filter(is_asked).try_for_each(|place| {
-            let (got, first) = (answers(&model.address(place)), &self.first_answers);
+            let (got, first) = (
+                answers(model.shape, &model.address(place)),
+                &self.first_answers,
+            );
             ensure(got == *first, || {
                 format!("it answers {got:?} instead of {first:?}")
             })?;

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::steps::Fault::{self, *};
 use super::steps::Step::{self, *};
 use super::steps::{
-    Alteration, FAILOVER, HOSTS, Kind, Name, Place, Server, Shape, WILDCARDS, letter,
+    Alteration, FAILOVER, HOSTS, Kind, Name, PUBLIC_HOST, Place, Server, Shape, WILDCARDS, letter,
 };
 
 #[derive(Clone)]
@@ -117,6 +117,9 @@ impl Model {
         if shape == Shape::Routers {
             model.apply(Reserve(HOSTS[0]));
         }
+        if shape == Shape::Unbound {
+            model.apply(Add(PUBLIC_HOST));
+        }
         model.undone = None;
         model
     }
@@ -201,10 +204,12 @@ impl Model {
             Restart(_) => true,
             // A list with a check needs a node at its site.
             Add(name) | Change(name) if FAILOVER.contains(&name) && self.has(Site) => false,
-            Add(name) => changes && !exists(name),
+            Add(name) => changes && !exists(name) && name != PUBLIC_HOST,
             Change(name) | Reserve(name) => changes && exists(name),
             Delete(name) => {
-                changes && exists(name) && ![HOSTS[0], WILDCARDS[0], FAILOVER[0]].contains(&name)
+                changes
+                    && exists(name)
+                    && ![HOSTS[0], WILDCARDS[0], FAILOVER[0], PUBLIC_HOST].contains(&name)
             }
             Move(name) => changes && sites && exists(name) && HOSTS[1..].contains(&name),
             // A drain needs a healthy address in each list.
@@ -238,6 +243,8 @@ impl Model {
             Begin(Cable(_)) => self.shape == Shape::Dual,
             // These would take away the fixed upstream server, too.
             Begin(Settings(_) | Uninstalled(_)) if self.shape == Shape::Dhcp => false,
+            // Unbound has no hosts file that would stay.
+            Begin(Settings(_)) if self.shape == Shape::Unbound => false,
             Begin(Node(it) | Resolver(it) | Keepalived(it)) => !self.has(Uninstalled(it)),
             Begin(Settings(it)) => !self.has_any(it, &[Resolver, Uninstalled]),
             Begin(Uninstalled(it)) => !self.has_any(it, &[Node, Resolver, Keepalived, Settings]),

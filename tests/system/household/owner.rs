@@ -23,7 +23,10 @@ impl House {
     /// With `upgrades`, outdated boxes get the new program before the last backup.
     pub(crate) fn move_in(&mut self, upgrades: bool) -> Result<(), String> {
         self.wire()?;
-        self.first_answers = ask(&self.model.address(0), &asked_names("first.example.com"));
+        self.first_answers = ask(
+            &self.model.address(0),
+            &asked_names(self.model.shape, "first.example.com"),
+        );
         let init = format!("router-hosts init {}", self.options(0));
         self.on(0).run(&init)?;
         for place in self.model.shape.places().skip(1) {

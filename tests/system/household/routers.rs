@@ -327,7 +327,8 @@ fn problem(status: &Value, gate: Gate) -> Option<&Value> {
     let words = format!("router {}", name(gate));
     list(&status["problems"])
         .iter()
-        .find(|it| it["fact"].to_string().contains(&words))
+        // The status always warns that a copy has no wildcards.
+        .find(|it| it["code"] != "NAMES_DIFFER" && it["fact"].to_string().contains(&words))
 }
 
 fn is_about(alarm: &Alarm, gate: Gate) -> bool {

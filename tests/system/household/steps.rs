@@ -25,6 +25,8 @@ pub(crate) enum Shape {
     Dhcp,
     /// One box without a virtual address, and two small routers, which the devices ask. All three serve DHCP.
     Routers,
+    /// A pair whose resolver is Unbound, with a host in a public domain.
+    Unbound,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -145,17 +147,15 @@ pub(crate) enum Mishap {
 pub(crate) const HOSTS: [Name; 3] = ["nas.lan", "tv.lan", "printer.lan"];
 pub(crate) const WILDCARDS: [Name; 2] = ["*.apps.lan", "*.lab.lan"];
 pub(crate) const FAILOVER: [Name; 2] = ["www.lan", "app.lan"];
-
-pub(crate) fn names() -> impl Iterator<Item = Name> {
-    HOSTS.into_iter().chain(WILDCARDS).chain(FAILOVER)
-}
+/// A host that is never deleted. Without it, a device would get the public answer.
+pub(crate) const PUBLIC_HOST: Name = "cloud.example.com";
 
 pub(crate) fn letter(place: Place) -> char {
     ['a', 'b', 'c'][place]
 }
 
 impl Shape {
-    pub(crate) const ALL: [Self; 7] = [
+    pub(crate) const ALL: [Self; 8] = [
         Self::Pair,
         Self::Trio,
         Self::Sites,
@@ -163,6 +163,7 @@ impl Shape {
         Self::Dual,
         Self::Dhcp,
         Self::Routers,
+        Self::Unbound,
     ];
 
     pub(crate) fn places(self) -> std::ops::Range<Place> {
@@ -173,8 +174,26 @@ impl Shape {
         }
     }
 
+    pub(crate) fn names(self) -> impl Iterator<Item = Name> {
+        let public = (self == Self::Unbound).then_some(PUBLIC_HOST);
+        HOSTS
+            .into_iter()
+            .chain(WILDCARDS)
+            .chain(FAILOVER)
+            .chain(public)
+    }
+
+    /// The service of the resolver.
+    pub(crate) fn resolver(self) -> &'static str {
+        if self == Self::Unbound {
+            "unbound"
+        } else {
+            "dnsmasq"
+        }
+    }
+
     pub(crate) fn has_vote_file(self) -> bool {
-        matches!(self, Self::Pair | Self::Dual | Self::Dhcp)
+        matches!(self, Self::Pair | Self::Dual | Self::Dhcp | Self::Unbound)
     }
 
     /// The number of the network with this place.
@@ -209,7 +228,11 @@ impl Step {
         ];
         let mut faults = vec![Blackout, Internet, Folder, Tunnel, Site, Web(0), Web(1)];
         all.extend([Drain(0), Drain(1)]);
-        all.extend(names().flat_map(|name| [Add, Change, Delete, Move].map(|it| it(name))));
+        all.extend(
+            Shape::Unbound
+                .names()
+                .flat_map(|name| [Add, Change, Delete, Move].map(|it| it(name))),
+        );
         for place in 0..3 {
             all.extend([Reboot, Upgrade, Replace, Recover].map(|it| it(place)));
             faults.extend([Power, Node, Resolver, Keepalived, Link].map(|it| it(place)));
@@ -237,7 +260,7 @@ impl Step {
             "a" | "b" | "c" => None,
             "web1" | "web2" => Some("web"),
             "router1" | "router2" => Some("router"),
-            _ if HOSTS.contains(&word) => Some("host"),
+            _ if HOSTS.contains(&word) || word == PUBLIC_HOST => Some("host"),
             _ if WILDCARDS.contains(&word) => Some("wildcard"),
             _ if FAILOVER.contains(&word) => Some("failover"),
             _ => Some(word),

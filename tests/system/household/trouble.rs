@@ -61,7 +61,7 @@ fn run(command: &mut Command) -> Result<(), String> {
 
 /// The command that causes the fault, and the one that ends it.
 fn commands(house: &House, fault: Fault, kind: Kind) -> [Command; 2] {
-    let scripts = match (unit(fault), kind) {
+    let scripts = match (unit(house.model.shape, fault), kind) {
         (Some((_, unit)), _) => {
             let verbs = match kind {
                 Hung => ["freeze", "thaw"],

@@ -47,6 +47,11 @@ fn compared(name: &str, replies: &str, state: &str) -> Compared {
         view: &view,
         settings: Some(&Settings::of_file(&format!("local=/lan/\n{state}"))),
         paths: Paths {
+            hosts: if state.starts_with("secondary") {
+                Hosts::Zones
+            } else {
+                Hosts::File
+            },
             records: match state.lines().next().unwrap_or_default() {
                 "no port" => Records::None,
                 "no servers file" => Records::ByZone,
@@ -96,6 +101,9 @@ fn a_difference_has_the_first_cause_that_fits() {
         ("lan", "TXT -", "", OwnRule, false),
         ("_smb._tcp.lan", "SRV -", "filterwin2k", Filtered, false),
         ("example.org", "TXT public", "no servers file", NoZone, false),
+        // An old entry of the resolver gives the right answer.
+        ("example.org", "", "no servers file", NoZone, false),
+        ("music.example.com", "", "secondary", NoZone, false),
         ("music.example.com", "A 198.18.0.1", "secondary", NoZone, false),
         ("*.apps.lan", "* NXDOMAIN", "no servers file", NoZone, false),
         ("*.apps.lan", "* NXDOMAIN", "no servers file\nport fails", port, false),
@@ -128,7 +136,6 @@ fn answers_with_the_same_final_data_are_equal() {
         ("backup.lan", "A 10.0.0.5;AAAA -", ""),
         ("docs.lan", "A 198.18.0.1", ""),
         ("apps.lan", "* NXDOMAIN", ""),
-        ("example.org", "", "no servers file"),
         ("media", "AAAA NXDOMAIN;HTTPS silent", ""),
         ("mac.local", "AAAA silent;HTTPS SERVFAIL", ""),
     ] {
@@ -157,6 +164,7 @@ fn a_lease_of_a_dhcp_server_that_was_switched_off_has_that_cause() {
             view: &view,
             settings: Some(&Settings::of_file(settings)),
             paths: Paths {
+                hosts: Hosts::File,
                 records: Records::ByName,
                 has_second_file: true,
             },

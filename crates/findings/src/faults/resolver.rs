@@ -29,6 +29,12 @@ pub enum ResolverFault {
         /// The machine of the first node.
         machine: Machine,
     },
+    /// The resolver lacks data of `names`, although those names have a way to it.
+    NamesMissing {
+        names: Vec<String>,
+        difference: Difference,
+        machine: Machine,
+    },
     /// The resolver has old addresses for `names`, because the hosts file cannot be written.
     NamesUnwritten { names: Vec<String> },
     /// The node checks no resolver, although another node does. A hook of the user may still reload the resolver.
@@ -67,6 +73,8 @@ pub struct WrongAnswer {
     pub revision: u64,
     /// The file of that path, if not all users may read it.
     pub unreadable_file: Option<String>,
+    /// Why that path fails, if the node knows it.
+    pub cause: Option<Difference>,
 }
 
 /// What a wrong answer shows of its cause.
@@ -144,6 +152,17 @@ impl ResolverFault {
                 difference,
                 machine,
             } => difference.describe(names, &nodes.join(", "), Some(machine)),
+            Self::NamesMissing {
+                names,
+                difference,
+                machine,
+            } => difference
+                .describe_missing(names, &format!("the resolver of {node}"), Some(machine))
+                .announces(
+                    (AlarmKind::ResolverWrong, node, Reporter::Node),
+                    answers_again(node),
+                )
+                .capitalized(),
             Self::NamesUnwritten { names } => Difference::by_hand(
                 "its hosts file lacks changes",
                 "let the node write that file again",
@@ -209,6 +228,9 @@ impl WrongAnswer {
         if let Some(file) = &self.unreadable_file {
             fact += &format!(", and the mode of {file} does not let all users read it");
         }
+        if let Some(cause) = &self.cause {
+            fact += &format!(", because {}", cause.fact);
+        }
         fact += &match &*self.path {
             "" => format!(" (revision {})", self.revision),
             path => format!(" (path: {path}, revision {})", self.revision),
@@ -237,6 +259,9 @@ impl WrongAnswer {
         if self.symptom == Symptom::OnlyTcp {
             let pass = "let the firewall pass UDP to the resolver and to the DNS port of the node, also on loopback";
             return (Remedy::by_hand(pass), None);
+        }
+        if let Some(cause) = &self.cause {
+            return (cause.remedy(Some(machine)), None);
         }
         if let Some(file) = &self.unreadable_file {
             let chmod = machine.run_line(format!("{}chmod a+r {}", machine.sudo(), word(file)));
@@ -289,16 +314,6 @@ impl Difference {
         place: &str,
         machine: Option<&Machine>,
     ) -> Description {
-        let remedy = match (machine.filter(|_| self.connect_helps), &*self.by_hand) {
-            (Some(machine), "") => machine.connect(),
-            (Some(machine), other) => machine
-                .connect()
-                .noting(&format!("if the command does not help, {other}")),
-            (None, _) => {
-                let explain = || "see `router-hosts explain NAME`".to_owned();
-                Remedy::ByHand(self.advice().unwrap_or_else(explain))
-            }
-        };
         let fact = format!(
             "the answer for {} differs on {place}: {}",
             names.join(", "),
@@ -310,7 +325,40 @@ impl Difference {
                 .map(|advice| format!("; {advice}"))
                 .unwrap_or_default(),
             names: names.to_vec(),
-            ..Code::NamesDiffer.remarks(fact, remedy)
+            ..Code::NamesDiffer.remarks(fact, self.remedy(machine))
+        }
+    }
+
+    /// The finding that `resolver` lacks data of `names`.
+    pub(super) fn describe_missing(
+        &self,
+        names: &[String],
+        resolver: &str,
+        machine: Option<&Machine>,
+    ) -> Description {
+        let fact = format!(
+            "{resolver} does not answer {} as the cluster does: {}",
+            names.join(", "),
+            self.fact
+        );
+        Description {
+            names: names.to_vec(),
+            ..Code::NamesMissing
+                .degrades(fact, self.remedy(machine))
+                .advised("; ")
+        }
+    }
+
+    fn remedy(&self, machine: Option<&Machine>) -> Remedy {
+        match (machine.filter(|_| self.connect_helps), &*self.by_hand) {
+            (Some(machine), "") => machine.connect(),
+            (Some(machine), other) => machine
+                .connect()
+                .noting(&format!("if the command does not help, {other}")),
+            (None, _) => {
+                let explain = || "see `router-hosts explain NAME`".to_owned();
+                Remedy::ByHand(self.advice().unwrap_or_else(explain))
+            }
         }
     }
 

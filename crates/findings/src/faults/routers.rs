@@ -5,6 +5,7 @@
 use super::resolver::Difference;
 use crate::remedy::command;
 use crate::{AlarmKind, Code, Description, Remedy, Reporter};
+use hosts::trust::Router;
 
 /// A fault of the router that is the subject. `detail` is what the router does, as the end of a sentence.
 #[derive(Clone, Debug, PartialEq)]
@@ -21,6 +22,11 @@ pub enum RouterFault {
     Unattended { detail: String, lack: Lack },
     /// The router answers `names` otherwise than the cluster.
     NamesDiffer {
+        names: Vec<String>,
+        difference: Difference,
+    },
+    /// The router lacks data of `names`, although it gets those names.
+    NamesMissing {
         names: Vec<String>,
         difference: Difference,
     },
@@ -112,8 +118,33 @@ impl RouterFault {
             Self::NamesDiffer { names, difference } => {
                 difference.describe(names, &format!("the router {router}"), None)
             }
+            Self::NamesMissing { names, difference } => {
+                let ends = format!("{router} answers like the cluster again.");
+                difference
+                    .describe_missing(names, &format!("the router {router}"), None)
+                    .announces((AlarmKind::Router, "", Reporter::Leader), ends)
+                    .capitalized()
+                    .about(router)
+            }
         }
     }
+}
+
+/// The command that adds `router` again, with one more domain.
+pub fn add_command(router: &Router, domain: &str) -> String {
+    let address = match router.address.port() {
+        53 => router.address.ip().to_string(),
+        _ => router.address.to_string(),
+    };
+    let kind = router.kind.to_string();
+    let mut words = vec!["router", "add", &address, "--kind", &kind];
+    if let Some(site) = &router.site {
+        words.extend(["--site", site.as_str()]);
+    }
+    for domain in router.domains.iter().map(String::as_str).chain([domain]) {
+        words.extend(["--domain", domain]);
+    }
+    command(&words)
 }
 
 impl Broken {

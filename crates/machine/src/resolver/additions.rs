@@ -34,6 +34,9 @@ pub(super) const SERVERS_FILE: &str = "/etc/dnsmasq.router-hosts";
 /// The directory for `dhcp-hostsfile`, for the same reasons. OpenWrt drops that option unless the directory exists.
 pub(super) const RESERVATIONS: &str = "/etc/router-hosts-reservations";
 
+/// The directories that the command creates for the node.
+const DIRECTORIES: [&str; 2] = [RESERVATIONS, unbound::DIRECTORY];
+
 const BEGIN: &str = "# BEGIN router-hosts dns connect";
 const END: &str = "# END router-hosts dns connect";
 const HEAD: &str = "# `router-hosts dns connect --undo` removes all of these lines.";
@@ -255,8 +258,10 @@ impl Additions {
                 removed(path, "the file");
             }
         }
-        if self.has_reservations() && !names_reservations(&outside) {
-            removed(RESERVATIONS, "the directory");
+        for directory in DIRECTORIES {
+            if names(&self.config, directory) && !names(&outside, directory) {
+                removed(directory, "the directory");
+            }
         }
         let mut config = self.config.clone();
         if let Some((whole, _)) = block(&config) {
@@ -293,13 +298,14 @@ impl Additions {
             (None, Some(_)) => put(SERVERS_FILE, &None)?,
             _ => false,
         };
-        let directory = Path::new(RESERVATIONS);
-        if self.has_reservations() && !directory.exists() {
-            create_for_node(directory, &self.path)?;
-            note(Kind::OpenWrt, Kind::OpenWrt.runs());
-        } else if old.has_reservations() && !self.has_reservations() && directory.exists() {
-            fs::remove_dir_all(directory).map_err(|cause| unusable(directory, cause))?;
+        let mut is_created = false;
+        for directory in DIRECTORIES {
+            if names(&self.config, directory) && !Path::new(directory).exists() {
+                create_for_node(Path::new(directory), &self.path)?;
+                is_created = true;
+            }
         }
+        note(Kind::OpenWrt, is_created && Kind::OpenWrt.runs());
         note(Kind::Unbound, put(unbound::FILE, &self.unbound)?);
         let config = write(&self.path, Some(&self.config))?;
         let unit = put(DROP_IN, &self.drop_in)?;
@@ -314,8 +320,21 @@ impl Additions {
                 set_own_address(self.own_address())? && Kind::Dnsmasq.runs(),
             );
         }
-        changed.node = config || unit || servers;
+        // systemd lets the service write only in a directory that exists at its start.
+        changed.node = config || unit || servers || is_created;
         Ok(changed)
+    }
+
+    /// Removes the directories that only the configuration of `old` names. The node must no longer run with that
+    /// configuration, or it would write there again.
+    pub(super) fn remove_directories(&self, old: &Self) -> Result<(), Failure> {
+        for directory in DIRECTORIES {
+            let path = Path::new(directory);
+            if names(&old.config, directory) && !names(&self.config, directory) && path.exists() {
+                fs::remove_dir_all(path).map_err(|cause| unusable(path, cause))?;
+            }
+        }
+        Ok(())
     }
 
     /// Writes these servers into the block in place of earlier ones, unless there are none. A comment needs no restart.
@@ -338,10 +357,6 @@ impl Additions {
     /// The address that stands in /etc/hosts instead of 127.0.1.1.
     pub(super) fn own_address(&self) -> Option<&str> {
         self.recorded(OWN_ADDRESS).pop()
-    }
-
-    fn has_reservations(&self) -> bool {
-        names_reservations(&self.config)
     }
 
     /// The lines that the block records with this comment.
@@ -419,10 +434,12 @@ fn block(config: &str) -> Option<(Range<usize>, usize)> {
     None
 }
 
-/// Whether a configuration has the key for [`RESERVATIONS`].
-fn names_reservations(config: &str) -> bool {
+/// Whether a key of a configuration names one of the [`DIRECTORIES`], or a file in it.
+fn names(config: &str, directory: &str) -> bool {
     let mut lines = config.lines().map(str::trim_start);
-    lines.any(|line| line.starts_with("directory") && line.contains(RESERVATIONS))
+    lines.any(|line| {
+        (line.starts_with("directory") || line.starts_with("file")) && line.contains(directory)
+    })
 }
 
 /// Appends a line, unless the text has it.

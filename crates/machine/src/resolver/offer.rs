@@ -46,7 +46,7 @@ pub(crate) async fn offer(
     if node.service.is_some() {
         until_published(config, client).await;
     }
-    let plan = Plan::new(&node, resolver, &Connect::default()).await?;
+    let plan = Plan::new(&node, resolver, &Connect::default(), Vec::new()).await?;
     let mut report = plan.report();
     if !is_ordered {
         if plan.obstacle.is_some() {
@@ -64,7 +64,7 @@ pub(crate) async fn offer(
     // `dns connect` lists them.
     report.steps.clear();
     report.summary().lines().for_each(|line| user.note(line));
-    user.note(&apply(&node, &plan).await?.result());
+    user.note(&apply(&node, &plan, &Connect::default()).await?.result());
     pinning::offer(!is_ordered, user).await
 }
 

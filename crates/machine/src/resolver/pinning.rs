@@ -77,11 +77,11 @@ async fn pin(node: &OwnNode, resolver: Resolver) -> Result<String, Failure> {
         pin_upstream: true,
         ..Connect::default()
     };
-    let mut plan = Plan::new(node, resolver, &arguments).await?;
+    let mut plan = Plan::new(node, resolver, &arguments, Vec::new()).await?;
     plan.steps
         .retain(|step| matches!(step, Step::Line { why, .. } if *why == WHY));
-    plan.sample = None;
-    let mut report = apply(node, &plan).await?;
+    (plan.sample, plan.kept_local) = (None, Vec::new());
+    let mut report = apply(node, &plan, &arguments).await?;
     (report.resolver, report.notes) = (None, Vec::new());
     Ok(report.summary() + &report.result())
 }

@@ -2,6 +2,7 @@
 
 pub(super) mod cluster;
 mod leases;
+mod local_data;
 pub(super) mod port;
 mod reservations;
 
@@ -68,6 +69,10 @@ pub(super) struct Plan {
     notes: Vec<String>,
     /// The node's DNS port, as the resolver reaches it.
     server: Option<SocketAddr>,
+    /// The domains that the steps keep from the upstream servers of the resolver.
+    pub(super) kept_local: Vec<Hostname>,
+    /// The domains for which no such step may be taken.
+    spared: Vec<Hostname>,
 }
 
 /// A name that only the DNS port has.
@@ -88,12 +93,15 @@ const ADGUARD: &str = "AdGuard Home watches /etc/hosts and needs no hook. Device
     names only while filtering is enabled for them.";
 
 impl Plan {
+    /// No step keeps one of the `spared` domains from the upstream servers.
+    ///
     /// # Errors
     /// The node is a witness, its hosts file cannot be read, or the arguments contradict its configuration.
     pub(super) async fn new(
         node: &OwnNode,
         resolver: Resolver,
         arguments: &Connect,
+        spared: Vec<Hostname>,
     ) -> Result<Self, Failure> {
         if node.config.is_witness {
             return Err(Failure::usage(
@@ -111,6 +119,8 @@ impl Plan {
             front: None,
             notes: Vec::new(),
             server: None,
+            kept_local: Vec::new(),
+            spared,
         };
         if plan.obstacle.is_some() {
             return Ok(plan);
@@ -143,14 +153,17 @@ impl Plan {
         if kind == Kind::OpenWrt {
             plan.notes.extend(Dnsmasq::find().further_instances());
         }
-        // The check expects all names of the hosts file, and these resolvers get only those in the zones.
-        if !matches!(kind, Kind::Unbound | Kind::Other) {
-            plan.check(node);
-        }
+        let only_zones = match kind {
+            Kind::Unbound => !plan.local_data(node),
+            _ => kind == Kind::Other,
+        };
+        plan.check(node, only_zones, arguments.address.is_some())
+            .await?;
         if kind == Kind::AdGuard {
             plan.notes.push(ADGUARD.to_owned());
         }
         plan.earlier_resolver(node).await?;
+        plan.earlier_unbound(node)?;
         plan.own_name(node);
         let server = Resolver::only_for_dhcp().filter(|_| !is_dnsmasq);
         if server.is_none() {
@@ -159,7 +172,7 @@ impl Plan {
         if is_dnsmasq {
             plan.hosts_file(&node.config.hosts_path);
         }
-        plan.dns_port(node, arguments, &names).await?;
+        plan.dns_port(node, arguments, &names, only_zones).await?;
         if is_dnsmasq && !arguments.no_local {
             plan.local_domains(arguments, &names).await;
         }
@@ -199,6 +212,7 @@ impl Plan {
             notes: obstacle.chain(self.notes.clone()).collect(),
             restarted: Vec::new(),
             answer: None,
+            taken_back: Vec::new(),
             unsolved: Vec::new(),
         }
     }
@@ -263,7 +277,9 @@ impl Plan {
             return Ok(());
         }
         lines.extend((!kind.is_dnsmasq()).then(|| "[reservations]".to_owned()));
-        lines.extend(matches!(kind, Kind::Unbound | Kind::Other).then(|| "[resolver]".to_owned()));
+        if kind == Kind::Other {
+            self.steps.push(only_zones_key(true));
+        }
         lines.retain(|it| additions.block_has(it));
         self.steps
             .extend(lines.into_iter().map(|line| Step::RemoveTable { line }));
@@ -285,17 +301,50 @@ impl Plan {
         Ok(())
     }
 
-    /// The table `[resolver]`.
-    fn check(&mut self, node: &OwnNode) {
-        if node.config.resolver.is_none() {
-            self.steps.push(Step::Table {
-                text: format!("[resolver]\naddress = \"{}\"\n", self.address),
-                what: format!(
-                    "[resolver], so the node checks the answers of {}",
-                    self.address
-                ),
-            });
+    /// Removes the tables for an Unbound whose address a resolver with a hosts file has taken.
+    fn earlier_unbound(&mut self, node: &OwnNode) -> Result<(), Failure> {
+        let has_left = || !Kind::Unbound.runs() || unbound::address().port() != self.address.port();
+        let line = "[unbound]".to_owned();
+        let reads_file = !matches!(self.resolver.kind, Kind::Unbound | Kind::Other);
+        if reads_file && Additions::read(&node.path)?.block_has(&line) && has_left() {
+            let (table, key, value) = ("dns", "transfer", String::new());
+            self.steps
+                .extend([Step::RemoveTable { line }, Step::Key { table, key, value }]);
         }
+        Ok(())
+    }
+
+    /// The table `[resolver]`. The address of another resolver is a guess, unless it `is_typed` or answers.
+    async fn check(
+        &mut self,
+        node: &OwnNode,
+        only_zones: bool,
+        is_typed: bool,
+    ) -> Result<(), Failure> {
+        let (kind, address) = (self.resolver.kind, self.address);
+        if node.config.resolver.is_some() {
+            // `other` also opens the port of a node that has a resolver already.
+            let differs = kind != Kind::Other && node.config.resolver_gets_only_zones != only_zones;
+            if differs && Additions::read(&node.path)?.table("resolver").is_some() {
+                self.steps.push(only_zones_key(only_zones));
+            }
+        } else if kind != Kind::Other || is_typed || switch::is_open(&address.to_string()).await {
+            let key = if only_zones {
+                "only_zones = true\n"
+            } else {
+                ""
+            };
+            self.steps.push(Step::Table {
+                text: format!("[resolver]\naddress = \"{address}\"\n{key}"),
+                what: format!("[resolver], so the node checks the answers of {address}"),
+            });
+        } else {
+            self.notes.push(format!(
+                "The node does not check the resolver, because nothing answers at {address}: run the command again with \
+                 `--address IP:PORT`."
+            ));
+        }
+        Ok(())
     }
 
     /// The hook that makes dnsmasq read its files, and the permission for its signal. Replaces outdated hooks.
@@ -392,7 +441,7 @@ impl Plan {
         let mut settings = self.resolver.settings.clone();
         let why = "so these names resolve at once without the Internet";
         for domain in &arguments.local {
-            if !local_domain::is_local(&settings, domain) {
+            if !local_domain::is_local(&settings, domain) && self.keeps_local(domain.as_str()) {
                 let line = format!("local=/{}/", domain.as_str());
                 settings.extend(Settings::of_file(&line));
                 self.line(line, why);
@@ -414,13 +463,26 @@ impl Plan {
             match safety {
                 // The node has all its names.
                 Safety::Forwarded(server) if own.as_ref() == Some(&server) => {}
-                Safety::Safe => self.line(format!("local=/{domain}/"), why),
+                Safety::Safe if self.keeps_local(domain) => self.line(format!("local=/{domain}/"), why),
+                Safety::Safe => {}
+                Safety::Addressed(_) => self.notes.push(format!(
+                    "{domain} gets no local= yet, because {safety}. Import that line, delete it, and run this command again."
+                )),
                 _ => self.notes.push(format!(
                     "{domain} gets no local=, because {safety}. While its upstream server does not answer, a lookup of \
                      these names can take 15 s. If this machine has all names in {domain}, add `--local {domain}`."
                 )),
             }
         }
+    }
+
+    /// Notes that a step keeps `domain` from the upstream servers. Returns false if that step must not be taken.
+    fn keeps_local(&mut self, domain: &str) -> bool {
+        let is_spared = self.spared.iter().any(|it| it.as_str() == domain);
+        if !is_spared {
+            self.kept_local.extend(Hostname::parse(domain));
+        }
+        !is_spared
     }
 
     /// A line for dnsmasq; only a note if it reads no lines of this command.
@@ -435,6 +497,14 @@ impl Plan {
                 self.resolver.kind
             )),
         }
+    }
+}
+
+fn only_zones_key(is_set: bool) -> Step {
+    Step::Key {
+        table: "resolver",
+        key: "only_zones",
+        value: if is_set { "true" } else { "" }.to_owned(),
     }
 }
 
@@ -490,7 +560,7 @@ fn address(
         ))),
         (present, typed) => {
             let found = present.or(typed).or_else(|| match resolver.kind {
-                Kind::Unbound => Some((Ipv4Addr::LOCALHOST, unbound::port()).into()),
+                Kind::Unbound => Some(unbound::address()),
                 _ => resolver.settings.address(),
             });
             Ok(found.unwrap_or((Ipv4Addr::LOCALHOST, 53).into()))

@@ -17,6 +17,9 @@ pub struct Connection {
     pub(crate) restarted: Vec<String>,
     /// The result of the final query, as a sentence.
     pub(crate) answer: Option<String>,
+    /// Why steps were taken back, as sentences.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) taken_back: Vec<String>,
     /// The problems for which the status recommends the command, although it has no step.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) unsolved: Vec<String>,
@@ -58,11 +61,17 @@ impl Connection {
         escape_controls(&text)
     }
 
-    /// The restarts and the final query, in one line; empty without both.
+    /// The steps that were taken back, the restarts and the final query, in one line; empty without any.
     pub(crate) fn result(&self) -> String {
         let restarted = self.restarted.join(" and ");
         let restarted = (!restarted.is_empty()).then(|| format!("Restarted {restarted}."));
-        let sentences: Vec<_> = restarted.into_iter().chain(self.answer.clone()).collect();
+        let sentences: Vec<_> = self
+            .taken_back
+            .iter()
+            .cloned()
+            .chain(restarted)
+            .chain(self.answer.clone())
+            .collect();
         escape_controls(&sentences.join(" "))
     }
 }
@@ -79,6 +88,7 @@ impl Report for Connection {
                 "Nothing was changed. To perform these steps, run the command again with --apply."
             }
             _ if !self.unsolved.is_empty() => &unsolved,
+            _ if !self.taken_back.is_empty() => "",
             (ConnectionState::Planned | ConnectionState::Connected, true) => "No step is missing.",
             (ConnectionState::Undone, true) => "`dns connect` has added nothing on this machine.",
             (ConnectionState::Withdrawn, _) => {

@@ -4,6 +4,7 @@
 //! restarted once more. Ctrl-C waits for the end.
 
 use super::additions::{Additions, Changed};
+use super::answers::{Answers, Loss};
 use super::find::{Kind, dnsmasq_program};
 use super::plan::{Plan, published};
 use super::{settings, unbound};
@@ -36,6 +37,9 @@ const PAUSE: Duration = Duration::from_millis(100);
 /// Pause between two queries: Pi-hole limits their rate.
 const QUERY_PAUSE: Duration = Duration::from_millis(200);
 
+/// Pause before the lost answers are asked for again.
+const REPEAT_PAUSE: Duration = Duration::from_secs(2);
+
 /// A change of the additions.
 pub(super) struct Switch<'a> {
     node: &'a OwnNode,
@@ -44,6 +48,22 @@ pub(super) struct Switch<'a> {
     /// The services whose restart was attempted, in that order; `None` is the node.
     restarted: Vec<Option<Kind>>,
     _interrupt: Interrupt,
+}
+
+/// Why a resolver is not connected.
+pub(super) struct Failed {
+    pub(super) failure: Failure,
+    /// The answer that the steps have broken, if that is the reason.
+    pub(super) loss: Option<Box<Loss>>,
+}
+
+impl From<Failure> for Failed {
+    fn from(failure: Failure) -> Self {
+        Self {
+            failure,
+            loss: None,
+        }
+    }
 }
 
 impl<'a> Switch<'a> {
@@ -57,18 +77,33 @@ impl<'a> Switch<'a> {
         }
     }
 
-    /// Returns the restarted services, and the answers of the resolver as sentences.
-    pub(super) async fn connect(mut self, plan: &Plan) -> Result<(Vec<String>, String), Failure> {
+    /// Returns the restarted services, and the answers of the resolver as sentences. The resolver must keep its `earlier`
+    /// answers.
+    pub(super) async fn connect(
+        mut self,
+        plan: &Plan,
+        earlier: Answers,
+    ) -> Result<(Vec<String>, String), Failed> {
         let tried = async {
             let changed = self.to.replace(self.from)?;
             self.restart(changed).await?;
             until_port_is_open(&self.node.path).await?;
             until_answered(self.node, plan).await
         };
-        match tried.await {
-            Ok(answer) => Ok((self.names(), answer + &port_answer(plan).await)),
-            Err(failure) => Err(self.restore(failure)),
+        let answer = match tried.await {
+            Ok(answer) => answer,
+            Err(failure) => return Err(self.restore(failure).into()),
+        };
+        if let Some(loss) = lasting_loss(earlier, plan.address).await {
+            let message = format!("after the change, the resolver at {} {loss}", plan.address);
+            let failure = self.restore(Failure::of(reasons::RESOLVER_SETUP, message));
+            return Err(Failed {
+                failure,
+                loss: Some(Box::new(loss)),
+            });
         }
+        self.to.remove_directories(self.from)?;
+        Ok((self.names(), answer + &port_answer(plan).await))
     }
 
     /// Returns the restarted services. Those that do not run stay stopped.
@@ -82,7 +117,10 @@ impl<'a> Switch<'a> {
             self.restart(changed).await
         };
         match tried.await {
-            Ok(()) => unbound::remove_copies().map(|()| self.names()),
+            Ok(()) => {
+                self.to.remove_directories(self.from)?;
+                unbound::remove_copies().map(|()| self.names())
+            }
             Err(failure) => Err(self.restore(failure)),
         }
     }
@@ -117,7 +155,9 @@ impl<'a> Switch<'a> {
         let written = self.from.replace(self.to).map(drop);
         let units = self.restarted.iter();
         let restarts = units.filter_map(|unit| Some(restart(self.node.service?, *unit)));
-        let all = restarts.chain([written]).filter_map(Result::err);
+        let mut results = Vec::from_iter(restarts.chain([written]));
+        results.push(self.from.remove_directories(self.to));
+        let all = results.into_iter().filter_map(Result::err);
         let failed: Vec<_> = all.map(|failure| failure.message).collect();
         let result = match (failed.is_empty(), self.from == self.to) {
             (true, true) => "no setting was changed".to_owned(),
@@ -225,6 +265,19 @@ async fn until_answered(node: &OwnNode, plan: &Plan) -> Result<String, Failure> 
             }
             Err(_) => sleep(QUERY_PAUSE).await,
         }
+    }
+}
+
+/// The first of the `earlier` answers that does not return. A resolver that has just started may need its zones, or its
+/// upstream server.
+async fn lasting_loss(mut earlier: Answers, address: SocketAddr) -> Option<Loss> {
+    let deadline = Instant::now() + ANSWER_TIME;
+    loop {
+        let loss = earlier.loss(address).await?;
+        if Instant::now() >= deadline {
+            return Some(loss);
+        }
+        sleep(REPEAT_PAUSE).await;
     }
 }
 

@@ -1,18 +1,35 @@
-//! The settings with which Unbound is a secondary of the node (unbound.conf(5)), as Debian installs it.
+//! The settings with which Unbound gets local data and zones from the node (unbound.conf(5)), as Debian installs it.
 
 use super::settings::text;
 use crate::system::{in_sbin, run};
 use dns::Zone;
+use dns::own_lines::OwnLine;
+use publish::unbound::settings::Settings;
 use reports::failure::{Failure, reasons};
 use reports::router::setup::unbound_clauses;
 use std::fs;
-use std::net::SocketAddr;
-use std::path::Path;
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
+use std::path::{Path, PathBuf};
 use std::process::Command;
 
-pub(super) const FILE: &str = "/etc/unbound/unbound.conf.d/router-hosts-connect.conf";
+pub(super) use publish::unbound::settings::{CONNECT_FILE as FILE, MAIN_FILE as CONFIG};
 
-pub(super) const CONFIG: &str = "/etc/unbound/unbound.conf";
+/// The directory in which the node writes the local data. AppArmor lets Unbound read below /etc/unbound.
+pub(super) const DIRECTORY: &str = "/etc/unbound/router-hosts";
+
+/// Unbound does not start if the directory of a pattern is missing, unless that is a pattern, too.
+pub(super) const INCLUDE: &str = "include-toplevel: \"/etc/unbound/router-host[s]/*.conf\"";
+
+/// The control socket that Debian enables.
+pub(super) const SOCKET: &str = "/run/unbound.ctl";
+
+/// How the node can give commands to Unbound.
+pub(super) enum Control {
+    Socket(PathBuf),
+    Off,
+    /// Unbound takes commands over TCP. It cannot serve a socket beside that, because one setting decides about TLS.
+    Tcp,
+}
 
 /// Unbound keeps a copy of each zone there, and answers from it after a boot until the node runs.
 const COPIES: &str = "/var/lib/unbound";
@@ -26,12 +43,62 @@ pub(super) fn would_read() -> bool {
     text(Path::new(CONFIG)).lines().any(is_include)
 }
 
-/// The port of Unbound; 53 if `unbound-checkconf` prints none.
-pub(super) fn port() -> u16 {
-    let printed = Command::new(checker()).args(["-o", "port"]).output().ok();
-    let port =
-        printed.and_then(|printed| String::from_utf8_lossy(&printed.stdout).trim().parse().ok());
-    port.unwrap_or(53)
+/// An address at which Unbound answers its own machine.
+pub(super) fn address() -> SocketAddr {
+    let port = option("port")
+        .first()
+        .and_then(|port| port.parse().ok())
+        .unwrap_or(53);
+    let listed = option("interface").into_iter().filter_map(|interface| {
+        let (ip, own_port) = interface.split_once('@').unwrap_or((&interface, ""));
+        let ip = match ip.parse().ok()? {
+            IpAddr::V4(Ipv4Addr::UNSPECIFIED) => Ipv4Addr::LOCALHOST.into(),
+            IpAddr::V6(Ipv6Addr::UNSPECIFIED) => Ipv6Addr::LOCALHOST.into(),
+            ip => ip,
+        };
+        Some(SocketAddr::new(ip, own_port.parse().unwrap_or(port)))
+    });
+    let best = listed.min_by_key(|it| (it.port() != port, it.is_ipv6(), !it.ip().is_loopback()));
+    best.unwrap_or((Ipv4Addr::LOCALHOST, port).into())
+}
+
+/// What the settings say about the control interface.
+pub(super) fn control() -> Control {
+    let interfaces = option("control-interface");
+    let is_enabled = option("control-enable") == ["yes"];
+    match interfaces.first() {
+        Some(first) if interfaces.iter().all(|it| it.starts_with('/')) && is_enabled => {
+            Control::Socket(first.into())
+        }
+        _ if interfaces.iter().any(|it| !it.starts_with('/')) => Control::Tcp,
+        // Without an interface, Unbound listens on loopback.
+        _ if is_enabled => Control::Tcp,
+        _ => Control::Off,
+    }
+}
+
+/// The group that may use the control socket: the first one of the user of Unbound.
+pub(super) fn group() -> Option<String> {
+    let user = option("username").pop()?;
+    words(Command::new("id").args(["-gn", "--", &user])).pop()
+}
+
+/// The values of an option; none if `unbound-checkconf` prints none.
+fn option(name: &str) -> Vec<String> {
+    words(Command::new(checker()).args(["-o", name]))
+}
+
+fn words(command: &mut Command) -> Vec<String> {
+    let printed = command.output().map(|it| it.stdout).unwrap_or_default();
+    String::from_utf8_lossy(&printed)
+        .split_whitespace()
+        .map(str::to_owned)
+        .collect()
+}
+
+/// The user's first lines with names.
+pub(super) fn own_lines() -> Vec<OwnLine> {
+    Settings::read(Path::new(CONFIG), None).lines
 }
 
 /// Has Unbound check its files.

@@ -1,13 +1,16 @@
 //! Takes names away from the resolver, when a node leaves or `dns connect` is undone.
 
-use super::find::Resolver;
+use super::find::{Kind, Resolver};
 use crate::User;
 use crate::system::remove_file;
 use client::client_files::unusable;
+use dns::local_data::LocalData;
 use node_config::config::Config;
 use publish::hooks::{Event, by_hand};
+use publish::{RealFiles, unbound::Writer};
 use reports::failure::Failure;
 use reports::{escape_controls, lease::lost_reservations};
+use std::collections::BTreeSet;
 use std::{fs, io, path};
 
 /// Deletes the second file, which has the names of DHCP devices. Returns whether there was one.
@@ -50,6 +53,31 @@ pub(crate) fn withdraw_reservations(config: &Config) -> Result<bool, Failure> {
         Some(file) => remove_file(&file).map_err(|cause| unusable(&file, &cause)),
         None => Ok(false),
     }
+}
+
+/// Takes the names of the cluster out of Unbound, and deletes the file with them.
+pub(crate) fn withdraw_local_data(config: &Config, user: &impl User) -> Result<(), Failure> {
+    let Some(places) = config
+        .unbound
+        .as_ref()
+        .filter(|places| places.file.exists())
+    else {
+        return Ok(());
+    };
+    let files = RealFiles::new();
+    let emptied = Writer::open(&files, places).and_then(|mut writer| {
+        writer.set(LocalData::default(), &BTreeSet::new());
+        writer.deliver(&files)
+    });
+    if let Some(cause) = emptied.err().filter(|_| Kind::Unbound.runs()) {
+        user.warn(&format!(
+            "{}: restart Unbound, which may still have the names",
+            cause.fact
+        ));
+    }
+    remove_file(&places.file)
+        .map(drop)
+        .map_err(|cause| unusable(&places.file, &cause))
 }
 
 /// Runs the hooks that tell the resolver that names are gone. A hook that fails is a warning.

@@ -9,7 +9,8 @@ pub(super) mod report;
 use super::running::{STOP_TIME, until_stopped};
 use super::{Options, machine::refused};
 use crate::resolver::withdraw::{
-    reload_resolver, reservations_warning, withdraw_leases, withdraw_reservations,
+    reload_resolver, reservations_warning, withdraw_leases, withdraw_local_data,
+    withdraw_reservations,
 };
 use crate::system::{Service, require_root};
 use crate::{User, resolver, vip};
@@ -284,7 +285,7 @@ pub(super) async fn wait_for_end(node: &LeavingNode, limit: Duration) -> Result<
     until_stopped(&node.config, Instant::now() + limit, is_running).await
 }
 
-/// Removes the names from the hosts file, the second file and the servers file, and the reservations, and lets the hooks tell the resolver. Returns the hosts
+/// Removes the names from the hosts file, the second file, the servers file and Unbound, and the reservations, and lets the hooks tell the resolver. Returns the hosts
 /// file if it had any.
 pub(super) async fn withdraw_names(
     node: &LeavingNode,
@@ -303,6 +304,7 @@ pub(super) async fn withdraw_names(
     let withdraw = |(path, _): &(PathBuf, _)| servers_file::withdraw(&RealFiles::new(), path);
     let had_routes = servers.map_or(Ok(false), withdraw);
     let had_routes = had_routes.map_err(|error| Failure::of(reasons::SETUP, error))?;
+    withdraw_local_data(config, user)?;
     let had_reservations = withdraw_reservations(config)?;
     if withdraw_leases(config)? || had_reservations || had_hosts || had_routes {
         reload_resolver(config, name, user).await?;

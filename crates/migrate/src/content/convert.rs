@@ -2,7 +2,9 @@
 
 use super::format::ImportFormat;
 use super::notes::{Note, Notes, Origin};
-use super::wording::{HOST_TTL, count_of, invalid, invalid_lines, omitted, skipped};
+use super::wording::{
+    HOST_TTL, count_of, invalid, invalid_lines, not_understood, omitted, skipped,
+};
 use super::{Content, ContentError, Options, Take, json_object};
 use crate::{Existing, Program, WhyLeftOut};
 use hosts::limits::{LISTED_MAX, TEXT_BYTES_MAX};
@@ -71,6 +73,13 @@ impl Content {
             let lines = origin.translate(Notes::from(&errors));
             invalid(count_of(&errors), lines)
         })?;
+        // The parser leaves out a host that concerns only the machine of the file, so its entry must stay.
+        if parsed.skipped_local > 0 {
+            let taken = BTreeSet::from_iter(parsed.rows.iter().map(|row| row.place.line));
+            for (_, place) in (1..).zip(&lines).filter(|(line, _)| !taken.contains(line)) {
+                migrated.fates.leave_out(place.line);
+            }
+        }
         let mut content = Self::new(text.into_bytes(), FileFormat::Hosts, &parsed);
         content.warnings = origin.translate(content.warnings);
         for (line, message) in [
@@ -84,6 +93,14 @@ impl Content {
                 0,
                 Note::new(Place::line(line), "WARNING", message.to_owned()),
             );
+            content.warnings.total += 1;
+        }
+        for (line, message) in migrated.one_family.warnings() {
+            content.warnings.shown.push(Note::new(
+                Place::line(line),
+                "HIDES_PUBLIC_ADDRESS",
+                message,
+            ));
             content.warnings.total += 1;
         }
         content.summary.omitted.shown = migrated
@@ -128,11 +145,15 @@ impl Content {
             total: migrated.invalid().count(),
         };
         content.exact_error = skipped(invalid_entries, options).err();
+        if content.exact_error.is_none() && options.invalid == Invalid::Reject {
+            content.exact_error = not_understood(&migrated, options.take);
+        }
         if (migrated.left_out.iter()).any(|it| it.why == WhyLeftOut::OnePage) {
             content.exact_error = Some(ContentError::OnePage);
         }
         (content.has_macs, content.lists_macs) = (has_macs, migrated.lists_macs);
         let depends_on_hosts = migrated.has_aliases || may_repeat_hosts || has_macs;
+        content.fates = Some((program, migrated.fates));
         content.unresolved = depends_on_hosts.then_some((program, file, options));
         Ok(content)
     }

@@ -93,3 +93,21 @@ pub(super) fn skipped(lines: Notes, options: Options) -> Result<Notes, ContentEr
         (total, Invalid::Reject) => Err(invalid(format!("{total} records are not valid"), lines)),
     }
 }
+
+/// The error of an exact import for a file with statements that may hold names, and that the reader has not understood.
+pub(super) fn not_understood(migrated: &Migrated, take: Take) -> Option<ContentError> {
+    let doubtful = || {
+        migrated
+            .left_out
+            .iter()
+            .filter(|it| it.why.may_hold_names())
+    };
+    let lines = Notes {
+        shown: doubtful()
+            .take(LISTED_MAX)
+            .map(|it| omitted(it, take))
+            .collect(),
+        total: doubtful().count(),
+    };
+    (lines.total > 0).then_some(ContentError::NotUnderstood(lines))
+}

@@ -2,7 +2,7 @@
 //!
 //! dnsmasq takes the last one that has no address, or an address in the subnet of the device.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
 
 use hosts::Mac;
@@ -70,6 +70,8 @@ pub(super) struct LastEntries {
     by_mac: BTreeMap<Mac, Last>,
     /// The number of calls of [`Self::displacing`].
     read: usize,
+    /// The MACs that have one name with addresses in several networks.
+    roaming: BTreeSet<Mac>,
 }
 
 struct Last {
@@ -79,6 +81,22 @@ struct Last {
     address: Option<Ipv4Addr>,
     name: Option<Box<str>>,
     is_ignored: bool,
+}
+
+impl Last {
+    /// Whether both have one name, and addresses that may be in two networks. The masks are not known here.
+    fn is_in_other_network(&self, other: &Self) -> bool {
+        let has_name = self
+            .name
+            .as_deref()
+            .zip(other.name.as_deref())
+            .is_some_and(|(a, b)| a.eq_ignore_ascii_case(b));
+        let network = |entry: &Self| entry.address.map(|ip| ip.to_bits() >> 8);
+        has_name
+            && network(self)
+                .zip(network(other))
+                .is_some_and(|(a, b)| a != b)
+    }
 }
 
 /// Where a later entry displaces another.
@@ -91,7 +109,7 @@ pub(super) enum Later {
 
 impl LastEntries {
     pub(super) fn of<'a>(settings: impl Iterator<Item = Setting<'a>>) -> Self {
-        let mut by_mac = BTreeMap::new();
+        let (mut by_mac, mut roaming) = (BTreeMap::new(), BTreeSet::new());
         for (number, setting) in (1..).zip(settings) {
             let device = Device::parse(&setting);
             for mac in device.macs() {
@@ -103,13 +121,28 @@ impl LastEntries {
                     name: device.entry.name.filter(|it| it.len() < 256).map(Box::from),
                     is_ignored: device.is_ignored,
                 };
+                if by_mac
+                    .get(&mac)
+                    .is_some_and(|earlier| last.is_in_other_network(earlier))
+                {
+                    roaming.insert(mac);
+                }
                 by_mac.insert(mac, last);
             }
             if by_mac.len() > IMPORT_ROWS_MAX {
                 break;
             }
         }
-        Self { by_mac, read: 0 }
+        Self {
+            by_mac,
+            read: 0,
+            roaming,
+        }
+    }
+
+    /// Whether dnsmasq chooses between this entry and another one of the same name by the network of the device.
+    pub(super) fn has_several_networks(&self, device: &Device<'_>) -> bool {
+        device.macs().any(|mac| self.roaming.contains(&mac))
     }
 
     /// How a later entry displaces this one for its first MAC. A repetition does not. Call it once for each entry,

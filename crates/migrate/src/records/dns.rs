@@ -179,11 +179,12 @@ impl Migrated {
             }
         }
         let mut taken = BTreeSet::new();
-        for (Entry { listed, .. }, fault) in faults {
+        for (Entry { listed, line, .. }, fault) in faults {
             match (fault, listed.and_then(|index| self.left_out.get_mut(index))) {
                 (Some(why), Some(left_out)) => left_out.why = why,
                 (Some(_), None) => {}
                 (None, _) => {
+                    self.fates.recorded.push(line);
                     taken.extend(listed);
                     self.left_out_total -= 1;
                 }

@@ -46,7 +46,7 @@ pub struct ReservationCounts {
 pub(crate) struct Reservations {
     /// Whether the DHCP server does not run, so that the entries that are added next reserve nothing.
     pub(crate) is_off: bool,
-    pub(super) counts: ReservationCounts,
+    pub(crate) counts: ReservationCounts,
     by_address: BTreeMap<Address, Reserved>,
     /// Those without an address, each after the number of hosts that were read before it.
     by_name: Vec<(usize, Reserved)>,
@@ -229,6 +229,11 @@ impl Records {
                 continue;
             };
             host.mac = Some(entry.mac);
+            // An entry without an address takes that of its host.
+            self.fates
+                .reserved
+                .extend([(line, address), (host.line, address)]);
+            self.fates.name(line);
             given.insert(entry.mac);
             self.reservations.counts.read += 1;
             if !entry.rest.is_empty() {

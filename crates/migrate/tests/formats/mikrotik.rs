@@ -106,10 +106,7 @@ fn a_statement_is_imported_or_prevents_an_exact_import() {
             "/ip dns set servers=10.0.0.1; /ip dns static add @",
             Some(1),
         ),
-        (
-            "/system script\nadd source=\"/ip dns static add @\"",
-            Some(0),
-        ),
+        ("/system script\nadd source=\"/ip dns static add @\"", None),
         ("/ip route\n:do { /ip dns static add @ } on-error={}", None),
         ("/ip route\n:execute \"/ip dns static add @\"", None),
         ("/ip route\n[admin@R1] > /ip dns static add @", None),

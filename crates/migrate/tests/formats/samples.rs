@@ -26,7 +26,6 @@ const SAMPLES: [(Program, &str, &[&str], &[&str]); 12] = [
             "0.0.0.0 ads.example.net",
         ],
         &[
-            "8: server=9.9.9.9: a hosts file has only names and addresses",
             "9: server=/office.example/10.20.0.1: a hosts file has only names and addresses",
             "19: dhcp-host=02:00:00:00:00:30,02:00:00:00:00:31,laptop,192.168.1.30,45m # docked …: it is imported only in part",
             "20: dhcp-host=id:01:02:03:04,set:media,tv,192.168.1.40,[fd00:1::40]: the reservation is not imported",
@@ -86,10 +85,7 @@ const SAMPLES: [(Program, &str, &[&str], &[&str]); 12] = [
             "192.168.1.1 router.lan router",
             "192.168.1.20 printer.lan printer",
         ],
-        &[
-            "1: server 9.9.9.9: a hosts file has only names and addresses",
-            "1: server 149.112.112.112: a hosts file has only names and addresses",
-        ],
+        &[],
     ),
     (
         Program::Unbound,

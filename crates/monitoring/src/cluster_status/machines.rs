@@ -4,6 +4,7 @@ use super::{StatusCollector, silent_status};
 use crate::problems::{SITES_MAX, missing_site};
 use hosts::Projection;
 use hosts::failover::Site;
+use proto::cluster::DnsPort;
 use proto::cluster::{Machine, NodeStatus};
 use proto::convert::machine_to_wire;
 use std::collections::{BTreeMap, BTreeSet};
@@ -20,6 +21,22 @@ impl StatusCollector {
             status.map_or_else(|| silent_status(*id, member, String::new()), Clone::clone)
         });
         nodes.collect()
+    }
+
+    /// The nodes whose resolver gets only the names in zones, each with its zones. It causes no call, and copies no status.
+    pub fn limited_to_zones(&self) -> Vec<(String, Vec<String>)> {
+        let limited = |name: &str, port: Option<&DnsPort>| {
+            let port = port.filter(|port| port.is_only_way)?;
+            Some((name.to_owned(), port.zones.clone()))
+        };
+        let own = limited(
+            &self.handles.members.own.name,
+            self.board.dns_port.borrow().as_ref(),
+        );
+        let view = self.board.view.borrow();
+        let others = view.others.values().filter_map(|seen| seen.status.as_ref());
+        let others = others.filter_map(|node| limited(&node.name, node.dns.as_ref()));
+        own.into_iter().chain(others).collect()
     }
 
     /// The warnings about the first of `sites` that no member has. `sites` are a part of [`hosts_by_site`].

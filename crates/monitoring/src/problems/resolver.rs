@@ -39,6 +39,7 @@ fn failing_path(node: &NodeStatus, check: &ResolverCheck) -> ResolverFault {
         path: check.path.clone(),
         is_of_port: check.path == Path::Port.to_string(),
         revision: check.wrong_revision,
+        cause: check.cause.as_ref().map(difference),
         unreadable_file: Some(check.unreadable_file.clone()).filter(|file| !file.is_empty()),
     }))
 }
@@ -78,7 +79,7 @@ pub(super) fn differences(nodes: &[NodeStatus]) -> Vec<Finding> {
         BTreeMap::<(Difference, Option<u64>), (BTreeMap<&str, &NodeStatus>, BTreeSet<&str>)>::new();
     for node in nodes {
         let file = node.published.clone().unwrap_or_default();
-        let mut unwritten = Vec::new();
+        let (mut unwritten, mut missing) = (Vec::new(), BTreeMap::<_, Vec<_>>::new());
         for name in node.resolver.iter().flat_map(|check| &check.differences) {
             // For a name that an old file lacks, the comparison can only guess the cause.
             let is_guess = name.cause == "OWN_DATA";
@@ -89,11 +90,26 @@ pub(super) fn differences(nodes: &[NodeStatus]) -> Vec<Finding> {
                 unwritten.push(name.name.clone());
                 continue;
             }
+            if name.is_missing {
+                missing
+                    .entry(difference(name))
+                    .or_default()
+                    .push(name.name.clone());
+                continue;
+            }
             // A command is for one machine.
             let key = (difference(name), name.connect_helps.then_some(node.id));
             let (nodes, names) = by_cause.entry(key).or_default();
             nodes.insert(&node.name, node);
             names.insert(&name.name);
+        }
+        for (difference, names) in missing {
+            let machine = machine(node);
+            all.push(Subject::node(&node.name).has(ResolverFault::NamesMissing {
+                names,
+                difference,
+                machine,
+            }));
         }
         if !unwritten.is_empty() {
             all.push(

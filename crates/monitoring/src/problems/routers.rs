@@ -71,15 +71,19 @@ pub(super) fn differences(router: &Router) -> impl Iterator<Item = Finding> {
     let report = router.report.iter().filter(|_| !is_failing(router));
     for name in report.flat_map(|it| &it.differences) {
         by_cause
-            .entry(difference(name))
+            .entry((name.is_missing, difference(name)))
             .or_default()
             .push(name.name.clone());
     }
-    by_cause.into_iter().map(|(difference, names)| {
-        SubjectKind::Router
-            .named(&router.name)
-            .has(RouterFault::NamesDiffer { names, difference })
-    })
+    by_cause
+        .into_iter()
+        .map(|((is_missing, difference), names)| {
+            let fault = match is_missing {
+                true => RouterFault::NamesMissing { names, difference },
+                false => RouterFault::NamesDiffer { names, difference },
+            };
+            SubjectKind::Router.named(&router.name).has(fault)
+        })
 }
 
 /// Only a check that has ended is evidence: a node that has just taken over has found nothing yet.

@@ -12,7 +12,7 @@ use super::checks::ChecksTable;
 use super::dns::DnsTable;
 use super::hooks::HooksTable;
 use super::leases::{LeasesTable, ReservationsTable};
-use super::resolver::ResolverTable;
+use super::resolver::{ResolverTable, UnboundTable};
 use super::web::WebTable;
 use super::{InitialMember, LogConfig};
 use publish::Mode;
@@ -27,6 +27,7 @@ pub(super) struct File {
     #[serde(default)]
     pub(super) hooks: HooksTable,
     pub(super) resolver: Option<ResolverTable>,
+    pub(super) unbound: Option<UnboundTable>,
     pub(super) dns: Option<DnsTable>,
     pub(super) leases: Option<LeasesTable>,
     pub(super) reservations: Option<ReservationsTable>,

@@ -1,9 +1,11 @@
-//! The table `[resolver]`: the address at which the node checks the answers of its resolver.
+//! The table `[resolver]`: the address at which the node checks the answers of its resolver. Also the table `[unbound]`.
 //!
 //! There is no default, and /etc/resolv.conf is not read: systemd-resolved answers from /etc/hosts at 127.0.0.53, and
 //! would be right while the resolver of the network is not.
 
+use publish::unbound::{Places, settings::MAIN_FILE};
 use std::net::SocketAddr;
+use std::path::PathBuf;
 
 use serde::Deserialize;
 
@@ -12,16 +14,48 @@ use super::{Check, ConfigError};
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct ResolverTable {
+    #[serde(default)]
+    pub(super) only_zones: bool,
     address: String,
 }
 
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct UnboundTable {
+    file: PathBuf,
+    control: PathBuf,
+    settings: Option<PathBuf>,
+}
+
 impl Check<'_> {
+    pub(super) fn unbound(
+        &self,
+        table: UnboundTable,
+        resolver: Option<&ResolverTable>,
+    ) -> Result<Places, ConfigError> {
+        if resolver.is_none_or(|resolver| resolver.only_zones) {
+            let message =
+                "needs the table [resolver] with the address of Unbound, and without `only_zones`";
+            return Err(self.invalid("unbound", message.into()));
+        }
+        let UnboundTable {
+            file,
+            control,
+            settings,
+        } = table;
+        Ok(Places {
+            file: self.resolve(file),
+            control: self.resolve(control),
+            settings: self.resolve(settings.unwrap_or_else(|| MAIN_FILE.into())),
+        })
+    }
+
     pub(super) fn resolver(
         &self,
         table: Option<ResolverTable>,
         is_witness: bool,
     ) -> Result<Option<SocketAddr>, ConfigError> {
-        let Some(ResolverTable { address }) = table else {
+        let Some(ResolverTable { address, .. }) = table else {
             return Ok(None);
         };
         if is_witness {
@@ -55,6 +89,21 @@ pub fn resolver_address(text: &str) -> Result<SocketAddr, String> {
 #[cfg(test)]
 mod tests {
     use crate::config::tests::{GOOD, parse};
+
+    #[test]
+    fn local_data_for_unbound_need_its_check() {
+        let unbound = "[unbound]\nfile = '/a.conf'\ncontrol = '/a.ctl'";
+        let resolver = "[resolver]\naddress = '127.0.0.1'";
+        let places = parse(&format!("{GOOD}\n{resolver}\n{unbound}"))
+            .unwrap()
+            .unbound
+            .unwrap();
+        assert_eq!(places.settings.to_str(), Some("/etc/unbound/unbound.conf"));
+        for other in [String::new(), format!("{resolver}\nonly_zones = true")] {
+            let error = parse(&format!("{GOOD}\n{other}\n{unbound}")).unwrap_err();
+            assert!(error.contains("needs the table [resolver]"), "{error}");
+        }
+    }
 
     #[test]
     fn only_an_address_in_the_table_starts_the_check() {

@@ -69,6 +69,7 @@ impl Check<'_> {
             tls,
             hooks: hook_tables,
             resolver,
+            unbound,
             dns,
             leases,
             reservations,
@@ -124,6 +125,10 @@ impl Check<'_> {
             comments: hosts.comments,
             hooks,
             alarm_hooks,
+            unbound: unbound
+                .map(|table| self.unbound(table, resolver.as_ref()))
+                .transpose()?,
+            resolver_gets_only_zones: resolver.as_ref().is_some_and(|table| table.only_zones),
             resolver: self.resolver(resolver, is_witness)?,
             dns: dns.map(|table| self.dns(table, is_witness)).transpose()?,
             leases: None,

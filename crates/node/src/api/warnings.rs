@@ -4,7 +4,7 @@
 //! the leader's answer before it has applied the change, and perhaps earlier ones. It waits for them, and gives no
 //! warnings if they are late.
 
-mod routers;
+mod zones;
 
 use super::call::Call;
 use super::hosts::HostsApi;
@@ -177,7 +177,7 @@ impl HostsApi {
             let none = leases::Names::default();
             let names = leases.as_deref().unwrap_or(&none);
             reservations::warn(&mut found, &hosts, &changed, names, &servers);
-            routers::warn(&mut found, &hosts, &changed);
+            zones::warn(&mut found, &hosts, &changed, &status.limited_to_zones());
             if let Some(file) = file {
                 file(&before, &hosts, &mut found);
             }

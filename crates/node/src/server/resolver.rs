@@ -1,17 +1,21 @@
-//! The comparison with the resolver, and the task of the resolver check on nodes with the table `[resolver]`.
+//! The comparison with the resolver, and the tasks of the resolver check and of the local data for Unbound.
 
 use super::core::Core;
 use super::hosts_file::HostsFile;
 use cluster::tasks::Tasks;
 use dns::dnsmasq::SYSTEM_HOSTS;
-use dns::samples::{Paths, Records};
+use dns::samples::{Hosts, Paths, Records};
 use dns::{Zones, check};
+use findings::faults::resolver::Difference;
 use monitoring::resolver::ResolverState;
 use node_config::Environment;
 use node_config::config::Config;
 use publish::hooks::Event;
+use publish::unbound::settings::CONNECT_FILE;
+use resolving::dns::{hosts_path, local_resolver};
+use resolving::leases::Outputs;
 use resolving::resolver::compare::{Comparer, Queries};
-use resolving::resolver::{Machine, ResolverCheck};
+use resolving::resolver::{LocalDataWriter, Machine, ResolverCheck};
 use std::net::SocketAddr;
 use std::path::Path;
 use std::sync::Arc;
@@ -19,9 +23,18 @@ use tokio::sync::watch;
 
 /// Gives `file` the state of the check, which the status reads. Without `[resolver]`, it is that of a local secondary.
 pub(super) fn add_state(config: &Config, file: &mut HostsFile) {
-    let mut secondaries = config.dns.iter().flat_map(resolving::dns::secondaries);
-    let local = secondaries.find(|one| one.is_local).map(|one| one.address);
-    let state = config.resolver.or(local).map(ResolverState::new);
+    let state = local_resolver(config).map(|address| {
+        let mut state = ResolverState::new(address);
+        if config.resolver_gets_only_zones {
+            // `dns connect` cannot change such a resolver.
+            let cause = Difference::by_hand(
+                "it does not take that answer from the node",
+                "give it the rules that `router-hosts dns connect other` prints, and empty its cache",
+            );
+            state.causes = [check::Path::HostsFile, check::Path::Port].map(|path| (path, cause.clone())).into();
+        }
+        state
+    });
     file.resolver = state.map(watch::Sender::new);
 }
 
@@ -40,6 +53,8 @@ pub(super) fn build(
         Some(dns) if address.is_some_and(|it| dns.transfer.contains(&it)) => Records::Transferred,
         Some(_) => Records::ByZone,
     };
+    let hosts = hosts_path(config);
+    let second_file = config.leases.as_ref().and_then(|it| it.path.clone());
     let zones = config.dns.iter().flat_map(|dns| dns.zones.iter()).cloned();
     let comparer = Arc::new(Comparer {
         network: Arc::clone(&environment.network),
@@ -52,14 +67,22 @@ pub(super) fn build(
         site: config.site.clone(),
         zones: Zones::new(zones.collect(), true),
         paths: Paths {
+            hosts,
             records,
-            has_second_file: config.leases.as_ref().is_some_and(|own| own.path.is_some()),
+            has_second_file: hosts == Hosts::LocalData
+                || (hosts == Hosts::File && second_file.is_some()),
         },
         servers_file: config
             .dns
             .as_ref()
             .and_then(|dns| Some(dns.servers_file.clone()?.0)),
-        only_writes: config.dns.is_none()
+        lacks_local_data: hosts == Hosts::Zones
+            && config.resolver.is_none()
+            && environment.kernel_files.is_some()
+            && Path::new(CONNECT_FILE).exists(),
+        second_file: second_file.clone(),
+        only_writes: hosts == Hosts::File
+            && config.dns.is_none()
             && config.hosts_path != Path::new(SYSTEM_HOSTS)
             && config.hooks.iter().all(|it| it.event != Event::Success),
         work: core.handles.work,
@@ -71,14 +94,12 @@ pub(super) fn build(
     let own = config.peer_address().parse().map(|it: SocketAddr| it.ip());
     let files = [
         (check::Path::HostsFile, Some(config.hosts_path.clone())),
-        (
-            check::Path::SecondFile,
-            config.leases.as_ref().and_then(|it| it.path.clone()),
-        ),
+        (check::Path::SecondFile, second_file),
         (check::Path::Port, comparer.servers_file.clone()),
     ];
     let files = files
         .into_iter()
+        .filter(|_| hosts == Hosts::File)
         .filter_map(|(path, file)| Some((path, file?)));
     let machine = environment.kernel_files.is_some().then(|| Machine {
         files: files.collect(),
@@ -86,22 +107,45 @@ pub(super) fn build(
         has_hook: config.hooks.iter().any(|it| it.event == Event::Success),
         needs_no_hostsfile: config.reservations.is_some()
             || Path::new("/etc/openwrt_release").exists(),
-        writes_system_hosts: config.hosts_path == Path::new(SYSTEM_HOSTS),
+        writes_system_hosts: hosts == Hosts::File && config.hosts_path == Path::new(SYSTEM_HOSTS),
     });
-    let state = config.resolver.and(file.resolver.clone());
-    let check = state.map(|state| {
-        let (sender, written) = watch::channel(None);
-        file.options.written = Some(sender);
-        ResolverCheck {
-            comparer: Arc::clone(&comparer),
-            written,
-            state,
-            run_hooks: Arc::clone(&file.run_hooks),
-            hook_reports: file.hook_reports.subscribe(),
-            machine,
-        }
-    });
+    // A witness writes no hosts file, and the check follows that file.
+    let check = file
+        .resolver
+        .clone()
+        .filter(|_| !config.is_witness)
+        .map(|state| {
+            let (sender, written) = watch::channel(None);
+            file.options.written = Some(sender);
+            ResolverCheck {
+                comparer: Arc::clone(&comparer),
+                written,
+                state,
+                run_hooks: Arc::clone(&file.run_hooks),
+                hook_reports: file.hook_reports.subscribe(),
+                samples_paths: config.resolver.is_some(),
+                machine,
+            }
+        });
     (comparer, check)
+}
+
+/// The task of a node with the table `[unbound]`.
+pub(super) fn local_data(
+    config: &Config,
+    environment: &Environment,
+    file: &HostsFile,
+    comparer: &Arc<Comparer>,
+    leases: &Outputs,
+) -> Option<LocalDataWriter> {
+    Some(LocalDataWriter {
+        places: config.unbound.clone()?,
+        comparer: Arc::clone(comparer),
+        state: file.resolver.clone()?,
+        second_file: leases.text.subscribe(),
+        published: file.published.subscribe(),
+        files: Arc::clone(&environment.files),
+    })
 }
 
 pub(super) fn spawn(tasks: &mut Tasks, check: Option<ResolverCheck>) {

@@ -106,6 +106,8 @@ impl Node {
         let names = leases.outputs.names.subscribe();
         let (comparer, resolver_check) =
             resolver::build(&core, &config, &environment, &mut file, names.clone());
+        let local_data =
+            resolver::local_data(&config, &environment, &file, &comparer, &leases.outputs);
         let routers = Routers {
             id: config.id,
             comparer: Arc::clone(&comparer),
@@ -201,6 +203,9 @@ impl Node {
             tasks.try_until_stop("reservations", reservations.run());
         }
         super::start_files::spawn(&mut tasks, &core, &config, file_check, senders.start_fault);
+        if let Some(local_data) = local_data {
+            tasks.try_until_stop("local-data", local_data.run());
+        }
 
         let serving = Serving {
             name: config.name,

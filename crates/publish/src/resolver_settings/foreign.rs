@@ -1,23 +1,20 @@
-//! The addresses that dnsmasq has beside those of the node: from `host-record`, and from other lines of hosts files.
+//! The names that dnsmasq has beside those of the node: from its settings, and from other lines of hosts files.
 
 use super::{Marks, ResolverSettings, SETTINGS_FILES_MAX, mark};
 use crate::{RealFiles, current_file};
-use dns::dnsmasq::{SYSTEM_HOSTS, is_included};
-use hosts::Hostname;
+use dns::dnsmasq::{SYSTEM_HOSTS, Settings, is_included};
+use dns::own_lines::{Claim, OwnLine, Place, canonical, of_dnsmasq};
 use hosts_formats::{block, render};
 use std::fs;
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-/// A name, its address, and the file that has both.
-pub type Entry = (Hostname, IpAddr, Arc<Path>);
-
 /// The entries, and the state of their sources.
 #[derive(Debug, Default)]
 pub struct Entries {
     /// The first 10,000, without those of block lists.
-    pub all: Vec<Entry>,
+    pub all: Vec<OwnLine>,
     sources: (Option<Arc<ResolverSettings>>, Marks),
 }
 
@@ -53,13 +50,8 @@ impl Entries {
         }
         (self.sources, self.all) = (sources, Vec::new());
         let found = self.sources.0.clone().unwrap_or_default();
-        for (file, record) in &found.host_records {
-            self.add(
-                &file.as_path().into(),
-                record.split(',').map(str::trim),
-                None,
-            );
-        }
+        self.all
+            .extend(found.own_lines.iter().take(ENTRIES_MAX).cloned());
         let domain = found
             .settings
             .domains()
@@ -73,48 +65,63 @@ impl Entries {
             let Some(Ok(Some((_, bytes)))) = read else {
                 continue;
             };
-            let others = match block::find(&bytes) {
-                Ok(Some(block)) => [block.before, block.after].concat(),
+            let line_ends = |bytes: &[u8]| bytes.iter().filter(|byte| **byte == b'\n').count();
+            // Each part that is not the node's, with the number of its first line.
+            let parts = match block::find(&bytes) {
+                Ok(Some(block)) => vec![
+                    (1, block.before),
+                    (1 + line_ends(&bytes) - line_ends(block.after), block.after),
+                ],
                 _ if render::header(&bytes).is_some() => continue,
-                _ => bytes,
+                _ => vec![(1, bytes.as_slice())],
             };
-            let file = file.into();
-            for line in String::from_utf8_lossy(&others).lines() {
-                self.add(
-                    &file,
-                    line.split('#').take(1).flat_map(str::split_whitespace),
-                    domain,
-                );
+            let file: Arc<Path> = file.into();
+            for (first, part) in parts {
+                for (line, text) in (first..).zip(String::from_utf8_lossy(part).lines()) {
+                    let file = Arc::clone(&file);
+                    self.add(&Place { file, line }, text, domain);
+                }
             }
         }
         true
     }
 
-    /// Adds each name among `words` with each address. A name without a dot is also one in `domain`.
-    fn add<'a>(
-        &mut self,
-        file: &Arc<Path>,
-        words: impl Iterator<Item = &'a str> + Clone,
-        domain: Option<&str>,
-    ) {
-        let addresses = words.clone().filter_map(|it| it.parse::<IpAddr>().ok());
-        // `host-record` has one address of each family.
-        for ip in addresses.take(2).filter(|it| !it.is_unspecified()) {
-            let names = words
-                .clone()
-                .filter(|it| it.parse::<IpAddr>().is_err())
-                .flat_map(|name| {
-                    let full = domain
-                        .filter(|_| !name.contains('.'))
-                        .map(|it| format!("{name}.{it}"));
-                    full.into_iter().chain([name.to_owned()])
-                });
-            let names = names.filter_map(|it| Hostname::parse(&it).ok());
-            let room = ENTRIES_MAX - self.all.len();
-            self.all
-                .extend(names.take(room).map(|name| (name, ip, Arc::clone(file))));
+    /// Adds the names in a line of a hosts file. A name without a dot is also one in `domain`.
+    fn add(&mut self, place: &Place, text: &str, domain: Option<&str>) {
+        let mut words = text.split('#').take(1).flat_map(str::split_whitespace);
+        let address = words.next().and_then(|it| it.parse::<IpAddr>().ok());
+        let Some(address) = address.filter(|it| !it.is_unspecified()) else {
+            return;
+        };
+        let names = words.flat_map(|name| {
+            let full = domain
+                .filter(|_| !name.contains('.'))
+                .map(|it| format!("{name}.{it}"));
+            full.into_iter().chain([name.to_owned()])
+        });
+        let room = ENTRIES_MAX - self.all.len();
+        self.all.extend(names.take(room).map(|name| OwnLine {
+            place: place.clone(),
+            name: canonical(&name),
+            claim: Claim::Address(address),
+        }));
+    }
+}
+
+/// The lines with names in a file with settings of dnsmasq.
+pub(super) fn own_lines(path: &Path, text: &str) -> Vec<OwnLine> {
+    let (file, mut all) = (Arc::<Path>::from(path), Vec::new());
+    for (line, text) in (1..).zip(text.lines()) {
+        for (name, claim) in of_dnsmasq(&Settings::of_file(text)) {
+            let file = Arc::clone(&file);
+            all.push(OwnLine {
+                place: Place { file, line },
+                name,
+                claim,
+            });
         }
     }
+    all
 }
 
 const ENTRIES_MAX: usize = 10_000;

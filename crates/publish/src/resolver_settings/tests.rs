@@ -55,7 +55,7 @@ fn a_deleted_file_needs_a_restart_and_the_swap_file_of_an_editor_does_not() {
     let found = Reader::below(Path::new("/")).set(&options);
     // Later than the start of any dnsmasq on this machine.
     let touch = |path: &Path, hours| {
-        let time = std::time::SystemTime::now() + Duration::from_hours(hours);
+        let time = SystemTime::now() + Duration::from_hours(hours);
         File::open(path).unwrap().set_modified(time).unwrap();
     };
     let mut listed = None;
@@ -118,7 +118,7 @@ fn only_other_options_are_sent_and_the_lines_of_the_node_are_none() {
     machine.look();
     let found = machine.found.subscribe();
     machine.put("/own", &format!("{HEADER}server=/a.lan/127.0.0.1#5300\n"));
-    machine.put(USUAL, "# A comment.\nservers-file=/own\nlocal=/lan/\n");
+    machine.put(USUAL, "servers-file=/own\nlocal=/lan/\n# A comment.\n");
     assert_eq!(machine.look().unwrap().settings.rules().len(), 1);
     assert!(!found.has_changed().unwrap());
     machine.put(USUAL, "servers-file=/own\n");

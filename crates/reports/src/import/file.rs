@@ -30,6 +30,12 @@ pub fn not_imported(name: &str, error: &ContentError) -> Failure {
             Failure::of(reasons::INVALID_FILE, message)
                 .hint("get the whole list as one page, with a higher `limit`; or import each page, but not exactly")
         }
+        ContentError::NotUnderstood(lines) => {
+            let message = format!("{name} is not imported: {error}");
+            Failure::of(reasons::INVALID_FILE, message)
+                .lines(lines.into())
+                .hint("import it without --exact; or add `--invalid skip` if these lines define no names")
+        }
         ContentError::UnknownFormat(first) => {
             let formats: Vec<_> = ImportFormat::all().map(ImportFormat::as_str).collect();
             let hint = format!(

@@ -1,7 +1,9 @@
 //! Runs the thread of the DNS port, opens its addresses, and holds what its tasks share.
 
+use super::hosts_path;
 use super::{Signed, notify, tcp, udp};
 use cluster::tasks::PartResult;
+use dns::samples::Hosts;
 use dns::{Asker, Index, Transport, View};
 use futures::future::{join, join_all, join5};
 use hosts::failover::{Own, Site};
@@ -139,6 +141,7 @@ impl Port {
             has_rebind_protection: config.permitted.is_some(),
             permitted_domains: permitted.map(ToString::to_string).collect(),
             secondary_problems: Vec::new(),
+            is_only_way: hosts_path(node) == Hosts::Zones,
         }));
         let applied = Arc::<Applied>::default();
         let followed = inputs.applied.clone();

@@ -4,25 +4,24 @@ use super::ask::{NoAnswer, ask, ask_as, ask_confirming, confirm_udp};
 use super::differences::Wanted;
 use cluster::backoff::Backoff;
 use cluster::network::Network;
-use diagnosis::wire::set_difference;
 use dns::check::{Path, asked};
-use dns::compare::{Cause, Compared, Context, NAMES_MAX, own_names, select};
+use dns::compare::{Compared, Context, NAMES_MAX, own_names, select};
 use dns::dnsmasq::Settings;
+use dns::own_lines::OwnLine;
 use dns::query::Answer;
-use dns::samples::{Paths, Records};
+use dns::samples::{Hosts, Paths, Records};
+use dns::ways::Ways;
 use dns::{View, Zones};
-use findings::faults::resolver::Difference;
 use futures::future::join_all;
 use hosts::failover::{Own, Site};
 use hosts::trust::Router;
 use hosts::{Hostname, Names, RecordName, RecordType, Revision};
 use monitoring::resolver::ResolverState;
-use proto::cluster::{ComparedAnswer, ComparedName};
 use publish::Work;
 use publish::resolver_settings::{ResolverSettings, short_names};
 use raft_store::Applied;
 use raft_store::blocking::run_blocking;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::sync::{Arc, Weak};
@@ -58,6 +57,10 @@ pub struct Comparer {
     pub servers_file: Option<PathBuf>,
     /// Whether the node only writes a file of its own: it has no hook for the resolver, and no DNS port.
     pub only_writes: bool,
+    /// Whether the resolver is an Unbound that `dns connect` of an earlier version has given only zones.
+    pub lacks_local_data: bool,
+    /// The node's file with the names of leases.
+    pub second_file: Option<PathBuf>,
     /// Where blocking work runs.
     pub work: Work,
     /// Sends the queries.
@@ -82,8 +85,12 @@ pub struct Queries {
     open: Semaphore,
     /// The paths that have failed in the last attempt of the check.
     pub(super) failing: parking_lot::Mutex<BTreeSet<Path>>,
-    /// The names to which a file of the resolver gives another address, with that file.
-    pub(super) suspects: parking_lot::Mutex<BTreeMap<RecordName, Option<PathBuf>>>,
+    /// The lines with names in the files of the resolver, apart from those that the node writes.
+    pub(super) own_lines: parking_lot::Mutex<Arc<[OwnLine]>>,
+    /// The names to which such a line gives another address.
+    pub(super) suspects: parking_lot::Mutex<BTreeSet<RecordName>>,
+    /// Makes the check ask for all names.
+    pub(super) all_due: watch::Sender<()>,
     /// When the last attempt of the check began, and its first wrong answer.
     pub(super) attempt: watch::Sender<Option<(Instant, Option<String>)>>,
     /// Makes the check begin an attempt.
@@ -91,9 +98,6 @@ pub struct Queries {
     /// The names that wait for a comparison by the check.
     pub(super) wanted: watch::Sender<Wanted>,
 }
-
-const FORWARDED_BY_HAND: &str = "add the line `local=/NAME/` to its dnsmasq, for Pi-hole in a container to \
-    FTLCONF_misc_dnsmasq_lines; that also hides the public names below NAME";
 
 /// Pi-hole refuses all programs on its machine after 1,000 queries in a minute.
 const QUERY_INTERVAL: Duration = Duration::from_millis(200);
@@ -121,11 +125,20 @@ impl Default for Queries {
             next: Mutex::new(Instant::now()),
             open: Semaphore::new(OPEN_MAX),
             failing: parking_lot::Mutex::default(),
+            own_lines: parking_lot::Mutex::default(),
             suspects: parking_lot::Mutex::default(),
+            all_due: watch::Sender::default(),
             attempt: watch::Sender::default(),
             again: Notify::new(),
             wanted: watch::Sender::default(),
         }
+    }
+}
+
+impl Queries {
+    /// Has the check ask for all names soon.
+    pub(super) fn ask_all(&self) {
+        self.all_due.send_replace(());
     }
 }
 
@@ -273,57 +286,54 @@ impl Comparer {
                 row.resolver = Some(answer.unwrap_or_default());
             }
         }
+        Some(self.judged(compared, view, &failing))
+    }
+
+    fn judged(&self, mut compared: Compared, view: &View, failing: &BTreeSet<Path>) -> Compared {
         let settings = self.settings.borrow().clone();
         compared.judge(&Context {
             view,
             settings: options(settings.as_ref()),
             paths: self.paths(),
-            failing: &failing,
+            failing,
             is_apart: self.is_apart(),
         });
         self.note_localised(&mut compared);
         self.note_unserved(&mut compared);
-        Some(compared)
+        compared
+    }
+
+    /// Some names that have no way to the resolver, with that cause. It sends no query.
+    pub(super) async fn unreached(self: &Arc<Self>) -> Result<Vec<Compared>, JoinError> {
+        if self.paths().hosts == Hosts::File && self.applied.borrow().projection.records_len() == 0
+        {
+            return Ok(Vec::new());
+        }
+        let (comparer, view) = (Arc::clone(self), self.view().await?);
+        let failing = self.queries.failing.lock().clone();
+        let find = move || {
+            let (_, view) = &view;
+            let names = comparer.with_ways(|ways| ways.unreached(view)).into_iter();
+            let compared =
+                names.map(|name| comparer.judged(Compared::new(view, name), view, &failing));
+            compared.filter(|one| one.cause.is_some()).collect()
+        };
+        run_blocking(self.work, find).await
+    }
+
+    /// Calls `read` with the present ways to the resolver.
+    pub(super) fn with_ways<T>(&self, read: impl FnOnce(Ways<'_>) -> T) -> T {
+        let settings = self.settings.borrow().clone();
+        read(Ways {
+            paths: self.paths(),
+            zones: &self.zones,
+            settings: options(settings.as_ref()),
+        })
     }
 
     /// Whether the node can neither reload the resolver nor see its settings, as from a container.
     pub(super) fn is_apart(&self) -> bool {
         self.only_writes && self.settings.borrow().is_none()
-    }
-
-    /// As `to_wire`. In `dev` without a resolver, `dns connect` would change the machine and not this node. Nor
-    /// can that command change settings that the node does not see, as in a container.
-    pub fn report(&self, compared: &Compared) -> ComparedName {
-        let mut name = to_wire(compared);
-        self.reword(compared, &mut name);
-        if self.is_dev && self.state.is_none() && compared.cause == Some(Cause::NoPort) {
-            let advice = "start the cluster again with `router-hosts dev --dns 127.0.0.1:0`";
-            set_difference(
-                &mut name,
-                Difference::by_hand("there is no DNS port", advice),
-            );
-        }
-        if compared.cause == Some(Cause::OwnData)
-            && let Some(file) = self.queries.suspects.lock().get(&compared.name)
-        {
-            let difference = match file {
-                Some(file) => Difference::by_hand(
-                    format!("{} gives the name another address", file.display()),
-                    "remove that entry, and restart the resolver",
-                ),
-                None => Difference::by_hand(
-                    "a file of the node lacks changes",
-                    "see `router-hosts status`",
-                ),
-            };
-            set_difference(&mut name, difference);
-        }
-        let sees_no_settings = self.router.is_none() && self.settings.borrow().is_none();
-        if sees_no_settings && compared.cause == Some(Cause::Forwarded) {
-            let fact = Cause::Forwarded.difference().fact;
-            set_difference(&mut name, Difference::by_hand(fact, FORWARDED_BY_HAND));
-        }
-        name
     }
 
     /// The present paths. dnsmasq has one servers file: if another program has taken it, only zones reach the port.
@@ -379,7 +389,13 @@ impl Comparer {
     fn is_limited(&self) -> bool {
         let settings = self.settings.borrow();
         self.paths.records != Records::Transferred
+            && self.paths.hosts != Hosts::LocalData
             && settings.as_ref().is_none_or(|it| it.is_pihole)
+    }
+
+    /// Waits until a user who asks would find half of the [`BURST`].
+    pub(super) async fn until_half_free(&self) {
+        sleep_until(self.half_free().await).await;
     }
 
     /// When half of the [`BURST`] is free again.
@@ -405,26 +421,4 @@ impl Comparer {
 /// The options of dnsmasq, if its settings were found.
 pub(super) fn options(settings: Option<&Arc<ResolverSettings>>) -> Option<&Settings> {
     settings.map(|it| &it.settings)
-}
-
-/// The message for one name.
-fn to_wire(compared: &Compared) -> ComparedName {
-    let answers = compared.rows.iter().map(|row| ComparedAnswer {
-        r#type: row.kind.to_string(),
-        cluster: row.cluster.to_string(),
-        resolver: row.resolver.iter().map(Answer::to_string).collect(),
-        differs: row.differs,
-    });
-    let mut name = ComparedName {
-        name: compared.name.to_string(),
-        answers: answers.collect(),
-        cause: compared.cause.map_or("", |cause| cause.code()).to_owned(),
-        // A deleted name has no data that could be missing, and may have a public answer.
-        is_answered: compared.is_answered || !compared.exists(),
-        ..ComparedName::default()
-    };
-    if let Some(cause) = compared.cause {
-        set_difference(&mut name, cause.difference());
-    }
-    name
 }

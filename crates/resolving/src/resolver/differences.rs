@@ -1,24 +1,27 @@
-//! Keeps the list of names that the resolver answers otherwise than the cluster, for the warnings of the status.
+//! Keeps the list of names that the resolver answers otherwise than the cluster, or cannot get, for the status.
 //!
 //! It compares some of the changed names, and one name of each kind and domain after a start, changed settings or a
 //! repaired path. A name stays in the list until a comparison finds it equal. A name to which a file gives another address
 //! is compared again and again, because the resolver may read that file at any time.
 
-use super::{GRACE, IDLE, ResolverCheck};
+use super::{CACHE_TIME, GRACE, IDLE, ResolverCheck};
 use dns::compare::{Cause, Compared, NAMES_MAX};
 use hosts::RecordName;
+use proto::cluster::ComparedName;
 use std::collections::BTreeSet;
 use std::time::Duration;
 use tokio::sync::watch;
 use tokio::task::JoinError;
-use tokio::time::{sleep, timeout};
+use tokio::time::{Instant, sleep, timeout};
 
 /// The names that wait for a comparison.
 #[derive(Debug, Default)]
 pub(super) struct Wanted {
     /// At most [`NAMES_MAX`].
     pub(super) changed: BTreeSet<RecordName>,
-    /// Also one name of each kind and domain.
+    /// Also all names of the list.
+    pub(super) listed: bool,
+    /// Also those, and one name of each kind and domain.
     pub(super) survey: bool,
 }
 
@@ -27,6 +30,12 @@ impl Wanted {
         let room = NAMES_MAX - self.changed.len();
         self.changed.extend(names.into_iter().take(room));
     }
+}
+
+/// A name that differs, and since when it has done so.
+struct Listed {
+    compared: Compared,
+    since: Instant,
 }
 
 /// The pause before a comparison, in which the hooks run.
@@ -41,35 +50,25 @@ impl ResolverCheck {
         &self,
         wanted: &watch::Sender<Wanted>,
     ) -> Result<(), JoinError> {
-        let (mut changes, mut listed) = (wanted.subscribe(), Vec::<Compared>::new());
+        let (mut changes, mut listed) = (wanted.subscribe(), Vec::<Listed>::new());
         // The names that a failing path has kept from a result. The check may never see a short failure.
         let mut undecided = BTreeSet::new();
         loop {
-            let is_due = |it: &Wanted| it.survey || !it.changed.is_empty();
+            let is_due = |it: &Wanted| it.survey || it.listed || !it.changed.is_empty();
             // Without a change, the names of the list are due.
             drop(timeout(IDLE, changes.wait_for(is_due)).await);
             sleep(SETTLE).await;
-            let Wanted {
-                mut changed,
-                survey,
-            } = wanted.send_replace(Wanted::default());
-            if survey {
-                changed.extend(self.comparer.select(None).await?);
+            let mut due = wanted.send_replace(Wanted::default());
+            if due.survey {
+                due.changed.extend(self.comparer.select(None).await?);
             }
-            changed.append(&mut undecided);
-            let repeated = listed.iter().filter(|old| !changed.contains(&old.name));
-            let repeated = repeated.take(if survey { NAMES_MAX } else { REPEATED_MAX });
-            let mut repeated = Vec::from_iter(repeated.map(|old| old.name.clone()));
-            let mut suspects = self.comparer.queries.suspects.lock().clone();
-            suspects.retain(|name, _| {
-                !changed.contains(name) && listed.iter().all(|old| old.name != *name)
-            });
-            repeated.extend(suspects.into_keys().take(REPEATED_MAX));
+            due.changed.append(&mut undecided);
+            let repeated = self.repeated(&due, &listed);
             let mut compared = self
                 .comparer
                 .compare(repeated, Duration::ZERO, None)
                 .await?;
-            let changed = changed.into_iter().collect();
+            let changed = due.changed.into_iter().collect();
             compared.extend(self.comparer.compare(changed, GRACE, None).await?);
             for one in compared {
                 // A failing path is a problem of its own, and a name that has changed again is compared again.
@@ -79,14 +78,62 @@ impl ResolverCheck {
                     undecided.extend((undecided.len() < REPEATED_MAX).then_some(one.name));
                     continue;
                 }
-                listed.retain(|old| old.name != one.name);
-                if self.comparer.is_remarkable(&one) && listed.len() < NAMES_MAX {
-                    listed.push(one);
+                let earlier = listed
+                    .extract_if(.., |old| old.compared.name == one.name)
+                    .last();
+                if one.exists() && one.cause.is_some() {
+                    let since = earlier.map_or_else(Instant::now, |old| old.since);
+                    listed.push(Listed {
+                        compared: one,
+                        since,
+                    });
                 }
             }
-            let mut names: Vec<_> = listed.iter().map(|it| self.comparer.report(it)).collect();
-            hosts::sort::by(&mut names, |a, b| a.name.cmp(&b.name));
+            // Missing names matter most, so these stay in the list, and are repeated first.
+            hosts::sort::by_key(&mut listed, |one| (!one.compared.is_missing(), one.since));
+            listed.truncate(NAMES_MAX);
+            let names = self.reported(&listed).await?;
             self.state.send_modify(|state| state.differences = names);
         }
+    }
+
+    /// The names of the list and the suspects that are compared again, beside the changed ones.
+    fn repeated(&self, due: &Wanted, listed: &[Listed]) -> Vec<RecordName> {
+        let names = || listed.iter().map(|old| &old.compared.name);
+        let count = if due.survey || due.listed {
+            NAMES_MAX
+        } else {
+            REPEATED_MAX
+        };
+        let again = names()
+            .filter(|name| !due.changed.contains(name))
+            .take(count);
+        let suspects = self.comparer.queries.suspects.lock();
+        let new = suspects
+            .iter()
+            .filter(|name| !due.changed.contains(name) && names().all(|old| old != *name));
+        again.chain(new.take(REPEATED_MAX)).cloned().collect()
+    }
+
+    /// The list, and the names without a way.
+    async fn reported(&self, listed: &[Listed]) -> Result<Vec<ComparedName>, JoinError> {
+        let comparer = &self.comparer;
+        let may_cache = comparer.forwards() || comparer.is_apart();
+        let patience = if may_cache {
+            CACHE_TIME + GRACE
+        } else {
+            Duration::ZERO
+        };
+        let mut names = Vec::from_iter(listed.iter().map(|one| ComparedName {
+            is_missing: one.compared.is_missing() && one.since.elapsed() >= patience,
+            ..comparer.report(&one.compared)
+        }));
+        for one in comparer.unreached().await? {
+            if listed.iter().all(|old| old.compared.name != one.name) {
+                names.push(comparer.report(&one));
+            }
+        }
+        hosts::sort::by(&mut names, |a, b| a.name.cmp(&b.name));
+        Ok(names)
     }
 }

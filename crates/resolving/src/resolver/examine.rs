@@ -92,7 +92,7 @@ impl Comparer {
         let last_turn = Some(Instant::now() + STEP_TIME);
         let mut names = self.compare(differing, Duration::ZERO, last_turn).await?;
         skipped += count - names.len();
-        names.retain(|it| self.is_remarkable(it));
+        names.retain(|it| it.exists() && it.cause.is_some_and(|cause| !cause.lacks_way()));
         Ok(Conflicts { names, skipped })
     }
 }

@@ -3,13 +3,17 @@
 //! The files only say which names to ask and which file to name. The answers decide whether something is wrong.
 
 use super::{LIVENESS, Machine, ResolverCheck};
+use dns::check::Path;
 use dns::compare::NAMES_MAX;
-use hosts::{Names, RecordName};
-use publish::resolver_settings::foreign::{Entries, Entry};
+use dns::own_lines::{Claim, OwnLine};
+use dns::samples::Hosts;
+use hosts::{Hostname, Names, RecordName};
+use publish::resolver_settings::foreign::Entries;
+use publish::resolver_settings::start_time;
 use raft_store::blocking::run_blocking;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::os::unix::fs::MetadataExt as _;
-use std::path::PathBuf;
+use std::sync::Arc;
 use std::{fs, mem};
 use tokio::task::JoinError;
 use tokio::time::sleep;
@@ -18,23 +22,31 @@ impl ResolverCheck {
     /// Never returns, unless a thread panics.
     pub(super) async fn follow_files(&self, machine: &Machine) -> Result<(), JoinError> {
         let (queries, mut entries) = (&self.comparer.queries, Entries::default());
+        let mut last_start = None;
         loop {
             sleep(LIVENESS).await;
-            let found = self.comparer.settings.borrow().clone();
-            let (written, own) = (self.written.borrow().clone(), machine.files.clone());
+            let (found, own) = (
+                self.comparer.settings.borrow().clone(),
+                machine.files.clone(),
+            );
             let look = move || {
+                let start = found.as_ref().and_then(|it| start_time(&it.settings));
                 let is_changed = entries.update(found, own.values().cloned());
-                let second = own.get(&dns::check::Path::SecondFile);
-                let suspects = written.map(|it| suspects(&entries.all, &it.names, second));
                 let modes = own.into_iter().filter_map(|(path, file)| {
                     let mode = fs::metadata(&file).ok()?.mode();
                     (mode & 0o004 == 0).then(|| ((path, file.display().to_string()), mode))
                 });
-                let modes = BTreeMap::from_iter(modes);
-                (entries, is_changed, suspects.unwrap_or_default(), modes)
+                (entries, is_changed, start, BTreeMap::from_iter(modes))
             };
-            let (is_changed, suspects, modes);
-            (entries, is_changed, suspects, modes) = run_blocking(self.comparer.work, look).await?;
+            let (is_changed, start, modes);
+            (entries, is_changed, start, modes) = run_blocking(self.comparer.work, look).await?;
+            // The task for the local data reads the lines of Unbound.
+            let has_new_lines = is_changed
+                && self.comparer.paths.hosts == Hosts::File
+                && self.set_own_lines(&entries.all);
+            if mem::replace(&mut last_start, start) != start || has_new_lines {
+                queries.ask_all();
+            }
             // A file that only its owner reads fails at the next reload, which changes no metadata.
             if is_changed || modes.values().any(|mode| mode & 0o040 == 0) {
                 queries.again.notify_one();
@@ -44,28 +56,65 @@ impl ResolverCheck {
             }
             let unreadable = modes.into_keys().collect();
             self.state.send_modify(|it| it.unreadable = unreadable);
-            let before = mem::replace(&mut *queries.suspects.lock(), suspects.clone());
-            if before != suspects {
-                let names = suspects.into_keys().chain(before.into_keys()).collect();
-                queries.wanted.send_modify(|it| it.add(names));
-            }
+            self.note_suspects().await?;
+            self.note_overridden_zone();
         }
+    }
+
+    /// Returns whether the user's lines have changed. The node's second file changes with each lease.
+    fn set_own_lines(&self, lines: &[OwnLine]) -> bool {
+        let before = mem::replace(&mut *self.comparer.queries.own_lines.lock(), lines.into());
+        let is_of_user =
+            |line: &&OwnLine| self.comparer.second_file.as_deref() != Some(&line.place.file);
+        // A line below the node's block in a hosts file gets another number with each host.
+        let meaning = |line: &OwnLine| (line.name.clone(), line.claim);
+        let [before, now] =
+            [&*before, lines].map(|lines| lines.iter().filter(is_of_user).map(meaning));
+        before.ne(now)
+    }
+
+    /// Has the names compared that have become suspects, or are none any more.
+    async fn note_suspects(&self) -> Result<(), JoinError> {
+        let queries = &self.comparer.queries;
+        let (written, lines) = (
+            self.written.borrow().clone(),
+            Arc::clone(&queries.own_lines.lock()),
+        );
+        let find = move || written.map(|it| suspects(&lines, &it.names));
+        let suspects = run_blocking(self.comparer.work, find)
+            .await?
+            .unwrap_or_default();
+        let before = mem::replace(&mut *queries.suspects.lock(), suspects.clone());
+        if before != suspects {
+            let names = suspects.into_iter().chain(before).collect();
+            queries.wanted.send_modify(|it| it.add(names));
+        }
+        Ok(())
+    }
+
+    /// Of two lines for one zone, Unbound takes the later one. `dns connect` cannot help if that is the user's.
+    fn note_overridden_zone(&self) {
+        let mut zones = self
+            .comparer
+            .zones
+            .iter()
+            .filter_map(|zone| zone.as_str().parse::<RecordName>().ok());
+        let line = zones.find_map(|zone| self.comparer.overriding_line(&zone));
+        self.state
+            .send_modify(|state| state.set_cause(Path::Secondary, line.map(|it| it.difference())));
     }
 }
 
-/// The first names of the cluster to which an entry gives another address, each with the file of that entry, unless that
-/// is the node's `second` file.
-fn suspects(
-    entries: &[Entry],
-    names: &Names,
-    second: Option<&PathBuf>,
-) -> BTreeMap<RecordName, Option<PathBuf>> {
-    let suspects = entries.iter().filter_map(|(name, ip, file)| {
-        let name = RecordName::from(name.clone());
+/// The first names of the cluster to which a line gives another address.
+fn suspects(lines: &[OwnLine], names: &Names) -> BTreeSet<RecordName> {
+    let suspects = lines.iter().filter_map(|line| {
+        let Claim::Address(ip) = line.claim else {
+            return None;
+        };
+        let name = RecordName::from(Hostname::parse(&line.name).ok()?);
         let data = names.data(&name);
         let mut own = data.iter().filter_map(hosts::Data::address);
-        let foreign = || Some(file.to_path_buf()).filter(|it| Some(it) != second);
-        (!data.is_empty() && own.all(|it| it.ip() != *ip)).then(|| (name, foreign()))
+        (!data.is_empty() && own.all(|it| it.ip() != ip)).then_some(name)
     });
     suspects.take(NAMES_MAX).collect()
 }

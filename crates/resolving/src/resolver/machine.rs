@@ -85,6 +85,9 @@ impl ResolverCheck {
             (now, had_upstream) = run_blocking(self.comparer.work, look).await?;
             self.state.send_modify(|it| {
                 (it.missing_steps, it.upstream_servers, it.lacks_upstream) = now;
+                if self.comparer.lacks_local_data {
+                    it.missing_steps.push(LACKS_LOCAL_DATA.to_owned());
+                }
                 it.follows_resolv_conf = follows;
             });
         }
@@ -223,6 +226,9 @@ fn own_addresses() -> Vec<IpAddr> {
     });
     ips.collect()
 }
+
+const LACKS_LOCAL_DATA: &str =
+    "gets no names outside its zones, no reverse names and no names of DHCP devices";
 
 const INTERVAL: Duration = Duration::from_secs(5);
 

@@ -5,9 +5,10 @@ use diagnosis::wire::set_difference;
 use dns::Zones;
 use dns::check::Scope;
 use dns::compare::{Cause, Compared, Row};
-use dns::local_domain::is_private;
-use dns::samples::{Paths, Records};
+use dns::samples::{Hosts, Paths, Records};
+use dns::ways::zone_for;
 use findings::faults::resolver::Difference;
+use findings::faults::routers::add_command;
 use hosts::Data;
 use hosts::trust::Router;
 use monitoring::resolver::ResolverState;
@@ -25,10 +26,10 @@ impl Comparer {
         state: watch::Sender<ResolverState>,
     ) -> Arc<Self> {
         let domains = router.domains.iter().filter_map(|it| it.parse().ok());
-        let records = match router.kind {
-            kind if kind.is_copy() => Records::None,
-            kind if kind.is_secondary() => Records::Transferred,
-            _ => Records::ByZone,
+        let (hosts, records) = match router.kind {
+            kind if kind.is_copy() => (Hosts::File, Records::None),
+            kind if kind.is_secondary() => (Hosts::Zones, Records::Transferred),
+            _ => (Hosts::Zones, Records::ByZone),
         };
         let comparer = Arc::new(Self {
             network: Arc::clone(&self.network),
@@ -41,11 +42,14 @@ impl Comparer {
             site: self.site.clone(),
             zones: Zones::new(domains.collect(), true),
             paths: Paths {
+                hosts,
                 records,
                 has_second_file: false,
             },
             servers_file: None,
             only_writes: false,
+            lacks_local_data: false,
+            second_file: None,
             work: self.work,
             queries: Queries::default(),
             is_dev: false,
@@ -66,15 +70,24 @@ impl Comparer {
 
     pub(super) fn scope(&self) -> Scope {
         match &self.router {
+            _ if self.paths.hosts == Hosts::Zones => Scope::Domains(self.zones.clone()),
+            Some(_) => Scope::Hosts,
             None => Scope::All,
-            Some(router) if router.kind.is_copy() => Scope::Hosts,
-            Some(_) => Scope::Domains(self.zones.clone()),
         }
     }
 
-    /// Whether it asks a router that forwards, and so has a cache.
-    pub(crate) fn forwards(&self) -> bool {
-        self.router.is_some() && self.paths.records == Records::ByZone
+    /// Whether the check has found the resolver right, and no path fails.
+    pub fn follows_changes(&self) -> bool {
+        let has_answered = self
+            .state
+            .iter()
+            .any(|state| state.borrow().answered_host.is_some());
+        has_answered && self.queries.failing.lock().is_empty()
+    }
+
+    /// Whether the resolver forwards the queries for hosts, and so has them in its cache.
+    pub fn forwards(&self) -> bool {
+        self.paths.hosts == Hosts::Zones && self.paths.records == Records::ByZone
     }
 
     /// A router has its own answer for a name outside its domains, whatever the difference looks like.
@@ -106,28 +119,21 @@ impl Comparer {
         }
     }
 
-    /// Whether the status warns of this result. A copy cannot have records, and few want a router to get a public domain.
-    pub(super) fn is_remarkable(&self, compared: &Compared) -> bool {
-        compared.exists()
-            && match (&self.router, compared.cause) {
-                (Some(_), Some(Cause::NoPort)) => false,
-                (Some(_), Some(Cause::NoZone)) => is_private(compared.name.hostname.as_str()),
-                (_, cause) => cause.is_some(),
-            }
-    }
-
     /// Replaces the remedies that are for the machine of a node.
     pub(super) fn reword(&self, compared: &Compared, name: &mut ComparedName) {
-        let cause = compared.cause;
-        let (fact, remedy) = match cause.filter(|_| self.router.is_some()) {
+        let (Some(router), cause) = (&self.router, compared.cause) else {
+            return;
+        };
+        let add_domain = match zone_for(&compared.name) {
+            Some(domain) => format!("run `{}`", add_command(router, domain.as_str())),
+            None => format!("use a name in {}", router.domains.join(" or ")),
+        };
+        let (fact, remedy) = match cause {
             Some(Cause::NoPort) => (
                 "a copy of the hosts file has no wildcards and no other records",
-                "let devices ask the virtual address",
+                "let devices ask the resolver of a node or the virtual address, or use hosts instead",
             ),
-            Some(Cause::NoZone) => (
-                "it is in no domain that the router gets",
-                "run `router-hosts router add` for it again, with `--domain` for each of its domains and for this one",
-            ),
+            Some(Cause::NoZone) => ("it is in no domain that the router gets", &*add_domain),
             Some(Cause::PathMissing(_)) => (
                 "the router does not follow the cluster",
                 "see `router-hosts status`",

@@ -2,7 +2,7 @@
 
 use super::*;
 use cluster::network::{Io, Listener, Network};
-use dns::samples::{Paths, Records};
+use dns::samples::{Hosts, Paths, Records};
 use dns::{Asker, Transport, View, Zones};
 use futures::future::BoxFuture;
 use hosts::{Command, Decision, HostFields, Names, Projection, Stamp, Timestamp, decide};
@@ -90,7 +90,9 @@ impl Network for Resolver {
                     may_transfer: false,
                     verified: None,
                 };
-                let view = View::new(&projection(99, rows), None, zones());
+                let reverse = "10.in-addr.arpa".parse().unwrap();
+                let zones = Zones::new(zones().iter().cloned().chain([reverse]).collect(), true);
+                let view = View::new(&projection(99, rows), None, zones);
                 dns::answer(&query, &view, asker, &mut reply);
             } else if matches!(behaviour, Behaviour::Silent) {
                 return own.read_u8().await.map(drop);
@@ -136,11 +138,14 @@ impl Lab {
             site: None,
             zones: zones(),
             paths: Paths {
+                hosts: Hosts::File,
                 records: Records::ByName,
                 has_second_file: false,
             },
             servers_file: Some("/etc/servers".into()),
             only_writes: false,
+            lacks_local_data: false,
+            second_file: None,
             work: Work::Inline,
             queries: compare::Queries::default(),
             is_dev: false,
@@ -158,6 +163,7 @@ impl Lab {
             hook_reports: watch::Sender::default(),
         };
         let check = ResolverCheck {
+            samples_paths: true,
             machine: None,
             comparer: Arc::clone(&lab.comparer),
             written: lab.written.subscribe(),
@@ -173,7 +179,7 @@ impl Lab {
         };
         tokio::select! {
             ended = check.run() => panic!("{ended:?}"),
-            () = sleep(Duration::from_secs(3600)) => panic!("a state was not reached"),
+            () = sleep(Duration::from_hours(2)) => panic!("a state was not reached"),
             () = test => {}
         }
     }
@@ -341,7 +347,7 @@ async fn an_idle_check_asks_twice_a_minute_and_finds_a_broken_resolver() {
         (Behaviour::Garbage, garbage, 30..=35),
     ] {
         Lab::run(async |lab| {
-            sleep(Duration::from_secs(3)).await;
+            sleep(Duration::from_secs(4)).await;
             lab.asked();
             sleep(Duration::from_secs(600)).await;
             assert_eq!(lab.asked(), ["db.lan"; 20]);
@@ -380,7 +386,11 @@ async fn the_port_is_sampled_when_idle_once_a_record_needs_it() {
 #[tokio::test(start_paused = true)]
 async fn a_single_name_fails_only_its_own_change_and_stays_a_warning() {
     for (row, resolver, cause) in [
-        ("ads.lan A 10.0.0.8", "ads.lan A 0.0.0.0", "BLOCK_LIST"),
+        (
+            "ads.lan A 10.0.0.8",
+            "ads.lan A 0.0.0.0;8.0.0.10.in-addr.arpa PTR ads.lan",
+            "BLOCK_LIST",
+        ),
         ("*.apps.lan A 10.0.0.9", "", "OWN_DATA"),
     ] {
         Lab::run(async |lab| {
@@ -562,6 +572,47 @@ async fn a_record_outside_the_zones_needs_one_when_another_program_has_the_serve
             lab.configure(options, false);
             assert_eq!(lab.explain("a.example.com").await, (vec![cause], ""));
         }
+    })
+    .await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_name_that_only_an_old_entry_has_answered_is_missed_after_new_settings_or_an_hour() {
+    for (has_new_settings, time) in [(true, 0..15), (false, 3000..3600)] {
+        Lab::run(async |lab| {
+            let rows = format!("{DB};old.lan A 10.0.0.8");
+            lab.answer(&format!("{rows};tv.lan A 10.0.0.9"));
+            lab.write(2, &rows);
+            lab.until(has_answered(2)).await;
+            lab.write(3, &format!("{rows};tv.lan A 10.0.0.9"));
+            sleep(Duration::from_secs(60)).await;
+            lab.answer(&format!("{DB};tv.lan A 10.0.0.9"));
+            if has_new_settings {
+                lab.configure("no-resolv", false);
+            }
+            let (seconds, state) = lab.until(|state| !state.differences.is_empty()).await;
+            assert!(time.contains(&seconds), "{seconds}");
+            let missing = state.differences.iter().filter(|it| it.is_missing);
+            assert!(
+                missing
+                    .map(|it| &it.name)
+                    .eq(["8.0.0.10.in-addr.arpa", "old.lan"]),
+                "{state:?}"
+            );
+        })
+        .await;
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_old_address_beside_the_new_one_is_an_own_entry_and_no_failing_path() {
+    Lab::run(async |lab| {
+        lab.write(2, "db.lan A 10.0.0.8");
+        lab.answer(&format!("{DB};db.lan A 10.0.0.8"));
+        let (_, state) = lab.until(|state| !state.differences.is_empty()).await;
+        assert_eq!(state.problem(), None);
+        let found = &state.differences[0];
+        assert_eq!((&*found.cause, found.is_missing), ("OWN_DATA", false));
     })
     .await;
 }

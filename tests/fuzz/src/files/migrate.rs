@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use hosts::{HostFields, Hostname};
 use hosts_formats::{hosts_file, plain_text};
 use migrate::limits::LEFT_OUT_MAX;
-use migrate::{Content, Migrated, Options, Program, Take};
+use migrate::{Content, Migrated, Needed, Options, Program, Take};
 
 use crate::round_trip::check_error;
 
@@ -19,7 +19,22 @@ pub fn run(bytes: &[u8]) {
         ..Options::default()
     };
     match Content::read("-", bytes.to_vec(), options) {
-        Ok(content) => assert!(content.records.iter().all(HostFields::is_record)),
+        Ok(content) => {
+            assert!(content.records.iter().all(HostFields::is_record));
+            // An entry can go only if no part of it is listed. The entries of an archive have no such lines.
+            let cleanup = content.cleanup(bytes, Needed::default());
+            let deleted = cleanup.map(|it| it.lines).unwrap_or_default();
+            let mut listed = content
+                .summary
+                .omitted
+                .shown
+                .iter()
+                .filter(|it| it.reason != "EXISTS");
+            assert!(
+                listed.all(|it| !deleted.contains(&it.place.line)),
+                "{deleted:?}"
+            );
+        }
         Err(error) => check_error(&error),
     }
     for program in Program::ALL {

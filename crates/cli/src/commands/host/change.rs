@@ -88,6 +88,8 @@ pub(super) async fn update(
     if before == Some(after.version) {
         return report(Outcome::Unchanged, answer, request, client, output).await;
     }
+    // An entry of a resolver can keep the old address.
+    let request = request.comparing(patch.fields.address.is_some());
     match replaced {
         Some(replaced) => note_fields(&replaced, after, output),
         None => note_fields_from_history(after, &request.key, client, output).await,
@@ -162,7 +164,8 @@ pub(super) async fn delete(
         missing_ok,
         change,
     } = delete;
-    let request = wait::request(&change, client)?;
+    // An entry of a resolver can keep the name.
+    let request = wait::request(&change, client)?.comparing(true);
     let named = host.to_string();
     let deleted = if matches!(host, HostRef::At(..)) {
         let target = Target {

@@ -14,13 +14,14 @@ use crate::commands::{request_id, wait};
 use client::output::{Format, Output, shell_word, to_stderr};
 use client::signals::Interrupt;
 use client::{Answer, Client, Import, ImportFile, ImportRun, RequestKey, View, required};
-use hosts::limits::IMPORT_ROWS_MAX;
-use hosts::{Absent, ConflictMode, Consequence, FormatLevel, Host, counted};
+use hosts::limits::{IMPORT_ROWS_MAX, TEXT_BYTES_MAX};
+use hosts::{Absent, Address, ConflictMode, Consequence, FormatLevel, Host, counted};
 use identity::clock::{Clock as _, SystemClock};
 use migrate::{Content, Options, Take};
 use reports::difference_lines::SHOWN_MAX;
 use reports::failure::{Failure, FileLines, reasons};
 use reports::import::{Imported, Imports, not_imported};
+use reports::table::notes_table;
 use reports::{escape_controls, lines_table};
 
 pub(in crate::commands) async fn run(
@@ -53,6 +54,12 @@ pub(in crate::commands) async fn run(
     }
     let refused = |error| not_imported(&name, &error);
     let invalid = invalid.into();
+    // A larger file is none of another program.
+    let original = if bytes.len() <= TEXT_BYTES_MAX {
+        bytes.clone()
+    } else {
+        Vec::new()
+    };
     let mut content = Content::read(
         &name,
         bytes,
@@ -68,6 +75,7 @@ pub(in crate::commands) async fn run(
         true => ConflictMode::Exact,
         false => conflict.into(),
     };
+    let original = content.is_converted().then_some(original);
     content = content.for_mode(mode).map_err(refused)?;
     let mut old_member = None;
     if content.has_macs || content.lists_macs {
@@ -100,9 +108,17 @@ pub(in crate::commands) async fn run(
     }
     require_kept_fields(content.kept_fields(mode), client).await?;
     let warnings = FileLines::from(&content.warnings);
-    note_lines("warnings", &warnings, output);
     let skipped = FileLines::from(&content.summary.invalid);
-    note_lines("skipped lines that are not valid", &skipped, output);
+    // The table of the report has these lines.
+    if output.format() != Format::Table {
+        note_lines("warnings", &warnings, notes_table, output);
+        note_lines(
+            "skipped lines that are not valid",
+            &skipped,
+            lines_table,
+            output,
+        );
+    }
     let other = match take {
         Take::Hosts if content.summary.leaves_records => Some("wildcards or other records"),
         Take::Records if content.summary.hosts > 0 => Some("hosts"),
@@ -168,12 +184,16 @@ pub(in crate::commands) async fn run(
     output.warn_of(&done);
     let report = import.report(value, Imports::Done(done.report));
     import.warn(&report, output);
-    let has_reserved = report.content.reservations.read > 0 && !report.lacks_macs();
-    output.report(&report.with_warnings(&warnings))?;
-    note_other();
-    if has_reserved {
-        output.note(AFTER_RESERVATIONS);
+    let mut report = report.with_warnings(&warnings);
+    if let Some(original) = original {
+        let nodes = match report.content.reservations.read {
+            0 => Some(Vec::new()),
+            _ => addresses_of_nodes(client, output).await,
+        };
+        report = report.with_cleanup(&import.name, &import.content, &original, nodes.as_deref());
     }
+    output.report(&report)?;
+    note_other();
     if path.ends_with("etc/hosts") && take != Take::Records {
         output.note(
             "note: delete the imported lines from /etc/hosts on each machine: after a change, a resolver would answer with \
@@ -183,9 +203,22 @@ pub(in crate::commands) async fn run(
     done.waited
 }
 
-const AFTER_RESERVATIONS: &str = "note: connect each dnsmasq or Pi-hole that serves DHCP, with `router-hosts dns connect --apply` \
-    or `router-hosts router add`. Then delete the imported entries there, which win over the cluster, and restart it. Keep each \
-    entry that is listed above, and change its address in both places. Other DHCP servers need all their entries";
+/// The addresses of the nodes' machines; `None` if they are unknown.
+async fn addresses_of_nodes(client: &mut Client, output: &Output) -> Option<Vec<Address>> {
+    let status = client.status_without_hashes().await;
+    let status = status.inspect_err(|failure| {
+        output.warn([format!(
+            "cannot tell which reservations are those of nodes: {}",
+            failure.message
+        )]);
+    });
+    let mut all = Vec::new();
+    for node in status.ok()?.nodes {
+        let resolved = tokio::net::lookup_host(node.address).await.ok()?;
+        all.extend(resolved.map(|address| Address::new(address.ip())));
+    }
+    Some(all)
+}
 
 /// The hosts and records that decide what the aliases and reverse names of a file become, and which fields its records keep.
 async fn existing_for(
@@ -239,7 +272,9 @@ impl FileImport {
     fn warn(&self, report: &Imported, output: &Output) {
         let why = self.old_member.iter().filter(|_| !report.lacks_macs());
         output.warn(why.map(|why| format!("the MAC addresses are left out: {why}")));
-        note_lines("warnings", &report.warnings(), output);
+        if output.format() != Format::Table {
+            note_lines("warnings", &report.warnings(), notes_table, output);
+        }
     }
 
     /// Sends the file with a progress bar. Lines in the answer are those of the original file.
@@ -347,7 +382,7 @@ impl FileImport {
             return Ok(());
         }
         let lines = FileLines::from_wire(shown, 0).in_original(&self.content);
-        note_lines("outdated rows", &lines, output);
+        note_lines("outdated rows", &lines, notes_table, output);
         let question = "The file undoes changes that were made after its export. Import it?";
         match affirms(question, &mut Interrupt::watch()).await? {
             true => Ok(()),
@@ -399,8 +434,8 @@ fn deletes_all(failure: &Failure) -> bool {
 }
 
 /// Lists lines on standard error, if there are any.
-fn note_lines(heading: &str, lines: &FileLines, output: &Output) {
+fn note_lines(heading: &str, lines: &FileLines, table: fn(&FileLines) -> String, output: &Output) {
     if lines.total > 0 {
-        output.note_names(&format!("{heading}:\n{}", lines_table(lines).trim_end()));
+        output.note_names(&format!("{heading}:\n{}", table(lines).trim_end()));
     }
 }

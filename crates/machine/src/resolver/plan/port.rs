@@ -8,6 +8,7 @@ use crate::resolver::{Kind, settings, unbound};
 use crate::system::{Service, own_node::OwnNode, service::missing_park_line};
 use dns::check::port_sample;
 use dns::dnsmasq::Settings;
+use dns::own_lines::Claim;
 use dns::{Zone, Zones, local_domain};
 use hosts::{Host, Hostname, RecordType};
 use node_config::config::{DNS_ZONES_MAX, DnsConfig};
@@ -31,7 +32,7 @@ struct Table {
 }
 
 impl Plan {
-    /// Adds the steps. `names` are those in the hosts file.
+    /// Adds the steps. `names` are those in the hosts file. With `only_zones`, the resolver gets the hosts from the port, too.
     ///
     /// # Errors
     /// An address of `--listen` cannot be used, or there are too many zones.
@@ -40,11 +41,20 @@ impl Plan {
         node: &OwnNode,
         arguments: &Connect,
         names: &[Hostname],
+        only_zones: bool,
     ) -> Result<(), Failure> {
         let (kind, old) = (self.resolver.kind, node.config.dns.as_ref().map(Table::of));
         let mut new = old.clone().unwrap_or_default();
         new.listen_at(&arguments.listen)?;
-        let private = local_domain::private_domains(&self.resolver.settings, names.iter());
+        let mut private = local_domain::private_domains(&self.resolver.settings, names.iter());
+        if kind == Kind::Unbound && !only_zones {
+            // A zone would compete with the user's own, and hosts need none.
+            let own = unbound::own_lines();
+            private.retain(|domain| {
+                !own.iter()
+                    .any(|line| line.claim == Claim::Domain && line.name == domain.as_str())
+            });
+        }
         for zone in private.into_iter().map(Zone::from) {
             if new.zones.len() < DNS_ZONES_MAX && !covers(&new.zones, zone.as_str()) {
                 new.zones.push(zone);
@@ -54,6 +64,13 @@ impl Plan {
         typed
             .iter()
             .for_each(|zone| add(&mut new.zones, zone.clone()));
+        if kind == Kind::Unbound {
+            new.zones
+                .retain(|zone| unbound::has(zone) || self.keeps_local(zone.as_str()));
+            if new.zones.is_empty() && old.is_none() {
+                return Ok(());
+            }
+        }
         if new.zones.len() > DNS_ZONES_MAX {
             return Err(Failure::usage(format!(
                 "a node has at most {DNS_ZONES_MAX} zones: name a domain above several with --zone"
@@ -66,7 +83,7 @@ impl Plan {
                 "Wildcards and other records do not reach {kind}, because the node cannot open {DNS_PORT} for them: \
                  name a free port with `--listen 127.0.0.1:PORT`"
             );
-            if is_wanted || matches!(kind, Kind::Unbound | Kind::Other) {
+            if is_wanted || only_zones {
                 return Err(Failure::usage(why));
             }
             self.notes.push(format!("{why}."));
@@ -104,13 +121,15 @@ impl Plan {
                 Kind::Unbound => self.secondary(&mut new, server),
                 _ => self.forwarding_rules(&new, server),
             }
-            self.names_outside(&new.zones, names);
+            if only_zones {
+                self.names_outside(&new.zones, names);
+            }
         }
         let resolver = self.address;
         if kind == Kind::Other {
             self.address = server;
         }
-        if matches!(kind, Kind::Unbound | Kind::Other) {
+        if only_zones {
             self.zones = Some(new.zones.clone());
         }
         let steps = self.table(node, old.clone(), &new)?;
@@ -120,7 +139,7 @@ impl Plan {
             .unwrap_or(new.clone())
             .zones;
         self.sample = match (kind, forwarded) {
-            // Unbound has all its names from the port, and another resolver has no known address.
+            // The serials show that Unbound has the zones, and another resolver has no known address.
             (Kind::Unbound, _) => None,
             (Kind::Other, _) if arguments.address.is_none() => None,
             (_, Some(zones)) if zones.is_empty() => None,
@@ -301,7 +320,9 @@ impl Plan {
             let rule = |below| format!("/{below}{zone}/{}#{}", server.ip(), server.port());
             let has = |rule: &String| settings.values("server").any(|other| other == rule);
             let (top, below) = (rule(""), rule("*."));
-            if !(wanted.contains(zone) || has(&top) || has(&below)) {
+            if !(wanted.contains(zone) || has(&top) || has(&below))
+                || self.spared.iter().any(|it| it.as_str() == zone.as_str())
+            {
                 continue;
             }
             // Since dnsmasq 2.92, `local=` wins over a rule for the same domain. The rule with `*.` is longer.
@@ -314,6 +335,7 @@ impl Plan {
                 (!has(&below)).then_some(below),
             ];
             for rule in missing.into_iter().flatten() {
+                self.keeps_local(zone.as_str());
                 let line = format!("server={rule}");
                 self.resolver.settings.extend(Settings::of_file(&line));
                 self.line(line, "so the node answers for this zone");
@@ -412,9 +434,7 @@ impl Plan {
     /// A resolver that reads no hosts file gets only the names in the zones.
     fn names_outside(&mut self, zones: &[Zone], names: &[Hostname]) {
         let mut outside = names.iter().filter(|name| !covers(zones, name.as_str()));
-        if self.resolver.kind != Kind::AdGuard
-            && let Some(name) = outside.next()
-        {
+        if let Some(name) = outside.next() {
             let (name, count) = (name.as_str(), 1 + outside.count());
             self.notes.push(format!(
                 "Names outside the zones are not served ({count}, such as {name}): add their domain with --zone."

@@ -106,6 +106,21 @@ pub(super) const ROWS: &[Row] = &[
         alarms: &[],
     },
     Row {
+        code: Code::NamesMissing,
+        cause: |s| {
+            differ(
+                s,
+                2,
+                "a.lan",
+                Difference::by_hand("a line hides it", "delete that line"),
+            );
+            node(s, 2).resolver.get_or_insert_default().differences[0].is_missing = true;
+        },
+        verdict: "degraded",
+        explanation: "the resolver of n2 does not answer a.lan as the cluster does: a line hides it; delete that line",
+        alarms: &["RESOLVER_WRONG n2 by Node"],
+    },
+    Row {
         code: Code::NotLocalised,
         cause: |s| {
             vips(s, &[State::Holds]);

@@ -7,7 +7,7 @@ use crate::api::{grpc_status, metadata};
 use cluster::Handles;
 use cluster::peers::ANSWER_GRACE;
 use diagnosis::wire::set_difference;
-use dns::compare::NAMES_MAX;
+use dns::compare::{Cause, NAMES_MAX};
 use dns::samples::Records;
 use findings::faults::resolver::Difference;
 use futures::future::{try_join, try_join_all};
@@ -82,8 +82,8 @@ pub(in crate::api) async fn compare_here(
             ..Comparison::default()
         });
     }
-    // The comparison that follows a change has no names, and must not wait for a silent router.
-    routers.retain(|_| !request.names.is_empty());
+    // The comparison that follows a change has no names. It must not wait for a silent router, or fill a cache.
+    routers.retain(|it| !request.names.is_empty() || (it.follows_changes() && !it.forwards()));
     let one = |comparer| compare_one(comparer, handles, cluster, request, deadline);
     let routers = try_join_all(routers.iter().map(|it| one(&**it)));
     let (own, routers) = try_join(one(comparer), routers).await?;
@@ -110,7 +110,7 @@ async fn compare_one(
     request: &CompareRequest,
     deadline: Instant,
 ) -> Result<Comparison, Status> {
-    let (mut names, revision) = (names(request)?, Revision::new(request.revision));
+    let (names, revision) = (names(request)?, Revision::new(request.revision));
     let mut comparison = Comparison::default();
     (comparison.id, comparison.name) = match &comparer.router {
         Some(router) => (0, router.name.clone()),
@@ -130,13 +130,24 @@ async fn compare_one(
         {
             return Ok(Err("it does not have the change yet"));
         }
-        if names.is_empty() {
-            names = comparer.select_changed(revision).await?;
+        if !names.is_empty() {
+            return comparer
+                .compare_now(names, request.revision > 0)
+                .await
+                .map(Ok);
         }
-        comparer
-            .compare_now(names, request.revision > 0)
-            .await
-            .map(Ok)
+        let changed = comparer.compare_now(
+            comparer.select_changed(revision).await?,
+            request.revision > 0,
+        );
+        let ((mut compared, why), left_over) =
+            try_join(changed, comparer.left_over(revision)).await?;
+        if comparer.router.is_some() {
+            // The change itself warns of these.
+            compared.retain(|it| !matches!(it.cause, Some(Cause::NoZone | Cause::OtherZone)));
+        }
+        compared.extend(left_over);
+        Ok(Ok((compared, why)))
     };
     let late = Ok(Err("the comparison has not ended in time"));
     let compared = timeout_at(before(deadline), compared).await.unwrap_or(late);

@@ -35,10 +35,18 @@ pub(in crate::api) fn warn(
     }
     let reports = reports();
     let servers = Servers::new(&reports, leases);
+    // The machine of a node needs its address before the cluster runs, so the server's own entry for it must stay.
+    let is_of_node = |host: &Host| {
+        host.address()
+            .is_some_and(|it| reports.iter().any(|server| server.is_node_at(it.ip())))
+    };
     let (mut unserved, mut repeated) = (Vec::new(), Vec::new());
     let mut outdated = BTreeMap::new();
     for Difference { before, after: new } in changed.iter().filter(|it| has_mac(it)) {
-        if let Some(old) = before.as_ref().filter(|it| it.reservation().is_some()) {
+        if let Some(old) = before
+            .as_ref()
+            .filter(|it| it.reservation().is_some() && !is_of_node(it))
+        {
             let mac = |host: &Arc<Host>| Some(host.reservation()?.0);
             if after.host(old.id).and_then(mac) != mac(old) {
                 warn_of_end(found, old, &servers.outcomes(old));
@@ -58,7 +66,8 @@ pub(in crate::api) fn warn(
         for at in all.iter().filter(|it| it.report.needs_restart()) {
             outdated.entry(&at.report.name).or_insert(host);
         }
-        let is_own = |it: &&AtServer<'_>| matches!(it.outcome, Outcome::Own(_));
+        let is_own =
+            |it: &&AtServer<'_>| matches!(it.outcome, Outcome::Own(_)) && !is_of_node(host);
         repeated.extend(all.iter().find(is_own).map(|it| (host, it.report)));
         let lacking = all
             .iter()

@@ -1,0 +1,85 @@
+//! The commands that delete imported entries from the configuration of OpenWrt.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use hosts::shell::word;
+
+use super::uci::{self, Section};
+use crate::cleanup::Lines;
+use crate::records::Records;
+use crate::{Existing, Take, dnsmasq};
+
+/// The options that tell a section from its neighbours.
+const KEYS: [&str; 8] = [
+    "name", "ip", "cname", "srv", "domain", "rrname", "target", "relay",
+];
+
+/// The commands for the sections whose lines are whole, and with `takes_addresses` for the values of `address`. Only the
+/// lines of these sections remain in `lines`.
+pub(crate) fn commands(text: &str, lines: &mut Lines, takes_addresses: bool) -> Vec<String> {
+    let sections = uci::sections(text).filter_map(Result::ok);
+    let mut sections = sections.filter(|section| !section.is_foreign).peekable();
+    let (mut counts, mut commands, mut deleted) =
+        (BTreeMap::<_, usize>::new(), Vec::new(), BTreeSet::new());
+    while let Some(section) = sections.next() {
+        let count = counts.entry(section.kind.clone()).or_default();
+        let path = match section.name() {
+            Some(name) => format!("dhcp.{name}"),
+            None => format!("dhcp.@{}[{count}]", section.kind),
+        };
+        *count += 1;
+        if section.kind == "dnsmasq" {
+            let addresses = section
+                .all("address")
+                .filter(|value| takes_addresses && is_whole(value));
+            commands.extend(
+                addresses.map(|value| {
+                    format!("uci del_list {}", word(&format!("{path}.address={value}")))
+                }),
+            );
+            continue;
+        }
+        // A statement that cannot be read has its own line.
+        let end = sections
+            .peek()
+            .map_or(u32::MAX, |next| next.line.max(section.line));
+        if lines.whole.contains(&section.line)
+            && lines.partial.range(section.line..end).next().is_none()
+        {
+            commands.push(deletion(&section, &path));
+            deleted.insert(section.line);
+        }
+    }
+    lines.whole = deleted;
+    // A deletion moves the sections after it.
+    commands.reverse();
+    if !commands.is_empty() {
+        commands.push("uci commit dhcp && /etc/init.d/dnsmasq reload".to_owned());
+    }
+    commands
+}
+
+/// Deletes the section at `path` only if that is still this one.
+fn deletion(section: &Section, path: &str) -> String {
+    let values = KEYS.into_iter().filter(|key| section.get(key).is_some());
+    let guards = values.take(2).map(|key| {
+        let value = Vec::from_iter(section.all(key)).join(" ");
+        format!(
+            "[ \"$(uci -q get {})\" = {} ] && ",
+            word(&format!("{path}.{key}")),
+            word(&value)
+        )
+    });
+    format!("{}uci delete {}", String::from_iter(guards), word(path))
+}
+
+/// Whether an import takes all of this value of `address`. The values of a section share one line.
+fn is_whole(value: &str) -> bool {
+    let line = format!("address={value}");
+    let records = dnsmasq::add(Records::default(), [(1, line.as_str())].into_iter());
+    records
+        .finish(Existing::default(), Take::All)
+        .is_ok_and(|mut read| {
+            read.take_records().is_ok_and(|records| !records.is_empty()) && read.left_out_total == 0
+        })
+}

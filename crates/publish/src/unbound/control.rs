@@ -1,0 +1,72 @@
+//! Sends commands to the control socket of Unbound, as `unbound-control` does (`daemon/remote.c` of Unbound).
+
+use findings::faults::resolver::Difference;
+use std::io::{self, Read as _, Write as _};
+use std::os::unix::net::UnixStream;
+use std::path::Path;
+use std::time::Duration;
+
+/// Why Unbound has not performed a command, or only in part.
+#[derive(Debug)]
+pub(super) enum Error {
+    /// There is no connection, or no reply.
+    Connection(io::Error),
+    /// Unbound has replied this line. It has performed the other lines of the command.
+    Rejected(String),
+}
+
+/// Timeout of a write and of the reply. Unbound replies late while it reads a block list; the caller repeats.
+const REPLY_TIME: Duration = Duration::from_secs(5);
+
+/// The most bytes of a reply that are read.
+const REPLY_BYTES_MAX: u64 = 1024 * 1024;
+
+/// The characters of a reply that a message shows.
+const SHOWN_CHARS_MAX: usize = 160;
+
+/// Performs a command that reads `lines`. Without lines, it sends nothing.
+pub(super) fn send(socket: &Path, command: &str, lines: &[String]) -> Result<(), Error> {
+    if lines.is_empty() {
+        return Ok(());
+    }
+    // The version of the protocol comes first, and a line with EOT last.
+    let request = format!("UBCT1 {command}\n{}\n\x04\n", lines.join("\n"));
+    let reply = exchange(socket, &request).map_err(Error::Connection)?;
+    // A complete success is one line that counts the changes.
+    match reply.lines().next() {
+        Some(line) if line.starts_with("added ") || line.starts_with("removed ") => Ok(()),
+        Some(line) => Err(Error::Rejected(
+            line.chars().take(SHOWN_CHARS_MAX).collect(),
+        )),
+        None => Err(Error::Connection(io::ErrorKind::UnexpectedEof.into())),
+    }
+}
+
+fn exchange(socket: &Path, request: &str) -> io::Result<String> {
+    let mut stream = UnixStream::connect(socket)?;
+    stream.set_read_timeout(Some(REPLY_TIME))?;
+    stream.set_write_timeout(Some(REPLY_TIME))?;
+    stream.write_all(request.as_bytes())?;
+    let mut reply = Vec::new();
+    stream.take(REPLY_BYTES_MAX).read_to_end(&mut reply)?;
+    Ok(String::from_utf8_lossy(&reply).into_owned())
+}
+
+impl Error {
+    /// The error as the cause of a wrong answer, with the remedy.
+    pub(super) fn difference(&self, socket: &Path) -> Difference {
+        match self {
+            Self::Connection(cause) => {
+                let fact = format!(
+                    "the node cannot use the control socket {}: {cause}",
+                    socket.display()
+                );
+                Difference::until_connected(&fact, "restart Unbound")
+            }
+            Self::Rejected(reply) => Difference::by_hand(
+                format!("Unbound has rejected a change: {reply}"),
+                "restart Unbound, which then reads the file of the node",
+            ),
+        }
+    }
+}

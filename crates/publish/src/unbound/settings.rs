@@ -1,0 +1,376 @@
+//! Reads the lines with names in the user's settings of Unbound, with the files that they include.
+//!
+//! Block lists have millions of such lines, so the reader keeps only those about wanted names. All reading blocks.
+
+use crate::limits::SETTINGS_FILES_MAX;
+use crate::resolver_settings::{Marks, mark};
+use dns::compare::is_blocked;
+use dns::own_lines::{Claim, OwnLine, Place, canonical};
+use hosts::{Address, RecordType};
+use hosts_formats::unbound::{CLAUSES, attribute, value, without_quotes};
+use std::collections::{BTreeMap, BTreeSet, HashSet};
+use std::fs::File;
+use std::io::{self, BufRead as _, BufReader, Read as _};
+use std::iter::successors;
+use std::path::Path;
+use std::sync::Arc;
+
+/// The main file of the settings on Debian.
+pub const MAIN_FILE: &str = "/etc/unbound/unbound.conf";
+
+/// The file of `dns connect`.
+pub const CONNECT_FILE: &str = "/etc/unbound/unbound.conf.d/router-hosts-connect.conf";
+
+/// What the user's files say about the wanted names.
+#[derive(Debug, Default)]
+pub struct Settings {
+    /// The lines that give data to a name, or decide about a domain. A transparent zone decides nothing.
+    pub lines: Vec<OwnLine>,
+    /// The first file that cannot be read whole, and why.
+    pub problem: Option<String>,
+    /// Whether each local zone answers from the data of the names below it.
+    zones: BTreeMap<String, bool>,
+    /// The local data as lines of a zone file, by the reversed name.
+    records: BTreeMap<String, Vec<String>>,
+    aliases: BTreeSet<String>,
+    marks: Marks,
+}
+
+const REVERSE_OF_IPV6_LOOPBACK: &str =
+    "1.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.ip6.arpa";
+
+/// The most lines with data that are kept.
+const LINES_MAX: usize = 10_000;
+
+/// The most bytes of a file, and of a line.
+const FILE_BYTES_MAX: u64 = 256 * 1024 * 1024;
+const LINE_BYTES_MAX: u64 = 64 * 1024;
+
+impl Settings {
+    /// Reads the lines about the `wanted` names, the zones above them and the data below them. `None`: the first lines
+    /// about any names, apart from those of block lists.
+    pub fn read(main: &Path, wanted: Option<&HashSet<&str>>) -> Self {
+        let mut reader = Reader::new(main.parent(), wanted);
+        reader.file(main);
+        reader.found
+    }
+
+    /// As [`Self::read`], for a text whose includes are not followed.
+    pub fn of_text(text: &str, wanted: Option<&HashSet<&str>>) -> Self {
+        let (mut reader, file) = (Reader::new(None, wanted), Arc::<Path>::from(Path::new("")));
+        for (line, text) in (1..).zip(text.lines()) {
+            let file = Arc::clone(&file);
+            reader.line(&Place { file, line }, text);
+        }
+        reader.found
+    }
+
+    /// Whether the metadata of a file or directory have changed since the reading.
+    pub fn is_changed(&self) -> bool {
+        self.marks.iter().any(|(path, last)| mark(path) != *last)
+    }
+
+    /// Whether the user has a zone with this name. The built-in zones with the reverse names of loopback count, too: a zone
+    /// of the node would hide their record.
+    pub(super) fn has_zone(&self, name: &str) -> bool {
+        let is_loopback = name == "1.0.0.127.in-addr.arpa" || name == REVERSE_OF_IPV6_LOOPBACK;
+        is_loopback || self.zones.contains_key(name)
+    }
+
+    pub(super) fn has_alias(&self, name: &str) -> bool {
+        self.aliases.contains(name)
+    }
+
+    /// Whether the closest zone is above `name`, and would ignore or reject data of that name.
+    pub(super) fn hides_data_at(&self, name: &str) -> bool {
+        let closest = domains_of(name).find_map(|domain| self.zones.get(domain));
+        !self.has_zone(name) && closest == Some(&false)
+    }
+
+    /// The local data at and below `name`.
+    pub(super) fn records_within(&self, name: &str) -> impl Iterator<Item = &String> {
+        let top = reversed(name);
+        let within = self
+            .records
+            .range(top.clone()..)
+            .take_while(move |(key, _)| key.starts_with(&top));
+        within.flat_map(|(_, records)| records)
+    }
+}
+
+/// The labels from the top, each with a dot. So the names below a name begin with its text.
+fn reversed(name: &str) -> String {
+    name.rsplit('.').flat_map(|label| [label, "."]).collect()
+}
+
+/// The name, and each domain above it up to the root.
+fn domains_of(name: &str) -> impl Iterator<Item = &str> {
+    successors(Some(name), |name| {
+        (!name.is_empty()).then(|| name.split_once('.').map_or("", |(_, parent)| parent))
+    })
+}
+
+struct Reader<'a> {
+    found: Settings,
+    /// Relative paths begin there. `None`: no file is included.
+    directory: Option<&'a Path>,
+    wanted: Option<&'a HashSet<&'a str>>,
+    /// The domains above the wanted names.
+    above: HashSet<&'a str>,
+    /// The present one of [`CLAUSES`].
+    clause: &'static str,
+}
+
+impl<'a> Reader<'a> {
+    fn new(directory: Option<&'a Path>, wanted: Option<&'a HashSet<&'a str>>) -> Self {
+        let names = wanted.into_iter().flatten();
+        Self {
+            found: Settings::default(),
+            directory,
+            wanted,
+            above: names.flat_map(|name| domains_of(name).skip(1)).collect(),
+            clause: "server",
+        }
+    }
+
+    fn file(&mut self, path: &Path) {
+        let is_read = self.found.marks.iter().any(|(other, _)| other == path);
+        if is_read || path == Path::new(CONNECT_FILE) {
+            return;
+        }
+        if self.found.marks.len() >= SETTINGS_FILES_MAX {
+            return self.report(
+                path,
+                &format_args!("is not read: the limit is {SETTINGS_FILES_MAX} files"),
+            );
+        }
+        self.found.marks.push((path.to_owned(), mark(path)));
+        if let Err(cause) = self.lines(path.into()) {
+            self.report(
+                path,
+                &format_args!("cannot be read: {cause}; let the node's user read it"),
+            );
+        }
+    }
+
+    fn lines(&mut self, file: Arc<Path>) -> io::Result<()> {
+        // Opening a pipe would block.
+        if !file.metadata()?.is_file() {
+            return Ok(());
+        }
+        let mut input = BufReader::new(File::open(&file)?.take(FILE_BYTES_MAX));
+        let (mut place, mut bytes) = (Place { file, line: 1 }, Vec::new());
+        while input
+            .by_ref()
+            .take(LINE_BYTES_MAX)
+            .read_until(b'\n', &mut bytes)?
+            > 0
+        {
+            if place.line == 1 && dns::local_data::is_own_file(&bytes) {
+                // The node's own writes are no changes of the settings.
+                self.found.marks.pop();
+                return Ok(());
+            }
+            self.line(&place, &String::from_utf8_lossy(&bytes));
+            place.line += usize::from(bytes.ends_with(b"\n"));
+            bytes.clear();
+        }
+        if input.into_inner().limit() == 0 {
+            self.report(&place.file, &"is read only in part: the limit is 256 MiB");
+        }
+        Ok(())
+    }
+
+    /// A line may have several attributes. A value on the line after its attribute is not read.
+    fn line(&mut self, place: &Place, mut rest: &str) {
+        while let Some((key, after)) = attribute(rest) {
+            rest = after;
+            let mut values = Vec::new();
+            while attribute(rest).is_none()
+                && let Some((value, after)) = value(rest)
+            {
+                values.push(without_quotes(value));
+                rest = after;
+            }
+            if let Some(clause) = CLAUSES.into_iter().find(|clause| *clause == key) {
+                self.clause = clause;
+            }
+            match (self.clause, key, values.as_slice()) {
+                (_, "include" | "include-toplevel", [pattern]) => self.include(pattern),
+                ("server", "local-zone", [name, kind]) => self.zone(place, name, kind),
+                ("server", "local-data", [record]) => self.data(place, record),
+                ("server", "local-data-ptr", [pair]) => self.reverse(place, pair),
+                ("forward-zone" | "stub-zone" | "auth-zone", "name", [name])
+                    if self.wanted.is_none() =>
+                {
+                    self.add(place, canonical(name), Claim::Domain);
+                }
+                _ => {}
+            }
+        }
+    }
+
+    fn include(&mut self, pattern: &str) {
+        let Some(pattern) = self.directory.map(|directory| directory.join(pattern)) else {
+            return;
+        };
+        if let Some(directory) = pattern.parent() {
+            let marks = &mut self.found.marks;
+            if marks.len() < SETTINGS_FILES_MAX && marks.iter().all(|(other, _)| other != directory)
+            {
+                marks.push((directory.to_owned(), mark(directory)));
+            }
+        }
+        let options = glob::MatchOptions {
+            require_literal_leading_dot: true,
+            ..glob::MatchOptions::new()
+        };
+        let paths = match glob::glob_with(&pattern.to_string_lossy(), options) {
+            Ok(paths) => paths,
+            Err(cause) => return self.report(&pattern, &format_args!("is not read: {cause}")),
+        };
+        for path in paths.take(SETTINGS_FILES_MAX + 1) {
+            match path {
+                Ok(path) => self.file(&path),
+                Err(cause) => self.report(
+                    cause.path(),
+                    &format_args!("cannot be read: {}", cause.error()),
+                ),
+            }
+        }
+    }
+
+    fn zone(&mut self, place: &Place, name: &str, kind: &str) {
+        let name = canonical(name);
+        let is_kept = match self.wanted {
+            Some(wanted) => wanted.contains(&*name) || self.above.contains(&*name),
+            None => !kind.starts_with("always_") && !matches!(kind, "refuse" | "deny"),
+        };
+        // `nodefault` only switches a built-in zone off.
+        if !is_kept || kind == "nodefault" || (self.wanted.is_none() && self.is_full()) {
+            return;
+        }
+        let is_transparent = matches!(kind, "transparent" | "typetransparent" | "inform");
+        self.found
+            .zones
+            .insert(name.clone(), is_transparent || kind == "static");
+        if !is_transparent {
+            self.add(place, name, Claim::Domain);
+        }
+    }
+
+    /// Reads a record such as `nas.lan. 3600 IN A 10.0.0.5`.
+    fn data(&mut self, place: &Place, record: &str) {
+        let mut words = record.split_whitespace();
+        let name = canonical(words.next().unwrap_or_default());
+        if self
+            .wanted
+            .is_some_and(|wanted| !domains_of(&name).any(|it| wanted.contains(it)))
+        {
+            return;
+        }
+        let is_type = |word: &&str| {
+            !word.starts_with(|c: char| c.is_ascii_digit()) && !word.eq_ignore_ascii_case("IN")
+        };
+        let kind = words
+            .find(is_type)
+            .and_then(|word| word.parse::<RecordType>().ok());
+        let address = words.next().and_then(|word| Address::parse(word).ok());
+        let claim = match address.filter(|_| matches!(kind, Some(RecordType::A | RecordType::AAAA)))
+        {
+            Some(address) if self.wanted.is_none() && is_blocked(&address.into()) => return,
+            Some(address) => Claim::Address(address.ip()),
+            None => Claim::Record(kind),
+        };
+        if self.is_full() {
+            if self.wanted.is_some() {
+                self.report(&place.file, &format_args!("is read only in part: the limit is {LINES_MAX} lines with names of the cluster"));
+            }
+            return;
+        }
+        if kind == Some(RecordType::CNAME) {
+            self.found.aliases.insert(name.clone());
+        }
+        self.found
+            .records
+            .entry(reversed(&name))
+            .or_default()
+            .push(record.to_owned());
+        self.add(place, name, claim);
+    }
+
+    /// Reads a pair such as `10.0.0.5 nas.lan`. A TTL may precede the name.
+    fn reverse(&mut self, place: &Place, pair: &str) {
+        let words = Vec::from_iter(pair.split_whitespace());
+        if let [address, between @ .., name] = words.as_slice()
+            && let Ok(address) = Address::parse(address)
+        {
+            self.data(
+                place,
+                &format!(
+                    "{}. {} PTR {name}",
+                    address.reverse_name(),
+                    between.join(" ")
+                ),
+            );
+        }
+    }
+
+    fn add(&mut self, place: &Place, name: String, claim: Claim) {
+        if !self.is_full() {
+            let place = place.clone();
+            self.found.lines.push(OwnLine { place, name, claim });
+        }
+    }
+
+    const fn is_full(&self) -> bool {
+        self.found.lines.len() >= LINES_MAX
+    }
+
+    fn report(&mut self, path: &Path, what: &dyn std::fmt::Display) {
+        let problem = || format!("the settings of Unbound: {} {what}", path.display());
+        self.found.problem.get_or_insert_with(problem);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use std::fs;
+
+    #[test]
+    fn only_the_lines_about_wanted_names_are_kept_with_their_places() {
+        let dir = tempfile::tempdir().unwrap();
+        let main = dir.path().join("unbound.conf");
+        fs::create_dir(dir.path().join("d")).unwrap();
+        fs::write(
+            &main,
+            "include-toplevel: \"d/*.conf\"\ninclude: unbound.conf\n",
+        )
+        .unwrap();
+        let text = r#"server: local-zone: "Home." redirect # all names
+    local-zone: "ads.example" always_nxdomain
+    local-data: "home. 60 IN A 10.0.0.1"
+    local-data: 'x.nas.home. TXT "a b"'
+    local-data-ptr: "10.0.0.5 60 nas.home"
+view:
+    local-data: "nas.home. A 10.0.0.9"
+"#;
+        fs::write(dir.path().join("d/a.conf"), text).unwrap();
+        let found = Settings::read(&main, Some(&["nas.home", "5.0.0.10.in-addr.arpa"].into()));
+        let lines = Vec::from_iter(found.lines.iter().map(|it| (it.place.line, &*it.name)));
+        assert_eq!(
+            lines,
+            [(1, "home"), (4, "x.nas.home"), (5, "5.0.0.10.in-addr.arpa")]
+        );
+        assert!(found.hides_data_at("nas.home") && !found.hides_data_at("home"));
+        assert!(
+            found
+                .records_within("nas.home")
+                .eq([r#"x.nas.home. TXT "a b""#])
+        );
+        assert_eq!((&found.problem, found.is_changed()), (&None, false));
+        fs::write(dir.path().join("d/a.conf"), "").unwrap();
+        assert!(found.is_changed());
+    }
+}

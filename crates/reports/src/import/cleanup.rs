@@ -1,0 +1,149 @@
+//! The end of an import from another program: what to delete there, and what to keep.
+
+use super::{Imported, Imports};
+use crate::comparison::ResolverWarning;
+use hosts::{Address, Consequence};
+use migrate::{Content, Means, Needed};
+use serde::Serialize;
+
+/// What the user should do with the imported file. An old entry would keep its address after a change in the cluster.
+#[derive(Serialize, Clone, PartialEq, Eq, Debug, utoipa::ToSchema)]
+pub struct Cleanup {
+    /// The lines whose entries the cluster has whole. All other lines must stay.
+    pub delete_lines: Vec<u32>,
+    /// For OpenWrt and Pi-hole: the shell commands that delete those entries.
+    pub commands: Vec<String>,
+    /// The lines that reserve the address of a node's machine.
+    pub node_lines: Vec<u32>,
+    /// The steps in words, without the commands.
+    pub steps: Vec<String>,
+}
+
+const CONNECTED: &str = "Once the resolver gets the names of the cluster (`router-hosts dns connect --apply`, or \
+    `router-hosts router add`)";
+
+impl Imported {
+    /// Adds what to delete in the file `name`, whose bytes are `original`. `nodes` are the addresses of the nodes' machines;
+    /// `None` if they are unknown.
+    #[must_use]
+    pub fn with_cleanup(
+        mut self,
+        name: &str,
+        content: &Content,
+        original: &[u8],
+        nodes: Option<&[Address]>,
+    ) -> Self {
+        let Imports::Done(done) = &self.at else {
+            return self;
+        };
+        let needed = Needed {
+            addresses: nodes.unwrap_or_default(),
+            reservations: nodes.is_none() || self.has_other_macs(),
+            records: done
+                .resolver_warnings
+                .iter()
+                .any(ResolverWarning::lacks_way),
+        };
+        self.cleanup =
+            content
+                .cleanup(original, needed)
+                .map(|found| match self.obstacle_to_cleanup() {
+                    Some(obstacle) => Cleanup {
+                        delete_lines: Vec::new(),
+                        commands: Vec::new(),
+                        node_lines: found.for_nodes,
+                        steps: vec![format!(
+                            "Delete nothing in {name} yet: {obstacle}, and import the file again."
+                        )],
+                    },
+                    None => Cleanup::new(name, found, needed, self.content.reservations.read > 0),
+                });
+        self
+    }
+
+    fn obstacle_to_cleanup(&self) -> Option<&'static str> {
+        let outside = [Consequence::OUTSIDE_ROUTER, Consequence::OUTSIDE_ZONES];
+        if self
+            .warnings
+            .iter()
+            .any(|it| outside.contains(&&*it.reason))
+        {
+            return Some(
+                "a resolver does not get all its names. Follow the warning about that resolver",
+            );
+        }
+        (self.left_out_total > 0).then_some("some of its lines differ from the existing hosts. Make them agree, as with `--conflict replace`")
+    }
+}
+
+impl Cleanup {
+    fn new(
+        name: &str,
+        found: migrate::Cleanup,
+        needed: Needed<'_>,
+        has_reservations: bool,
+    ) -> Self {
+        let mut steps = Vec::new();
+        if !found.for_nodes.is_empty() {
+            steps.push(format!(
+                "Keep {}: the machine of a node needs its reservation before the cluster runs.",
+                lines(&found.for_nodes)
+            ));
+        }
+        if has_reservations && needed.reservations {
+            steps.push("Keep the reservations: it is not certain that the cluster can replace each of them.".to_owned());
+        }
+        if needed.records {
+            steps.push(
+                "Keep the wildcards and other records until the warning about them is gone."
+                    .to_owned(),
+            );
+        }
+        let mut commands = Vec::new();
+        steps.push(match found.means {
+            Means::Lines if !found.lines.is_empty() => format!(
+                "{CONNECTED}, delete {} of {name}, and restart the resolver. Keep all other lines.",
+                lines(&found.lines)
+            ),
+            Means::Commands(all) if !all.is_empty() => {
+                commands = all;
+                format!(
+                    "{CONNECTED}, delete the imported entries with these commands on its machine. They keep all others, \
+                     unless the settings have changed since this file was saved:"
+                )
+            }
+            Means::Lines | Means::Commands(_) => format!("Keep all of {name}: the cluster replaces no whole entry."),
+            Means::Settings => format!(
+                "{CONNECTED}, delete the imported names in its settings. Keep the entries that are listed above{}.",
+                if has_reservations { ", and the reservations unless its DHCP server is dnsmasq or Pi-hole" } else { "" }
+            ),
+        });
+        Self {
+            delete_lines: found.lines,
+            commands,
+            node_lines: found.for_nodes,
+            steps,
+        }
+    }
+
+    pub(super) fn text(&self) -> String {
+        let commands = self.commands.iter().map(|command| format!("  {command}\n"));
+        self.steps
+            .iter()
+            .map(|step| format!("{step}\n"))
+            .chain(commands)
+            .collect()
+    }
+}
+
+/// As in `lines 3-5, 9`.
+fn lines(numbers: &[u32]) -> String {
+    let runs = numbers
+        .chunk_by(|one, next| one + 1 == *next)
+        .map(|run| match run {
+            [first, .., last] => format!("{first}-{last}"),
+            _ => String::from_iter(run.iter().map(u32::to_string)),
+        });
+    let noun = if numbers.len() == 1 { "line" } else { "lines" };
+    format!("{noun} {}", Vec::from_iter(runs).join(", "))
+}

@@ -1,0 +1,78 @@
+//! Asks the resolver for all names: after its settings have changed, after it has restarted, and once an hour.
+//!
+//! The user's old entries answer like the cluster until the user deletes them, so only a later question finds that a name
+//! does not arrive. Each name gets one query for each of its types. `differences` then compares those that deviate.
+
+use super::{LIVENESS, ResolverCheck};
+use dns::all_names::questions;
+use dns::check::Path;
+use raft_store::blocking::run_blocking;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::task::JoinError;
+use tokio::time::{sleep, timeout};
+
+/// The longest time between two passes.
+const INTERVAL: Duration = Duration::from_hours(1);
+
+/// The least time between two queries: dnsmasq starts a process for each.
+const QUERY_PAUSE: Duration = Duration::from_millis(5);
+
+impl ResolverCheck {
+    /// Never returns, unless a thread panics.
+    pub(super) async fn follow_all_names(&self) -> Result<(), JoinError> {
+        let mut due = self.comparer.queries.all_due.subscribe();
+        for turn in 0.. {
+            // Without a change, the hour is over.
+            drop(timeout(INTERVAL, due.changed()).await);
+            // An editor and a restart of the resolver cause several signals.
+            sleep(LIVENESS).await;
+            while self.is_silent() {
+                sleep(LIVENESS).await;
+            }
+            due.mark_unchanged();
+            self.ask_for_all(turn).await?;
+        }
+        Ok(())
+    }
+
+    fn is_silent(&self) -> bool {
+        self.comparer
+            .queries
+            .failing
+            .lock()
+            .contains(&Path::Resolver)
+    }
+
+    async fn ask_for_all(&self, turn: usize) -> Result<(), JoinError> {
+        let (comparer, view) = (Arc::clone(&self.comparer), self.comparer.view().await?);
+        let list = move || comparer.with_ways(|ways| questions(&view.1, &ways, turn));
+        let comparer = &self.comparer;
+        let mut questions = run_blocking(comparer.work, list).await?;
+        let (address, own) = (self.state.borrow().address, comparer.own_names());
+        questions.retain(|question| !own.contains(&question.asked));
+        let mut deviating = Vec::new();
+        for question in questions {
+            comparer.until_half_free().await;
+            sleep(QUERY_PAUSE).await;
+            let answer = comparer
+                .ask(address, &question.asked, question.kind, false)
+                .await;
+            if self.is_silent() {
+                // The next pass begins when the resolver is back.
+                comparer.queries.ask_all();
+                return Ok(());
+            }
+            // A missing reply lacks the data, too.
+            let deviation = question.judge(&answer.unwrap_or_default());
+            deviating.extend(deviation.map(|deviation| (deviation, question.name)));
+        }
+        hosts::sort::ascending(&mut deviating);
+        let names = deviating.into_iter().map(|(_, name)| name).collect();
+        comparer.queries.wanted.send_modify(|wanted| {
+            wanted.add(names);
+            wanted.listed = true;
+        });
+        Ok(())
+    }
+}

@@ -1,0 +1,117 @@
+//! Puts a compared name into words: its cause, and the remedy that fits this node.
+
+use super::compare::Comparer;
+use diagnosis::wire::set_difference;
+use dns::Zone;
+use dns::compare::{Cause, Compared};
+use dns::own_lines::{self, Claim, OwnLine};
+use dns::query::Answer;
+use dns::samples::Hosts;
+use findings::faults::resolver::Difference;
+use hosts::{RecordName, RecordType};
+use proto::cluster::{ComparedAnswer, ComparedName};
+
+const FORWARDED_BY_HAND: &str = "add the line `local=/NAME/` to its dnsmasq, for Pi-hole in a container to \
+    FTLCONF_misc_dnsmasq_lines; that also hides the public names below NAME";
+
+impl Comparer {
+    /// The message for one name.
+    pub fn report(&self, compared: &Compared) -> ComparedName {
+        let answers = compared.rows.iter().map(|row| ComparedAnswer {
+            r#type: row.kind.to_string(),
+            cluster: row.cluster.to_string(),
+            resolver: row.resolver.iter().map(Answer::to_string).collect(),
+            differs: row.differs,
+        });
+        let mut name = ComparedName {
+            name: compared.name.to_string(),
+            answers: answers.collect(),
+            cause: compared.cause.map_or("", |cause| cause.code()).to_owned(),
+            // A deleted name has no data that could be missing, and may have a public answer.
+            is_answered: compared.is_answered || !compared.exists(),
+            ..ComparedName::default()
+        };
+        if let Some(cause) = compared.cause {
+            let known = self.difference_here(compared, cause);
+            set_difference(
+                &mut name,
+                known.unwrap_or_else(|| cause.difference(&compared.name)),
+            );
+        }
+        self.reword(compared, &mut name);
+        name
+    }
+
+    /// What this node knows beyond `cause`.
+    fn difference_here(&self, compared: &Compared, cause: Cause) -> Option<Difference> {
+        let usual_fact = || cause.difference(&compared.name).fact;
+        match cause {
+            // `dns connect` would change the machine, and not this node.
+            Cause::NoPort if self.is_dev && self.state.is_none() => Some(Difference::by_hand(
+                usual_fact(),
+                "start the cluster again with `router-hosts dev --dns 127.0.0.1:0`",
+            )),
+            // That command adds no zone in which the user's Unbound has names of its own.
+            Cause::NoPort if self.paths.hosts == Hosts::LocalData => {
+                Some(Cause::NoZone.difference(&compared.name))
+            }
+            Cause::NoZone if self.lacks_local_data && !needs_zone(compared) => {
+                Some(Difference::until_connected(&usual_fact(), ""))
+            }
+            // That command cannot change settings that the node does not see, as in a container.
+            Cause::Forwarded if self.settings.borrow().is_none() => {
+                Some(Difference::by_hand(usual_fact(), FORWARDED_BY_HAND))
+            }
+            Cause::OwnData | Cause::OwnRule | Cause::NoWildcards | Cause::BlockList => {
+                self.own_line(compared)
+            }
+            _ => None,
+        }
+    }
+
+    /// The line that makes the resolver answer `compared` wrongly.
+    fn own_line(&self, compared: &Compared) -> Option<Difference> {
+        let name = compared.name.hostname.as_str();
+        let is_address = |kind| [RecordType::A, RecordType::AAAA].contains(&kind);
+        let is_host = !needs_zone(compared)
+            && compared
+                .rows
+                .iter()
+                .any(|row| row.differs && is_address(row.kind));
+        let ours = match self.paths.hosts {
+            Hosts::File if is_host => None,
+            Hosts::LocalData if needs_zone(compared) => self.zones.find(name).map(Zone::as_str),
+            _ => Some(name),
+        };
+        let lines = self.queries.own_lines.lock();
+        let line = own_lines::cause(&lines, compared, ours)?;
+        Some(
+            match self.second_file.as_deref() == Some(&line.place.file) {
+                true => Difference::by_hand(
+                    "a file of the node lacks changes",
+                    "see `router-hosts status`",
+                ),
+                false => line.difference(),
+            },
+        )
+    }
+
+    /// The line of the user that wins over the local data of Unbound for `name`, or over its zone with that name.
+    pub(super) fn overriding_line(&self, name: &RecordName) -> Option<OwnLine> {
+        let overrides = |line: &&OwnLine| {
+            let is_alias = line.claim == Claim::Record(Some(RecordType::CNAME));
+            line.name == name.hostname.as_str() && (is_alias || line.claim == Claim::Domain)
+        };
+        let lines = self.queries.own_lines.lock();
+        lines
+            .iter()
+            .find(overrides)
+            .filter(|_| self.paths.hosts == Hosts::LocalData)
+            .cloned()
+    }
+}
+
+/// Whether the name is a wildcard or a CNAME record, which neither a hosts file nor local data can have.
+fn needs_zone(compared: &Compared) -> bool {
+    compared.name.wildcard || compared.rows.iter().any(|row| row.cluster.alias.is_some())
+}

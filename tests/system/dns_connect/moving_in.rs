@@ -1,0 +1,328 @@
+//! A resolver that has names of its own is connected, and its user imports and deletes them.
+
+use super::{APPLY, FILES, INIT, LEASE, Machine, UNDO, has};
+
+const OWN: &str = "/etc/unbound/unbound.conf.d/zz.conf";
+
+/// An upstream server that gives each name below `com` one address, and denies all others. Its name hides it from the program.
+const UPSTREAM: &str = "ln -s $(command -v dnsmasq) /run/mock
+    /run/mock -C /dev/null -x /run/mock.pid -u nobody -Rh -p 5353 -A /com/198.18.0.1 --local=/com/ -A '/#/' --local-ttl=600";
+
+/// A machine whose Unbound has the control socket of Debian, and reads `lines` after the file of `dns connect`.
+fn with_unbound(lines: &str) -> Machine {
+    let machine = Machine::boot();
+    machine.needs(&["unbound"]);
+    machine.run(&format!(
+        r#"{UPSTREAM}
+rm -rf /etc/unbound
+mkdir -p /etc/unbound/unbound.conf.d /var/lib/unbound
+chown unbound /var/lib/unbound
+cat >/etc/unbound/unbound.conf <<'END'
+include-toplevel: "/etc/unbound/unbound.conf.d/*.conf"
+server:
+    do-ip6: no
+    do-not-query-localhost: no
+remote-control:
+    control-enable: yes
+    control-interface: /run/unbound.ctl
+forward-zone:
+    name: "."
+    forward-addr: 127.0.0.1@5353
+END
+cat >{OWN} <<'END'
+server:
+{lines}
+END
+systemctl restart unbound"#
+    ));
+    machine
+}
+
+/// A machine whose dnsmasq has these lines from line 3 on.
+fn with_dnsmasq(lines: &str) -> Machine {
+    let machine = Machine::boot();
+    machine.run(&format!(
+        "{UPSTREAM}; printf '%s\\n' no-resolv 'server=127.0.0.1#5353' {lines} >/etc/dnsmasq.conf; systemctl restart dnsmasq"
+    ));
+    machine
+}
+
+/// Waits until the resolver gives this data, or else this response code.
+#[track_caller]
+fn answers(machine: &Machine, query: &str, expected: &str) {
+    machine.until(&format!(
+        r#"got=$(dig @127.0.0.1 +short {query} | sort | xargs)
+        got=${{got:-$(dig @127.0.0.1 {query} | sed -n 's/.*status: \([A-Z]*\).*/\1/p')}}
+        echo "$got"; [ "$got" = '{expected}' ]"#
+    ));
+}
+
+/// Waits until the status has these words, and returns it.
+#[track_caller]
+fn status_with(machine: &Machine, words: &str) -> serde_json::Value {
+    machine.until(&format!(
+        "router-hosts status -f json | tee /dev/stderr | grep -qF '{words}'"
+    ));
+    machine.json("router-hosts status -f json || true")
+}
+
+/// Waits until no problem is about the resolver. The machine has no disk, which stays a problem.
+#[track_caller]
+fn has_no_problem(machine: &Machine) {
+    machine.until("! router-hosts status -f json | tee /dev/stderr | grep -qE 'NAMES_|RESOLVER_|STEP_MISSING'");
+}
+
+/// Imports `file`, deletes the lines that the import names, and restarts the resolver. Returns those lines.
+fn move_in(machine: &Machine, file: &str, service: &str) -> String {
+    let imported = machine.json(&format!("router-hosts import {file} -f json --wait"));
+    let lines = imported["cleanup"]["delete_lines"].as_array().unwrap();
+    let script = String::from_iter(lines.iter().map(|line| format!("{line}d;")));
+    machine.run(&format!(
+        "sed -i '{script}' {file}; systemctl restart {service}"
+    ));
+    script
+}
+
+#[test]
+fn unbound_keeps_each_answer_after_its_entries_are_deleted() {
+    let machine = with_unbound(
+        r#"local-data: "nas.home.example.com. A 192.168.1.7"
+local-data-ptr: "192.168.1.7 nas.home.example.com"
+local-zone: "lan." static
+local-data: "tv.lan. A 192.168.1.8"
+local-data: "x.lan. NS ns1.x.lan."
+local-data: "x.lan. A 192.168.1.10"
+local-data: 'tv.lan. TXT "a b"'
+local-data: "cam A 192.168.1.9"
+local-data: "pi.home.arpa. AAAA fd00::9""#,
+    );
+    machine.run(&format!("{LEASE}\n{INIT} --connect"));
+    assert_eq!(move_in(&machine, OWN, "unbound"), "2d;3d;5d;7d;8d;9d;10d;");
+    let has_all = || {
+        for (query, expected) in [
+            ("nas.home.example.com", "192.168.1.7"),
+            ("nas.home.example.com AAAA", "NOERROR"),
+            ("www.example.com", "198.18.0.1"),
+            ("-x 192.168.1.7", "nas.home.example.com."),
+            ("-x 192.168.1.99", "NXDOMAIN"),
+            ("tv.lan", "192.168.1.8"),
+            ("tv.lan TXT", "a b"),
+            ("x.lan", "192.168.1.10"),
+            ("x.lan NS", "ns1.x.lan."),
+            ("cam", "192.168.1.9"),
+            ("pi.home.arpa AAAA", "fd00::9"),
+            ("laptop.lan", "192.168.1.120"),
+            ("-x 192.168.1.120", "laptop.attic.lan."),
+        ] {
+            answers(&machine, query, expected);
+        }
+    };
+    has_all();
+    has_no_problem(&machine);
+    machine.run("systemctl stop router-hosts; systemctl restart unbound");
+    has_all();
+
+    // A change keeps the user's record of another type, and a deletion gives the name back.
+    machine.run("systemctl restart router-hosts");
+    machine.until("router-hosts host update x.lan --ip 192.168.1.11 --wait=answering");
+    answers(&machine, "x.lan", "192.168.1.11");
+    answers(&machine, "x.lan NS", "ns1.x.lan.");
+    answers(&machine, "-x 192.168.1.10", "NXDOMAIN");
+    machine.run("router-hosts host delete nas.home.example.com --wait=answering");
+    answers(&machine, "nas.home.example.com", "198.18.0.1");
+    machine.run(&format!(
+        "{UNDO}; test -z \"$(find /etc/unbound -name '*router-hosts*')\""
+    ));
+    answers(&machine, "tv.lan", "NXDOMAIN");
+}
+
+#[test]
+fn a_change_costs_unbound_neither_a_query_nor_its_cache() {
+    let machine = with_unbound("");
+    machine.run(&format!(
+        r#"seq 100000 | sed 's/.*/local-zone: "ad&.example.com." always_nxdomain/' >>{OWN}
+        systemctl restart unbound; {INIT} --connect
+        router-hosts host add nas.example.com 10.0.0.5 --wait=answering"#
+    ));
+    // Only the cache has this answer from now on.
+    machine.run("dig @127.0.0.1 cached.example.com; kill $(cat /run/mock.pid)");
+    let missed = machine.run(
+        r#"(until [ -e /run/done ]; do
+            for query in cached.example.com nas.example.com; do
+                dig @127.0.0.1 +short +tries=1 $query | grep -qE '^(198.18.0.1|10.0.0.5)$' || echo "$query"
+            done
+        done) &
+        for n in 1 2 3 4 5; do
+            router-hosts host add ad$n.lab.example.com 10.0.1.$n --wait=answering
+            router-hosts host update ad$n.lab.example.com --ip 10.0.2.$n --wait=answering
+        done >/run/changes 2>&1
+        touch /run/done; wait"#,
+    );
+    assert_eq!(missed, "");
+    answers(&machine, "ad5.lab.example.com", "10.0.2.5");
+    answers(&machine, "ad5.example.com", "NXDOMAIN");
+}
+
+#[test]
+fn the_file_of_the_node_never_keeps_unbound_from_starting() {
+    let machine = with_unbound(
+        r#"local-zone: "apps.example.com." redirect
+local-data: "apps.example.com. A 10.0.0.9"
+local-zone: "alias.example.com." redirect
+local-data: "alias.example.com. CNAME www.example.com.""#,
+    );
+    machine.run(&format!(
+        "{INIT} --connect
+        router-hosts host add git.apps.example.com 10.0.0.5 --wait=answering
+        router-hosts host add alias.example.com 10.0.0.6"
+    ));
+    answers(&machine, "git.apps.example.com", "10.0.0.5");
+    let status = status_with(&machine, "NAMES_MISSING");
+    has(
+        &status.to_string(),
+        &[&format!("{OWN}:5"), "delete that line"],
+    );
+    machine.run("systemctl stop router-hosts; systemctl restart unbound");
+    answers(&machine, "git.apps.example.com", "10.0.0.5");
+    answers(&machine, "wiki.apps.example.com", "10.0.0.9");
+    machine.run(&format!(
+        "systemctl restart router-hosts; sed -i 4,5d {OWN}; systemctl restart unbound"
+    ));
+    answers(&machine, "alias.example.com", "10.0.0.6");
+    has_no_problem(&machine);
+    machine.run(
+        "systemctl stop router-hosts; rm -r /etc/unbound/router-hosts; systemctl restart unbound",
+    );
+    answers(&machine, "git.apps.example.com", "10.0.0.9");
+}
+
+#[test]
+fn a_wildcard_without_a_zone_is_reported_although_its_old_entry_answers() {
+    let machine = with_unbound(
+        "local-zone: \"apps.example.com.\" redirect\nlocal-data: \"apps.example.com. A 10.0.0.9\"",
+    );
+    machine.run(&format!("{INIT} --connect"));
+    let remedy = "dns connect --apply --zone apps.example.com";
+    let imported = machine.run(&format!("router-hosts import {OWN} -f table"));
+    has(
+        &imported,
+        &[
+            "*.apps.example.com is not served",
+            remedy,
+            "Keep the wildcards",
+            "delete line 3 of",
+        ],
+    );
+    status_with(&machine, remedy);
+    // The user's zone is read later, and wins.
+    machine.run(&format!("router-hosts {remedy} || true"));
+    let status = status_with(&machine, &format!("{OWN}:2"));
+    assert!(
+        !status["problems"].to_string().contains("dns connect"),
+        "{status}"
+    );
+    machine.run(&format!("sed -i 2,3d {OWN}; systemctl restart unbound"));
+    answers(&machine, "wiki.apps.example.com", "10.0.0.9");
+    answers(&machine, "www.example.com", "198.18.0.1");
+    has_no_problem(&machine);
+}
+
+#[test]
+fn an_unbound_that_an_earlier_version_has_connected_stays_as_it_is_until_the_next_connect() {
+    let machine = with_unbound("");
+    machine.run(&format!(
+        r"{INIT} --connect; systemctl stop router-hosts
+        sed -i '/^\[unbound\]/,/^control/d; /^\[resolver\]/,/^address/d' /etc/router-hosts/node.toml
+        sed -i /^include/d /etc/unbound/unbound.conf.d/router-hosts-connect.conf
+        rm -r /etc/unbound/router-hosts; systemctl restart unbound; systemctl restart router-hosts"
+    ));
+    let before = machine.run(FILES);
+    machine.until("router-hosts host add tv.lan 10.0.0.6 --wait=answering");
+    let added = machine.run("router-hosts host add nas.example.com 10.0.0.5");
+    has(
+        &added,
+        &[
+            "the resolver of attic does not get nas.example.com",
+            "dns connect --apply",
+        ],
+    );
+    status_with(&machine, "STEP_MISSING");
+    status_with(&machine, "the answer for nas.example.com differs");
+    assert_eq!(machine.run(FILES), before);
+    machine.run(APPLY);
+    answers(&machine, "nas.example.com", "10.0.0.5");
+    has_no_problem(&machine);
+}
+
+#[test]
+fn connecting_keeps_the_empty_answer_of_an_address_line() {
+    let machine = with_dnsmasq("address=/nuc.lan/192.168.1.29");
+    has(
+        &machine.run(&format!("{INIT} --connect")),
+        &["lan gets no local= yet", "nuc.lan"],
+    );
+    answers(&machine, "nuc.lan AAAA", "NOERROR");
+    let forced = machine.run(&format!("{APPLY} --local lan"));
+    has(
+        &forced,
+        &[
+            "The step for the domain lan was taken back",
+            "nuc.lan AAAA with NXDOMAIN instead of no data",
+        ],
+    );
+    answers(&machine, "nuc.lan AAAA", "NOERROR");
+    assert_eq!(move_in(&machine, "/etc/dnsmasq.conf", "dnsmasq"), "3d;");
+    has(&machine.run(APPLY), &["local=/lan/"]);
+    answers(&machine, "nuc.lan AAAA", "NOERROR");
+    answers(&machine, "below.nuc.lan", "192.168.1.29");
+}
+
+#[test]
+fn an_own_entry_of_dnsmasq_is_named_at_the_change_and_in_the_status() {
+    let machine =
+        with_dnsmasq("host-record=nas.lan,192.168.1.5 dhcp-host=02:00:00:00:00:01,attic,127.0.0.1");
+    machine.run(&format!("{INIT} --connect"));
+    let imported = machine.run("router-hosts import /etc/dnsmasq.conf -f table --wait");
+    has(
+        &imported,
+        &[
+            "Keep line 4: the machine of a node",
+            "delete line 3 of /etc/dnsmasq.conf",
+        ],
+    );
+    assert!(
+        !imported.contains("server=") && !imported.contains("PROBLEM"),
+        "{imported}"
+    );
+    let entry = "own entry in /etc/dnsmasq.conf:3";
+    machine.until("router-hosts status -f table | grep -qw right");
+    has(
+        &machine.run("sleep 3; router-hosts host update nas.lan --ip 192.168.1.6"),
+        &[entry],
+    );
+    let status = status_with(&machine, entry);
+    assert!(!status.to_string().contains("RESOLVER_WRONG"), "{status}");
+    has(
+        &machine.run("router-hosts host delete nas.lan"),
+        &["nas.lan has another answer", entry],
+    );
+}
+
+#[test]
+fn a_name_that_a_restart_takes_away_is_a_problem() {
+    let machine = with_dnsmasq("txt-record=old.lan,a");
+    machine.run(&format!(
+        "{INIT} --connect; router-hosts import /etc/dnsmasq.conf
+        router-hosts record add new.lan TXT b; router-hosts host add tv.lan 10.0.0.6 --wait=answering"
+    ));
+    has_no_problem(&machine);
+    machine.run("sed -i '3s|.*|server=/old.lan/127.0.0.1#5353|' /etc/dnsmasq.conf; systemctl restart dnsmasq");
+    let status = status_with(&machine, "/etc/dnsmasq.conf:3");
+    assert_eq!(status["verdict"], "degraded");
+    has(
+        &status.to_string(),
+        &["does not answer old.lan", "NAMES_MISSING"],
+    );
+    machine.run("sed -i 3d /etc/dnsmasq.conf; systemctl restart dnsmasq");
+    has_no_problem(&machine);
+}
