@@ -145,7 +145,7 @@ fn a_wildcard_behind_rebind_protection_fails_only_its_own_wait_and_is_explained(
     wait_for("the status has the difference", || {
         let status = cli.run(&["status"]).json();
         let name = &status["nodes"][0]["resolver"]["differences"][0]["name"];
-        let has_it = status["verdict"] == "healthy" && name == "*.apps.example.com";
+        let has_it = status["verdict"] == "degraded" && name == "*.apps.example.com";
         has_it.then_some(()).ok_or(status.to_string())
     });
 }

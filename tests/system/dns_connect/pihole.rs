@@ -230,19 +230,16 @@ fn records_pass_the_local_domain_and_the_validation_of_pi_hole() {
 fn the_status_names_what_pi_hole_answers_otherwise() {
     let machine = connected();
     let add = |host: &str| format!("router-hosts host add {host} --wait=answering");
-    let is_healthy = || {
-        assert_eq!(
-            machine.json("router-hosts cluster status")["verdict"],
-            "healthy"
-        )
-    };
     // Its own names have the address of the interface.
     machine.run(&format!(
         "{}; {}",
         add("attic.lan 192.168.1.2"),
         add("nas.lan 192.168.1.8")
     ));
-    is_healthy();
+    assert_eq!(
+        machine.json("router-hosts cluster status")["verdict"],
+        "healthy"
+    );
     assert!(!machine.run("cat /var/lib/pihole/queries").contains("attic"));
 
     // It warns of an answer without RA.
@@ -258,7 +255,8 @@ fn the_status_names_what_pi_hole_answers_otherwise() {
         "{STATUS} | tr -s '\n ' ' ' | grep 'ads.example.com.*allowlist'"
     ));
     machine.run(&add("printer.lan 192.168.1.10"));
-    is_healthy();
+    machine.run("router-hosts host delete ads.example.com");
+    machine.until(&format!("{STATUS} | grep ^healthy"));
 
     // As after an import of the settings of another Pi-hole.
     machine.run(&format!("{LINES} '[]'"));

@@ -78,8 +78,8 @@ fn the_check_finds_a_record_that_rebind_protection_removes() {
         let status = cluster.status();
         let is_reported = status
             .explanation
-            .contains("the answer for *.home.example.com differs on n1");
-        assert_eq!(status.verdict, "healthy", "{status:?}");
+            .contains("does not answer *.home.example.com as the cluster does");
+        assert_eq!(status.verdict == "degraded", is_reported, "{status:?}");
         is_reported.then_some(()).ok_or(status.explanation)
     });
 }

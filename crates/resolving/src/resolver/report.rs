@@ -77,7 +77,7 @@ impl Comparer {
             && compared
                 .rows
                 .iter()
-                .any(|row| row.differs && is_address(row.kind));
+                .any(|row| row.differs && is_address(row.kind) && !row.cluster.data.is_empty());
         let ours = match self.paths.hosts {
             Hosts::File if is_host => None,
             Hosts::LocalData if needs_zone(compared) => self.zones.find(name).map(Zone::as_str),
