@@ -56,7 +56,7 @@ layer=$(blob "$layout/layer.gz")
 
 cat >"$layout/config" <<END
 {"created":"$created",$platform,"config":{"User":"65532:65532","ExposedPorts":{"50051/tcp":{}},
-"Env":["PATH=/usr/bin","ROUTER_HOSTS_CONFIG=/data/client.toml"],
+"Env":["PATH=/usr/bin","ROUTER_HOSTS_CONFIG=/data/client.toml","ROUTER_HOSTS_IMAGE=1"],
 "Entrypoint":["/usr/bin/router-hosts"],"Cmd":["serve","--config","/data/node.toml"],
 "Volumes":{"/data":{}},"WorkingDir":"/data","StopSignal":"SIGTERM",
 "Healthcheck":{"Test":["CMD","/usr/bin/router-hosts","health","names"],"Interval":30000000000,"Timeout":10000000000},

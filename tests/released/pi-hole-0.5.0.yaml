@@ -1,4 +1,4 @@
-# A node beside a Pi-hole container. docs/guides/pi-hole.md has the steps before the first start.
+# The compose file that version 0.5.0 recommended, with the image of this version.
 services:
   pihole:
     image: pihole/pihole:latest

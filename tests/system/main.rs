@@ -14,6 +14,7 @@
 mod answers;
 mod backup;
 mod comparison;
+mod containers;
 mod disk;
 mod dns_connect;
 mod dns_port;

@@ -1,8 +1,8 @@
-//! The compose file for Pi-hole, with dnsmasq in its place, and namespaces for the containers.
+//! The compose file of version 0.5.0 for Pi-hole, with dnsmasq in its place, and namespaces for the containers.
 
 use crate::support::namespaces::Machine;
 
-const COMPOSE: &str = include_str!("../../deploy/pi-hole/compose.yaml");
+const COMPOSE: &str = include_str!("../released/pi-hole-0.5.0.yaml");
 
 /// As in Pi-hole's image, process 1 is root, and the resolver has another user.
 const START: &str = r#"#!/bin/bash

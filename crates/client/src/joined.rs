@@ -30,6 +30,9 @@ pub struct Joined {
     /// Whether the service of the node runs.
     #[serde(skip)]
     pub is_running: bool,
+    /// Whether the command runs in the container image, whose start is that of the node.
+    #[serde(skip)]
+    pub is_in_image: bool,
     /// Whether the node serves the page.
     #[serde(skip)]
     pub has_page: bool,
@@ -136,7 +139,10 @@ impl Joined {
             );
         }
         if self.is_running {
-            text += "Its service runs, and starts with this machine.\n";
+            text += match self.is_in_image {
+                true => "It runs, and starts with its container.\n",
+                false => "Its service runs, and starts with this machine.\n",
+            };
         }
         if let Some(test) = &self.third_vote {
             text += &raced(test);
@@ -144,8 +150,12 @@ impl Joined {
         text += self.tolerance();
         if !self.is_running {
             let config = shell_word(&config.to_string_lossy());
-            text += &format!("\nStart it:\n  router-hosts serve --config {config}\n");
-            text += "\nThen, in another terminal:\n";
+            text += &match self.is_in_image {
+                true => "\nStart or restart its container. Then, in that container:\n".to_owned(),
+                false => format!(
+                    "\nStart it:\n  router-hosts serve --config {config}\n\nThen, in another terminal:\n"
+                ),
+            };
             text += &self.command("cluster status");
             if self.nodes < nodes_usual(self.has_vote_folder) {
                 text += &self.command("cluster invite");
@@ -301,6 +311,7 @@ mod tests {
 
     fn joined(nodes: usize, is_running: bool) -> Joined {
         Joined {
+            is_in_image: false,
             identity: "node:1".into(),
             name: "attic".into(),
             address: None,

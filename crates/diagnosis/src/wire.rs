@@ -113,6 +113,7 @@ pub fn machine(node: &NodeStatus) -> Machine {
             ..Shell::default()
         },
         directory: reported.directory,
+        is_image: reported.is_image,
     }
 }
 

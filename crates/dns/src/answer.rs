@@ -42,7 +42,7 @@ pub struct Asker {
     pub transport: Transport,
     /// Whether it may send unsigned queries.
     pub is_allowed: bool,
-    /// Whether it is on this machine.
+    /// Whether it is on this machine, also in a container.
     pub is_loopback: bool,
     /// Whether it may transfer the zone.
     pub may_transfer: bool,

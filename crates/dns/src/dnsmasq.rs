@@ -6,7 +6,7 @@ pub use leases::INTERFACE_OPTIONS;
 
 use hosts::Hostname;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 /// Options by their long names, in the order in which they were read.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -26,6 +26,20 @@ pub const SYSTEM_HOSTS: &str = "/etc/hosts";
 
 /// The directory whose files the dnsmasq of OpenWrt reads unless it has `ignore_hosts_dir`.
 pub const OPENWRT_HOSTS: &str = "/tmp/hosts";
+
+/// The options whose value is a path. That of `conf-dir` may have filters after a comma.
+const PATH_OPTIONS: [&str; 10] = [
+    "conf-file",
+    "conf-dir",
+    "servers-file",
+    "addn-hosts",
+    "hostsdir",
+    "dhcp-hostsfile",
+    "dhcp-hostsdir",
+    "dhcp-leasefile",
+    "resolv-file",
+    "pid-file",
+];
 
 impl Settings {
     /// Parses a configuration file.
@@ -82,6 +96,30 @@ impl Settings {
                 .cloned()
                 .collect(),
         )
+    }
+
+    /// Each option with its value, which is empty for a switch.
+    pub fn options(&self) -> impl Iterator<Item = (&str, &str)> {
+        self.0.iter().map(|(key, value)| (&**key, &**value))
+    }
+
+    /// The files and directories that the options name.
+    pub fn paths(&self) -> impl Iterator<Item = &Path> {
+        self.options()
+            .filter_map(|(key, value)| Some(split_path(key, value)?.0))
+    }
+
+    /// The settings with each path replaced by the result of `map`. An option goes if its path has no replacement.
+    #[must_use]
+    pub fn with_paths(&self, map: impl Fn(&Path) -> Option<PathBuf>) -> Self {
+        let options = self.options().filter_map(|(key, value)| {
+            let value = match split_path(key, value) {
+                Some((path, filters)) => format!("{}{filters}", map(path)?.display()),
+                None => value.to_owned(),
+            };
+            Some((key.to_owned(), value))
+        });
+        Self(options.collect())
     }
 
     /// Whether dnsmasq gives addresses, and answers no names.
@@ -187,11 +225,20 @@ impl Settings {
     }
 }
 
-/// The first two numbers of the version in the output of `dnsmasq --version` or `pihole-FTL -vv`.
+/// The path in the value of an option, and the text after it; `None` for an option without a path.
+fn split_path<'a>(key: &str, value: &'a str) -> Option<(&'a Path, &'a str)> {
+    let end = value.find(',').filter(|_| key == "conf-dir");
+    let (path, rest) = value.split_at_checked(end.unwrap_or(value.len()))?;
+    PATH_OPTIONS.contains(&key).then(|| (Path::new(path), rest))
+}
+
+/// The first two numbers of the version in the output of `dnsmasq --version` or `pihole-FTL -vv`, or in the answer for
+/// `version.bind`.
 pub fn version(printed: &str) -> Option<(u32, u32)> {
     let (_, rest) = printed
         .split_once("pi-hole-")
-        .or(printed.split_once("Dnsmasq version "))?;
+        .or(printed.split_once("Dnsmasq version "))
+        .or(printed.split_once("dnsmasq-"))?;
     let (major, rest) = rest.trim_start_matches('v').split_once('.')?;
     let minor = rest.split(|c: char| !c.is_ascii_digit()).next()?;
     Some((major.parse().ok()?, minor.parse().ok()?))

@@ -138,7 +138,9 @@ impl OwnLine {
             Claim::Record(_) => "gives the name another record".to_owned(),
             Claim::Domain => format!("decides the answers in {}", self.name),
         };
-        let is_generated = GENERATED.iter().any(|it| place.file.starts_with(it));
+        // The directory of a Pi-hole in a container can be anywhere.
+        let is_generated = GENERATED.iter().any(|it| place.file.starts_with(it))
+            || place.file.ends_with("custom.list");
         let remedy = match is_generated {
             true => "delete that entry in the settings from which the file is generated",
             false => "delete that line, and restart the resolver",

@@ -30,6 +30,8 @@ pub struct Machine {
     pub shell: Shell,
     /// The directory of the node's configuration; empty for that of the system.
     pub directory: String,
+    /// Whether the node runs in its container image, which has no other program.
+    pub is_image: bool,
 }
 
 impl Machine {

@@ -83,6 +83,12 @@ pub async fn set(
         let path = path.display();
         failed(format!("cannot change {path}: it has no line `[node]`"))
     })?;
+    let new = match (setting, &value) {
+        (Setting::Address { .. }, Some(address)) => {
+            address::with_container_keys(&new, &config, address)
+        }
+        _ => new,
+    };
     // Ctrl-C waits until the node runs with one of the two texts.
     let _interrupt = Interrupt::watch();
     files::write(&path, Some(&new)).map_err(|it| failed(it.message))?;

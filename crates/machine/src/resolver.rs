@@ -4,10 +4,11 @@
 //! find (the resolver) ──► plan (the missing steps) ──► additions (their places) ──► switch (restarts, or restores)
 //! ```
 //!
-//! `openwrt`, `pihole` and `unbound` read and change the settings of one resolver each.
+//! `openwrt`, `pihole`, `unbound` and `container` read and change the settings of one resolver each.
 
 mod additions;
 mod answers;
+pub(crate) mod container;
 pub(crate) mod files;
 pub(crate) mod find;
 pub(crate) mod leases;
@@ -32,7 +33,7 @@ pub use report::Connection;
 use crate::User;
 use crate::system::own_node::{OwnNode, config_path, load};
 use crate::system::{Service, require_linux, require_root};
-use additions::{Additions, Step};
+use additions::{Additions, Lines, Step};
 use answers::Answers;
 use find::Resolver;
 use hosts::Hostname;
@@ -90,7 +91,7 @@ pub(crate) async fn move_own_name(address: IpAddr, user: &impl User) -> Result<(
         return Ok(());
     }
     let name = node.config.name.clone();
-    let after = before.with(&[Step::OwnAddress { name, address }], Kind::Dnsmasq);
+    let after = before.with(&[Step::OwnAddress { name, address }], Lines::File);
     // The node has just started, and removes temporary files beside /etc/hosts once: perhaps that of this command.
     after.replace(&before).or_else(|_| after.replace(&before))?;
     reload_resolver(&node.config, &node.config.name, user).await
@@ -128,9 +129,17 @@ pub async fn undo(user: &impl User) -> Result<Connection, Failure> {
 fn reads_reservations(node: &OwnNode) -> bool {
     let directory = node.config.reservations.as_deref().filter(|it| it.exists());
     directory.is_some_and(|directory| {
-        Resolver::only_for_dhcp()
-            .or_else(|| Resolver::find(None))
-            .is_none_or(|it| settings::reads_reservations(&it.settings, directory))
+        let found = || {
+            Resolver::only_for_dhcp()
+                .or_else(|| Resolver::find(None))
+                .map(|it| it.settings)
+        };
+        let found = node
+            .config
+            .container()
+            .map(settings::of_container)
+            .or_else(found);
+        found.is_none_or(|it| settings::reads_reservations(&it, directory))
     })
 }
 
@@ -148,17 +157,24 @@ fn address_notes(node: &OwnNode) -> Vec<String> {
 }
 
 /// Removes what `dns connect` has added, for a node that leaves its cluster. The unit of the node may be gone already.
-pub(crate) async fn disconnect(service: Service) -> Result<(), Failure> {
+/// Returns what is left to the user.
+pub(crate) async fn disconnect(service: Service) -> Result<Vec<String>, Failure> {
     let (_, additions) = Additions::read(&config_path())?.without();
-    if !additions.is_empty() {
-        let mut node = OwnNode::find()?;
-        node.service = Some(service);
-        remove_additions(&node).await?;
+    if additions.is_empty() {
+        return Ok(Vec::new());
     }
-    Ok(())
+    let mut node = OwnNode::find()?;
+    node.service = Some(service);
+    Ok(remove_additions(&node).await?.notes)
 }
 
 fn not_found() -> Failure {
+    if node_config::image::is_image() {
+        return Failure::of(reasons::NO_RESOLVER, "the container of the node sees no resolver").hint(
+            "start the resolver, and give the node's container `pid: host` and the other lines of deploy/compose.yaml \
+             (docs/guides/pi-hole.md)",
+        );
+    }
     let message = "no such resolver runs on this machine: the command knows dnsmasq, Pi-hole, AdGuard Home and Unbound, and `dns connect other` prints rules for others";
     Failure::of(reasons::NO_RESOLVER, message)
 }
@@ -207,8 +223,8 @@ async fn perform(node: &OwnNode, plan: &Plan, arguments: &Connect) -> Result<Con
         return Err(Failure::of(reasons::RESOLVER_MANUAL, obstacle).into());
     }
     let before = Additions::read(&node.path)?;
-    let after = before.with(&plan.steps, plan.lines_for);
-    let earlier = match plan.steps.is_empty() {
+    let after = before.with(&plan.steps, plan.lines);
+    let earlier = match plan.steps.is_empty() || plan.is_unreachable {
         true => Answers::default(),
         false => answers_to_keep(node, plan, arguments).await?,
     };
@@ -278,12 +294,13 @@ async fn change_additions(
 ) -> Result<Connection, Failure> {
     let before = Additions::read(&node.path)?;
     let (after, steps) = change(&before);
+    let (restarted, left_to_user) = Switch::new(node, &before, &after).disconnect().await?;
     Ok(Connection {
         state,
         resolver: None,
         steps,
-        notes: Vec::new(),
-        restarted: Switch::new(node, &before, &after).disconnect().await?,
+        notes: Vec::from_iter(left_to_user),
+        restarted,
         answer: None,
         taken_back: Vec::new(),
         unsolved: Vec::new(),

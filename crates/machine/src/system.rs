@@ -4,6 +4,7 @@ pub(crate) mod own_node;
 pub mod procd;
 pub(crate) mod readers;
 pub(crate) mod service;
+pub mod supervisor;
 
 pub use own_node::load;
 pub use service::Service;
@@ -29,9 +30,9 @@ pub fn require_linux(what: &str) -> Result<(), Failure> {
     usable.ok_or_else(|| Failure::usage(format!("{what} needs Linux")))
 }
 
-/// Fails with `refusal` unless the user is root.
+/// Fails with `refusal` unless the user is root. In the image, the user of the container owns all files of the node.
 pub(crate) fn require_root(refusal: &str) -> Result<(), Failure> {
-    let is_root = rustix::process::geteuid().is_root();
+    let is_root = rustix::process::geteuid().is_root() || node_config::image::is_image();
     is_root.then_some(()).ok_or_else(|| Failure::usage(refusal))
 }
 

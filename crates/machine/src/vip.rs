@@ -94,6 +94,11 @@ impl Settings {
     /// Reads the settings in `dir`, or else in the directory of the system. Only root may change them.
     pub fn of(dir: Option<&Path>, no_service: bool) -> Result<Self, Failure> {
         require_linux("a virtual address")?;
+        if node_config::image::is_image() {
+            return Err(Failure::usage(
+                "a virtual address needs the package on the machine, not the image: see docs/guides/pi-hole.md, Pi-hole in a container",
+            ));
+        }
         require_root(
             "only root can change the addresses of this machine: run the command with sudo",
         )?;

@@ -24,6 +24,7 @@ use publish::Mode;
 use publish::hooks::Hook;
 
 mod checks;
+mod container;
 mod dns;
 mod env_vars;
 mod escape;
@@ -39,7 +40,7 @@ pub mod vote_folder;
 mod web;
 
 pub use checks::AllowedNetworks;
-pub use dns::{DNS_LISTEN, DNS_ZONES_MAX, DnsConfig};
+pub use dns::{DNS_LISTEN, DNS_ZONES_MAX, DnsConfig, includes};
 pub use joined_members::FormedCluster;
 pub use leases::{ContainersConfig, LeasesConfig, usual_lease_files};
 pub use member_file::{MemberFile, MemberFileError, Stage, member_tls, more_cas};

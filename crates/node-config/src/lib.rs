@@ -6,6 +6,7 @@
 pub mod config;
 pub mod data_dir;
 mod environment;
+pub mod image;
 pub mod limits;
 pub mod logging;
 pub mod memory_limit;

@@ -27,10 +27,12 @@ use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 use super::{FileHash, Published, reached};
+use crate::container::Delivery;
 use crate::lease_file::LeaseFileState;
 use crate::limits;
 
 pub mod by_hand;
+mod delivering;
 mod last_notified;
 mod pending;
 pub mod reload;
@@ -53,17 +55,40 @@ pub struct Hook {
     pub name: String,
     /// When it runs.
     pub event: Event,
-    /// A command line for `/bin/sh -c`.
-    pub command: String,
+    /// What it does.
+    pub command: Action,
     /// How long it may take before its process group is killed.
     pub timeout: Duration,
 }
 
+/// What a hook does.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Action {
+    /// Runs a command line with `/bin/sh -c`.
+    Line(String),
+    /// Gives a container the files of the node. That needs no shell.
+    Deliver(Box<Delivery>),
+}
+
+impl<T: Into<String>> From<T> for Action {
+    fn from(line: T) -> Self {
+        Self::Line(line.into())
+    }
+}
+
 impl Hook {
+    /// Its command line, if it has one.
+    pub fn line(&self) -> Option<&str> {
+        match &self.command {
+            Action::Line(line) => Some(line),
+            Action::Deliver(_) => None,
+        }
+    }
+
     /// Returns the program with which the command begins, if that is an absolute path where nothing exists. Only the
     /// shell can find other programs.
     pub fn missing_program(&self) -> Option<&Path> {
-        let program = self.command.split_whitespace().next()?;
+        let program = self.line()?.split_whitespace().next()?;
         let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"/._+-".contains(&byte);
         let is_path = program.starts_with('/') && program.bytes().all(is_plain);
         let program = Path::new(program);
@@ -200,6 +225,10 @@ impl HookOptions {
     fn sum(&self) -> last_notified::Sha256 {
         let mut text = String::new();
         for (_, Hook { name, command, .. }) in self.hooks_for(Event::Success) {
+            let command = match command {
+                Action::Line(line) => line,
+                Action::Deliver(delivery) => &format!("{delivery:?}"),
+            };
             text.extend([name, "\0", command, "\0"]);
         }
         hosts::sha256(text)

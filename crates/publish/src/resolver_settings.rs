@@ -27,7 +27,8 @@ use tokio::sync::watch;
 use tokio::task::JoinError;
 use tokio::time::sleep;
 
-use crate::hooks::reload::DNSMASQ;
+use crate::container::Delivery;
+use crate::hooks::reload::{self, DNSMASQ};
 use crate::limits::{
     SETTINGS_BYTES_MAX, SETTINGS_CHECK, SETTINGS_FILE_BYTES_MAX, SETTINGS_FILES_MAX,
 };
@@ -55,13 +56,18 @@ pub struct Search {
     pub hosts_file: PathBuf,
     /// The node's servers file.
     pub servers_file: Option<PathBuf>,
+    /// The container with the resolver. The settings of the machine do not count then.
+    pub container: Option<Delivery>,
 }
 
 /// The file that Pi-hole 6 generates its other settings from.
 pub const PIHOLE_TOML: &str = "/etc/pihole/pihole.toml";
 
-const PIHOLE: &str = "/etc/pihole/dnsmasq.conf";
-const USUAL: &str = "/etc/dnsmasq.conf";
+/// The settings that Pi-hole 6 generates for its dnsmasq.
+pub const PIHOLE: &str = "/etc/pihole/dnsmasq.conf";
+
+/// The file that dnsmasq reads unless an argument names another one.
+pub const USUAL: &str = "/etc/dnsmasq.conf";
 
 /// The option that the service of Debian passes as an argument.
 const DEBIAN: &str = "conf-dir=/etc/dnsmasq.d,.dpkg-dist,.dpkg-old,.dpkg-new";
@@ -101,7 +107,10 @@ impl Search {
     }
 
     /// The set that names the servers file, or else reads the hosts file, or else could not be read completely.
-    fn find(&self, reader: &mut Reader<'_>) -> Option<ResolverSettings> {
+    fn find<'a>(&'a self, reader: &mut Reader<'a>) -> Option<ResolverSettings> {
+        if let Some(delivery) = &self.container {
+            return Some(reader.set_in(delivery));
+        }
         let (mut best, mut best_rank) = (None, 0);
         for main in reader.main_files() {
             let set = reader.set_of(&main);
@@ -159,6 +168,11 @@ pub fn of_process(process: &Path) -> Settings {
 /// The settings that Pi-hole has generated for its dnsmasq.
 pub fn of_pihole() -> Settings {
     of_file(Path::new(PIHOLE))
+}
+
+/// The settings of the dnsmasq in a container, with the paths that the node has for its files.
+pub fn of_container(delivery: &Delivery) -> Settings {
+    Reader::below(Path::new("/")).set_in(delivery).settings
 }
 
 /// The settings that OpenWrt has generated for the instance with this name; `None` if it has not started since the boot.
@@ -336,6 +350,8 @@ pub(crate) type Marks = Vec<(PathBuf, Option<FileMark>)>;
 /// Reads one set of files after the other.
 struct Reader<'a> {
     root: &'a Path,
+    /// The container whose paths the settings have.
+    container: Option<&'a Delivery>,
     marks: Marks,
     /// The set so far.
     found: ResolverSettings,
@@ -348,6 +364,7 @@ impl<'a> Reader<'a> {
     fn below(root: &'a Path) -> Self {
         Self {
             root,
+            container: None,
             marks: Marks::new(),
             found: ResolverSettings::default(),
             read: Vec::new(),
@@ -360,6 +377,23 @@ impl<'a> Reader<'a> {
         (self.read, self.bytes) = (Vec::new(), 0);
         self.include(Settings::of_file(options));
         mem::take(&mut self.found)
+    }
+
+    /// The set of a container. That has an /etc/hosts of its own, so it does not read the file of the machine.
+    fn set_in(&mut self, delivery: &'a Delivery) -> ResolverSettings {
+        self.container = Some(delivery);
+        let mut set = self.set(&(delivery.container.options.join("\n") + "\nno-hosts"));
+        set.is_pihole = delivery.container.program == reload::PIHOLE.program;
+        // That path shows that nobody edits the file.
+        let generated = delivery.own_path(Path::new(PIHOLE));
+        for line in set
+            .own_lines
+            .iter_mut()
+            .filter(|it| Some(&*it.place.file) == generated.as_deref())
+        {
+            line.place.file = Path::new(PIHOLE).into();
+        }
+        set
     }
 
     /// The set that begins with one of [`Self::main_files`].
@@ -413,7 +447,10 @@ impl<'a> Reader<'a> {
     }
 
     /// Adds the options, and those of the files that they include.
-    fn include(&mut self, settings: Settings) {
+    fn include(&mut self, mut settings: Settings) {
+        if let Some(delivery) = self.container {
+            settings = settings.with_paths(|path| delivery.own_path(path));
+        }
         self.found.settings.extend(settings.clone());
         for key in ["conf-file", "servers-file"] {
             for path in settings.values(key) {

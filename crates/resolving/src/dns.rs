@@ -10,6 +10,7 @@
 //!   └────► notify                              tells secondaries about a new serial, and checks theirs
 //! ```
 
+mod bridges;
 mod exchange;
 mod keys;
 mod notify;
@@ -22,6 +23,7 @@ use dns::samples::Hosts;
 use node_config::config::Config;
 use std::net::SocketAddr;
 
+pub use bridges::Bridges;
 pub use notify::secondaries;
 pub use port::{Dnsmasq, Inputs, Port, Reports};
 pub use signed::Signed;

@@ -58,6 +58,9 @@ pub fn with_package(name: &str) -> String {
         "dnsmasq-newest" => {
             return format!("{name} in PATH: `tests/newest-dnsmasq.sh DIRECTORY` builds it");
         }
+        "dockerd" => {
+            return format!("{name} in PATH: `tests/container-engine.sh DIRECTORY` unpacks it");
+        }
         "grpc" | "grpc_tools" => return format!("{name}: `pip install grpcio-tools`"),
         "pytest" | "dns.resolver" => {
             return format!("{name}: `pip install -r examples/pytest/requirements.txt`");

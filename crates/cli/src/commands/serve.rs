@@ -12,7 +12,7 @@ use client::command::in_one_thread;
 use client::output::Output;
 use hosts::error_chain::chain;
 use machine::setup::{self, IN_MEMORY, own_node::foreign_address};
-use machine::system::procd;
+use machine::system::{procd, supervisor};
 use membership::setup::ticket;
 use node::NodeError;
 use node_config::config::Config;
@@ -41,7 +41,10 @@ const LEFTOVER_TIME: Duration = Duration::from_secs(1);
 
 /// Runs the node of the configuration at `path`. `output` is for a failure before the log starts.
 pub(crate) fn run(path: &Path, output: &Output) -> ExitCode {
-    let status = serve(path, output);
+    let status = match supervisor::is_due(path) {
+        true => supervise(),
+        false => serve(path, output),
+    };
     logging::flush();
     if status == BAD_CONFIGURATION
         && let Err(error) = procd::end_service()
@@ -51,6 +54,16 @@ pub(crate) fn run(path: &Path, output: &Output) -> ExitCode {
         logging::flush();
     }
     ExitCode::from(status)
+}
+
+/// Runs the node as a child, as the command of the container image. Returns the exit status.
+fn supervise() -> u8 {
+    let say = |line: &str| logging::print(Stream::Error, &format!("router-hosts: {line}"));
+    let runtime = runtime::Builder::new_current_thread().enable_all().build();
+    match runtime.and_then(|runtime| runtime.block_on(supervisor::run(&say))) {
+        Ok(()) => 0,
+        Err(error) => fail(Exit::Failed as u8, &error),
+    }
 }
 
 /// Runs the node, and returns the exit status.

@@ -52,10 +52,16 @@ pub(super) fn all(status: &Status, judgement: &Judgement<'_>, starting: &[String
         .any(|service| service.virtual_address().is_some());
     let mut resolvers = services
         .iter()
-        .filter(|service| matches!(service.kind, Kind::Resolvers));
-    if !has_address && let Some(several) = resolvers.find(|service| service.members.len() > 1) {
+        .filter(|service| matches!(service.kind, Kind::Resolvers))
+        .map(|service| {
+            Vec::from_iter(
+                machines_of(service)
+                    .into_iter()
+                    .filter(|it| can_hold_address(it)),
+            )
+        });
+    if !has_address && let Some(on) = resolvers.find(|machines| machines.len() > 1) {
         let text = "With one virtual address, no device waits for a resolver that is off";
-        let on = machines_of(several);
         let command = as_root(&["vip", "add", "IP"], on.iter().copied());
         all.push(advice(Level::Suggestion, text, &command, &on));
     }
@@ -139,6 +145,7 @@ fn address(status: &Status, machines: &[Machine<'_>], service: &Service<'_>) -> 
     let lacks = |machine: &&Machine<'_>| {
         machine.node.reachable
             && machine.has_resolver
+            && can_hold_address(machine)
             && service.is_at(machine.site)
             && sharing.iter().all(|one| one.node.id != machine.node.id)
     };
@@ -175,6 +182,11 @@ fn address(status: &Status, machines: &[Machine<'_>], service: &Service<'_>) -> 
         &as_root(&words, on.iter().copied()),
         &lacking,
     ))
+}
+
+/// A virtual address needs the package.
+fn can_hold_address(machine: &Machine<'_>) -> bool {
+    !wire::machine(machine.node).is_image
 }
 
 fn machines_of<'a, 'b>(service: &'b Service<'a>) -> Vec<&'b Machine<'a>> {

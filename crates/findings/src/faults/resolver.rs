@@ -263,6 +263,9 @@ impl WrongAnswer {
         if let Some(cause) = &self.cause {
             return (cause.remedy(Some(machine)), None);
         }
+        if self.unreadable_file.is_some() && machine.is_image {
+            return (Remedy::by_hand("let all users read that file"), None);
+        }
         if let Some(file) = &self.unreadable_file {
             let chmod = machine.run_line(format!("{}chmod a+r {}", machine.sudo(), word(file)));
             return (

@@ -1,10 +1,12 @@
-//! Installs and removes the daily backup: a timer of systemd, or a line in the crontab of OpenWrt.
+//! Installs and removes the daily backup: a timer of systemd, a line in the crontab of OpenWrt, or a file of the image.
 //!
 //! dist/purge.sh and the node's `server/services.rs` know these paths and the mark, too.
 
+use super::in_image;
 use crate::system::service::{escaped, write};
 use crate::system::{Service, remove_file, run};
 use client::atomic_file;
+use node_config::image::is_image;
 use reports::failure::{Failure, reasons};
 use std::path::Path;
 use std::{fs, io};
@@ -85,6 +87,13 @@ pub fn scheduled_keep(directory: &str) -> Option<u32> {
 
 /// The line of the daily command; with `directory`, the part after that word.
 fn scheduled_options(directory: Option<&str>) -> Option<String> {
+    if is_image() {
+        let words = in_image::words()?;
+        let place = words
+            .iter()
+            .position(|word| directory.is_none_or(|it| it == word))?;
+        return Some(words.get(place + 1..)?.join(" "));
+    }
     let find = |path, mark: &str, word: Option<String>| {
         let text = fs::read_to_string(path).ok()?;
         let word = word.map(|it| format!(" {it} ")).unwrap_or_default();
@@ -115,6 +124,7 @@ impl Service {
             Self::Procd => set_line(Some(&daily.crontab_line()))
                 .and_then(|_| run(&["/etc/init.d/cron", "enable"]))
                 .map(|()| CRONTAB),
+            Self::Image => in_image::set(Some(&daily.words)).map(|_| in_image::FILE),
         };
         installed.map_err(|failure| {
             failure.hint("the first backup is made: correct that, then run the command again")
@@ -127,6 +137,7 @@ impl Service {
             Self::Systemd if !Path::new(TIMER).exists() => Ok(false),
             Self::Systemd => remove_timer().map(|()| true),
             Self::Procd => set_line(None),
+            Self::Image => in_image::set(None),
         };
         removed.map_err(|failure| failure.hint("correct that, then run the command again"))
     }

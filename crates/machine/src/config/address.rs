@@ -68,6 +68,24 @@ pub(super) fn keys(old: &str, listen: &str, new: SocketAddr) -> Vec<(&'static st
     keys
 }
 
+/// `text` with the IP of `new` in the two keys through which the node and a container on a bridge reach each other.
+pub(super) fn with_container_keys(text: &str, config: &Config, new: &str) -> String {
+    let for_containers = config.dns.as_ref().and_then(|dns| dns.containers);
+    let keys = [
+        ("containers", for_containers),
+        ("address", for_containers.and(config.resolver)),
+    ];
+    let mut text = text.to_owned();
+    for (key, old) in keys {
+        let old = old.filter(|old| Some(old.ip()) == ip_of(config.peer_address()));
+        if let Some((old, ip)) = old.zip(ip_of(new)) {
+            let line = |address| format!("\n{key} = \"{address}\"");
+            text = text.replace(&line(old), &line(SocketAddr::new(ip, old.port())));
+        }
+    }
+    text
+}
+
 /// A warning on what remains of the address `old`. `text` is the file of `config`.
 pub(super) fn leftover(old: &str, config: &Config, text: &str) -> Option<String> {
     let ip = ip_of(old).filter(|ip| Some(*ip) != ip_of(config.peer_address()))?;

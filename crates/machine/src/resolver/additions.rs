@@ -1,21 +1,24 @@
 //! The places to which `dns connect` adds: a marked block in `node.toml`, a drop-in for systemd, the lines for dnsmasq with
 //! its servers file, a file for Unbound, and the machine's own line in /etc/hosts.
 //!
-//! The lines have a file of their own. OpenWrt and Pi-hole keep them among their other settings instead, and comments in
-//! the block record which ones this command has added. Steps only append, also to the lists in `[dns]`, so edited values
+//! The lines have a file of their own. OpenWrt, Pi-hole and containers keep them among their other settings instead, and
+//! comments in the block record which ones this command has added. Steps only append, also to the lists in `[dns]`, so edited values
 //! stay.
 
 mod table;
 mod withdrawn;
 
+use super::container::lines as in_container;
 use super::files::{read, unusable, write};
-use super::find::Kind;
+use super::find::{Kind, Resolver};
 use super::report::ConnectionStep;
 use super::{openwrt, pihole, unbound};
-use crate::system::own_node::config_path;
+use crate::system::own_node::{config_path, load};
 use dns::dnsmasq::SYSTEM_HOSTS;
+use node_config::image::is_image;
+use publish::container::{Container, Delivery};
 use publish::own_name;
-use reports::failure::Failure;
+use reports::failure::{Failure, reasons};
 use std::fs;
 use std::net::IpAddr;
 use std::ops::Range;
@@ -34,8 +37,32 @@ pub(super) const SERVERS_FILE: &str = "/etc/dnsmasq.router-hosts";
 /// The directory for `dhcp-hostsfile`, for the same reasons. OpenWrt drops that option unless the directory exists.
 pub(super) const RESERVATIONS: &str = "/etc/router-hosts-reservations";
 
+/// The second hosts file: in memory, and outside of /run/router-hosts, which may be the private data directory.
+pub(super) const LEASES: &str = "/run/router-hosts-leases/hosts";
+
+/// The places that the command chooses for the files of the node.
+pub(super) struct UsualFiles {
+    pub(super) leases: &'static str,
+    pub(super) servers: &'static str,
+    pub(super) reservations: &'static str,
+}
+
+pub(super) fn usual_files() -> UsualFiles {
+    let [leases, servers, reservations] = match is_image() {
+        true => ["/data/hosts-leases", "/data/servers", "/data/reservations"],
+        false => [LEASES, SERVERS_FILE, RESERVATIONS],
+    };
+    UsualFiles {
+        leases,
+        servers,
+        reservations,
+    }
+}
+
 /// The directories that the command creates for the node.
-const DIRECTORIES: [&str; 2] = [RESERVATIONS, unbound::DIRECTORY];
+fn directories() -> [&'static str; 2] {
+    [usual_files().reservations, unbound::DIRECTORY]
+}
 
 const BEGIN: &str = "# BEGIN router-hosts dns connect";
 const END: &str = "# END router-hosts dns connect";
@@ -47,11 +74,34 @@ const OWN_ADDRESS: &str = "# In /etc/hosts instead of 127.0.1.1: ";
 /// The beginning of a comment with a server that `--pin-upstream` can return to.
 const UPSTREAM: &str = "# An upstream server from DHCP: ";
 
-/// The resolvers that keep lines among their settings, each with the beginning of the comment that records one.
-const RECORDED: [(Kind, &str); 2] = [
-    (Kind::OpenWrt, "# Added to /etc/config/dhcp: "),
-    (Kind::PiHole, "# Added to misc.dnsmasq_lines of Pi-hole: "),
+/// The place of the lines for dnsmasq.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum Lines {
+    File,
+    OpenWrt,
+    PiHole,
+    Container,
+}
+
+impl Lines {
+    pub(super) const fn of(resolver: &Resolver) -> Self {
+        match resolver.kind {
+            _ if resolver.container.is_some() => Self::Container,
+            Kind::OpenWrt => Self::OpenWrt,
+            Kind::PiHole => Self::PiHole,
+            _ => Self::File,
+        }
+    }
+}
+
+/// The places with other settings beside the lines, each with the beginning of the comment that records a line.
+const RECORDED: [(Lines, &str); 3] = [
+    (Lines::OpenWrt, "# Added to /etc/config/dhcp: "),
+    (Lines::PiHole, "# Added to misc.dnsmasq_lines of Pi-hole: "),
+    (Lines::Container, IN_CONTAINER),
 ];
+
+const IN_CONTAINER: &str = "# Added to the settings in the container: ";
 
 /// One addition. `what` and `why` are for the report.
 pub(super) enum Step {
@@ -97,11 +147,21 @@ pub(super) struct Additions {
 #[derive(Default)]
 pub(super) struct Changed {
     pub(super) resolvers: Vec<Kind>,
+    /// Whether the resolver of the table `[container]` has other lines.
+    pub(super) container: bool,
     pub(super) node: bool,
 }
 
+impl Changed {
+    fn note(&mut self, kind: Kind, is_changed: bool) {
+        if is_changed && !self.resolvers.contains(&kind) {
+            self.resolvers.push(kind);
+        }
+    }
+}
+
 impl Step {
-    pub(super) fn shown(&self, kind: Kind) -> ConnectionStep {
+    pub(super) fn shown(&self, lines: Lines) -> ConnectionStep {
         let config = config_path().display().to_string();
         let (place, change) = match self {
             Self::Table { what, .. } => (config, what.clone()),
@@ -119,7 +179,7 @@ impl Step {
             ),
             Self::Unbound { what, .. } => (unbound::FILE.into(), what.clone()),
             Self::Unit { what, .. } => (DROP_IN.into(), what.clone()),
-            Self::Line { line, why } => (place_of_lines(kind).into(), format!("{line}, {why}")),
+            Self::Line { line, why } => (place_of_lines(lines).into(), format!("{line}, {why}")),
             Self::OwnAddress { name, address } => (
                 SYSTEM_HOSTS.into(),
                 format!("{address} for {name}, so devices get the address of this machine"),
@@ -169,10 +229,27 @@ impl Additions {
         self.inside().lines().any(|it| it == line)
     }
 
-    /// The texts after these steps for this resolver.
-    pub(super) fn with(&self, steps: &[Step], kind: Kind) -> Self {
+    /// The table `[container]`, if it is in the block.
+    pub(super) fn container(&self) -> Option<Container> {
+        self.table("container")?.try_into().ok()
+    }
+
+    /// What the user must do to take the lines of `old` out of its container, if this command cannot.
+    pub(super) fn left_in_container(&self, old: &Self) -> Option<String> {
+        in_container::by_hand(&old.container()?, &self.lacks(old, IN_CONTAINER), false)
+    }
+
+    /// The lines that only `old` records with this comment.
+    fn lacks<'a>(&self, old: &'a Self, comment: &str) -> Vec<&'a str> {
+        let (mut gone, kept) = (old.recorded(comment), self.recorded(comment));
+        gone.retain(|line| !kept.contains(line));
+        gone
+    }
+
+    /// The texts after these steps.
+    pub(super) fn with(&self, steps: &[Step], lines: Lines) -> Self {
         let mut new = self.clone();
-        let recorded = RECORDED.iter().find(|(other, _)| *other == kind);
+        let recorded = RECORDED.iter().find(|(other, _)| *other == lines);
         for step in steps {
             match (step, recorded) {
                 (Step::Table { text, .. }, _) => new.add_to_block(&format!("\n{text}")),
@@ -231,10 +308,14 @@ impl Additions {
                 change: format!("removed {what}"),
             });
         };
-        for (kind, comment) in RECORDED {
+        for (lines, comment) in RECORDED {
             for line in self.recorded(comment) {
-                removed(place_of_lines(kind), line);
+                removed(place_of_lines(lines), line);
             }
+        }
+        if let Some(container) = self.container() {
+            let copies = container.own_directory().join(publish::container::COPIES);
+            removed(&copies.to_string_lossy(), "the directory");
         }
         if let Some(address) = self.own_address() {
             removed(
@@ -258,7 +339,7 @@ impl Additions {
                 removed(path, "the file");
             }
         }
-        for directory in DIRECTORIES {
+        for directory in directories() {
             if names(&self.config, directory) && !names(&outside, directory) {
                 removed(directory, "the directory");
             }
@@ -283,15 +364,8 @@ impl Additions {
     pub(super) fn replace(&self, old: &Self) -> Result<Changed, Failure> {
         let put = |path: &str, text: &Option<String>| write(Path::new(path), text.as_deref());
         let mut changed = Changed::default();
-        let mut note = |kind, is_changed: bool| {
-            if is_changed && !changed.resolvers.contains(&kind) {
-                changed.resolvers.push(kind);
-            }
-        };
-        for (kind, comment) in RECORDED {
-            let (mut gone, kept) = (old.recorded(comment), self.recorded(comment));
-            gone.retain(|line| !kept.contains(line));
-            note(kind, set_lines(kind, &gone, false)?);
+        for (place, comment) in RECORDED {
+            old.set_lines(place, &self.lacks(old, comment), false, &mut changed)?;
         }
         let servers = match (&self.servers, &old.servers) {
             (Some(text), None) => create_servers_file(text, &self.path)?,
@@ -299,23 +373,28 @@ impl Additions {
             _ => false,
         };
         let mut is_created = false;
-        for directory in DIRECTORIES {
+        for directory in directories() {
             if names(&self.config, directory) && !Path::new(directory).exists() {
                 create_for_node(Path::new(directory), &self.path)?;
                 is_created = true;
             }
         }
-        note(Kind::OpenWrt, is_created && Kind::OpenWrt.runs());
-        note(Kind::Unbound, put(unbound::FILE, &self.unbound)?);
+        changed.note(Kind::OpenWrt, is_created && Kind::OpenWrt.runs());
+        changed.note(Kind::Unbound, put(unbound::FILE, &self.unbound)?);
         let config = write(&self.path, Some(&self.config))?;
         let unit = put(DROP_IN, &self.drop_in)?;
-        note(Kind::Dnsmasq, put(DNSMASQ_FILE, &self.dnsmasq)?);
-        for (kind, comment) in RECORDED {
-            note(kind, set_lines(kind, &self.recorded(comment), true)?);
+        changed.note(Kind::Dnsmasq, put(DNSMASQ_FILE, &self.dnsmasq)?);
+        if self.container().is_some() {
+            // The files exist before a line names them.
+            let copied = load(&self.path)?.container().map_or(Ok(()), Delivery::copy);
+            copied.map_err(|error| Failure::of(reasons::RESOLVER_SETUP, error))?;
+        }
+        for (place, comment) in RECORDED {
+            self.set_lines(place, &self.recorded(comment), true, &mut changed)?;
         }
         if self.own_address().or(old.own_address()).is_some() {
             // AdGuard Home watches the file.
-            note(
+            changed.note(
                 Kind::Dnsmasq,
                 set_own_address(self.own_address())? && Kind::Dnsmasq.runs(),
             );
@@ -325,16 +404,44 @@ impl Additions {
         Ok(changed)
     }
 
+    /// Makes these lines present or absent in the settings of a resolver.
+    fn set_lines(
+        &self,
+        place: Lines,
+        lines: &[&str],
+        is_present: bool,
+        changed: &mut Changed,
+    ) -> Result<(), Failure> {
+        match (place, self.container()) {
+            _ if lines.is_empty() => {}
+            (Lines::OpenWrt, _) => {
+                changed.note(Kind::OpenWrt, openwrt::set_lines(lines, is_present)?)
+            }
+            (Lines::PiHole, _) => changed.note(Kind::PiHole, pihole::set_lines(lines, is_present)?),
+            (Lines::Container, Some(container)) => {
+                changed.container |= in_container::set(&container, lines, is_present)?
+            }
+            (Lines::Container | Lines::File, _) => {
+                return Err(unusable(
+                    &self.path,
+                    "it has lines for a container, and its block has no table [container]",
+                ));
+            }
+        }
+        Ok(())
+    }
+
     /// Removes the directories that only the configuration of `old` names. The node must no longer run with that
     /// configuration, or it would write there again.
     pub(super) fn remove_directories(&self, old: &Self) -> Result<(), Failure> {
-        for directory in DIRECTORIES {
+        for directory in directories() {
             let path = Path::new(directory);
             if names(&old.config, directory) && !names(&self.config, directory) && path.exists() {
                 fs::remove_dir_all(path).map_err(|cause| unusable(path, cause))?;
             }
         }
-        Ok(())
+        let left = old.container().filter(|_| self.container().is_none());
+        left.as_ref().map_or(Ok(()), in_container::remove_copies)
     }
 
     /// Writes these servers into the block in place of earlier ones, unless there are none. A comment needs no restart.
@@ -390,15 +497,6 @@ fn new_block(text: &str) -> String {
     format!("\n{BEGIN}\n{HEAD}\n{text}{END}\n")
 }
 
-/// Makes these lines present or absent in the settings of a resolver, and returns whether that has changed anything.
-fn set_lines(kind: Kind, lines: &[&str], is_present: bool) -> Result<bool, Failure> {
-    match kind {
-        _ if lines.is_empty() => Ok(false),
-        Kind::OpenWrt => openwrt::set_lines(lines, is_present),
-        _ => pihole::set_lines(lines, is_present),
-    }
-}
-
 /// Gives the machine's own line this address, or else its first one. Returns whether the file has changed.
 fn set_own_address(address: Option<&str>) -> Result<bool, Failure> {
     let path = Path::new(SYSTEM_HOSTS);
@@ -408,11 +506,12 @@ fn set_own_address(address: Option<&str>) -> Result<bool, Failure> {
     }
 }
 
-fn place_of_lines(kind: Kind) -> &'static str {
-    match kind {
-        Kind::OpenWrt => "/etc/config/dhcp",
-        Kind::PiHole => "misc.dnsmasq_lines of Pi-hole",
-        _ => DNSMASQ_FILE,
+const fn place_of_lines(lines: Lines) -> &'static str {
+    match lines {
+        Lines::File => DNSMASQ_FILE,
+        Lines::OpenWrt => "/etc/config/dhcp",
+        Lines::PiHole => "misc.dnsmasq_lines of Pi-hole",
+        Lines::Container => "the settings in the container",
     }
 }
 
@@ -434,7 +533,7 @@ fn block(config: &str) -> Option<(Range<usize>, usize)> {
     None
 }
 
-/// Whether a key of a configuration names one of the [`DIRECTORIES`], or a file in it.
+/// Whether a key of a configuration names one of the [`directories`], or a file in it.
 fn names(config: &str, directory: &str) -> bool {
     let mut lines = config.lines().map(str::trim_start);
     lines.any(|line| {
@@ -505,8 +604,8 @@ mod tests {
             ("[node]\r\n\r\n", "[node]\r\n\r\n"),
             ("[node]", "[node]\n"),
         ] {
-            let first = bare(config).with(&[table("[a]\n"), line("local=/lan/")], Kind::PiHole);
-            let second = first.with(&[line("local=/lan/"), table("[b]\n")], Kind::PiHole);
+            let first = bare(config).with(&[table("[a]\n"), line("local=/lan/")], Lines::PiHole);
+            let second = first.with(&[line("local=/lan/"), table("[b]\n")], Lines::PiHole);
             assert_eq!(second.config.matches(BEGIN).count(), 1);
             assert_eq!(second.recorded(RECORDED[1].1), ["local=/lan/"]);
             assert_eq!(second.without().0, bare(left));
@@ -515,9 +614,9 @@ mod tests {
 
     #[test]
     fn tables_below_the_block_stay() {
-        let mut edited = bare("[node]\n").with(&[table("[a]\n")], Kind::Dnsmasq);
+        let mut edited = bare("[node]\n").with(&[table("[a]\n")], Lines::File);
         edited.config += "[log]\n";
-        let more = edited.with(&[table("[b]\n")], Kind::Dnsmasq);
+        let more = edited.with(&[table("[b]\n")], Lines::File);
         assert!(more.config.ends_with(&format!("[b]\n{END}\n[log]\n")));
         assert_eq!(more.without().0, bare("[node]\n[log]\n"));
     }

@@ -1,9 +1,11 @@
 //! Finds the resolver that runs on this machine.
 
+use super::container::{Contained, Network};
 use super::openwrt::Dnsmasq;
-use super::settings;
+use super::{settings, unbound};
 use crate::system::{has_procd, in_sbin, is_openwrt};
 use dns::dnsmasq::Settings;
+use publish::container::{Delivery, Originals, process::Process};
 use publish::hooks::reload::{DNSMASQ, PIHOLE};
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -14,8 +16,8 @@ pub(crate) struct Resolver {
     pub(crate) kind: Kind,
     /// The settings of its dnsmasq; empty if it contains no dnsmasq.
     pub(crate) settings: Settings,
-    /// Whether it has its own process ids, and so its own files.
-    pub(super) is_in_container: bool,
+    /// `None` unless it has its own process ids, and so its own files.
+    pub(super) container: Option<Contained>,
 }
 
 /// The resolvers that this crate knows.
@@ -42,8 +44,8 @@ pub enum Kind {
 }
 
 impl Resolver {
-    /// The `wanted` resolver, or else the first one that runs; containers come last. Unbound is often the upstream
-    /// server of another resolver, and a dnsmasq with `port=0` serves only DHCP.
+    /// The `wanted` resolver, or else the first one that runs; containers come after the programs of the machine. An Unbound
+    /// at another port than 53 is the upstream server of another resolver, and a dnsmasq with `port=0` serves only DHCP.
     pub(crate) fn find(wanted: Option<Kind>) -> Option<Self> {
         let kinds: &[Kind] = match wanted {
             None => &[
@@ -56,23 +58,59 @@ impl Resolver {
             Some(Kind::Dnsmasq) => &[Kind::OpenWrt, Kind::Dnsmasq],
             Some(_) => wanted.as_slice(),
         };
-        let here = kinds.iter().filter_map(|&kind| {
+        let here = |&kind: &Kind| {
+            let container = (kind == Kind::Other)
+                .then(Contained::with_dns_port)
+                .flatten();
             Some(Self {
                 kind,
                 settings: kind.settings()?,
-                is_in_container: false,
+                container,
             })
+        };
+        let is_upstream = |it: &Self| it.kind == Kind::Unbound && unbound::address().port() != 53;
+        let first = kinds.iter().filter_map(here).filter(|it| !is_upstream(it));
+        let contained = |is_unbound| {
+            kinds
+                .iter()
+                .filter(move |it| (**it == Kind::Unbound) == is_unbound)
+                .filter_map(Self::in_container)
+        };
+        let mut all = first
+            .chain(contained(false))
+            .chain(kinds.iter().filter_map(here))
+            .chain(contained(true));
+        all.find(|found| found.settings.address().is_some())
+    }
+
+    fn in_container(&kind: &Kind) -> Option<Self> {
+        let container = Contained::of(kind, kind.processes().find(|it| is_contained(*it))?);
+        let table = container.table.clone().and_then(Result::ok);
+        let delivery = table.map(|container| Delivery {
+            container,
+            originals: Originals::default(),
         });
-        let contained = kinds
-            .iter()
-            .filter(|kind| kind.processes().any(|one| is_contained(&one)));
-        let contained = contained.map(|&kind| Self {
+        let settings = delivery
+            .as_ref()
+            .map(settings::of_container)
+            .unwrap_or_default();
+        Some(Self {
             kind,
-            settings: Settings::default(),
-            is_in_container: true,
-        });
-        here.chain(contained)
-            .find(|found| found.settings.address().is_some())
+            settings,
+            container: Some(container),
+        })
+    }
+
+    /// Whether it is in a container with addresses of its own, so that its settings do not say where devices reach it.
+    pub(crate) fn has_own_network(&self) -> bool {
+        self.container
+            .as_ref()
+            .is_some_and(|it| it.network != Network::Shared)
+    }
+
+    /// Whether it is a dnsmasq outside of a container.
+    pub(super) const fn is_own_dnsmasq(&self) -> bool {
+        self.kind.is_dnsmasq() && self.container.is_none()
     }
 
     /// The dnsmasq that runs here only to serve DHCP.
@@ -84,7 +122,7 @@ impl Resolver {
                 Some(Self {
                     kind,
                     settings,
-                    is_in_container: false,
+                    container: None,
                 })
             })
     }
@@ -98,8 +136,8 @@ impl Resolver {
             "listen-address",
             "auth-server",
         ];
-        let is_known = self.kind.is_dnsmasq() && !self.is_in_container;
-        is_known.then(|| has("local-service") && !others.into_iter().any(has))
+        self.is_own_dnsmasq()
+            .then(|| has("local-service") && !others.into_iter().any(has))
     }
 }
 
@@ -125,7 +163,7 @@ impl Kind {
                 .map(|_| settings::of_pihole()),
             Self::Other => Some(Settings::default()),
             Self::AdGuard | Self::Unbound => {
-                let runs = self.processes().any(|one| !is_contained(&one));
+                let runs = self.processes().any(|one| !is_contained(one));
                 runs.then(Settings::default)
             }
         }
@@ -147,11 +185,9 @@ impl Kind {
         Some(Path::new("/proc").join(id.to_string())).filter(|process| self.is(process))
     }
 
-    /// The directories in /proc of its processes.
-    fn processes(self) -> impl Iterator<Item = PathBuf> {
-        let all = fs::read_dir("/proc").into_iter().flatten().flatten();
-        all.map(|entry| entry.path())
-            .filter(move |process| self.is(process))
+    fn processes(self) -> impl Iterator<Item = Process> {
+        let all = Process::all().into_iter().flatten();
+        all.filter(move |process| self.is(&process.path("")))
     }
 
     fn is(self, process: &Path) -> bool {
@@ -172,7 +208,6 @@ pub(super) fn dnsmasq_program() -> &'static str {
 }
 
 /// Whether a process is in another pid namespace. The jails of procd are such namespaces, but no containers.
-fn is_contained(process: &Path) -> bool {
-    let ids = |process: &Path| fs::read_link(process.join("ns/pid")).ok();
-    !has_procd() && ids(process).is_some_and(|theirs| Some(theirs) != ids(Path::new("/proc/self")))
+fn is_contained(process: Process) -> bool {
+    !has_procd() && process.is_contained()
 }

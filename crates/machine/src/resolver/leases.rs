@@ -1,7 +1,7 @@
 //! What a node needs for the names of DHCP devices: the table `[leases]`, and the groups that may read the lease files.
 
-use super::additions::{Additions, DROP_IN, Step, in_block};
-use super::{find::Kind, settings};
+use super::additions::{Additions, DROP_IN, Lines, Step, in_block};
+use super::settings;
 use crate::system::own_node::config_path;
 use dns::dnsmasq::Settings;
 use hosts::Hostname;
@@ -64,7 +64,7 @@ pub(crate) fn permit_reading(config: &Config) -> Result<(), Failure> {
         return Ok(());
     };
     let before = Additions::read(&config_path())?;
-    before.with(&[step], Kind::Other).replace(&before).map(drop)
+    before.with(&[step], Lines::File).replace(&before).map(drop)
 }
 
 /// The missing groups of a service of systemd. It has no capabilities, so even as root it obeys the modes of files.

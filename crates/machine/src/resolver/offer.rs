@@ -63,6 +63,10 @@ pub(crate) async fn offer(
     }
     // `dns connect` lists them.
     report.steps.clear();
+    // The failure of `apply` has it.
+    report
+        .notes
+        .retain(|note| Some(note) != plan.left_to_user().as_ref());
     report.summary().lines().for_each(|line| user.note(line));
     user.note(&apply(&node, &plan, &Connect::default()).await?.result());
     pinning::offer(!is_ordered, user).await

@@ -21,7 +21,7 @@ const RISK: &str = "dnsmasq takes its upstream servers from DHCP, so public name
 
 /// The resolver of this machine, if DHCP sets its upstream servers. A DHCP server has its own lease from another network.
 fn at_risk() -> Option<Resolver> {
-    let resolver = Resolver::find(None).filter(|it| it.kind.is_dnsmasq() && !it.is_in_container)?;
+    let resolver = Resolver::find(None).filter(Resolver::is_own_dnsmasq)?;
     let settings = &resolver.settings;
     if settings.has_dhcp() || listed_servers(settings).is_empty() {
         return None;

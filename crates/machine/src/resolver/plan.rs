@@ -1,12 +1,14 @@
 //! Lists the steps that are missing between the node and its resolver. Changes nothing.
 
 pub(super) mod cluster;
+mod container;
 mod leases;
 mod local_data;
 pub(super) mod port;
 mod reservations;
 
-use super::additions::{Additions, DNSMASQ_FILE, DROP_IN, Step};
+use super::additions::{Additions, DNSMASQ_FILE, DROP_IN, Lines, Step};
+use super::container::dnsmasq_version;
 use super::find::{Kind, Resolver};
 use super::openwrt::{Dnsmasq, is_in_uci};
 use super::report::{Connection, ConnectionState};
@@ -17,6 +19,8 @@ use dns::dnsmasq::{OPENWRT_HOSTS, SYSTEM_HOSTS, Settings};
 use dns::local_domain::{self, Safety};
 use hosts::{HostFields, Hostname};
 use hosts_formats::{block, hosts_file, render};
+use node_config::image::is_image;
+use publish::container::Delivery;
 use publish::hooks::Event;
 use publish::hooks::reload::{self, Signalled};
 use publish::own_name;
@@ -53,10 +57,16 @@ pub struct Connect {
 /// The steps for one resolver.
 pub(super) struct Plan {
     pub(super) resolver: Resolver,
-    /// The program that gets the lines for dnsmasq: the resolver, or a DHCP server beside it.
-    pub(super) lines_for: Kind,
+    /// Where the lines for dnsmasq go: to the resolver, or to a DHCP server beside it.
+    pub(super) lines: Lines,
     /// Where the node asks it.
     pub(super) address: SocketAddr,
+    /// Whether this machine has no way to that address, although devices may have one.
+    pub(super) is_unreachable: bool,
+    /// The container of a dnsmasq or Pi-hole, with the files that it gets.
+    delivery: Option<Delivery>,
+    /// The address of this machine, if the resolver has no way to its loopback.
+    for_containers: Option<IpAddr>,
     /// The only zones that it answers; `None` if it reads the hosts file.
     pub(super) zones: Option<Vec<Zone>>,
     /// The query that shows whether it asks the DNS port.
@@ -113,7 +123,10 @@ impl Plan {
             zones: None,
             sample: None,
             obstacle: obstacle(node, &resolver),
-            lines_for: resolver.kind,
+            lines: Lines::of(&resolver),
+            is_unreachable: false,
+            delivery: None,
+            for_containers: None,
             resolver,
             steps: Vec::new(),
             front: None,
@@ -122,6 +135,9 @@ impl Plan {
             kept_local: Vec::new(),
             spared,
         };
+        if plan.obstacle.is_none() {
+            plan.obstacle = plan.enter_container(node, arguments.address).await?;
+        }
         if plan.obstacle.is_some() {
             return Ok(plan);
         }
@@ -147,7 +163,7 @@ impl Plan {
         if arguments.pin_upstream {
             plan.pin_upstream(node, &arguments.upstream).await?;
         }
-        if is_dnsmasq && arguments.address.is_none() {
+        if is_dnsmasq && arguments.address.is_none() && !plan.resolver.has_own_network() {
             plan.front(node).await;
         }
         if kind == Kind::OpenWrt {
@@ -155,11 +171,11 @@ impl Plan {
         }
         let only_zones = match kind {
             Kind::Unbound => !plan.local_data(node),
-            _ => kind == Kind::Other,
+            _ => plan.only_forwards(),
         };
         plan.check(node, only_zones, arguments.address.is_some())
             .await?;
-        if kind == Kind::AdGuard {
+        if kind == Kind::AdGuard && !only_zones {
             plan.notes.push(ADGUARD.to_owned());
         }
         plan.earlier_resolver(node).await?;
@@ -169,22 +185,41 @@ impl Plan {
         if server.is_none() {
             plan.reload(node);
         }
+        plan.container(node)?;
         if is_dnsmasq {
             plan.hosts_file(&node.config.hosts_path);
         }
-        plan.dns_port(node, arguments, &names, only_zones).await?;
+        if plan.reaches_port() {
+            plan.dns_port(node, arguments, &names, only_zones).await?;
+        }
         if is_dnsmasq && !arguments.no_local {
             plan.local_domains(arguments, &names).await;
         }
         if let Some(server) = server {
             let resolver = mem::replace(&mut plan.resolver, server);
             plan.dhcp_server(node)?;
-            plan.lines_for = mem::replace(&mut plan.resolver, resolver).kind;
+            plan.lines = Lines::of(&mem::replace(&mut plan.resolver, resolver));
         } else {
             plan.leases(node, is_dnsmasq)?;
             plan.reservations(node)?;
         }
         Ok(plan)
+    }
+
+    /// Whether the resolver reads no file of the node. AdGuard Home reads only the /etc/hosts beside it.
+    fn only_forwards(&self) -> bool {
+        let Resolver {
+            kind, container, ..
+        } = &self.resolver;
+        *kind == Kind::Other || (*kind == Kind::AdGuard && (container.is_some() || is_image()))
+    }
+
+    /// The version of the resolver's dnsmasq, if that tells.
+    async fn version(&self) -> Option<(u32, u32)> {
+        match self.resolver.container {
+            Some(_) => dnsmasq_version(self.address).await,
+            None => self.resolver.kind.version(),
+        }
     }
 
     /// The steps for a dnsmasq with `port=0`.
@@ -207,9 +242,12 @@ impl Plan {
             steps: self
                 .steps
                 .iter()
-                .map(|step| step.shown(self.lines_for))
+                .map(|step| step.shown(self.lines))
                 .collect(),
-            notes: obstacle.chain(self.notes.clone()).collect(),
+            notes: obstacle
+                .chain(self.notes.clone())
+                .chain(self.left_to_user())
+                .collect(),
             restarted: Vec::new(),
             answer: None,
             taken_back: Vec::new(),
@@ -322,12 +360,25 @@ impl Plan {
         is_typed: bool,
     ) -> Result<(), Failure> {
         let (kind, address) = (self.resolver.kind, self.address);
-        if node.config.resolver.is_some() {
+        if let Some(present) = node.config.resolver {
+            let is_in_block = Additions::read(&node.path)?.table("resolver").is_some();
+            let value = format!("\"{address}\"");
+            match (present != address, is_in_block) {
+                (true, true) => self.steps.push(Step::Key { table: "resolver", key: "address", value }),
+                (true, false) => self.notes.push(format!(
+                    "Devices ask {address}: write `address = {value}` into your table [resolver] in {}, and restart the node.",
+                    node.path.display()
+                )),
+                (false, _) => {}
+            }
             // `other` also opens the port of a node that has a resolver already.
             let differs = kind != Kind::Other && node.config.resolver_gets_only_zones != only_zones;
-            if differs && Additions::read(&node.path)?.table("resolver").is_some() {
+            if differs && is_in_block {
                 self.steps.push(only_zones_key(only_zones));
             }
+        } else if self.is_unreachable {
+            self.notes
+                .push("The node cannot check the answers of the resolver.".to_owned());
         } else if kind != Kind::Other || is_typed || switch::is_open(&address.to_string()).await {
             let key = if only_zones {
                 "only_zones = true\n"
@@ -361,10 +412,11 @@ impl Plan {
             ),
             _ => (vec![signalled.pid_file], signalled.command()),
         };
-        let mut reloads = !kind.is_dnsmasq();
+        // The table `[container]` has a hook of its own.
+        let mut reloads = !kind.is_dnsmasq() || self.delivery.is_some();
         let first = self.steps.len();
         for hook in &node.config.hooks {
-            let mut present = hook.command.clone();
+            let mut present = hook.line().unwrap_or_default().to_owned();
             if reload::is_outdated(&present) {
                 let new =
                     reload::signalled_blindly(&present).map_or(command.clone(), Signalled::command);
@@ -403,10 +455,17 @@ impl Plan {
 
     /// Debian gives the machine's name a loopback address in the hosts file. Pi-hole ignores that line.
     fn own_name(&mut self, node: &OwnNode) {
-        let Resolver { kind, settings, .. } = &self.resolver;
+        let Resolver {
+            kind,
+            settings,
+            container,
+        } = &self.resolver;
         let file = Path::new(SYSTEM_HOSTS);
         let text = settings::text(file);
-        let is_served = matches!(kind, Kind::Dnsmasq | Kind::AdGuard) && settings.reads(file);
+        let is_served = matches!(kind, Kind::Dnsmasq | Kind::AdGuard)
+            && settings.reads(file)
+            && container.is_none()
+            && !is_image();
         let Some((present, name)) = own_name::find(&text).filter(|_| is_served) else {
             return;
         };
@@ -431,8 +490,11 @@ impl Plan {
 
     /// The line for a hosts file that dnsmasq does not read yet.
     fn hosts_file(&mut self, hosts: &Path) {
-        if !self.resolver.settings.reads(hosts) {
-            self.line(addn_hosts(hosts), "so it reads the hosts file");
+        if !self.reads(hosts) {
+            self.line(
+                self.file_line("addn-hosts", hosts),
+                "so it reads the hosts file",
+            );
         }
     }
 
@@ -508,11 +570,6 @@ fn only_zones_key(is_set: bool) -> Step {
     }
 }
 
-/// The line with which dnsmasq reads this hosts file.
-fn addn_hosts(path: &Path) -> String {
-    path_line("addn-hosts", path)
-}
-
 fn path_line(option: &str, path: &Path) -> String {
     let path = path.to_string_lossy();
     let is_plain = |c: char| c.is_ascii_alphanumeric() || "/._-".contains(c);
@@ -554,10 +611,13 @@ fn address(
     typed: Option<SocketAddr>,
 ) -> Result<SocketAddr, Failure> {
     match (node.config.resolver, typed) {
-        (Some(present), Some(typed)) if present != typed => Err(Failure::usage(format!(
-            "{} names the resolver {present}: correct it there, or omit --address",
-            node.path.display()
-        ))),
+        // The address of a container replaces one on loopback.
+        (Some(present), Some(typed)) if present != typed && !resolver.has_own_network() => {
+            Err(Failure::usage(format!(
+                "{} names the resolver {present}: correct it there, or omit --address",
+                node.path.display()
+            )))
+        }
         (present, typed) => {
             let found = present.or(typed).or_else(|| match resolver.kind {
                 Kind::Unbound => Some(unbound::address()),
@@ -571,6 +631,7 @@ fn address(
 /// Whether the resolver reads the lines that this command can write.
 fn takes_lines(resolver: &Resolver) -> bool {
     match resolver.kind {
+        kind if resolver.container.is_some() => kind.is_dnsmasq(),
         Kind::Dnsmasq => settings::would_read(&resolver.settings, Path::new(DNSMASQ_FILE)),
         // Pi-hole 5 has no such file.
         Kind::PiHole => Path::new(settings::PIHOLE_TOML).exists(),
@@ -586,27 +647,21 @@ fn obstacle(node: &OwnNode, resolver: &Resolver) -> Option<String> {
     let is_system = hosts == Path::new(SYSTEM_HOSTS);
     let is_read = settings.reads(hosts);
     Some(match kind {
-        Kind::Unbound if resolver.is_in_container || !unbound::would_read() => format!(
+        Kind::Unbound if resolver.container.is_some() || !unbound::would_read() => format!(
             "This command connects an Unbound whose {} includes unbound.conf.d, outside of a container: run `router-hosts \
              dns connect other --apply`, and add the auth-zone of docs/resolvers.md",
             unbound::CONFIG
         ),
-        // It reads only the /etc/hosts of its container.
-        Kind::AdGuard if resolver.is_in_container => format!(
-            "{kind} runs in a container, where it cannot follow the hosts file: run `router-hosts dns connect other \
-             --apply`, and add the rule that this command prints (docs/resolvers.md)"
-        ),
-        _ if resolver.is_in_container => format!(
-            "{kind} runs in a container, which this command does not change: mount the directory of {path} there, let \
-             {kind} read the file, and add [resolver] and the hook of docs/resolvers.md to {config}; `docker kill` \
-             can stop {kind}"
-        ),
+        _ if node.service.is_none() && is_image() => {
+            "The container of the node does not run: start it, and run `router-hosts dns connect --apply` in it".to_owned()
+        }
         _ if node.service.is_none() => {
             format!(
                 "The node is no service of systemd or procd: add [resolver] and the hook to {config} (docs/resolvers.md)"
             )
         }
         Kind::Unbound | Kind::Other => return None,
+        _ if resolver.container.is_some() || is_image() => return None,
         // Its jail would keep the file that the node replaces.
         Kind::AdGuard if is_openwrt() && (!is_read || settings::text(Path::new(ADGUARD_SERVICE)).contains("procd_add_jail")) => {
             "On OpenWrt, AdGuard Home cannot follow the hosts file: run `router-hosts dns connect other --apply`, and add \

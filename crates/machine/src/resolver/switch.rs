@@ -5,6 +5,7 @@
 
 use super::additions::{Additions, Changed};
 use super::answers::{Answers, Loss};
+use super::container::{Engine, lines::restarts_itself};
 use super::find::{Kind, dnsmasq_program};
 use super::plan::{Plan, published};
 use super::{settings, unbound};
@@ -30,6 +31,9 @@ const START_TIME: Duration = Duration::from_secs(60);
 /// How long the resolver may take to answer a name after its restart.
 const ANSWER_TIME: Duration = Duration::from_secs(10);
 
+/// The same for a resolver in a container.
+const CONTAINER_TIME: Duration = Duration::from_secs(30);
+
 /// Timeout of a connection to this machine, and pause between two attempts.
 const CONNECT_TIME: Duration = Duration::from_secs(1);
 const PAUSE: Duration = Duration::from_millis(100);
@@ -45,10 +49,27 @@ pub(super) struct Switch<'a> {
     node: &'a OwnNode,
     from: &'a Additions,
     to: &'a Additions,
-    /// The services whose restart was attempted, in that order; `None` is the node.
-    restarted: Vec<Option<Kind>>,
+    /// The services whose restart was attempted, in that order.
+    restarted: Vec<Unit>,
+    /// The engine of the resolver's container. It is found first, because a failed start leaves no process.
+    engine: Option<Engine>,
+    /// What the user must do, because this command cannot.
+    left_to_user: Option<String>,
     _interrupt: Interrupt,
 }
+
+/// What is restarted.
+#[derive(Clone, Copy)]
+enum Unit {
+    Node,
+    Resolver(Kind),
+    /// The container of a dnsmasq, which reads its settings only at its start.
+    Container,
+}
+
+/// The step for the user if no engine can be asked.
+pub(super) const RESTART_CONTAINER: &str =
+    "Restart the container of the resolver, which reads its settings only at its start.";
 
 /// Why a resolver is not connected.
 pub(super) struct Failed {
@@ -68,11 +89,15 @@ impl From<Failure> for Failed {
 
 impl<'a> Switch<'a> {
     pub(super) fn new(node: &'a OwnNode, from: &'a Additions, to: &'a Additions) -> Self {
+        let container = to.container().or_else(|| from.container());
+        let process = container.and_then(|it| it.processes().ok()?.first().copied());
         Self {
             node,
             from,
             to,
             restarted: Vec::new(),
+            engine: process.and_then(Engine::of),
+            left_to_user: to.left_in_container(from),
             _interrupt: Interrupt::watch(),
         }
     }
@@ -84,16 +109,30 @@ impl<'a> Switch<'a> {
         plan: &Plan,
         earlier: Answers,
     ) -> Result<(Vec<String>, String), Failed> {
+        let left_to_user = plan.left_to_user();
         let tried = async {
             let changed = self.to.replace(self.from)?;
             self.restart(changed).await?;
             until_port_is_open(&self.node.path).await?;
-            until_answered(self.node, plan).await
+            match left_to_user {
+                Some(_) => Ok(String::new()),
+                None => until_answered(self.node, plan).await,
+            }
         };
         let answer = match tried.await {
             Ok(answer) => answer,
             Err(failure) => return Err(self.restore(failure).into()),
         };
+        if let Some(step) = left_to_user {
+            let message = format!(
+                "the node is ready, but {} has no names yet. {step}",
+                plan.resolver.kind
+            );
+            let hint = "after that step, `router-hosts dns connect --apply` checks the answers";
+            return Err(Failure::of(reasons::RESOLVER_MANUAL, message)
+                .hint(hint)
+                .into());
+        }
         if let Some(loss) = lasting_loss(earlier, plan.address).await {
             let message = format!("after the change, the resolver at {} {loss}", plan.address);
             let failure = self.restore(Failure::of(reasons::RESOLVER_SETUP, message));
@@ -106,8 +145,8 @@ impl<'a> Switch<'a> {
         Ok((self.names(), answer + &port_answer(plan).await))
     }
 
-    /// Returns the restarted services. Those that do not run stay stopped.
-    pub(super) async fn disconnect(mut self) -> Result<Vec<String>, Failure> {
+    /// Returns the restarted services, and what is left to the user. Services that do not run stay stopped.
+    pub(super) async fn disconnect(mut self) -> Result<(Vec<String>, Option<String>), Failure> {
         let tried = async {
             let mut changed = self.to.replace(self.from)?;
             changed.resolvers.retain(|kind| kind.runs());
@@ -119,14 +158,21 @@ impl<'a> Switch<'a> {
         match tried.await {
             Ok(()) => {
                 self.to.remove_directories(self.from)?;
-                unbound::remove_copies().map(|()| self.names())
+                unbound::remove_copies().map(|()| (self.names(), self.left_to_user))
             }
             Err(failure) => Err(self.restore(failure)),
         }
     }
 
     /// Restarts the resolver first: the node runs its new hook at its start.
-    async fn restart(&mut self, Changed { resolvers, node }: Changed) -> Result<(), Failure> {
+    async fn restart(
+        &mut self,
+        Changed {
+            mut resolvers,
+            container,
+            node,
+        }: Changed,
+    ) -> Result<(), Failure> {
         let config = load(&self.node.path)?;
         if resolvers.contains(&Kind::Dnsmasq) {
             test_dnsmasq()?;
@@ -140,9 +186,25 @@ impl<'a> Switch<'a> {
         // The restart blocks this thread, and a node that stops waits 5 s for open connections. So the connections
         // of this command must close first.
         sleep(PAUSE).await;
-        for unit in resolvers.into_iter().map(Some).chain(node.then_some(None)) {
+        let mut units = Vec::new();
+        let changed = self
+            .to
+            .container()
+            .or_else(|| self.from.container())
+            .filter(|_| container);
+        match changed
+            .filter(|it| self.engine.is_some() || it.processes().is_ok_and(|all| !all.is_empty()))
+        {
+            Some(it) if restarts_itself(&it) => resolvers.push(Kind::PiHole),
+            Some(_) if self.engine.is_some() => units.push(Unit::Container),
+            Some(_) => self.left_to_user = Some(RESTART_CONTAINER.to_owned()),
+            None => {}
+        }
+        units.extend(resolvers.into_iter().map(Unit::Resolver));
+        units.extend(node.then_some(Unit::Node));
+        for unit in units {
             self.restarted.push(unit);
-            restart(service, unit)?;
+            self.restart_unit(service, unit)?;
         }
         match node {
             true => until_started(&config.listen).await,
@@ -154,7 +216,7 @@ impl<'a> Switch<'a> {
     fn restore(&self, Failure { message, .. }: Failure) -> Failure {
         let written = self.from.replace(self.to).map(drop);
         let units = self.restarted.iter();
-        let restarts = units.filter_map(|unit| Some(restart(self.node.service?, *unit)));
+        let restarts = units.filter_map(|unit| Some(self.restart_unit(self.node.service?, *unit)));
         let mut results = Vec::from_iter(restarts.chain([written]));
         results.push(self.from.remove_directories(self.to));
         let all = results.into_iter().filter_map(Result::err);
@@ -179,22 +241,25 @@ impl<'a> Switch<'a> {
     }
 
     fn names(&self) -> Vec<String> {
-        let name =
-            |unit: &Option<Kind>| unit.map_or("router-hosts".into(), |kind| kind.to_string());
+        let name = |unit: &Unit| match unit {
+            Unit::Node => NODE.to_owned(),
+            Unit::Resolver(kind) => kind.to_string(),
+            Unit::Container => "the container".to_owned(),
+        };
         self.restarted.iter().map(name).collect()
     }
-}
 
-/// Restarts a resolver, or with `None` the node.
-fn restart(service: Service, unit: Option<Kind>) -> Result<(), Failure> {
-    let name = match unit {
-        None => service.reload().map(|()| NODE)?,
-        // It has restarted itself when its lines were written.
-        Some(Kind::PiHole) => return Ok(()),
-        Some(Kind::Unbound) => "unbound",
-        Some(_) => "dnsmasq",
-    };
-    service.tell("restart", name)
+    fn restart_unit(&self, service: Service, unit: Unit) -> Result<(), Failure> {
+        let name = match unit {
+            Unit::Node => service.reload().map(|()| NODE)?,
+            Unit::Container => return self.engine.as_ref().map_or(Ok(()), Engine::restart),
+            // It has restarted itself when its lines were written.
+            Unit::Resolver(Kind::PiHole) => return Ok(()),
+            Unit::Resolver(Kind::Unbound) => "unbound",
+            Unit::Resolver(_) => "dnsmasq",
+        };
+        service.tell("restart", name)
+    }
 }
 
 /// Has dnsmasq check its files, with the filters of Debian's service. The arguments of the running process are not used:
@@ -250,8 +315,17 @@ async fn until_answered(node: &OwnNode, plan: &Plan) -> Result<String, Failure> 
                 .to_owned(),
         );
     }
-    let address = plan.address;
-    let (hosts, deadline) = (&node.config.hosts_path, Instant::now() + ANSWER_TIME);
+    if plan.is_unreachable {
+        return Ok("This machine cannot reach the container, so its answers are unknown: ask it from another device.".to_owned());
+    }
+    let (address, hosts) = (plan.address, &node.config.hosts_path);
+    // No service manager has waited for the start of the resolver in a container.
+    let time = if plan.resolver.container.is_some() {
+        CONTAINER_TIME
+    } else {
+        ANSWER_TIME
+    };
+    let deadline = Instant::now() + time;
     loop {
         match ask_for_host(hosts, plan).await? {
             Ok(answer) => return Ok(format!("{address} {answer}.")),
@@ -291,13 +365,17 @@ async fn port_answer(plan: &Plan) -> String {
     // Only dnsmasq waits for a file of the node.
     let time = ANSWER_TIME * u32::from(plan.resolver.kind.is_dnsmasq());
     let deadline = Instant::now() + time;
+    let names = match plan.zones.is_some() && plan.resolver.container.is_some() {
+        true => "The names of the cluster",
+        false => "Wildcards and other records",
+    };
     let data = Data::Address(Address::new(PORT_SAMPLE_ADDRESS.into()));
     loop {
         match ask(address, Some((name, &data))).await {
-            Ok(_) => return format!(" Wildcards and other records resolve at {address}."),
+            Ok(_) => return format!(" {names} resolve at {address}."),
             Err(wrong) if Instant::now() >= deadline => {
                 return format!(
-                    " Wildcards and other records do not resolve yet, because {address} {wrong}: {remedy}."
+                    " {names} do not resolve yet, because {address} {wrong}: {remedy}."
                 );
             }
             Err(_) => sleep(QUERY_PAUSE).await,

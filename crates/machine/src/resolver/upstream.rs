@@ -11,6 +11,6 @@ pub(crate) fn present() -> Vec<IpAddr> {
 
 /// The same for a resolver that is found already.
 pub(crate) fn of(resolver: Option<&Resolver>) -> Vec<IpAddr> {
-    let found = resolver.filter(|it| it.kind.is_dnsmasq() && !it.is_in_container);
+    let found = resolver.filter(|it| it.is_own_dnsmasq());
     found.map_or_else(Vec::new, |it| upstream_addresses(&it.settings))
 }

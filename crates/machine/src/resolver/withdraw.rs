@@ -24,7 +24,7 @@ pub(crate) fn withdraw_leases(config: &Config) -> Result<bool, Failure> {
 /// The warning for a user who ends the reservations of this node, with the lines that replace them.
 pub(crate) fn reservations_warning(config: &Config) -> Option<String> {
     let file = publish::reservation_file::path(config.reservations.as_deref()?);
-    let is_known = |it: &Resolver| it.kind.is_dnsmasq() && !it.is_in_container;
+    let is_known = |it: &Resolver| it.is_own_dnsmasq() || config.container().is_some();
     if Resolver::find(None).is_some_and(|it| is_known(&it) && !it.settings.has_dhcp()) {
         return None;
     }

@@ -16,10 +16,10 @@ use crate::system::{Service, require_root};
 use crate::{User, resolver, vip};
 use client::Client;
 use client::client_files::{ClientFiles, absolute, set_aside, unusable};
-use client::settings::SYSTEM_DIRECTORY;
 use client::signals::Interrupt;
 use membership::join::is_administrator;
 use membership::setup::LeavingNode;
+use node_config::image::{is_image, system_directory};
 use process::Process;
 use publish::{Mode, RealFiles, servers_file};
 use report::Left;
@@ -36,12 +36,12 @@ use tokio::time::Instant;
 pub async fn leave(arguments: &Options, force: bool, user: &impl User) -> Result<Left, Failure> {
     let (directory, service) = match (&arguments.dir, arguments.no_service) {
         (Some(directory), _) => (absolute(directory)?, None),
-        (None, true) => (PathBuf::from(SYSTEM_DIRECTORY), None),
+        (None, true) => (system_directory().to_owned(), None),
         (None, false) => {
             require_root(
                 "only root can remove the node of this machine: run the command with sudo",
             )?;
-            (PathBuf::from(SYSTEM_DIRECTORY), Service::find()?)
+            (system_directory().to_owned(), Service::find()?)
         }
     };
     let (path, files) = (directory.join("node.toml"), ClientFiles::new(&directory));
@@ -93,11 +93,15 @@ pub async fn leave(arguments: &Options, force: bool, user: &impl User) -> Result
     }
     wait_for_end(&node, STOP_TIME).await?;
     let hosts = withdraw_names(&node, &name, user).await?;
-    if let Some(service) = service
-        && let Err(failure) = resolver::disconnect(service).await
-    {
-        let why = failure.message;
-        user.warn(&format!("the settings of `dns connect` stay: {why}"));
+    // The container of the node may be stopped.
+    let in_image = (is_image() && directory == system_directory()).then_some(Service::Image);
+    if let Some(service) = service.or(in_image) {
+        match resolver::disconnect(service).await {
+            Ok(left) => left.iter().for_each(|text| user.warn(text)),
+            Err(Failure { message, .. }) => {
+                user.warn(&format!("the settings of `dns connect` stay: {message}"))
+            }
+        }
     }
     node.delete_data().map_err(refused)?;
     let data = &node.config.data_dir;

@@ -9,6 +9,7 @@ use client::settings::SYSTEM_DIRECTORY;
 use membership::join::is_administrator;
 use membership::setup::{NewNode, SetupError, SetupOptions};
 use node_config::config::Config;
+use node_config::image::{IMAGE_DIRECTORY, is_image};
 use reports::failure::{Failure, chain, reasons};
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -52,6 +53,7 @@ impl Machine {
         let typed = setup.hosts.as_deref().map(absolute).transpose()?;
         let (directory, data_dir, hosts, dnsmasq) = match &setup.dir {
             Some(directory) => (absolute(directory)?, "data", "hosts", None),
+            None if is_image() => (IMAGE_DIRECTORY.into(), "data", "hosts", None),
             None if is_openwrt() => (
                 SYSTEM_DIRECTORY.into(),
                 "/etc/router-hosts/data",
@@ -129,7 +131,8 @@ impl Machine {
         let hosts = (!is_witness).then_some(self.hosts.as_path());
         let settings = self.dnsmasq.as_ref().and_then(Dnsmasq::settings);
         let leases = match self.is_system {
-            true => first_table(hosts, &settings.unwrap_or_default()),
+            // The image has no directory in memory for the second file.
+            true => first_table(hosts.filter(|_| !is_image()), &settings.unwrap_or_default()),
             false => OWN_LEASES.to_owned(),
         };
         let moved = self.service.and_then(Service::moved_data);

@@ -7,7 +7,7 @@ use super::take_over::Choice;
 use super::{Options, own_address, removed, running};
 use crate::User;
 use crate::resolver::{leases::permit_reading, offer::offer};
-use crate::system::{Service, readers};
+use crate::system::{Service, own_node::config_path, readers};
 use client::client_files::{ClientFiles, unusable};
 use client::join::{self, Applicant, Enrolled, Greeted, JoinTarget, Known, enrol, greet};
 use client::joined::{Joined, Restored, nodes_usual};
@@ -441,6 +441,7 @@ async fn start(
         None => running::ended_schedule(client, config).await,
     };
     let taken_over = choice.apply(machine, connected.is_err(), user);
+    let is_in_image = node_config::image::is_image() && machine.config == config_path();
     user.report(&Joined {
         address: Some(config.peer_address().to_owned()),
         identity: format!("node:{}", config.id),
@@ -448,7 +449,8 @@ async fn start(
         taken,
         config: Some(machine.config.clone()),
         client: client.config(),
-        finds_client: machine.is_system,
+        finds_client: machine.is_system || is_in_image,
+        is_in_image,
         is_running,
         has_page: config.web.is_some(),
         hosts: (!config.is_witness).then(|| config.hosts_path.clone()),

@@ -2,10 +2,11 @@
 
 use client::client_files::ClientFiles;
 use client::output::shell_word;
-use client::settings::{SYSTEM_DIRECTORY, Settings, usual_directory};
+use client::settings::{Settings, usual_directory};
 use membership::join::is_administrator;
 use membership::setup::LeavingNode;
 use node_config::config::Config;
+use node_config::image::system_directory;
 use reports::failure::{Exit, Failure, reasons};
 use rustix::process::geteuid;
 use std::io::ErrorKind;
@@ -21,7 +22,7 @@ pub fn config_path(settings: &Settings) -> Option<PathBuf> {
     let usual = usual_directory(&|name| env::var(name).ok());
     let is_usual = file.is_none_or(|file| file.parent() == usual.as_deref());
     let beside = file.map(|file| file.with_file_name("node.toml"));
-    let system = is_usual.then(|| Path::new(SYSTEM_DIRECTORY).join("node.toml"));
+    let system = is_usual.then(|| system_directory().join("node.toml"));
     let user = geteuid();
     beside.into_iter().chain(system).find(|path| {
         fs::metadata(path).is_ok_and(|found| user.is_root() || found.uid() == user.as_raw())
@@ -37,7 +38,7 @@ pub fn foreign_address(config: &Config, path: &Path) -> Option<String> {
     let refusal = UdpSocket::bind((address.ip(), 0)).err()?;
     (refusal.kind() == ErrorKind::AddrNotAvailable).then(|| {
         let place = match client::atomic_file::directory(path) {
-            dir if dir == Path::new(SYSTEM_DIRECTORY) => String::new(),
+            dir if dir == system_directory() => String::new(),
             dir => format!(" --dir {}", shell_word(&dir.to_string_lossy())),
         };
         format!(
@@ -59,7 +60,7 @@ pub fn has_moved(settings: &Settings) -> Option<String> {
 /// would use that of the system.
 pub fn for_directory(advice: &str, path: &Path) -> String {
     let path = std::path::absolute(path).unwrap_or_else(|_| path.to_owned());
-    let is_named = |it: &&Path| path.ends_with("node.toml") && *it != Path::new(SYSTEM_DIRECTORY);
+    let is_named = |it: &&Path| path.ends_with("node.toml") && *it != system_directory();
     let Some(directory) = path.parent().filter(is_named) else {
         return advice.to_owned();
     };

@@ -104,7 +104,8 @@ impl Choice {
         user: &impl User,
     ) -> Result<Self, Failure> {
         let interfaces = Interfaces::list();
-        let offers = remembered.offers(name, setup, |ip| interfaces.lan_of(ip).is_some())?;
+        let can_hold = |ip| interfaces.lan_of(ip).is_some() && !node_config::image::is_image();
+        let offers = remembered.offers(name, setup, can_hold)?;
         let mut choice = Self::default();
         for offer in offers {
             let mut text = offer.text();

@@ -1,8 +1,8 @@
 //! The node that is installed in the directories of the system.
 
 use super::Service;
-use client::settings::SYSTEM_DIRECTORY;
 use node_config::config::Config;
+use node_config::image::system_directory;
 use reports::failure::{Failure, chain, reasons};
 use std::path::{Path, PathBuf};
 
@@ -33,7 +33,7 @@ impl OwnNode {
 }
 
 pub(crate) fn config_path() -> PathBuf {
-    Path::new(SYSTEM_DIRECTORY).join("node.toml")
+    system_directory().join("node.toml")
 }
 
 /// Loads the configuration of a node.

@@ -1,10 +1,11 @@
-//! Installs and starts the service of a node, with systemd or with procd of OpenWrt.
+//! Installs and starts the service of a node, with systemd, procd of OpenWrt, or the supervisor of the image.
 
 mod hosts_file;
 mod removal;
 
-use super::{has_procd, require_root, run};
+use super::{has_procd, require_root, run, supervisor};
 use node_config::config::Config;
+use node_config::image::is_image;
 use reports::failure::{Failure, reasons};
 use std::collections::BTreeSet;
 use std::fs::{self, Permissions};
@@ -19,6 +20,8 @@ pub enum Service {
     Systemd,
     /// procd of OpenWrt.
     Procd,
+    /// The supervisor of the container image. Its only service is the node.
+    Image,
 }
 
 /// The name of the node's service.
@@ -55,7 +58,7 @@ const UNITS: [&str; 3] = [
 impl Service {
     pub(crate) const DATA_DROP_IN: &str = "/etc/systemd/system/router-hosts.service.d/data.conf";
 
-    /// Finds the service manager; `None`: none runs, as in a container, and the user has to start the node.
+    /// Finds the service manager; `None`: none runs, and the user has to start the node.
     ///
     /// # Errors
     /// This user may not install a service.
@@ -64,7 +67,9 @@ impl Service {
             "only root can set up this machine: run the command with sudo, or add `--dir DIR --no-service` and run \
              the node yourself",
         )?;
-        if Path::new("/run/systemd/system").is_dir() {
+        if is_image() {
+            Ok(supervisor::runs().then_some(Self::Image))
+        } else if Path::new("/run/systemd/system").is_dir() {
             Ok(Some(Self::Systemd))
         } else if has_procd() {
             Ok(Some(Self::Procd))
@@ -103,6 +108,7 @@ impl Service {
         match self {
             Self::Systemd => install_unit(config)?,
             Self::Procd => install_scripts()?,
+            Self::Image => return self.restart(),
         }
         self.enable(NODE)
     }
@@ -121,6 +127,7 @@ impl Service {
             Self::Procd => self
                 .tell("disable", name)
                 .and_then(|()| self.tell("stop", name)),
+            Self::Image => self.tell("stop", name),
         }
     }
 
@@ -128,15 +135,20 @@ impl Service {
     pub(crate) fn reload(self) -> Result<(), Failure> {
         match self {
             Self::Systemd => run(&["systemctl", "daemon-reload"]),
-            Self::Procd => Ok(()),
+            Self::Procd | Self::Image => Ok(()),
         }
     }
 
-    /// Applies a verb that both managers know, such as `restart`, to the service `name`.
+    /// Applies a verb that all managers know, such as `restart`, to the service `name`.
     pub(crate) fn tell(self, verb: &str, name: &str) -> Result<(), Failure> {
         match self {
             Self::Systemd => run(&["systemctl", verb, name]),
             Self::Procd => run(&[&format!("/etc/init.d/{name}"), verb]),
+            Self::Image if name == NODE => supervisor::tell(verb),
+            Self::Image => Err(Failure::of(
+                reasons::SERVICE,
+                format!("the image has no service {name}"),
+            )),
         }
     }
 }

@@ -1,6 +1,7 @@
 //! Tests an address before `vip add` stores it: nothing else has it, and the resolver answers there.
 
 use super::{SET_UP, Settings, is_held, state_on};
+use crate::resolver::container::PUBLISH;
 use crate::resolver::find::{Kind, Resolver};
 use crate::system::run;
 use client::{Client, View};
@@ -205,12 +206,13 @@ pub(super) fn try_resolver(
         )
         .hint(remedy)
     };
-    ask(own).map_err(|_| {
-        silent(
-            own,
-            "start a resolver that answers the devices at that address, and refuses none of them",
-        )
-    })?;
+    let start = match resolver.is_some_and(Resolver::has_own_network) {
+        true => &format!("{PUBLISH}, and let it answer all networks"),
+        false => {
+            "start a resolver that answers the devices at that address, and refuses none of them"
+        }
+    };
+    ask(own).map_err(|_| silent(own, start))?;
     let answer = match is_here {
         true => ask(new.address),
         false => on_trial(new, &|| ask(new.address))?,
@@ -227,7 +229,7 @@ pub(super) fn try_resolver(
 /// Why the settings of a dnsmasq keep it from answering at `ip` after a move. It needs no trial, so the service repeats it.
 pub(super) fn listening_problem(resolver: &Resolver, ip: IpAddr) -> Option<String> {
     let remedy = || listening_remedy(Some(resolver), ip);
-    (!listens(&resolver.settings, ip)).then(|| {
+    (!resolver.has_own_network() && !listens(&resolver.settings, ip)).then(|| {
         format!(
             "{} would not listen at {ip} ({}, and restart it)",
             resolver.kind,
@@ -252,6 +254,7 @@ fn listens(settings: &dnsmasq::Settings, ip: IpAddr) -> bool {
 fn listening_remedy(resolver: Option<&Resolver>, ip: IpAddr) -> String {
     let has = |key| resolver.is_some_and(|it| it.settings.has(key));
     match resolver.map(|it| it.kind) {
+        _ if resolver.is_some_and(Resolver::has_own_network) => PUBLISH.to_owned(),
         Some(Kind::Unbound) => {
             "set `interface-automatic: yes` in the settings of Unbound".to_owned()
         }

@@ -35,6 +35,7 @@ pub(super) fn stop(service: Service) -> Result<(), Failure> {
 const fn file(service: Service) -> ((&'static str, &'static str), u32) {
     match service {
         Service::Systemd => (UNIT, 0o644),
-        Service::Procd => (INIT_SCRIPT, 0o755),
+        // The image has neither file, and `vip add` refuses there.
+        Service::Procd | Service::Image => (INIT_SCRIPT, 0o755),
     }
 }

@@ -17,6 +17,7 @@ pub(super) struct DnsTable {
     #[serde(default)]
     zones: Vec<String>,
     listen: Option<Vec<String>>,
+    containers: Option<String>,
     allow: Option<Vec<String>>,
     #[serde(default)]
     transfer: Vec<String>,
@@ -33,11 +34,14 @@ pub struct DnsConfig {
     pub zones: Zones,
     /// The addresses for UDP and TCP, at least one. Port 0 selects a free port.
     pub listen: Vec<SocketAddr>,
+    /// The address at which the containers of this machine reach the port. Unless `listen` includes it, other machines get
+    /// no reply there.
+    pub containers: Option<SocketAddr>,
     /// The networks that may send unsigned queries.
     pub allow: Vec<Network>,
     /// The secondaries: they get NOTIFY, and may query and transfer unsigned.
     pub transfer: Vec<SocketAddr>,
-    /// The file that tells dnsmasq which names to ask the node for, and the loopback address in it.
+    /// The file that tells dnsmasq which names to ask the node for, and the address of the port in it.
     pub servers_file: Option<(PathBuf, SocketAddr)>,
     /// Whether the servers file keeps dnsmasq from forwarding queries for the names of hosts. It needs dnsmasq 2.86.
     pub local_hosts: bool,
@@ -59,11 +63,26 @@ const PERMITTED_MAX: usize = 256;
 
 const LINK_LOCAL: &[&str] = &["169.254.0.0/16", "fe80::/10"];
 
+impl DnsConfig {
+    /// The address that the port opens only for this machine and its containers.
+    pub fn only_for_containers(&self) -> Option<SocketAddr> {
+        self.containers
+            .filter(|address| !self.listen.iter().any(|open| includes(*open, *address)))
+    }
+}
+
+/// Whether a socket at `open` gets what is sent to `address`.
+pub fn includes(open: SocketAddr, address: SocketAddr) -> bool {
+    let is_any = open.ip().is_unspecified() && open.is_ipv4() == address.is_ipv4();
+    open == address || (is_any && open.port() == address.port())
+}
+
 impl Check<'_> {
     pub(super) fn dns(&self, table: DnsTable, is_witness: bool) -> Result<DnsConfig, ConfigError> {
         let DnsTable {
             zones,
             listen,
+            containers,
             allow,
             transfer,
             servers_file,
@@ -83,8 +102,15 @@ impl Check<'_> {
                 .flat_map(parsed)
                 .collect(),
         };
+        let containers = containers.map(|text| {
+            let message = format!(
+                "`{text}` is not an address of this machine with a port, such as 192.168.1.11:5300"
+            );
+            resolver_address(&text).map_err(|_| self.invalid("dns.containers", message))
+        });
+        let containers = containers.transpose()?;
         let servers_file = servers_file.map(|path| {
-            let server = server_for_dnsmasq(&listen, &allow, is_witness);
+            let server = server_for_dnsmasq(&listen, containers, &allow, is_witness);
             let server = server.map_err(|why| self.invalid("dns.servers_file", why.into()))?;
             Ok::<_, ConfigError>((self.resolve(path), server))
         });
@@ -95,6 +121,7 @@ impl Check<'_> {
         Ok(DnsConfig {
             zones: Zones::new(zones, servers_file.is_some()),
             listen,
+            containers,
             allow,
             transfer: self.list("dns.transfer", &transfer, TRANSFER_MAX, secondary)?,
             servers_file,
@@ -145,11 +172,15 @@ fn secondary(text: &str) -> Result<SocketAddr, String> {
 /// The address at which a dnsmasq on this machine reaches the port.
 fn server_for_dnsmasq(
     listen: &[SocketAddr],
+    containers: Option<SocketAddr>,
     allow: &[Network],
     is_witness: bool,
 ) -> Result<SocketAddr, &'static str> {
     if is_witness {
         return Err("a witness writes no files for a resolver: delete this key");
+    }
+    if let Some(server) = containers {
+        return Ok(server);
     }
     let mut local = listen.iter().filter_map(|address| {
         let ip = match address.ip() {
@@ -212,6 +243,23 @@ mod tests {
             "127.0.0.1:54".parse().unwrap(),
         );
         assert_eq!(config.servers_file, Some(file));
+    }
+
+    #[test]
+    fn dnsmasq_gets_the_address_for_containers_which_is_opened_once() {
+        let address = "10.0.0.1:5300".parse().ok();
+        for (listen, further) in [
+            ("127.0.0.1:5300", address),
+            ("0.0.0.0:5300", None),
+            ("10.0.0.1:5300", None),
+        ] {
+            let config = with(&format!(
+                "listen = ['{listen}']\ncontainers = '10.0.0.1:5300'\nservers_file = 's'"
+            ))
+            .unwrap();
+            assert_eq!(config.only_for_containers(), further);
+            assert_eq!(config.servers_file.map(|(_, server)| server), address);
+        }
     }
 
     #[test]

@@ -16,6 +16,7 @@ use super::resolver::{ResolverTable, UnboundTable};
 use super::web::WebTable;
 use super::{InitialMember, LogConfig};
 use publish::Mode;
+use publish::container::Container;
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -28,6 +29,7 @@ pub(super) struct File {
     pub(super) hooks: HooksTable,
     pub(super) resolver: Option<ResolverTable>,
     pub(super) unbound: Option<UnboundTable>,
+    pub(super) container: Option<Container>,
     pub(super) dns: Option<DnsTable>,
     pub(super) leases: Option<LeasesTable>,
     pub(super) reservations: Option<ReservationsTable>,

@@ -160,7 +160,7 @@ impl Check<'_> {
             timeout,
             name,
             event,
-            command,
+            command: command.into(),
         })
     }
 }

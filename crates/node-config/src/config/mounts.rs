@@ -2,9 +2,10 @@
 //!
 //! The list is `/proc/self/mountinfo` (proc_pid_mountinfo(5)). On a system without it, every file system counts as a disk.
 
+use publish::mounts::Mount;
 use rustix::fs::{major, minor, stat};
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 /// Whether a reboot deletes `path`, which need not exist yet.
 pub fn path_is_in_memory(path: &Path) -> bool {
@@ -36,59 +37,6 @@ pub fn is_in_memory(mountinfo: &str, device: &str) -> bool {
             .max_by_key(|mount| mount.place.components().count()),
     };
     storage.is_some_and(|mount| matches!(mount.kind, "tmpfs" | "ramfs" | "rootfs"))
-}
-
-/// One line of the list: `22 70 0:42 / /home rw,relatime shared:1 - ext4 /dev/sda1 rw`.
-struct Mount<'a> {
-    /// The device number of the file system: the third field.
-    device: &'a str,
-    /// The directory on which it is mounted.
-    place: PathBuf,
-    /// The type of the file system.
-    kind: &'a str,
-    /// The options of the file system: the last field.
-    options: &'a str,
-}
-
-impl<'a> Mount<'a> {
-    fn parse(line: &'a str) -> Option<Self> {
-        let (mount, file_system) = line.split_once(" - ")?;
-        let mut mount = mount.split(' ').skip(2);
-        let mut file_system = file_system.split(' ');
-        Some(Self {
-            device: mount.next()?,
-            place: unescaped(mount.nth(1)?).into(),
-            kind: file_system.next()?,
-            options: file_system.nth(1)?,
-        })
-    }
-
-    /// Where an overlay stores changes; `None` for other file systems and read-only overlays.
-    fn upper_directory(&self) -> Option<PathBuf> {
-        let mut options = self.options.split(',');
-        let path = options.find_map(|option| option.strip_prefix("upperdir="))?;
-        Some(unescaped(path).into())
-    }
-}
-
-/// Replaces the kernel's escapes, three octal digits: `\040` is a space.
-fn unescaped(text: &str) -> String {
-    let mut parts = text.split('\\');
-    let mut plain = parts.next().unwrap_or_default().to_owned();
-    for part in parts {
-        let code = part.get(..3).map(|digits| u8::from_str_radix(digits, 8));
-        match (code, part.get(3..)) {
-            (Some(Ok(code)), Some(rest)) => {
-                plain.push(char::from(code));
-                plain.push_str(rest);
-            }
-            _ => {
-                plain.push('\\');
-                plain.push_str(part);
-            }
-        }
-    }
-    plain
 }
 
 #[cfg(test)]
@@ -154,16 +102,7 @@ mod tests {
     }
 
     #[test]
-    fn escapes_are_replaced_and_other_lines_are_ignored() {
-        for (text, expected) in [
-            ("/plain", "/plain"),
-            ("\\040a\\134\\011", " a\\\t"),
-            ("a\\04", "a\\04"),
-            ("a\\0é", "a\\0é"),
-            ("\\999", "\\999"),
-        ] {
-            assert_eq!(unescaped(text), expected);
-        }
+    fn other_lines_are_ignored() {
         assert!(!is_in_memory("\n- \n1 2 0:1 / /\n1 2 0:1 - tmpfs\n", "0:1"));
     }
 }

@@ -70,6 +70,7 @@ impl Check<'_> {
             hooks: hook_tables,
             resolver,
             unbound,
+            container,
             dns,
             leases,
             reservations,
@@ -108,7 +109,7 @@ impl Check<'_> {
         let site = hosts::failover::Site::parse_optional(&node.site);
         let is_alone = stage.is_none() && members.len() == 1;
         let (hooks, alarm_hooks) = self.hooks(hook_tables)?;
-        let config = Config {
+        let mut config = Config {
             id: own.id,
             listen: self.listen_address("node.listen", listen)?,
             advertise: self.peer_address("node.advertise", advertise)?,
@@ -156,11 +157,14 @@ impl Check<'_> {
             web: web.map(|table| self.web(table)).transpose()?,
             log: self.log(log)?,
         };
-        let leases = leases.map(|table| self.leases(table, &config));
-        Ok(Config {
-            leases: leases.transpose()?,
-            ..config
-        })
+        config.leases = leases
+            .map(|table| self.leases(table, &config))
+            .transpose()?;
+        if let Some(table) = container {
+            // The hooks of the user may need the names.
+            config.hooks.insert(0, self.container(table, &config)?);
+        }
+        Ok(config)
     }
 
     /// The place of a node whose cluster is in the configuration.

@@ -182,17 +182,21 @@ impl HostsFile {
     }
 }
 
-/// The search for the settings of dnsmasq, on a node with a servers file, a resolver check or reservations.
+/// The search for the settings of dnsmasq, on a node with a servers file, a resolver check, reservations or a container.
 fn settings_search(config: &Config, environment: &Environment) -> Option<Search> {
     let servers_file = config.dns.as_ref().and_then(|dns| dns.servers_file.clone());
-    let has_reader =
-        servers_file.is_some() || config.resolver.is_some() || config.reservations.is_some();
+    let container = config.container().cloned();
+    let has_reader = servers_file.is_some()
+        || config.resolver.is_some()
+        || config.reservations.is_some()
+        || container.is_some();
     // Beside another resolver, the files of a dnsmasq are left over.
     let is_needed = has_reader && resolving::dns::hosts_path(config) == dns::samples::Hosts::File;
     Some(Search {
         root: environment.kernel_files.clone().filter(|_| is_needed)?,
         hosts_file: config.hosts_path.clone(),
         servers_file: servers_file.map(|(path, _)| path),
+        container,
     })
 }
 

@@ -5,7 +5,7 @@ use super::hosts_file::HostsFile;
 use cluster::clock_skew::Clocks;
 use cluster::tasks::Tasks;
 use hosts::failover::Target;
-use hosts::shell::{SYSTEM_DIRECTORY, Shell};
+use hosts::shell::Shell;
 use monitoring::alarms::{Alarms, Courier, SharedGossip, TextFile};
 use monitoring::cluster_status::StatusCollector;
 use monitoring::cluster_view::ClusterView;
@@ -17,6 +17,7 @@ use monitoring::{NodeFacts, StatusBoard, WebState};
 use node_config::Environment;
 use node_config::config::{Config, is_loopback};
 use node_config::data_dir::GOSSIP;
+use node_config::image::{is_image, system_directory};
 use proto::cluster::NodeShell;
 use proto::cluster::{DnsPort, LeaseStatus, ReservationFile, Services, VirtualAddress};
 use std::collections::{BTreeMap, HashMap};
@@ -177,12 +178,11 @@ pub(super) fn spawn_http(
 fn shell(root: &Path, config: &Config) -> NodeShell {
     let found = Shell::find(|path| root.join(path).exists());
     let file = std::path::absolute(&config.path).unwrap_or_else(|_| config.path.clone());
-    let directory = file
-        .parent()
-        .filter(|it| *it != Path::new(SYSTEM_DIRECTORY));
+    let directory = file.parent().filter(|it| *it != system_directory());
     NodeShell {
         has_sudo: found.has_sudo,
         has_procd: found.has_procd,
+        is_image: is_image(),
         directory: directory
             .map(|it| it.display().to_string())
             .unwrap_or_default(),

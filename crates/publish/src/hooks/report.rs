@@ -69,7 +69,7 @@ impl HookReport {
             event: hook.event,
             last: None,
             has_succeeded_before: false,
-            is_outdated: reload::is_outdated(&hook.command),
+            is_outdated: hook.line().is_some_and(reload::is_outdated),
             runs: 0,
             failures: 0,
         }

@@ -7,7 +7,9 @@ use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::CancellationToken;
 use tracing::{error, info};
 
-use super::{Ended, ExitKind, Facts, Hook, HookResult, HookRun, Running, Shell};
+use super::delivering::Delivering;
+use super::{Action, Ended, ExitKind, Facts, Hook, HookResult, HookRun, Running, Shell};
+use crate::container::Delivery;
 use crate::limits;
 
 /// Runs `hook` for `revision`, which covers `coalesced` earlier writes, too. `stop` kills it.
@@ -20,7 +22,11 @@ pub async fn run_once(
     coalesced: u64,
 ) -> HookRun {
     let began = Instant::now();
-    let (result, ended) = match shell.start(&hook.command, facts) {
+    let started = match &hook.command {
+        Action::Line(line) => shell.start(line, facts),
+        Action::Deliver(delivery) => Ok(Delivering::start(Delivery::clone(delivery))),
+    };
+    let (result, ended) = match started {
         Ok(running) => watch(stop, running, hook.timeout).await,
         Err(cause) => (HookResult::NotRun(cause.to_string()), None),
     };

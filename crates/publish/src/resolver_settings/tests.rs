@@ -29,6 +29,7 @@ impl Machine {
 
     fn look(&mut self) -> Option<Arc<ResolverSettings>> {
         let search = Search {
+            container: None,
             root: self.root.path().to_owned(),
             hosts_file: "/tmp/hosts/own".into(),
             servers_file: Some("/own".into()),

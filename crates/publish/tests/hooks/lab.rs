@@ -40,7 +40,7 @@ impl Lab {
             hooks: vec![Hook {
                 name: "hook".into(),
                 event: Event::Success,
-                command: format!("D=${{ROUTER_HOSTS_FILE%/*}}\n{command}"),
+                command: format!("D=${{ROUTER_HOSTS_FILE%/*}}\n{command}").into(),
                 timeout: limit,
             }],
             node: "attic".into(),

@@ -108,8 +108,8 @@ impl Cleanup {
             Means::Commands(all) if !all.is_empty() => {
                 commands = all;
                 format!(
-                    "{CONNECTED}, delete the imported entries with these commands on its machine. They keep all others, \
-                     unless the settings have changed since this file was saved:"
+                    "{CONNECTED}, delete the imported entries with these commands on its machine, for a container after \
+                     `docker exec NAME`. They keep all others, unless the settings have changed since this file was saved:"
                 )
             }
             Means::Lines | Means::Commands(_) => format!("Keep all of {name}: the cluster replaces no whole entry."),

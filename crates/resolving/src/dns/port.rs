@@ -1,7 +1,7 @@
 //! Runs the thread of the DNS port, opens its addresses, and holds what its tasks share.
 
 use super::hosts_path;
-use super::{Signed, notify, tcp, udp};
+use super::{Bridges, Signed, notify, tcp, udp};
 use cluster::tasks::PartResult;
 use dns::samples::Hosts;
 use dns::{Asker, Index, Transport, View};
@@ -12,7 +12,7 @@ use leases::Names;
 use monitoring::http::DnsCounts;
 use monitoring::resolver::ResolverState;
 use monitoring::secondaries::{Secondaries, Secondary};
-use node_config::config::{AllowedNetworks, Config, DnsConfig};
+use node_config::config::{AllowedNetworks, Config, DnsConfig, includes};
 use parking_lot::{MappedMutexGuard, Mutex, MutexGuard};
 use proto::cluster::DnsPort;
 use publish::resolver_settings::{ResolverSettings, short_names};
@@ -21,7 +21,7 @@ use raft_store::blocking::{drop_on_thread, run_on_thread};
 use raft_store::disk::Work;
 use std::future::pending;
 use std::io;
-use std::net::{SocketAddr, UdpSocket};
+use std::net::{IpAddr, SocketAddr, UdpSocket};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::net::TcpListener;
@@ -44,11 +44,14 @@ pub struct Port {
     /// The routers of this site that are secondaries.
     routers: Mutex<Vec<SocketAddr>>,
     allowed: AllowedNetworks,
+    /// The networks of containers, and until when that list is used.
+    bridges: Mutex<(Bridges, Instant)>,
     id: u64,
     site: Option<Site>,
     applied: watch::Receiver<Arc<Applied>>,
     status: watch::Sender<Option<DnsPort>>,
-    /// The state of each address of `config.listen`: where it is open, or why not. `None` before the first attempt.
+    /// The state of each address of `config.listen`, and then of that for containers: where it is open, or why not.
+    /// `None` before the first attempt.
     addresses: watch::Sender<Vec<Option<Result<SocketAddr, String>>>>,
     dnsmasq: Dnsmasq,
     newest: Mutex<Newest>,
@@ -108,6 +111,9 @@ const FILL_PAUSE: Duration = Duration::from_millis(1);
 /// Time between two attempts to open an address.
 const RETRY_INTERVAL: Duration = Duration::from_secs(5);
 
+/// How long the list of bridges is used. `docker compose up` makes a new bridge.
+const BRIDGES_TIME: Duration = Duration::from_secs(1);
+
 /// The ports that are tried for port 0: one that is free for UDP may be taken for TCP.
 const FREE_PORT_ATTEMPTS: usize = 16;
 
@@ -162,11 +168,12 @@ impl Port {
             interim_serials: Mutex::default(),
             routers: Mutex::default(),
             allowed: node.checks.clone(),
+            bridges: Mutex::new((Bridges::default(), Instant::now())),
             id: node.id,
             site: node.site.clone(),
             applied: followed,
             status,
-            addresses: watch::Sender::new(vec![None; config.listen.len()]),
+            addresses: watch::Sender::new(vec![None; config.listen.len() + 1]),
             dnsmasq,
             newest: Mutex::new(Newest {
                 index: Index::new(view),
@@ -257,13 +264,35 @@ impl Port {
         let may_transfer =
             self.config.transfer.iter().any(is_source) || self.routers.lock().iter().any(is_source);
         let mut allowed = self.config.allow.iter();
+        let is_container = self.is_container(address.ip());
         Asker {
             transport,
-            is_allowed: may_transfer || allowed.any(|network| network.contains(address)),
-            is_loopback: address.ip().is_loopback(),
+            is_allowed: may_transfer
+                || (is_container && self.config.containers.is_some())
+                || allowed.any(|network| network.contains(address)),
+            is_loopback: is_container || address.ip().is_loopback(),
             may_transfer,
             verified: None,
         }
+    }
+
+    /// Whether `ip` is that of a container of this machine. The machine itself has the address for containers as its source.
+    fn is_container(&self, ip: IpAddr) -> bool {
+        if ip.is_loopback() {
+            return false;
+        }
+        let (mut bridges, now) = (self.bridges.lock(), Instant::now());
+        if now >= bridges.1 {
+            *bridges = (Bridges::list(), now + BRIDGES_TIME);
+        }
+        bridges.0.have(ip) || self.config.containers.is_some_and(|own| own.ip() == ip)
+    }
+
+    /// Whether other machines get no reply from the socket with this address.
+    pub(super) fn is_only_for_containers(&self, socket: io::Result<SocketAddr>) -> bool {
+        self.config
+            .only_for_containers()
+            .is_some_and(|own| socket.is_err() || socket.is_ok_and(|it| it == own))
     }
 
     /// Whether a refused request may be logged now.
@@ -283,8 +312,15 @@ impl Port {
         if self.applied.clone().wait_for(is_member).await.is_err() {
             return pending().await;
         }
-        let listen = self.config.listen.iter().enumerate();
-        let addresses = listen.map(|(index, address)| self.listen(index, *address));
+        let listen = self
+            .config
+            .listen
+            .iter()
+            .copied()
+            .chain(self.config.only_for_containers());
+        let addresses = listen
+            .enumerate()
+            .map(|(index, address)| self.listen(index, address));
         let serial = watch::Sender::new(self.position());
         let secondaries = async {
             self.until_open().await;
@@ -384,11 +420,7 @@ impl Port {
             match open(self, address).await {
                 Ok((_udp, listener, address)) => {
                     tracing::info!(%address, "the DNS port is open");
-                    let is_named = |(_, server): &(_, SocketAddr)| {
-                        let is_any =
-                            address.ip().is_unspecified() && address.is_ipv4() == server.is_ipv4();
-                        *server == address || (is_any && server.port() == address.port())
-                    };
+                    let is_named = |(_, server): &(_, SocketAddr)| includes(address, *server);
                     if self.config.servers_file.as_ref().is_some_and(is_named) {
                         self.dnsmasq.is_port_open.send_replace(true);
                     }
@@ -416,7 +448,12 @@ impl Port {
             before != Some(state)
         });
         let all = self.addresses.borrow().clone();
-        let open = all.iter().flatten().flatten();
+        // Other machines choose among these.
+        let open = all
+            .iter()
+            .take(self.config.listen.len())
+            .flatten()
+            .flatten();
         let problems = all.iter().flatten().filter_map(|one| one.clone().err());
         self.status.send_modify(|status| {
             if let Some(status) = status {

@@ -43,11 +43,15 @@ pub(super) const MESSAGE_TIME: Duration = Duration::from_secs(10);
 /// Answers connections. Never returns.
 pub(super) async fn serve(port: &Arc<Port>, listener: TcpListener) {
     let mut tasks = JoinSet::new();
+    let is_only_for_containers = port.is_only_for_containers(listener.local_addr());
     loop {
         let Some((stream, source)) = accepted(listener.accept().await, "a DNS connection").await
         else {
             continue;
         };
+        if is_only_for_containers && !port.asker(source, Transport::Tcp).is_loopback {
+            continue;
+        }
         while tasks.try_join_next().is_some() {}
         admit(port, &mut tasks, stream, source);
         // The new connection gets its turn before further ones can replace it.

@@ -43,6 +43,7 @@ impl Thread {
         }
         let (socket, is_stopped) = (Arc::new(socket), Arc::default());
         let server = Server {
+            is_only_for_containers: port.is_only_for_containers(socket.local_addr()),
             port: Arc::clone(port),
             socket: Arc::clone(&socket),
             is_stopped: Arc::clone(&is_stopped),
@@ -69,6 +70,7 @@ impl Drop for Thread {
 }
 
 struct Server {
+    is_only_for_containers: bool,
     port: Arc<Port>,
     socket: Arc<UdpSocket>,
     is_stopped: Arc<AtomicBool>,
@@ -111,6 +113,9 @@ impl Server {
                 let asker = port.asker(source, Transport::Udp);
                 (source.ip(), asker, port.interim_view(index.view(), source))
             });
+            if self.is_only_for_containers && !asker.is_loopback {
+                continue;
+            }
             let outcome = match interim {
                 None => index.answer(bytes, *asker, out),
                 Some(view) => dns::answer(bytes, view, *asker, out),

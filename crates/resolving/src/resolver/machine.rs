@@ -6,7 +6,7 @@ use dns::dnsmasq::{SYSTEM_HOSTS, Settings, resolv_conf};
 use dns::local_domain::{Safety, Served, examine};
 use dns::samples::Records;
 use futures::future::try_join;
-use hosts::Names;
+use hosts::{Hostname, Names, RecordType};
 use nix::ifaddrs::getifaddrs;
 use publish::own_name;
 use publish::resolver_settings::{
@@ -48,7 +48,7 @@ impl ResolverCheck {
     }
 
     async fn follow_steps(&self, machine: &Machine) -> Result<(), JoinError> {
-        let (mut examined, mut had_upstream) = (None, false);
+        let (mut examined, mut had_upstream, mut asked) = (None, false, None);
         loop {
             // The settings are read first.
             sleep(INTERVAL).await;
@@ -68,7 +68,7 @@ impl ResolverCheck {
                 });
                 examined = Some((found.clone(), revision, Instant::now() + NAMES_INTERVAL));
             }
-            let machine = machine.clone();
+            let (machine, has_settings) = (machine.clone(), found.is_some());
             let follows = found
                 .as_ref()
                 .is_some_and(|it| !it.settings.has_dhcp() && !it.settings.has("no-resolv"));
@@ -77,20 +77,48 @@ impl ResolverCheck {
                 let lacks =
                     listed.map(|it| lacks_upstream(&it, &own_addresses(), &mut had_upstream));
                 let servers = found.iter().flat_map(|it| upstream_addresses(&it.settings));
-                let steps = Vec::from_iter(machine.wrong_own_name(found.as_deref()));
                 let servers = servers.map(|ip| ip.to_string()).collect();
-                ((steps, servers, lacks == Some(true)), had_upstream)
+                let own_name = machine.wrong_own_name(found.as_deref());
+                (own_name, (servers, lacks == Some(true)), had_upstream)
             };
-            let now;
-            (now, had_upstream) = run_blocking(self.comparer.work, look).await?;
+            let (mut own_name, upstream);
+            (own_name, upstream, had_upstream) = run_blocking(self.comparer.work, look).await?;
+            if let Some(wrong) = own_name.as_ref().filter(|_| !has_settings) {
+                let known = asked.filter(|(_, next)| Instant::now() < *next);
+                asked = Some(match known {
+                    Some(known) => known,
+                    None => (
+                        self.is_answered(wrong).await,
+                        Instant::now() + NAMES_INTERVAL,
+                    ),
+                });
+                own_name.take_if(|_| asked.is_some_and(|(is_answered, _)| !is_answered));
+            }
             self.state.send_modify(|it| {
-                (it.missing_steps, it.upstream_servers, it.lacks_upstream) = now;
+                (it.upstream_servers, it.lacks_upstream) = upstream;
+                it.missing_steps =
+                    Vec::from_iter(own_name.map(|WrongOwnName { name, present, own }| {
+                        format!("gives devices {present} for {name} instead of {own}")
+                    }));
                 if self.comparer.lacks_local_data {
                     it.missing_steps.push(LACKS_LOCAL_DATA.to_owned());
                 }
                 it.follows_resolv_conf = follows;
             });
         }
+    }
+
+    /// A resolver with unknown settings may not read /etc/hosts, as in a container.
+    async fn is_answered(&self, wrong: &WrongOwnName) -> bool {
+        let (address, Ok(name)) = (self.state.borrow().address, Hostname::parse(&wrong.name))
+        else {
+            return false;
+        };
+        let answer = self
+            .comparer
+            .ask(address, &name, RecordType::A, false)
+            .await;
+        answer.is_ok_and(|it| it.data.iter().any(|data| data.to_string() == wrong.present))
     }
 
     async fn optional_steps(
@@ -154,9 +182,16 @@ impl ResolverCheck {
     }
 }
 
+/// The line of /etc/hosts with the name of the machine, which has another address than the node.
+struct WrongOwnName {
+    name: String,
+    present: String,
+    own: IpAddr,
+}
+
 impl Machine {
     /// Pi-hole ignores the line with the name of its machine.
-    fn wrong_own_name(&self, found: Option<&ResolverSettings>) -> Option<String> {
+    fn wrong_own_name(&self, found: Option<&ResolverSettings>) -> Option<WrongOwnName> {
         let file = Path::new(SYSTEM_HOSTS);
         let is_served = found.map_or(self.writes_system_hosts, |it| {
             !it.is_pihole && it.settings.reads(file)
@@ -164,8 +199,11 @@ impl Machine {
         let own = self.address.filter(|_| is_served)?;
         let hosts = text(file);
         let (present, name) = own_name::find(&hosts)?;
-        (present != own.to_string())
-            .then(|| format!("gives devices {present} for {name} instead of {own}"))
+        (present != own.to_string()).then(|| WrongOwnName {
+            name: name.to_owned(),
+            present: present.to_owned(),
+            own,
+        })
     }
 }
 

@@ -14,8 +14,9 @@ use client::flags::Global;
 use client::output::{Notes, Output};
 use client::settings::{Settings, Source};
 use hosts::backup::FileName;
-use machine::backup::{DailyBackup, is_scheduled, scheduled_keep};
+use machine::backup::{DailyBackup, in_image, is_scheduled, scheduled_keep};
 use machine::system::{Service, require_linux};
+use node_config::image::is_image;
 use proto::cluster::NewSchedule;
 use proto::cluster::change_setting_request::Change;
 use proto::convert::Consistency;
@@ -46,15 +47,22 @@ pub(super) fn run(arguments: &Schedule, global: &Global) -> ExitCode {
         };
     };
     with_client(global, false, async |client, output| {
-        let service = if arguments.no_service {
+        // No crontab can run a command of the image.
+        let service = if arguments.no_service && !is_image() {
             None
         } else {
             service()?
         };
         let settings = settings(global)?;
         let daily = daily_command(directory, None, &settings)?;
+        if is_image() && in_image::is_in_no_volume(daily.directory.as_ref()) {
+            return Err(Failure::usage(format!(
+                "{} is deleted with this container: mount a directory of another disk there, or name one in a volume",
+                daily.directory
+            )));
+        }
         let cut = daily.words.iter().find(|word| word.contains('#'));
-        if let Some(word) = cut.filter(|_| service != Some(Service::Systemd)) {
+        if let Some(word) = cut.filter(|_| matches!(service, None | Some(Service::Procd))) {
             return Err(Failure::usage(format!(
                 "a crontab cannot name {word}, because busybox ends the line at `#`: name a link without it"
             )));
@@ -225,6 +233,9 @@ fn turn_off(global: &Global) -> ExitCode {
 }
 
 fn service() -> Result<Option<Service>, Failure> {
+    if is_image() {
+        return Ok(Some(Service::Image));
+    }
     let hint = "get a line for your crontab with --no-service";
     require_linux("a service").map_err(|failure| failure.hint(hint))?;
     Service::find().map_err(|_| {

@@ -59,7 +59,7 @@ impl Additions {
 
 /// The places whose lines the block records, each with the beginning of these comments.
 fn records() -> impl Iterator<Item = (&'static str, &'static str)> {
-    let settings = RECORDED.map(|(kind, added)| (place_of_lines(kind), added));
+    let settings = RECORDED.map(|(lines, added)| (place_of_lines(lines), added));
     settings.into_iter().chain([(SYSTEM_HOSTS, OWN_ADDRESS)])
 }
 

@@ -2,9 +2,9 @@
 
 use client::View;
 use client::client_files::ClientFiles;
-use client::settings::SYSTEM_DIRECTORY;
 use hosts::Host;
 use node_config::config::Config;
+use node_config::image::system_directory;
 use reports::failure::Failure;
 use reports::status::NodeStatus;
 use std::net::{IpAddr, SocketAddr};
@@ -16,7 +16,7 @@ const CALL_TIME: Duration = Duration::from_secs(5);
 
 /// The records, those with short names first. A wildcard has the name of its domain.
 pub(super) async fn records() -> Result<Vec<Host>, Failure> {
-    let files = ClientFiles::new(SYSTEM_DIRECTORY);
+    let files = ClientFiles::new(system_directory());
     let mut client = files.client(Vec::new(), Some(CALL_TIME)).await?;
     let mut records = client
         .list_records(None, None, View::default())
@@ -28,7 +28,7 @@ pub(super) async fn records() -> Result<Vec<Host>, Failure> {
 
 /// The problems for which the status recommends `dns connect` on this node. There are none without a status.
 pub(in crate::resolver) async fn recommending(config: &Config) -> Vec<String> {
-    let files = ClientFiles::new(SYSTEM_DIRECTORY);
+    let files = ClientFiles::new(system_directory());
     let status = files.status(Vec::new(), Some(CALL_TIME)).await;
     let problems = status.into_iter().flat_map(|status| status.problems);
     let facts = problems.filter_map(|problem| {
@@ -48,7 +48,7 @@ pub(in crate::resolver) async fn addresses(config: &Config) -> Vec<IpAddr> {
     // The status names a file that cannot be used.
     let shared = vip::read(&config.path.with_file_name(vip::FILE)).unwrap_or_default();
     let mut all = Vec::from_iter(own.chain(shared.iter().flat_map(Vip::addresses)));
-    let files = ClientFiles::new(SYSTEM_DIRECTORY);
+    let files = ClientFiles::new(system_directory());
     let status = files.status(Vec::new(), Some(CALL_TIME)).await;
     for node in status.iter().flat_map(|status| &status.nodes) {
         all.extend(node.address.parse().map(|it: SocketAddr| it.ip()));
@@ -68,7 +68,7 @@ pub(super) async fn primaries(config: &Config, listen: &[SocketAddr]) -> Option<
         return None;
     }
     // Without the status, this node alone is a right answer, too.
-    let files = ClientFiles::new(SYSTEM_DIRECTORY);
+    let files = ClientFiles::new(system_directory());
     if let Ok(status) = files.status(Vec::new(), Some(CALL_TIME)).await {
         let site = config.site.as_ref().map(ToString::to_string);
         addresses.extend(others_of_site(&status.nodes, config.id, site.as_deref()));

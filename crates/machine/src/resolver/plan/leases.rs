@@ -1,7 +1,7 @@
 //! The steps for the names of DHCP devices: the table `[leases]`, and the second file, which dnsmasq reads.
 
-use super::{Plan, addn_hosts};
-use crate::resolver::additions::{Additions, DROP_IN, Step};
+use super::Plan;
+use crate::resolver::additions::{Additions, DROP_IN, LEASES as FILE, Step, usual_files};
 use crate::resolver::leases::{Key, groups, keys_for, no_file_on_disk, table};
 use crate::resolver::{Kind, settings};
 use crate::system::{Service, own_node::OwnNode, service::may_write_hosts};
@@ -11,9 +11,8 @@ use std::fs;
 use std::os::unix::fs::MetadataExt as _;
 use std::path::Path;
 
-/// In memory, and outside of /run/router-hosts, which may be the private data directory.
+/// The directory of [`FILE`].
 const DIRECTORY: &str = "/run/router-hosts-leases";
-const FILE: &str = "/run/router-hosts-leases/hosts";
 
 /// In the directory that the dnsmasq of OpenWrt reads.
 const OPENWRT_FILE: &str = "/tmp/hosts/router-hosts-leases";
@@ -25,7 +24,7 @@ impl Plan {
         let present = config.and_then(|leases| leases.path.as_deref());
         let usual = match self.resolver.kind {
             Kind::OpenWrt => OPENWRT_FILE,
-            _ => FILE,
+            _ => usual_files().leases,
         };
         let mut keys = keys_for(&self.resolver.settings, self.resolver.kind == Kind::OpenWrt);
         match (is_dnsmasq, present) {
@@ -52,7 +51,10 @@ impl Plan {
                 "dnsmasq does not read {}: write {OPENWRT_FILE} as `path` into [leases].",
                 path.display()
             )),
-            _ => self.line(addn_hosts(path), "so it reads the names of DHCP devices"),
+            _ => self.line(
+                self.file_line("addn-hosts", path),
+                "so it reads the names of DHCP devices",
+            ),
         }
         Ok(())
     }

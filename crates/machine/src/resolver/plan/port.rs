@@ -3,7 +3,7 @@
 //! dnsmasq asks the port only for the names in the node's servers file, so hosts resolve while the node is stopped.
 
 use super::{Connect, Plan, Sample, cluster};
-use crate::resolver::additions::{Additions, DROP_IN, SERVERS_FILE, Step};
+use crate::resolver::additions::{Additions, DROP_IN, SERVERS_FILE, Step, usual_files};
 use crate::resolver::{Kind, settings, unbound};
 use crate::system::{Service, own_node::OwnNode, service::missing_park_line};
 use dns::check::port_sample;
@@ -26,6 +26,7 @@ pub const DNS_PORT: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::LOCALHOST)
 struct Table {
     zones: Vec<Zone>,
     listen: Vec<SocketAddr>,
+    containers: Option<SocketAddr>,
     transfer: Vec<SocketAddr>,
     servers_file: Option<PathBuf>,
     local_hosts: bool,
@@ -89,12 +90,17 @@ impl Plan {
             self.notes.push(format!("{why}."));
             return Ok(());
         };
+        new.containers = self
+            .for_containers
+            .map(|ip| SocketAddr::new(ip, server.port()))
+            .or(new.containers);
+        let (loopback, server) = (server, new.containers.unwrap_or(server));
         self.server = Some(server);
         let first = self.steps.len();
         // The zones that dnsmasq forwards as a whole; `None` with a servers file.
         let mut forwarded = None;
         if is_dnsmasq {
-            let version = kind.version();
+            let version = self.version().await;
             if self.servers_file(node, &mut new) {
                 // An earlier version ignores `*.` in a rule, and would hide all names below a host.
                 let own = Additions::read(&node.path)?.table("dns");
@@ -126,8 +132,8 @@ impl Plan {
             }
         }
         let resolver = self.address;
-        if kind == Kind::Other {
-            self.address = server;
+        if self.only_forwards() {
+            self.address = loopback;
         }
         if only_zones {
             self.zones = Some(new.zones.clone());
@@ -141,7 +147,9 @@ impl Plan {
         self.sample = match (kind, forwarded) {
             // The serials show that Unbound has the zones, and another resolver has no known address.
             (Kind::Unbound, _) => None,
-            (Kind::Other, _) if arguments.address.is_none() => None,
+            (Kind::Other, _) if arguments.address.is_none() && self.for_containers.is_none() => {
+                None
+            }
             (_, Some(zones)) if zones.is_empty() => None,
             (_, forwarded) => Some(self.sample_in(forwarded.unwrap_or(zones), resolver)),
         };
@@ -158,6 +166,9 @@ impl Plan {
                  query in `local_domain_name`: set that to a domain that is no zone of the node"
             }
             Kind::Other => "add the rule that forwards the zones to the node",
+            _ if self.for_containers.is_some() => {
+                "let the firewall of this machine pass UDP and TCP from containers to the DNS port of the node"
+            }
             _ => "follow the notes of `router-hosts dns connect`, and restart the resolver",
         };
         let name = port_sample(&Zones::new(zones, false));
@@ -183,9 +194,14 @@ impl Plan {
             return Ok(vec![Step::Table {
                 text: format!("[dns]\n{lines}"),
                 what: format!(
-                    "[dns], so the node serves {} at {}{}",
+                    "[dns], so the node serves {} at {}{}{}",
                     listed(&new.zones),
                     listed(&new.listen),
+                    new.containers
+                        .map(|address| format!(
+                            ", and for the containers of this machine at {address}"
+                        ))
+                        .unwrap_or_default(),
                     if new.local_hosts {
                         "; with local_hosts, no query for a host goes upstream"
                     } else {
@@ -219,7 +235,7 @@ impl Plan {
         let path = table
             .servers_file
             .clone()
-            .unwrap_or_else(|| SERVERS_FILE.into());
+            .unwrap_or_else(|| usual_files().servers.into());
         let read = self
             .resolver
             .settings
@@ -260,7 +276,7 @@ impl Plan {
         }
         if read.is_none() {
             self.line(
-                format!("servers-file={}", path.display()),
+                self.file_line("servers-file", &path),
                 "so wildcards and other records resolve",
             );
         }
@@ -422,6 +438,10 @@ impl Plan {
             .collect();
         let adguard = format!("[/{}/]{server}", zones.join("/"));
         self.notes.push(match self.resolver.kind {
+            Kind::AdGuard if self.only_forwards() => format!(
+                "Add `{adguard}` to the upstream DNS servers of AdGuard Home. It gets the names only from the node, so they do not \
+                 resolve there while the node is stopped."
+            ),
             Kind::AdGuard => format!("For wildcards and other records, add `{adguard}` to its upstream DNS servers."),
             _ => format!(
                 "Let the resolver forward {zones} to {server}. CoreDNS: `{zones} {{ forward . {server} }}`, on three lines. \
@@ -448,6 +468,7 @@ impl Table {
         Self {
             zones: config.zones.iter().cloned().collect(),
             listen: config.listen.clone(),
+            containers: config.containers,
             transfer: config.transfer.clone(),
             servers_file: config.servers_file.as_ref().map(|(path, _)| path.clone()),
             local_hosts: config.local_hosts,
@@ -456,7 +477,7 @@ impl Table {
 
     /// Adds the typed addresses, and the default one if it is free and none of them serves loopback.
     fn listen_at(&mut self, typed: &[SocketAddr]) -> Result<(), Failure> {
-        let open = self.listen.clone();
+        let open = Vec::from_iter(self.listen.iter().copied().chain(self.containers));
         for &address in typed {
             let overlaps = |other: &SocketAddr| {
                 other.port() == address.port()
@@ -502,6 +523,10 @@ impl Table {
         let keys = [
             ("zones", Some(array(&self.zones))),
             ("listen", Some(array(&self.listen))),
+            (
+                "containers",
+                self.containers.map(|address| format!("\"{address}\"")),
+            ),
             (
                 "transfer",
                 (!self.transfer.is_empty()).then(|| array(&self.transfer)),

@@ -1,7 +1,7 @@
 //! The steps for a dnsmasq that serves DHCP: the table `[reservations]`, and its directory as `dhcp-hostsfile`.
 
-use super::{Plan, path_line};
-use crate::resolver::additions::{RESERVATIONS, Step};
+use super::Plan;
+use crate::resolver::additions::{RESERVATIONS, Step, usual_files};
 use crate::resolver::{Kind, settings};
 use crate::system::{Service, own_node::OwnNode};
 use reports::failure::Failure;
@@ -13,7 +13,7 @@ impl Plan {
         if !found.has_dhcp() {
             return Ok(());
         }
-        let directory = present.unwrap_or(Path::new(RESERVATIONS));
+        let directory = present.unwrap_or(Path::new(usual_files().reservations));
         let is_read = settings::reads_reservations(found, directory);
         let taken = found.values("dhcp-hostsfile").next();
         if let Some(other) = taken.filter(|_| !is_read && self.resolver.kind == Kind::OpenWrt) {
@@ -25,7 +25,7 @@ impl Plan {
         }
         if present.is_none() {
             self.steps.push(Step::Table {
-                text: format!("[reservations]\ndirectory = \"{RESERVATIONS}\"\n"),
+                text: format!("[reservations]\ndirectory = \"{}\"\n", directory.display()),
                 what: "[reservations], so the node writes those of hosts with a MAC".to_owned(),
             });
         }
@@ -34,7 +34,7 @@ impl Plan {
         }
         if !is_read {
             let why = "so devices get their reserved addresses";
-            self.line(path_line("dhcp-hostsfile", directory), why);
+            self.line(self.file_line("dhcp-hostsfile", directory), why);
         }
         Ok(())
     }

@@ -22,6 +22,7 @@ impl Service {
         match self {
             Self::Systemd => UNITS.iter().any(|directory| unit(directory).exists()),
             Self::Procd => Path::new(INIT_SCRIPT).exists(),
+            Self::Image => true,
         }
     }
 
@@ -49,7 +50,7 @@ impl Service {
     pub(crate) fn remove(self) -> Result<(), Failure> {
         let removed = self.disable(NODE).and_then(|()| match self {
             Self::Systemd => remove_unit(),
-            Self::Procd => Ok(()),
+            Self::Procd | Self::Image => Ok(()),
         });
         removed.map_err(|failure| failure.hint("correct that, then run the command again"))
     }

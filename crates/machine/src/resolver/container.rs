@@ -1,0 +1,161 @@
+//! A resolver in a container, as /proc shows it: its network, and the mounts with its settings (ADR 63).
+
+pub(super) mod lines;
+mod table;
+
+pub(super) use table::text as table_text;
+
+use super::find::Kind;
+use publish::container::Container;
+use publish::container::process::Process;
+use publish::mounts::Mounts;
+use reports::failure::Failure;
+use resolving::dns::Bridges;
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::path::Component;
+use std::time::Duration;
+use std::{env, iter};
+use tokio::net::UdpSocket;
+use tokio::time::timeout;
+use vip::Interfaces;
+
+/// The container of a resolver that runs.
+pub(crate) struct Contained {
+    pub(crate) network: Network,
+    /// The table `[container]` for a dnsmasq or Pi-hole, or why there is none, with the next step.
+    pub(super) table: Option<Result<Container, String>>,
+    pub(super) engine: Option<Engine>,
+}
+
+/// How a container is attached.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Network {
+    /// It has the addresses of the machine.
+    Shared,
+    /// It is on a bridge of the engine. Devices use the ports that it publishes.
+    Bridge,
+    /// It has this address in another network, as with macvlan. The machine may have no way there.
+    Apart(Ipv4Addr),
+}
+
+/// The program that can restart a container, and the id of that container.
+#[derive(Clone, Debug)]
+pub(super) struct Engine {
+    program: &'static str,
+    id: String,
+}
+
+/// The remedy for a container that does not answer at each address of its machine.
+pub(crate) const PUBLISH: &str =
+    "publish its port as `53:53/tcp` and `53:53/udp`, without an address";
+
+impl Contained {
+    /// The container of this process of a resolver.
+    pub(super) fn of(kind: Kind, process: Process) -> Self {
+        Self {
+            network: Network::of(process),
+            table: kind.is_dnsmasq().then(|| table::of(kind, process)),
+            engine: Engine::of(process),
+        }
+    }
+
+    /// A container with a network of its own and a program at port 53.
+    pub(super) fn with_dns_port() -> Option<Self> {
+        let has_port = |table: String| {
+            let mut addresses = table
+                .lines()
+                .filter_map(|line| line.split_whitespace().nth(1));
+            addresses.any(|local| local.ends_with(":0035"))
+        };
+        let mut all = Process::all()
+            .ok()?
+            .filter(|it| it.is_contained() && Network::of(*it) != Network::Shared);
+        let process =
+            all.find(|it| has_port(it.text("net/udp")) || has_port(it.text("net/udp6")))?;
+        Some(Self::of(Kind::Other, process))
+    }
+}
+
+impl Network {
+    fn of(process: Process) -> Self {
+        let (own, bridges) = (Interfaces::list(), Bridges::list());
+        let addresses = addresses(&process.text("net/fib_trie"));
+        match addresses.iter().find(|ip| !bridges.have((**ip).into())) {
+            _ if addresses.iter().all(|ip| own.have((*ip).into())) => Self::Shared,
+            Some(ip) => Self::Apart(*ip),
+            None => Self::Bridge,
+        }
+    }
+}
+
+/// The addresses of a network namespace, without loopback. Its table of routes has each one above a line `/32 host LOCAL`.
+fn addresses(fib_trie: &str) -> Vec<Ipv4Addr> {
+    let pairs = iter::zip(fib_trie.lines(), fib_trie.lines().skip(1));
+    let local = pairs.filter(|(_, route)| route.trim() == "/32 host LOCAL");
+    let all = local.filter_map(|(leaf, _)| leaf.split_whitespace().next_back()?.parse().ok());
+    all.filter(|ip: &Ipv4Addr| !ip.is_loopback()).collect()
+}
+
+impl Engine {
+    /// Docker and Podman mount files from a directory whose name is the id of the container. `None` if this machine lacks
+    /// their program, as the image does.
+    pub(super) fn of(process: Process) -> Option<Self> {
+        let mountinfo = process.text("mountinfo");
+        let mounts = Mounts::parse(&mountinfo).0;
+        let mount = mounts
+            .iter()
+            .find(|it| it.place.as_os_str() == "/etc/hostname")?;
+        let names = Vec::from_iter(mount.root.components().map(Component::as_os_str));
+        let (program, id) = names.windows(2).rev().find_map(|pair| match *pair {
+            [above, id] if above == "containers" => Some(("docker", id)),
+            [above, id] if above == "overlay-containers" => Some(("podman", id)),
+            _ => None,
+        })?;
+        let id = id
+            .to_str()
+            .filter(|id| id.len() == 64 && id.bytes().all(|byte| byte.is_ascii_hexdigit()))?;
+        let is_installed =
+            env::split_paths(&env::var_os("PATH")?).any(|it| it.join(program).exists());
+        is_installed.then(|| Self {
+            program,
+            id: id.to_owned(),
+        })
+    }
+
+    pub(super) fn restart(&self) -> Result<(), Failure> {
+        crate::system::run(&[self.program, "restart", &self.id])
+    }
+}
+
+/// The version of the dnsmasq at `address`, as it answers `version.bind`. The program of a container is not run here.
+pub(super) async fn dnsmasq_version(address: SocketAddr) -> Option<(u32, u32)> {
+    // A header with one question, the name, the type TXT, and the class CH.
+    const QUERY: &[u8] = b"\0\x01\0\0\0\x01\0\0\0\0\0\0\x07version\x04bind\0\0\x10\0\x03";
+    const ANSWER_TIME: Duration = Duration::from_secs(2);
+    let any: IpAddr = if address.is_ipv4() {
+        [0_u8; 4].into()
+    } else {
+        [0_u8; 16].into()
+    };
+    let socket = UdpSocket::bind((any, 0)).await.ok()?;
+    socket.connect(address).await.ok()?;
+    socket.send(QUERY).await.ok()?;
+    let mut reply = [0; 512];
+    let length = timeout(ANSWER_TIME, socket.recv(&mut reply))
+        .await
+        .ok()?
+        .ok()?;
+    dns::dnsmasq::version(&String::from_utf8_lossy(reply.get(..length)?))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_addresses_of_a_namespace_are_its_local_routes() {
+        let table = "Main:\n  +-- 0.0.0.0/0 3 0 5\n     |-- 0.0.0.0\n        /0 universe UNICAST\n     |-- 127.0.0.1\n        \
+                     /32 host LOCAL\n     |-- 172.18.0.2\n        /32 host LOCAL\n     |-- 172.18.255.255\n        /32 link BROADCAST\n";
+        assert_eq!(addresses(table), [Ipv4Addr::new(172, 18, 0, 2)]);
+    }
+}

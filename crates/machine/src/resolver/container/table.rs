@@ -1,0 +1,198 @@
+//! Makes the table `[container]` for a dnsmasq or Pi-hole that runs.
+
+use crate::resolver::find::Kind;
+use crate::resolver::settings::{self, PIHOLE, PIHOLE_TOML, USUAL};
+use dns::dnsmasq::{Settings, is_included};
+use node_config::image::is_image;
+use publish::container::process::Process;
+use publish::container::{Container, Delivery, Originals};
+use publish::mounts::{Mounts, moved};
+use std::collections::{BTreeMap, VecDeque};
+use std::fs;
+use std::path::{Path, PathBuf};
+use toml::Value;
+
+const PIHOLE_DIRECTORY: &str = "/etc/pihole";
+const USUAL_DIRECTORY: &str = "/etc/dnsmasq.d";
+
+/// The most options that are taken from the arguments and the image, with those that only include a file.
+const OPTIONS_MAX: usize = 1024;
+
+/// # Errors
+/// The container has no mounted directory from which it reads settings. The text has the next step.
+pub(super) fn of(kind: Kind, process: Process) -> Result<Container, String> {
+    let mut container = Container {
+        program: process.text("comm").trim_end().to_owned(),
+        directory: PIHOLE_DIRECTORY.into(),
+        mounts: mounts(process),
+        options: vec![format!("conf-file={PIHOLE}")],
+    };
+    let has_toml = container
+        .own_path(Path::new(PIHOLE_TOML))
+        .is_some_and(|it| it.exists());
+    // Pi-hole 5 reads the usual files of dnsmasq.
+    let is_pihole_6 =
+        kind == Kind::PiHole && (has_toml || inside(process, Path::new(PIHOLE_TOML)).exists());
+    if !is_pihole_6 {
+        container.options = fixed_options(process, &container);
+    }
+    let delivery = Delivery {
+        container,
+        originals: Originals::default(),
+    };
+    let (settings, mut container) = (settings::of_container(&delivery), delivery.container);
+    let directory = match is_pihole_6 {
+        true => container
+            .mounts
+            .keys()
+            .any(|it| Path::new(PIHOLE_DIRECTORY).starts_with(it))
+            .then(|| PIHOLE_DIRECTORY.into()),
+        false => included_directory(&container, &settings),
+    };
+    container.directory = directory.ok_or_else(|| lacks_directory(kind))?;
+    let directory = container.directory.clone();
+    container.mounts.retain(|place, own| {
+        directory.starts_with(place) || settings.paths().any(|it| it.starts_with(&*own))
+    });
+    Ok(container)
+}
+
+fn lacks_directory(kind: Kind) -> String {
+    let volume = match kind {
+        Kind::PiHole => format!("its {PIHOLE_DIRECTORY} (version 5: {USUAL_DIRECTORY})"),
+        _ => format!(
+            "a directory such as `./dnsmasq.d:{USUAL_DIRECTORY}`, with the line `conf-dir={USUAL_DIRECTORY}` in its settings"
+        ),
+    };
+    let also = if is_image() {
+        " into its container and that of the node"
+    } else {
+        ""
+    };
+    format!(
+        "{kind} runs in a container that shares no directory of settings with the node: mount {volume}{also}, recreate the \
+         container, and run `router-hosts dns connect --apply`"
+    )
+}
+
+/// The mounts of the container that this process has, too. The root directory is the image.
+fn mounts(process: Process) -> BTreeMap<PathBuf, PathBuf> {
+    let (own, theirs) = (Process::own().text("mountinfo"), process.text("mountinfo"));
+    let own = Mounts::parse(&own);
+    let shared = Mounts::parse(&theirs)
+        .0
+        .into_iter()
+        .filter(|it| it.place.parent().is_some());
+    shared
+        .filter_map(|it| Some((it.place.clone(), own.path_of(&it)?)))
+        .collect()
+}
+
+/// A path of the container. Only root on the machine may read there.
+fn inside(process: Process, path: &Path) -> PathBuf {
+    moved(path, Path::new("/"), &process.path("root")).unwrap_or_default()
+}
+
+/// The arguments of dnsmasq. The options of a file in the image replace the option that includes the file.
+fn fixed_options(process: Process, container: &Container) -> Vec<String> {
+    let mut arguments = Settings::of_arguments(process.text("cmdline").split('\0'));
+    if !arguments.has("conf-file") {
+        arguments.extend(Settings::of_file(&format!("conf-file={USUAL}")));
+    }
+    if !inside(process, Path::new("/etc")).exists() && !arguments.has("conf-dir") {
+        // The files of the image cannot be read. The final query shows whether this guess is right.
+        arguments.extend(Settings::of_file(&format!("conf-dir={USUAL_DIRECTORY}")));
+    }
+    let owned = |settings: Settings| {
+        Vec::from_iter(
+            settings
+                .options()
+                .map(|(key, value)| (key.to_owned(), value.to_owned())),
+        )
+    };
+    let (mut open, mut options) = (VecDeque::from(owned(arguments)), Vec::new());
+    for _ in 0..OPTIONS_MAX {
+        let Some((key, value)) = open.pop_front() else {
+            break;
+        };
+        let mut parts = value.split(',');
+        let path = Path::new(parts.next().unwrap_or_default());
+        match &*key {
+            "conf-file" if container.own_path(path).is_none() => {
+                open.extend(owned(Settings::of_file(&settings::text(&inside(
+                    process, path,
+                )))));
+            }
+            "conf-dir" if container.own_path(path).is_none() => {
+                let (filters, entries) =
+                    (Vec::from_iter(parts), fs::read_dir(inside(process, path)));
+                let names = entries
+                    .into_iter()
+                    .flatten()
+                    .flatten()
+                    .map(|it| it.file_name());
+                let mut files =
+                    Vec::from_iter(names.filter(|it| is_included(&it.to_string_lossy(), &filters)));
+                files.sort();
+                open.extend(
+                    files
+                        .iter()
+                        .map(|it| ("conf-file".to_owned(), path.join(it).display().to_string())),
+                );
+            }
+            _ if value.is_empty() => options.push(key),
+            _ => options.push(format!("{key}={value}")),
+        }
+    }
+    options
+}
+
+/// The mounted directory in which dnsmasq would read the file with our lines, as the container sees it.
+fn included_directory(container: &Container, settings: &Settings) -> Option<PathBuf> {
+    let mut own = settings.paths().filter(|it| it.is_dir());
+    let own = own.find(|it| settings::would_read(settings, &it.join(super::lines::FILE)))?;
+    container
+        .mounts
+        .iter()
+        .rev()
+        .find_map(|(place, mount)| moved(own, mount, place))
+}
+
+/// The table for `node.toml`. Each key has one line.
+pub(in crate::resolver) fn text(container: &Container) -> String {
+    let path = |path: &Path| quoted(&path.to_string_lossy());
+    let mounts = container
+        .mounts
+        .iter()
+        .map(|(place, own)| format!("{} = {}", path(place), path(own)));
+    let options = container.options.iter().map(|option| quoted(option));
+    format!(
+        "[container]\nprogram = {}\ndirectory = {}\nmounts = {{ {} }}\noptions = [{}]\n",
+        quoted(&container.program),
+        path(&container.directory),
+        Vec::from_iter(mounts).join(", "),
+        Vec::from_iter(options).join(", ")
+    )
+}
+
+/// A string of JSON is one of TOML, and never has several lines.
+fn quoted(text: &str) -> String {
+    reports::json_line(&Value::from(text)).trim_end().to_owned()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_table_is_read_as_it_was_written() {
+        let container = Container {
+            program: "dnsmasq".into(),
+            directory: USUAL_DIRECTORY.into(),
+            mounts: [(USUAL_DIRECTORY.into(), "/home/pi/my \"dns\"\n".into())].into(),
+            options: vec!["no-resolv".into(), r"txt-record=a,\e".into()],
+        };
+        let read: BTreeMap<String, Container> = toml::from_str(&text(&container)).unwrap();
+        assert_eq!(read["container"], container);
+    }
+}

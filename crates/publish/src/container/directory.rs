@@ -1,0 +1,130 @@
+//! Writes in a directory that a container can change, too.
+//!
+//! No symbolic link in it is followed: the container could otherwise make the node write any file of the machine.
+
+use std::fs::{File, Metadata, Permissions};
+use std::io::{self, Read as _, Write as _};
+use std::os::fd::OwnedFd;
+use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _, fchown};
+use std::path::Path;
+
+use rustix::fs::{AtFlags, Mode, OFlags, fchmod, fsync, mkdirat, open, openat, renameat, unlinkat};
+use rustix::io::Errno;
+
+/// An open directory.
+#[derive(Debug)]
+pub struct Directory(OwnedFd);
+
+const DIRECTORY: OFlags = OFlags::DIRECTORY.union(OFlags::CLOEXEC);
+
+/// A named pipe in the place of a file must not block.
+const FILE: OFlags = OFlags::NOFOLLOW
+    .union(OFlags::NONBLOCK)
+    .union(OFlags::CLOEXEC);
+
+impl Directory {
+    /// Opens the directory that the container has mounted.
+    ///
+    /// # Errors
+    /// It is missing.
+    pub fn open(path: &Path) -> io::Result<Self> {
+        Ok(Self(open(path, DIRECTORY, Mode::empty())?))
+    }
+
+    /// Opens a directory in this one. A missing one is created, for all users to read.
+    pub(super) fn below(&self, name: &str) -> io::Result<Self> {
+        let mode = Mode::from_raw_mode(0o755);
+        let is_new = match mkdirat(&self.0, name, mode) {
+            Err(Errno::EXIST) => false,
+            made => made.map(|()| true)?,
+        };
+        let below = openat(&self.0, name, DIRECTORY | OFlags::NOFOLLOW, Mode::empty())?;
+        if is_new {
+            // Whatever the umask is.
+            fchmod(&below, mode)?;
+        }
+        Ok(Self(below))
+    }
+
+    /// Gives a file these bytes, for all users to read. Pi-hole takes the file at each start and closes it to others, so
+    /// the earlier owner and mode are not kept.
+    ///
+    /// # Errors
+    /// The file cannot be written, and stays as it was.
+    pub fn publish(&self, name: &str, bytes: &[u8]) -> io::Result<()> {
+        let is_current = self.file(name).and_then(|(file, found)| {
+            let is_readable =
+                found.mode() & 0o004 != 0 || found.uid() != rustix::process::geteuid().as_raw();
+            let mut present = Vec::new();
+            file.take(bytes.len() as u64 + 1)
+                .read_to_end(&mut present)?;
+            Ok(is_readable && present == bytes)
+        });
+        // If the file cannot be read, the write replaces it or reports the cause.
+        match is_current {
+            Ok(true) => Ok(()),
+            _ => self.replace(name, bytes, None),
+        }
+    }
+
+    /// The text of a file.
+    ///
+    /// # Errors
+    /// It is missing, no regular file, or not in UTF-8.
+    pub fn read(&self, name: &str) -> io::Result<String> {
+        io::read_to_string(self.file(name)?.0)
+    }
+
+    /// Gives a file of the resolver this text, and keeps its owner and mode.
+    ///
+    /// # Errors
+    /// The file cannot be written, and stays as it was.
+    pub fn edit(&self, name: &str, text: &str) -> io::Result<()> {
+        self.replace(name, text.as_bytes(), Some(&self.file(name)?.1))
+    }
+
+    /// Removes a file, if it exists.
+    ///
+    /// # Errors
+    /// The file stays.
+    pub fn remove(&self, name: &str) -> io::Result<()> {
+        match unlinkat(&self.0, name, AtFlags::empty()) {
+            Err(Errno::NOENT) => Ok(()),
+            removed => Ok(removed?),
+        }
+    }
+
+    fn file(&self, name: &str) -> io::Result<(File, Metadata)> {
+        let file = File::from(openat(&self.0, name, FILE, Mode::empty())?);
+        let found = file.metadata()?;
+        match found.is_file() {
+            true => Ok((file, found)),
+            false => Err(io::Error::other("it is no regular file")),
+        }
+    }
+
+    fn replace(&self, name: &str, bytes: &[u8], like: Option<&Metadata>) -> io::Result<()> {
+        // The dot hides it from `conf-dir`. An earlier process may have left it.
+        let temporary = format!(".{name}.new");
+        self.remove(&temporary)?;
+        let flags = FILE | OFlags::WRONLY | OFlags::CREATE | OFlags::EXCL;
+        let mut file = File::from(openat(
+            &self.0,
+            &temporary,
+            flags,
+            Mode::from_raw_mode(0o600),
+        )?);
+        file.set_permissions(like.map_or(Permissions::from_mode(0o644), Metadata::permissions))?;
+        if let Some(like) = like {
+            fchown(&file, Some(like.uid()), Some(like.gid()))?;
+        }
+        file.write_all(bytes)?;
+        file.sync_all()?;
+        renameat(&self.0, &temporary, &self.0, name)?;
+        match fsync(&self.0) {
+            // Some file systems do not support this flush.
+            Err(Errno::INVAL) => Ok(()),
+            flushed => Ok(flushed?),
+        }
+    }
+}

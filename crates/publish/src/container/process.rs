@@ -1,0 +1,98 @@
+//! Finds the processes of a resolver in /proc. It uses only files that each user may read, and no container engine.
+
+use std::fs;
+use std::io;
+use std::path::{Path, PathBuf};
+
+use rustix::io::Errno;
+use rustix::process::{Pid, Signal, kill_process};
+
+use crate::mounts::Mounts;
+
+/// A process, which may have ended since it was found.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Process(Pid);
+
+impl Process {
+    /// This process.
+    pub fn own() -> Self {
+        Self(rustix::process::getpid())
+    }
+
+    /// All processes, by their ids.
+    ///
+    /// # Errors
+    /// /proc cannot be read.
+    pub fn all() -> io::Result<impl Iterator<Item = Self>> {
+        let entries = fs::read_dir("/proc")?.flatten();
+        Ok(entries
+            .filter_map(|entry| Pid::from_raw(entry.file_name().to_str()?.parse().ok()?).map(Self)))
+    }
+
+    /// The processes of `program` that have, at the path `theirs`, the directory which this process has at `own`.
+    pub(super) fn with_mount(program: &str, theirs: &Path, own: &Path) -> io::Result<Vec<Self>> {
+        let own_mounts = fs::read("/proc/self/mountinfo")?;
+        let own_mounts = String::from_utf8_lossy(&own_mounts);
+        let source = Mounts::parse(&own_mounts).source(own);
+        let has_it =
+            |process: &Self| Mounts::parse(&process.text("mountinfo")).source(theirs) == source;
+        Ok(Self::all()?
+            .filter(|it| source.is_some() && it.runs(program) && has_it(it))
+            .collect())
+    }
+
+    /// The path of one of its entries in /proc.
+    pub fn path(self, entry: &str) -> PathBuf {
+        format!("/proc/{}/{entry}", self.0.as_raw_nonzero()).into()
+    }
+
+    /// The text of such an entry; empty if the process has ended.
+    pub fn text(self, entry: &str) -> String {
+        String::from_utf8_lossy(&fs::read(self.path(entry)).unwrap_or_default()).into_owned()
+    }
+
+    /// Whether it has this name.
+    pub fn runs(self, program: &str) -> bool {
+        self.text("comm").trim_end() == program
+    }
+
+    /// Whether it is in a pid namespace below that of this process.
+    pub fn is_contained(self) -> bool {
+        let depth = |process: Self| process.status("NSpid:").split_whitespace().count();
+        depth(self) > depth(Self::own())
+    }
+
+    fn status(self, key: &str) -> String {
+        let status = self.text("status");
+        let value = status.lines().find_map(|line| line.strip_prefix(key));
+        value.unwrap_or_default().trim().to_owned()
+    }
+
+    /// Sends SIGHUP if the process handles it. The signal would end a Pi-hole that is starting, which has yet to read its
+    /// files. The children of dnsmasq ignore it.
+    pub(super) fn hang_up(&self) -> io::Result<()> {
+        let handled = u128::from_str_radix(&self.status("SigCgt:"), 16);
+        if handled.is_ok_and(|signals| signals & 1 == 1) {
+            match kill_process(self.0, Signal::HUP) {
+                Err(Errno::SRCH) => {}
+                sent => sent?,
+            }
+        }
+        Ok(())
+    }
+}
+
+#[cfg(all(test, target_os = "linux"))]
+mod tests {
+    use super::*;
+    use std::os::unix::process::ExitStatusExt as _;
+    use std::process::{Command, Stdio};
+
+    #[test]
+    fn a_process_without_a_handler_gets_no_signal() {
+        let mut starting = Command::new("cat").stdin(Stdio::piped()).spawn().unwrap();
+        Process(Pid::from_child(&starting)).hang_up().unwrap();
+        // This closes its input first.
+        assert_eq!(starting.wait().unwrap().signal(), None);
+    }
+}

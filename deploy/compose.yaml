@@ -1,0 +1,24 @@
+# A node for a resolver that runs in another container. Save this file as router-hosts/compose.yaml, beside the compose
+# file of that resolver. docs/guides/pi-hole.md has the steps.
+services:
+  router-hosts:
+    # From `docker load`; no registry has this image.
+    image: router-hosts:0.6.0
+    pull_policy: never
+    container_name: router-hosts
+    # Other nodes reach it at the address of the machine.
+    network_mode: host
+    # It finds the process of the resolver, sends it a signal, and writes among its files. It needs no socket of Docker.
+    pid: host
+    user: "0:0"
+    cap_drop: [ALL]
+    cap_add: [CHOWN, DAC_OVERRIDE, FOWNER, KILL]
+    volumes:
+      - ./data:/data
+      # The settings of the resolver, as in its own compose file. AdGuard Home needs no such line.
+      - ../etc-pihole:/etc/pihole
+      # Better on another disk.
+      - ./backups:/backups
+    # A stop takes up to 45 s.
+    stop_grace_period: 60s
+    restart: unless-stopped

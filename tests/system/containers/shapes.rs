@@ -1,0 +1,198 @@
+//! Other compose files than that of the guide.
+
+use std::slice::from_ref;
+
+use super::host::{Host, PROJECT};
+use super::{
+    IN_IMAGE, NODE_COMPOSE, OWN_LINE, VIP, answers, follows_changes, is_as_before, is_healthy, lan,
+    own_compose, with_pihole,
+};
+use crate::support::Switch;
+
+const INIT: &str =
+    "router-hosts cluster init --no-connect; router-hosts host add tv.lan 192.168.1.7 --wait
+    router-hosts record add '*.apps.lan' A 10.0.0.9 2>/dev/null";
+const APPLY: &str = "router-hosts dns connect --apply -f table";
+const UNDO: &str = "router-hosts dns connect --undo -f table";
+const VARIABLE: &str = "FTLCONF_misc_dnsmasq_lines: ";
+
+/// Runs a command that may fail, and returns the line for the compose file that it has printed.
+#[track_caller]
+fn printed_variable(host: &Host, command: &str) -> String {
+    let printed = host.run(&format!("{command} 2>&1 || true"));
+    let line = printed
+        .lines()
+        .map(str::trim)
+        .find(|line| line.starts_with(VARIABLE));
+    line.unwrap_or_else(|| panic!("{printed}")).to_owned()
+}
+
+#[track_caller]
+fn has_names(switch: &Switch, host: &Host) {
+    answers(switch, &host.address, "tv.lan", "192.168.1.7");
+    answers(switch, &host.address, "wiki.apps.lan", "10.0.0.9");
+}
+
+#[test]
+fn each_obstacle_of_pi_hole_has_a_remedy_that_works() {
+    let switch = lan();
+    let host = with_pihole(&switch, 11, "attic", &[OWN_LINE]);
+    host.run(INIT);
+    for (old, new, words) in [
+        (
+            "\"53:53",
+            "\"127.0.0.1:53:53",
+            "publish its port as `53:53/tcp`",
+        ),
+        ("Mode: ALL", "Mode: LOCAL", "FTLCONF_dns_listeningMode: ALL"),
+    ] {
+        host.up(&own_compose().replace(old, new));
+        host.until("pidof pihole-FTL");
+        host.fails(APPLY, &[words]);
+    }
+
+    host.up(&own_compose().replace("\"53:53", "\"192.168.1.11:53:53"));
+    answers(&switch, &host.address, "old.lan", "192.168.1.5");
+    host.run(APPLY);
+    has_names(&switch, &host);
+    is_healthy(&host, "router-hosts");
+    host.fails(
+        &format!("router-hosts vip add {VIP}"),
+        &["publish its port as `53:53/tcp`"],
+    );
+    host.run(UNDO);
+    is_as_before(&switch, &host, &[OWN_LINE]);
+
+    let with = |line: &str| {
+        own_compose().replace("environment:\n", &format!("environment:\n      {line}\n"))
+    };
+    let own = format!("{VARIABLE}'{OWN_LINE}'");
+    host.up(&with(&own));
+    answers(&switch, &host.address, "old.lan", "192.168.1.5");
+    host.up(&with(&printed_variable(&host, APPLY)));
+    has_names(&switch, &host);
+    answers(&switch, &host.address, "a.home.example.org", "192.168.1.9");
+    assert!(host.run(APPLY).contains("No step is missing."));
+    assert_eq!(printed_variable(&host, UNDO), own);
+}
+
+#[test]
+fn a_macvlan_container_gets_hosts_and_is_not_called_right() {
+    let switch = lan();
+    let host = with_pihole(&switch, 11, "attic", &[OWN_LINE]);
+    host.in_project(
+        "docker compose down; docker network create -d macvlan --subnet 192.168.1.0/24 -o parent=eth0 lan
+        docker run -d --network lan --ip 192.168.1.60 -v $PWD/etc-pihole:/etc/pihole pihole/pihole",
+    );
+    answers(&switch, "192.168.1.60", "old.lan", "192.168.1.5");
+    host.run(INIT);
+    let printed = host.run(APPLY);
+    assert!(
+        printed.contains("cannot reach the container, so its answers are unknown"),
+        "{printed}"
+    );
+    host.run("router-hosts host add nas.lan 192.168.1.8");
+    answers(&switch, "192.168.1.60", "nas.lan", "192.168.1.8");
+    host.run("! router-hosts status -f table | grep 'DNS works'");
+}
+
+#[test]
+fn dnsmasq_and_a_forwarder_are_connected_and_checked() {
+    let switch = lan();
+    let host = Host::boot(&switch, 11, "attic");
+    host.run(INIT);
+    let start = |options: &str, command: &str| {
+        host.in_project(&format!(
+            "docker ps -aq | xargs -r docker rm -f; docker run -d -p 53:53 -p 53:53/udp {options} busybox {command} -k -8 -"
+        ));
+        answers(&switch, &host.address, "example.com", "198.18.0.1");
+    };
+    host.write("dnsmasq.d/own.conf", OWN_LINE);
+    start(
+        "-v $PWD/dnsmasq.d/own.conf:/etc/dnsmasq.d/own.conf",
+        "dnsmasq",
+    );
+    host.fails(
+        APPLY,
+        &["mount a directory such as `./dnsmasq.d:/etc/dnsmasq.d`"],
+    );
+    start("-v $PWD/dnsmasq.d:/etc/dnsmasq.d:ro", "dnsmasq");
+    assert!(
+        host.run(APPLY)
+            .contains("Restarted the container and router-hosts.")
+    );
+    has_names(&switch, &host);
+    follows_changes(&switch, from_ref(&host), "router-hosts", 1);
+    is_healthy(&host, "router-hosts");
+    host.run(UNDO);
+    assert_eq!(host.in_project("ls -A dnsmasq.d"), "own.conf\n");
+
+    start("", "AdGuardHome");
+    let printed = host.run(APPLY);
+    assert!(
+        printed.contains("`[/lan/]192.168.1.11:5300`") && printed.contains("do not resolve yet"),
+        "{printed}"
+    );
+    host.until("router-hosts status -f table | grep ^degraded");
+    start("", "AdGuardHome '--server=/lan/192.168.1.11#5300'");
+    has_names(&switch, &host);
+    is_healthy(&host, "router-hosts");
+    host.run("! router-hosts status | grep 127.0.1.1");
+}
+
+/// The node of that compose file sees neither Pi-hole nor its settings, and Pi-hole reads only the hosts file.
+#[test]
+fn the_remedy_gives_a_setup_of_version_0_5_all_names() {
+    let switch = lan();
+    let host = with_pihole(&switch, 11, "attic", &[]);
+    let released = include_str!("../../released/pi-hole-0.5.0.yaml");
+    // The stand-in has no bash for the loop.
+    let (before, rest) = released.split_once("    entrypoint:").unwrap();
+    let old = format!("{before}{}", rest.split_once("exec start.sh\n").unwrap().1);
+    let old = old.replace(
+        "    pull_policy: never\n",
+        "    container_name: router-hosts\n",
+    );
+    host.in_project("docker compose down");
+    host.write("compose.yaml", &old);
+    host.in_project(
+        r#"install -d -o 65532 -g 65532 data hosts
+        docker compose run -T --rm node cluster init --dir /data --hosts /hosts/hosts --no-service --address 192.168.1.11
+        printf '[resolver]\naddress = "127.0.0.1:53"\n' >>data/node.toml
+        echo '0 02:00:00:00:00:20 192.168.1.120 laptop *' >data/dhcp.leases
+        docker compose up -d"#,
+    );
+    host.until(&format!("{IN_IMAGE} host add tv.lan 192.168.1.7 --wait"));
+    host.run(&format!("{IN_IMAGE} record add '*.apps.lan' A 10.0.0.9"));
+    host.until(&format!(
+        "{IN_IMAGE} status | grep '\"command\": \"router-hosts dns connect --apply\"'"
+    ));
+    let apply = format!("docker exec router-hosts {APPLY}");
+    host.fails(&apply, &["`pid: host`"]);
+
+    // The steps of docs/upgrade.md.
+    let is_needed = |line: &&str| {
+        ["pid:", "user:", "cap_"]
+            .iter()
+            .any(|key| line.trim().starts_with(key))
+    };
+    let lines = String::from_iter(NODE_COMPOSE.split_inclusive('\n').filter(is_needed));
+    let new = old.replace(
+        "    volumes:\n      - ./data",
+        &format!("{lines}    volumes:\n      - ./etc-pihole:/etc/pihole\n      - ./data"),
+    );
+    host.up(&new);
+    host.until(&format!("{IN_IMAGE} host get tv.lan && pidof pihole-FTL"));
+    let own = old
+        .lines()
+        .map(str::trim)
+        .find(|line| line.starts_with(VARIABLE))
+        .unwrap();
+    host.up(&new.replace(own, &printed_variable(&host, &apply)));
+    has_names(&switch, &host);
+    follows_changes(&switch, from_ref(&host), IN_IMAGE, 1);
+    host.until(&format!(
+        "grep -x addn-hosts=/etc/pihole/router-hosts/leases {PROJECT}/etc-pihole/dnsmasq.conf"
+    ));
+    is_healthy(&host, IN_IMAGE);
+}
