@@ -140,7 +140,7 @@ fn an_import_counts_the_reservations_and_names_the_next_step_and_a_different_mac
     for words in [
         "2 hosts, 1 record left out\n",
         "reservations: 2 read (1 only in part), 1 not: keep the listed ones in the DHCP server\n",
-        "Then delete the imported entries",
+        "delete line 1 of ",
     ] {
         assert!(printed.contains(words), "{printed}");
     }

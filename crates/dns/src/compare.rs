@@ -391,10 +391,13 @@ impl Context<'_> {
     fn failing_path(&self, name: &Hostname, kind: RecordType, is_lease: bool) -> Option<Path> {
         let is_host = matches!(self.view.lookup(name.as_str()), Lookup::Rows(rows)
             if rows.iter().any(|row| !row.is_record() && row.data.kind() == kind));
+        // A reverse name without a record is that of a host or a lease.
+        let is_reverse =
+            kind == RecordType::PTR && !matches!(self.view.lookup(name.as_str()), Lookup::Rows(_));
         self.failing.iter().copied().find(|path| match path {
             Path::Resolver => false,
-            Path::HostsFile => is_host,
-            Path::SecondFile | Path::DhcpServer => is_lease,
+            Path::HostsFile => is_host || is_reverse,
+            Path::SecondFile | Path::DhcpServer => is_lease || is_reverse,
             Path::Port => !is_host,
             Path::Secondary => true,
         })

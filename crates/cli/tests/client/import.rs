@@ -241,8 +241,11 @@ fn skipped_lines_that_differ_from_the_host_are_listed() {
     let table = ["host", "import", "-", "--from", "csv", "-f", "table"];
     let ended = place.run_with(&[&node.address], &table, again.as_bytes());
     assert_eq!(ended.status, 0);
-    let heading = "\nskipped lines that differ from the existing host:\n";
-    assert!(ended.stdout.contains(heading), "{}", ended.stdout);
+    assert!(
+        ended.stdout.contains("skipped: taken\n"),
+        "{}",
+        ended.stdout
+    );
     assert!(ended.stdout.contains("\n100"), "{}", ended.stdout);
     assert!(ended.stdout.ends_with("and 1 more\n"), "{}", ended.stdout);
 }

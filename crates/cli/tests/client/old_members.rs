@@ -46,17 +46,13 @@ fn an_import_with_an_older_member_has_its_hosts_and_one_warning_about_their_macs
         let path = bench.place.write("file", file);
         for option in ["--dry-run", "--exact"] {
             let ended = bench.run(&format!("host import {} {option} -f table", path.display()));
+            let printed = format!("{}{}", ended.stdout, ended.stderr);
             assert_eq!(
-                (ended.status, ended.stderr.matches(words).count()),
+                (ended.status, printed.matches(words).count()),
                 (0, 1),
-                "{}",
-                ended.stderr
+                "{printed}"
             );
-            assert!(
-                !ended.stderr.contains("delete the imported"),
-                "{}",
-                ended.stderr
-            );
+            assert!(!printed.contains("delete line 1"), "{printed}");
             assert_eq!(
                 ended.stdout.contains("reservations: 0 read"),
                 file == dnsmasq
