@@ -21,6 +21,7 @@ for other in hosts-formats identity raft-store proto node client testbed router-
 for other in identity raft-store proto node client testbed router-hosts tokio; do uses_not hosts-formats "$other"; done
 for other in identity raft-store proto node client testbed router-hosts tokio; do uses_not migrate "$other"; done
 for other in identity raft-store proto node client testbed router-hosts tokio; do uses_not dns "$other"; done
+for other in dns leases findings tokio; do uses_not dnsmasq "$other"; done
 for other in dns identity raft-store proto node client tokio; do uses_not findings "$other"; done
 for other in identity raft-store cluster monitoring reports client; do uses_not diagnosis "$other"; done
 for other in cluster monitoring node-config reports client; do uses_not vip "$other"; done

@@ -8,7 +8,7 @@ umask 022
 name=router-hosts-copy
 home=/etc/$name run=/var/run/$name start=/etc/init.d/$name kept=/lib/upgrade/keep.d/$name
 boot_link=/etc/rc.d/S18$name shutdown_link=/etc/rc.d/K89$name
-reserved=$home/reservations option='dhcp.@dnsmasq[0].dhcphostsfile'
+reserved=$home/reservations servers=$home/servers section='dhcp.@dnsmasq[0]'
 # Our line in authorized_keys, and that in the settings of dnsmasq.
 ours="[ /]$name\$"
 kind='' dir='' keys='' conf='' created=''
@@ -45,45 +45,50 @@ test_dnsmasq() {
     fi
 }
 
-# systemd limits the starts of a service. The script of OpenWrt succeeds before dnsmasq has started.
+# systemd limits the starts of a service. The script of OpenWrt succeeds before dnsmasq has started. Its `restart` would take
+# seconds: it looks for another DHCP server first, and gives way to one.
 restart_dnsmasq() {
-    systemctl reset-failed dnsmasq
-    systemctl restart dnsmasq || /etc/init.d/dnsmasq restart || return
+    if [ "$kind" = openwrt ]; then
+        /etc/init.d/dnsmasq reload || return
+    else
+        systemctl reset-failed dnsmasq
+        systemctl restart dnsmasq || /etc/init.d/dnsmasq restart || return
+    fi
     for _ in 1 2 3 4 5; do sleep 1 && pidof dnsmasq && return; done
 } </dev/null >/dev/null 2>&1
 
 fail_without_dns() { fail "its dnsmasq has not started again, so its DNS and DHCP are down: see its log there, and start it"; }
 
-# setting KEY FILE...: its first value in the files, or else in $options; without quotes and comment.
-setting() {
-    key=$1
-    shift
-    { cat "$@" 2>/dev/null; printf '\n%s\n' "$options"; } | sed -n "s/^[[:space:]]*${key}[[:space:]]*=[[:space:]]*//p" |
-        head -n 1 | sed -E 's/[[:space:]]+(#.*)?$//; s/"//g'
+ranges() { cat /var/etc/dnsmasq.conf* 2>/dev/null | grep -c ^dhcp-range=; }
+
+# `uci commit` would also take the changes that the user has staged.
+refuse_staged_changes() {
+    [ "$kind" != openwrt ] || [ -z "$(uci changes dhcp)" ] ||
+        fail "its /etc/config/dhcp has changes that are not committed: see \`uci changes dhcp\` there, and commit or revert them"
 }
+
+# is_free OPTION OUR_VALUE: whether the user's settings lack this option, which dnsmasq or OpenWrt has only once.
+is_free() { ! echo "$options" | grep "^$1=" | grep -qvx "$1=$2"; }
 
 find_dnsmasq() {
     pids=$(pidof dnsmasq) || fail "dnsmasq does not run on it: start dnsmasq, or let its resolver forward with --kind other"
+    options=$(sh -c "${receiver:?}" receiver options) has_dhcp='' has_servers=''
+    case $options in *dhcp-range=*) has_dhcp=1 ;; esac
+    ! is_free servers-file $servers || has_servers=1
     if [ "$kind" = openwrt ]; then
-        set -- /var/etc/dnsmasq.conf*
-        dir=/tmp/hosts
-        grep -qsx "addn-hosts=$dir/*" "$@" ||
-            fail "its dnsmasq does not read $dir: delete ignore_hosts_dir in /etc/config/dhcp, and restart dnsmasq"
+        main=$(echo "$options" | sed -n 's/^main=//p') dir=/tmp/hosts
+        echo "$options" | grep -qx "addn-hosts=$dir/*" ||
+            fail "its dnsmasq does not read $dir: delete ignore_hosts_dir in /etc/config/dhcp, and reload dnsmasq"
+        case $(uci -q get "$section.dhcphostsfile") in '' | "$reserved") ;; *) has_dhcp='' ;; esac
+        case $(uci -q get "$section.serversfile") in '' | "$servers") ;; *) has_servers='' ;; esac
     else
-        set -- /etc/dnsmasq.conf /etc/dnsmasq.d/*
+        set -- /etc/dnsmasq.conf
         dir=/var/lib/$name
         { for pid in $pids; do tr '\0' ' ' <"/proc/$pid/cmdline"; done; grep -s ^conf-dir= "$1"; } | grep -q /etc/dnsmasq.d &&
             conf=${conf:-/etc/dnsmasq.d/$name.conf}
         [ -n "$conf" ] || [ -e "$1" ] || fail "its dnsmasq has no $1: let it forward with --kind other"
         conf=${conf:-$1}
     fi
-    options=$(sh -c "${receiver:?}" receiver options) has_dhcp=''
-    case $options in *dhcp-range=*) has_dhcp=1 ;; esac
-    # OpenWrt has one such option.
-    [ "$kind" != openwrt ] || case $(uci -q get "$option") in '' | "$reserved") ;; *) has_dhcp='' ;; esac
-    # The settings have each value in single quotes.
-    domain=$(setting domain "$@" | sed 's/[^A-Za-z0-9_.-].*//') leases=$(setting dhcp-leasefile "$@" | sed "s/'/'\\\\''/g")
-    [ -n "$leases" ] || leases=$(ls /var/lib/dnsmasq/dnsmasq.leases 2>/dev/null) || leases=/var/lib/misc/dnsmasq.leases
 }
 
 # sshd_option NAME: its values for this login.
@@ -137,17 +142,27 @@ write_start_script() {
         printf '%s\n' $home/ $start $boot_link $shutdown_link "$keys" $kept | put $kept
 }
 
-# OpenWrt drops the option unless the directory exists when dnsmasq starts.
-set_option() { [ -z "$has_dhcp" ] || { mkdir -p $reserved && uci set "$option=$reserved" && uci commit dhcp; }; }
+# OpenWrt drops an option, or its jail lacks the file, unless that exists when dnsmasq starts.
+create_places() { { [ -z "$has_dhcp" ] || mkdir -p $reserved; } && { [ -z "$has_servers" ] || [ -e $servers ] || : >$servers; }; }
+
+set_options() {
+    { [ -z "$has_dhcp" ] || uci set "$section.dhcphostsfile=$reserved"; } &&
+        { [ -z "$has_servers" ] || uci set "$section.serversfile=$servers"; } && uci commit dhcp
+}
 
 # The lines for a dnsmasq on another system.
-our_lines() { echo "addn-hosts=$dir" && [ -z "$has_dhcp" ] || echo "dhcp-hostsfile=$reserved # $name"; }
+our_lines() {
+    echo "addn-hosts=$dir"
+    [ -z "$has_dhcp" ] || echo "dhcp-hostsfile=$reserved # $name"
+    [ -z "$has_servers" ] || echo "servers-file=$servers # $name"
+}
 
-add_lines() { { [ -z "$has_dhcp" ] || mkdir -p $reserved; } && { has_settings || add_line "$conf" "$(our_lines)"; }; }
+add_settings() { if [ "$kind" = openwrt ]; then set_options; else add_line "$conf" "$(our_lines)"; fi; }
 
 has_settings() {
     if [ "$kind" = openwrt ]; then
-        [ -z "$has_dhcp" ] || { [ -d $reserved ] && grep -qsx dhcp-hostsfile=$reserved /var/etc/dnsmasq.conf*; }
+        { [ -z "$has_dhcp" ] || { [ -d $reserved ] && grep -qsx dhcp-hostsfile=$reserved "$main"; }; } &&
+            { [ -z "$has_servers" ] || { [ -e $servers ] && grep -qsx servers-file=$servers "$main"; }; }
     else
         [ "$(grep -s "$ours" "$conf")" = "$(our_lines)" ]
     fi
@@ -157,7 +172,11 @@ has_settings() {
 remove_settings() {
     must_restart=''
     if grep -qs "$ours" "$conf"; then remove_line "$conf" && must_restart=1 || return; fi
-    if [ "$(uci -q get "$option" 2>/dev/null)" = $reserved ]; then uci delete "$option" && uci commit dhcp && must_restart=1; fi
+    for option in dhcphostsfile serversfile; do
+        case $(uci -q get "$section.$option" 2>/dev/null) in "$home"/*)
+            uci delete "$section.$option" && uci commit dhcp && must_restart=1 || return
+        esac
+    done
 }
 
 write_files() {
@@ -166,11 +185,11 @@ write_files() {
     done
     # A new id ends the open sessions.
     mkdir -p $home $run "$dir" && touch $run/fresh && (umask 077 && mkdir -p "${keys%/*}") &&
-        printf "%s='%s'\n" id "$$-$(date +%s)" kind "$kind" dir "$dir" leases "$leases" domain "$domain" keys "$keys" \
+        printf "%s='%s'\n" id "$$-$(date +%s)" kind "$kind" dir "$dir" keys "$keys" \
             conf "$conf" created "$created" | put $home/settings &&
         printf '%s\n' "${setup:?}" | put $home/setup &&
         printf '%s\n' "${receiver:?}" | put $home/receiver && chmod 755 $home/receiver &&
-        if [ "$kind" = openwrt ]; then write_start_script && set_option; else add_lines; fi &&
+        { [ "$kind" != openwrt ] || write_start_script; } && create_places && { [ -z "$is_new" ] || add_settings; } &&
         { [ "$earlier_keys" = "$keys" ] || ! grep -qs "$ours" "$earlier_keys" || remove_line "$earlier_keys"; } &&
         add_line "$keys" "command=\"$home/receiver\",no-port-forwarding,no-agent-forwarding,no-X11-forwarding,no-pty $1 $name"
 }
@@ -189,7 +208,11 @@ install_receiver() {
     [ "$free" -ge 64 ] || fail "its flash or disk is full: /etc has $free KiB free, and needs 64; delete files or packages there"
     is_new='' old_key=$(grep -s "$ours" "$keys")
     if ! has_settings; then
-        is_new=1
+        is_new=1 ranges=$(ranges)
+        refuse_staged_changes
+        # shellcheck disable=SC3013 # ash and dash have -nt
+        [ "$kind" != openwrt ] || [ ! /etc/config/dhcp -nt "$main" ] ||
+            echo "warning: the router's /etc/config/dhcp had changes that dnsmasq had not read; they are in effect now"
         fault=$(test_dnsmasq) ||
             fail "its dnsmasq needs a restart, and would not start again; correct its settings first: $(echo "$fault" | sed -n '$p')"
     fi
@@ -201,6 +224,12 @@ install_receiver() {
         restart_dnsmasq || fail_without_dns
         fail "its dnsmasq does not start with the settings for the copy, and runs without them: see its log there"
     fi
+    if [ -n "$is_new" ] && [ "$(ranges)" -lt "$ranges" ]; then
+        remove_settings
+        restart_dnsmasq || fail_without_dns
+        fail "its dnsmasq has switched DHCP off in a network, as it does beside another DHCP server, so the settings for the" \
+            "copy are taken back: stop that server or set \`force\` for the network, and restart dnsmasq"
+    fi
     case $old_key in '' | *"$2"*) ;; *)
         echo "warning: the router had the copy of another cluster, or of a router that was removed here; that copy is replaced"
     esac
@@ -210,6 +239,7 @@ install_receiver() {
 keep() { trap - EXIT; }
 
 remove() {
+    refuse_staged_changes
     trap '' HUP INT TERM PIPE
     # First, for room on a full flash.
     rm -f $home/hosts $home/receiver $start $boot_link $shutdown_link $kept

@@ -424,7 +424,8 @@ exec systemctl "$1" router-hosts
 END
 cat >/etc/init.d/dnsmasq <<'END'
 #!/bin/sh
-[ "$1" = restart ] || exit 0
+[ "$1" = restart ] || [ "$1" = reload ] || exit 0
+echo "$1" >>/run/verbs
 {
     printf '%s\n' conf-file=/etc/dnsmasq.conf domain=home local=/lan/ stop-dns-rebind
     grep -q ignore_hosts_dir /run/options || echo addn-hosts=/tmp/hosts
@@ -436,7 +437,7 @@ cat >/etc/init.d/dnsmasq <<'END'
 # Its jail has the file that exists at the start.
 [ ! -s /run/serversfile ] || ln -f "$(cat /run/serversfile)" /etc/jailed || exit
 sed 's,^servers-file=.*,servers-file=/etc/jailed,; /^conf-file=/d' /var/etc/dnsmasq.conf.cfg01411c >/etc/dnsmasq.d/generated
-exec systemctl "$1" dnsmasq
+exec systemctl restart dnsmasq
 END
 cat >/run/tools/uci <<'END'
 #!/bin/sh
@@ -453,6 +454,7 @@ case $* in
 "delete $section.dhcphostsfile") : >/run/dhcphostsfile ;;
 "set $section.noresolv="*) echo "${2#*=}" >/run/noresolv ;;
 "delete $section.noresolv") : >/run/noresolv ;;
+"changes dhcp") [ ! -e /run/staged ] || cat /run/staged ;;
 "commit dhcp") cat /run/server /run/rebind_domain /run/serversfile >/run/committed ;;
 *) exit 1 ;;
 esac
@@ -563,4 +565,18 @@ fn the_steps_of_a_downgrade_remove_the_new_keys() {
         steps,
         &["dns connect --undo", "`[resolver]`", "`[checks]`", "`site`"],
     );
+}
+
+#[test]
+fn openwrt_is_reloaded_and_commits_no_staged_change() {
+    let machine = Machine::boot();
+    machine.run(OPENWRT);
+    machine.run(&format!(
+        "{INIT} --no-connect; {ADD}; echo dhcp.printer=host >/run/staged"
+    ));
+    machine.fails(APPLY, &["not committed", "uci changes dhcp"]);
+    machine.run(&format!(
+        "test ! -e /run/committed; rm /run/staged /run/verbs; {APPLY}"
+    ));
+    assert_eq!(machine.run("cat /run/verbs"), "reload\n");
 }

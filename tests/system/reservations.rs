@@ -398,27 +398,23 @@ fn own_entries_are_deleted_without_a_gap_and_a_change_tells_which_win() {
     hall.run("/etc/init.d/dnsmasq restart");
     until_states(&attic, "hue.lan", json!(["written", "written"]));
 
-    // A node and a router read the interfaces in the same way.
-    attic.run("echo no-dhcp-interface=eth0 >>/etc/dnsmasq.conf; systemctl restart dnsmasq");
-    hall.run("echo ' no-dhcp-interface = eth0' >>/etc/dnsmasq.conf; /etc/init.d/dnsmasq restart");
-    until_states(&attic, "late.lan", json!(["unconfirmed", "unconfirmed"]));
-
-    let ignores = "sed -i s/.*no-dhcp-interface.*/dhcp-ignore=tag:blocked/ /etc/dnsmasq.conf; touch -t 203701010000 /etc/dnsmasq.conf";
+    // An option is named only for a device with another address.
+    let ignores =
+        "echo dhcp-ignore=tag:blocked >>/etc/dnsmasq.conf; touch -t 203701010000 /etc/dnsmasq.conf";
     attic.run(&format!("{ignores}; systemctl restart dnsmasq"));
     hall.run(&format!("{ignores}; /etc/init.d/dnsmasq restart"));
-    attic.until("router-hosts host get late.lan -f json | grep -o tag:blocked | wc -l | grep -x 2");
-    for option in ["dhcp-lease-max=9", "leasefile-ro"] {
-        hall.run(&format!(
-            "sed -i '/tag:blocked/d; /lease-max/d' /etc/dnsmasq.conf; echo {option} >>/etc/dnsmasq.conf; /etc/init.d/dnsmasq restart"
-        ));
-        attic.until(&format!(
-            "router-hosts host get late.lan | grep 'setting `{option}`'"
-        ));
-    }
+    attic.until("! router-hosts host get late.lan | grep 'next request'");
+    until_states(&attic, "late.lan", json!(["written", "written"]));
+    attic.run("router-hosts host update ap.lan --ip 192.168.1.55");
+    until_states(&attic, "ap.lan", json!(["unconfirmed", "unconfirmed"]));
+    attic.until(
+        "router-hosts status | grep 'ap.lan still has 192.168.1.50.*`dhcp-ignore=tag:blocked`'",
+    );
+    attic.run("router-hosts host update ap.lan --ip 192.168.1.50");
 
     // No node is needed at the moment of the deletion.
     let entry = format!(
-        "sed -i '/tag:blocked/d; /leasefile-ro/d' /etc/dnsmasq.conf; echo dhcp-host={},192.168.1.50 >>/etc/dnsmasq.conf",
+        "sed -i /tag:blocked/d /etc/dnsmasq.conf; echo dhcp-host={},192.168.1.50 >>/etc/dnsmasq.conf",
         mac(4)
     );
     attic.run(&format!("{entry}; systemctl restart dnsmasq"));
@@ -629,4 +625,27 @@ fn until_states(node: &Machine, name: &str, expected: Value) {
         let states = Value::from_iter(servers.map(|it| it["state"].clone()));
         (states == expected).then_some(()).ok_or(found.to_string())
     });
+}
+
+#[test]
+fn a_node_follows_a_lease_file_that_has_moved_and_names_what_stays_behind() {
+    let lan = Lan::boot();
+    let attic = lan.server(11, "");
+    init(&attic);
+    attic.run(&format!(
+        "echo '0 {} 192.168.1.120 phone *' >/var/lib/moved; echo dhcp-leasefile=/var/lib/moved >>/etc/dnsmasq.conf; systemctl restart dnsmasq",
+        mac(1)
+    ));
+    attic.until("router-hosts lease list | grep phone.lan");
+    attic.run(&format!(
+        "{}; router-hosts host add files.lan 192.168.1.50",
+        add("nas.lan", 50, 2)
+    ));
+    let found = warnings(&attic, "router-hosts host update nas.lan --ip 192.168.1.51");
+    assert!(found.contains("files.lan stays at 192.168.1.50"), "{found}");
+    attic.run(&format!(
+        "router-hosts host add far.lan 192.168.7.9 --mac {}",
+        mac(1)
+    ));
+    attic.until("router-hosts status | grep 'far.lan still has 192.168.1.120.*no `dhcp-range`'");
 }

@@ -1,5 +1,6 @@
 //! Routers that get a copy of the hosts file: real Dropbear, BusyBox and dnsmasq, with both SSH clients.
 
+mod disturbance;
 mod settings;
 
 use std::ops::{Deref, DerefMut};
@@ -168,7 +169,7 @@ fn routers_share_leases_outlast_their_node_and_reboot_without_any() {
     // Without one, they are saved after 2 minutes without a change. A firmware upgrade keeps what they need.
     routers[1].run(&format!("! grep tv.lan {HOME}/hosts && {SETTLE}"));
     until(|| routers[1].try_run(&format!("grep tv.lan {HOME}/hosts")));
-    routers[0].run("tar -cf /kept.tar $(find $(cat /lib/upgrade/keep.d/*) -type f -o -type l)");
+    routers[0].run("tar -cf /kept.tar /etc/serversfile $(find $(cat /lib/upgrade/keep.d/*) -type f -o -type l)");
     let files = routers[0].run("find /etc /lib/upgrade | sort");
     routers[0].reset();
     routers[0].run("tar -xf /kept.tar -C /");
@@ -284,7 +285,7 @@ fn the_receiver_takes_only_whole_files_of_newer_revisions() {
     // Sends the file only after `send`, and prints the result.
     let offer = |order: &str, sent: &str| {
         router.run(&format!(
-            "cd /tmp; rm -f in; mkfifo in; printf '# router-hosts copy {order}\\n$(touch /run-me)\\n' >file
+            "cd /tmp; rm -f in; mkfifo in; printf '# router-hosts copy {order}\\n# $(touch /run-me)\\n' >file
             {HOME}/receiver <in | {{
                 exec 3>in; read -r _; read -r reply
                 echo hosts $(wc -c <file) $(sha256sum <file | cut -c-64) {order} >&3; read -r reply

@@ -7,13 +7,13 @@
 use crate::answer::{Asker, Transport, answer};
 use crate::check::{Path, asked};
 use crate::codes::rcode;
-use crate::dnsmasq::Settings;
 use crate::local_domain::{domain_of, is_local, is_private};
 use crate::query::{Answer, Question};
 use crate::routes::is_top_of_public_domain;
 use crate::samples::{Hosts, Paths, Records};
 use crate::ways::{Ways, zone_for};
 use crate::zone::View;
+use dnsmasq::Settings;
 use findings::faults::resolver::{Difference, EMPTY_CACHE};
 use hosts::{Data, Hostname, Lookup, Names, RecordName, RecordType, Revision};
 use std::collections::{BTreeMap, BTreeSet};

@@ -26,7 +26,6 @@ mod answer;
 pub mod check;
 mod codes;
 pub mod compare;
-pub mod dnsmasq;
 mod index;
 pub mod local_data;
 pub mod local_domain;

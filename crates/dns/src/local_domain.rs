@@ -4,7 +4,7 @@
 //! address goes upstream, and without the Internet a device waits 15 s for it. But the line also hides the names that
 //! another server has in the domain.
 
-use crate::dnsmasq::{Rule, Settings};
+use dnsmasq::{Rule, Settings};
 use hosts::Hostname;
 use std::collections::BTreeSet;
 use std::net::{IpAddr, SocketAddr};

@@ -3,8 +3,8 @@
 //! The lines only explain. The answers decide whether something is wrong.
 
 use crate::compare::{Compared, Row};
-use crate::dnsmasq::Settings;
 use crate::zone::is_within;
+use dnsmasq::Settings;
 use findings::faults::resolver::Difference;
 use hosts::{Address, Data, RecordType};
 use std::fmt;

@@ -5,7 +5,7 @@
 //! | Name | Lines |
 //! |---|---|
 //! | with an enabled record | `server=/NAME/PORT` |
-//! | of a host, if dnsmasq would forward its other types | `server=/NAME/` |
+//! | of a host or a lease, if dnsmasq would forward its other types | `server=/NAME/` |
 //! | below one of these, without a wildcard | `server=/*.NAME/BEFORE`: what applies without the line above |
 //! | with a `server=` rule of its own that leads elsewhere | none |
 //! | of a CNAME that leads to a host | also `ADDRESS FIRST-NAME ALIAS` in the second hosts file |
@@ -14,9 +14,9 @@
 //!
 //! The files have only validated names, addresses, and servers from the settings of dnsmasq: no text of an editor.
 
-use crate::dnsmasq::Settings;
 use crate::local_domain::is_private;
 use crate::short_names::ShortNames;
+use dnsmasq::Settings;
 use hosts::{Address, Host, Hostname, Lookup, Projection, RecordType};
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
@@ -26,6 +26,8 @@ use std::net::SocketAddr;
 pub struct Routes<'a> {
     /// The rows that the site of the node publishes.
     pub hosts: &'a Projection,
+    /// The names of leases that dnsmasq answers, each with its address.
+    pub leases: &'a [(Hostname, Address)],
     /// The node's DNS port.
     pub port: SocketAddr,
     /// The name with which the resolver check samples the port.
@@ -92,46 +94,24 @@ impl Routes<'_> {
             file.name(name.as_str(), &port, if has_address { MARK } else { "" });
         }
         if file.has_settings && (self.local_hosts || has_wildcards) {
-            self.add_hosts(&mut file, &short, all_aliases);
+            let aliases = all_aliases.iter().map(|it| (it.name, it.address));
+            let leases = self.leases.iter().map(|(name, address)| (name, *address));
+            file.add_hosts(self.hosts, &short, self.local_hosts, aliases.chain(leases));
         }
         file.text
     }
+}
 
-    /// Adds the hosts whose other types dnsmasq would forward. Most hosts cost only a comparison of their domain.
-    fn add_hosts(&self, file: &mut File<'_>, short: &ShortNames, aliases: &[Alias<'_>]) {
-        let (mut last_domain, mut is_forwarded, mut added) = ("", false, BTreeSet::new());
-        let hosts = self.hosts.zone_rows("");
-        let hosts = hosts.filter_map(|(name, row)| Some((name, row.address()?)));
-        let all = hosts.chain(aliases.iter().map(|it| (it.name, it.address)));
-        for (name, address) in all.filter(|(_, address)| !address.ip().is_unspecified()) {
-            let completed = || Some((name.as_str(), short.domain(address)?.as_str()));
-            let Some((label, domain)) = name.as_str().split_once('.').or_else(completed) else {
-                continue;
-            };
-            if domain != last_domain {
-                (last_domain, is_forwarded) = (domain, self.forwards(file.below(domain), file));
-            }
-            if is_forwarded
-                && let Ok(name) = Hostname::stored(&format!("{label}.{domain}"))
-                && !is_top_of_public_domain(name.as_str())
-                && file.at(name.as_str(), false).is_empty()
-                && rows(self.hosts, &name).all(|row| !row.is_record())
-                && added.insert(name.clone())
-            {
-                file.name(name.as_str(), "", "");
-                if added.len() == NAMES_MAX {
-                    return;
-                }
-            }
-        }
-    }
-
-    /// Whether these rules forward queries, and a line for a host may prevent that.
-    fn forwards(&self, rules: &[Rule<'_>], file: &File<'_>) -> bool {
-        let is_wildcard = |rule: &Rule<'_>| rule.is_below && rule.server == Some(file.port);
-        let is_local = !rules.is_empty() && rules.iter().all(|rule| rule.server == Some(""));
-        (self.local_hosts || rules.iter().any(is_wildcard)) && !is_local && can_repeat(rules)
-    }
+/// The servers file of a router with a copy. It has only the lines for hosts, so their other types stay local there, too.
+pub fn local_names(hosts: &Projection, settings: &Settings) -> String {
+    let mut file = File {
+        text: HEADER.to_owned(),
+        rules: rules(settings),
+        has_settings: true,
+        port: "",
+    };
+    file.add_hosts(hosts, &ShortNames::of(settings), true, std::iter::empty());
+    file.text
 }
 
 /// The plain CNAME records whose chain ends at a host, once for each address, in the order of the records.
@@ -229,6 +209,49 @@ impl<'a> File<'a> {
                 self.line("*.", name, server, "");
             }
         }
+    }
+
+    /// Adds the hosts and `more` names whose other types dnsmasq would forward. Most hosts cost only a comparison of their domain.
+    fn add_hosts<'n>(
+        &mut self,
+        projection: &'n Projection,
+        short: &'n ShortNames,
+        local_hosts: bool,
+        more: impl Iterator<Item = (&'n Hostname, Address)>,
+    ) {
+        let (mut last_domain, mut is_forwarded, mut added) = ("", false, BTreeSet::new());
+        let hosts = projection.zone_rows("");
+        let hosts = hosts.filter_map(|(name, row)| Some((name, row.address()?)));
+        let all = hosts.chain(more);
+        for (name, address) in all.filter(|(_, address)| !address.ip().is_unspecified()) {
+            let completed = || Some((name.as_str(), short.domain(address)?.as_str()));
+            let Some((label, domain)) = name.as_str().split_once('.').or_else(completed) else {
+                continue;
+            };
+            if domain != last_domain {
+                (last_domain, is_forwarded) = (domain, self.forwards(domain, local_hosts));
+            }
+            if is_forwarded
+                && let Ok(name) = Hostname::stored(&format!("{label}.{domain}"))
+                && !is_top_of_public_domain(name.as_str())
+                && self.at(name.as_str(), false).is_empty()
+                && rows(projection, &name).all(|row| !row.is_record())
+                && added.insert(name.clone())
+            {
+                self.name(name.as_str(), "", "");
+                if added.len() == NAMES_MAX {
+                    return;
+                }
+            }
+        }
+    }
+
+    /// Whether dnsmasq forwards the names in `domain`, and a line for a host may prevent that.
+    fn forwards(&self, domain: &str, local_hosts: bool) -> bool {
+        let rules = self.below(domain);
+        let is_wildcard = |rule: &Rule<'_>| rule.is_below && rule.server == Some(self.port);
+        let is_local = !rules.is_empty() && rules.iter().all(|rule| rule.server == Some(""));
+        (local_hosts || rules.iter().any(is_wildcard)) && !is_local && can_repeat(rules)
     }
 
     fn line(&mut self, prefix: &str, name: &str, server: &str, mark: &str) {

@@ -3,7 +3,7 @@
 //!
 //! A completed name has the hosts of the short name, beside its own rows. No wildcard covers it, and no lease gets it.
 
-use crate::dnsmasq::Settings;
+use dnsmasq::Settings;
 use hosts::limits::CNAMES_MAX;
 use hosts::{Address, Host, Hostname, Lookup, Network, Projection, RecordType};
 use std::sync::Arc;

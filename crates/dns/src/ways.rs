@@ -2,11 +2,11 @@
 //! that a name has no way.
 
 use crate::compare::{Cause, is_blocked};
-use crate::dnsmasq::Settings;
 use crate::local_data;
 use crate::local_domain::domain_of;
 use crate::samples::{Hosts, Paths, Records};
 use crate::zone::{View, Zones, is_within};
+use dnsmasq::Settings;
 use hosts::{Host, Hostname, RecordName, RecordType};
 use std::collections::BTreeMap;
 

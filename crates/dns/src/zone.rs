@@ -2,9 +2,9 @@
 //!
 //! Names are text here: lower case, labels joined by dots, no final dot. The root is the empty text.
 
-use crate::dnsmasq::Settings;
 use crate::reverse;
 use crate::short_names::ShortNames;
+use dnsmasq::Settings;
 use hosts::failover::Site;
 use hosts::{Host, Hostname, InvalidHostname, Lookup, Projection, Revision};
 use leases::Names;

@@ -149,6 +149,7 @@ codes! {
     ReservationsUnread "RESERVATIONS_UNREAD" Other "A device may get another address than its reserved one."
     ReservationsOutdated "RESERVATIONS_OUTDATED" Other "A device may get another address than its reserved one."
     ReservationDiffers "RESERVATION_DIFFERS" Other "A device may get another address than its reserved one."
+    ReservationLags "RESERVATION_LAGS" Other "A name leads to an address that its device does not have."
     ReservationTaken "RESERVATION_TAKEN" Other "A device may get another address than its reserved one."
     // Failover names
     DecidesAlone "DECIDES_ALONE" Majority "Devices at this site may get other addresses than those at other sites."

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
 
+use dnsmasq::{Line, Range, Word, may_defeat_reservations};
 use hosts::Host;
 
 use crate::file::Mac;
@@ -11,18 +12,17 @@ use crate::route::direct_prefix;
 /// The settings of one DHCP server. The default has no network and no entry.
 #[derive(Clone, Default, Debug)]
 pub struct DhcpSettings<'a> {
-    /// The first address and the mask of each, with the option that may keep a device from being served there.
-    networks: BTreeMap<(u32, u32), Option<&'a str>>,
+    /// The first address and the mask of each.
+    networks: BTreeSet<(u32, u32)>,
     lease_file: Option<&'a str>,
     entries: Vec<&'a str>,
     /// The first entry with each pattern, and with each address.
     by_mac: BTreeMap<Pattern, &'a str>,
     by_address: BTreeMap<Ipv4Addr, &'a str>,
-    /// Among the entries without a MAC that decide an address: the first with each name, and the first with a client id.
+    /// The first entry with each name, among those without a MAC that decide an address.
     by_name: BTreeMap<String, &'a str>,
-    of_client_id: Option<&'a str>,
-    /// The first `dhcp-ignore` that can apply to a device with a reservation, `dhcp-lease-max` or `leasefile-ro`.
-    ignoring: Option<&'a str>,
+    /// The first options that may defeat a reservation. They are only named.
+    uninterpreted: Vec<&'a str>,
     /// With `port=0`, dnsmasq reads no hosts file.
     lacks_dns: bool,
     /// The places of the wildcards in the patterns, the fewest first.
@@ -33,29 +33,32 @@ pub struct DhcpSettings<'a> {
 type Pattern = [Option<u8>; 6];
 
 impl<'a> DhcpSettings<'a> {
-    /// `text` has the options `dhcp-range`, `dhcp-leasefile`, `dhcp-ignore`, `dhcp-lease-max`, `leasefile-ro`, `port`,
-    /// `dhcp-host` and [`INTERFACE_OPTIONS`], and then the lines of other files with reservations.
-    /// `routes` is `/proc/net/route`, for the interface and the mask of a range.
+    /// `text` has [`dnsmasq::Settings::dhcp_lines`] and then the lines of files with reservations, or it is [`Self::text`].
+    /// `routes` is `/proc/net/route`, for the mask of a range.
     pub fn parse(text: &'a str, routes: &str) -> Self {
         let mut all = Self::default();
-        let lines = text.lines().filter_map(|it| it.split('#').next());
-        let lines = lines.map(str::trim).filter(|it| !it.is_empty());
-        let is_of_interfaces = |line: &&str| INTERFACE_OPTIONS.contains(&key(line));
-        let (of_interfaces, lines): (Vec<_>, Vec<_>) = lines.partition(is_of_interfaces);
-        let mut last = None;
-        for line in lines {
-            match line.split_once('=') {
-                Some(("dhcp-range", range)) => {
-                    last = network(range, routes);
-                    if let Some(network) = last {
-                        let condition = condition(line, network.0, routes, &of_interfaces);
-                        let first = all.networks.entry(network).or_insert(condition);
-                        *first = condition.and(*first);
-                    }
+        for line in text.lines().map(str::trim) {
+            let Some(Line { name, value }) = Line::parse(line) else {
+                continue;
+            };
+            let named = match line.strip_prefix(NAMED) {
+                Some(option) => Some(option),
+                None => may_defeat_reservations(&name, &value).then_some(line),
+            };
+            all.uninterpreted
+                .extend(named.filter(|_| all.uninterpreted.len() < NAMED_MAX));
+            match &*name {
+                "dhcp-range" => all
+                    .networks
+                    .extend(Range::parse(&value).map(|range| network(range, routes))),
+                "dhcp-leasefile" => all.lease_file = line.split_once('=').map(|(_, path)| path),
+                "port" => all.lacks_dns = value == "0",
+                "dhcp-host" => all.add(line),
+                // A line of a file with reservations.
+                _ if value.is_empty() && name.contains([',', ' ', '\t']) => {
+                    all.add(line.split('#').next().unwrap_or_default().trim_end());
                 }
-                Some((CONDITION, option)) => all.networks.extend(last.map(|it| (it, Some(option)))),
-                Some(("dhcp-leasefile", path)) => all.lease_file = Some(path),
-                _ => all.add(line),
+                _ => {}
             }
         }
         all
@@ -63,18 +66,6 @@ impl<'a> DhcpSettings<'a> {
 
     fn add(&mut self, entry: &'a str) {
         self.entries.push(entry);
-        self.lacks_dns |= entry == "port=0";
-        if let Some(tags) = entry.strip_prefix("dhcp-ignore=") {
-            // All its tags must match, and a device with a reservation has the tag `known`.
-            let spares = |it: &str| matches!(it.trim_start_matches("tag:"), "!known" | "#known");
-            self.ignoring = self
-                .ignoring
-                .or((!fields(tags).any(spares)).then_some(entry));
-        }
-        // The limit may be reached. Without a lease file, another device may have the address.
-        if entry.starts_with("dhcp-lease-max=") || entry == "leasefile-ro" {
-            self.ignoring.get_or_insert(entry);
-        }
         for pattern in fields(entry).filter_map(pattern) {
             self.by_mac.entry(pattern).or_insert(entry);
             let places = pattern.map(|it| it.is_none());
@@ -85,16 +76,9 @@ impl<'a> DhcpSettings<'a> {
             self.by_address.entry(address).or_insert(entry);
         }
         if fields(entry).any(decides) && !fields(entry).any(|it| pattern(it).is_some()) {
-            let is_time = |it: &str| {
-                let number = it.strip_suffix(['s', 'm', 'h', 'd', 'w']).unwrap_or(it);
-                it == "infinite" || number.parse::<u32>().is_ok()
-            };
-            for field in fields(entry).filter(|it| !decides(it) && !is_time(it)) {
-                if field.starts_with("id:") && field != "id:*" {
-                    self.of_client_id.get_or_insert(entry);
-                }
+            for name in fields(entry).filter(|it| Word::of(it) == Word::Name) {
                 self.by_name
-                    .entry(label(field).to_ascii_lowercase())
+                    .entry(label(name).to_ascii_lowercase())
                     .or_insert(entry);
             }
         }
@@ -102,19 +86,29 @@ impl<'a> DhcpSettings<'a> {
 
     /// The text for another node, which needs no routes to parse it. It ends before `TEXT_BYTES_MAX`.
     pub fn text(&self) -> String {
-        let ranges = self.networks.iter().map(|(&(first, mask), condition)| {
+        let ranges = self.networks.iter().map(|&(first, mask)| {
             let [first, mask] = [first, mask].map(Ipv4Addr::from_bits);
-            let condition = condition.map(|it| format!("{CONDITION}={it}\n"));
-            format!("dhcp-range={first},static,{mask}\n") + &condition.unwrap_or_default()
+            format!("dhcp-range={first},static,{mask}\n")
         });
+        let named = self
+            .uninterpreted
+            .iter()
+            .map(|option| format!("{NAMED}{option}\n"));
         let file = self.lease_file.map(|it| format!("dhcp-leasefile={it}\n"));
+        let port = self.lacks_dns.then(|| "port=0\n".to_owned());
         let entries = self.entries.iter().map(|it| format!("{it}\n"));
         let mut bytes = 0;
         let fits = |line: &String| {
             bytes += line.len();
             bytes <= TEXT_BYTES_MAX
         };
-        ranges.chain(file).chain(entries).take_while(fits).collect()
+        ranges
+            .chain(named)
+            .chain(file)
+            .chain(port)
+            .chain(entries)
+            .take_while(fits)
+            .collect()
     }
 
     /// Whether it gives IPv4 addresses.
@@ -127,30 +121,24 @@ impl<'a> DhcpSettings<'a> {
         let is_edge = |&(first, mask): &(u32, u32)| {
             !mask > 1 && [first, first | !mask].contains(&address.to_bits())
         };
-        address.is_loopback() || self.networks.keys().any(is_edge)
+        address.is_loopback() || self.networks.iter().any(is_edge)
     }
 
-    pub(crate) fn is_outside(&self, address: Ipv4Addr) -> bool {
-        self.serves() && self.conditions(address).next().is_none()
+    /// Whether it serves DHCP, and no network with `address`.
+    pub fn is_outside(&self, address: Ipv4Addr) -> bool {
+        self.serves() && self.network_of(address).is_none()
     }
 
-    /// One for each network that has `address`.
-    fn conditions(&self, address: Ipv4Addr) -> impl Iterator<Item = Option<&'a str>> {
-        let networks = self.networks.iter();
-        let networks =
-            networks.filter(move |((first, mask), _)| address.to_bits() & mask == *first);
-        networks.map(|(_, condition)| *condition)
+    pub(crate) fn network_of(&self, address: Ipv4Addr) -> Option<(u32, u32)> {
+        self.networks
+            .iter()
+            .copied()
+            .find(|(first, mask)| address.to_bits() & mask == *first)
     }
 
-    /// The option that can keep `address` from `mac`, depending on a tag, an interface, a client id or other leases.
-    pub(crate) fn doubt(&self, mac: Mac, address: Ipv4Addr) -> Option<&'a str> {
-        let own = self.same_entry(mac, address);
-        let tagged = own.filter(|it| fields(it).any(|it| it.starts_with("tag:")));
-        let of_network = self.conditions(address).min().flatten();
-        of_network
-            .or(tagged)
-            .or(self.of_client_id)
-            .or(self.ignoring)
+    /// The first options whose effect on reservations is not known, each in quotes; empty without any.
+    pub fn uninterpreted(&self) -> String {
+        Vec::from_iter(self.uninterpreted.iter().map(|option| quoted(option))).join(", ")
     }
 
     pub(crate) const fn lease_file(&self) -> Option<&'a str> {
@@ -247,74 +235,21 @@ fn pattern(field: &str) -> Option<Pattern> {
     Some(bytes.map(|byte| parts.next().filter(|it| *it != "*").map(|_| byte)))
 }
 
-/// Whether this value of `dhcp-range` gives IPv4 addresses: a range for IPv6 or for a proxy does not.
-pub fn gives_addresses(range: &str) -> bool {
-    network(range, "").is_some()
-}
-
-fn key(line: &str) -> &str {
-    line.split_once('=').unwrap_or_default().0
-}
-
-/// The option that limits the `range` of `network` to some devices, or keeps DHCP from the interfaces of that network.
-fn condition<'a>(
-    range: &'a str,
-    network: u32,
-    routes: &str,
-    options: &[&'a str],
-) -> Option<&'a str> {
-    let values = |line: &'a str| fields(line.split_once('=').unwrap_or_default().1);
-    let routes = routes
-        .lines()
-        .filter(|it| direct_prefix(it, network.into()).is_some());
-    let interfaces = Vec::from_iter(routes.filter_map(|it| it.split_ascii_whitespace().next()));
-    // dnsmasq sets these tags itself.
-    let is_set = |tag| tag == "known" || interfaces.contains(&tag);
-    if !values(range)
-        .filter_map(|it| it.strip_prefix("tag:"))
-        .all(is_set)
-    {
-        return Some(range);
-    }
-    let exclusion = |interface: &&str| {
-        let matches = |it: &str| {
-            it.strip_suffix('*')
-                .map_or(it == *interface, |it| interface.starts_with(it))
-        };
-        let has_it = |line: &&'a str| values(line).any(matches);
-        let of = |is_list| {
-            options
-                .iter()
-                .copied()
-                .filter(move |it| (key(it) == "interface") == is_list)
-        };
-        let unlisted = of(true).next().filter(|_| !of(true).any(|it| has_it(&it)));
-        of(false).find(has_it).or(unlisted)
-    };
-    interfaces.iter().map(exclusion).min().flatten()
-}
-
 /// Without a mask, dnsmasq takes that of the interface, and for a relayed network that of the class.
-fn network(range: &str, routes: &str) -> Option<(u32, u32)> {
-    let mut addresses = fields(range).filter_map(|it| it.parse::<Ipv4Addr>().ok());
-    let start = addresses.next()?;
-    let written = addresses.map(Ipv4Addr::to_bits).find(|it| it >> 24 == 255);
+fn network(Range { start, mask }: Range, routes: &str) -> (u32, u32) {
     let routed = routes.lines().filter_map(|it| direct_prefix(it, start));
     let of_class = 8 * (start.to_bits().leading_ones().min(2) + 1);
-    let mask = written.unwrap_or(u32::MAX << (32 - routed.max().unwrap_or(of_class)));
-    (!fields(range).any(|it| it == "proxy")).then_some((start.to_bits() & mask, mask))
+    let mask = mask.map_or(
+        u32::MAX << (32 - routed.max().unwrap_or(of_class)),
+        Ipv4Addr::to_bits,
+    );
+    (start.to_bits() & mask, mask)
 }
 
-/// The options that choose the interfaces for DHCP.
-pub const INTERFACE_OPTIONS: [&str; 4] = [
-    "interface",
-    "except-interface",
-    "no-dhcp-interface",
-    "no-dhcpv4-interface",
-];
+/// In [`DhcpSettings::text`], the beginning of a line with an option that is only named. Version 0.5 reads it, too.
+const NAMED: &str = "limited-by=";
 
-/// In [`DhcpSettings::text`], the key of the option that limits the range before it.
-const CONDITION: &str = "limited-by";
+const NAMED_MAX: usize = 3;
 
 const OPTION: &str = "dhcp-host=";
 

@@ -6,7 +6,7 @@ use std::net::Ipv4Addr;
 
 use thiserror::Error;
 
-use crate::{adguard, dnsmasq, isc, kea};
+use crate::{adguard, dnsmasq_leases, isc, kea};
 
 /// Reads a lease file of any supported format. Lines that cannot be read are counted, and the others are used.
 ///
@@ -26,7 +26,7 @@ pub fn parse(bytes: &[u8]) -> Result<LeaseFile, InvalidFile> {
     } else if isc::is_isc(&text) {
         Ok(isc::parse(&text))
     } else {
-        dnsmasq::parse(&text)
+        dnsmasq_leases::parse(&text)
     }
 }
 

@@ -13,7 +13,7 @@
 mod adguard;
 mod containers;
 mod dhcp_settings;
-mod dnsmasq;
+mod dnsmasq_leases;
 mod file;
 mod grant;
 mod isc;
@@ -31,8 +31,8 @@ mod time;
 mod warnings;
 
 pub use containers::{ANSWER_BYTES_MAX, Containers, InvalidAnswer, parse_containers};
-pub use dhcp_settings::{DhcpSettings, INTERFACE_OPTIONS, gives_addresses, quoted};
-pub use dnsmasq::DnsmasqLine;
+pub use dhcp_settings::{DhcpSettings, quoted};
+pub use dnsmasq_leases::DnsmasqLine;
 pub use file::{
     End, FILE_BYTES_MAX, FileLease, InvalidFile, JournalEntry, LeaseFile, Mac, Source, parse,
 };
@@ -42,7 +42,7 @@ pub use kea::{KEA_SUFFIXES, is_kea, kea_entries, parse_kea};
 pub use list::{Entry, LEASES_MAX, List, Version};
 pub use names::{Counts, FORBIDDEN, Names};
 pub use notes::{Row, Unused};
-pub use reservations::{Outcome, Reservations, Server};
+pub use reservations::{Lag, Outcome, Reservations, Server};
 pub use route::default_network;
 pub use table::{Due, ROUTER_IDS, Settings, Table};
 pub use time::{Millis, Now};

@@ -2,10 +2,11 @@
 //!
 //! A line is `MAC,ADDRESS`, and never has a name: dnsmasq reads the name `ignore` as an order, and `12h` as a lease time.
 
+use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
 
 use hosts::failover::Site;
-use hosts::{Host, Projection};
+use hosts::{Host, Hostname, Projection};
 
 use crate::dhcp_settings::{DhcpSettings, may_be_repeated, quoted};
 use crate::file::Mac;
@@ -72,11 +73,27 @@ impl<'a> Server<'a> {
         }
     }
 
-    /// The option that may defeat a reservation, in a way that no file shows. A lease for the address ends the doubt.
-    pub fn doubt(&self, mac: Mac, address: Ipv4Addr) -> Option<&'a str> {
-        let confirms = |it: &Grant| it.mac == mac && *it.node == *self.name && !it.remembered;
-        let is_confirmed = self.leases.grants_of(address).iter().any(confirms);
-        self.settings.doubt(mac, address).filter(|_| !is_confirmed)
+    /// The lease with which the device has another address from this server than its reserved one. A lease in another
+    /// network of the server does not count: the device may be there now.
+    pub fn other_lease(&self, mac: Mac, address: Ipv4Addr) -> Option<&'a Grant> {
+        let is_of_device = |it: &&Grant| it.mac == mac && it.site.as_ref() == self.site;
+        if self
+            .leases
+            .grants_of(address)
+            .iter()
+            .any(|it| is_of_device(&it))
+        {
+            return None;
+        }
+        let network = self.settings.network_of(address);
+        let is_near =
+            |it: &&Grant| network.is_none() || self.settings.network_of(it.address) == network;
+        let mut here = self
+            .leases
+            .grants()
+            .iter()
+            .filter(|it| *it.node == *self.name && !it.remembered);
+        here.find(|it| is_of_device(it) && is_near(it))
     }
 
     /// How to free the address of `grant`.
@@ -91,6 +108,7 @@ impl<'a> Server<'a> {
             text: HEADER.to_owned(),
             ..Reservations::default()
         };
+        let leased = BTreeSet::from_iter(self.leases.grants().iter().map(|it| it.mac.0));
         for (mac, address, host) in hosts.reservations(self.site) {
             let (mac, name) = (Mac(mac.octets()), &host.hostname);
             let outcome = self.outcome(mac, address, host);
@@ -111,6 +129,19 @@ impl<'a> Server<'a> {
                 let (fact, remedy) = (it.taken_from(name, false), self.remedy(it));
                 (format!("{name} lacks its reserved address: {fact}"), remedy)
             };
+            // The other outcomes have their own findings.
+            let is_unexplained = matches!(
+                outcome,
+                Outcome::Written | Outcome::Own(_) | Outcome::OtherNetwork
+            );
+            if is_unexplained && all.lags.len() < DIFFERENCES_MAX && leased.contains(&mac.0) {
+                let lag = |lease: &Grant| Lag {
+                    host: name.clone(),
+                    reserved: address,
+                    leased: lease.address,
+                };
+                all.lags.extend(self.other_lease(mac, address).map(lag));
+            }
             match outcome {
                 Outcome::Written => all.needed += 1,
                 Outcome::Overridden(entry) => {
@@ -146,6 +177,19 @@ pub struct Reservations {
     pub differences: Vec<String>,
     /// The first reserved address that another device has, and the remedy.
     pub taken: Option<(String, String)>,
+    /// The first devices that have another address from this server than their reserved one.
+    pub lags: Vec<Lag>,
+}
+
+/// A device with a lease for another address than its reserved one.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Lag {
+    /// The name of its host.
+    pub host: Hostname,
+    /// The address of that host.
+    pub reserved: Ipv4Addr,
+    /// The address of its lease.
+    pub leased: Ipv4Addr,
 }
 
 const HEADER: &str = "# Reservations of the cluster. router-hosts replaces this file.\n";

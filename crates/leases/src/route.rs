@@ -21,13 +21,14 @@ pub fn default_network(proc_net_route: &str, address: IpAddr) -> Network {
 /// The prefix length of a route to the neighbours of `address`.
 pub(crate) fn direct_prefix(line: &str, address: Ipv4Addr) -> Option<u32> {
     let fields: Vec<&str> = line.split_ascii_whitespace().collect();
-    // The kernel prints the four bytes of an address as a number of this machine.
-    let field = |place: usize| {
-        u32::from_str_radix(fields.get(place)?, 16)
-            .ok()
-            .map(u32::from_be)
-    };
-    let (destination, gateway, mask) = (field(1)?, field(2)?, field(7)?);
+    let field = |place: usize| u32::from_str_radix(fields.get(place)?, 16).ok();
+    let printed = [field(1)?, field(2)?, field(7)?];
+    // The kernel prints the four bytes of an address as a number of its own machine, which may be a router with the other
+    // byte order. A mask begins with its ones.
+    let [.., mask] = printed;
+    let is_big_endian = mask.leading_ones() == mask.count_ones();
+    let [destination, gateway, mask] =
+        printed.map(|it| if is_big_endian { it } else { it.swap_bytes() });
     let is_direct = gateway == 0 && address.to_bits() & mask == destination;
     // Wider routes, such as the two halves of the internet, lead into tunnels.
     Some(mask.leading_ones()).filter(|prefix| is_direct && (8..32).contains(prefix))

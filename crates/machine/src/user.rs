@@ -38,6 +38,9 @@ pub trait User {
         yes: bool,
     ) -> Result<u32, Failure>;
 
+    /// Has the cluster remove a router, and shows what remains to be done there.
+    async fn remove_router(&self, client: &mut Client, name: &str) -> Result<(), Failure>;
+
     /// Shows a warning, unless the user wants only errors.
     fn warn(&self, text: &str) {
         self.note(&format!("warning: {text}"));

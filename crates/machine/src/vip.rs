@@ -365,7 +365,9 @@ pub fn add<P>(
     let lacks = |node: &&NodeStatus| {
         other_address.is_none() && node.resolver.is_some() && state_on(node, address).is_none()
     };
-    let (dhcp_setting, dhcp_commands) = dhcp::advice(&new, resolver.as_ref());
+    let status = in_one_thread(async { Ok(settings.status().await) })?;
+    let routers = status.map(|(_, status)| status.routers).unwrap_or_default();
+    let advice = dhcp::advice(&new, resolver.as_ref(), &routers);
     Ok(VipAdded {
         address,
         ipv6: new.ipv6,
@@ -377,8 +379,10 @@ pub fn add<P>(
             .filter(lacks)
             .map(|node| node.name.clone())
             .collect(),
-        dhcp_setting,
-        dhcp_commands,
+        dhcp_place: advice.place,
+        dhcp_setting: advice.setting,
+        dhcp_commands: advice.commands,
+        router_with_copy: advice.copy,
         config: settings.path,
     })
 }

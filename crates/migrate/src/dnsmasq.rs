@@ -15,6 +15,8 @@ use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::iter::successors;
 use std::net::IpAddr;
 
+pub(crate) use dnsmasq::is_lease_time;
+use dnsmasq::{Line, Word, is_address};
 use hosts::limits::{FILE_LINE_BYTES_MAX, IMPORT_ROWS_MAX};
 use hosts_formats::ParseFault;
 
@@ -171,16 +173,7 @@ pub(crate) struct Setting<'a> {
 impl<'a> Setting<'a> {
     /// Parses a line; `None` if it has an open quote. The name of a blank line or a comment is empty.
     fn parse(line: u32, text: &'a str) -> Option<Self> {
-        let (name, value) = match without_quotes(text)? {
-            Cow::Borrowed(plain) => {
-                let (name, value) = name_and_value(plain);
-                (name.into(), value.into())
-            }
-            Cow::Owned(plain) => {
-                let (name, value) = name_and_value(&plain);
-                (name.to_owned().into(), value.to_owned().into())
-            }
-        };
+        let Line { name, value } = Line::parse(text)?;
         let text = text.into();
         Some(Self {
             line,
@@ -202,40 +195,6 @@ impl<'a> Setting<'a> {
         let (names, last) = self.value.strip_prefix('/')?.rsplit_once('/')?;
         Some((names.split('/').map(str::trim), last.trim()))
     }
-}
-
-fn name_and_value(plain: &str) -> (&str, &str) {
-    let plain = plain.trim();
-    let plain = plain.strip_prefix("--").unwrap_or(plain);
-    let (name, value) = plain.split_once('=').unwrap_or((plain, ""));
-    (name.trim(), value.trim())
-}
-
-/// Removes the quotes and the comment of a line. A `#` begins a comment only after a blank. `None` if a quote is not
-/// closed.
-fn without_quotes(line: &str) -> Option<Cow<'_, str>> {
-    // Most lines have none. Comparing bytes takes a fraction of the time.
-    if !line.bytes().any(|byte| matches!(byte, b'"' | b'#')) {
-        return Some(line.into());
-    }
-    let mut plain = String::with_capacity(line.len());
-    let mut after_blank = true;
-    let mut chars = line.chars();
-    while let Some(c) = chars.next() {
-        match c {
-            '#' if after_blank => break,
-            '"' => loop {
-                match chars.next()? {
-                    '"' => break,
-                    '\\' if chars.as_str().starts_with(['"', '\\']) => plain.extend(chars.next()),
-                    c => plain.push(c),
-                }
-            },
-            c => plain.push(c),
-        }
-        after_blank = c.is_whitespace();
-    }
-    Some(plain.into())
 }
 
 /// The kinds of settings that define names, the first one with the highest precedence.
@@ -576,34 +535,12 @@ fn canonical(name: &str) -> String {
     name.strip_suffix('.').unwrap_or(name).to_ascii_lowercase()
 }
 
-/// Whether a text is meant as an address, valid or not.
-fn is_address(word: &str) -> bool {
-    let digits = |word: &str| word.bytes().all(|b| b.is_ascii_digit() || b == b'.');
-    word.contains(':') || word.contains('.') && digits(word)
-}
-
-/// Whether a word of `dhcp-host` is a client id, a tag that it sets, or a lease time.
-fn is_host_option(word: &str) -> bool {
-    let kind = word.split_once(':').map_or("", |(kind, _)| kind);
-    kind.eq_ignore_ascii_case("id")
-        || matches!(kind, "set" | "net")
-        || word == "*"
-        || is_lease_time(word)
-}
-
 /// A hardware address in the usual form. dnsmasq permits the type of Ethernet in front, and bytes of one digit.
 fn ethernet_address(word: &str) -> String {
     let bytes = word.strip_prefix("01-").or(word.strip_prefix("1-"));
     let bytes = bytes.unwrap_or(word).split(':');
     let bytes = bytes.map(|byte| format!("{}{byte}", if byte.len() == 1 { "0" } else { "" }));
     bytes.collect::<Vec<_>>().join(":")
-}
-
-/// Whether a text is a lease time such as `45m`.
-pub(crate) fn is_lease_time(word: &str) -> bool {
-    let number = word.strip_suffix(['s', 'm', 'h', 'd', 'w', 'S', 'M', 'H', 'D', 'W']);
-    let number = number.unwrap_or(word);
-    word == "infinite" || !number.is_empty() && number.bytes().all(|b| b.is_ascii_digit())
 }
 
 /// Options that no other program has, besides those that begin with `dhcp-`.

@@ -121,6 +121,14 @@ impl DhcpServer {
         macs.any(|it| host.mac.is_some_and(|mac| it == mac.octets()))
     }
 
+    /// Whether it answers, and has yet to report the file with this version of `host`.
+    pub fn is_pending(&self, host: &Host) -> bool {
+        let is_behind = |file: &ReservationFile| {
+            !file.is_unread && file.problem.is_empty() && file.revision < host.version.get()
+        };
+        self.answers && self.file.as_ref().is_some_and(is_behind)
+    }
+
     /// Why its running server may lack the file with this version of `host`, as a word and for people.
     pub fn obstacle(&self, host: &Host) -> Option<(&'static str, String)> {
         Some(match self.file.as_ref().filter(|it| !it.is_unread) {
@@ -133,10 +141,10 @@ impl DhcpServer {
                 "failed",
                 format!("the file cannot be written: {}", file.problem),
             ),
-            Some(file) if file.revision < host.version.get() => match self.answers {
-                true => ("pending", "not written yet".into()),
-                false => ("unknown", "unknown: it does not answer".into()),
-            },
+            Some(_) if self.is_pending(host) => ("pending", "not written yet".into()),
+            Some(file) if file.revision < host.version.get() => {
+                ("unknown", "unknown: it does not answer".into())
+            }
             Some(file) if file.needs_restart => (
                 "needs_restart",
                 "unknown: dnsmasq has not read its changed settings; restart it".into(),

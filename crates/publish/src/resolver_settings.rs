@@ -8,7 +8,6 @@ mod served;
 
 pub use served::served;
 
-use std::collections::BTreeSet;
 use std::fs::{self, File};
 use std::io::{self, ErrorKind, Read as _};
 use std::mem;
@@ -19,9 +18,9 @@ use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use dns::ShortNames;
-use dns::dnsmasq::{Settings, is_included, resolv_conf};
 use dns::own_lines::OwnLine;
 use dns::routes::HEADER;
+use dnsmasq::{Settings, is_included, resolv_conf};
 use raft_store::blocking::run_blocking;
 use tokio::sync::watch;
 use tokio::task::JoinError;
@@ -199,19 +198,7 @@ pub fn would_read(settings: &Settings, file: &Path) -> bool {
 
 /// The options of a dnsmasq that concern reservations, and the lines of its files with them, apart from the directory `ours`.
 pub fn dhcp_text(settings: &Settings, ours: Option<&Path>) -> String {
-    let options = [
-        "dhcp-range",
-        "dhcp-leasefile",
-        "dhcp-ignore",
-        "dhcp-lease-max",
-        "port",
-        "dhcp-host",
-    ]
-    .into_iter();
-    let options = options.chain(dns::dnsmasq::INTERFACE_OPTIONS);
-    let options = options.flat_map(|key| settings.values(key).map(move |it| [key, "=", it, "\n"]));
-    let switch = settings.has("leasefile-ro").then_some("leasefile-ro\n");
-    let mut all = String::from_iter(switch.into_iter().chain(options.flatten()));
+    let mut all = settings.dhcp_lines();
     let named = settings.values("dhcp-hostsfile");
     let named = named.chain(settings.values("dhcp-hostsdir"));
     let named = named.chain(settings.has("read-ethers").then_some("/etc/ethers"));
@@ -254,12 +241,15 @@ fn modified(path: &Path) -> Option<SystemTime> {
     fs::metadata(path).and_then(|it| it.modified()).ok()
 }
 
-/// Whether settings have changed since dnsmasq or Pi-hole wrote its process id: SIGHUP reads no options. The files that
-/// OpenWrt and Pi-hole generate do not count, because these restart dnsmasq if they change one.
+/// Whether options for DHCP have changed since dnsmasq or Pi-hole wrote its process id: SIGHUP reads none. The files that OpenWrt and
+/// Pi-hole generate do not count, because these restart dnsmasq if they change one.
 ///
-/// `listed` has the files of the directories as dnsmasq has read them. The time of a directory alone does not tell of a
-/// deleted file, because the swap file of an editor changes it, too.
-pub fn needs_restart(found: &ResolverSettings, listed: &mut Option<BTreeSet<PathBuf>>) -> bool {
+/// A later time of a file alone does not tell: OpenWrt writes the same file at each reload, and the swap file of an editor
+/// changes the directory. So `running` keeps the settings of the last moment at which no file was later.
+pub fn needs_restart(
+    found: &ResolverSettings,
+    running: &mut Option<(SystemTime, Settings)>,
+) -> bool {
     let Some(started) = start_time(&found.settings) else {
         return false;
     };
@@ -269,12 +259,7 @@ pub fn needs_restart(found: &ResolverSettings, listed: &mut Option<BTreeSet<Path
             entries.filter(move |it| is_included(&it.file_name().to_string_lossy(), &filters));
         entries.take(SETTINGS_FILES_MAX).map(|it| it.path())
     });
-    let included = BTreeSet::from_iter(included);
     let is_later = |path: &Path| modified(path) > Some(started);
-    listed.take_if(|_| !directories(&found.settings).any(|(it, _)| is_later(it)));
-    if *listed.get_or_insert_with(|| included.clone()) != included {
-        return true;
-    }
     let files = found.settings.values("conf-file").map(PathBuf::from);
     let files = files.filter(|it| !it.starts_with(OPENWRT) && it != Path::new(PIHOLE));
     // A file can have any date, also one in the future. The kernel sets the time of its last change.
@@ -286,9 +271,20 @@ pub fn needs_restart(found: &ResolverSettings, listed: &mut Option<BTreeSet<Path
             );
         time > started && time.elapsed().is_ok()
     };
-    files
-        .chain(included)
-        .any(|it| is_later(&it) && fs::metadata(it).is_ok_and(is_changed))
+    let later = Vec::from_iter(
+        files
+            .chain(included)
+            .filter(|it| is_later(it) && fs::metadata(it).is_ok_and(is_changed)),
+    );
+    let is_untouched =
+        later.is_empty() && !directories(&found.settings).any(|(it, _)| is_later(it));
+    running.take_if(|(start, _)| *start != started || is_untouched);
+    // The node has started after a change. Only a file in memory may have been generated.
+    if running.is_none() && later.iter().any(|it| !it.starts_with("/tmp")) {
+        return true;
+    }
+    let (_, settings) = running.get_or_insert_with(|| (started, found.settings.clone()));
+    settings.dhcp_lines() != found.settings.dhcp_lines()
 }
 
 /// The file in which dnsmasq looks for upstream servers by default.

@@ -11,7 +11,7 @@ use std::sync::Arc;
 use dns::ShortNames;
 use dns::routes::{self, Routes};
 use hosts::error_chain::chain;
-use hosts::{Hostname, Projection};
+use hosts::{Address, Hostname, Projection};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep_until, timeout};
 
@@ -35,6 +35,8 @@ pub struct ServersFile {
     pub has_aliases: bool,
     /// The settings of dnsmasq.
     pub settings: watch::Receiver<Option<Arc<ResolverSettings>>>,
+    /// As [`Routes::leases`].
+    pub leases: watch::Receiver<Vec<(Hostname, Address)>>,
     /// Whether `server` is open.
     pub is_open: watch::Receiver<bool>,
 }
@@ -53,7 +55,7 @@ pub(super) struct Writer {
 /// Why the file may need other lines, although the hosts are the same.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Cause {
-    /// The settings or the state of the port have changed.
+    /// The settings, the leases or the state of the port have changed.
     Input,
     /// Another program may have changed the file.
     Check,
@@ -78,6 +80,7 @@ impl Writer {
             biased;
             Ok(()) = self.file.is_open.changed() => Cause::Input,
             Ok(()) = self.file.settings.changed() => Cause::Input,
+            Ok(()) = self.file.leases.changed() => Cause::Input,
             () = sleep_until(self.next_check) => {
                 self.next_check = Instant::now() + SETTINGS_CHECK;
                 Cause::Check
@@ -134,8 +137,10 @@ impl Writer {
 
     fn render(&self, hosts: &Projection) -> String {
         let (file, found) = (&self.file, self.settings());
+        let leases = file.leases.borrow().clone();
         let routes = Routes {
             hosts,
+            leases: &leases,
             port: file.server,
             sample: &file.sample,
             settings: found.as_ref().map(|found| &found.settings),

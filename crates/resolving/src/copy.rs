@@ -12,6 +12,7 @@ use cluster::Handles;
 use cluster::backoff::Backoff;
 use cluster::tasks::PartResult;
 use dns::ShortNames;
+use dnsmasq::Settings;
 use hosts::failover::{Own, Site};
 use hosts::trust::Router;
 use hosts::{Projection, RenderOptions, Revision, hex, sha256};
@@ -67,6 +68,8 @@ impl Copier {
             own: self.own.clone(),
             leases: self.leases.clone().map(|it| RouterLeases::new(it, router)),
             hosts: None,
+            servers: None,
+            is_outdated: false,
         };
         let (mut login, mut pause) = (None, Duration::ZERO);
         loop {
@@ -128,11 +131,17 @@ struct Keeper<'a> {
     leases: Option<RouterLeases>,
     /// The last rendering, with the revision and the offset of the serial for which it was made.
     hosts: Option<((Revision, u32), Arc<Offer>)>,
+    /// The last servers file, with the hosts and the settings for which it was made.
+    servers: Option<((String, Settings), Arc<Offer>)>,
+    /// Whether the router has the receiver of version 0.5, which knows no `look`.
+    is_outdated: bool,
 }
 
 /// A file for the router.
 struct Offer {
     request: String,
+    /// The lineage and the revision; empty for the names of leases.
+    order: String,
     sum: String,
     bytes: Vec<u8>,
 }
@@ -145,18 +154,18 @@ impl Keeper<'_> {
             None => login.insert(self.copier.login(self.router).await?),
         };
         let mut session = Session::open(login).await?;
+        let mut state = reply::Reply::default();
+        self.is_outdated = false;
         loop {
-            let state = session.ask(b"state\n").await?;
-            if state.end != End::Ok {
-                return Err(Failure::unexpected(&state.end));
-            }
+            state = self.look(&mut session, state).await?;
             let is_settled = match &mut self.leases {
                 Some(leases) => leases.read(&state).await?,
                 None => true,
             };
             let next = Instant::now() + if is_settled { INTERVAL } else { STEADY_TIME };
             // What the router has said about each newest file; it is asked again after each state.
-            let (mut of_hosts, mut of_names, mut of_reservations) = (None, None, None);
+            let (mut of_hosts, mut of_names, mut of_reservations, mut of_servers) =
+                (None, None, None, None);
             while Instant::now() < next || of_hosts.is_none() {
                 let (revision, hosts) = self.hosts().await?;
                 let mut refusal = hosts
@@ -174,14 +183,75 @@ impl Keeper<'_> {
                         .deliver(&mut session, &state.sums, &mut of_names)
                         .await?);
                 }
+                if let Some(servers) = self.servers(&hosts, &state).await? {
+                    refusal = refusal.or(servers
+                        .deliver(&mut session, &state.sums, &mut of_servers)
+                        .await?);
+                }
                 match refusal {
                     Some(detail) => self.show(Fault::TooLarge, detail),
-                    None => self.show(Fault::None, self.warning(state.is_unsaved)),
+                    None => self.show(Fault::None, self.warning(&state)),
                 }
                 sleep(PAUSE).await;
                 self.change(next).await;
             }
         }
+    }
+
+    /// The present state of the router. `last` is the previous one of this session.
+    async fn look(
+        &mut self,
+        session: &mut Session,
+        last: reply::Reply,
+    ) -> Result<reply::Reply, Failure> {
+        if !self.is_outdated {
+            let mut reply = session.ask(b"look\n").await?;
+            match reply.end {
+                End::Ok if reply.is_same => {
+                    let time = reply.time;
+                    reply = last;
+                    reply.time = time;
+                    return Ok(reply);
+                }
+                End::Ok => return Ok(reply),
+                _ => self.is_outdated = true,
+            }
+        }
+        let reply = session.ask(b"state\n").await?;
+        match reply.end {
+            End::Ok => Ok(reply),
+            other => Err(Failure::unexpected(&other)),
+        }
+    }
+
+    /// The servers file that keeps the other types of the `hosts` local, for a router that reads one. dnsmasq before 2.86
+    /// would hide all names below a host, and a rule in a file that is cut would be passed over.
+    async fn servers(
+        &mut self,
+        hosts: &Offer,
+        state: &reply::Reply,
+    ) -> Result<Option<Arc<Offer>>, Failure> {
+        if !state.reads_servers || state.version < Some((2, 86)) || state.cut.is_some() {
+            return Ok(None);
+        }
+        let is_current = |((sum, settings), _): &((String, Settings), _)| {
+            *sum == hosts.sum && *settings == state.settings
+        };
+        if !self.servers.as_ref().is_some_and(is_current) {
+            let served = self.applied.borrow().projection.served(&self.own.borrow());
+            let (site, settings, order) = (
+                self.router.site.clone(),
+                state.settings.clone(),
+                hosts.order.clone(),
+            );
+            let render = move || {
+                let text = dns::routes::local_names(&served.visible(site.as_ref()), &settings);
+                Arc::new(Offer::new("servers", text.into_bytes(), &order))
+            };
+            let offer = run_blocking(self.copier.handles.work, render).await?;
+            self.servers = Some(((hosts.sum.clone(), state.settings.clone()), offer));
+        }
+        Ok(self.servers.as_ref().map(|(_, offer)| Arc::clone(offer)))
     }
 
     /// Waits for something that may change a file, at most until `end`.
@@ -278,12 +348,19 @@ impl Keeper<'_> {
         Ok(text.map(|text| Offer::new("names", text.into_bytes(), "")))
     }
 
-    fn warning(&self, is_unsaved: bool) -> String {
+    fn warning(&self, state: &reply::Reply) -> String {
         let node = &self.copier.handles.members.own.name;
+        if let Some(file) = &state.cut {
+            return format!(
+                "its file {file} is not read whole, so own reservations there are not known; the limit is 256 KiB, and 512 KiB for \
+                 all: give each block list a file of its own"
+            );
+        }
         match &self.leases {
-            _ if is_unsaved => {
-                "it cannot save the hosts for a reboot; check that its flash is writable".to_owned()
-            }
+            _ if state.is_unsaved => "it cannot save the hosts for a reboot; check that its flash is writable".to_owned(),
+            _ if self.is_outdated => "its receiver is that of version 0.5, which keeps the router busy and passes on public IPv6 \
+                addresses of hosts; run `router-hosts router add` for it again"
+                .to_owned(),
             Some(leases) => leases.warning().cloned().unwrap_or_default(),
             None => format!(
                 "it shares no names of DHCP devices; add the line `[leases]` to node.toml on {node}, and restart that node"
@@ -319,6 +396,7 @@ impl Offer {
         let sum = hex(&sha256(&bytes));
         Self {
             request: format!("{verb} {} {sum} {order}\n", bytes.len()),
+            order: order.to_owned(),
             sum,
             bytes,
         }
@@ -356,7 +434,7 @@ impl Offer {
             },
         };
         let refusal = match end {
-            // The router has a later revision from another node.
+            // Another node has sent a later revision, or writes now.
             End::Ok | End::Older => None,
             End::Full { medium, bytes_max } => Some(format!(
                 "has too little free {medium}: the file has {} KiB, and may have {}; the last one stays",

@@ -6,18 +6,17 @@ use cluster::tasks::PartResult;
 use hosts::Projection;
 use hosts::failover::Site;
 use leases::{DhcpSettings, Names, Reservations, Server};
-use proto::cluster::ReservationFile;
+use proto::cluster::{ReservationFile, ReservationLag};
 use publish::resolver_settings::{
     ResolverSettings, dhcp_text, needs_restart, only_for_dhcp, reads_reservations,
 };
 use publish::{Files, Published, Work, reservation_file};
 use raft_store::Applied;
 use raft_store::blocking::run_blocking;
-use std::collections::BTreeSet;
 use std::mem::replace;
 use std::path::PathBuf;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 use tokio::sync::{Mutex, Notify, watch};
 use tokio::time::sleep;
 
@@ -64,7 +63,7 @@ impl ReservationWriter {
         _ = self.second_file.wait_for(Option::is_some).await;
         // An earlier process may have ended between its write and the hooks.
         let mut is_first = self.directory.is_some();
-        let listed = Arc::new(Mutex::new(None));
+        let running = Arc::new(Mutex::new(None));
         loop {
             let hosts = Arc::clone(&self.applied.borrow_and_update().projection);
             let mut found = self.settings.borrow_and_update().clone();
@@ -76,9 +75,9 @@ impl ReservationWriter {
             let leases = Arc::clone(&self.leases.borrow_and_update());
             let has_dhcp = found.as_ref().is_some_and(|it| it.settings.has_dhcp());
             let (is_ahead, writer) = (self.published.borrow().ahead, self.clone());
-            let mut listed = Arc::clone(&listed).lock_owned().await;
+            let mut running = Arc::clone(&running).lock_owned().await;
             let update =
-                move || writer.update(&hosts, found.as_deref(), &leases, is_ahead, &mut listed);
+                move || writer.update(&hosts, found.as_deref(), &leases, is_ahead, &mut running);
             if self.directory.is_none() && !has_dhcp {
                 self.status.send_replace(None);
             } else if let Some((is_written, now)) = run_blocking(self.work, update).await? {
@@ -109,7 +108,7 @@ impl ReservationWriter {
         found: Option<&ResolverSettings>,
         leases: &Names,
         is_ahead: bool,
-        listed: &mut Option<BTreeSet<PathBuf>>,
+        running: &mut Option<(SystemTime, dnsmasq::Settings)>,
     ) -> Option<(bool, ReservationFile)> {
         let (directory, revision) = (self.directory.as_deref(), hosts.revision().get());
         let exists = |it| matches!(self.files.mark(&reservation_file::path(it)), Ok(Some(_)));
@@ -135,7 +134,7 @@ impl ReservationWriter {
         let is_written = written == Ok(true);
         let state = ReservationFile {
             is_unread: !directory.is_some_and(is_read),
-            needs_restart: found.is_some_and(|it| needs_restart(it, listed)),
+            needs_restart: found.is_some_and(|it| needs_restart(it, running)),
             ..report(&server, all)
         };
         Some((is_written, with_result(state, revision, written.err())))
@@ -153,6 +152,11 @@ pub(crate) fn report(server: &Server<'_>, all: Reservations) -> ReservationFile 
         needed: all.needed,
         taken,
         taken_remedy,
+        lags: Vec::from_iter(all.lags.iter().map(|lag| ReservationLag {
+            host: lag.host.to_string(),
+            reserved: lag.reserved.to_string(),
+            leased: lag.leased.to_string(),
+        })),
         ..ReservationFile::default()
     }
 }

@@ -1,10 +1,10 @@
 //! Replies of a resolver and settings of dnsmasq and Unbound: nothing panics, no line is proposed twice, and parking is final.
 
-use dns::dnsmasq::{Settings, resolv_conf, version};
 use dns::local_domain::{Safety, examine, is_local};
 use dns::query::{Family, Question};
 use dns::routes::{Routes, parked};
 use dns::{local_data::LocalData, own_lines};
+use dnsmasq::{Settings, resolv_conf, version};
 use hosts::{Hostname, RecordType};
 
 use crate::dns_answer::HOSTS;
@@ -35,6 +35,7 @@ pub fn run(bytes: &[u8]) {
     assert!(!is_read("/etc/dnsmasq.d/a.conf") || text.contains("conf-"));
     let routes = Routes {
         hosts: &HOSTS,
+        leases: &[],
         port,
         sample: &name,
         settings: Some(&of_file),

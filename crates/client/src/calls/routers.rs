@@ -120,7 +120,7 @@ impl Client {
         Ok(status)
     }
 
-    /// Waits until a router has answered a host. `progress` gets a sentence about it after each poll, and `warn` the
+    /// Waits until a router has answered a host, or has the copy of a cluster without one. `progress` gets a sentence about it after each poll, and `warn` the
     /// current warnings about a router without a copy, again and again.
     pub async fn wait_for_router(
         &mut self,
@@ -159,6 +159,12 @@ impl Client {
                     }
                     &wrong
                 }
+                // The copy has arrived, and there is no host to ask for.
+                (_, Some(copy))
+                    if is_checked && copy.revision > 0 && report.state() == State::Unchecked =>
+                {
+                    break (router, report, Vec::new());
+                }
                 ("", _) => "has not answered yet",
                 (detail, _) => detail,
             };
@@ -189,10 +195,17 @@ impl Client {
         };
         warnings.extend(conflicts);
         warnings.extend(report.copy.map(|it| it.detail).filter(|it| !it.is_empty()));
+        let answered = Some(report.answered_host).filter(|host| !host.is_empty());
+        let first_names = "It has the receiver, and gets each host at once. Add one, or import the router's own entries";
+        let commands = "router-hosts host add nas.lan 192.168.1.8\nrouter-hosts import FILE";
         Ok(RouterAdded {
             router: Some(router.into()),
-            answered: Some(report.answered_host),
-            steps: Vec::new(),
+            steps: Vec::from_iter(
+                answered
+                    .is_none()
+                    .then(|| setup::step(first_names, commands)),
+            ),
+            answered,
             warnings,
         })
     }

@@ -318,7 +318,7 @@ fn a_bare_cname_has_no_ttl_and_tc_only_for_a_dnsmasq_that_would_cache_it() {
         ("use-stale-cache", local, "files.lan. A", false, false),
         ("use-stale-cache", local, "files.lan. AAAA", false, false),
     ] {
-        let settings = crate::dnsmasq::Settings::of_file(option);
+        let settings = dnsmasq::Settings::of_file(option);
         let mut message = query(question);
         message.metadata.recursion_desired = true;
         message.metadata.checking_disabled = cd;

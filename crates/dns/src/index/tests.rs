@@ -1,6 +1,7 @@
 use super::*;
 use crate::answer::tests::{LAN, LOOPBACK, leases::with_leases, query, try_apply, zones};
-use crate::{ShortNames, answer, dnsmasq::Settings};
+use crate::{ShortNames, answer};
+use dnsmasq::Settings;
 use hickory_proto::op::Edns;
 use hosts::failover::{Check, FailoverCommand, Fault, Judgement, Mode, OwnVerdicts};
 use hosts::failover::{Policy, SetFailover, Site, Timing};

@@ -7,6 +7,7 @@ const PORT: &str = "127.0.0.1:5300";
 fn file(hosts: &Projection, settings: Option<&str>, local_hosts: bool) -> String {
     let routes = Routes {
         hosts,
+        leases: &[],
         port: PORT.parse().unwrap(),
         sample: &"port.router-hosts-check.lan".parse().unwrap(),
         settings: settings.map(Settings::of_file).as_ref(),
@@ -209,4 +210,22 @@ fn a_completed_name_gets_the_lines_of_a_host() {
         lines(rows, "expand-hosts\ndomain=lan"),
         "/*.lan/P /pc.lan/P! /*.pc.lan/P /films/P! /*.films/# /tv.lan/ /*.tv.lan/P /films.lan/ /*.films.lan/P"
     );
+}
+
+#[test]
+fn a_lease_gets_a_line_as_a_host_does_and_a_router_only_the_lines_of_hosts() {
+    let hosts = projection("cloud.example.com A 10.0.0.8; note.lan TXT a");
+    let settings = Settings::of_file("server=10.0.0.1");
+    let lines = "server=/cloud.example.com/\nserver=/*.cloud.example.com/#\n";
+    assert_eq!(local_names(&hosts, &settings), format!("{HEADER}{lines}"));
+    let routes = Routes {
+        hosts: &hosts,
+        leases: &[("laptop.lan".parse().unwrap(), "10.0.0.120".parse().unwrap())],
+        port: PORT.parse().unwrap(),
+        sample: &"port.router-hosts-check.lan".parse().unwrap(),
+        settings: Some(&settings),
+        local_hosts: true,
+        has_aliases: true,
+    };
+    assert!(routes.servers_file().contains("\nserver=/laptop.lan/\n"));
 }

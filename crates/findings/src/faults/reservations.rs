@@ -20,8 +20,49 @@ pub enum ReservationFault {
         differences: Vec<String>,
         more: usize,
     },
+    /// A device has a lease for another address than its reserved one.
+    Lags(Lag),
     /// Another device has a reserved address.
     Taken { fact: String, remedy: String },
+}
+
+/// A device with a lease for another address than its reserved one. The lease is the fault, and settings only explain it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Lag {
+    /// The name of its host.
+    pub host: String,
+    /// The address of that host.
+    pub reserved: String,
+    /// The address of its lease.
+    pub leased: String,
+    /// Whether no DHCP server has a network with the reserved address.
+    pub is_outside: bool,
+    /// Options of the server whose effect is not known, in quotes; may be empty.
+    pub options: String,
+}
+
+impl Lag {
+    /// What is wrong.
+    pub fn fact(&self) -> String {
+        format!(
+            "{} still has {} instead of {}",
+            self.host, self.leased, self.reserved
+        )
+    }
+
+    /// What to do.
+    pub fn remedy(&self) -> String {
+        match (self.is_outside, &*self.options) {
+            (true, _) => {
+                "no `dhcp-range` has the network of the reserved address, so correct the host"
+                    .to_owned()
+            }
+            (false, "") => "connect the device again".to_owned(),
+            (false, options) => format!(
+                "connect the device again; if it keeps that address, check {options} in the settings of DHCP"
+            ),
+        }
+    }
 }
 
 /// How a router gets the file with the reservations.
@@ -67,6 +108,9 @@ impl ReservationFault {
                     .remarks(fact, Remedy::by_hand(remedy))
                     .advised(": ")
             }
+            Self::Lags(lag) => Code::ReservationLags
+                .remarks(lag.fact(), Remedy::ByHand(lag.remedy()))
+                .advised(": "),
             Self::Taken { fact, remedy } => Code::ReservationTaken
                 .remarks(fact.clone(), Remedy::by_hand(remedy))
                 .advised(": "),

@@ -79,34 +79,54 @@ fn own_entries_are_matched_as_dnsmasq_does_and_repeated_if_that_loses_nothing() 
 }
 
 #[test]
-fn an_option_that_depends_on_a_tag_an_interface_or_a_client_id_is_named_until_a_lease_confirms() {
-    let [network, mask] = [[10, 0, 0, 0], [255, 255, 255, 0]].map(u32::from_ne_bytes);
-    let routes = format!("eth0 {network:08X} 00000000 0001 0 0 0 {mask:08X} 0 0 0");
-    let doubt = |text: &str, leases: &Names| {
-        let text = DhcpSettings::parse(text, &routes).text();
-        let (name, site, settings) = ("attic", None, DhcpSettings::parse(&text, ""));
-        Server {
-            name,
-            site,
-            settings,
-            leases,
-        }
-        .doubt(NAS, ip(20))
-        .map(str::to_owned)
+fn an_option_that_is_not_known_to_be_harmless_is_named_also_at_another_node() {
+    let named = |option: &str| {
+        let text = DhcpSettings::parse(&format!("{RANGE}{option}"), "").text();
+        DhcpSettings::parse(&text, "").uninterpreted()
     };
-    let mut house = house();
-    house.write(ATTIC, &house.line(ATTIC, 1, 20, "nas", HOUR));
-    let (tagged, none) = ("dhcp-range=tag:guest,10.0.0.5,10.0.0.9", Names::default());
-    assert_eq!(doubt(tagged, &none).unwrap(), tagged);
-    assert_eq!(doubt(&tagged.replace("guest", "eth0"), &none), None);
-    let harmful = "dhcp-host=id:prn,10.0.0.61 no-dhcp-interface=eth0 except-interface=lo,eth* interface=eth1 dhcp-ignore=tag:a \
-                   dhcp-lease-max=9 leasefile-ro";
-    for option in harmful.split(' ') {
-        assert_eq!(doubt(&format!("{RANGE}{option}"), &none).unwrap(), option);
-        assert_eq!(doubt(&format!("{RANGE}{option}"), &house.names(SHED)), None);
+    let unknown = "dhcp-range=tag:guest,10.0.0.5,10.0.0.9 dhcp-ignore=tag:a dhcp-lease-max=9 leasefile-ro dhcp-new-option";
+    for option in unknown.split(' ') {
+        assert_eq!(named(option), format!("`{option}`"));
     }
-    let harmless = "dhcp-ignore=tag:!known\nno-dhcp-interface=wan\ninterface=lo\ninterface=eth0\ndhcp-host=2:0:0:0:0:2,id:tv,10.0.0.2";
-    assert_eq!(doubt(&format!("{RANGE}{tagged}\n{harmless}"), &none), None);
+    assert_eq!(
+        named(
+            "dhcp-ignore=#known\ndhcp-ignore=tag:!known\ndhcp-option=6,10.0.0.20\ndhcp-authoritative"
+        ),
+        ""
+    );
+    // The address in such an option is no entry.
+    assert_at(
+        &house(),
+        ATTIC,
+        "dhcp-option=6,10.0.0.20\ndhcp-mac=set:kids,02:00:00:00:00:01",
+        ("Written", true),
+    );
+}
+
+#[test]
+fn only_a_lease_for_another_address_in_the_network_is_a_finding() {
+    let guests = "dhcp-range=10.0.7.5,10.0.7.9,255.255.255.0";
+    for (leased, expected) in [(20, None), (120, Some(ip(120)))] {
+        let mut house = house();
+        assert_eq!(at(&house, ATTIC, guests).2.lags, []);
+        house.write(ATTIC, &house.line(ATTIC, 1, leased, "nas", HOUR));
+        assert_eq!(
+            at(&house, ATTIC, guests).2.lags.first().map(|it| it.leased),
+            expected
+        );
+        assert_eq!(at(&house, CELLAR, guests).2.lags, []);
+    }
+}
+
+#[test]
+fn the_routes_of_a_router_are_read_in_both_byte_orders() {
+    for route in [
+        "0001A8C0 00000000 0001 0 0 0 00FFFFFF",
+        "C0A80100 00000000 0001 0 0 0 FFFFFF00",
+    ] {
+        let network = default_network(&format!("br-lan {route} 0 0 0"), [192, 168, 1, 1].into());
+        assert_eq!(network.to_string(), "192.168.1.0/24");
+    }
 }
 
 #[test]

@@ -14,7 +14,7 @@ use super::find::{Kind, Resolver};
 use super::report::ConnectionStep;
 use super::{openwrt, pihole, unbound};
 use crate::system::own_node::{config_path, load};
-use dns::dnsmasq::SYSTEM_HOSTS;
+use dnsmasq::SYSTEM_HOSTS;
 use node_config::image::is_image;
 use publish::container::{Container, Delivery};
 use publish::own_name;

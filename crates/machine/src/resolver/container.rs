@@ -145,7 +145,7 @@ pub(super) async fn dnsmasq_version(address: SocketAddr) -> Option<(u32, u32)> {
         .await
         .ok()?
         .ok()?;
-    dns::dnsmasq::version(&String::from_utf8_lossy(reply.get(..length)?))
+    dnsmasq::version(&String::from_utf8_lossy(reply.get(..length)?))
 }
 
 #[cfg(test)]

@@ -4,7 +4,7 @@ use super::container::{Contained, Network};
 use super::openwrt::Dnsmasq;
 use super::{settings, unbound};
 use crate::system::{has_procd, in_sbin, is_openwrt};
-use dns::dnsmasq::Settings;
+use dnsmasq::Settings;
 use publish::container::{Delivery, Originals, process::Process};
 use publish::hooks::reload::{DNSMASQ, PIHOLE};
 use std::fs;
@@ -176,7 +176,7 @@ impl Kind {
             _ => (dnsmasq_program(), "--version"),
         };
         let printed = Command::new(program).arg(flag).output().ok()?;
-        dns::dnsmasq::version(&String::from_utf8_lossy(&printed.stdout))
+        dnsmasq::version(&String::from_utf8_lossy(&printed.stdout))
     }
 
     /// The directory in /proc of the process whose id is in this file, if that is this resolver.

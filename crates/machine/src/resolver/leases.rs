@@ -3,7 +3,7 @@
 use super::additions::{Additions, DROP_IN, Lines, Step, in_block};
 use super::settings;
 use crate::system::own_node::config_path;
-use dns::dnsmasq::Settings;
+use dnsmasq::Settings;
 use hosts::Hostname;
 use node_config::config::{Config, usual_lease_files};
 use reports::failure::Failure;

@@ -1,11 +1,11 @@
 //! The dnsmasq of OpenWrt: its settings in `uci`, and the hook that reloads it.
 
 use super::files::unusable;
-use crate::system::run;
+use crate::system::{Service, run};
 use client::output::shell_word;
-use dns::dnsmasq::Settings;
+use dnsmasq::Settings;
 use publish::resolver_settings::of_openwrt;
-use reports::failure::Failure;
+use reports::failure::{Failure, reasons};
 use std::path::Path;
 use std::process::Command;
 
@@ -89,7 +89,7 @@ impl Dnsmasq {
                     let setting = shell_word(&format!("{instance}.ignore_hosts_dir=0"));
                     format!(
                         "dnsmasq does not read {hosts}, because {instance} has ignore_hosts_dir: to serve these names, \
-                         run `uci set {setting} && uci commit dhcp && service dnsmasq restart`"
+                         run `uci set {setting} && uci commit dhcp && service dnsmasq reload`"
                     )
                 };
                 ignoring_instances(settings).map(warning).collect()
@@ -126,9 +126,45 @@ pub(crate) fn is_in_uci(line: &str) -> bool {
         .any(|(prefix, ..)| line.starts_with(prefix))
 }
 
+/// Applies changed settings. A restart would take seconds: it looks for another DHCP server first, and gives way to one.
+///
+/// # Errors
+/// The service fails, or dnsmasq has lost a range of DHCP.
+pub(super) fn reload(service: Service) -> Result<(), Failure> {
+    let ranges = || {
+        Dnsmasq::find()
+            .settings()
+            .map_or(0, |it| it.values("dhcp-range").count())
+    };
+    let before = ranges();
+    service.tell("reload", "dnsmasq")?;
+    if ranges() >= before {
+        return Ok(());
+    }
+    let message = "dnsmasq has switched DHCP off in a network, as it does beside another DHCP server (to keep both, set `force` \
+                   for that network in /etc/config/dhcp)";
+    Err(Failure::of(reasons::RESOLVER_SETUP, message))
+}
+
+/// `uci commit` would also take the changes that the user has staged.
+fn refuse_staged_changes() -> Result<(), Failure> {
+    let path = Path::new("/etc/config/dhcp");
+    let staged = Command::new("uci")
+        .args(["changes", "dhcp"])
+        .output()
+        .map_err(|cause| unusable(path, cause))?;
+    match staged.stdout.trim_ascii().is_empty() {
+        true => Ok(()),
+        false => Err(unusable(
+            path,
+            "it has changes that are not committed (see `uci changes dhcp`): commit or revert them first",
+        )),
+    }
+}
+
 /// Makes these lines present or absent, and returns whether that has changed anything.
 pub(super) fn set_lines(lines: &[&str], is_present: bool) -> Result<bool, Failure> {
-    let mut is_changed = false;
+    let mut changes = Vec::new();
     for (prefix, option, is_list) in UCI_OPTIONS {
         let option = format!("dhcp.@dnsmasq[0].{option}");
         for value in lines.iter().filter_map(|line| line.strip_prefix(prefix)) {
@@ -144,23 +180,24 @@ pub(super) fn set_lines(lines: &[&str], is_present: bool) -> Result<bool, Failur
             let listed = String::from_utf8_lossy(&listed.stdout);
             let setting = format!("{option}={value}");
             match (is_present, is_list) {
-                _ if listed.split_whitespace().any(|other| other == value) == is_present => {
-                    continue;
-                }
+                _ if listed.split_whitespace().any(|other| other == value) == is_present => {}
                 // Another program has taken the option since.
-                (true, false) if !["", unset].contains(&listed.trim()) => continue,
-                (true, true) => run(&["uci", "add_list", &setting]),
-                (false, true) => run(&["uci", "del_list", &setting]),
-                (true, false) => run(&["uci", "set", &setting]),
-                (false, false) => run(&["uci", "delete", &option]),
-            }?;
-            is_changed = true;
+                (true, false) if !["", unset].contains(&listed.trim()) => {}
+                (true, true) => changes.push(("add_list", setting)),
+                (false, true) => changes.push(("del_list", setting)),
+                (true, false) => changes.push(("set", setting)),
+                (false, false) => changes.push(("delete", option.clone())),
+            }
         }
     }
-    if is_changed {
-        run(&["uci", "commit", "dhcp"])?;
+    if changes.is_empty() {
+        return Ok(false);
     }
-    Ok(is_changed)
+    refuse_staged_changes()?;
+    changes
+        .iter()
+        .try_for_each(|(verb, setting)| run(&["uci", verb, setting]))?;
+    run(&["uci", "commit", "dhcp"]).map(|()| true)
 }
 
 /// The words for true in the settings of OpenWrt.

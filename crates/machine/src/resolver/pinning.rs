@@ -7,7 +7,7 @@ use super::settings::{listed_servers, resolv_text, text};
 use super::{apply, upstream};
 use crate::User;
 use crate::system::own_node::OwnNode;
-use dns::dnsmasq::Settings;
+use dnsmasq::Settings;
 use futures::future::join_all;
 use hosts::shell::{Shell, Task};
 use reports::failure::{Failure, reasons};

@@ -15,8 +15,8 @@ use super::report::{Connection, ConnectionState};
 use super::{files, pinning, settings, switch, unbound};
 use crate::system::{Service, is_openwrt, own_node::OwnNode};
 use dns::Zone;
-use dns::dnsmasq::{OPENWRT_HOSTS, SYSTEM_HOSTS, Settings};
 use dns::local_domain::{self, Safety};
+use dnsmasq::{OPENWRT_HOSTS, SYSTEM_HOSTS, Settings};
 use hosts::{HostFields, Hostname};
 use hosts_formats::{block, hosts_file, render};
 use node_config::image::is_image;
@@ -678,7 +678,7 @@ fn obstacle(node: &OwnNode, resolver: &Resolver) -> Option<String> {
         ),
         Kind::OpenWrt if hosts.parent() == Some(Path::new(OPENWRT_HOSTS)) => format!(
             "dnsmasq does not read {path}, because it has ignore_hosts_dir: run `uci set \
-             'dhcp.@dnsmasq[0].ignore_hosts_dir=0' && uci commit dhcp && service dnsmasq restart`"
+             'dhcp.@dnsmasq[0].ignore_hosts_dir=0' && uci commit dhcp && service dnsmasq reload`"
         ),
         // Its jail would keep the file that the node replaces.
         Kind::OpenWrt => format!(

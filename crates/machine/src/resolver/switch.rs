@@ -8,7 +8,7 @@ use super::answers::{Answers, Loss};
 use super::container::{Engine, lines::restarts_itself};
 use super::find::{Kind, dnsmasq_program};
 use super::plan::{Plan, published};
-use super::{settings, unbound};
+use super::{openwrt, settings, unbound};
 use crate::system::own_node::{OwnNode, load};
 use crate::system::{Service, readers, run, service::NODE};
 use client::signals::Interrupt;
@@ -255,6 +255,7 @@ impl<'a> Switch<'a> {
             Unit::Container => return self.engine.as_ref().map_or(Ok(()), Engine::restart),
             // It has restarted itself when its lines were written.
             Unit::Resolver(Kind::PiHole) => return Ok(()),
+            Unit::Resolver(Kind::OpenWrt) => return openwrt::reload(service),
             Unit::Resolver(Kind::Unbound) => "unbound",
             Unit::Resolver(_) => "dnsmasq",
         };

@@ -66,14 +66,33 @@ pub async fn leave(arguments: &Options, force: bool, user: &impl User) -> Result
         false if vip::holds_one(&directory)? => vip::warn_of_last(&directory, user).await,
         _ => {}
     }
+    let routers = match place {
+        Place::Alone(Some(_)) => files.status(Vec::new(), Some(ALONE_TIME)).await?.routers,
+        _ => Vec::new(),
+    };
     if asks {
-        confirm(&place.question(&name, &node), user).await?;
+        let losing = routers
+            .iter()
+            .map(|it| format!("The router {} loses the names, too.\n", it.name));
+        confirm(
+            &(String::from_iter(losing) + &place.question(&name, &node)),
+            user,
+        )
+        .await?;
     }
     // Another machine may have left during the question.
     let _leaving = match is_guarded {
         true => vip::refuse_last(&directory, service).await?,
         false => None,
     };
+    // Only this node has the keys of the routers.
+    for router in routers {
+        user.remove_router(&mut files.client(Vec::new(), None).await?, &router.name)
+            .await?;
+    }
+    if matches!(place, Place::Alone(None)) {
+        user.note("if a router has a copy of the names, run `sh /etc/router-hosts-copy/setup remove` there");
+    }
     let is_still_member = matches!(place, Place::Unknown | Place::Elsewhere(_));
     let is_copy = matches!(place, Place::Copy);
     if let Place::Member(mut client, own) = place {

@@ -5,7 +5,7 @@ use crate::resolver::container::PUBLISH;
 use crate::resolver::find::{Kind, Resolver};
 use crate::system::run;
 use client::{Client, View};
-use dns::dnsmasq;
+
 use proto::convert::Consistency;
 use reports::failure::{Failure, reasons};
 use reports::status::NodeStatus;

@@ -1,27 +1,94 @@
 //! The settings with which a DHCP server gives a virtual address to the devices of its network.
 
-use crate::resolver::find::Resolver;
+use crate::resolver::find::{Kind, Resolver};
 use crate::system::is_openwrt;
-use std::net::Ipv6Addr;
+use reports::status::RouterState;
+use std::net::{Ipv6Addr, SocketAddr};
 use std::path::Path;
 use std::process::Command;
+use vip::Interfaces;
 use vip::Vip;
 
-/// The setting, and the commands after it. They are only printed.
-pub(super) fn advice(vip: &Vip, resolver: Option<&Resolver>) -> (String, Vec<String>) {
+/// What the user must do at the DHCP server. It is only printed.
+pub(super) struct Advice {
+    /// Where the setting goes.
+    pub(super) place: String,
+    pub(super) setting: String,
+    /// The commands after it.
+    pub(super) commands: Vec<String>,
+    /// The router in this network that has a copy of the names.
+    pub(super) copy: Option<String>,
+}
+
+/// The advice for the DHCP server of this machine, or else for one of the `routers` in the network of the address.
+pub(super) fn advice(vip: &Vip, resolver: Option<&Resolver>, routers: &[RouterState]) -> Advice {
+    let interfaces = Interfaces::list();
+    let is_near = |router: &&RouterState| {
+        let ip = router
+            .address
+            .parse()
+            .or_else(|_| router.address.parse().map(|it: SocketAddr| it.ip()));
+        matches!(ip, Ok(std::net::IpAddr::V4(ip)) if interfaces.lan_of(ip).is_some_and(|(name, _)| name == vip.interface))
+    };
+    let router = routers.iter().filter(|it| it.copy.is_some()).find(is_near);
+    let server = resolver.filter(|it| it.settings.has_dhcp());
     let has_odhcpd = Path::new("/etc/init.d/odhcpd").exists();
     let of_uci =
         is_openwrt().then(|| of_openwrt(vip, &uci_show("network"), &uci_show("dhcp"), has_odhcpd));
-    of_uci.flatten().unwrap_or_else(|| {
-        // dnsmasq tags a request with the name of its interface. A DHCP server on another machine has other names.
-        let tag = match resolver.is_some_and(|it| it.settings.has("dhcp-range")) && !is_openwrt() {
-            true => format!("tag:{},", vip.interface),
-            false => String::new(),
-        };
-        let setting = format!("dhcp-option={tag}option:dns-server,{}", vip.address);
-        (setting, Vec::new())
-    })
+    let line = |tag: &str| format!("dhcp-option={tag}option:dns-server,{}", vip.address);
+    let (place, (setting, commands)) = match (of_uci.flatten(), server, router) {
+        (Some(steps), ..) => (GENERAL.to_owned(), steps),
+        // dnsmasq tags a request with the name of its interface, which a container has another name for.
+        (None, Some(server), _) if !is_openwrt() => {
+            let tag = if server.has_own_network() {
+                String::new()
+            } else {
+                format!("tag:{},", vip.interface)
+            };
+            (
+                if server.kind == Kind::PiHole {
+                    PIHOLE
+                } else {
+                    GENERAL
+                }
+                .to_owned(),
+                (line(&tag), Vec::new()),
+            )
+        }
+        (None, _, Some(router)) if router.kind == "openwrt" => {
+            // No node knows its sections, and `lan` is the usual one.
+            let dhcp = "dhcp.lan.interface='lan'\ndhcp.lan.ra='server'";
+            let steps = of_openwrt(
+                &Vip {
+                    interface: "br-lan".into(),
+                    ..vip.clone()
+                },
+                "",
+                dhcp,
+                true,
+            );
+            (
+                format!(
+                    "on the router {}, if its network is `lan` and it serves DHCP",
+                    router.name
+                ),
+                steps.unwrap_or_default(),
+            )
+        }
+        _ => (GENERAL.to_owned(), (line(""), Vec::new())),
+    };
+    Advice {
+        place,
+        setting,
+        commands,
+        copy: router.map(|it| it.name.clone()),
+    }
 }
+
+const GENERAL: &str = "in the settings of the DHCP server";
+
+/// `pihole-FTL --config` would replace the list.
+const PIHOLE: &str = "as a further line of misc.dnsmasq_lines in Pi-hole (All settings > Miscellaneous), below the lines that are there";
 
 /// The settings of a package; empty if `uci` cannot show them, which leads to the general advice.
 fn uci_show(package: &str) -> String {
@@ -62,7 +129,7 @@ fn of_openwrt(
         None if has_odhcpd => removals.chain([format!("uci set dhcp.{section}.dns_service=0")]).collect(),
         None => vec!["# If dnsmasq serves IPv6 here, devices still get another DNS server: run vip add with --ipv6".to_owned()],
     };
-    commands.extend(["uci commit dhcp", "/etc/init.d/dnsmasq restart"].map(str::to_owned));
+    commands.extend(["uci commit dhcp", "/etc/init.d/dnsmasq reload"].map(str::to_owned));
     commands.extend((announces && has_odhcpd).then(|| "/etc/init.d/odhcpd restart".to_owned()));
     let setting = format!("uci add_list dhcp.{section}.dhcp_option=6,{address}");
     Some((setting, commands))
@@ -98,7 +165,7 @@ mod tests {
     fn the_advice_for_openwrt_changes_only_the_network_of_the_address() {
         assert_eq!(
             lines("eth0.20", "").unwrap(),
-            "uci add_list dhcp.cfg04fe.dhcp_option=6,10.0.0.53; uci commit dhcp; /etc/init.d/dnsmasq restart"
+            "uci add_list dhcp.cfg04fe.dhcp_option=6,10.0.0.53; uci commit dhcp; /etc/init.d/dnsmasq reload"
         );
         assert!(
             lines("br-old", "")

@@ -19,9 +19,15 @@ pub struct VipAdded {
     pub(crate) is_running: bool,
     /// The other nodes with a resolver that lack the address.
     pub(crate) missing_on: Vec<String>,
+    /// Where the setting goes.
+    #[serde(skip)]
+    pub(crate) dhcp_place: String,
     pub(crate) dhcp_setting: String,
-    /// The commands that follow that setting on this machine.
+    /// The commands that follow that setting on an OpenWrt.
     pub(crate) dhcp_commands: Vec<String>,
+    /// The router in this network that has a copy of the names.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) router_with_copy: Option<String>,
     pub(crate) config: PathBuf,
 }
 
@@ -56,8 +62,15 @@ impl Report for VipAdded {
                 self.missing_on.join(" and ")
             );
         }
+        if let Some(router) = &self.router_with_copy {
+            text += &format!(
+                "Devices that ask the router {router} do not need this address: it has a copy of the hosts, and answers while all \
+                 nodes are off. With only {address}, they get wildcards, too, but no DNS while all these machines are off.\n"
+            );
+        }
         text += &format!(
-            "Give devices only this DNS server, in the settings of the DHCP server:\n  {dhcp_setting}\n"
+            "Give devices only this DNS server, {}:\n  {dhcp_setting}\n",
+            self.dhcp_place
         );
         let step = match self.ipv6 {
             Some(ip) => format!("enter {ip} as the only DNS server"),
@@ -116,6 +129,8 @@ mod tests {
                 resolver: "dnsmasq".into(),
                 is_running: true,
                 missing_on: Vec::new(),
+                dhcp_place: String::new(),
+                router_with_copy: None,
                 dhcp_setting: String::new(),
                 dhcp_commands: Vec::new(),
                 config: PathBuf::new(),

@@ -8,7 +8,7 @@ use std::net::Ipv4Addr;
 use hosts::Mac;
 use hosts::limits::IMPORT_ROWS_MAX;
 
-use super::{Setting, ethernet_address, is_address, is_host_option};
+use super::{Setting, Word, ethernet_address};
 use crate::records::reservations::{Reservation, SERVER_OFF};
 
 /// The content of a `dhcp-host`.
@@ -35,12 +35,14 @@ impl<'a> Device<'a> {
                     entry.has_suffix = true;
                 }
                 Some(address) => entry.addresses.push(address),
-                None if is_name(word) => device.other_names.extend(entry.name.replace(word)),
-                None if word.starts_with("tag:") => entry.inactive = Some("it depends on a tag"),
-                None if is_host_option(word) => entry.has_options = true,
-                None if word.contains(':') => entry.macs.push(ethernet_address(word)),
-                None if is_address(word) => entry.addresses.push(word),
-                None => device.is_ignored = true,
+                None => match Word::of(word) {
+                    Word::Name => device.other_names.extend(entry.name.replace(word)),
+                    Word::Condition => entry.inactive = Some("it depends on a tag"),
+                    Word::Option => entry.has_options = true,
+                    Word::WithColons => entry.macs.push(ethernet_address(word)),
+                    Word::Address => entry.addresses.push(word),
+                    Word::Ignore => device.is_ignored = true,
+                },
             }
         }
         device
@@ -62,7 +64,7 @@ impl<'a> Device<'a> {
 
 /// Whether a word of `dhcp-host` is a name.
 pub(super) fn is_name(word: &str) -> bool {
-    !(matches!(word, "" | "ignore") || is_address(word) || is_host_option(word))
+    !word.is_empty() && Word::of(word) == Word::Name
 }
 
 /// The last `dhcp-host` of each MAC.

@@ -1,8 +1,9 @@
 //! The settings of dnsmasq that define DNS records, with the defaults of dnsmasq(8).
 
-use super::{Setting, without_quotes};
+use super::Setting;
 use crate::records::Records;
 use crate::records::dns::{generic, quoted};
+use dnsmasq::Line;
 
 /// Adds the record of a setting that was just left out, if it has one. `domain` completes the name of a service.
 pub(super) fn add(records: &mut Records, setting: &Setting<'_>, domain: Option<&str>) {
@@ -73,10 +74,8 @@ fn fields(setting: &Setting<'_>) -> Vec<String> {
         is_escaped = is_quoted && c == '\\' && !is_escaped;
     }
     // The text of a translated setting is only a summary.
-    let plain = without_quotes(&hidden).filter(|_| hidden.contains('\0'));
-    let value = plain
-        .as_ref()
-        .and_then(|plain| Some(plain.split_once('=')?.1));
+    let plain = Line::parse(&hidden).filter(|_| hidden.contains('\0'));
+    let value = plain.as_ref().map(|line| &*line.value);
     let shown = |field: &str| {
         HIDDEN
             .iter()

@@ -2,8 +2,9 @@
 
 use super::Survey;
 use diagnosis::wire;
-use findings::faults::reservations::ReservationFault;
+use findings::faults::reservations::{Lag, ReservationFault};
 use findings::{Finding, Machine, Subject, SubjectKind};
+use leases::DhcpSettings;
 use proto::cluster::ReservationFile;
 
 pub(super) fn findings(survey: &Survey) -> impl Iterator<Item = Finding> {
@@ -24,10 +25,46 @@ pub(super) fn findings(survey: &Survey) -> impl Iterator<Item = Finding> {
             .as_ref()?;
         Some((SubjectKind::Router.named(&router.name), file, None))
     });
-    nodes.chain(routers).flat_map(|(subject, file, machine)| {
-        let faults = of_server(file, machine).into_iter().chain(taken(file));
-        faults.map(move |fault| subject.clone().has(fault))
-    })
+    let servers = Vec::from_iter(nodes.chain(routers));
+    let files = Vec::from_iter(servers.iter().map(|(_, file, _)| *file));
+    let mut findings = Vec::new();
+    for (subject, file, machine) in servers {
+        // A fault of the server explains its leases.
+        let faults =
+            of_server(file, machine).map_or_else(|| lags(file, &files), |fault| vec![fault]);
+        findings.extend(
+            faults
+                .into_iter()
+                .chain(taken(file))
+                .map(|fault| subject.clone().has(fault)),
+        );
+    }
+    findings.into_iter()
+}
+
+/// The devices that have another address than their reserved one. `all` has the files of all servers.
+fn lags(file: &ReservationFile, all: &[&ReservationFile]) -> Vec<ReservationFault> {
+    let lags = file
+        .lags
+        .iter()
+        .filter(|_| !file.is_unread)
+        .filter_map(|lag| {
+            let reserved = lag.reserved.parse().ok()?;
+            let serves = |file: &ReservationFile| {
+                let settings = DhcpSettings::parse(&file.settings, "");
+                settings.serves() && !settings.is_outside(reserved)
+            };
+            // The device is in the network of another server now.
+            let is_outside = !serves(file);
+            (!is_outside || !all.iter().any(|other| serves(other))).then(|| Lag {
+                host: lag.host.clone(),
+                reserved: lag.reserved.clone(),
+                leased: lag.leased.clone(),
+                is_outside,
+                options: DhcpSettings::parse(&file.settings, "").uninterpreted(),
+            })
+        });
+    lags.map(ReservationFault::Lags).collect()
 }
 
 /// The first reason why the DHCP server does not use the reservations.

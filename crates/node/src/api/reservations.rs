@@ -6,6 +6,7 @@ pub(super) use warnings::warn;
 
 use super::grpc_status;
 use super::hosts::HostsApi;
+use findings::faults::reservations::Lag;
 use hosts::{Address, Command, Host};
 use leases::{DhcpSettings, Grant, Mac, Names, Outcome, Server, quoted};
 use monitoring::dhcp_servers::DhcpServer;
@@ -13,7 +14,7 @@ use proto::leases::{GetReservationRequest, GetReservationResponse, ReservationSe
 use std::net::{IpAddr, Ipv4Addr};
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::time::timeout;
+use tokio::time::{Instant, sleep, timeout};
 use tonic::{Code, Status};
 
 impl HostsApi {
@@ -28,7 +29,19 @@ impl HostsApi {
         let hosts = Arc::clone(&timeout(CATCH_UP_TIME, reached).await.ok()?.ok()?.projection);
         let host = hosts.host(id.parse().ok()?)?;
         let (mac, address) = pair(host)?;
-        let reports = self.status.dhcp_servers(&hosts);
+        // A change that has waited for the files must not be shown as pending, although the reports are a second old.
+        let (deadline, mut reports) = (
+            Instant::now() + REPORT_TIME,
+            self.status.dhcp_servers(&hosts),
+        );
+        while reports
+            .iter()
+            .any(|it| it.is_for(host) && it.is_pending(host))
+            && Instant::now() < deadline
+        {
+            sleep(REPORT_PAUSE).await;
+            reports = self.status.dhcp_servers(&hosts);
+        }
         let names = self.leases.as_ref();
         let names = names.map_or_else(Arc::default, |it| Arc::clone(&it.borrow().names));
         let servers = Servers::new(&reports, &names);
@@ -36,7 +49,10 @@ impl HostsApi {
         let states = Vec::from_iter(all.iter().map(|it| it.state(host)));
         let gives = |it: &ReservationServer| matches!(&*it.state, "written" | "own");
         let mut serving = states.iter().filter(|it| it.state != "other_network");
-        let next = match serving.clone().next().is_some() && serving.all(gives) {
+        let is_plain = all
+            .iter()
+            .all(|it| it.server.settings.uninterpreted().is_empty());
+        let next = match is_plain && serving.clone().next().is_some() && serving.all(gives) {
             true => format!("; the device gets {address} at its next request"),
             false => String::new(),
         };
@@ -141,9 +157,22 @@ impl<'a> Servers<'a> {
 }
 
 impl AtServer<'_> {
+    /// The lease of the device for another address, if this server would give it the reserved one.
+    fn lag(&self, host: &Host) -> Option<Lag> {
+        let (mac, address) =
+            pair(host).filter(|_| matches!(self.outcome, Outcome::Written | Outcome::Own(_)))?;
+        Some(Lag {
+            host: host.hostname.to_string(),
+            reserved: address.to_string(),
+            leased: self.server.other_lease(mac, address)?.address.to_string(),
+            is_outside: false,
+            options: self.server.settings.uninterpreted(),
+        })
+    }
+
     fn state(&self, host: &Host) -> ReservationServer {
         let left_out = |why: &str| format!("left out: {why}");
-        let doubt = pair(host).and_then(|(mac, address)| self.server.doubt(mac, address));
+        let options = self.lag(host).map(|lag| lag.options).unwrap_or_default();
         let is_of_server = |(_, it): (Mac, Ipv4Addr)| self.report.addresses.contains(&it.into());
         let (state, detail) = match (self.report.obstacle(host), self.outcome) {
             (_, Outcome::OtherNetwork) => {
@@ -160,15 +189,12 @@ impl AtServer<'_> {
                 "failed",
                 "it does not give an address of its own machine".into(),
             ),
-            (_, Outcome::Own(_) | Outcome::Written) if doubt.is_some() => {
-                let option = quoted(doubt.unwrap_or_default());
-                (
-                    "unconfirmed",
-                    format!(
-                        "not confirmed: its setting {option} may keep the address from the device"
-                    ),
-                )
-            }
+            (_, Outcome::Own(_) | Outcome::Written) if !options.is_empty() => (
+                "unconfirmed",
+                format!(
+                    "not confirmed: the device has another address; the cause may be {options}"
+                ),
+            ),
             (_, Outcome::Own(entry)) => ("own", format!("its own entry {}", quoted(entry))),
             (_, Outcome::NoDevice) => ("failed", left_out(NO_DEVICE)),
             (_, Outcome::Leased(_) | Outcome::HeldBack(_)) => (
@@ -203,3 +229,7 @@ const NO_DEVICE: &str = "it is a loopback address, or the first or last address 
 
 /// How long a read waits for the version of the host that the client has seen.
 const CATCH_UP_TIME: Duration = Duration::from_secs(1);
+
+/// How long a read waits for the reports of the servers, and the pause between two looks at them.
+const REPORT_TIME: Duration = Duration::from_secs(3);
+const REPORT_PAUSE: Duration = Duration::from_millis(100);

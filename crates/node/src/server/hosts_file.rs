@@ -12,6 +12,7 @@ use cluster::tasks::Tasks;
 use futures::FutureExt as _;
 use hosts::error_chain::chain;
 use hosts::failover::Own;
+use hosts::{Address, Hostname};
 use membership::saved_hosts::SavedHosts;
 use monitoring::alarms::hook_task::AlarmOptions;
 use monitoring::alarms::{Seen, TextFile, hook_task};
@@ -56,6 +57,8 @@ pub(super) struct HostsFile {
     pub(super) lease_file: watch::Sender<LeaseFileState>,
     /// The settings of the dnsmasq that reads the files of this node; `None` if there is none.
     pub(super) settings: watch::Sender<Option<Arc<ResolverSettings>>>,
+    /// The names in the second hosts file, for the servers file.
+    pub(super) lease_names: watch::Sender<Vec<(Hostname, Address)>>,
     /// The second hosts file, if the node has one.
     pub(super) second_file: Option<LeaseFile>,
     /// Set by the DNS port: whether the address in the servers file is open.
@@ -72,6 +75,7 @@ impl HostsFile {
         let second_file = config.leases.as_ref().and_then(|own| own.path.clone());
         let second_file = second_file.filter(|_| !config.is_witness);
         let second_file = second_file.map(|path| LeaseFile::new(path, environment.store.work));
+        let lease_names = watch::Sender::default();
         let servers_file = config.dns.as_ref().and_then(|dns| {
             let (path, server) = dns.servers_file.clone()?;
             Some(ServersFile {
@@ -81,6 +85,7 @@ impl HostsFile {
                 local_hosts: dns.local_hosts,
                 has_aliases: second_file.is_some(),
                 settings: settings.subscribe(),
+                leases: lease_names.subscribe(),
                 is_open: is_port_open.subscribe(),
             })
         });
@@ -105,6 +110,7 @@ impl HostsFile {
             run_hooks: Arc::default(),
             lease_file: watch::Sender::default(),
             settings,
+            lease_names,
             second_file,
             is_port_open,
             port_stop: CancellationToken::new(),
@@ -130,6 +136,7 @@ impl HostsFile {
             lease_file,
             settings,
             own: _,
+            lease_names: _,
             second_file: _,
             is_port_open: _,
             port_stop,

@@ -41,6 +41,7 @@ impl LeaseParts {
                 text: watch::Sender::default(),
                 file: file.lease_file.clone(),
                 names: watch::Sender::default(),
+                local_names: file.second_file.as_ref().map(|_| file.lease_names.clone()),
                 status,
             },
         }

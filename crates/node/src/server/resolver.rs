@@ -3,9 +3,9 @@
 use super::core::Core;
 use super::hosts_file::HostsFile;
 use cluster::tasks::Tasks;
-use dns::dnsmasq::SYSTEM_HOSTS;
 use dns::samples::{Hosts, Paths, Records};
 use dns::{Zones, check};
+use dnsmasq::SYSTEM_HOSTS;
 use findings::faults::resolver::Difference;
 use monitoring::resolver::ResolverState;
 use node_config::Environment;
@@ -56,7 +56,10 @@ pub(super) fn build(
     let hosts = hosts_path(config);
     let second_file = config.leases.as_ref().and_then(|it| it.path.clone());
     let zones = config.dns.iter().flat_map(|dns| dns.zones.iter()).cloned();
+    let own = config.peer_address().parse().map(|it: SocketAddr| it.ip());
+    let own_address = own.ok().filter(|ip| !ip.is_loopback());
     let comparer = Arc::new(Comparer {
+        own_address,
         network: Arc::clone(&environment.network),
         state: file.resolver.clone(),
         settings: file.settings.subscribe(),
@@ -91,7 +94,6 @@ pub(super) fn build(
         router: None,
         routers: Default::default(),
     });
-    let own = config.peer_address().parse().map(|it: SocketAddr| it.ip());
     let files = [
         (check::Path::HostsFile, Some(config.hosts_path.clone())),
         (check::Path::SecondFile, second_file),
@@ -103,7 +105,7 @@ pub(super) fn build(
         .filter_map(|(path, file)| Some((path, file?)));
     let machine = environment.kernel_files.is_some().then(|| Machine {
         files: files.collect(),
-        address: own.ok().filter(|ip| !ip.is_loopback()),
+        address: own_address,
         has_hook: config.hooks.iter().any(|it| it.event == Event::Success),
         needs_no_hostsfile: config.reservations.is_some()
             || Path::new("/etc/openwrt_release").exists(),

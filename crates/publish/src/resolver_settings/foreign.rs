@@ -2,8 +2,8 @@
 
 use super::{Marks, ResolverSettings, SETTINGS_FILES_MAX, mark};
 use crate::{RealFiles, current_file};
-use dns::dnsmasq::{SYSTEM_HOSTS, Settings, is_included};
 use dns::own_lines::{Claim, OwnLine, Place, canonical, of_dnsmasq};
+use dnsmasq::{SYSTEM_HOSTS, Settings, is_included};
 use hosts_formats::{block, render};
 use std::fs;
 use std::net::IpAddr;

@@ -1,9 +1,9 @@
 //! Finds the domains in which the private upstream servers of a dnsmasq seem to have names.
 
 use super::{RESOLV_CONF, listed_servers, resolv_text, text};
-use dns::dnsmasq::{Settings, resolv_conf};
 use dns::local_domain::{Served, is_private_server};
 use dns::query::Question;
+use dnsmasq::{Settings, resolv_conf};
 use hosts::Hostname;
 use std::collections::BTreeSet;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};

@@ -53,23 +53,46 @@ fn a_deleted_file_needs_a_restart_and_the_swap_file_of_an_editor_does_not() {
         directory.display(),
         pid.display()
     );
-    let found = Reader::below(Path::new("/")).set(&options);
+    let found = || Reader::below(Path::new("/")).set(&options);
+    fs::write(&file, "dhcp-host=tv,10.0.0.2").unwrap();
     // Later than the start of any dnsmasq on this machine.
     let touch = |path: &Path, hours| {
         let time = SystemTime::now() + Duration::from_hours(hours);
         File::open(path).unwrap().set_modified(time).unwrap();
     };
-    let mut listed = None;
+    let mut running = None;
     touch(&pid, 1);
     touch(&file, 9);
     machine.put("/d/.a.swp", "");
     touch(&directory, 2);
-    assert!(!needs_restart(&found, &mut listed));
+    assert!(!needs_restart(&found(), &mut running));
     fs::remove_file(file).unwrap();
     touch(&directory, 2);
-    assert!(needs_restart(&found, &mut listed));
+    assert!(needs_restart(&found(), &mut running));
     touch(&pid, 3);
-    assert!(!needs_restart(&found, &mut listed));
+    assert!(!needs_restart(&found(), &mut running));
+}
+
+#[test]
+fn a_file_that_is_written_again_needs_a_restart_only_with_other_options() {
+    let machine = tempfile::tempdir().unwrap();
+    let [file, pid] = ["extra.conf", "pid"].map(|it| machine.path().join(it));
+    let options = format!("conf-file={}\npid-file={}", file.display(), pid.display());
+    let mut running = None;
+    let mut needs_it = || needs_restart(&Reader::below(Path::new("/")).set(&options), &mut running);
+    fs::write(&file, "dhcp-host=tv,10.0.0.2").unwrap();
+    fs::write(&pid, "1").unwrap();
+    assert!(!needs_it());
+    for (text, expected) in [
+        ("dhcp-host=tv,10.0.0.2", false),
+        ("dhcp-host=tv,10.0.0.3", true),
+    ] {
+        // Until the file is later than the start, by the clock of the kernel.
+        while modified(&file) <= modified(&pid) || fs::read_to_string(&file).unwrap() != text {
+            fs::write(&file, text).unwrap();
+        }
+        assert_eq!(needs_it(), expected, "{text}");
+    }
 }
 
 #[test]

@@ -1,7 +1,7 @@
 //! The servers file of dnsmasq, and the aliases in the second hosts file.
 
 use crate::support::{History, Publisher, options, pass, settle};
-use dns::dnsmasq::Settings;
+use dnsmasq::Settings;
 use hosts::failover::{Check, FailoverCommand, Fault, Judgement, Mode, SetFailover, Timing};
 use hosts::{Command, HostFields};
 use publish::lease_file::{self, LeaseFile};
@@ -35,6 +35,7 @@ impl Node {
                 sample: "port.check.lan".parse().unwrap(),
                 local_hosts: true,
                 has_aliases: true,
+                leases: watch::Sender::default().subscribe(),
                 settings: settings.subscribe(),
                 is_open: is_open.subscribe(),
             }),

@@ -31,7 +31,7 @@ impl Reservation {
                     "uci add dhcp host".to_owned(),
                     format!("uci set 'dhcp.@host[-1].mac={mac}'"),
                     format!("uci set 'dhcp.@host[-1].ip={ip}'"),
-                    "uci commit dhcp && service dnsmasq restart".to_owned(),
+                    "uci commit dhcp && service dnsmasq reload".to_owned(),
                 ],
             ),
             "pihole" => (

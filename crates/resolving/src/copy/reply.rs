@@ -2,10 +2,11 @@
 //!
 //! Unknown lines are skipped, because the profile of a shell may print some, and so may a later receiver.
 
+use dnsmasq::Settings;
 use std::io::{self, ErrorKind};
 use tokio::io::{AsyncBufRead, AsyncBufReadExt as _, AsyncReadExt as _};
 
-/// One reply. Only that to `state` has facts.
+/// One reply. Only those to `look` and `state` have facts.
 #[derive(Clone, Default, PartialEq, Eq, Debug)]
 pub struct Reply {
     /// The router's clock, in seconds since 1970.
@@ -26,6 +27,18 @@ pub struct Reply {
     pub reserves: bool,
     /// Whether the settings of its dnsmasq are newer than the process.
     pub needs_restart: bool,
+    /// Whether all facts but the time are those of the last reply.
+    pub is_same: bool,
+    /// The options of its dnsmasq. The receiver of version 0.5 sends none.
+    pub settings: Settings,
+    /// The version of its dnsmasq.
+    pub version: Option<(u32, u32)>,
+    /// Whether its dnsmasq reads the servers file of the cluster.
+    pub reads_servers: bool,
+    /// The first file of its settings that is not sent whole.
+    pub cut: Option<String>,
+    /// The lines of its own files with reservations.
+    entries: String,
     pub end: End,
 }
 
@@ -62,12 +75,32 @@ pub async fn read(input: &mut (impl AsyncBufRead + Unpin)) -> io::Result<Reply> 
             });
         };
         if let Some(end) = reply.add(&String::from_utf8_lossy(line)) {
+            reply.derive();
             return Ok(Reply { end, ..reply });
         }
     }
 }
 
 impl Reply {
+    /// Takes from the options the facts that the receiver of version 0.5 selects by itself.
+    fn derive(&mut self) {
+        let settings = &self.settings;
+        if settings.has("leasefile-ro") {
+            self.leases.clear();
+        }
+        if settings.has_dhcp() {
+            self.dhcp = settings.dhcp_lines() + &self.entries;
+        }
+        // With several domains, the domain of a lease depends on its range.
+        let mut domains = settings.domains();
+        if let Some(first) = domains
+            .next()
+            .filter(|first| domains.all(|it| it.eq_ignore_ascii_case(first)))
+        {
+            self.domain = printable(first);
+        }
+    }
+
     fn add(&mut self, line: &str) -> Option<End> {
         let (tag, rest) = line.split_once(' ').unwrap_or((line, ""));
         match (tag, rest) {
@@ -89,6 +122,12 @@ impl Reply {
             ("reserves", _) => self.reserves = true,
             ("restart", _) => self.needs_restart = true,
             ("own", line) => self.dhcp.extend([line, "\n"]),
+            ("same", "") => self.is_same = true,
+            ("set", line) => self.settings.extend(Settings::of_file(line)),
+            ("entry", line) => self.entries.extend([line, "\n"]),
+            ("version", printed) => self.version = dnsmasq::version(printed),
+            ("servers", "") => self.reads_servers = true,
+            ("cut", file) => _ = self.cut.get_or_insert_with(|| printable(file)),
             _ => {}
         }
         None
@@ -101,7 +140,8 @@ pub fn printable(text: &str) -> String {
     text.trim().chars().take(200).map(shown).collect()
 }
 
-/// The largest reply. A receiver sends 2,048 leases, 2,048 reservations and 256 routes at most, of some 100 bytes each.
+/// The largest reply. A receiver sends 2,048 leases and 256 routes at most, of some 100 bytes each, and 512 KiB of
+/// settings.
 pub const BYTES_MAX: u64 = 1 << 20;
 
 #[cfg(test)]

@@ -32,6 +32,8 @@ pub struct Outputs {
     pub file: Sender<LeaseFileState>,
     /// For the DNS port.
     pub names: Sender<Arc<Names>>,
+    /// For the servers file, on a node with a second file: the names that resolve.
+    pub local_names: Option<Sender<Vec<(Hostname, hosts::Address)>>>,
     /// Receives the state for the status.
     pub status: Sender<Option<LeaseStatus>>,
 }
@@ -114,6 +116,12 @@ impl Outputs {
                 let (text, names);
                 (text, names, state) = run_blocking(leases.work, derive).await?;
                 send_if_differs(&self.text, text);
+                if let Some(local_names) = self.local_names.as_ref().filter(|_| is_known) {
+                    let used = names.rows().iter().filter(|row| row.is_used());
+                    let used =
+                        used.map(|row| (row.name.clone(), hosts::Address::new(row.address.into())));
+                    send_if_differs(local_names, used.collect());
+                }
                 self.names.send_replace(names);
             }
             let error = file.borrow_and_update().error.clone();

@@ -6,7 +6,7 @@
 
 use super::Leases;
 use cluster::tasks::PartResult;
-use futures::future::try_join_all;
+use futures::future::{try_join, try_join_all};
 use leases::{FILE_BYTES_MAX, InvalidFile, KEA_SUFFIXES, LeaseFile, Source};
 use publish::resolver_settings::ResolverSettings;
 use publish::{FileMark, Files};
@@ -38,8 +38,41 @@ impl Leases {
     /// Keeps the leases of all files in the table.
     pub(super) async fn watch_files(&self, settings: Settings) -> PartResult {
         let paths = self.paths.iter().enumerate();
-        try_join_all(paths.map(|(index, path)| self.watch_file(index, path, &settings))).await?;
+        let known =
+            try_join_all(paths.map(|(index, path)| self.watch_file(index, path, &settings)));
+        try_join(known, self.watch_moved_file(settings.clone())).await?;
         Ok(())
+    }
+
+    /// Follows the `dhcp-leasefile` in the present settings of dnsmasq, if the configuration lacks that file.
+    async fn watch_moved_file(&self, mut changes: Settings) -> PartResult {
+        let moved = |found: &Option<Arc<ResolverSettings>>| {
+            let settings = &found.as_ref().filter(|it| it.settings.has_dhcp())?.settings;
+            let path = PathBuf::from(settings.values("dhcp-leasefile").last()?);
+            (path.is_absolute() && !self.paths.contains(&path)).then_some(path)
+        };
+        let (index, settings) = (self.paths.len(), changes.clone());
+        loop {
+            let path = moved(&changes.borrow_and_update());
+            let watching = async {
+                match &path {
+                    Some(path) => self.watch_file(index, path, &settings).await,
+                    None => std::future::pending().await,
+                }
+            };
+            // The settings end with the node, or are not read at all.
+            let is_changed = async { changes.wait_for(|found| moved(found) != path).await.is_ok() };
+            tokio::select! {
+                ended = watching => return ended,
+                true = is_changed => {}
+            }
+            if path.is_some() {
+                let (mut state, now) = (self.lock().await, self.now());
+                state.table.set_file(index, LeaseFile::default(), now);
+                state.found.remove(&index);
+                self.changed.notify_one();
+            }
+        }
     }
 
     async fn watch_file(&self, index: usize, path: &Path, settings: &Settings) -> PartResult {

@@ -6,12 +6,12 @@ use cluster::backoff::Backoff;
 use cluster::network::Network;
 use dns::check::{Path, asked};
 use dns::compare::{Compared, Context, NAMES_MAX, own_names, select};
-use dns::dnsmasq::Settings;
 use dns::own_lines::OwnLine;
 use dns::query::Answer;
 use dns::samples::{Hosts, Paths, Records};
 use dns::ways::Ways;
 use dns::{View, Zones};
+use dnsmasq::Settings;
 use futures::future::join_all;
 use hosts::failover::{Own, Site};
 use hosts::trust::Router;
@@ -41,6 +41,8 @@ pub struct Comparer {
     pub settings: SettingsWatch,
     /// The host name of this machine.
     pub machine: String,
+    /// The address of this machine outside of loopback.
+    pub own_address: Option<std::net::IpAddr>,
     /// The newest applied projection.
     pub applied: watch::Receiver<Arc<Applied>>,
     /// The own verdicts of this node.
@@ -264,7 +266,7 @@ impl Comparer {
                     Some(last_turn) => timeout_at(last_turn, turn).await.ok()?,
                     None => turn.await,
                 };
-                Some(match row.cluster.has_records() {
+                let ask_at = async |address| match row.cluster.has_records() {
                     // dnsmasq would note that the target of the CNAME has no data.
                     true if row.cluster.data.is_empty() => {
                         let uncached = dns::query::Question::uncached;
@@ -274,14 +276,21 @@ impl Comparer {
                         ask_confirming(&*self.network, address, &name, row.kind, self.turn()).await
                     }
                     false => ask(&*self.network, address, &name, row.kind).await,
+                };
+                let first = ask_at(address).await;
+                Some(match self.other_way(address, first.as_ref().ok()) {
+                    Some(other) => ask_at(other).await.or(first),
+                    None => first,
                 })
             });
             let answers: Option<Vec<_>> = join_all(answers).await.into_iter().collect();
             failing.extend(self.queries.failing.lock().iter());
             failing.extend(state.borrow().wrong.keys());
             for (row, answer) in compared.rows.iter_mut().zip(answers?) {
-                failing
-                    .extend(matches!(answer, Err(NoAnswer::Connect(_))).then_some(Path::Resolver));
+                failing.extend(
+                    matches!(answer, Err(NoAnswer::Connect(_) | NoAnswer::Closed(_)))
+                        .then_some(Path::Resolver),
+                );
                 // The row shows a missing reply as "no answer".
                 row.resolver = Some(answer.unwrap_or_default());
             }
@@ -368,16 +377,37 @@ impl Comparer {
         pihole.map_or_else(Vec::new, |it| own_names(&it.settings, &self.machine))
     }
 
+    /// The address at which to repeat a query that Pi-hole has refused at `address`. Its rate limit counts the queries of each
+    /// source, and all programs of the machine share loopback.
+    fn other_way(&self, address: SocketAddr, answer: Option<&Answer>) -> Option<SocketAddr> {
+        let is_pihole = self
+            .settings
+            .borrow()
+            .as_ref()
+            .is_some_and(|it| it.is_pihole);
+        let may_be_limited =
+            is_pihole && address.ip().is_loopback() && answer?.code == Some(dns::rcode::REFUSED);
+        Some(SocketAddr::new(
+            self.own_address.filter(|_| may_be_limited)?,
+            address.port(),
+        ))
+    }
+
     /// Sends a query of the check when its turn has come. With `needs_udp`, data count only if UDP is answered, too.
     pub(super) async fn ask(
         &self,
-        address: SocketAddr,
+        mut address: SocketAddr,
         name: &Hostname,
         kind: RecordType,
         needs_udp: bool,
     ) -> Result<Answer, NoAnswer> {
         self.turn().await;
-        let answer = ask_confirming(&*self.network, address, name, kind, self.turn()).await?;
+        let mut answer = ask_confirming(&*self.network, address, name, kind, self.turn()).await?;
+        if let Some(other) = self.other_way(address, Some(&answer))
+            && let Ok(second) = ask_confirming(&*self.network, other, name, kind, self.turn()).await
+        {
+            (address, answer) = (other, second);
+        }
         if needs_udp && !answer.data.is_empty() {
             self.turn().await;
             confirm_udp(&*self.network, address, name, kind).await?;

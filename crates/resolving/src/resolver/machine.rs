@@ -2,9 +2,9 @@
 
 use super::ResolverCheck;
 use dns::compare::is_blocked;
-use dns::dnsmasq::{SYSTEM_HOSTS, Settings, resolv_conf};
 use dns::local_domain::{Safety, Served, examine};
 use dns::samples::Records;
+use dnsmasq::{SYSTEM_HOSTS, Settings, resolv_conf};
 use futures::future::try_join;
 use hosts::{Hostname, Names, RecordType};
 use nix::ifaddrs::getifaddrs;

@@ -36,6 +36,7 @@ impl Comparer {
             state: Some(state),
             settings: watch::channel(None).1,
             machine: String::new(),
+            own_address: None,
             applied: self.applied.clone(),
             own: self.own.clone(),
             leases: self.leases.clone(),
@@ -140,8 +141,7 @@ impl Comparer {
             ),
             Some(Cause::Forwarded) => (
                 "the router forwards the other types, such as AAAA and HTTPS, so devices may get the public answer",
-                "add \
-                 `local=/DOMAIN/` to its dnsmasq if the domain has no public names",
+                "add the router again; if another program has the `servers-file` of its dnsmasq, add `local=/NAME/` there",
             ),
             Some(Cause::OwnData) => {
                 let has_ours = |row: &Row| {

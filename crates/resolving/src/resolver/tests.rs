@@ -133,6 +133,7 @@ impl Lab {
             state: Some(state.clone()),
             settings: settings.subscribe(),
             machine: "attic".into(),
+            own_address: None,
             applied: applied.subscribe(),
             leases: watch::channel(Arc::default()).1,
             site: None,
@@ -202,7 +203,7 @@ impl Lab {
 
     fn configure(&self, options: &str, is_pihole: bool) {
         self.settings.send_replace(Some(Arc::new(ResolverSettings {
-            settings: dns::dnsmasq::Settings::of_file(options),
+            settings: dnsmasq::Settings::of_file(options),
             is_pihole,
             ..ResolverSettings::default()
         })));
@@ -421,7 +422,7 @@ async fn a_single_name_fails_only_its_own_change_and_stays_a_warning() {
 async fn pihole_is_not_asked_for_its_own_name_nor_more_than_five_times_a_second() {
     Lab::run(async |lab| {
         lab.settings.send_replace(Some(Arc::new(ResolverSettings {
-            settings: dns::dnsmasq::Settings::of_file("domain=lan"),
+            settings: dnsmasq::Settings::of_file("domain=lan"),
             is_pihole: true,
             problem: Some("a file includes itself".into()),
             ..ResolverSettings::default()

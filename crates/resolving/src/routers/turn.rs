@@ -1,7 +1,8 @@
 //! Decides whether this node looks after a router: a pure function of the last poll, which needs no majority.
 //!
 //! The turn is that of the running node with the lowest id that reaches the router. If none does, the lowest one reports
-//! the silence. During a hand-over, two nodes may have the turn for some seconds, which does no harm.
+//! the silence. During a hand-over, and while nodes cannot reach each other, two may have the turn: the receiver then
+//! lets one of them write.
 
 use hosts::failover::Site;
 use hosts::trust::Router;

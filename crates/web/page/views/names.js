@@ -261,6 +261,7 @@ function NameRow({ row, index, isPicked, toggle, draft, setDraft }) {
   const isOff = hosts.every((it) => it.disabled);
   const isFresh = state.changes.some(({ revision, arrived }) => Date.now() - arrived < FRESH_MS && hosts.some(({ version }) => Number(version) === revision));
   const overridden = !isOff && !host.type && state.leases.find((it) => !it.used && it.name === hostname && hosts.every(({ ip_address }) => ip_address !== it.ip_address));
+  const lagging = !isOff && host.mac && !state.leases.some((it) => it.mac === host.mac && it.ip_address === host.ip_address) && state.leases.find((it) => it.mac === host.mac);
   const type = host.type && (/^A+$/.test(host.type) ? 'Wildcard' : host.type);
   const shown = (/** @type {Host} */ it) => isFailover ? failover?.addresses.join(', ') : answer(it).replace(/\.$/, '').replace(/^\d+ \d+ (\d+) (\S+)$/, host.type === 'SRV' ? '$2:$1' : '$&');
 
@@ -289,10 +290,11 @@ function NameRow({ row, index, isPicked, toggle, draft, setDraft }) {
       <td class="note"><div class="line">
         ${failover && html`<${State} tone=${tone}><span>${where}${tone !== 'ok' && failover.since && html`<span class="wide"> since ${moment(failover.since)}</span>`}</span><//>`}
         ${having('expires_at').map((it) => html`<${State} tone="wait">${hosts.some((other) => !other.expires_at) ? `${it.ip_address} expires` : 'Expires'} in ${remaining(it.expires_at ?? '')}<//>`)}
+        ${lagging && html`<${State} tone="warn">Still has ${lagging.ip_address}: connect it again<//>`}
         ${[...new Set(own.flatMap((it) => it.tags))].map((tag) => html`<span class="tag">${tag}</span>`)}
         ${having('comment').map((it) => editable(it, 'comment', html`<span>${it.comment}</span>`))}
         ${having('mac').map((it) => html`<span title="The address is reserved for this device">${it.mac}</span>`)}
-        ${overridden && html`<span>Overrides a lease for ${overridden.ip_address}</span>`}
+        ${!lagging && overridden && html`<span>Overrides a lease for ${overridden.ip_address}</span>`}
       </div></td>
       <td class="when">${ago(row.changed)}</td>
       <td class="end">${may('editor') && html`

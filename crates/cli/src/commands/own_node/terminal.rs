@@ -50,4 +50,12 @@ impl machine::User for Terminal<'_> {
     ) -> Result<u32, Failure> {
         remove_node(client, node, yes).await
     }
+
+    async fn remove_router(&self, client: &mut Client, name: &str) -> Result<(), Failure> {
+        let removed = client
+            .remove_router(name, &crate::commands::new_request()?)
+            .await?;
+        self.tell(&self.0.text(&removed));
+        Ok(())
+    }
 }

@@ -2,7 +2,7 @@
 
 use crate::resolver::find::Kind;
 use crate::resolver::settings::{self, PIHOLE, PIHOLE_TOML, USUAL};
-use dns::dnsmasq::{Settings, is_included};
+use dnsmasq::{Settings, is_included};
 use node_config::image::is_image;
 use publish::container::process::Process;
 use publish::container::{Container, Delivery, Originals};

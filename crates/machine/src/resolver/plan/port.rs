@@ -7,9 +7,9 @@ use crate::resolver::additions::{Additions, DROP_IN, SERVERS_FILE, Step, usual_f
 use crate::resolver::{Kind, settings, unbound};
 use crate::system::{Service, own_node::OwnNode, service::missing_park_line};
 use dns::check::port_sample;
-use dns::dnsmasq::Settings;
 use dns::own_lines::Claim;
 use dns::{Zone, Zones, local_domain};
+use dnsmasq::Settings;
 use hosts::{Host, Hostname, RecordType};
 use node_config::config::{DNS_ZONES_MAX, DnsConfig};
 use reports::failure::Failure;

@@ -63,6 +63,17 @@ pub(in crate::api) fn warn(
         let all = servers.outcomes(host);
         warn_of_address(found, host, &all, &reports, leases, after);
         warn_of_servers(found, host, &all);
+        let mut connected = all.iter().filter(|it| it.report.may_get_reservations());
+        if let Some(lag) = connected.find_map(|it| it.lag(host)) {
+            found.add(
+                "RESERVATION_LAGS",
+                host,
+                format!("{}: {}", lag.fact(), lag.remedy()),
+            );
+        }
+        if let Some(old) = before {
+            warn_of_left_names(found, old, host, after);
+        }
         for at in all.iter().filter(|it| it.report.needs_restart()) {
             outdated.entry(&at.report.name).or_insert(host);
         }
@@ -149,6 +160,24 @@ fn warn_of_address(
              {machine} off; choose a free address for {name}"
         );
         found.add("ADDRESS_OF_MACHINE", host, message);
+    }
+}
+
+/// The device moves, and its other names stay at the old address.
+fn warn_of_left_names(found: &mut Consequences, old: &Host, host: &Arc<Host>, after: &Projection) {
+    let (Some(from), Some(to)) = (old.address(), host.address()) else {
+        return;
+    };
+    if let Some(left) = after
+        .enabled_names_at(from)
+        .next()
+        .filter(|_| from != to && old.mac == host.mac)
+    {
+        let message = format!(
+            "{left} stays at {from}, which the device leaves: if that is a name of the same device, run `router-hosts host update \
+             {left} --ip {to}`"
+        );
+        found.add("NAME_STAYS", host, message);
     }
 }
 

@@ -1,9 +1,6 @@
 //! The settings of a dnsmasq, from its command line or its files (dnsmasq(8)).
-//!
-//! The parsers accept any text, and keep what they recognise.
 
-pub use leases::INTERFACE_OPTIONS;
-
+use crate::{Line, Range};
 use hosts::Hostname;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
@@ -44,15 +41,15 @@ const PATH_OPTIONS: [&str; 10] = [
 impl Settings {
     /// Parses a configuration file.
     pub fn of_file(text: &str) -> Self {
-        let option = |line: &str| {
-            // `#` within a word is part of a value, as in `server=10.0.0.1#53`.
-            let ends = [" #", "\t#"].iter().filter_map(|mark| line.find(mark));
-            let line = line.get(..ends.min().unwrap_or(line.len()))?.trim();
-            let (key, value) = line.split_once('=').unwrap_or((line, ""));
-            let is_option = !key.is_empty() && !key.starts_with('#');
-            is_option.then(|| (key.trim().into(), value.trim().trim_matches('"').into()))
-        };
-        Self(text.lines().filter_map(option).collect())
+        let lines = text
+            .lines()
+            .filter_map(Line::parse)
+            .filter(|line| !line.name.is_empty());
+        Self(
+            lines
+                .map(|line| (line.name.into_owned(), line.value.into_owned()))
+                .collect(),
+        )
     }
 
     /// Parses the arguments of a process.
@@ -140,7 +137,26 @@ impl Settings {
 
     /// Whether dnsmasq gives IPv4 addresses. Otherwise its lease file is left over.
     pub fn has_dhcp(&self) -> bool {
-        self.values("dhcp-range").any(leases::gives_addresses)
+        self.values("dhcp-range")
+            .any(|range| Range::parse(range).is_some())
+    }
+
+    /// The options that concern DHCP, as lines. Those with reservations come last.
+    pub fn dhcp_lines(&self) -> String {
+        let is_wanted =
+            |name: &str| name.starts_with("dhcp-") || ["leasefile-ro", "port"].contains(&name);
+        let others = self
+            .options()
+            .filter(|(name, _)| is_wanted(name) && *name != "dhcp-host");
+        let all = others.chain(self.values("dhcp-host").map(|value| ("dhcp-host", value)));
+        all.map(|(name, value)| {
+            if value.is_empty() {
+                format!("{name}\n")
+            } else {
+                format!("{name}={value}\n")
+            }
+        })
+        .collect()
     }
 
     /// Whether dnsmasq reads this hosts file.

@@ -1,0 +1,107 @@
+//! The values of the options for DHCP.
+
+use std::net::Ipv4Addr;
+
+/// A `dhcp-range` that gives IPv4 addresses.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Range {
+    /// The first address of the pool.
+    pub start: Ipv4Addr,
+    /// Without a mask, dnsmasq takes that of the interface.
+    pub mask: Option<Ipv4Addr>,
+}
+
+impl Range {
+    /// `None` for a range of IPv6 or of a proxy.
+    pub fn parse(value: &str) -> Option<Self> {
+        let words = || value.split(',').map(str::trim);
+        let mut addresses = words().filter_map(|word| word.parse::<Ipv4Addr>().ok());
+        let start = addresses.next()?;
+        let mask = addresses.find(|address| matches!(address.octets(), [255, ..]));
+        words()
+            .all(|word| word != "proxy")
+            .then_some(Self { start, mask })
+    }
+}
+
+/// The meaning of one word of a `dhcp-host`. The word need not be valid.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Word {
+    /// A hardware address, or an IPv6 address in brackets.
+    WithColons,
+    /// An IPv4 address.
+    Address,
+    /// The name of the device.
+    Name,
+    /// `ignore`: the device gets no address.
+    Ignore,
+    /// `tag:`: the entry applies only with that tag.
+    Condition,
+    /// A client id, a tag that the entry sets, or a lease time.
+    Option,
+}
+
+impl Word {
+    /// As dnsmasq tells them apart.
+    pub fn of(word: &str) -> Self {
+        match word.split_once(':') {
+            Some(("tag", _)) => Self::Condition,
+            Some((kind, _)) if kind.eq_ignore_ascii_case("id") || matches!(kind, "set" | "net") => {
+                Self::Option
+            }
+            Some(_) => Self::WithColons,
+            None if word == "*" || is_lease_time(word) => Self::Option,
+            None if word == "ignore" => Self::Ignore,
+            None if is_address(word) => Self::Address,
+            None => Self::Name,
+        }
+    }
+}
+
+/// Whether a text is meant as an address, valid or not.
+pub fn is_address(word: &str) -> bool {
+    let digits = |word: &str| word.bytes().all(|b| b.is_ascii_digit() || b == b'.');
+    word.contains(':') || word.contains('.') && digits(word)
+}
+
+/// Whether a text is a lease time such as `45m`.
+pub fn is_lease_time(word: &str) -> bool {
+    let number = word.strip_suffix(['s', 'm', 'h', 'd', 'w', 'S', 'M', 'H', 'D', 'W']);
+    let number = number.unwrap_or(word);
+    word == "infinite" || !number.is_empty() && number.bytes().all(|b| b.is_ascii_digit())
+}
+
+/// The options for DHCP that cannot keep a reserved address from a device that gets a lease.
+const HARMLESS: [&str; 15] = [
+    "dhcp-authoritative",
+    "dhcp-boot",
+    "dhcp-broadcast",
+    "dhcp-fqdn",
+    "dhcp-hostsdir",
+    "dhcp-hostsfile",
+    "dhcp-ignore-names",
+    "dhcp-leasefile",
+    "dhcp-name-match",
+    "dhcp-option",
+    "dhcp-option-force",
+    "dhcp-optsfile",
+    "dhcp-rapid-commit",
+    "dhcp-script",
+    "dhcp-ttl",
+];
+
+/// Whether this is an option for DHCP that is not known to be harmless. Nothing interprets it: it is only named when a
+/// device lacks its reserved address.
+pub fn may_defeat_reservations(name: &str, value: &str) -> bool {
+    let mut words = value.split(',').map(str::trim);
+    match name {
+        "dhcp-range" => words.any(|word| word.starts_with("tag:")),
+        "dhcp-host" => words.any(|word| word.starts_with("tag:") || word.starts_with("id:")),
+        // All its tags must match, and a device with a reservation has the tag `known`.
+        "dhcp-ignore" => {
+            !words.any(|word| matches!(word.trim_start_matches("tag:"), "!known" | "#known"))
+        }
+        "leasefile-ro" => true,
+        _ => name.starts_with("dhcp-") && !HARMLESS.contains(&name),
+    }
+}
