@@ -86,6 +86,8 @@ fn follow(heading: &str, [attic, cellar]: &[Host; 2], directory: &str) {
         let (command, place) = line.split_once(" # on ").unwrap();
         let command = command
             .replace("INVITATION", &invitation)
+            // The test has no terminal.
+            .replace("exec -it", "exec")
             .replace("router-hosts-0.6.0-image-arm64.tar", "/run/image.tar");
         for (name, host) in [("attic", attic), ("cellar", cellar)] {
             if place.starts_with(name) || place.starts_with("both") {

@@ -85,6 +85,8 @@ pub enum Cause {
     NoWildcards,
     /// A resolver that the node cannot reload has kept the answer of its upstream server.
     Cached,
+    /// A resolver that forwards to the DNS port has another address, as it has until an earlier answer expires.
+    Unexpired,
     /// Anything else.
     OwnData,
 }
@@ -294,9 +296,17 @@ impl Compared {
         if context.is_apart && self.rows.iter().any(is_cached) {
             return Cause::Cached;
         }
+        let is_forwarder =
+            context.paths.hosts == Hosts::Zones && context.paths.records != Records::Transferred;
+        if is_forwarder && self.rows.iter().any(is_cached) {
+            return Cause::Unexpired;
+        }
+        let is_wildcard = matches!(context.view.lookup(name.as_str()), Lookup::Wildcard(_));
         let is_invalid = |code| matches!(code, None | Some(rcode::SERVFAIL | rcode::NXDOMAIN));
         let Some(row) = lacking else {
             let is_forwarded = match context.settings {
+                // dnsmasq asks the node for each type of a wildcard, so this answer is from before its reload.
+                _ if is_wildcard && context.paths.records == Records::ByName => false,
                 Some(settings) => !is_local(settings, name),
                 None if context.paths.hosts == Hosts::LocalData => false,
                 None => context.view.zones().find(name.as_str()).is_none(),
@@ -342,7 +352,6 @@ impl Compared {
             let mut rules = settings.rules().into_iter();
             rules.any(|rule| rule.domain == name.as_str())
         };
-        let is_wildcard = matches!(context.view.lookup(name.as_str()), Lookup::Wildcard(_));
         let is_short = !name.as_str().contains('.') && context.paths.hosts == Hosts::File;
         if is_short || context.settings.is_some_and(has_rule) {
             Cause::OwnRule
@@ -490,7 +499,7 @@ impl Cause {
             Self::BlockList => "BLOCK_LIST",
             Self::NoTarget | Self::OtherZone => "NO_TARGET",
             Self::AliasAtTop => "ALIAS_AT_TOP",
-            Self::Cached => "CACHED",
+            Self::Cached | Self::Unexpired => "CACHED",
             Self::NoWildcards | Self::OwnData => "OWN_DATA",
         }
     }
@@ -570,6 +579,10 @@ impl Cause {
             Self::Cached => Difference::by_hand(
                 "the resolver has the answer of its upstream server in its cache",
                 EMPTY_CACHE,
+            ),
+            Self::Unexpired => Difference::by_hand(
+                "the resolver may keep the earlier address in its cache until the TTL of that answer ends",
+                "wait, or empty its cache; if the answer stays, look for the name in its settings",
             ),
             Self::OwnData => Difference::by_hand(
                 "the resolver answers from its own data or cache",

@@ -78,6 +78,10 @@ impl Machine {
         self.run(task, &format!("set the site {site}"))
     }
 
+    pub(crate) fn restart_node(&self) -> Remedy {
+        self.run(Task::Restart("router-hosts"), "restart the node")
+    }
+
     pub(crate) fn restart_vip(&self) -> Remedy {
         let task = Task::Restart("router-hosts-vip");
         self.run(task, "restart `router-hosts vip run`")

@@ -37,6 +37,7 @@ use additions::{Additions, Lines, Step};
 use answers::Answers;
 use find::Resolver;
 use hosts::Hostname;
+use node_config::config::DnsConfig;
 use plan::Plan;
 use publish::resolver_settings as settings;
 use report::ConnectionState;
@@ -257,7 +258,25 @@ async fn answers_to_keep(
 }
 
 async fn remove_additions(node: &OwnNode) -> Result<Connection, Failure> {
-    change_additions(node, Additions::without, ConnectionState::Undone).await
+    let mut undone = change_additions(node, Additions::without, ConnectionState::Undone).await?;
+    if load(&node.path)?.dns.is_none() {
+        undone
+            .notes
+            .extend(node.config.dns.as_ref().and_then(forwarding_note));
+    }
+    Ok(undone)
+}
+
+/// What a closed DNS port means for a rule that the user has added. dnsmasq and Unbound have their rules from the command.
+fn forwarding_note(port: &DnsConfig) -> Option<String> {
+    let server = port.containers.or(port.listen.first().copied())?;
+    let zones = Vec::from_iter(port.zones.iter().map(|zone| zone.as_str())).join(", ");
+    (port.servers_file.is_none() && port.transfer.is_empty()).then(|| {
+        format!(
+            "If you have added a rule that forwards to {server}, as in the upstream DNS servers of AdGuard Home, delete it. \
+             Until then, no name in {zones} resolves there."
+        )
+    })
 }
 
 /// Takes the lines of [`connect`] out of the settings of the resolver, and keeps them in the configuration.

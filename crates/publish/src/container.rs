@@ -70,6 +70,14 @@ pub enum DeliveryError {
     /// No container runs the program with the directory.
     #[error("{0} is stopped")]
     Stopped(String),
+    /// A container runs the program, but has mounted another directory than the node has.
+    #[error("{program} runs with another directory than the node has at {directory}")]
+    OtherDirectory {
+        /// The name of the process.
+        program: String,
+        /// The directory with the settings, as the node sees it.
+        directory: PathBuf,
+    },
     /// The process cannot be looked for, or gets no signal.
     #[error("cannot send {program} a signal: {cause}")]
     Signal {
@@ -82,6 +90,9 @@ pub enum DeliveryError {
 
 /// The name of the directory with the copies, inside that with the settings. `conf-dir` skips directories.
 pub const COPIES: &str = "router-hosts";
+
+/// The name of the hook that delivers the copies.
+pub const HOOK: &str = "reload-container";
 
 const HOSTS: &str = "hosts";
 
@@ -106,6 +117,11 @@ impl Container {
         Process::with_mount(&self.program, &self.directory, &self.own_directory())
     }
 
+    fn runs_anywhere(&self) -> bool {
+        Process::all()
+            .is_ok_and(|mut all| all.any(|it| it.runs(&self.program) && it.is_contained()))
+    }
+
     /// Makes the resolver read its files again.
     ///
     /// # Errors
@@ -117,6 +133,10 @@ impl Container {
             Ok(all.len())
         });
         match sent {
+            Ok(0) if self.runs_anywhere() => Err(DeliveryError::OtherDirectory {
+                program,
+                directory: self.own_directory(),
+            }),
             Ok(0) => Err(DeliveryError::Stopped(program)),
             Ok(_) => Ok(()),
             Err(cause) => Err(DeliveryError::Signal { program, cause }),

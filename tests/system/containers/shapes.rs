@@ -76,6 +76,32 @@ fn each_obstacle_of_pi_hole_has_a_remedy_that_works() {
     assert_eq!(printed_variable(&host, UNDO), own);
 }
 
+/// Docker copies /etc/hosts into such a container at each start.
+#[test]
+fn a_container_with_the_network_of_the_machine_keeps_no_old_address() {
+    let switch = lan();
+    let host = with_pihole(&switch, 11, "attic", &[OWN_LINE]);
+    host.run(INIT);
+    host.in_project(
+        "docker compose down
+        docker run -d --name pihole --network host -e FTLCONF_dns_listeningMode=ALL -v $PWD/etc-pihole:/etc/pihole pihole/pihole",
+    );
+    answers(&switch, &host.address, "old.lan", "192.168.1.5");
+    host.run(APPLY);
+    for (address, then) in [
+        ("192.168.1.77", "docker restart pihole"),
+        ("192.168.1.78", UNDO),
+    ] {
+        host.run(&format!("router-hosts host update tv.lan --ip {address}"));
+        switch.machine.until(&format!(
+            "test \"$(dig @{} +short tv.lan)\" = {address}",
+            host.address
+        ));
+        host.run(then);
+    }
+    host.until("grep tv.lan /etc/hosts");
+}
+
 #[test]
 fn a_macvlan_container_gets_hosts_and_is_not_called_right() {
     let switch = lan();
@@ -133,11 +159,18 @@ fn dnsmasq_and_a_forwarder_are_connected_and_checked() {
         printed.contains("`[/lan/]192.168.1.11:5300`") && printed.contains("do not resolve yet"),
         "{printed}"
     );
+    assert!(
+        printed.contains("That rule hides") && printed.contains("Reverse names do not"),
+        "{printed}"
+    );
     host.until("router-hosts status -f table | grep ^degraded");
     start("", "AdGuardHome '--server=/lan/192.168.1.11#5300'");
     has_names(&switch, &host);
     is_healthy(&host, "router-hosts");
     host.run("! router-hosts status | grep 127.0.1.1");
+    host.run(
+        "router-hosts cluster leave --yes 2>&1 | grep 'a rule that forwards to 192.168.1.11:5300'",
+    );
 }
 
 /// The node of that compose file sees neither Pi-hole nor its settings, and Pi-hole reads only the hosts file.

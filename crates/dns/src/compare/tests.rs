@@ -47,14 +47,14 @@ fn compared(name: &str, replies: &str, state: &str) -> Compared {
         view: &view,
         settings: Some(&Settings::of_file(&format!("local=/lan/\n{state}"))),
         paths: Paths {
-            hosts: if state.starts_with("secondary") {
+            hosts: if state.starts_with("secondary") || state.starts_with("forwarder") {
                 Hosts::Zones
             } else {
                 Hosts::File
             },
             records: match state.lines().next().unwrap_or_default() {
                 "no port" => Records::None,
-                "no servers file" => Records::ByZone,
+                "no servers file" | "forwarder" => Records::ByZone,
                 "secondary" => Records::Transferred,
                 _ => Records::ByName,
             },
@@ -86,6 +86,8 @@ fn a_difference_has_the_first_cause_that_fits() {
         ("music.example.com", "A 198.18.0.1", "relayed, hosts file fails", hosts_file, false),
         ("music.example.com", "A 10.0.0.7,10.0.0.8", "apart", OwnData, false),
         ("music.example.com", "AAAA 2001:2::1", "apart, relayed", PublicAnswer, true),
+        ("nas.lan", "A 10.0.0.6", "forwarder\nrelayed, hosts file fails", Unexpired, false),
+        ("*.apps.lan", "AAAA NXDOMAIN", "server=/apps.lan/10.0.0.1", OwnData, true),
         ("example.com", "AAAA 2001:2::1", "", Forwarded, true),
         ("media", "A NXDOMAIN", "hosts file fails", hosts_file, false),
         ("*.apps.lan", "* NXDOMAIN", "port fails", port, false),

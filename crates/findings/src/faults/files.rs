@@ -37,6 +37,8 @@ pub enum HookCause {
     Unknown,
     /// It reloads the resolver, which is stopped or hangs.
     ResolverSilent,
+    /// It gives a container its copies, and the resolver answers. The service keeps the directory that it had at its start.
+    Container(Machine),
     /// It has found no process of the resolver.
     NoProcess {
         resolver: Resolver,
@@ -131,6 +133,9 @@ impl HookCause {
                 Remedy::ByHand(format!("correct its command, or look at the log of {node}"))
             }
             Self::ResolverSilent => Remedy::ByHand(format!("start the resolver of {node}")),
+            Self::Container(machine) => machine
+                .restart_node()
+                .noting("the node then uses the present directory of the container"),
             Self::NoProcess { resolver, is_back } => {
                 let restart = resolver.restart(&format!("restart the resolver of {node}"));
                 if !is_back {

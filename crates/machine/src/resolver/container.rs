@@ -59,6 +59,16 @@ impl Contained {
         }
     }
 
+    /// Whether the engine copies the /etc/hosts of the machine into the container at each start. Docker does that with the
+    /// network of the machine, and Podman always.
+    pub(super) fn copies_system_hosts(&self) -> bool {
+        self.network == Network::Shared
+            || self
+                .engine
+                .as_ref()
+                .is_some_and(|it| it.program == "podman")
+    }
+
     /// A container with a network of its own and a program at port 53.
     pub(super) fn with_dns_port() -> Option<Self> {
         let has_port = |table: String| {

@@ -185,6 +185,7 @@ impl Plan {
         if server.is_none() {
             plan.reload(node);
         }
+        plan.avoid_system_hosts(node);
         plan.container(node)?;
         if is_dnsmasq {
             plan.hosts_file(&node.config.hosts_path);

@@ -17,6 +17,7 @@ use dns::check::mismatch;
 use dns::compare::own_names;
 use hosts::{Address, Data, Hostname};
 use node_config::Environment;
+use publish::RealFiles;
 use reports::failure::{Failure, reasons};
 use std::net::SocketAddr;
 use std::os::unix::fs::MetadataExt as _;
@@ -114,9 +115,21 @@ impl<'a> Switch<'a> {
             let changed = self.to.replace(self.from)?;
             self.restart(changed).await?;
             until_port_is_open(&self.node.path).await?;
+            let engine = plan
+                .resolver
+                .container
+                .as_ref()
+                .and_then(|it| it.engine.as_ref());
+            if let (true, Some(engine)) = (self.withdraw_earlier_file()?, engine) {
+                // The container has a copy of those names.
+                engine.restart()?;
+                self.restarted
+                    .retain(|unit| !matches!(unit, Unit::Container));
+                self.restarted.push(Unit::Container);
+            }
             match left_to_user {
                 Some(_) => Ok(String::new()),
-                None => until_answered(self.node, plan).await,
+                None => until_answered(&load(&self.node.path)?.hosts_path, plan).await,
             }
         };
         let answer = match tried.await {
@@ -157,11 +170,24 @@ impl<'a> Switch<'a> {
         };
         match tried.await {
             Ok(()) => {
+                self.withdraw_earlier_file()?;
                 self.to.remove_directories(self.from)?;
                 unbound::remove_copies().map(|()| (self.names(), self.left_to_user))
             }
             Err(failure) => Err(self.restore(failure)),
         }
+    }
+
+    /// Takes the names out of a hosts file that the node no longer writes. Returns whether the file had any.
+    fn withdraw_earlier_file(&self) -> Result<bool, Failure> {
+        let file = &self.node.config.hosts_path;
+        if load(&self.node.path)?.hosts_path == *file {
+            return Ok(false);
+        }
+        let had_names = !published(file)?.is_empty();
+        let withdrawn = publish::withdraw(&RealFiles::new(), file);
+        withdrawn.map_err(|error| Failure::of(reasons::RESOLVER_SETUP, error))?;
+        Ok(had_names)
     }
 
     /// Restarts the resolver first: the node runs its new hook at its start.
@@ -309,7 +335,7 @@ async fn until_open(address: &str, deadline: Instant, what: &str) -> Result<(), 
 }
 
 /// Asks the resolver until it answers a name of the hosts file, and returns that as a sentence.
-async fn until_answered(node: &OwnNode, plan: &Plan) -> Result<String, Failure> {
+async fn until_answered(hosts: &Path, plan: &Plan) -> Result<String, Failure> {
     if plan.resolver.settings.is_only_for_dhcp() {
         return Ok(
             "dnsmasq has port=0, so it gets only the reservations, and answers no names."
@@ -319,7 +345,7 @@ async fn until_answered(node: &OwnNode, plan: &Plan) -> Result<String, Failure> 
     if plan.is_unreachable {
         return Ok("This machine cannot reach the container, so its answers are unknown: ask it from another device.".to_owned());
     }
-    let (address, hosts) = (plan.address, &node.config.hosts_path);
+    let address = plan.address;
     // No service manager has waited for the start of the resolver in a container.
     let time = if plan.resolver.container.is_some() {
         CONTAINER_TIME

@@ -337,7 +337,7 @@ pub(super) async fn withdraw_names(
     }
     // A link or a mount point stays, as an empty file.
     let is_empty = fs::symlink_metadata(&file).is_ok_and(|found| found.len() == 0);
-    if config.hosts_mode == Mode::Whole
+    if (config.hosts_mode == Mode::Whole || file.starts_with(&config.data_dir))
         && is_empty
         && let Err(cause) = fs::remove_file(&file)
     {

@@ -63,6 +63,9 @@ fn hook_cause(node: &NodeStatus, hook: &Hook) -> HookCause {
     if needs_resolver && resolver::is_silent(node) {
         return HookCause::ResolverSilent;
     }
+    if !hook.finds_no_resolver && hook.name == publish::container::HOOK {
+        return HookCause::Container(machine(node));
+    }
     if !hook.finds_no_resolver {
         return HookCause::Unknown;
     }

@@ -2,13 +2,10 @@
 
 use std::time::Duration;
 
-use publish::container::{Container, Delivery, Originals};
+use publish::container::{Container, Delivery, HOOK, Originals};
 use publish::hooks::{Action, Event, Hook};
 
 use super::{Check, Config, ConfigError};
-
-/// The name of the hook that the table adds.
-const HOOK: &str = "reload-container";
 
 /// The time for the copies and the signal.
 const TIMEOUT: Duration = Duration::from_secs(30);

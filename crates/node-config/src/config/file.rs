@@ -75,6 +75,14 @@ pub(super) struct HostsTable {
     pub(super) mode: Mode,
     #[serde(default)]
     pub(super) comments: bool,
+    pub(super) instead: Option<InsteadTable>,
+}
+
+/// `[hosts.instead]` replaces the path, so `dns connect` edits no line outside of its block.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct InsteadTable {
+    pub(super) path: PathBuf,
 }
 
 #[derive(Deserialize)]

@@ -120,7 +120,7 @@ impl Check<'_> {
             is_witness,
             hosts_path: match is_witness {
                 true => hosts.path,
-                false => self.resolve(hosts.path),
+                false => self.resolve(hosts.instead.map_or(hosts.path, |it| it.path)),
             },
             hosts_mode: hosts.mode,
             comments: hosts.comments,

@@ -5,8 +5,10 @@ use crate::resolver::additions::{Additions, DROP_IN, Step, usual_files};
 use crate::resolver::container::{Contained, Network, PUBLISH, lines, table_text};
 use crate::resolver::{Kind, settings, switch};
 use crate::system::{Service, own_node::OwnNode, service::escaped};
+use dnsmasq::SYSTEM_HOSTS;
 use publish::container::{COPIES, Container, Delivery, Originals};
 use reports::failure::Failure;
+use reports::json_line;
 use std::net::{IpAddr, SocketAddr};
 use std::path::Path;
 use std::time::Duration;
@@ -136,6 +138,26 @@ impl Plan {
             .container
             .as_ref()
             .is_none_or(|it| !matches!(it.network, Network::Apart(_)))
+    }
+
+    /// Keeps the names out of /etc/hosts if the container gets a copy of that file: the resolver would go on answering
+    /// the addresses that the names had at its start.
+    pub(super) fn avoid_system_hosts(&mut self, node: &OwnNode) {
+        let is_copied = self
+            .resolver
+            .container
+            .as_ref()
+            .is_some_and(Contained::copies_system_hosts);
+        if is_copied && node.config.hosts_path == Path::new(SYSTEM_HOSTS) {
+            let file = node.config.data_dir.join("hosts");
+            self.steps.push(Step::Table {
+                text: format!("[hosts.instead]\npath = {}\n", json_line(&file)),
+                what: format!(
+                    "[hosts.instead], so the node writes {}: the container would keep old names in its copy of {SYSTEM_HOSTS}",
+                    file.display()
+                ),
+            });
+        }
     }
 
     /// The table, and what the service needs to write in the directory.

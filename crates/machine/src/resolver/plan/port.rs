@@ -449,6 +449,17 @@ impl Plan {
                 zones = zones.join(" ")
             ),
         });
+        self.notes.push(format!(
+            "That rule hides the names that the upstream server has in {}, such as those of the router's DHCP devices. Import \
+             the ones that you need before you add the rule.",
+            listed(&zones)
+        ));
+        if self.only_forwards() && !zones.iter().any(|zone| zone.ends_with(".in-addr.arpa")) {
+            self.notes.push(format!(
+                "Reverse names do not resolve there. For them, add a zone such as `--zone 168.192.in-addr.arpa`, and forward it to \
+                 {server}, too: AdGuard Home calls that a private reverse DNS server."
+            ));
+        }
     }
 
     /// A resolver that reads no hosts file gets only the names in the zones.

@@ -34,6 +34,18 @@ fn stopped_standby(survey: &mut Survey) {
 }
 
 #[test]
+fn a_node_that_cannot_deliver_to_a_running_container_is_restarted() {
+    let survey =
+        survey(|s| node(s, 2).hooks = vec![failed_hook("reload-container", hook::Event::Success)]);
+    let alarm = survey.problems().swap_remove(0).alarm.unwrap();
+    assert!(
+        alarm.begins.contains("restart router-hosts`"),
+        "{}",
+        alarm.begins
+    );
+}
+
+#[test]
 fn an_unwritten_file_explains_old_addresses() {
     let mut survey = survey(|s| node(s, 2).published.get_or_insert_default().error = "full".into());
     let check = node(&mut survey, 2).resolver.get_or_insert_default();
