@@ -97,7 +97,7 @@ has_other_lines() {
     case $1 in
     "$reserved") form='([0-9a-f]{2}:){5}[0-9a-f]{2},[0-9.]+' ;;
     "$servers") form="server=/$name/[A-Za-z0-9_.:#@%-]*" ;;
-    *) form="[0-9a-f:.]+([[:blank:]]+$name)+" ;;
+    *) form="[0-9a-f]*[:.][0-9a-f:.]+([[:blank:]]+$name)+" ;;
     esac
     grep -qvE "^(#.*|$form)?\$" "$new"
 }

@@ -177,8 +177,8 @@ fn foreign_entries(switch: &Switch) {
         echo nameserver 192.168.1.11 >/etc/resolv.conf; echo >/etc/dnsmasq.conf; systemctl restart dnsmasq",
     );
     for words in [
-        "nas.lan differs on n11: /etc/dnsmasq.d/old:1 gives",
-        "tv.lan differs on n11: /etc/hosts:[0-9]* gives",
+        "nas.lan differs on n11: .* /etc/dnsmasq.d/old:1 gives",
+        "tv.lan differs on n11: .* /etc/hosts:[0-9]* gives",
         "n11 has no upstream server",
     ] {
         only.until(&format!("router-hosts status | grep '{words}'"));

@@ -498,16 +498,9 @@ fn a_server_without_dns_is_connected_and_entries_with_only_the_name_do_not_win()
         "dig +short @127.0.0.1 device6.lan | grep '1.{pool}$'"
     ));
 
-    // The lease of the device confirms nothing once its file is stale.
-    attic.run(&add("new.lan", 27, 7));
-    for (option, name) in [("dhcp-lease-max=9", "new.lan"), ("leasefile-ro", "cam")] {
-        attic.run(&format!(
-            "sed -i /lease-max/d /etc/dnsmasq.conf; echo {option} >>/etc/dnsmasq.conf; systemctl restart dnsmasq"
-        ));
-        attic.until(&format!(
-            "router-hosts host get {name} | grep 'setting `{option}`'"
-        ));
-    }
+    // A stale file confirms nothing. The running node would remember its leases until they end.
+    attic.run("echo leasefile-ro >>/etc/dnsmasq.conf; systemctl restart dnsmasq; systemctl restart router-hosts");
+    attic.until("router-hosts lease list >/run/listed && ! grep device6 /run/listed && grep device6 /var/lib/misc/dnsmasq.leases");
 }
 
 /// The network, with the devices. The switch passes a DHCP request only to the selected server.

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { button, field, link, open, row, scenario, screenshot, sees, signIn } from './browser.js';
-import { addHost, hostsNamed, writeLeases } from './cluster.js';
+import { addHost, api, hostsNamed, writeLeases } from './cluster.js';
 
 scenario('a lease appears and is kept, and the name of a device stays text', async ({ page }) => {
   await addHost('dhcp-printer.lan', '10.8.0.2');
@@ -23,13 +23,16 @@ scenario('a lease appears and is kept, and the name of a device stays text', asy
   await button(page, 'Keep dhcp-phone.lan').click();
   await sees(page.getByRole('dialog'), 'dhcp-host=02:00:00:00:00:10,10.8.0.21');
   await screenshot(page, 'kept');
-  const [{ ip_address, mac }] = await hostsNamed('dhcp-phone.lan');
+  const [{ id, ip_address, mac }] = await hostsNamed('dhcp-phone.lan');
   assert.deepEqual([ip_address, mac], ['10.8.0.21', '02:00:00:00:00:10']);
   await page.keyboard.press('Escape');
   await row(page, 'dhcp-phone.lan').waitFor({ state: 'detached' });
 
+  await api('PATCH', `/hosts/${id}`, { ip_address: '10.8.0.31' });
   await open(page, 'nodes');
   await sees(row(page, 'n2'), /\d from dnsmasq/);
   await sees(page, '<img/src=x>');
   assert.equal(await page.locator('img[src=x]').count(), 0);
+  await open(page, 'names/10.8.0.31');
+  await sees(row(page, 'dhcp-phone.lan'), 'Still has 10.8.0.21: connect it again');
 });

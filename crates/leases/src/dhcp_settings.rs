@@ -45,8 +45,9 @@ impl<'a> DhcpSettings<'a> {
                 Some(option) => Some(option),
                 None => may_defeat_reservations(&name, &value).then_some(line),
             };
-            all.uninterpreted
-                .extend(named.filter(|_| all.uninterpreted.len() < NAMED_MAX));
+            let is_new =
+                |it: &&str| all.uninterpreted.len() < NAMED_MAX && !all.uninterpreted.contains(it);
+            all.uninterpreted.extend(named.filter(is_new));
             match &*name {
                 "dhcp-range" => all
                     .networks

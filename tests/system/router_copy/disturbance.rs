@@ -139,16 +139,16 @@ fn a_look_at_a_router_at_rest_starts_two_processes() {
     router.add(&node);
     node.run("systemctl stop router-hosts");
     until(|| router.try_run(&format!("grep nas.lan {HOME}/hosts && ! pidof receiver")));
-    // Process ids are given in order. The first looks read the files.
+    // Process ids are given in order, and /proc/loadavg ends with the last one. The first looks read the files.
     let counted = router.run(&format!(
         "cd /tmp; rm -f in; mkfifo in
         {HOME}/receiver <in | {{
             exec 3>in; read -r _; read -r _
             look() {{ echo look >&3; read -r _; read -r first; reply=$first; while [ \"$reply\" != ok ]; do read -r reply; done; }}
             look; until [ \"$first\" = same ]; do usleep 200000; look; done
-            read -r before </proc/sys/kernel/ns_last_pid
+            read -r _ _ _ _ before </proc/loadavg
             for _ in 1 2 3 4 5 6 7 8 9 10; do look; done
-            read -r after </proc/sys/kernel/ns_last_pid
+            read -r _ _ _ _ after </proc/loadavg
             echo $((after - before))
         }}"
     ));

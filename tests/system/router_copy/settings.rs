@@ -41,7 +41,10 @@ fn arguments_and_quoted_values_are_settings_of_a_router() {
 own dhcp-range=10.0.0.5,10.0.0.9\nown dhcp-host=tv,10.0.0.2\n";
     assert_eq!(linux.run(&state), expected);
     linux.run(": >/etc/dnsmasq.conf; dnsmasq -x /run/dnsmasq/dnsmasq.pid --dhcp-range 10.0.0.5,10.0.0.9 -G tv,10.0.0.3");
-    assert_eq!(linux.run(&state), expected.replace("0.0.2", "0.0.3"));
+    assert_eq!(
+        linux.run(&state),
+        "domain \nown dhcp-range=10.0.0.5,10.0.0.9\nown dhcp-host=tv,10.0.0.3\n"
+    );
 }
 
 #[test]

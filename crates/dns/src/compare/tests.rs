@@ -86,7 +86,7 @@ fn a_difference_has_the_first_cause_that_fits() {
         ("music.example.com", "A 198.18.0.1", "relayed, hosts file fails", hosts_file, false),
         ("music.example.com", "A 10.0.0.7,10.0.0.8", "apart", OwnData, false),
         ("music.example.com", "AAAA 2001:2::1", "apart, relayed", PublicAnswer, true),
-        ("nas.lan", "A 10.0.0.6", "forwarder\nrelayed, hosts file fails", Unexpired, false),
+        ("nas.lan", "A 10.0.0.6", "forwarder\nserver=/lan/127.0.0.1#5300\nrelayed, hosts file fails", Unexpired, false),
         ("*.apps.lan", "AAAA NXDOMAIN", "server=/apps.lan/10.0.0.1", OwnData, true),
         ("example.com", "AAAA 2001:2::1", "", Forwarded, true),
         ("media", "A NXDOMAIN", "hosts file fails", hosts_file, false),

@@ -29,15 +29,16 @@ pub(super) fn findings(survey: &Survey) -> impl Iterator<Item = Finding> {
     let files = Vec::from_iter(servers.iter().map(|(_, file, _)| *file));
     let mut findings = Vec::new();
     for (subject, file, machine) in servers {
-        // A fault of the server explains its leases.
-        let faults =
-            of_server(file, machine).map_or_else(|| lags(file, &files), |fault| vec![fault]);
-        findings.extend(
-            faults
-                .into_iter()
-                .chain(taken(file))
-                .map(|fault| subject.clone().has(fault)),
-        );
+        let mut faults = Vec::from_iter(of_server(file, machine));
+        // A fault of the whole file explains each lease. An own entry concerns only its device.
+        if faults
+            .iter()
+            .all(|it| matches!(it, ReservationFault::Overridden { .. }))
+        {
+            faults.extend(lags(file, &files));
+        }
+        faults.extend(taken(file));
+        findings.extend(faults.into_iter().map(|fault| subject.clone().has(fault)));
     }
     findings.into_iter()
 }

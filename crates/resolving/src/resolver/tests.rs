@@ -26,6 +26,8 @@ enum Behaviour {
     #[default]
     Stopped,
     Silent,
+    /// It ends each connection after the query, as during a restart.
+    Closes,
     Garbage,
     /// With these rows, and with the sample of the port.
     Answers(String),
@@ -96,6 +98,8 @@ impl Network for Resolver {
                 dns::answer(&query, &view, asker, &mut reply);
             } else if matches!(behaviour, Behaviour::Silent) {
                 return own.read_u8().await.map(drop);
+            } else if matches!(behaviour, Behaviour::Closes) {
+                return Ok(());
             }
             own.write_u16(reply.len().try_into().unwrap()).await?;
             own.write_all(&reply).await
@@ -489,6 +493,15 @@ async fn a_resolver_that_is_a_second_behind_a_stream_of_changes_is_not_wrong() {
             assert_eq!((state.problem(), state.differences.len()), (None, 0));
         }
         assert!(lab.state.borrow().answered > Some(Revision::new(150)));
+    })
+    .await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_connection_that_ends_without_a_reply_is_no_wrong_answer() {
+    Lab::run(async |lab| {
+        lab.set(Behaviour::Closes);
+        assert_eq!(lab.explain("db.lan").await.0, ["RESOLVER_STOPPED"]);
     })
     .await;
 }

@@ -5,7 +5,7 @@ use crate::routers::to_wire;
 use hosts::trust::{Router, RouterKind};
 use proto::cluster::router_copy::Fault;
 use proto::cluster::router_report::State;
-use proto::cluster::{ReservationFile, RouterCopy, RouterReport};
+use proto::cluster::{ReservationFile, ReservationLag, RouterCopy, RouterReport};
 
 pub(super) const ROWS: &[Row] = &[
     Row {
@@ -109,6 +109,23 @@ pub(super) const ROWS: &[Row] = &[
         verdict: "healthy",
         explanation: "all 3 nodes answer; the DHCP server of n2 lacks 2 reservations, and gives such a device another address: \
             run `router-hosts dns connect --apply` on n2",
+        alarms: &[],
+    },
+    Row {
+        code: Code::ReservationLags,
+        cause: |s| {
+            node(s, 2).reservations = Some(ReservationFile {
+                settings: "dhcp-range=10.0.0.100,10.0.0.200,255.255.255.0".into(),
+                lags: vec![ReservationLag {
+                    host: "tv.lan".into(),
+                    reserved: "10.0.0.7".into(),
+                    leased: "10.0.0.120".into(),
+                }],
+                ..ReservationFile::default()
+            });
+        },
+        verdict: "healthy",
+        explanation: "all 3 nodes answer; tv.lan still has 10.0.0.120 instead of 10.0.0.7: connect the device again",
         alarms: &[],
     },
     Row {
