@@ -34,5 +34,6 @@ scenario('a lease appears and is kept, and the name of a device stays text', asy
   await sees(page, '<img/src=x>');
   assert.equal(await page.locator('img[src=x]').count(), 0);
   await open(page, 'names/10.8.0.31');
+  await page.getByRole('button', { name: /^All/ }).click();
   await sees(row(page, 'dhcp-phone.lan'), 'Still has 10.8.0.21: connect it again');
 });
