@@ -247,7 +247,11 @@ fn skipped_lines_that_differ_from_the_host_are_listed() {
         ended.stdout
     );
     assert!(ended.stdout.contains("\n100"), "{}", ended.stdout);
-    assert!(ended.stdout.ends_with("and 1 more\n"), "{}", ended.stdout);
+    assert!(
+        ended.stdout.contains("\nand 1 more\nimported 101 hosts"),
+        "{}",
+        ended.stdout
+    );
 }
 
 /// Regression: issue #37 of the earlier server.
