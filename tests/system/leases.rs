@@ -131,10 +131,12 @@ fn names_survive_a_reboot_and_the_death_of_either_node(routers: [&Router<'_>; 2]
     resolve(routers, &all);
     assert_eq!(attic.name_of_lease(103), "scanner");
 
+    // Only the node answers the wildcard. dnsmasq has that answer in its cache unless a late reload has emptied it.
+    all.retain(|&(_, address)| address != WILDCARD);
     cellar.kill_node();
     resolve(routers, &all);
     cellar.kill("/run/dnsmasq/dnsmasq.pid");
     attic.leases(LAPTOP, "laptop", 104);
-    all[3].1 = 104;
+    all[2].1 = 104;
     attic.until_resolves(&all);
 }
