@@ -13,8 +13,8 @@ mod tests;
 pub use alarms::{StoredEnd, alarm_end, failing_answer, read_alarm_end, read_site_of_answer};
 pub use problems::{problem_text, read_problem};
 pub use reports::{
-    NOT_ALLOWED, PORT_WAITING, difference, node_fault, obstacle, read_difference,
-    read_hook_finds_no_resolver, read_node_fault, read_not_allowed, read_obstacle,
+    NOT_ALLOWED, PORT_WAITING, difference, hook_finds_no_resolver, node_fault, obstacle,
+    read_difference, read_hook_finds_no_resolver, read_node_fault, read_not_allowed, read_obstacle,
     read_port_waiting, read_servers_failure, read_symptom, read_uncalled_leader, servers_failure,
     uncalled_leader, wrong_answer,
 };

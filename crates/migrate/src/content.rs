@@ -551,7 +551,7 @@ impl Content {
     /// Translates the lines in an answer of a node to those of the original file.
     pub fn original(&self, lines: Notes) -> Notes {
         match &self.lines {
-            Some(places) => Origin(places).translate(lines),
+            Some(places) => Origin(places).translate_answer(lines, &self.bytes, self.format),
             None => lines,
         }
     }

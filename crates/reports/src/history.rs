@@ -7,6 +7,7 @@ use crate::status::some;
 use crate::table::{Table, or, with_header};
 use crate::{Page, Report, escape_controls};
 use hosts::Difference;
+use hosts::trust::Machine;
 use proto::convert::ReceivedChange;
 use serde::Serialize;
 use std::num::NonZeroU32;
@@ -33,6 +34,9 @@ pub struct ChangeView {
     /// What a change of access, a setting or a snapshot concerns, for people: `account alice (editor)`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub object: Option<String>,
+    /// The name of the machine whose settings it has saved or deleted.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub machine: Option<String>,
     /// The addresses that it drained, if it did nothing else.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub drained: Vec<String>,
@@ -68,6 +72,7 @@ impl From<&ReceivedChange> for ChangeView {
             changed_by_name: some(escape_controls(&change.by_name))
                 .unwrap_or_else(|| change.by.label()),
             object: some(escape_controls(&change.object)),
+            machine: Machine::name_in_key(&change.object).map(escape_controls),
             drained: drains(&change.differences, true).unwrap_or_default(),
             resumed: drains(&change.differences, false).unwrap_or_default(),
             changed_from: change.from.map(|ip| ip.to_string()),
@@ -157,8 +162,8 @@ impl ChangeView {
             "judge" => return ("health check".to_owned(), what),
             other => return (other.to_owned(), what),
         };
-        let machine = what.rsplit_once(" (node ").map_or(&*what, |it| it.0);
-        (action.to_owned(), format!("of {machine}"))
+        let machine = self.machine.as_ref().unwrap_or(&what);
+        (action.to_owned(), format!("of machine {machine}"))
     }
 
     /// The object, the first verdicts, moves and changes of hosts, and the numbers of the others.
@@ -288,6 +293,7 @@ mod tests {
             request_id: String::new(),
             action: "remember machine".into(),
             object: Some("machine attic (node 11)".into()),
+            machine: Machine::name_in_key("machine attic (node 11)").map(str::to_owned),
             drained: Vec::new(),
             resumed: Vec::new(),
             hosts: 0,

@@ -67,7 +67,7 @@ function marked(text, other) {
 }
 
 /** @param {Change} change @returns {{ kind: string, icon: string, title: string, detail: string }} */
-export function summary({ action, hosts, records = 0, differences, verdicts = [], moves = [], rejoined, object = '', drained, resumed }) {
+export function summary({ action, hosts, records = 0, differences, verdicts = [], moves = [], rejoined, object = '', machine, drained, resumed }) {
   if (rejoined) return { kind: 'failover', icon: 'failover', title: rejoined, detail: 'It follows the cluster again' };
   const names = [...new Set(differences.slice(0, 50).map((difference) => letters(subject(difference))))];
   if (drained || resumed) return { kind: 'failover', icon: 'failover', title: drained ? `Drained ${listed(drained)}` : `Resumed ${listed(resumed ?? [])}`, detail: names.slice(0, 6).join(', ') };
@@ -77,7 +77,6 @@ export function summary({ action, hosts, records = 0, differences, verdicts = []
     const moved = move && (move.before.length && move.after.length ? `${move.name} moved to ${move.after.join(', ')}${move.site ? ` in ${move.site}` : ''}` : `${move.after.length ? 'Added' : 'Deleted'} ${move.name}`);
     return { kind: 'failover', icon: 'failover', title: decoded(moved ?? judged[0]), detail: (move && judged.join(', ')) || verdicts[0]?.check || 'Failover name' };
   }
-  const machine = /^machine (.*) \(node \d+\)$/.exec(object)?.[1];
   if (machine) return { kind: 'access', icon: 'nodes', title: `${action === 'forget machine' ? 'Deleted' : 'Saved'} the settings of ${machine}`, detail: 'For a machine that replaces it' };
   const verb = VERBS[action];
   if (!hosts && !records && !differences.length) {

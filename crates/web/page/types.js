@@ -34,7 +34,7 @@
  * @typedef {{ name: string, site: string | null, before: string[], after: string[] }} Move
  * @typedef {{ revision: number, previous: number, changed_at: string, changed_by: string, changed_from: string | null, action: string,
  *   hosts: number, differences: Difference[], verdicts?: Verdict[], moves?: Move[], rejoined?: string,
- *   records?: number, object?: string, drained?: string[], resumed?: string[] }} Change
+ *   records?: number, object?: string, machine?: string, drained?: string[], resumed?: string[] }} Change
  * @typedef {{ snapshot_id: string, name: string | null, trigger: string, created_at: string, created_by: string,
  *   revision: number, entry_count: number }} Snapshot
  * @typedef {{ session_id: string, owner: string, began_at: string, staged: number }} EditSession

@@ -228,6 +228,11 @@ pub fn servers_failure(why: &str) -> String {
     format!("DNS records do not reach dnsmasq: {why}; run `router-hosts dns connect --apply`")
 }
 
+/// The output of a hook that has found no process of the resolver `program`.
+pub fn hook_finds_no_resolver(program: &str) -> String {
+    format!("{program} is stopped")
+}
+
 /// Whether the output of a hook of `dns connect` says that it has found no resolver. Upgrades leave these hooks as they are.
 pub fn read_hook_finds_no_resolver(output: &str) -> bool {
     output.ends_with(" is stopped")

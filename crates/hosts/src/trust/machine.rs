@@ -61,6 +61,12 @@ impl Machine {
         format!("{PREFIX}{} (node {})", self.name, self.node)
     }
 
+    /// The name of the machine in the key under which its row is stored; `None` for another key.
+    pub fn name_in_key(key: &str) -> Option<&str> {
+        let (name, _node) = key.strip_prefix(PREFIX)?.rsplit_once(" (node ")?;
+        Some(name)
+    }
+
     pub(super) fn add_to<'c>(&self, encoder: &'c mut CanonicalEncoder) -> &'c mut CanonicalEncoder {
         let Self {
             node,

@@ -1,7 +1,8 @@
 //! Errors and warnings about the lines of a file, and their translation to the original of a converted file.
 
 use hosts::error_chain::chain;
-use hosts_formats::{ParseErrors, ParseFault, Place};
+use hosts::memory::ImportRoom;
+use hosts_formats::{FileFormat, Invalid, ParseErrors, ParseFault, Place, Row, parse_within};
 
 /// An error or a warning about a line.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -71,24 +72,48 @@ impl Origin<'_> {
     pub(super) fn translate(&self, mut notes: Notes) -> Notes {
         for note in &mut notes.shown {
             note.place = self.of(note.place.line).unwrap_or(note.place);
-            note.message = self.translate_message(&note.message);
         }
         notes
     }
 
-    /// Replaces the numbers in `10.0.0.7 nas.lan is already on line 4`.
-    pub(super) fn translate_message(&self, message: &str) -> String {
-        const BEFORE: &str = " on line ";
-        let mut parts = message.split(BEFORE);
-        let mut text = parts.next().unwrap_or_default().to_owned();
-        for part in parts {
-            let rest = part.trim_start_matches(|c: char| c.is_ascii_digit());
-            let number = part.strip_suffix(rest).unwrap_or_default();
-            match number.parse().ok().and_then(|line| self.of(line)) {
-                Some(place) => text.push_str(&format!(" on {place}{rest}")),
-                None => text.extend([BEFORE, part]),
+    /// Translates the notes of a node about the `sent` text.
+    ///
+    /// The message for a repeated name has the number of a second line of that text, so it is made again.
+    pub(super) fn translate_answer(
+        &self,
+        mut notes: Notes,
+        sent: &[u8],
+        format: FileFormat,
+    ) -> Notes {
+        let mut repeated = notes
+            .shown
+            .iter_mut()
+            .filter(|note| note.reason == "REPEATED")
+            .peekable();
+        if repeated.peek().is_some()
+            && let Ok(parsed) = parse_within(format, sent, Invalid::Skip, ImportRoom::UNLIMITED)
+        {
+            for note in repeated {
+                if let Some(message) = self.repetition(&parsed.rows, note.place) {
+                    note.message = message;
+                }
             }
         }
-        text
+        self.translate(notes)
+    }
+
+    /// Says which earlier line has the address and a name of the row at `place`.
+    fn repetition(&self, rows: &[Row], place: Place) -> Option<String> {
+        let index = rows.iter().position(|row| row.place.line == place.line)?;
+        let (before, from_row) = rows.split_at(index);
+        let host = &from_row.first()?.host;
+        let mut earlier = before.iter().filter(|row| row.host.data == host.data);
+        earlier.find_map(|row| {
+            let name = host
+                .names()
+                .find(|name| row.host.names().any(|other| other == *name))?;
+            let first = self.of(row.place.line)?;
+            Some(format!("{} {name} is already on {first}", host.data))
+        })
     }
 }

@@ -100,25 +100,25 @@ fn too_many_hosts_are_rejected_even_if_invalid_lines_are_skipped() {
 
 #[test]
 fn messages_about_a_converted_file_name_its_original_lines() {
-    let content = read("dnsmasq.conf", DNSMASQ, None).unwrap();
-    let sent = String::from_utf8(content.bytes.clone()).unwrap();
-    assert_eq!(sent.lines().count(), content.summary.hosts);
+    let sent = br#"[{"ip_address":"10.0.0.7","hostname":"nas.lan"},
+        {"ip_address":"10.0.0.7","hostname":"files.lan","aliases":["nas.lan"]}]"#;
+    let places = [Place::line(5), Place::line(9)];
     let line = |line, message: &str| {
         Note::new(Place { line, record: None }, "REPEATED", message.to_owned())
     };
     let answer = Notes {
-        shown: vec![
-            line(1, "10.0.0.7 nas.lan is already on line 2"),
-            line(900, "no such line"),
-        ],
+        shown: vec![line(2, "any words about line 1"), line(900, "no such line")],
         total: 7,
     };
     let expected = Notes {
         shown: vec![
-            line(2, "10.0.0.7 nas.lan is already on line 2"),
+            line(9, "10.0.0.7 nas.lan is already on line 5"),
             line(900, "no such line"),
         ],
         total: 7,
     };
-    assert_eq!(content.original(answer), expected);
+    assert_eq!(
+        Origin(&places).translate_answer(answer, sent, FileFormat::Json),
+        expected
+    );
 }

@@ -41,7 +41,7 @@ export default function Nodes({ path: [wanted] }) {
     </section>`;
 }
 
-/** One line for each cause, the worst first, with what follows from it. An alarm replaces the sentence of its problem. @param {{ status: Status }} props */
+/** One line for each cause, the worst first, with what follows from it. An alarm has the better sentence, unless that would repeat the remedy. @param {{ status: Status }} props */
 function Problems({ status: { nodes, problems = [], alarms = [] } }) {
   const alarmsOf = (/** @type {Problem[]} */ all) => {
     const ids = new Set(all.flatMap((it) => [it, ...(it.members ?? [])]).map((it) => it.alarm));
@@ -52,7 +52,7 @@ function Problems({ status: { nodes, problems = [], alarms = [] } }) {
     const effects = problems.filter((it) => it.follows === index);
     const alarm = alarms.find(({ id }) => id === problem.alarm);
     const isBad = [problem, ...effects].some((it) => it.degrades) || alarmsOf([problem, ...effects]).some(isDown);
-    return [{ ...problem, text: alarm?.text ?? factOf(problem), since: alarm?.since, effects, isBad }];
+    return [{ ...problem, text: alarm && !problem.remedy?.text ? alarm.text : factOf(problem), since: alarm?.since, effects, isBad }];
   });
   // A full group has more alarms than it lists.
   const cut = alarmsOf(problems.filter((it) => it.members?.length === MEMBERS_MAX)).map((it) => it.kind);
@@ -66,7 +66,7 @@ function Problems({ status: { nodes, problems = [], alarms = [] } }) {
   return lines.length > 0 && html`
     <ul class="card problems" aria-label="Problems">${[...lines.filter((it) => it.isBad), ...lines.filter((it) => !it.isBad)].map(({ text, code, isBad, since, remedy, names = [], members, effects = [] }) => html`
       <li key=${members ? code : text}><${State} tone=${isBad ? 'bad' : 'warn'} /><div>
-        <${Fact} text=${text} members=${members} />${since && html` <small>Alarm for ${elapsed(since)}</small>`}${remedy && !members && html`<${Steps} ...${remedy} said=${text} />`}
+        <${Fact} text=${text} members=${members} />${since && html` <small>Alarm for ${elapsed(since)}</small>`}${remedy && !members && html`<${Steps} ...${remedy} />`}
         ${names.length > 0 && html`<p>Explain: ${names.map((name, index) => html`${index > 0 && ', '}<a class="inline" href="#/explain/${name}">${name}</a>`)}</p>`}
         ${effects.length > 0 && html`
           <p>As a result:</p>
@@ -82,9 +82,9 @@ const isDown = (/** @type {{ kind: string }} */ { kind }) => kind === 'NAME_DOWN
 const Fact = ({ text, members }) => (members ? html`
   <details><summary><${Prose} text=${text} /></summary><ul>${members.map((it) => html`<li><${Prose} text=${it.text} /></li>`)}</ul></details>` : html`<${Prose} text=${text} />`);
 
-/** The remedy of a problem, without the words that its alarm has `said`. @param {Remedy & { said: string }} props */
-const Steps = ({ kind, text, command, node, said }) => html`
-  ${kind === 'wait' && html`<p>It ends by itself.</p>`}${text && !said.includes(text) && html`<p><${Prose} text=${text} /></p>`}
+/** The remedy of a problem. @param {Remedy} props */
+const Steps = ({ kind, text, command, node }) => html`
+  ${kind === 'wait' && html`<p>It ends by itself.</p>`}${text && html`<p><${Prose} text=${text} /></p>`}
   ${command && html`<p>${node ? `Run on ${node}:` : 'Run:'}</p><${Copy} text=${command} />`}`;
 
 /** @param {Member} node @param {boolean} hasLeases */

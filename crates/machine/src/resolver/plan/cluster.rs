@@ -33,7 +33,10 @@ pub(in crate::resolver) async fn recommending(config: &Config) -> Vec<String> {
     let problems = status.into_iter().flat_map(|status| status.problems);
     let facts = problems.filter_map(|problem| {
         let (remedy, fact) = problem.remedy.zip(problem.fact)?;
-        (remedy.node? == config.name && remedy.command?.contains("dns connect")).then_some(fact)
+        let command = remedy.command?;
+        let words = Vec::from_iter(command.split(' '));
+        let connects = words.windows(2).any(|pair| pair == ["dns", "connect"]);
+        (connects && remedy.node? == config.name).then_some(fact)
     });
     facts.collect()
 }
