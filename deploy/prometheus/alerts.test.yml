@@ -28,6 +28,23 @@ tests:
       - { eval_time: 2h, alertname: RouterHostsCertificateEnds, exp_alerts: [] }
       - { eval_time: 2h, alertname: RouterHostsRestarts, exp_alerts: [] }
 
+  - name: a node without a majority is no witness against the others
+    interval: 30s
+    input_series:
+      - { series: 'router_hosts_has_quorum{instance="a1"}', values: "1x40" }
+      - { series: 'router_hosts_has_quorum{instance="b1"}', values: "0x40" }
+      - { series: 'router_hosts_node_up{instance="a1", node="b1"}', values: "0x40" }
+      - { series: 'router_hosts_node_up{instance="b1", node="a1"}', values: "0x40" }
+      - { series: 'router_hosts_backup_missing{instance="a1"}', values: "0x40" }
+      - { series: 'router_hosts_backup_missing{instance="b1"}', values: "1x40" }
+    alert_rule_test:
+      - { eval_time: 10m, alertname: RouterHostsBackupMissing, exp_alerts: [] }
+      - eval_time: 10m
+        alertname: RouterHostsNodeDown
+        exp_alerts:
+          - exp_labels: { severity: warning, node: b1 }
+            exp_annotations: { summary: "b1 does not answer the other nodes" }
+
   - name: each alert fires after its time
     interval: 30s
     input_series:
@@ -45,8 +62,8 @@ tests:
       - { series: 'router_hosts_flush_seconds_bucket{instance="attic", le="+Inf"}', values: "0+10x240" }
       - { series: 'process_start_time_seconds{job="router-hosts", instance="attic"}', values: "0+1x240" }
     alert_rule_test:
-      - { eval_time: 4m, alertname: RouterHostsNodeDown, exp_alerts: [] }
-      - eval_time: 6m
+      - { eval_time: 14m, alertname: RouterHostsNodeDown, exp_alerts: [] }
+      - eval_time: 16m
         alertname: RouterHostsNodeDown
         exp_alerts:
           - exp_labels: { severity: warning, node: cellar }

@@ -4,8 +4,8 @@ groups:
   - name: router-hosts
     rules:
       - alert: RouterHostsNodeDown
-        # As long as any node does not reach it.
-        expr: min by (node) (router_hosts_node_up) == 0
+        # As long as a node of the majority does not reach it. A node that is cut off misses all others.
+        expr: min by (node) (router_hosts_node_up and on (instance) router_hosts_has_quorum == 1) == 0
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -90,7 +90,8 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has restarted three times within an hour"
       - alert: RouterHostsBackupMissing
-        expr: max(router_hosts_backup_missing) > 0
+        # A node that is cut off does not learn of new backups.
+        expr: max(router_hosts_backup_missing unless on (instance) router_hosts_has_quorum == 0) > 0
         for: 5m
         labels: { severity: warning }
         annotations:
