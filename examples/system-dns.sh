@@ -70,7 +70,7 @@ router-hosts host add db.lan 127.0.0.3 --wait
 router-hosts chaos dns db.lan --refused --times 2
 sh -c "${MY_PROGRAM:-curl -sS db.lan:$port || curl -sS db.lan:$port}"
 router-hosts assert queried db.lan --type A --fault refused
-router-hosts assert queried db.lan --type A --answered
+router-hosts assert queried db.lan --type A --answered --since fault
 
 # One attempt of 2 s, where glibc would make two of 5 s.
 export RES_OPTIONS='timeout:2 attempts:1'

@@ -21,10 +21,10 @@ pub(super) fn is_local_line(word: &str, names: &[&str], own: &BTreeSet<String>) 
     is_local && !names.is_empty() && Address::parse(address).is_ok()
 }
 
-/// The names without a domain at a loopback address, in lower case. They are those of the machine that the file is from,
-/// as in `127.0.0.1 localhost OpenWrt`.
+/// The names without a domain at a loopback address that systems give to their own name, in lower case. They are those of the
+/// machine that the file is from, as in `127.0.0.1 localhost OpenWrt`. Other loopback addresses are those of services.
 pub(super) fn own_names(word: &str, names: &[&str]) -> BTreeSet<String> {
-    let is_loopback = word.starts_with("127.")
+    let is_loopback = ["127.0.0.1", "127.0.0.2", "127.0.1.1"].contains(&word)
         || word == "::1"
         || word.ends_with("%lo")
         || word.ends_with("%lo0");

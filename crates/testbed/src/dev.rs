@@ -15,10 +15,12 @@ pub(crate) mod dns;
 mod example;
 mod failure;
 mod faults;
+pub(crate) mod last_output;
 pub(crate) mod layout;
 pub(crate) mod links;
 mod live_table;
 mod log_tail;
+mod lookup_hints;
 pub(crate) mod node_selector;
 mod nodes;
 mod ports;
@@ -89,6 +91,8 @@ pub(crate) struct DevOptions {
     pub(crate) require_faults: bool,
     /// The report in which a test that has not passed fails the run.
     pub(crate) junit: Option<PathBuf>,
+    /// Gets the end of the command's output, if there is such a report.
+    pub(crate) last_output: last_output::LastOutput,
     pub(crate) ready_file: Option<PathBuf>,
     /// The process with which the cluster ends.
     pub(crate) exit_with: Option<Pid>,

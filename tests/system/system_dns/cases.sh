@@ -170,6 +170,19 @@ retry_in_the_guide() {
     chmod 755 my-tests
     needs_a_retry sh dns-test.sh
 
+    # A lookup before the fault is no retry.
+    sed '/host import/a getent hosts db.lan' dns-test.sh >warm.sh
+    MY_PROGRAM='getent hosts db.lan || true'
+    ends 1 '0 queries for db.lan with a record and no fault' root --run sh warm.sh
+    [ "$(grep -c '^ *[{"]' log)" = 0 ]
+
+    # An alias is imported, too. A failure has its last output in the report, and the hints in the log.
+    sed 's/db.lan. |/db.lan db'"'"' |/' dns-test.sh >alias.sh
+    MY_PROGRAM='getent hosts db && echo has the alias; getent hosts example.com; getent hosts db.lan'
+    ends 2 'last query for db.lan has met the fault.*Java' root --junit report.xml --run sh alias.sh
+    grep 'asked for example.com.*--dns-upstream' log
+    grep '<failure .*has the alias' report.xml
+
     # The late answer is sent after the client has given up.
     sed 's/--refused --times 2/--delay 500ms/' dns-test.sh >late.sh
     MY_PROGRAM='timeout 0.3 getent ahostsv4 db.lan; router-hosts assert queried db.lan --result noerror --within 1s || true'

@@ -117,6 +117,7 @@ impl Queried {
         );
         detail.extend(self.fault.iter().map(|it| format!(" with the fault {it}")));
         detail.extend(self.answered.then_some(" with a record and no fault"));
+        detail.extend(self.filter.since_fault.then_some(" since the fault began"));
         let is_doubtful = count > 0
             && list
                 .queries
@@ -177,6 +178,7 @@ mod tests {
                 name: "*.lan".to_owned(),
                 only_type: None,
                 since_ms: 0,
+                since_fault: false,
                 looks_up: false,
             };
             let queried = Queried {

@@ -4,6 +4,7 @@ use crate::assertions::junit::{self, Case};
 use crate::chaos;
 use crate::dev::control::Request;
 use crate::dev::dns::DnsOptions;
+use crate::dev::last_output::LastOutput;
 use crate::dev::layout::ClusterOptions;
 use crate::dev::node_selector::NodeAction;
 use crate::dev::sites::NodeSite;
@@ -143,7 +144,7 @@ struct StartArgs {
     /// Fail if --run sets no fault with `chaos dns`, or one that meets no query
     #[arg(long, requires_all = ["run", "dns_server"], conflicts_with_all = ["detach", "once"])]
     require_faults: bool,
-    /// Begin this JUnit XML file anew, and add the result of --run at the end
+    /// Begin this JUnit XML file anew, and add the result of --run, with the last output of a failure
     #[arg(long, value_name = "FILE", requires = "run", conflicts_with_all = ["detach", "once"])]
     junit: Option<PathBuf>,
     /// Run a command, and stop when it ends; takes the rest of the line
@@ -173,8 +174,9 @@ fn start(dir: Option<PathBuf>, args: StartArgs, output: &Output) -> Result<u8, F
     let words: Vec<_> = args.run.iter().map(|word| word.to_string_lossy()).collect();
     let name = words.join(" ");
     report.as_deref().map(junit::remove).transpose()?;
-    let result =
-        options(dir, args, output).and_then(|options| in_one_thread(dev::run(options, output)));
+    let last_output = LastOutput::default();
+    let options = options(dir, args, last_output.clone(), output);
+    let result = options.and_then(|options| in_one_thread(dev::run(options, output)));
     let Some(report) = report else {
         return result;
     };
@@ -190,11 +192,13 @@ fn start(dir: Option<PathBuf>, args: StartArgs, output: &Output) -> Result<u8, F
         .as_ref()
         .err()
         .filter(|it| it.reason == reasons::ASSERTION.reason());
+    let problems =
+        failed.map(|failure| [vec![failure.message.clone()], last_output.lines()].concat());
     let case = Case {
         command: "dev",
         name: &name,
         time: began.elapsed(),
-        problems: failed.map(|failure| std::slice::from_ref(&failure.message)),
+        problems: problems.as_deref(),
         verdict: &verdict,
     };
     match junit::add(&report, &case) {
@@ -213,7 +217,12 @@ async fn stop(dir: Option<PathBuf>, output: &Output) -> Result<u8, Failure> {
 }
 
 /// With `--system-dns`, this enters the namespaces, which must precede the threads of the runtime.
-fn options(dir: Option<PathBuf>, args: StartArgs, output: &Output) -> Result<DevOptions, Failure> {
+fn options(
+    dir: Option<PathBuf>,
+    args: StartArgs,
+    last_output: LastOutput,
+    output: &Output,
+) -> Result<DevOptions, Failure> {
     let StartArgs {
         nodes,
         sites,
@@ -275,6 +284,7 @@ fn options(dir: Option<PathBuf>, args: StartArgs, output: &Output) -> Result<Dev
         example,
         require_faults,
         junit,
+        last_output,
         ready_file,
         exit_with: exit_with.and_then(Pid::from_raw),
         then,

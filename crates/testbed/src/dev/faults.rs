@@ -66,6 +66,15 @@ impl FaultRunner {
 
     async fn list_queries(&self, filter: &QueryFilter) -> Result<FaultReply, FaultRejection> {
         let proxy = &self.dns_ports()?.proxy;
+        if filter.since_fault && !proxy.had_fault_of(&filter.name) {
+            return Err(FaultRejection {
+                kind: RejectionKind::Invalid,
+                message: format!(
+                    "--since fault needs a fault of {}: begin one with `chaos dns`",
+                    filter.name
+                ),
+            });
+        }
         Ok(FaultReply {
             queries: proxy.queries(filter),
             is_name_unknown: filter.looks_up && proxy.is_unknown(&filter.name).await,

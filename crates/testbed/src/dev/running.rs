@@ -1,6 +1,7 @@
 //! A test cluster while it runs: its events, its command and its stop.
 
 use super::control::{Control, FaultRequest};
+use super::dns::QueryFilter;
 use super::failure::{exit_failure, io_failure};
 use super::faults::FaultRunner;
 use super::faults::flags::Flag;
@@ -120,6 +121,17 @@ impl RunningCluster<'_> {
                         "dev: the command runs without {name}, which can hide a fault; to use the variable, set it within the command"
                     ));
                 }
+                let copying = options
+                    .junit
+                    .as_ref()
+                    .map(|_| options.last_output.attach(&mut command));
+                let copying = copying.transpose().map_err(|cause| {
+                    io_failure(
+                        reasons::RUN,
+                        "cannot pass on the output of the command",
+                        &cause,
+                    )
+                })?;
                 let status = match &options.system_dns {
                     None => self.run(command).await?,
                     Some(system_dns) => {
@@ -130,6 +142,12 @@ impl RunningCluster<'_> {
                         }
                     }
                 };
+                if let Some(copying) = copying {
+                    copying.finish().await;
+                }
+                if status != 0 {
+                    self.explain_lookups(options);
+                }
                 self.report_unmet_faults(options.require_faults && status == 0)?;
                 if let (0, Some(report)) = (status, &options.junit) {
                     junit::require_passed(report)?;
@@ -137,6 +155,17 @@ impl RunningCluster<'_> {
                 Ok(status)
             }
             WhenReady::Watch => self.watch().await,
+        }
+    }
+
+    /// Prints what the queries suggest about the failure of the command.
+    fn explain_lookups(&self, options: &DevOptions) {
+        let Some((dns, settings)) = self.runner.dns.as_ref().zip(options.dns.as_ref()) else {
+            return;
+        };
+        let all = dns.proxy.queries(&QueryFilter::all());
+        for hint in super::lookup_hints::of_failure(&all.queries, settings.upstream.is_some()) {
+            self.output.note(&format!("dev: hint: {hint}"));
         }
     }
 

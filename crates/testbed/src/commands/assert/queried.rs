@@ -2,8 +2,7 @@
 
 use crate::assertions::queried::Queried;
 use crate::chaos;
-use crate::commands::chaos::dns::{pattern, record_type, since_ms};
-use crate::dev::dns::QueryFilter;
+use crate::commands::chaos::dns::{Since, pattern, record_type};
 use clap::Args;
 use client::flags::{Global, parse_duration};
 use reports::failure::Failure;
@@ -16,7 +15,7 @@ Queries of `assert resolves` do not count. Most lookups send two, A and AAAA. `n
 or too late for the client. `chaos dns --queries` lists the queries. `dev` has 30s to answer.
 
 Examples:
-  router-hosts assert queried db.lan --type A --answered
+  router-hosts assert queried db.lan --type A --answered --since fault
   router-hosts assert queried db.lan --fault servfail --at-most 20 --within 5s
   router-hosts assert queried '*' --at-most 100 --since 10s")]
 pub(super) struct QueriedArgs {
@@ -45,9 +44,9 @@ pub(super) struct QueriedArgs {
     /// Only queries that got a record of their type, without a fault
     #[arg(long, conflicts_with_all = ["result", "fault"])]
     answered: bool,
-    /// Only queries since then; an age such as 10s, or 2026-01-31T12:00:00Z
-    #[arg(long, value_name = "TIME", value_parser = since_ms)]
-    since: Option<u64>,
+    /// Only later queries; `fault` for the beginning of the last fault of the name, an age such as 10s, or 2026-01-31T12:00:00Z
+    #[arg(long, value_name = "TIME", value_parser = Since::parse)]
+    since: Option<Since>,
     /// Wait this long for --at-least; with --at-most, watch for the whole time [default: check once]
     #[arg(long, value_name = "DURATION", value_parser = parse_duration)]
     pub(super) within: Option<Duration>,
@@ -72,12 +71,7 @@ impl QueriedArgs {
         }
         Ok(Queried {
             dir: chaos::directory(dir)?,
-            filter: QueryFilter {
-                name: self.pattern,
-                only_type: self.only_type,
-                since_ms: self.since.unwrap_or(0),
-                looks_up: false,
-            },
+            filter: Since::filter(self.since, self.pattern, self.only_type),
             result: self.result.map(|word| word.to_lowercase()),
             fault: self.fault.map(|word| word.to_lowercase()),
             answered: self.answered,

@@ -72,9 +72,9 @@ pub(super) struct DnsArgs {
     /// Only queries of this type, such as AAAA
     #[arg(long = "type", value_name = "TYPE", value_parser = record_type)]
     only_type: Option<u16>,
-    /// With --queries: only those since then; an age such as 10s, or 2026-01-31T12:00:00Z
-    #[arg(long, value_name = "TIME", value_parser = since_ms)]
-    since: Option<u64>,
+    /// With --queries: only those since then; `fault`, an age such as 10s, or 2026-01-31T12:00:00Z
+    #[arg(long, value_name = "TIME", value_parser = Since::parse)]
+    since: Option<Since>,
     /// End the fault after this time; the command returns at once [default: until `chaos heal`]
     #[arg(long = "for", value_name = "DURATION", value_parser = parse_duration)]
     length: Option<Duration>,
@@ -109,13 +109,7 @@ impl DnsArgs {
         let has_type =
             |types: &[RecordType]| only_type.is_none_or(|only| types.contains(&only.into()));
         if queries {
-            let since_ms = since.unwrap_or(0);
-            return Ok(Request::for_queries(QueryFilter {
-                looks_up: false,
-                name,
-                only_type,
-                since_ms,
-            }));
+            return Ok(Request::for_queries(Since::filter(since, name, only_type)));
         }
         if since.is_some() {
             return Err(Failure::usage(
@@ -195,8 +189,40 @@ pub(crate) fn record_type(text: &str) -> Result<u16, String> {
         .map_err(|_| "write a type such as A, AAAA or SRV".to_owned())
 }
 
+/// The value of `--since`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Since {
+    /// Milliseconds since 1970.
+    Time(u64),
+    /// The beginning of the last fault of the name.
+    Fault,
+}
+
+impl Since {
+    pub(crate) fn parse(text: &str) -> Result<Self, String> {
+        if text.eq_ignore_ascii_case("fault") {
+            return Ok(Self::Fault);
+        }
+        since_ms(text).map(Self::Time)
+    }
+
+    /// Selects the queries for `name` and a type.
+    pub(crate) fn filter(since: Option<Self>, name: String, only_type: Option<u16>) -> QueryFilter {
+        QueryFilter {
+            name,
+            only_type,
+            since_ms: match since {
+                Some(Self::Time(ms)) => ms,
+                _ => 0,
+            },
+            since_fault: since == Some(Self::Fault),
+            looks_up: false,
+        }
+    }
+}
+
 /// Parses a time or an age, and returns milliseconds since 1970.
-pub(crate) fn since_ms(text: &str) -> Result<u64, String> {
+fn since_ms(text: &str) -> Result<u64, String> {
     let now = SystemTime::now();
     let aged = parse_duration(text)
         .ok()
@@ -207,7 +233,9 @@ pub(crate) fn since_ms(text: &str) -> Result<u64, String> {
         Some(time) => Ok(time
             .duration_since(SystemTime::UNIX_EPOCH)
             .map_or(0, millis)),
-        None => Err("write an age such as 10s, or a time such as 2026-01-31T12:00:00Z".to_owned()),
+        None => Err(
+            "write `fault`, an age such as 10s, or a time such as 2026-01-31T12:00:00Z".to_owned(),
+        ),
     }
 }
 

@@ -76,6 +76,15 @@ impl Proxy {
         self.state.lock().queries.list(filter)
     }
 
+    /// Whether a fault has begun that shares a name with `pattern`.
+    pub(crate) fn had_fault_of(&self, pattern: &str) -> bool {
+        self.state
+            .lock()
+            .queries
+            .first_after_fault(pattern)
+            .is_some()
+    }
+
     /// Sets the nodes that run. Those that have just started are asked last.
     pub(crate) fn set_nodes(&self, running: &[SocketAddr]) {
         let nodes = &mut self.state.lock().nodes;
@@ -110,6 +119,7 @@ impl Proxy {
         drop(faults);
         let mut state = self.state.lock();
         state.had_fault = true;
+        state.queries.begin_fault(name);
         state.unmet.extend(replaced.and_then(|fault| fault.unmet()));
         Ok(report)
     }

@@ -25,9 +25,25 @@ pub(crate) struct QueryFilter {
     pub(crate) only_type: Option<u16>,
     /// Milliseconds since 1970.
     pub(crate) since_ms: u64,
+    /// Only the queries after the beginning of the last fault that affects the name.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) since_fault: bool,
     /// Also asks the servers whether the name exists.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) looks_up: bool,
+}
+
+impl QueryFilter {
+    /// Selects every query.
+    pub(crate) fn all() -> Self {
+        Self {
+            name: "*".to_owned(),
+            only_type: None,
+            since_ms: 0,
+            since_fault: false,
+            looks_up: false,
+        }
+    }
 }
 
 /// The list, with the oldest query first.
@@ -37,6 +53,8 @@ pub(super) struct QueryLog {
     dropped: u64,
     /// The latest time of a dropped query.
     dropped_until: Option<Timestamp>,
+    /// The names of the last faults, the oldest first, each with the number of the first query after its beginning.
+    faults: VecDeque<(String, u64)>,
 }
 
 #[derive(Debug)]
@@ -115,9 +133,33 @@ impl QueryLog {
         self.entries.get_mut(usize::try_from(index).ok()?)
     }
 
+    /// Notes that a fault of `name` begins.
+    pub(super) fn begin_fault(&mut self, name: &str) {
+        if self.faults.len() == FAULT_STARTS_MAX {
+            self.faults.pop_front();
+        }
+        let next_query = self.dropped + self.entries.len() as u64;
+        self.faults.push_back((name.to_owned(), next_query));
+    }
+
+    /// The number of the first query after the beginning of the last fault that shares a name with `pattern`.
+    pub(super) fn first_after_fault(&self, pattern: &str) -> Option<u64> {
+        let covers = |wide: &str, narrow: &str| patterns(narrow).any(|one| one == wide);
+        let mut faults = self.faults.iter().rev();
+        let (_, first) = faults.find(|(name, _)| covers(name, pattern) || covers(pattern, name))?;
+        Some(*first)
+    }
+
     pub(super) fn list(&self, filter: &QueryFilter) -> QueryList {
         let since = Timestamp::from_millis(filter.since_ms);
-        let entries = self.entries.iter().filter(|entry| {
+        let first = self
+            .first_after_fault(&filter.name)
+            .filter(|_| filter.since_fault);
+        let numbered = (self.dropped..).zip(&self.entries);
+        let entries = numbered
+            .filter(|(number, _)| Some(*number) >= first)
+            .map(|(_, entry)| entry);
+        let entries = entries.filter(|entry| {
             entry.time >= since && filter.only_type.is_none_or(|only| only == entry.asked)
         });
         let is_named = |name: &String| patterns(name).any(|one| one == filter.name);
@@ -128,7 +170,8 @@ impl QueryLog {
         QueryList {
             queries: named.collect(),
             dropped: self.dropped,
-            complete: self.dropped_until.is_none_or(|until| until < since),
+            complete: first >= Some(self.dropped)
+                || self.dropped_until.is_none_or(|until| until < since),
         }
     }
 }
@@ -206,6 +249,7 @@ const CODES: [&str; 6] = [
 ];
 
 const QUERIES_MAX: usize = 10_000;
+const FAULT_STARTS_MAX: usize = 1000;
 const TARGETS_MAX: usize = 16;
 
 #[cfg(test)]
@@ -225,6 +269,7 @@ mod tests {
             name,
             only_type,
             since_ms,
+            since_fault: false,
             looks_up: false,
         })
     }
@@ -249,6 +294,29 @@ mod tests {
                 count,
                 "{name}"
             );
+        }
+    }
+
+    #[test]
+    fn queries_since_a_fault_begin_with_the_last_fault_of_their_name() {
+        let mut log = QueryLog::default();
+        let count = |log: &QueryLog| {
+            let filter = QueryFilter {
+                name: "db.lan".to_owned(),
+                only_type: None,
+                since_ms: 0,
+                since_fault: true,
+                looks_up: false,
+            };
+            log.list(&filter).queries.len()
+        };
+        add(&mut log, 1, &[b"db", b"lan"], RecordType::A);
+        log.begin_fault("web.lan");
+        assert_eq!(log.first_after_fault("db.lan"), None);
+        for (fault, expected) in [("db.lan", 1), ("web.lan", 2), ("*.lan", 1)] {
+            log.begin_fault(fault);
+            add(&mut log, 1, &[b"db", b"lan"], RecordType::A);
+            assert_eq!(count(&log), expected, "{fault}");
         }
     }
 
