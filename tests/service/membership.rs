@@ -302,6 +302,28 @@ async fn a_node_that_moves_tells_the_others_its_address() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_node_that_returns_to_its_address_is_found_although_its_log_never_had_the_other_one() {
+    let mut cluster = Cluster::of(3).await;
+    let leader = cluster.leader().await;
+    let moved = cluster.others(leader)[0];
+    // The first move takes the node from its address in the configurations, which the others would try anyway.
+    let (usual, other) = ("usual.attic:50051", "other.attic:50051");
+    cluster.network.hold_calls_to(other);
+    for address in [usual, other, usual] {
+        cluster.stop(moved).await.unwrap();
+        cluster.move_node(moved, address);
+        cluster.start(moved);
+        until(async || cluster.membership(leader).member(moved).unwrap().address == address).await;
+        if address == usual {
+            cluster.until_ready(moved).await;
+            until(async || cluster.membership(moved).member(moved).unwrap().address == usual).await;
+            until(async || cluster.status(leader).await.verdict() == Verdict::Healthy).await;
+        }
+    }
+    cluster.end().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn two_voters_move_one_after_the_other() {
     let mut cluster = Cluster::of(2).await;
     for (moved, other) in [(2, 1), (1, 2)] {

@@ -10,6 +10,7 @@ mod expected;
 mod gate;
 mod house;
 mod invariants;
+mod lease;
 mod machine;
 mod model;
 mod network;
@@ -39,7 +40,15 @@ fn a_household_keeps_its_invariants() {
     }
     let namespaces = ["--mount", "--net", "--pid", "--kill-child", "--mount-proc"];
     needs::namespaces(&namespaces);
-    needs::programs(&["dnsmasq", "unbound", "keepalived", "nft", "pgrep", "bindfs"]);
+    needs::programs(&[
+        "dnsmasq",
+        "unbound",
+        "keepalived",
+        "nft",
+        "pgrep",
+        "bindfs",
+        "busybox",
+    ]);
     let dir = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
     let mut unshare = Command::new("setpriv");
     unshare

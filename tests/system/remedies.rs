@@ -508,3 +508,28 @@ fn a_sandbox_and_a_lost_machine(switch: &Switch) {
     assert_eq!(status["backup"]["schedule"]["node"], "n13", "{status:#}");
     assert!(!Value::from(problems(&first)).to_string().contains("n12"));
 }
+
+#[test]
+fn two_boxes_with_new_addresses_need_one_printed_command_each() {
+    let switch = Switch::boot();
+    let attic = node(&switch, 11, None, "");
+    let cellar = node(&switch, 12, Some(&attic), "");
+    attic.run("router-hosts host add tv.lan 10.0.0.6 --timeout 60s");
+    // The router has been replaced by one with another network.
+    for (machine, number) in [(&attic, 199), (&cellar, 200)] {
+        machine.until("test -s /var/lib/router-hosts/ADDRESS");
+        machine.run(&format!(
+            "ip -4 address flush dev eth0; ip address add 192.168.178.{number}/24 dev eth0
+            ip route add default via 192.168.178.1"
+        ));
+    }
+    let command = "router-hosts config set address 192.168.178.199";
+    attic.until(&format!("router-hosts status 2>&1 | grep -F '{command}'"));
+    let printed = attic.run(&format!("{command} 2>&1"));
+    assert!(printed.contains("at 192.168.178.200"), "{printed}");
+    Printed::of("AddressLost", "has the new address", &[&attic, &cellar]).ends_it();
+    for machine in [&attic, &cellar] {
+        machine.until("router-hosts status -f table | grep ^healthy");
+        machine.run("router-hosts host get tv.lan");
+    }
+}

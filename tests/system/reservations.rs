@@ -642,3 +642,46 @@ fn a_node_follows_a_lease_file_that_has_moved_and_names_what_stays_behind() {
     ));
     attic.until("router-hosts status | grep 'far.lan still has 192.168.1.120.*no `dhcp-range`'");
 }
+
+#[test]
+fn doctor_names_a_node_whose_address_depends_on_a_pool_or_on_the_cluster() {
+    let lan = Lan::boot();
+    let (attic, cellar) = (lan.server(11, ""), lan.0.add_machine(12));
+    init(&attic);
+    let address = format!("192.168.1.{}", lan.asks("attic", 1));
+    // dnsmasq has noted the MAC of the lease, which the switch has borrowed.
+    attic.run("ip neighbour flush dev eth0");
+    let invitation = attic.json("router-hosts invite -f json")["token"].take();
+    cellar.run(&format!(
+        "ip address add {address}/24 dev eth0; router-hosts join {invitation} --name cellar --address {address}"
+    ));
+    let doctor = "router-hosts doctor -f json 2>&1";
+    attic.until(&format!(
+        "{doctor} | grep 'cellar has {address} from the DHCP pool of attic'"
+    ));
+
+    let reserve = format!(
+        "router-hosts host add cellar.lan {address} --mac {}",
+        mac(1)
+    );
+    attic.run(&reserve);
+    attic.until(&format!(
+        "{doctor} | grep 'host cellar.lan reserves {address} for cellar'"
+    ));
+    let ended = warnings(&attic, "router-hosts host delete cellar.lan");
+    assert!(
+        ended.contains(&format!(
+            "ends the reservation of {address} for the node cellar"
+        )),
+        "{ended}"
+    );
+
+    attic.run(&format!(
+        "echo dhcp-host={},{address} >>/etc/dnsmasq.conf; systemctl restart dnsmasq",
+        mac(1)
+    ));
+    attic.until(&format!("! {doctor} | grep 'reserve {address} for cellar'"));
+    attic.run(&reserve);
+    let ended = warnings(&attic, "router-hosts host delete cellar.lan");
+    assert!(!ended.contains("ends the reservation"), "{ended}");
+}

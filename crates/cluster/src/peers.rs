@@ -75,12 +75,19 @@ pub struct Peers {
     memory: Option<u64>,
     dialer: Dialer,
     known: DashMap<u64, Arc<Peer>>,
-    /// The address of this node, if the log has another one; otherwise empty.
-    announced: Mutex<String>,
+    own_address: Mutex<OwnAddress>,
     pre_votes: PreVotes,
     closed_streams: watch::Sender<()>,
     removal: Arc<Removal>,
     lineage: Mutex<Option<ClusterId>>,
+}
+
+/// The address of this node.
+#[derive(Debug, Default)]
+struct OwnAddress {
+    address: String,
+    /// Whether the log of this node has another one.
+    has_moved: bool,
 }
 
 /// The channels to one other node.
@@ -88,6 +95,8 @@ pub struct Peers {
 pub struct Peer {
     name: String,
     addresses: Arc<Addresses>,
+    /// The address that the peer's log had for this node at its last answer; empty if that is unknown.
+    calls_us_at: Mutex<String>,
     /// Whether the last call was answered.
     answers: AtomicBool,
     format: ReportedFormat,
@@ -144,7 +153,7 @@ impl Peers {
             memory,
             dialer,
             known: DashMap::new(),
-            announced: Mutex::default(),
+            own_address: Mutex::default(),
             pre_votes: PreVotes::default(),
             closed_streams: watch::Sender::default(),
             removal: Arc::default(),
@@ -188,14 +197,23 @@ impl Peers {
         self.pre_votes.grants(candidate < self.own.node, round)
     }
 
-    /// Tells the others the address of this node at the next status requests, because the log has another one. An empty
-    /// one ends this.
-    pub fn announce(&self, address: &str) {
-        address.clone_into(&mut self.announced.lock());
+    /// Sets the address of this node. If it `has_moved` from the one in its log, status requests tell all others.
+    pub fn announce(&self, address: &str, has_moved: bool) {
+        let address = address.to_owned();
+        *self.own_address.lock() = OwnAddress { address, has_moved };
     }
 
-    fn announced(&self) -> String {
-        self.announced.lock().clone()
+    /// The address of this node if node `id` may have another one; otherwise empty.
+    fn announced_to(&self, id: u64) -> String {
+        let called_at = self
+            .get(id)
+            .map(|peer| peer.calls_us_at.lock().clone())
+            .unwrap_or_default();
+        let own = self.own_address.lock();
+        if own.has_moved || (!called_at.is_empty() && called_at != own.address) {
+            return own.address.clone();
+        }
+        String::new()
     }
 
     /// Records the address that node `id` has announced.
@@ -220,6 +238,7 @@ impl Peers {
         };
         Peer {
             name: name.to_owned(),
+            calls_us_at: Mutex::default(),
             answers: AtomicBool::new(false),
             format: ReportedFormat::default(),
             memory: ReportedMemory::default(),

@@ -40,6 +40,7 @@ codes! {
     // The leader and the members
     NoMajority "NO_MAJORITY" Majority "Devices keep their names, but no name can be changed."
     NodeSilent "NODE_SILENT" Other "Devices that ask only this machine may get no answers, or old ones."
+    AddressLost "ADDRESS_LOST" Majority "The other nodes, and devices that ask this machine at its old address, no longer reach it."
     NotFollowing "NOT_FOLLOWING" Other "Changes through this node wait for some seconds."
     CutOff "CUT_OFF" Other "Devices that ask this machine get the old names."
     Stalled "STALLED" Other "Devices that ask this machine get the old names."
@@ -151,6 +152,7 @@ codes! {
     ReservationDiffers "RESERVATION_DIFFERS" Other "A device may get another address than its reserved one."
     ReservationLags "RESERVATION_LAGS" Other "A name leads to an address that its device does not have."
     ReservationTaken "RESERVATION_TAKEN" Other "A device may get another address than its reserved one."
+    NodeAddressLeased "NODE_ADDRESS_LEASED" Other "Devices notice nothing now, but this machine can get another address and lose its cluster."
     // Failover names
     DecidesAlone "DECIDES_ALONE" Majority "Devices at this site may get other addresses than those at other sites."
     AnswerFails "ANSWER_FAILS" Other "Devices at this site get an address that they cannot reach."

@@ -21,6 +21,7 @@ mod rejection;
 mod selection;
 mod sticky_pool;
 mod table;
+mod take_over;
 mod timeline;
 mod verdict;
 pub(crate) mod warnings;

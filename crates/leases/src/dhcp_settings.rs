@@ -146,6 +146,11 @@ impl<'a> DhcpSettings<'a> {
         self.lease_file
     }
 
+    /// Whether an entry has `address`.
+    pub(crate) fn reserves(&self, address: Ipv4Addr) -> bool {
+        self.by_address.contains_key(&address)
+    }
+
     /// The entry that gives `address` to `mac`.
     pub fn same_entry(&self, mac: Mac, address: Ipv4Addr) -> Option<&'a str> {
         let matches = |it: Pattern| (it.iter().zip(mac.0)).all(|(a, b)| a.is_none_or(|a| a == b));

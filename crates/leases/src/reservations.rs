@@ -96,6 +96,12 @@ impl<'a> Server<'a> {
         here.find(|it| is_of_device(it) && is_near(it))
     }
 
+    /// Whether this server has leased `address` without an entry of its own: from its pool, or by a reservation of the cluster.
+    pub fn leases_without_entry(&self, address: Ipv4Addr) -> bool {
+        let mut grants = self.leases.grants_of(address).iter();
+        grants.any(|grant| *grant.node == *self.name) && !self.settings.reserves(address)
+    }
+
     /// How to free the address of `grant`.
     pub fn remedy(&self, grant: &Grant) -> String {
         let file = self.settings.lease_file();

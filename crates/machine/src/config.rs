@@ -74,6 +74,7 @@ pub async fn set(
                     failed("this machine is a copy of a node that runs on another one".into());
                 return Err(copy.hint("run `router-hosts cluster leave` here, which keeps the original, then `cluster join`"));
             }
+            address::find_members(&config, address.ip(), user).await;
             let keys = address::keys(config.peer_address(), &config.listen, address);
             ("address", Some(address.to_string()), keys)
         }

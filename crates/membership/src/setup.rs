@@ -24,6 +24,7 @@ use std::{fs, io};
 use toml::Value;
 
 mod leaving;
+pub mod moved_members;
 mod restore;
 pub mod ticket;
 pub mod vote_folder;

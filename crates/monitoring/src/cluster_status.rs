@@ -183,6 +183,12 @@ impl StatusCollector {
             own: self.handles.id,
             confirmed: Vec::new(),
             starting: Vec::new(),
+            heard: Vec::from_iter(
+                nodes
+                    .iter()
+                    .map(|node| node.id)
+                    .filter(|id| self.handles.peers.only_hears_for_long(*id)),
+            ),
             followed: known_leader(&self.handles.raft),
             third_vote: self.collect_third_vote(&nodes, &voters),
             silent_since,

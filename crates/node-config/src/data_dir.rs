@@ -20,6 +20,7 @@
 //! | `ALONE` | the own verdicts, while the node decides alone | `probes::alone` |
 //! | `SITE` | the site whose answers the secondaries of the DNS port have | `probes::alone` |
 //! | `REACHED` | the targets of checks that the node has once found up | `probes::reached` |
+//! | `ADDRESS` | the node's IP address, once the machine has had it; whether the node has moved | `server::own_address` |
 //! | `ssh/` | the key and the host key for each router that the node looks after | `resolving::copy` |
 //! | `raft/` | identity, log, snapshots and state store | `raft_store` |
 //!
@@ -89,6 +90,9 @@ pub const SITE: &str = "SITE";
 /// Name of the file with the targets that the node has reached.
 pub const REACHED: &str = "REACHED";
 
+/// Name of the file with the address that the machine has had.
+pub const ADDRESS: &str = "ADDRESS";
+
 /// Name of the file with the gossip.
 pub const GOSSIP: &str = "OBSERVED";
 
@@ -108,7 +112,7 @@ pub const SAVED_HOSTS: &str = "saved-hosts-";
 pub const SSH: &str = "ssh";
 
 /// What a node deletes when it leaves its cluster. Saved hosts stay, and the directory may have files of others, too.
-pub const ENTRIES: [&str; 19] = [
+pub const ENTRIES: [&str; 20] = [
     REPLACED,
     MEMBER,
     "raft",
@@ -121,6 +125,7 @@ pub const ENTRIES: [&str; 19] = [
     ALONE,
     SITE,
     REACHED,
+    ADDRESS,
     SSH,
     STARTING,
     FORMER,

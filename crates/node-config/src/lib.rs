@@ -10,5 +10,6 @@ pub mod image;
 pub mod limits;
 pub mod logging;
 pub mod memory_limit;
+pub mod own_address;
 
 pub use environment::Environment;

@@ -21,6 +21,7 @@ mod leases;
 mod machines;
 mod members;
 mod monitoring;
+mod own_address;
 mod port;
 mod repair;
 mod replication;

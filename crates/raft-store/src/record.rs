@@ -74,7 +74,7 @@ pub(crate) use self::wire::is_newer;
 /// The newest record format that this version reads; newer records are rejected. A record is
 /// written in the oldest format that supports its content, so that older versions can still read
 /// it.
-pub const FORMAT: u32 = 15;
+pub const FORMAT: u32 = 16;
 
 /// The first format.
 const FIRST: u32 = 1;
@@ -139,6 +139,9 @@ pub const ROUTERS: u32 = 15;
 
 /// Adds the MAC addresses of hosts.
 const RESERVATIONS: u32 = FormatLevel::RESERVATIONS;
+
+/// Adds the upstream servers to the row of a machine.
+const UPSTREAM_SERVERS: u32 = FormatLevel::UPSTREAM_SERVERS;
 
 /// What a node reads that does not say it: versions before the level.
 pub const UNREPORTED: u32 = LINES;

@@ -308,7 +308,8 @@ impl Keeper<'_> {
             let shown = self.copier.leases.as_ref().map(|it| it.shown());
             let leases = shown.map(|it| Arc::clone(&it.borrow().names));
             let (leases, name) = (leases.unwrap_or_default(), self.router.name.clone());
-            let hosts = Arc::clone(&self.applied.borrow().projection);
+            let applied = Arc::clone(&self.applied.borrow());
+            let hosts = Arc::clone(&applied.projection);
             let (handles, site) = (&self.copier.handles, self.router.site.clone());
             let lineage = handles.peers.lineage().unwrap_or(handles.cluster);
             let revision = hosts.revision();
@@ -322,7 +323,7 @@ impl Keeper<'_> {
                 let all = server.reservations(&hosts);
                 let order = format!("{lineage} {revision}");
                 let offer = Offer::new("reservations", all.text.clone().into_bytes(), &order);
-                (offer, report(&server, all))
+                (offer, report(&server, all, &applied))
             };
             let (offer, mut file) = run_blocking(handles.work, find).await?;
             file.is_unread = !state.reserves || file.settings.is_empty();

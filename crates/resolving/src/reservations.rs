@@ -3,10 +3,9 @@
 
 use crate::leases::routes;
 use cluster::tasks::PartResult;
-use hosts::Projection;
 use hosts::failover::Site;
 use leases::{DhcpSettings, Names, Reservations, Server};
-use proto::cluster::{ReservationFile, ReservationLag};
+use proto::cluster::{NodeLease, ReservationFile, ReservationLag};
 use publish::resolver_settings::{
     ResolverSettings, dhcp_text, needs_restart, only_for_dhcp, reads_reservations,
 };
@@ -14,6 +13,7 @@ use publish::{Files, Published, Work, reservation_file};
 use raft_store::Applied;
 use raft_store::blocking::run_blocking;
 use std::mem::replace;
+use std::net::{Ipv4Addr, SocketAddrV4};
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
@@ -65,7 +65,7 @@ impl ReservationWriter {
         let mut is_first = self.directory.is_some();
         let running = Arc::new(Mutex::new(None));
         loop {
-            let hosts = Arc::clone(&self.applied.borrow_and_update().projection);
+            let applied = Arc::clone(&self.applied.borrow_and_update());
             let mut found = self.settings.borrow_and_update().clone();
             if let Some(root) = self.kernel_files.clone().filter(|_| found.is_none()) {
                 found = run_blocking(self.work, move || only_for_dhcp(&root))
@@ -77,7 +77,7 @@ impl ReservationWriter {
             let (is_ahead, writer) = (self.published.borrow().ahead, self.clone());
             let mut running = Arc::clone(&running).lock_owned().await;
             let update =
-                move || writer.update(&hosts, found.as_deref(), &leases, is_ahead, &mut running);
+                move || writer.update(&applied, found.as_deref(), &leases, is_ahead, &mut running);
             if self.directory.is_none() && !has_dhcp {
                 self.status.send_replace(None);
             } else if let Some((is_written, now)) = run_blocking(self.work, update).await? {
@@ -104,12 +104,13 @@ impl ReservationWriter {
     /// Returns whether the file was written, and its state; `None` while the node is behind what it has written before.
     fn update(
         &self,
-        hosts: &Projection,
+        applied: &Applied,
         found: Option<&ResolverSettings>,
         leases: &Names,
         is_ahead: bool,
         running: &mut Option<(SystemTime, dnsmasq::Settings)>,
     ) -> Option<(bool, ReservationFile)> {
+        let hosts = &applied.projection;
         let (directory, revision) = (self.directory.as_deref(), hosts.revision().get());
         let exists = |it| matches!(self.files.mark(&reservation_file::path(it)), Ok(Some(_)));
         if (is_ahead || revision == 0) && directory.is_some_and(exists) {
@@ -135,14 +136,14 @@ impl ReservationWriter {
         let state = ReservationFile {
             is_unread: !directory.is_some_and(is_read),
             needs_restart: found.is_some_and(|it| needs_restart(it, running)),
-            ..report(&server, all)
+            ..report(&server, all, applied)
         };
         Some((is_written, with_result(state, revision, written.err())))
     }
 }
 
 /// What `server` does with `all`.
-pub(crate) fn report(server: &Server<'_>, all: Reservations) -> ReservationFile {
+pub(crate) fn report(server: &Server<'_>, all: Reservations, applied: &Applied) -> ReservationFile {
     let (taken, taken_remedy) = all.taken.unwrap_or_default();
     let settings = server.settings.serves().then(|| server.settings.text());
     ReservationFile {
@@ -157,8 +158,29 @@ pub(crate) fn report(server: &Server<'_>, all: Reservations) -> ReservationFile 
             reserved: lag.reserved.to_string(),
             leased: lag.leased.to_string(),
         })),
+        node_leases: node_leases(server, applied),
         ..ReservationFile::default()
     }
+}
+
+/// The addresses of nodes that depend on the pool of `server`, or on the cluster itself.
+fn node_leases(server: &Server<'_>, applied: &Applied) -> Vec<NodeLease> {
+    let nodes = applied.membership.nodes();
+    let addresses = nodes.filter_map(|(_, node)| node.address.parse::<SocketAddrV4>().ok());
+    let leased = addresses
+        .map(|address| *address.ip())
+        .filter(|ip| server.leases_without_entry(*ip));
+    let lease = |ip: Ipv4Addr| {
+        let mut reservations = applied.projection.reservations(server.site);
+        let reserving = reservations.find(|(_, reserved, _)| *reserved == ip);
+        NodeLease {
+            address: ip.to_string(),
+            host: reserving
+                .map(|(.., host)| host.hostname.to_string())
+                .unwrap_or_default(),
+        }
+    };
+    leased.map(lease).collect()
 }
 
 /// The state of a file with `revision`, unless a `problem` has kept the old one.

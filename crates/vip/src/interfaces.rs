@@ -31,6 +31,14 @@ impl Interfaces {
         self.all().any(|(own, _)| own == ip)
     }
 
+    /// The prefix length of the own address `ip`.
+    pub fn prefix_length(&self, ip: Ipv4Addr) -> Option<u8> {
+        self.0.iter().find_map(|interface| match &interface.addr {
+            IfAddr::V4(own) if own.ip == ip => Some(own.prefixlen),
+            _ => None,
+        })
+    }
+
     /// Whether the interface with this name is up, and has a carrier.
     pub fn is_up(&self, name: &str) -> bool {
         let mut up = self.0.iter().filter(|it| it.is_oper_up());

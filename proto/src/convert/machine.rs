@@ -21,6 +21,7 @@ pub fn machine_to_wire(machine: &Machine) -> wire::Machine {
         site: Site::text_of(machine.site.as_ref()),
         checks_resolver: machine.checks_resolver,
         addresses: machine.addresses.iter().map(address).collect(),
+        upstream_servers: machine.upstream.iter().map(ToString::to_string).collect(),
         vacant: false,
         replaced_by: 0,
     }
@@ -37,6 +38,11 @@ pub fn machine_from_wire(row: &wire::Machine) -> Option<Machine> {
         site: Site::parse_optional(&row.site).ok()?,
         checks_resolver: row.checks_resolver,
         addresses,
+        upstream: row
+            .upstream_servers
+            .iter()
+            .map(|ip| ip.parse().ok())
+            .collect::<Option<_>>()?,
     })
 }
 
@@ -49,6 +55,11 @@ pub fn reported_machine(node: &NodeStatus) -> Option<Machine> {
         site: node.site.clone(),
         checks_resolver: node.resolver.is_some(),
         addresses: node.vips.clone(),
+        upstream_servers: Vec::from_iter(
+            node.resolver
+                .iter()
+                .flat_map(|it| it.upstream_servers.clone()),
+        ),
         ..wire::Machine::default()
     })
 }

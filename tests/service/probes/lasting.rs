@@ -210,3 +210,27 @@ async fn a_return_and_the_status_name_the_wait_of_an_address_that_works_again() 
     until(async || refusal().await.contains("counts as down for another ")).await;
     cluster.end().await;
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_drain_uses_a_standby_that_only_waits() {
+    let (cluster, services) = with_sites(Cluster::planned(3), &[""; 3]).await;
+    let list = ("db.lan", None, Mode::Failback);
+    set_list(&cluster, 1, list, &[PRIMARY, STANDBY])
+        .await
+        .unwrap();
+    let follower = cluster.followers().await[0];
+    let says = async |words: &str| cluster.status(follower).await.explanation.contains(words);
+    let drain = async || {
+        let mut client = FailoverServiceClient::new(cluster.channel(follower, ADMIN));
+        let address = PRIMARY.to_owned();
+        client.drain_address(DrainAddressRequest { address }).await
+    };
+    services.stop(STANDBY);
+    until(async || says("10.0.0.8 is down").await).await;
+    assert_eq!(reason(&drain().await.unwrap_err()), "LAST_ADDRESS");
+    services.start(STANDBY);
+    until(async || says("10.0.0.8 is up again").await).await;
+    drain().await.unwrap();
+    until_answer(&cluster, &[1, 2, 3], STANDBY).await;
+    cluster.end().await;
+}

@@ -75,6 +75,7 @@ pub(crate) fn draw(
         matches!(
             it,
             Step::Replace(_)
+                | Step::Reset
                 | Step::Alter(..)
                 | Step::Trouble(..)
                 | Step::Begin(Fault::Uninstalled(_) | Fault::Removed(_))
@@ -101,7 +102,11 @@ fn weight(model: &Model, step: Step) -> usize {
         Step::Begin(_) if model.faults.len() >= FAULTS_MAX => 0,
         Step::Recover(_) => 30,
         // Each of these needs a house without faults.
+        Step::Renew if model.gives_virtual_address => 1,
         Step::Renew => 30,
+        Step::Reset => 10,
+        // A new box then has the cluster as its upstream server.
+        Step::Replace(_) | Step::Restore if model.gives_virtual_address => 8,
         Step::Alter(..) | Step::Begin(Fault::Removed(_)) => 6,
         Step::Trouble(..) => 3,
         Step::Repair(_) => 12,

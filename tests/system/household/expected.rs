@@ -130,7 +130,7 @@ impl Model {
             // virtual-address.md, "Limits": a box that blocks DNS can keep the address for a minute.
             _ if before.members().any(|it| before.has(Firewall(it))) => return None,
             _ if [before, self].iter().any(|it| it.has_bad_link()) => return None,
-            Step::Restore => return None,
+            Step::Restore | Step::Reset => return None,
             Step::Alter(what, _) if what != Alteration::Listen => return None,
             Step::Begin(Firewall(_)) | Step::Trouble(Firewall(_), _) => (6000, None),
             Step::Begin(Power(_) | Link(_) | Cable(_)) => (1000, None),

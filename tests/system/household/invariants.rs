@@ -363,17 +363,22 @@ impl House {
         Ok(())
     }
 
-    /// A standby that forwards to the virtual address has public names only until it holds that address.
     fn no_box_asks_itself(&self) -> Result<(), String> {
         let model = &self.model;
+        let has_lease = |&it: &Place| model.shape == Shape::Dhcp && model.is_on(it);
+        model
+            .members()
+            .filter(has_lease)
+            .try_for_each(|place| self.does_not_ask_itself(place))
+    }
+
+    /// A standby that forwards to the virtual address has public names only until it holds that address.
+    pub(crate) fn does_not_ask_itself(&self, place: Place) -> Result<(), String> {
         let asks = format!(
             "grep -qF {VIRTUAL_ADDRESS} /etc/resolv.conf && ! grep -qr ^no-resolv /etc/dnsmasq.d"
         );
-        let has_lease = |&it: &Place| model.shape == Shape::Dhcp && model.is_on(it);
-        model.members().filter(has_lease).try_for_each(|place| {
-            ensure(!self.on(place).output(&asks).succeeded, || {
-                format!("{} forwards to the virtual address", model.name(place))
-            })
+        ensure(!self.on(place).output(&asks).succeeded, || {
+            format!("{} forwards to the virtual address", self.model.name(place))
         })
     }
 

@@ -48,6 +48,7 @@ impl Machine {
         };
         let routed = machine.output(&model.configure(place, None));
         assert!(routed.succeeded, "{}", routed.text);
+        machine.lease(model, place).unwrap();
         machine
     }
 

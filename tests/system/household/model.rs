@@ -34,6 +34,8 @@ pub(crate) struct Model {
     pub(crate) waiting: [bool; 2],
     /// The daily backup has failed or lost its box, and the owner has not repaired that.
     pub(crate) lacks_backup: bool,
+    /// The router's DHCP server gives out the virtual address as the DNS server.
+    pub(crate) gives_virtual_address: bool,
     /// The number of the last address or snapshot.
     number: u8,
 }
@@ -106,6 +108,7 @@ impl Model {
             has_forgotten_vote: false,
             waiting: [false; 2],
             lacks_backup: false,
+            gives_virtual_address: false,
             number: 0,
         };
         for name in [HOSTS[0], FAILOVER[0], HOSTS[1], WILDCARDS[0]] {
@@ -224,6 +227,7 @@ impl Model {
             Night | Wait => true,
             Alter(_, it) => is_there(it) && self.faults.is_empty(),
             Renew => self.shape == Shape::Dhcp && self.faults.is_empty(),
+            Reset => matches!(self.shape, Shape::Dhcp | Shape::Trio) && self.faults.is_empty(),
             Trouble(fault, _) => self.faults.is_empty() && self.permits(Begin(fault)),
             Reboot(it) => is_usable(it),
             Upgrade(it) => is_usable(it) && !self.has_any(it, &[Node, Keepalived, Uninstalled]),
@@ -340,7 +344,14 @@ impl Model {
             Undo => *names = self.undone.take().unwrap(),
             Snapshot => self.data.snapshot = Some((format!("state-{number}"), before.clone())),
             Rollback => *names = self.data.snapshot.clone().unwrap().1,
-            Night | Wait | Renew | Restart(_) => {}
+            Night | Wait | Restart(_) => {}
+            Renew => self.gives_virtual_address = true,
+            Reset => {
+                self.gives_virtual_address = false;
+                for it in &mut self.boxes {
+                    it.alterations = &it.alterations ^ &[Alteration::Address].into();
+                }
+            }
             Alter(what, it) => {
                 let all = &mut self.boxes[it].alterations;
                 *all = &*all ^ &[what].into();

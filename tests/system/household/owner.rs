@@ -8,9 +8,9 @@ use serde_json::Value;
 
 use super::dhcp::mac;
 use super::house::{House, installation};
-use super::invariants::{NO_LOSS, POLL, asked_names, list, until};
+use super::invariants::{NO_LOSS, POLL, asked_names, ensure, list, until};
 use super::model::Model;
-use super::network::{INTERNET, VIRTUAL_ADDRESS, VIRTUAL_ADDRESSES, ask};
+use super::network::{INTERNET, PUBLIC_ANSWER, VIRTUAL_ADDRESSES, ask, ask_within};
 use super::steps::Step::{self, *};
 use super::steps::{Alteration, FAILOVER, Fault, HOSTS, Name, Place, Shape, WILDCARDS};
 use super::trouble;
@@ -104,7 +104,10 @@ impl House {
         let has_address = |it: &&Value| !list(&it["addresses"]).is_empty();
         let (rows, shape) = (list(&status["machines"]), self.model.shape);
         let sharing = shape.places().filter(|&it| shape.lan(it) == 1).count();
+        let lacks_upstream =
+            |it: &Value| shape == Shape::Dhcp && it["upstream_servers"] == serde_json::json!([]);
         let is_complete = rows.len() == shape.places().len()
+            && !rows.iter().any(lacks_upstream)
             && rows.iter().filter(has_address).count() == sharing;
         let lack = || format!("the cluster does not learn what the boxes have: {rows:?}");
         is_complete.then_some(()).ok_or_else(lack)
@@ -166,13 +169,11 @@ impl House {
             }
             Alter(what, it) => self.alter(what, it, before)?,
             Renew => {
-                let renew = format!(
-                    "sed -i 's/^nameserver .*/nameserver {VIRTUAL_ADDRESS}/' /etc/resolv.conf"
-                );
                 for place in self.model.members() {
-                    self.on(place).run(&renew)?;
+                    self.on(place).lease(&self.model, place)?;
                 }
             }
+            Reset => self.reset_router()?,
             Repair(Fault::Power(it) | Fault::Removed(it)) if !before.boxes[it].is_member => {
                 self.wire()?;
                 self.join(desk_without(it), it, "", &format!("--yes {}", self.vote()))?;
@@ -203,6 +204,7 @@ impl House {
                 };
                 let options = format!("{options} {}", self.take_over());
                 self.join(desk_without(it), it, &invite, &options)?;
+                self.has_public_names_at_once(it)?;
             }
             Recover(it) => drop(self.on(it).run("router-hosts cluster recover --yes")?),
             Restore => self.restore()?,
@@ -232,6 +234,9 @@ impl House {
             }
             _ => model.configure(place, Some(before)),
         })?;
+        if what != Alteration::Listen {
+            machine.lease(model, place)?;
+        }
         let address = model.node_address(place);
         if address != before.node_address(place) {
             machine.run(&format!("router-hosts config set address {address}"))?;
@@ -353,11 +358,69 @@ impl House {
             self.options(0),
             self.take_over()
         ))?;
+        self.has_public_names_at_once(0)?;
         for place in self.model.shape.places().skip(1) {
             let options = format!("{} {}", self.options(place), self.take_over());
             self.join(0, place, "", &options)?;
+            self.has_public_names_at_once(place)?;
         }
         Ok(())
+    }
+
+    /// A new box answers a device's query for a public name without the cluster, and before the owner has run a remedy.
+    fn has_public_names_at_once(&self, place: Place) -> Result<(), String> {
+        let model = &self.model;
+        if model.shape != Shape::Dhcp {
+            return Ok(());
+        }
+        self.does_not_ask_itself(place)?;
+        let name = format!("{}.example.com", model.name(place));
+        let got = ask_within(&model.address(place), &[&name], Duration::from_secs(5)).remove(0);
+        ensure(got == PUBLIC_ANSWER || !model.has_upstream(place), || {
+            format!("on the new box, {name} is {got}")
+        })
+    }
+
+    /// Starts all boxes with their new addresses. No message may propose to give one up, and each needs one command.
+    fn reset_router(&mut self) -> Result<(), String> {
+        self.machines.fill_with(|| None);
+        let earlier = self.phone.messages().len();
+        self.wire()?;
+        let about_members = || {
+            let messages = self.phone.messages().split_off(earlier).into_iter();
+            Vec::from_iter(
+                messages
+                    .filter(|it| ["NODE_SILENT", "NO_QUORUM"].contains(&&*it.kind))
+                    .map(|it| it.text),
+            )
+        };
+        until(|| {
+            ensure(!about_members().is_empty(), || {
+                "no alarm says that the boxes have lost each other".to_owned()
+            })
+        })?;
+        let mut said = Vec::new();
+        for place in self.model.members() {
+            let command = until(|| {
+                let status = self.on(place).output("router-hosts status -f table").text;
+                let command = status
+                    .split(['`', '\n'])
+                    .map(str::trim)
+                    .find(|it| it.contains("router-hosts config set address 1"));
+                let command = command
+                    .map(str::to_owned)
+                    .ok_or_else(|| format!("no command is printed: {status}"));
+                said.push(status);
+                command
+            })?;
+            self.on(place).run(&command)?;
+        }
+        let mut said = said.into_iter().chain(about_members());
+        let harmful =
+            said.find(|text| text.contains("--replaces") || text.contains("cluster recover"));
+        ensure(harmful.is_none(), || {
+            format!("a box has only moved, and the owner reads {harmful:?}")
+        })
     }
 
     /// What the owner does about a problem of the status: a box and a command. While faults are present, the owner

@@ -59,8 +59,10 @@ pub(crate) enum Step {
     Wait,
     /// The owner changes the machine; the same step changes it back.
     Alter(Alteration, Place),
-    /// The boxes renew their leases, and get the virtual address as their DNS server, as all devices do.
+    /// The router gives out the virtual address as the DNS server from now on, and the boxes renew their leases.
     Renew,
+    /// The router is reset, and all boxes start again with new addresses. The owner runs one printed command on each.
+    Reset,
     /// The plain kind of a fault: a process has ended, or a link is cut.
     Begin(Fault),
     /// Another kind of a fault. It is the first of the present faults.
@@ -224,7 +226,7 @@ impl Step {
     pub(crate) fn all() -> Vec<Self> {
         use {Alteration::*, Fault::*, Step::*};
         let mut all = vec![
-            Resume, Undo, Snapshot, Rollback, Night, Restore, Wait, Renew,
+            Resume, Undo, Snapshot, Rollback, Night, Restore, Wait, Renew, Reset,
         ];
         let mut faults = vec![Blackout, Internet, Folder, Tunnel, Site, Web(0), Web(1)];
         all.extend([Drain(0), Drain(1)]);
@@ -323,7 +325,7 @@ impl fmt::Display for Step {
             Trouble(fault, kind) => write!(f, "fault {fault} {}", word(&kind)),
             Alter(what, it) => write!(f, "{verb} {} {}", word(&what), letter(it)),
             Repair(fault) => write!(f, "{verb} {fault}"),
-            Resume | Undo | Snapshot | Rollback | Night | Restore | Wait | Renew => {
+            Resume | Undo | Snapshot | Rollback | Night | Restore | Wait | Renew | Reset => {
                 f.write_str(&verb)
             }
         }

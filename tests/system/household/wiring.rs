@@ -79,11 +79,12 @@ impl Model {
             lines.push("link add br0 up type bridge mcast_snooping 0".to_owned());
             lines.push(format!("link set {port} master br0"));
         }
-        let lease = if self.shape == Shape::Dhcp { LEASE } else { "" };
-        lines.extend(
-            self.prefixes(place)
-                .map(|it| format!("address add {it} dev {interface} {lease}")),
-        );
+        // A box with DHCP gets its IPv4 address and its route from `lease`.
+        let fixed = self
+            .prefixes(place)
+            .into_iter()
+            .skip(usize::from(self.shape == Shape::Dhcp));
+        lines.extend(fixed.map(|it| format!("address add {it} dev {interface}")));
         if self.shape == Shape::Dual {
             lines.push("-4 address flush dev eth1".to_owned());
             lines.push("link set eth1 up".to_owned());
@@ -93,7 +94,9 @@ impl Model {
             ));
         }
         let uplink = self.shape.uplink(place);
-        lines.push(format!("route replace default via 192.168.{uplink}.1"));
+        if self.shape != Shape::Dhcp {
+            lines.push(format!("route replace default via 192.168.{uplink}.1"));
+        }
         format!("ip {}", lines.join("\nip "))
     }
 
@@ -120,5 +123,3 @@ impl Model {
         }
     }
 }
-
-const LEASE: &str = "valid_lft 86400 preferred_lft 86400";

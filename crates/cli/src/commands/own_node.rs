@@ -143,6 +143,7 @@ pub(super) fn dns(command: Dns, global: &Global) -> ExitCode {
                 listen: arguments.listen,
                 pin_upstream: arguments.pin_upstream || !arguments.upstream.is_empty(),
                 upstream: arguments.upstream,
+                inherited_upstream: Vec::new(),
             };
             output.report(&resolver::connect(&wanted, &Terminal(output)).await?)
         }),

@@ -135,7 +135,7 @@ impl Peers {
         let is_timed = wanted.without_file_hash && !wanted.checks_vote_folder;
         let request = StatusPeer {
             route: Some(self.route(id)),
-            address: self.announced(),
+            address: self.announced_to(id),
             joins: self.removal.joins(),
             reads_codes: true,
             ..wanted
@@ -156,6 +156,7 @@ impl Peers {
         }
         if let Some(peer) = self.get(id) {
             peer.instances.note(status.instance);
+            peer.calls_us_at.lock().clone_from(&status.caller_address);
             peer.format.note(&status);
             peer.memory.note(&status);
             if is_timed {

@@ -1,8 +1,9 @@
 //! The faults of the leader and the members: who answers, who follows, and who votes.
 
 use super::files::is_complete;
-use crate::{AlarmKind, Code, Description, Remedy, Reporter, Severity};
+use crate::{AlarmKind, Code, Description, Machine, Remedy, Reporter, Severity};
 use hosts::Timestamp;
+use hosts::shell::Task;
 use std::fmt;
 
 /// A fault of the node that is the subject, unless the variant says otherwise.
@@ -15,6 +16,8 @@ pub enum MemberFault {
         /// The members that do not answer.
         silent: Vec<String>,
         third_vote: ThirdVote,
+        /// Whether they may only have new addresses.
+        may_have_moved: bool,
     },
     /// The cluster accepts no changes, because of the link of `node`. The leader runs, so no election or recovery helps.
     LinkStopsChanges { node: String, link: Link },
@@ -25,7 +28,11 @@ pub enum MemberFault {
         /// Whether the cluster has a majority, which an invitation needs.
         can_be_replaced: bool,
         makes_backups: bool,
+        /// Whether it may only have a new address.
+        may_have_moved: bool,
     },
+    /// The machine has the IP address `new` in place of the node's address.
+    AddressLost { new: String, machine: Machine },
     /// The node forwards changes to another node than the leader, or to none.
     NotFollowing { leader: String },
     /// The leader cannot reach the node.
@@ -91,7 +98,8 @@ impl MemberFault {
                 seen_by,
                 silent,
                 third_vote,
-            } => no_majority(stop, seen_by, silent, *third_vote),
+                may_have_moved,
+            } => no_majority(stop, seen_by, silent, *third_vote, *may_have_moved),
             Self::LinkStopsChanges { node, link } => {
                 let Description { fact, remedy, .. } = link.describe(node);
                 let fact = format!("hosts cannot be changed here: {fact}");
@@ -105,7 +113,21 @@ impl MemberFault {
                 since,
                 can_be_replaced,
                 makes_backups,
-            } => silent(node, *since, *can_be_replaced, *makes_backups),
+                may_have_moved,
+            } => {
+                let remedy = match may_have_moved {
+                    true => moved_remedy(node),
+                    false => silent_remedy(node, *can_be_replaced, *makes_backups),
+                };
+                silent(node, *since, &remedy)
+            }
+            Self::AddressLost { new, machine } => {
+                let fact =
+                    format!("{node} has the new address {new}, and its node still has the old one");
+                let task = Task::RunAsRoot(&["config", "set", "address", new]);
+                let remedy = machine.run(task, &format!("set the address {new}"));
+                Code::AddressLost.degrades(fact, remedy).advised(": ")
+            }
             Self::NotFollowing { leader } => {
                 let fact = format!("{node} does not follow leader {leader} yet");
                 Code::NotFollowing.degrades(fact, Remedy::Wait)
@@ -143,13 +165,20 @@ impl MemberFault {
     }
 }
 
-fn no_majority(stop: &Stop, seen_by: &str, silent: &[String], vote: ThirdVote) -> Description {
+fn no_majority(
+    stop: &Stop,
+    seen_by: &str,
+    silent: &[String],
+    vote: ThirdVote,
+    may_have_moved: bool,
+) -> Description {
     let start = format!(
         "start the nodes that do not answer ({}), or repair the network between them",
         silent.join(", ")
     );
     let next_step = match vote {
         _ if silent.is_empty() => None,
+        _ if may_have_moved => Some(moved_remedy(&crate::listed(silent))),
         // The other node may accept changes, which a recovery would discard.
         ThirdVote::HeldElsewhere => None,
         ThirdVote::Other => Some(start),
@@ -172,22 +201,25 @@ fn no_majority(stop: &Stop, seen_by: &str, silent: &[String], vote: ThirdVote) -
     let fact = stop.fact();
     let begins =
         format!("{seen_by} sees no leader with a majority of the nodes: {fact}{in_alarm}.");
+    let advice = if may_have_moved {
+        in_alarm
+    } else {
+        stop.advice()
+    };
     Code::NoMajority
         .described(Severity::Stops, fact, remedy)
-        .adding(stop.advice())
+        .adding(advice)
         .raises(NO_QUORUM, begins, MAJORITY_IS_BACK.to_owned())
 }
 
-fn silent(
-    node: &str,
-    since: Option<Timestamp>,
-    can_be_replaced: bool,
-    makes_backups: bool,
-) -> Description {
-    let fact = match since {
-        Some(since) => format!("{node} has been unreachable since {since}"),
-        None => format!("{node} cannot be reached"),
-    };
+/// The step for `nodes` that may only have new addresses. A replacement or a recovery would cost their newest changes.
+fn moved_remedy(nodes: &str) -> String {
+    format!(
+        "{nodes} may have got another address: run `router-hosts status` there as root, which then prints the command"
+    )
+}
+
+fn silent_remedy(node: &str, can_be_replaced: bool, makes_backups: bool) -> String {
     let mut remedy =
         "check its power and its network, and whether router-hosts runs there".to_owned();
     if can_be_replaced {
@@ -197,8 +229,16 @@ fn silent(
             remedy += ", and the new one can take over the daily backup";
         }
     }
+    remedy
+}
+
+fn silent(node: &str, since: Option<Timestamp>, remedy: &str) -> Description {
+    let fact = match since {
+        Some(since) => format!("{node} has been unreachable since {since}"),
+        None => format!("{node} cannot be reached"),
+    };
     Code::NodeSilent
-        .degrades(fact, Remedy::by_hand(&remedy))
+        .degrades(fact, Remedy::by_hand(remedy))
         .raises(
             (AlarmKind::NodeSilent, node, Reporter::Leader),
             format!("{node} does not answer: {remedy}."),

@@ -24,6 +24,13 @@ pub enum ReservationFault {
     Lags(Lag),
     /// Another device has a reserved address.
     Taken { fact: String, remedy: String },
+    /// The node that is the subject has its address from `server`, which has no entry of its own for it.
+    NodeLeased {
+        server: String,
+        address: String,
+        /// The host that reserves the address; `None` if the address is from the pool.
+        host: Option<String>,
+    },
 }
 
 /// A device with a lease for another address than its reserved one. The lease is the fault, and settings only explain it.
@@ -111,6 +118,26 @@ impl ReservationFault {
             Self::Lags(lag) => Code::ReservationLags
                 .remarks(lag.fact(), Remedy::ByHand(lag.remedy()))
                 .advised(": "),
+            Self::NodeLeased {
+                server,
+                address,
+                host,
+            } => {
+                let fact = match host {
+                    Some(host) => format!(
+                        "only the cluster's host {host} reserves {address} for {name}, so a reset of {server} takes that address away"
+                    ),
+                    None => format!(
+                        "{name} has {address} from the DHCP pool of {server}, and can get another address"
+                    ),
+                };
+                let remedy = format!(
+                    "reserve {address} for {name} in the settings of {server} itself, or set it on the machine"
+                );
+                Code::NodeAddressLeased
+                    .remarks(fact, Remedy::ByHand(remedy))
+                    .advised(": ")
+            }
             Self::Taken { fact, remedy } => Code::ReservationTaken
                 .remarks(fact.clone(), Remedy::by_hand(remedy))
                 .advised(": "),

@@ -88,11 +88,13 @@ pub enum Command {
     Trust(TrustCommand),
     /// Change the hosts of failover names.
     Failover(FailoverCommand),
-    /// As `Failover`, in a cluster in which some sites have no node. Their lists block no drain, and can be deleted alone.
+    /// As `Failover`, with what the node that has the call knows of the cluster. That is no part of the fingerprint.
     FailoverWithout {
         command: FailoverCommand,
-        /// The sites, as the node that has the call sees them. They are no part of the fingerprint.
+        /// The sites without a node. Their lists block no drain, and can be deleted alone.
         sites: Vec<Site>,
+        /// The targets that pass their checks, and only wait for the verdict "up". A drain counts on them. Needs format 16.
+        waiting: Vec<crate::failover::Target>,
     },
     /// Change verdicts. Only the leader itself sends it.
     Judge(Vec<Judgement>),

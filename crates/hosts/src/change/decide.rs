@@ -159,10 +159,12 @@ fn draft(
         Command::RollBack { to } => roll_back(hosts, *to, stamp, retention)?,
         Command::Withdraw => unconditional(Vec::new(), Reply::Withdrawn),
         Command::Trust(command) => trust::draft(hosts, command, &MemberNames::new(), stamp)?,
-        Command::Failover(command) => failover::draft(hosts, command, &[], stamp)?,
-        Command::FailoverWithout { command, sites } => {
-            failover::draft(hosts, command, sites, stamp)?
-        }
+        Command::Failover(command) => failover::draft(hosts, command, &[], &[], stamp)?,
+        Command::FailoverWithout {
+            command,
+            sites,
+            waiting,
+        } => failover::draft(hosts, command, sites, waiting, stamp)?,
         Command::Judge(judgements) => failover::judge(hosts, judgements, stamp)?,
         Command::Rejoin(rejoin) => failover::rejoin(rejoin, stamp)?,
         Command::UpdateNames(names) => crate::dynamic_update::draft(hosts, names, stamp)?,

@@ -34,6 +34,7 @@ pub(super) fn find(step: Step<'_>, found: &mut Consequences) {
         }
     }
     if step.after.has_policies() {
+        names_lost_by_sites(step, found);
         new_outsiders(step, found);
     }
     let mut rows = (step.changed.iter()).flat_map(|it| it.before.iter().chain(&it.after));
@@ -46,6 +47,46 @@ pub(super) fn find(step: Step<'_>, found: &mut Consequences) {
         add("NO_ADDRESS", emptied_lists);
         add(Consequence::STAY_ENDS, moved_sticky_pools);
         add(Consequence::STAY_ENDS, unknown_sticky_pools);
+    }
+}
+
+/// Reports each name that the nodes of a site no longer answer, although other nodes still do.
+fn names_lost_by_sites(step: Step<'_>, found: &mut Consequences) {
+    let mut reported = BTreeSet::new();
+    for old in step.rows().filter_map(|[old, _]| old) {
+        for name in old.names() {
+            let hosts = step
+                .after
+                .named(name)
+                .into_iter()
+                .filter(|host| host.enabled && !host.is_record());
+            let left = BTreeSet::from_iter(
+                hosts
+                    .flat_map(|host| host.priorities())
+                    .map(|priority| priority.site),
+            );
+            if left.is_empty() || left.contains(&None) {
+                continue;
+            }
+            let sites = Vec::from_iter(left.iter().flatten().map(Site::as_str)).join(" and ");
+            for lost in old
+                .priorities()
+                .map(|priority| priority.site)
+                .filter(|site| !left.contains(site))
+            {
+                let (place, option) = match &lost {
+                    Some(site) => (format!("in {site}"), format!(" --site {site}")),
+                    None => (format!("outside of {sites}"), String::new()),
+                };
+                if reported.insert((name, lost)) {
+                    let message = format_args!(
+                        "{name} no longer resolves {place}: if devices there need it, undo this change, or run `router-hosts \
+                         host add {name} IP{option}`"
+                    );
+                    found.add("SITE_LOSES_NAME", old, message);
+                }
+            }
+        }
     }
 }
 

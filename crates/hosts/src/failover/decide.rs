@@ -9,24 +9,28 @@ use super::maintenance::Machine;
 use super::policy::{Failover, Mode, Policy, Site, with_failover};
 use super::rejection::FailoverRejection;
 use super::selection::{Candidate, Standing, Why};
-use super::verdict::Judgement;
+use super::take_over::{Priorities, TakeOver};
+use super::verdict::{Judgement, Target};
 use crate::change::decide::{Draft, Drafted, NewIds, unconditional, update_events};
 use crate::change::plan::count;
 use crate::change::{DeleteReason, EditCounts, Event, Expected, Outcome, Reply};
 use crate::host::{Host, HostFields};
 use crate::projection::Projection;
-use crate::value::{Aliases, Hostname, Role, Stamp, Timestamp};
+use crate::value::{Hostname, Role, Stamp, Timestamp};
 
-/// Decides a failover command. No node has one of the `vacant` sites.
+/// Decides a failover command. No node has one of the `vacant` sites. The `waiting` targets pass their checks, but still
+/// have the verdict "down".
 pub(crate) fn draft(
     hosts: &Projection,
     command: &FailoverCommand,
     vacant: &[Site],
+    waiting: &[Target],
     stamp: &Stamp,
 ) -> Result<Drafted, FailoverRejection> {
     let mut edit = Edit {
         hosts,
         vacant,
+        waiting,
         stamp,
         events: Vec::new(),
         counts: EditCounts::default(),
@@ -84,6 +88,7 @@ pub(crate) fn rejoin(rejoin: &Rejoin, stamp: &Stamp) -> Result<Drafted, Failover
 struct Edit<'a> {
     hosts: &'a Projection,
     vacant: &'a [Site],
+    waiting: &'a [Target],
     stamp: &'a Stamp,
     events: Vec<Event>,
     counts: EditCounts,
@@ -96,7 +101,7 @@ impl<'a> Edit<'a> {
         let (hosts, name, site) = (self.hosts, set.name(), set.site());
         self.names.insert(name);
         let (listed, fallbacks) = self.delete_omitted(set)?;
-        let aliases = shared_aliases(hosts, name, site);
+        let take_over = TakeOver::new(hosts, set, &listed, &fallbacks);
         let in_list = hosts.with_hostname(name);
         let mut in_list = in_list.filter(|host| host.priority_in(site).is_some());
         let of_list = in_list.find_map(|host| host.check());
@@ -121,13 +126,17 @@ impl<'a> Edit<'a> {
                     },
                 };
                 let new = || HostFields {
-                    aliases: aliases.clone(),
+                    aliases: take_over.aliases.clone(),
                     ..HostFields::new(address, name.clone())
                 };
+                let old_host = old.map(|host| &***host);
+                let mut priorities = take_over.priorities(old_host, priority);
+                priorities.extend(other_priorities(old_host, site));
+                priorities.insert(site.cloned(), priority);
                 let fields = HostFields {
                     enabled: true,
-                    policy: placed(old.map(|host| &***host), failover, site, true),
-                    ..old.map_or_else(new, |host| host.fields.clone())
+                    policy: placed(failover, priorities),
+                    ..old.map_or_else(new, |host| take_over.fields_of(host))
                 };
                 match old {
                     Some(host) => self.update(host, &fields),
@@ -140,7 +149,20 @@ impl<'a> Edit<'a> {
                 result.push(fields);
             }
         }
-        result.extend(fallbacks.iter().map(|host| host.fields.clone()));
+        for host in &fallbacks {
+            let fields = take_over.fields_of(host);
+            self.update(host, &fields);
+            result.push(fields);
+        }
+        for fields in listed
+            .iter()
+            .chain(&fallbacks)
+            .filter_map(|host| take_over.left_behind(host))
+        {
+            let id = ids.next_id();
+            self.events.push(Event::HostCreated { id, fields });
+            self.counts.created += 1;
+        }
         check_result(&result)
     }
 
@@ -168,7 +190,7 @@ impl<'a> Edit<'a> {
             let is_in_list = host.priority_in(set.site()).is_some();
             if is_listed {
                 let is_shared = !is_in_list || host.has_lists();
-                let may_share = host.mode().is_some_and(|mode| !mode.is_exclusive());
+                let may_share = host.mode().is_none_or(|mode| !mode.is_exclusive());
                 match is_shared && (!may_share || set.mode().is_exclusive()) {
                     true if is_in_list => {
                         return Err(FailoverRejection::SeveralLists { name, address });
@@ -264,11 +286,20 @@ impl<'a> Edit<'a> {
                 if self.is_vacant(site) {
                     continue;
                 }
-                let others = self.hosts.with_hostname(name);
-                let others = others.filter(|other| !ids.contains(&other.id));
-                let after = self.hosts.select_among(others, site, None);
+                let without_drained = |recovered| {
+                    let others = self.hosts.with_hostname(name);
+                    let others = others.filter(|other| !ids.contains(&other.id));
+                    self.hosts.select_among(others, site, recovered)
+                };
+                let after = without_drained(None);
+                // A target ends its wait as soon as a name needs it.
+                let mut recovered = self
+                    .waiting
+                    .iter()
+                    .map(|target| without_drained(Some(target)));
+                let stays_healthy = after.is_healthy() || recovered.any(|then| then.is_healthy());
                 let before = self.hosts.select(name, site);
-                if ((before.is_healthy() && !after.is_healthy()) || after.why == Why::NoAddress)
+                if ((before.is_healthy() && !stays_healthy) || after.why == Why::NoAddress)
                     && let Some(last) = before.answer().find(|it| ids.contains(&it.host.id))
                     && let Some(address) = last.host.address()
                 {
@@ -344,7 +375,10 @@ impl<'a> Edit<'a> {
 
     /// Takes a host that is in several lists out of the list of `site`.
     fn unlist(&mut self, host: &Host, failover: &Failover, site: Option<&Site>) {
-        self.set_policy(host, placed(Some(host), failover.clone(), site, false));
+        self.set_policy(
+            host,
+            placed(failover.clone(), other_priorities(Some(host), site)),
+        );
     }
 
     /// Gives a host another failover.
@@ -400,19 +434,17 @@ type Members<'a> = Vec<(&'a Host, &'a Failover)>;
 /// The existing hosts that a command lists, and those that its site falls back to.
 type SetHosts<'a> = (Vec<&'a Arc<Host>>, Vec<&'a Arc<Host>>);
 
-/// The policy with the settings of `failover` and the priorities of `host`. In the list of `site`, it has the priority of
-/// `failover` if it `is_listed`, and otherwise no priority.
-fn placed(
-    host: Option<&Host>,
-    mut failover: Failover,
-    site: Option<&Site>,
-    is_listed: bool,
-) -> Option<Arc<Policy>> {
-    let others = host.into_iter().flat_map(|host| host.priorities());
-    let others = others.filter(|priority| priority.site.as_ref() != site);
-    let others = others.filter_map(|priority| Some((priority.site, priority.number?)));
-    let own = is_listed.then(|| (site.cloned(), failover.priority));
-    let mut priorities: BTreeMap<_, _> = others.chain(own).collect();
+/// The priorities of `host` in the lists other than that of `site`.
+fn other_priorities(host: Option<&Host>, site: Option<&Site>) -> Priorities {
+    let all = host.into_iter().flat_map(|host| host.priorities());
+    let others = all.filter(|priority| priority.site.as_ref() != site);
+    others
+        .filter_map(|priority| Some((priority.site, priority.number?)))
+        .collect()
+}
+
+/// The policy with the settings of `failover` and these priorities.
+fn placed(mut failover: Failover, mut priorities: Priorities) -> Option<Arc<Policy>> {
     let first;
     (first, failover.priority) = priorities.pop_first()?;
     failover.lists = priorities
@@ -429,22 +461,6 @@ pub(crate) fn in_one_list(host: &HostFields) -> Result<(), FailoverRejection> {
     };
     let name = host.hostname.clone();
     Err(FailoverRejection::SeveralLists { name, address })
-}
-
-/// The aliases for a new host of a name: those that its present hosts share. The aliases of a single host may be names of
-/// its machine, which must not move.
-fn shared_aliases(hosts: &Projection, name: &Hostname, site: Option<&Site>) -> Aliases {
-    let present = hosts.with_hostname(name);
-    let present = present.filter(|host| host.enabled && host.priority_for(site).is_some());
-    match present.collect::<Vec<_>>().as_slice() {
-        [first, others @ ..]
-            if !others.is_empty()
-                && others.iter().all(|it| has_all(&it.aliases, &first.aliases)) =>
-        {
-            first.aliases.clone()
-        }
-        _ => Aliases::default(),
-    }
 }
 
 /// Checks the hosts among which a site selects after a command: they hide each other, and one must be published.
@@ -474,8 +490,4 @@ fn check_result(result: &[HostFields]) -> Result<(), FailoverRejection> {
         }
         _ => Ok(()),
     }
-}
-
-fn has_all(aliases: &Aliases, wanted: &Aliases) -> bool {
-    wanted.iter().all(|it| aliases.as_slice().contains(it))
 }

@@ -28,8 +28,8 @@ pub enum FailoverRejection {
     OtherAddress { name: Hostname, address: Address },
     /// The host of an address belongs to another site, or to none, and cannot be in a second list.
     #[error(
-        "the host {address} {name} does not have the site of this command, and only an address of `failover set` \
-         without --stay and --elected can be in several lists: give its site, or change that with `host update --site`"
+        "other sites use the host {address} {name}, and an address with --stay or --elected can be in only one list: \
+         give the command the site of that host, or no site if the host has none"
     )]
     OtherSite { name: Hostname, address: Address },
     /// The change needs a host in one list, and it is in several.

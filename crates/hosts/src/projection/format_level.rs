@@ -54,6 +54,12 @@ impl FormatLevel {
     /// The first format with the MAC addresses of hosts.
     pub const RESERVATIONS: u32 = 15;
 
+    /// The first format with the upstream servers of a machine.
+    pub const UPSTREAM_SERVERS: u32 = 16;
+
+    /// The first format in which a drain can count on addresses that only wait for their verdict.
+    pub const WAITING_TARGETS: u32 = 16;
+
     /// The level after a change at `now` has raised it to `format`. It never decreases.
     pub(crate) fn raised(before: Option<Self>, format: u32, now: Timestamp) -> Self {
         let Self { format: old, since } = before.unwrap_or(Self { format, since: now });

@@ -1,6 +1,6 @@
 //! What the cluster remembers of the files of each machine (ADR 54). A row starts nothing: the files stay authoritative.
 
-use std::net::{Ipv4Addr, Ipv6Addr};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use std::num::NonZeroU8;
 use std::sync::Arc;
 
@@ -22,6 +22,8 @@ pub struct Machine {
     pub checks_resolver: bool,
     /// The virtual addresses, in ascending order.
     pub addresses: Vec<MachineAddress>,
+    /// The last upstream servers of its dnsmasq that were outside the cluster. Needs format 16.
+    pub upstream: Vec<IpAddr>,
 }
 
 /// A virtual address with the options of `vip add`. It has no interface, because interfaces differ between machines.
@@ -74,6 +76,7 @@ impl Machine {
             site,
             checks_resolver,
             addresses,
+            upstream,
         } = self;
         encoder.number(*node).text(name);
         encoder.text(&Site::text_of(site.as_ref()));
@@ -92,6 +95,10 @@ impl Machine {
                 .byte(router_id.get());
             encoder.text(&ipv6.map(|ip| ip.to_string()).unwrap_or_default());
             encoder.byte(prefer.into()).byte(no_upstream_check.into());
+        }
+        // A row without any has the digest of format 14.
+        for server in upstream {
+            encoder.byte(16).text(&server.to_string());
         }
         encoder
     }

@@ -1,9 +1,11 @@
 //! A new address of the node: whether it fits this machine, and the keys that change with it.
 
+use crate::User;
 use crate::resolver::published;
 use client::endpoint::PORT;
+use membership::setup::moved_members::{self, Missing};
 use node_config::config::Config;
-use reports::failure::Failure;
+use reports::failure::{Failure, chain};
 use std::net::{IpAddr, SocketAddr, UdpSocket};
 use std::str::FromStr;
 use vip::Interfaces;
@@ -49,6 +51,40 @@ impl NewAddress {
             return Ok(SocketAddr::new(ip, port.or(port_of(old)).unwrap_or(PORT)));
         };
         Err(Failure::usage(refusal))
+    }
+}
+
+/// Looks for the members that do not answer in the network of `own`, because they may have moved at the same time. A failure
+/// is a warning: the members that have kept their addresses need no search.
+pub(super) async fn find_members(config: &Config, own: IpAddr, user: &impl User) {
+    let IpAddr::V4(own) = own else {
+        return;
+    };
+    let Some(prefix_length) = Interfaces::list()
+        .prefix_length(own)
+        .filter(|_| own.is_private())
+    else {
+        return;
+    };
+    let missing = match moved_members::search(config, own, prefix_length).await {
+        Ok(missing) => missing,
+        Err(error) => {
+            return user.warn(&format!(
+                "cannot look for the other nodes: {}",
+                chain(&*error)
+            ));
+        }
+    };
+    for Missing { name, address } in missing {
+        match address {
+            Some(address) => user.note(&format!(
+                "Found {name} at {}. `router-hosts status` says whether that machine still needs this command.",
+                address.ip()
+            )),
+            None => user.warn(&format!(
+                "{name} does not answer in this network: when that machine runs, run `router-hosts status` there as root"
+            )),
+        }
     }
 }
 

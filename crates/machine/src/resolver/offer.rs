@@ -8,6 +8,7 @@ use crate::system::own_node::OwnNode;
 use client::client_files::ClientFiles;
 use node_config::config::Config;
 use reports::failure::Failure;
+use std::net::IpAddr;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
@@ -18,12 +19,13 @@ const PUBLISH_TIME: Duration = Duration::from_secs(30);
 const PAUSE: Duration = Duration::from_millis(200);
 
 /// Connects the resolver of a node whose service was just started, if that `is_ordered` or the user agrees. Otherwise
-/// a note names the command.
+/// a note names the command. `inherited` has the upstream servers of a machine whose place this one takes.
 ///
 /// # Errors
 /// The resolver was to be connected, and is not. The node runs all the same.
 pub(crate) async fn offer(
     is_ordered: bool,
+    inherited: Option<&[IpAddr]>,
     config: &Config,
     client: &ClientFiles,
     user: &impl User,
@@ -31,7 +33,7 @@ pub(crate) async fn offer(
     if config.is_witness || (config.resolver.is_some() && !is_ordered) {
         return Ok(());
     }
-    let Some(resolver) = Resolver::find(None) else {
+    let Some(mut resolver) = Resolver::find(None) else {
         return is_ordered.then(not_found).map_or(Ok(()), Err);
     };
     let kind = resolver.kind;
@@ -45,6 +47,10 @@ pub(crate) async fn offer(
     let node = OwnNode::find()?;
     if node.service.is_some() {
         until_published(config, client).await;
+    }
+    // The plan asks the upstream server about the domains, so that server must not be the cluster.
+    if is_ordered && pinning::leave_loop(&node, inherited, user).await {
+        resolver = Resolver::find(None).ok_or_else(not_found)?;
     }
     let plan = Plan::new(&node, resolver, &Connect::default(), Vec::new()).await?;
     let mut report = plan.report();

@@ -44,7 +44,7 @@ pub(crate) fn warn(user: &impl User) {
             "--apply",
             "--pin-upstream",
         ]));
-        user.warn(&format!("{RISK}. Keep the present ones:\n  {command}"));
+        user.warn(&format!("{RISK}. Give it fixed ones:\n  {command}"));
     }
 }
 
@@ -62,7 +62,9 @@ pub(crate) async fn offer(may_ask: bool, user: &impl User) -> Result<(), Failure
         present.retain(|ip| !ip.is_loopback() && !members.contains(ip));
         let question = format!("{RISK}. Give it fixed ones? It restarts once.");
         let done = match may_ask && user.is_present() && user.agrees(&question).await? {
-            true => pin(&node, resolver).await.map(|result| user.note(&result)),
+            true => pin(&node, resolver, Vec::new())
+                .await
+                .map(|result| user.note(&result)),
             false => Additions::read(&node.path).and_then(|it| it.remember_upstream(&present)),
         };
         done.unwrap_or_else(|failure| user.warn(&failure.message));
@@ -71,10 +73,41 @@ pub(crate) async fn offer(may_ask: bool, user: &impl User) -> Result<(), Failure
     Ok(())
 }
 
+/// Gives a new machine fixed upstream servers if it takes the place of another one, which had the `inherited` ones, or if DHCP
+/// gives it the cluster as its upstream server. Returns whether dnsmasq has new settings. A failure is a warning.
+pub(super) async fn leave_loop(
+    node: &OwnNode,
+    inherited: Option<&[IpAddr]>,
+    user: &impl User,
+) -> bool {
+    let Some(resolver) = at_risk() else {
+        return false;
+    };
+    let members = cluster::addresses(&node.config).await;
+    let is_loop = upstream::of(Some(&resolver))
+        .iter()
+        .any(|ip| members.contains(ip));
+    if inherited.is_none() && !is_loop {
+        return false;
+    }
+    let mut inherited = inherited.unwrap_or_default().to_vec();
+    inherited.retain(|ip| !members.contains(ip));
+    pin(node, resolver, inherited)
+        .await
+        .map(|result| user.note(&result))
+        .map_err(|failure| user.warn(&failure.message))
+        .is_ok()
+}
+
 /// Performs only these steps, and describes them.
-async fn pin(node: &OwnNode, resolver: Resolver) -> Result<String, Failure> {
+async fn pin(
+    node: &OwnNode,
+    resolver: Resolver,
+    inherited_upstream: Vec<IpAddr>,
+) -> Result<String, Failure> {
     let arguments = Connect {
         pin_upstream: true,
+        inherited_upstream,
         ..Connect::default()
     };
     let mut plan = Plan::new(node, resolver, &arguments, Vec::new()).await?;
@@ -89,11 +122,13 @@ async fn pin(node: &OwnNode, resolver: Resolver) -> Result<String, Failure> {
 pub(super) const WHY: &str = "so DHCP cannot change the upstream servers";
 
 /// The lines that dnsmasq lacks for the `typed` servers. Without any, for the first of these that answer and are no
-/// members: the present servers, the remembered ones, and the default gateway.
+/// members: the `inherited` servers, the present ones, the remembered ones, and the default gateway. While the Internet is
+/// out, no server answers, and the inherited ones are taken all the same.
 pub(super) async fn lines(
     node: &OwnNode,
     settings: &Settings,
     typed: &[IpAddr],
+    inherited: &[IpAddr],
 ) -> Result<Vec<String>, Failure> {
     let failure = |message: String| Failure::of(reasons::RESOLVER_SETUP, message);
     let members = cluster::addresses(&node.config).await;
@@ -115,12 +150,20 @@ pub(super) async fn lines(
             .filter(|it| !it.ip().is_loopback());
         let present = fixed.iter().copied().chain(listed).collect();
         let remembered = Additions::read(&node.path)?.remembered_upstream();
-        for mut choice in [present, at_port(&remembered), at_port(&gateways())] {
+        for mut choice in [
+            at_port(inherited),
+            present,
+            at_port(&remembered),
+            at_port(&gateways()),
+        ] {
             choice.retain(|it| !is_member(it));
             servers = answering(&choice).await;
             if !servers.is_empty() {
                 break;
             }
+        }
+        if servers.is_empty() {
+            servers = at_port(inherited);
         }
     } else {
         let typed = at_port(typed);

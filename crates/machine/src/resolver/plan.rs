@@ -52,6 +52,8 @@ pub struct Connect {
     pub pin_upstream: bool,
     /// Those servers; empty: the command finds them.
     pub upstream: Vec<IpAddr>,
+    /// The upstream servers of the machine whose place this one takes. The command tries them first.
+    pub inherited_upstream: Vec<IpAddr>,
 }
 
 /// The steps for one resolver.
@@ -161,7 +163,7 @@ impl Plan {
             )));
         }
         if arguments.pin_upstream {
-            plan.pin_upstream(node, &arguments.upstream).await?;
+            plan.pin_upstream(node, arguments).await?;
         }
         if is_dnsmasq && arguments.address.is_none() && !plan.resolver.has_own_network() {
             plan.front(node).await;
@@ -287,14 +289,15 @@ impl Plan {
     }
 
     /// The lines for fixed upstream servers. Later steps ask those servers for their domains.
-    async fn pin_upstream(&mut self, node: &OwnNode, typed: &[IpAddr]) -> Result<(), Failure> {
+    async fn pin_upstream(&mut self, node: &OwnNode, arguments: &Connect) -> Result<(), Failure> {
         let kind = self.resolver.kind;
         if !kind.is_dnsmasq() {
             return Err(Failure::usage(format!(
                 "only dnsmasq gets upstream servers from this command: set them in {kind}"
             )));
         }
-        for line in pinning::lines(node, &self.resolver.settings, typed).await? {
+        let (typed, inherited) = (&arguments.upstream, &arguments.inherited_upstream);
+        for line in pinning::lines(node, &self.resolver.settings, typed, inherited).await? {
             self.resolver.settings.extend(Settings::of_file(&line));
             self.line(line, pinning::WHY);
         }

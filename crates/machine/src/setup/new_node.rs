@@ -413,7 +413,7 @@ async fn start(
     let is_running = machine.service.is_some();
     let is_ordered = setup.connect.is_some() || (choice.connects() && config.resolver.is_none());
     let connected = match setup.connect.unwrap_or(is_running) {
-        true => offer(is_ordered, config, client, user).await,
+        true => offer(is_ordered, choice.upstream(), config, client, user).await,
         false => Ok(()),
     };
     let has_vote_folder = config.vote_folder.is_some();

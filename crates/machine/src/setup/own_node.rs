@@ -7,10 +7,10 @@ use membership::join::is_administrator;
 use membership::setup::LeavingNode;
 use node_config::config::Config;
 use node_config::image::system_directory;
+use node_config::own_address;
 use reports::failure::{Exit, Failure, reasons};
 use rustix::process::geteuid;
-use std::io::ErrorKind;
-use std::net::{SocketAddr, UdpSocket};
+use std::net::SocketAddr;
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 use std::{env, fs};
@@ -34,19 +34,27 @@ pub fn config_path(settings: &Settings) -> Option<PathBuf> {
 pub fn foreign_address(config: &Config, path: &Path) -> Option<String> {
     config.stage?;
     let address: SocketAddr = config.peer_address().parse().ok()?;
-    // The service may not list the interfaces.
-    let refusal = UdpSocket::bind((address.ip(), 0)).err()?;
-    (refusal.kind() == ErrorKind::AddrNotAvailable).then(|| {
-        let place = match client::atomic_file::directory(path) {
-            dir if dir == system_directory() => String::new(),
-            dir => format!(" --dir {}", shell_word(&dir.to_string_lossy())),
-        };
-        format!(
-            "this machine does not have {}, the address of its node: unless that is forwarded to it, run \
-             `router-hosts config set address IP{place}` with the right one",
-            address.ip()
-        )
-    })
+    let old = address.ip();
+    if !own_address::lacks(old) {
+        return None;
+    }
+    let place = match client::atomic_file::directory(path) {
+        dir if dir == system_directory() => String::new(),
+        dir => format!(" --dir {}", shell_word(&dir.to_string_lossy())),
+    };
+    let sudo = if env::var_os("SUDO_USER").is_some() {
+        "sudo "
+    } else {
+        ""
+    };
+    let (new, choice) = match own_address::successor(old) {
+        Some(new) => (new.to_string(), ""),
+        None => ("IP".to_owned(), " with the right one"),
+    };
+    Some(format!(
+        "this machine does not have {old}, the address of its node: unless that is forwarded to it, run \
+         `{sudo}router-hosts config set address {new}{place}`{choice}"
+    ))
 }
 
 /// As [`foreign_address`], for the node that belongs to these settings.

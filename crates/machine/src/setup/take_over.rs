@@ -21,6 +21,7 @@ use offers::{Offer, Standing};
 use reports::failure::{Failure, reasons};
 use reports::status::{self, Schedule};
 use std::env;
+use std::net::IpAddr;
 use std::process::{Command, Stdio};
 use vip::{Interfaces, keepalived};
 
@@ -81,6 +82,11 @@ fn parsed(row: &status::Machine) -> Option<trust::Machine> {
         site: row.site.as_deref().map(Site::parse).transpose().ok()?,
         checks_resolver: row.checks_resolver,
         addresses: row.addresses.iter().map(address).collect::<Option<_>>()?,
+        upstream: row
+            .upstream_servers
+            .iter()
+            .map(|ip| ip.parse().ok())
+            .collect::<Option<_>>()?,
     })
 }
 
@@ -198,6 +204,17 @@ impl Choice {
     /// Whether the resolver is to be connected without a further question.
     pub(super) const fn connects(&self) -> bool {
         self.accepted.connects
+    }
+
+    /// The upstream servers of the chosen machine, if this one gets its virtual addresses or its connected resolver.
+    pub(super) fn upstream(&self) -> Option<&[IpAddr]> {
+        let Offer {
+            connects,
+            addresses,
+            upstream,
+            ..
+        } = &self.accepted;
+        (*connects || !addresses.is_empty()).then_some(upstream)
     }
 
     /// Whether this machine was chosen for the daily backup.

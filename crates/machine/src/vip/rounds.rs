@@ -198,7 +198,11 @@ impl<'a> Rounds<'a> {
             let now = ticks.tick().await.into_std();
             let is_due = !self.rests() && ranking.borrow().is_upstream_due(now);
             if is_due && let Some((_, own)) = vip.lan(&Interfaces::list()) {
-                let answers = upstream_answers((own, 53).into()).await;
+                // A resolver that forwards to the virtual address has public names only until this machine holds it.
+                let is_loop = vip
+                    .addresses()
+                    .any(|ip| self.upstream_servers.borrow().contains(&ip));
+                let answers = !is_loop && upstream_answers((own, 53).into()).await;
                 ranking.borrow_mut().note_upstream(now, answers);
                 self.write()?;
             }

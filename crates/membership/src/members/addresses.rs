@@ -3,6 +3,9 @@
 //! A node compares its address in the log with the one in its configuration. If they differ, it announces the new one
 //! with its status requests, and the leader writes that to the log. The others use it at once, because the leader may
 //! be the node that has moved, or may need that node for a majority.
+//!
+//! The node's own log is not enough: a node that returns to its first address may never have got the entry with the second.
+//! So each answer has the address in the log of the member, and the node also announces its address to a member with another one.
 
 use super::{Membership, MembershipError};
 use cluster::raft::known_leader;
@@ -62,10 +65,15 @@ impl Membership {
         let logged = members.get(&self.own).map(|member| &member.address);
         let known = logged.or(self.announced.first.as_ref());
         let has_moved = known.is_some_and(|address| address != own);
-        self.peers.announce(if has_moved { own } else { "" });
+        self.peers.announce(own, has_moved);
         if has_moved {
             self.note_address(self.own, own);
         }
+    }
+
+    /// The address of member `id` in the log of this node.
+    pub fn logged_address(&self, id: u64) -> Option<String> {
+        self.member(id).map(|member| member.address)
     }
 
     /// Reads the new address of a member. If this node leads, it writes the address to the log soon.

@@ -8,6 +8,7 @@ use findings::faults::members::{Link, MemberFault, ThirdVote};
 use findings::{Finding, Subject};
 use hosts::Actor;
 use proto::cluster::{NodeStatus, Role};
+use std::net::IpAddr;
 
 pub(super) fn no_majority(survey: &Survey) -> Option<Finding> {
     let stop = survey.leader().err()?;
@@ -38,6 +39,9 @@ pub(super) fn no_majority(survey: &Survey) -> Option<Finding> {
                 .map(str::to_owned)
                 .collect(),
             third_vote,
+            may_have_moved: nodes
+                .iter()
+                .any(|node| !node.reachable && may_have_moved(survey, node)),
         }),
     )
 }
@@ -51,6 +55,26 @@ pub(super) fn silent(survey: &Survey, node: &NodeStatus) -> Option<Finding> {
         since: survey.silent_since.get(&node.id).copied(),
         can_be_replaced: survey.leader().is_ok(),
         makes_backups: makes_backups.is_ok_and(|by| by.root_of() == Some(&node.name)),
+        may_have_moved: may_have_moved(survey, node),
+    }))
+}
+
+/// Whether the silent `node` may only have a new address: its messages still arrive, or another machine has got a new one, as
+/// all do after a reset of the router.
+fn may_have_moved(survey: &Survey, node: &NodeStatus) -> bool {
+    let mut machines = survey
+        .nodes
+        .iter()
+        .filter_map(|node| node.services.as_ref());
+    survey.heard.contains(&node.id)
+        || machines.any(|machine| machine.has_moved || !machine.new_address.is_empty())
+}
+
+pub(super) fn lost_address(node: &NodeStatus) -> Option<Finding> {
+    let new: IpAddr = node.services.as_ref()?.new_address.parse().ok()?;
+    Some(Subject::node(&node.name).has(MemberFault::AddressLost {
+        new: new.to_string(),
+        machine: diagnosis::wire::machine(node),
     }))
 }
 

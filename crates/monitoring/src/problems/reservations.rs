@@ -6,8 +6,10 @@ use findings::faults::reservations::{Lag, ReservationFault};
 use findings::{Finding, Machine, Subject, SubjectKind};
 use leases::DhcpSettings;
 use proto::cluster::ReservationFile;
+use std::net::SocketAddr;
 
-pub(super) fn findings(survey: &Survey) -> impl Iterator<Item = Finding> {
+/// Each server with its file, and with its machine unless it is a router.
+fn servers(survey: &Survey) -> Vec<(Subject, &ReservationFile, Option<Machine>)> {
     let nodes = survey.nodes.iter().filter_map(|node| {
         Some((
             Subject::node(&node.name),
@@ -25,7 +27,32 @@ pub(super) fn findings(survey: &Survey) -> impl Iterator<Item = Finding> {
             .as_ref()?;
         Some((SubjectKind::Router.named(&router.name), file, None))
     });
-    let servers = Vec::from_iter(nodes.chain(routers));
+    nodes.chain(routers).collect()
+}
+
+/// The nodes whose addresses depend on a pool, or on the cluster.
+pub(super) fn leased_nodes(survey: &Survey) -> impl Iterator<Item = Finding> {
+    let servers = servers(survey);
+    survey.nodes.iter().filter_map(move |node| {
+        let address = node.address.parse::<SocketAddr>().ok()?.ip().to_string();
+        let (server, lease) = servers.iter().find_map(|(server, file, _)| {
+            let lease = file
+                .node_leases
+                .iter()
+                .find(|lease| lease.address == address)?;
+            Some((server.name.clone(), lease))
+        })?;
+        let host = Some(lease.host.clone()).filter(|host| !host.is_empty());
+        Some(Subject::node(&node.name).has(ReservationFault::NodeLeased {
+            server,
+            address,
+            host,
+        }))
+    })
+}
+
+pub(super) fn findings(survey: &Survey) -> impl Iterator<Item = Finding> {
+    let servers = servers(survey);
     let files = Vec::from_iter(servers.iter().map(|(_, file, _)| *file));
     let mut findings = Vec::new();
     for (subject, file, machine) in servers {

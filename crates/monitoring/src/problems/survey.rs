@@ -27,6 +27,8 @@ pub(crate) struct Survey {
     pub(crate) confirmed: Vec<u64>,
     /// The ids of the nodes that may not have run their checks since their start. Only a poll knows them.
     pub(crate) starting: Vec<u64>,
+    /// The ids of the nodes whose Raft messages have arrived lately, even if they answer no call.
+    pub(crate) heard: Vec<u64>,
     /// The leader to which this node forwards changes.
     pub(crate) followed: Option<u64>,
     /// The third vote, if it is a voter.
@@ -78,6 +80,7 @@ impl Survey {
         let each = || self.nodes.iter();
         let mut all = Vec::new();
         all.extend(members::no_majority(self));
+        all.extend(each().filter_map(members::lost_address));
         all.extend(each().filter_map(|node| members::silent(self, node)));
         all.extend(third_vote::findings(self));
         all.extend(members::not_following(self));
@@ -118,6 +121,7 @@ impl Survey {
         );
         all.extend(self.routers.iter().flat_map(routers::differences));
         all.extend(reservations::findings(self));
+        all.extend(reservations::leased_nodes(self));
         all.extend(self.outages.findings());
         all
     }

@@ -8,7 +8,7 @@ use super::{grpc_status, metadata};
 use cluster::Handles;
 use hosts::failover::{
     Candidate, FailoverCommand, FailoverRejection, Mode, Selection, SetFailover, Site, Standing,
-    Why,
+    Target, Why,
 };
 use hosts::{Command, Consequence, EditCounts, FormatLevel, Host, Hostname, Outcome, Projection};
 use leases::{Row, Source, Unused};
@@ -209,7 +209,8 @@ impl FailoverApi {
             }
             _ => {}
         }
-        let order = self.order(command.clone(), &begun.seen);
+        let order = self.order(command.clone(), &begun.seen).await;
+        let aliases_before = aliases_of(&command, &begun.seen);
         let answer = self.hosts.write(&call, order).await?;
         let Outcome::Edited(EditCounts {
             created,
@@ -239,6 +240,7 @@ impl FailoverApi {
         let (mut warnings, after) = (self.warnings(&command), effects.after.take());
         warnings.extend(effects.take());
         if let (FailoverCommand::Set(set), Some(hosts)) = (&command, &after) {
+            warnings.extend(staying_aliases(set.name(), &aliases_before, hosts));
             let shared = hosts::failover::shared_waits(hosts, set.name());
             warnings.extend(shared.into_iter().map(|it| warning("SHARED_TARGET", it)));
             // Also the earlier ones: the command has not got what it asks for.
@@ -255,61 +257,79 @@ impl FailoverApi {
         }
         // The change has succeeded. A node that is behind must not show the state before it.
         let names = after.map(|hosts| names_to_wire(&hosts, &names_of(&command, &hosts)));
-        let names = names.unwrap_or_default();
-        let sites = names.iter().map(|it| it.site.as_str());
-        warnings.extend(
-            self.unconfirmed(sites.filter(|it| !it.is_empty()).collect())
-                .await,
-        );
+        let mut shown = ShowFailoverResponse {
+            names: names.unwrap_or_default(),
+            ..ShowFailoverResponse::default()
+        };
+        let has_sites = shown.names.iter().any(|name| !name.site.is_empty())
+            || self
+                .cluster
+                .polled()
+                .iter()
+                .any(|node| !node.site.is_empty());
+        let candidates = shown.names.iter().flat_map(|name| &name.candidates);
+        let has_fallen = candidates
+            .filter_map(|candidate| candidate.verdict.as_ref())
+            .any(|verdict| !verdict.up);
+        // The members are asked now, because the last poll may be older than a cut or a recovery.
+        if has_sites || has_fallen {
+            self.observers.add_opinions(&mut shown).await;
+        }
+        if has_sites {
+            warnings.extend(unconfirmed(&shown));
+        }
         let message = ChangeFailoverResponse {
             revision: answer.revision.get(),
             created,
             updated,
             deleted,
-            names,
+            names: shown.names,
             warnings,
         };
         Ok(effects.attach(self.hosts.respond_at(message, answer.revision)))
     }
 
-    /// Names the silent members, and those of `sites` in which no member answers. A site that is cut off goes on answering
-    /// its devices. The members are asked now, because the last poll may be older than the cut.
-    async fn unconfirmed(&self, mut sites: BTreeSet<&str>) -> Option<Warning> {
-        if sites.is_empty() && self.cluster.polled().iter().all(|it| it.site.is_empty()) {
-            return None;
-        }
-        let mut shown = ShowFailoverResponse::default();
-        self.observers.add_opinions(&mut shown).await;
-        sites.retain(|site| shown.observers.iter().all(|it| it.site != *site));
-        let silent = shown.observers.iter().filter(|it| !it.problem.is_empty());
-        let silent = Vec::from_iter(silent.map(|it| it.name.as_str())).join(", ");
-        let place = match Vec::from_iter(sites).join(", ") {
-            sites if sites.is_empty() => "there".to_owned(),
-            sites => format!("in {sites}"),
-        };
-        let message = format!(
-            "no answer from {silent}, so this change is not confirmed {place}, and devices can still get the earlier \
-             addresses: repair the link, or start the nodes"
-        );
-        (!silent.is_empty()).then(|| warning("NOT_CONFIRMED", message))
-    }
-
-    /// The command for the leader, which does not know the sites of the nodes.
-    fn order(&self, command: FailoverCommand, hosts: &Projection) -> Command {
+    /// The command for the leader, whose decision knows neither the sites of the nodes nor their opinions.
+    async fn order(&self, command: FailoverCommand, hosts: &Projection) -> Command {
         let nodes = self.cluster.polled();
         let level = hosts.position().level.map_or(0, |it| it.format);
-        let sites = vacant_sites(hosts, &nodes);
-        let is_read = level.max(usable_format(&nodes)) >= FormatLevel::LASTING_STICKY_POOLS;
-        match command {
-            FailoverCommand::Drain { .. }
-            | FailoverCommand::DrainAll { .. }
-            | FailoverCommand::Delete { .. }
-                if is_read && !sites.is_empty() =>
-            {
-                Command::FailoverWithout { command, sites }
-            }
-            _ => Command::Failover(command),
+        let format = level.max(usable_format(&nodes));
+        let is_drain = matches!(
+            command,
+            FailoverCommand::Drain { .. } | FailoverCommand::DrainAll { .. }
+        );
+        let mut sites = vacant_sites(hosts, &nodes);
+        if format < FormatLevel::LASTING_STICKY_POOLS
+            || !(is_drain || matches!(command, FailoverCommand::Delete { .. }))
+        {
+            sites.clear();
         }
+        let waiting = match is_drain && format >= FormatLevel::WAITING_TARGETS {
+            true => self.waiting_targets(hosts).await,
+            false => Vec::new(),
+        };
+        if sites.is_empty() && waiting.is_empty() {
+            return Command::Failover(command);
+        }
+        Command::FailoverWithout {
+            command,
+            sites,
+            waiting,
+        }
+    }
+
+    /// The targets with the verdict "down" that a majority of their observers finds up again.
+    async fn waiting_targets(&self, hosts: &Projection) -> Vec<Target> {
+        let down = hosts
+            .targets()
+            .into_iter()
+            .filter(|(_, state)| !state.is_up());
+        let mut down = Vec::from_iter(down.map(|(target, _)| target));
+        if !down.is_empty() {
+            let nodes = self.cluster.status(false).await.nodes;
+            down.retain(|target| recovery_wait(&nodes, target).is_some());
+        }
+        down
     }
 
     /// Rejects an autonomous list, or one that shares an address, for a site that no node has. Earlier versions took other
@@ -471,6 +491,57 @@ impl FailoverApi {
         due.map(|(_, reason, message)| warning(reason, message))
             .collect()
     }
+}
+
+/// Names the silent members, and the sites of the `shown` names in which no member answers. A site that is cut off goes on
+/// answering its devices.
+fn unconfirmed(shown: &ShowFailoverResponse) -> Option<Warning> {
+    let mut sites = BTreeSet::from_iter(shown.names.iter().map(|name| name.site.as_str()));
+    sites.retain(|site| !site.is_empty() && shown.observers.iter().all(|it| it.site != *site));
+    let silent = shown.observers.iter().filter(|it| !it.problem.is_empty());
+    let silent = Vec::from_iter(silent.map(|it| it.name.as_str())).join(", ");
+    let place = match Vec::from_iter(sites).join(", ") {
+        sites if sites.is_empty() => "there".to_owned(),
+        sites => format!("in {sites}"),
+    };
+    let message = format!(
+        "no answer from {silent}, so this change is not confirmed {place}, and devices can still get the earlier \
+         addresses: repair the link, or start the nodes"
+    );
+    (!silent.is_empty()).then(|| warning("NOT_CONFIRMED", message))
+}
+
+/// The aliases of the name that `command` sets.
+fn aliases_of(command: &FailoverCommand, hosts: &Projection) -> BTreeSet<Hostname> {
+    let FailoverCommand::Set(set) = command else {
+        return BTreeSet::new();
+    };
+    let named = hosts.named(set.name()).into_iter();
+    named
+        .flat_map(|host| host.aliases.iter().cloned())
+        .collect()
+}
+
+/// A warning for each of the earlier `aliases` of `name` that has become a host of its own.
+fn staying_aliases(
+    name: &Hostname,
+    aliases: &BTreeSet<Hostname>,
+    hosts: &Projection,
+) -> Vec<Warning> {
+    let own_hosts = aliases.iter().filter_map(|alias| {
+        let named = hosts.named(alias);
+        let is_left = named.iter().all(|host| host.hostname != *name);
+        Some((alias, &named.into_iter().next().filter(|_| is_left)?.data))
+    });
+    let messages = own_hosts.map(|(alias, address)| {
+        format!(
+            "{alias} may name the machine, so it stays at {address} and does not follow {name}: to let it follow, give it \
+             the same lists with `router-hosts failover set {alias}`"
+        )
+    });
+    messages
+        .map(|message| warning("ALIAS_STAYS", message))
+        .collect()
 }
 
 fn is_intended(command: &FailoverCommand, consequence: &Consequence) -> bool {

@@ -239,6 +239,7 @@ impl PeerService for PeerApi {
             diagnosis::earlier::reword_node(&mut node);
         }
         let mut status = self.peer_status(node);
+        status.caller_address = self.membership.logged_address(from).unwrap_or_default();
         if let Some(hash) = notes_hash {
             status.notes = self.alarms.gossip.lines_for(from, hash);
         }
@@ -450,6 +451,7 @@ impl PeerApi {
                 .collect(),
             passes: Vec::new(),
             notes: String::new(),
+            caller_address: String::new(),
             open_authorities: Vec::new(),
             accepts_lineage: true,
             instance: self.handles.peers.instance(),

@@ -205,6 +205,7 @@ impl SuspendedNode {
             earlier::reword_node(&mut node);
         }
         Ok(Response::new(PeerStatus {
+            caller_address: String::new(),
             node: Some(node),
             // Only a member of a cluster has hosts.
             formed: true,

@@ -8,9 +8,11 @@ use hosts::{Command, FormatLevel, Revision};
 use monitoring::cluster_status::{StatusCollector, usable_format};
 use node_config::Environment;
 use probes::own_changes::{OwnChanges, while_leading};
+use proto::cluster::NodeStatus;
 use proto::convert::reported_machine;
 use std::collections::BTreeMap;
 use std::mem;
+use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
@@ -79,15 +81,51 @@ fn due_now(handles: &Handles, status: &StatusCollector) -> (Vec<SettingChange>, 
     let (state, nodes) = (Arc::clone(&handles.applied.borrow()), status.polled());
     let (hosts, applied) = (&state.projection, Revision::new(state.index().unwrap_or(0)));
     let level = hosts.position().level.map_or(0, |it| it.format);
-    if level.max(usable_format(&nodes)) < FormatLevel::MACHINES {
+    let format = level.max(usable_format(&nodes));
+    if format < FormatLevel::MACHINES {
         return (Vec::new(), applied);
     }
-    let reports = nodes.iter().map(|it| (it.id, reported_machine(it)));
     let now = handles.clock.now();
     let open = hosts.invitations().filter(|it| it.is_open(now));
     let awaited = Vec::from_iter(open.filter_map(|it| it.replaces));
     let rows = Vec::from_iter(hosts.machines().into_iter().map(|row| &**row));
+    let own_addresses = addresses_of(&nodes);
+    let reports = nodes.iter().map(|node| {
+        let mut report = reported_machine(node);
+        if let Some(report) = &mut report {
+            if format < FormatLevel::UPSTREAM_SERVERS {
+                report.upstream.clear();
+            }
+            keep_outside_upstream(report, &rows, &own_addresses);
+        }
+        (node.id, report)
+    });
     (due(&rows, &reports.collect(), &awaited), applied)
+}
+
+/// The addresses of the members, and their virtual ones.
+fn addresses_of(nodes: &[NodeStatus]) -> Vec<IpAddr> {
+    let own = nodes
+        .iter()
+        .filter_map(|node| node.address.parse::<SocketAddr>().ok());
+    let vips = nodes.iter().flat_map(|node| &node.vips);
+    let vips = vips
+        .flat_map(|vip| [&vip.address, &vip.ipv6])
+        .filter_map(|ip| ip.parse().ok());
+    own.map(|address| address.ip()).chain(vips).collect()
+}
+
+/// Leaves `report` only the upstream servers that a successor could use. Without any, as while its dnsmasq is stopped or
+/// forwards in a loop, the servers of its row stay.
+fn keep_outside_upstream(report: &mut Machine, rows: &[&Machine], own_addresses: &[IpAddr]) {
+    report
+        .upstream
+        .retain(|ip| !ip.is_loopback() && !own_addresses.contains(ip));
+    if report.upstream.is_empty()
+        && let Some(row) = rows.iter().find(|row| row.node == report.node)
+    {
+        report.upstream.clone_from(&row.upstream);
+    }
 }
 
 /// The changes of `rows`, which are sorted by node id. `members` has the report of each member that gives one. `awaited`
@@ -144,6 +182,30 @@ mod tests {
             site: Site::parse_optional(site).unwrap(),
             checks_resolver: false,
             addresses: ends.iter().map(address).collect(),
+            upstream: Vec::new(),
+        }
+    }
+
+    #[test]
+    fn a_row_keeps_its_upstream_servers_while_the_machine_has_none_outside_the_cluster() {
+        let with = |servers: &[[u8; 4]]| Machine {
+            upstream: servers.iter().map(|&ip| ip.into()).collect(),
+            ..row(1, "", &[53])
+        };
+        let (shared, loopback, old, new) = (
+            [10, 0, 0, 53],
+            [127, 0, 0, 53],
+            [10, 0, 0, 1],
+            [10, 0, 0, 2],
+        );
+        for (reported, stored) in [
+            (&[][..], old),
+            (&[shared, loopback], old),
+            (&[shared, new], new),
+        ] {
+            let mut report = with(reported);
+            keep_outside_upstream(&mut report, &[&with(&[old])], &[shared.into()]);
+            assert_eq!(report, with(&[stored]));
         }
     }
 

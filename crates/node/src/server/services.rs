@@ -1,5 +1,7 @@
 //! Reports the services that would not start at the next boot, and what the daily backup lacks: its schedule or its directory.
+//! The same report says whether the machine has kept its address.
 
+use super::own_address::OwnAddress;
 use cluster::tasks::Tasks;
 use monitoring::cluster_status::StatusCollector;
 use node_config::Environment;
@@ -18,7 +20,8 @@ use tokio::time::{sleep, timeout};
 pub(super) fn spawn(
     tasks: &mut Tasks,
     environment: &Environment,
-    cluster: &StatusCollector,
+    own_address: Option<OwnAddress>,
+    cluster: Arc<StatusCollector>,
     applied: watch::Receiver<Arc<Applied>>,
     report: watch::Sender<Option<Services>>,
 ) {
@@ -51,6 +54,12 @@ pub(super) fn spawn(
             if has_enabled_timer && is_stopped {
                 services.disabled.push(TIMER.to_owned());
             }
+            if let Some(address) = own_address.clone() {
+                let reaches_all = cluster.polled().iter().all(|node| node.reachable);
+                let state = run_blocking(work, move || address.look(reaches_all)).await?;
+                services.new_address = state.new.map(|ip| ip.to_string()).unwrap_or_default();
+                services.has_moved = state.has_moved;
+            }
             report.send_replace(Some(services));
             sleep(INTERVAL).await;
         }
@@ -76,6 +85,7 @@ fn look(has_procd: bool, has_resolver: bool, backups: Option<String>) -> (Servic
         missing_directory: backups
             .filter(|it| is_missing(Path::new(it)))
             .unwrap_or_default(),
+        ..Services::default()
     };
     (services, has_enabled_timer)
 }

@@ -193,7 +193,8 @@ impl Node {
         super::services::spawn(
             &mut tasks,
             &environment,
-            &collector,
+            super::own_address::OwnAddress::of(&config),
+            Arc::clone(&collector),
             applied,
             senders.services,
         );

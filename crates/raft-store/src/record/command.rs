@@ -11,7 +11,7 @@ use hosts::{
 };
 
 use super::dns::RecordCommandShape;
-use super::failover::{FailoverCommandShape, JudgementShape, RejoinShape};
+use super::failover::{FailoverCommandShape, JudgementShape, RejoinShape, TargetShape};
 use super::host::{FieldsShape, PatchShape, host_format};
 use super::stored::{Stored, load, load_required, within};
 use super::trust::{TrustCommandShape, setting_format};
@@ -34,6 +34,9 @@ pub fn command_format(command: &Command) -> u32 {
             mode: ConflictMode::Move,
             ..
         } => hosts::FormatLevel::MOVES,
+        Command::FailoverWithout { waiting, .. } if !waiting.is_empty() => {
+            hosts::FormatLevel::WAITING_TARGETS
+        }
         Command::FailoverWithout { .. } => hosts::FormatLevel::LASTING_STICKY_POOLS,
         Command::Failover(FailoverCommand::Set(set)) if set.has_options() => CHECK_OPTIONS,
         Command::ImportHosts { rows, .. }
@@ -199,6 +202,7 @@ oneof! {
         24 FailoverWithout as "failover_without": FailoverWithoutShape {
             1 command: message(FailoverCommandShape),
             2 sites: repeated string,
+            3 waiting: repeated message(TargetShape),
         },
         60 Record(_) as "record": message(RecordCommandShape),
         70 UpdateNames(_) as "update_names": message(NameUpdateShape),

@@ -15,7 +15,7 @@ use hosts::failover::{Check, Failover, InvalidPolicy, Mode, Policy, Timing};
 
 pub(crate) use self::command::FailoverCommandShape;
 pub(crate) use self::rejection::FailoverRejectionShape;
-pub(crate) use self::verdict::{JudgementShape, MoveShape, RejoinShape, VerdictShape};
+pub(crate) use self::verdict::{JudgementShape, MoveShape, RejoinShape, TargetShape, VerdictShape};
 pub use self::verdict::{
     decode_own_verdicts, decode_sticky_pool_row, decode_verdict_row, encode_own_verdicts,
     encode_sticky_pool_row, encode_verdict_row,

@@ -81,6 +81,7 @@ values! {
     InvitationId as Bytes: |id| id_bytes(id.as_u128()), |bytes| Self::from_u128(id_from(&bytes)?);
     SnapshotId as Bytes: |id| id_bytes(id.as_u128()), |bytes| Self::from_u128(id_from(&bytes)?);
     Address as Bytes: |address| ip_bytes(address.ip()), |bytes| Self::new(ip_from(&bytes)?);
+    IpAddr as Bytes: |ip| ip_bytes(*ip), |bytes| ip_from(&bytes)?;
     Ipv4Addr as Bytes: |ip| copy(&ip.octets()), |bytes| exact::<4>(&bytes)?.into();
     Ipv6Addr as Bytes: |ip| copy(&ip.octets()), |bytes| exact::<16>(&bytes)?.into();
     Mac as Bytes: |mac| copy(&mac.octets()), |bytes| Self::from_octets(exact(&bytes)?)?;

@@ -171,7 +171,7 @@ impl Report for FailoverChanged {
             }),
         };
         let names = self.effect.names.iter();
-        let names = names.map(|name| (name.resolves(), others(name)));
+        let names = names.map(|name| (answer_after_change(name), others(name)));
         let lines = own.map(|own| (own, String::new())).into_iter().chain(names);
         let Effect {
             changed, deleted, ..
@@ -210,10 +210,31 @@ fn subject(machines: &[Machine]) -> String {
     format!("{} {verb}", Machine::listed(machines))
 }
 
+/// The answer of a list. The nodes of a site that is cut off do not have the change yet.
+fn answer_after_change(name: &Name) -> String {
+    match &name.site {
+        Some(site) if name.answer.last_known => {
+            format!(
+                "{} keeps its earlier answer in {site} until the nodes there get this change",
+                name.name
+            )
+        }
+        _ => name.resolves(),
+    }
+}
+
 /// Sentences about the addresses that are down, or not in the answer.
 fn others(name: &Name) -> String {
     let mut text = String::new();
-    if name.answer.why == "all_down" {
+    if name.answer.last_known {
+        return text;
+    }
+    let waiting = name
+        .candidates
+        .iter()
+        .filter(|it| it.wait_seconds.is_some() && it.standing != "drained");
+    let waiting = Vec::from_iter(waiting.map(|candidate| &*candidate.address));
+    if name.answer.why == "all_down" && waiting.is_empty() {
         text.push_str(" All addresses are down, so the last answer stays.");
     }
     text.extend(
@@ -227,10 +248,19 @@ fn others(name: &Name) -> String {
         ("down", "Down"),
         ("drained", "Drained"),
     ] {
-        let addresses = name.with_standing(standing);
+        let mut addresses = name.with_standing(standing);
+        addresses.retain(|address| !waiting.contains(address));
         if !addresses.is_empty() {
             text.push_str(&format!(" {word}: {}.", addresses.join(", ")));
         }
+    }
+    let is_answered = |address: &&str| name.answer.addresses.iter().any(|it| it == address);
+    let unused = Vec::from_iter(waiting.into_iter().filter(|address| !is_answered(address)));
+    if !unused.is_empty() {
+        text.push_str(&format!(
+            " Up again, and waiting for its return: {}.",
+            unused.join(", ")
+        ));
     }
     text
 }

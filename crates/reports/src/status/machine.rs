@@ -18,6 +18,8 @@ pub struct Machine {
     pub checks_resolver: bool,
     /// Its virtual addresses.
     pub addresses: Vec<MachineAddress>,
+    /// The last upstream servers of its dnsmasq that were outside the cluster.
+    pub upstream_servers: Vec<String>,
     /// Whether its node is no member any more.
     pub vacant: bool,
     /// The id of the node that has joined to replace it.
@@ -54,6 +56,7 @@ impl From<pb::Machine> for Machine {
             site: some(message.site),
             checks_resolver: message.checks_resolver,
             addresses: addresses.collect(),
+            upstream_servers: message.upstream_servers,
             vacant: message.vacant,
             replaced_by: Some(message.replaced_by).filter(|id| *id != 0),
         }

@@ -53,6 +53,8 @@ impl ResolverCheck {
         let (mut changes, mut listed) = (wanted.subscribe(), Vec::<Listed>::new());
         // The names that a failing path has kept from a result. The check may never see a short failure.
         let mut undecided = BTreeSet::new();
+        // After a power cut, the hosts file can be newer than the node's state, and the resolver is then right.
+        super::next(&mut self.written.clone()).await;
         loop {
             let is_due = |it: &Wanted| it.survey || it.listed || !it.changed.is_empty();
             // Without a change, the names of the list are due.

@@ -36,7 +36,12 @@ pub(crate) enum Set {
         place: Place,
     },
     /// Tell the node the new address of its machine
-    #[command(after_help = "Example:\n  router-hosts config set address 192.168.1.12")]
+    #[command(after_help = "\
+If another node does not answer, the command looks for it in the network of this machine. After a reset
+of the router, run it once on each machine.
+
+Example:
+  router-hosts config set address 192.168.1.12")]
     Address {
         /// The address for other nodes and for clients; without a port, the present port stays
         #[arg(value_name = "IP[:PORT]")]

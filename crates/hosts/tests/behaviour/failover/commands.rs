@@ -61,9 +61,12 @@ fn set_rejects_hosts_with_different_aliases() {
     let refused = world.admin(&command).unwrap_err();
     assert_eq!(refused.reason(), "DIFFERENT_ALIASES");
     assert!(refused.to_string().contains("nas1.lan"), "{refused}");
-    // The host without a site would be hidden in the site.
-    let local = set(DB, "berlin", &[C], "", Mode::Failback);
-    assert_eq!(reason(world.admin(&local)), "DIFFERENT_ALIASES");
+    // The list of a site hides the host without a site, so the alias becomes a host of its own.
+    let mut with_site = world.clone();
+    with_site
+        .admin(&set(DB, "berlin", &[C], "", Mode::Failback))
+        .unwrap();
+    assert_eq!(resolve(&with_site.hosts, "nas1.lan", "berlin"), A);
     world.add("10.0.0.8 db.lan nas2.lan");
     assert_eq!(reason(world.admin(&command)), "DIFFERENT_ALIASES");
 }
@@ -308,7 +311,7 @@ fn a_site_prefers_its_own_hosts_and_falls_back_to_those_without_a_site() {
     world.down(B);
     assert_eq!(explain(&world, DB, "berlin"), (A.into(), Why::Failover));
     // The other sites would lose this address.
-    let takes = set(DB, "berlin", &[B, A], "tcp:5432", Mode::Failback);
+    let takes = set(DB, "berlin", &[B, A], "tcp:5432", Mode::STAY);
     assert_eq!(reason(world.admin(&takes)), "OTHER_SITE");
 }
 
@@ -367,4 +370,45 @@ fn commands_that_differ_in_a_policy_have_different_fingerprints() {
     ];
     let fingerprints: BTreeSet<_> = commands.iter().map(Command::fingerprint).collect();
     assert_eq!(fingerprints.len(), commands.len());
+}
+
+#[test]
+fn a_change_that_takes_a_name_from_a_site_says_so() {
+    let mut world = World::new();
+    world.add("10.0.0.7 db.lan");
+    let lost = |world: &mut World, command: Command| {
+        let before = world.hosts.clone();
+        world.run(&command).unwrap();
+        let found = between(&before, &world.hosts).shown.into_iter();
+        Vec::from_iter(
+            found
+                .filter(|it| it.reason == "SITE_LOSES_NAME")
+                .map(|it| it.message),
+        )
+    };
+    let to = |world: &World, name: &str| {
+        let site = Some(site(name));
+        update(
+            world.db_at(A).id,
+            HostPatch {
+                site,
+                ..HostPatch::default()
+            },
+        )
+    };
+    for (new_site, place) in [
+        ("berlin", Some("outside of berlin")),
+        ("paris", Some("in berlin")),
+        ("", None),
+    ] {
+        let command = to(&world, new_site);
+        let messages = lost(&mut world, command);
+        assert_eq!(messages.len(), place.iter().len(), "{messages:?}");
+        for (message, place) in messages.iter().zip(place) {
+            assert!(
+                message.starts_with(&format!("db.lan no longer resolves {place}:")),
+                "{message}"
+            );
+        }
+    }
 }

@@ -117,6 +117,7 @@ fn the_list_of_a_site_without_a_node_blocks_no_drain_and_can_be_deleted_alone() 
         Command::Failover(command) => Command::FailoverWithout {
             command,
             sites: vec![site.parse().unwrap()],
+            waiting: Vec::new(),
         },
         other => panic!("{other:?}"),
     };
@@ -252,4 +253,58 @@ fn a_change_that_ends_a_drain_or_empties_a_name_has_a_warning() {
             "{found:?}"
         );
     }
+}
+
+#[test]
+fn a_list_of_a_site_takes_a_plain_host_over_and_every_name_stays_at_all_sites() {
+    let mut world = upgraded();
+    world
+        .run(&Command::AddHost(row("10.0.0.7 db.lan db box.lan")))
+        .unwrap();
+    world.admin(&list("berlin", &[A, B])).unwrap();
+    assert_eq!(answers(&world), [A, A, A]);
+    world.admin(&list("paris", &[B, A])).unwrap();
+    assert_eq!(answers(&world), [A, B, A]);
+    for site in ["berlin", "paris", ""] {
+        assert_eq!(resolve(&world.hosts, "box.lan", site), A);
+    }
+    for address in [A, B] {
+        assert_eq!(world.db_at(address).aliases.as_slice(), [name("db")]);
+    }
+    world.assert_restorable();
+}
+
+#[test]
+fn a_plain_host_stays_the_last_choice_of_a_list_that_exists() {
+    let mut world = upgraded();
+    world.admin(&list("", &[B])).unwrap();
+    world
+        .run(&Command::AddHost(row("10.0.0.7 db.lan")))
+        .unwrap();
+    world.admin(&list("berlin", &[A, C])).unwrap();
+    assert_eq!(answers(&world), [A, B, B]);
+    assert_eq!(world.db_at(A).priority_in(None).unwrap().number, Some(2));
+    assert_eq!(world.db_at(C).priority_in(None), None);
+}
+
+#[test]
+fn a_drain_counts_on_a_standby_that_only_waits_for_its_verdict() {
+    let mut world = crossed();
+    world.down(B);
+    let targets = world.hosts.targets().into_keys();
+    let waiting = Vec::from_iter(targets.filter(|target| target.address == address(B)));
+    let drain_with = |waiting: &[_]| Command::FailoverWithout {
+        command: FailoverCommand::Drain {
+            address: address(A),
+        },
+        sites: Vec::new(),
+        waiting: waiting.to_vec(),
+    };
+    // The standby must pass the checks of both sites.
+    assert_eq!(
+        reason(world.run(&drain_with(&waiting[..1]))),
+        "LAST_ADDRESS"
+    );
+    world.run(&drain_with(&waiting)).unwrap();
+    assert_eq!(answers(&world), [B, B, ""]);
 }

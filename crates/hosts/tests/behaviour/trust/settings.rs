@@ -60,6 +60,7 @@ fn the_row_of_a_machine_is_replaced_removed_and_kept_by_a_restore_without_the_ke
     let mut cluster = Cluster::new();
     let before = cluster.world.hosts.trust_digest();
     let row = |site: &str| Machine {
+        upstream: Vec::new(),
         node: 7,
         name: "attic".into(),
         site: hosts::failover::Site::parse(site).ok(),

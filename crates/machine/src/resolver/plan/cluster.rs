@@ -61,6 +61,12 @@ pub(in crate::resolver) async fn addresses(config: &Config) -> Vec<IpAddr> {
             .flat_map(|it| it.ipv6.iter().chain([&it.address]));
         all.extend(vips.filter_map(|ip| ip.parse::<IpAddr>().ok()));
     }
+    // After a restore, only the rows of the lost machines have the virtual addresses.
+    let rows = status.iter().flat_map(|status| &status.machines);
+    let stored = rows
+        .flat_map(|row| &row.addresses)
+        .flat_map(|it| it.ipv6.iter().chain([&it.address]));
+    all.extend(stored.filter_map(|ip| ip.parse::<IpAddr>().ok()));
     all
 }
 

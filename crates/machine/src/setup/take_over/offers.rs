@@ -5,7 +5,7 @@ use hosts::failover::Site;
 use hosts::trust::{Machine, MachineAddress};
 use reports::failure::{Failure, escaped, reasons};
 use reports::status::Schedule;
-use std::net::Ipv4Addr;
+use std::net::{IpAddr, Ipv4Addr};
 
 /// What the cluster remembers.
 #[derive(Debug, Default)]
@@ -34,6 +34,7 @@ pub(super) struct Offer {
     pub(super) site: Option<Site>,
     pub(super) connects: bool,
     pub(super) addresses: Vec<MachineAddress>,
+    pub(super) upstream: Vec<IpAddr>,
     pub(super) backup: Option<Schedule>,
 }
 
@@ -123,6 +124,7 @@ impl Remembered {
             site: row.site.clone().filter(|_| setup.site.is_none()),
             connects: row.checks_resolver,
             addresses: addresses.collect(),
+            upstream: row.upstream.clone(),
             backup: self.backup.clone(),
         }
     }
@@ -193,6 +195,7 @@ mod tests {
                 name: name.into(),
                 site: Site::parse_optional(site).unwrap(),
                 checks_resolver: true,
+                upstream: Vec::new(),
                 addresses: vec![MachineAddress {
                     address: [10, 0, lan, 53].into(),
                     router_id: 53.try_into().unwrap(),

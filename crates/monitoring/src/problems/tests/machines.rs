@@ -135,6 +135,14 @@ pub(super) const ROWS: &[Row] = &[
         alarms: &["DATA_IN_MEMORY n2 by Node"],
     },
     Row {
+        code: Code::AddressLost,
+        cause: |s| node(s, 2).services.get_or_insert_default().new_address = "10.0.0.200".into(),
+        verdict: "degraded",
+        explanation: "n2 has the new address 10.0.0.200, and its node still has the old one: run `router-hosts config set \
+                      address 10.0.0.200` on n2",
+        alarms: &[],
+    },
+    Row {
         code: Code::ServiceDisabled,
         cause: |s| node(s, 2).services.get_or_insert_default().disabled = vec!["a.timer".into()],
         verdict: "healthy",

@@ -80,6 +80,7 @@ fn commands(directory: &str) -> BTreeSet<String> {
 #[test]
 fn each_command_is_spelled_for_its_machine() {
     let expected = "\
+AddressLost n2: sudo router-hosts config set address 10.0.0.200
 BackupMissing n3: sudo router-hosts backup schedule '/my nas'
 DestinationFails : router-hosts alarm test phone
 HookOutdated n2: sudo router-hosts dns connect --apply
@@ -188,4 +189,14 @@ fn a_silent_machine_can_be_replaced_only_with_a_majority() {
     let command = "; if the machine is lost, run `router-hosts invite --replaces n3`";
     assert!(advice(|_| {}).ends_with(command));
     assert!(advice(|s| s.confirmed.clear()).ends_with("runs there"));
+    // It may only have moved.
+    let moves: [fn(&mut Survey); 3] = [
+        |s| s.heard = vec![3],
+        |s| node(s, 1).services.get_or_insert_default().has_moved = true,
+        |s| node(s, 2).services.get_or_insert_default().new_address = "10.0.0.200".into(),
+    ];
+    for evidence in moves {
+        assert!(advice(evidence).starts_with("n3 may have got another address"));
+        assert!(!advice(evidence).contains("--replaces"));
+    }
 }

@@ -129,6 +129,22 @@ pub(super) const ROWS: &[Row] = &[
         alarms: &[],
     },
     Row {
+        code: Code::NodeAddressLeased,
+        cause: |s| lease_to_n3(s, ""),
+        verdict: "healthy",
+        explanation: "all 3 nodes answer; n3 has 10.0.0.3 from the DHCP pool of n2, and can get another address: reserve \
+                      10.0.0.3 for n3 in the settings of n2 itself, or set it on the machine",
+        alarms: &[],
+    },
+    Row {
+        code: Code::NodeAddressLeased,
+        cause: |s| lease_to_n3(s, "n3.lan"),
+        verdict: "healthy",
+        explanation: "all 3 nodes answer; only the cluster's host n3.lan reserves 10.0.0.3 for n3, so a reset of n2 takes that \
+                      address away: reserve 10.0.0.3 for n3 in the settings of n2 itself, or set it on the machine",
+        alarms: &[],
+    },
+    Row {
         code: Code::ReservationTaken,
         cause: |s| {
             node(s, 2).reservations = Some(ReservationFile {
@@ -191,4 +207,16 @@ fn a_router_is_shown_without_a_majority() {
     }));
     assert_eq!(verdict, "no quorum");
     assert!(explanation.contains("hall is off"), "{explanation}");
+}
+
+/// The DHCP server of n2 has leased n3 its address, which `host` reserves.
+fn lease_to_n3(survey: &mut Survey, host: &str) {
+    node(survey, 3).address = "10.0.0.3:50051".into();
+    node(survey, 2).reservations = Some(ReservationFile {
+        node_leases: vec![proto::cluster::NodeLease {
+            address: "10.0.0.3".into(),
+            host: host.into(),
+        }],
+        ..ReservationFile::default()
+    });
 }

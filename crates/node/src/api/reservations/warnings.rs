@@ -43,12 +43,13 @@ pub(in crate::api) fn warn(
     let (mut unserved, mut repeated) = (Vec::new(), Vec::new());
     let mut outdated = BTreeMap::new();
     for Difference { before, after: new } in changed.iter().filter(|it| has_mac(it)) {
-        if let Some(old) = before
-            .as_ref()
-            .filter(|it| it.reservation().is_some() && !is_of_node(it))
-        {
-            let mac = |host: &Arc<Host>| Some(host.reservation()?.0);
-            if after.host(old.id).and_then(mac) != mac(old) {
+        if let Some(old) = before.as_ref().filter(|it| it.reservation().is_some()) {
+            let now = after.host(old.id).and_then(|host| host.reservation());
+            if is_of_node(old) {
+                if now != old.reservation() {
+                    warn_of_node(found, old, &servers.outcomes(old), &reports);
+                }
+            } else if now.map(|(mac, _)| mac) != old.mac {
                 warn_of_end(found, old, &servers.outcomes(old));
             }
         }
@@ -207,6 +208,31 @@ fn warn_of_servers(found: &mut Consequences, host: &Arc<Host>, all: &[AtServer<'
     let message =
         format!("the DHCP servers do not give {address} to {name}: {why}; correct the address");
     found.add("ADDRESS_NOT_SERVED", host, message);
+}
+
+/// The reservation of a node's machine has ended, and no server has an entry of its own in its place.
+fn warn_of_node(
+    found: &mut Consequences,
+    old: &Arc<Host>,
+    all: &[AtServer<'_>],
+    machines: &[DhcpServer],
+) {
+    let Some((_, address)) = pair(old) else {
+        return;
+    };
+    if all.iter().any(|at| matches!(at.outcome, Outcome::Own(_))) {
+        return;
+    }
+    if let Some(DhcpServer { name, .. }) = machines
+        .iter()
+        .find(|machine| machine.is_node_at(address.into()))
+    {
+        let message = format!(
+            "this ends the reservation of {address} for the node {name}, whose machine can now get another address and lose \
+             its cluster: reserve {address} in the DHCP server's own settings, or set it on the machine"
+        );
+        found.add("NODE_RESERVATION_ENDS", old, message);
+    }
 }
 
 /// Servers that keep a reservation which has ended.

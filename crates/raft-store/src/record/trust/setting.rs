@@ -7,13 +7,14 @@ use hosts::trust::{
 
 use crate::record::stored::Stored;
 use crate::record::wire::FieldError;
-use crate::record::{MACHINES, ROUTERS, SETTINGS};
+use crate::record::{MACHINES, ROUTERS, SETTINGS, UPSTREAM_SERVERS};
 
 /// The oldest format that supports a change of a setting.
 pub(crate) fn setting_format(change: &SettingChange) -> u32 {
     match change {
         SettingChange::Put(Setting::Schedule(schedule)) if schedule.keep.is_some() => MACHINES,
         SettingChange::Put(Setting::Destination(it)) if it.summary => MACHINES,
+        SettingChange::Put(Setting::Machine(row)) if !row.upstream.is_empty() => UPSTREAM_SERVERS,
         _ if change.changed().is_machine() => MACHINES,
         _ if change.changed().is_router() => ROUTERS,
         _ => SETTINGS,
@@ -49,6 +50,7 @@ message! {
         3 site: string,
         4 checks_resolver: bool,
         5 addresses: repeated message(MachineAddressShape),
+        6 upstream: repeated bytes,
     }
 }
 

@@ -522,6 +522,7 @@ fn lost_hosts_and_sites_without_a_node_have_format_14() {
             address: target().address,
         },
         sites: Vec::from_iter(berlin()),
+        waiting: Vec::new(),
     };
     assert_eq!(record::encode_command(&command)[..2], [8, 14]);
     frozen(
@@ -623,4 +624,22 @@ fn the_options_of_checks_have_format_14_and_keep_their_bytes() {
             record::decode_verdict_row,
         );
     }
+}
+
+#[test]
+fn a_drain_with_waiting_targets_keeps_its_bytes_and_needs_format_16() {
+    let command = Command::FailoverWithout {
+        command: FailoverCommand::Drain {
+            address: target().address,
+        },
+        sites: Vec::new(),
+        waiting: vec![target()],
+    };
+    assert_eq!(record::command_format(&command), 16);
+    frozen(
+        "command_drain_with_waiting",
+        &command,
+        record::encode_command,
+        record::decode_command,
+    );
 }

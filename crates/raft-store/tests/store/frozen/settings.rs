@@ -55,6 +55,7 @@ fn newer_settings_keep_their_bytes_and_need_format_14() {
             ipv6: "fd00::53".parse().ok(),
             no_upstream_check: true,
         }],
+        upstream: Vec::new(),
     };
     let mut changes = vec![machine.removal()];
     for (name, setting) in [
@@ -75,6 +76,29 @@ fn newer_settings_keep_their_bytes_and_need_format_14() {
         };
         assert_eq!(record::change_format(&change), 14);
     }
+}
+
+#[test]
+fn upstream_servers_keep_their_bytes_and_need_format_16() {
+    let setting = Setting::Machine(Arc::new(Machine {
+        node: 7,
+        name: "attic".into(),
+        site: None,
+        checks_resolver: true,
+        addresses: Vec::new(),
+        upstream: vec![[192, 168, 1, 1].into(), "fd00::1".parse().unwrap()],
+    }));
+    let (encode, decode) = (record::encode_trust_row, record::decode_trust_row);
+    frozen(
+        "row_trust_machine_with_upstream",
+        &TrustRow::Setting(setting.clone()),
+        encode,
+        decode,
+    );
+    let events = vec![Event::Trust(TrustEvent::Configured(SettingChange::Put(
+        setting,
+    )))];
+    assert_eq!(record::change_format(&Change { events, ..change() }), 16);
 }
 
 #[test]
