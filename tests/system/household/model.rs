@@ -28,7 +28,7 @@ pub(crate) struct Model {
     pub(crate) majority: Group,
     /// The box that has taken the vote file.
     pub(crate) alone: Option<Place>,
-    /// That box has restarted without the folder, so it does not know that it has the file.
+    /// That box has restarted without the folder, or failed to give the file back, so it does not know that it has the file.
     pub(crate) has_forgotten_vote: bool,
     /// Servers that have recovered after several falls, and may not be used yet: failover.md, "How the nodes decide".
     pub(crate) waiting: [bool; 2],
@@ -454,6 +454,8 @@ impl Model {
             match majority.len() {
                 1 => self.alone = majority.first().copied(),
                 2 if !self.has(Folder) => self.alone = None,
+                // The holder stops using the file before it tries to give the file back.
+                2 => self.has_forgotten_vote = self.alone.is_some(),
                 _ => {}
             }
         }
