@@ -114,7 +114,8 @@ impl LeaderWatch {
                 None => return,
             };
         }
-        if is_gone(&self.transport.peers, vote) {
+        let peers = &self.transport.peers;
+        if is_gone(peers, vote) && peers.starts_succession(vote.leader_id.term + 1) {
             // An election as after a transfer of leadership, in which voters ignore the lease. With another node as the
             // target, this call would switch the lease off for the rest of the term.
             let request = TransferLeaderRequest::new(vote, self.own, None);

@@ -27,7 +27,7 @@ pub use lineage::{lineage_bytes, lineage_from};
 use member_memory::ReportedMemory;
 pub use network::{Connection, Transport};
 use partial_links::Failures;
-use pre_vote::PreVotes;
+use pre_vote::{Part, PreVotes};
 
 use crate::connect::{self, Addresses, Dialer, Pings, Timing};
 use crate::limits;
@@ -195,6 +195,17 @@ impl Peers {
     /// Whether to grant a pre-vote to `candidate`, whose log is equal to this node's.
     pub fn grants_pre_vote(&self, candidate: u64, round: Duration) -> bool {
         self.pre_votes.grants(candidate < self.own.node, round)
+    }
+
+    /// Whether this node may support `candidate` as the successor, in `term`, of a leader that is gone. If the candidate
+    /// has a lower id, this node then starts no election for that term.
+    pub fn supports_successor(&self, candidate: u64, term: u64) -> bool {
+        candidate > self.own.node || self.pre_votes.choose(term, Part::Yields)
+    }
+
+    /// Whether this node may start the election of `term` after a leader is gone. It then yields to no other candidate.
+    pub(crate) fn starts_succession(&self, term: u64) -> bool {
+        self.pre_votes.choose(term, Part::Starts)
     }
 
     /// Sets the address of this node. If it `has_moved` from the one in its log, status requests tell all others.

@@ -3,6 +3,9 @@
 //! On a slow link, two followers often become candidates before either has the other's request. Both would get each
 //! other's pre-vote, and then both would vote for themselves, round after round. So a candidate refuses its pre-vote to
 //! one with a higher id and an equal log, at most twice in a row: a candidate that cannot win must not block the others.
+//!
+//! After the end of a leader's process, candidates ask every 10 ms, so two refusals last no longer than a short stall.
+//! Therefore a node either starts that election or leaves it to a candidate with a lower id, never both.
 
 use parking_lot::Mutex;
 use std::time::Duration;
@@ -18,6 +21,17 @@ struct Recent {
     requested: Option<Instant>,
     /// Refusals since the last pre-vote that it granted.
     refusals: u32,
+    /// The last term for which this node has chosen its part in replacing a leader that is gone.
+    succession: Option<(u64, Part)>,
+}
+
+/// The part of a node in the election that replaces a leader that is gone.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Part {
+    /// The node starts the election.
+    Starts,
+    /// The node has granted its pre-vote to a candidate with a lower id.
+    Yields,
 }
 
 const REFUSALS_MAX: u32 = 2;
@@ -37,6 +51,18 @@ impl PreVotes {
         let grants = is_first || !is_candidate || recent.refusals == REFUSALS_MAX;
         recent.refusals = if grants { 0 } else { recent.refusals + 1 };
         grants
+    }
+
+    /// Chooses `part` for the election of `term`. Returns false if this node has chosen the other part before.
+    pub(super) fn choose(&self, term: u64, part: Part) -> bool {
+        let mut recent = self.0.lock();
+        match recent.succession {
+            Some((chosen_for, chosen)) if chosen_for == term => chosen == part,
+            _ => {
+                recent.succession = Some((term, part));
+                true
+            }
+        }
     }
 }
 
@@ -66,5 +92,14 @@ mod tests {
             votes.grants(false, ROUND)
         });
         assert_eq!(grants, [false, false, true, false]);
+    }
+
+    #[test]
+    fn a_node_starts_an_election_or_yields_but_not_both_in_one_term() {
+        let votes = PreVotes::default();
+        assert!(votes.choose(2, Part::Yields) && votes.choose(2, Part::Yields));
+        assert!(!votes.choose(2, Part::Starts));
+        assert!(votes.choose(3, Part::Starts));
+        assert!(!votes.choose(3, Part::Yields));
     }
 }

@@ -167,6 +167,10 @@ impl PeerService for PeerApi {
             let round = Duration::from_millis(self.handles.raft.config().election_timeout_max);
             response.vote_granted = self.handles.peers.grants_pre_vote(candidate, round);
         }
+        if response.vote_granted && request.leadership_transfer_from.is_some() {
+            let term = request.vote.leader_id.term;
+            response.vote_granted = self.handles.peers.supports_successor(candidate, term);
+        }
         reply(record::encode_vote_response(&response))
     }
 
