@@ -84,7 +84,7 @@ pub const CALLS_PER_JOIN_CONNECTION: u32 = 4;
 /// Age at which a connection to join is closed. One request takes some seconds.
 pub const JOIN_CONNECTION_TIME: Duration = Duration::from_secs(120);
 
-/// Deadline of an import that names none.
+/// Deadline of an import that names none, and of other calls that can change all hosts.
 pub const IMPORT_TIME: Duration = Duration::from_secs(300);
 
 /// How long an import may send nothing before its file is complete: it holds one of [`IMPORTS_AT_ONCE`] places.

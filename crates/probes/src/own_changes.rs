@@ -83,7 +83,7 @@ impl OwnChanges {
             ForwardOutcome::MemberTooSmall(cause) => cause.to_string(),
             ForwardOutcome::OutdatedMembers(cause) => cause.to_string(),
             ForwardOutcome::NotLeader => "this node accepts no changes".into(),
-            ForwardOutcome::Busy => "the write queue is full".into(),
+            ForwardOutcome::Busy => "the leader has not decided in time".into(),
             ForwardOutcome::Unknown => "no majority has answered in time".into(),
         })
     }

@@ -20,7 +20,9 @@ pub enum WriteError {
     #[error("no leader: {0}")]
     NoLeader(UnreachableVoters),
     /// The leader did not decide on the command in time; nothing changed.
-    #[error("the leader's write queue is full; nothing was changed")]
+    #[error(
+        "the leader has not decided on the change before the deadline, because it is busy or the change is large; nothing was changed"
+    )]
     Busy,
     /// The change does not fit into log entries; nothing changed.
     #[error(transparent)]

@@ -66,7 +66,7 @@ pub enum ProposeError {
     #[error("this node does not lead")]
     NotLeader,
     /// The leader did not decide on the command in time; nothing was appended.
-    #[error("the write queue is full")]
+    #[error("the leader has not decided in time")]
     Busy,
     /// The command was rejected, and a majority confirmed the leader.
     #[error(transparent)]

@@ -12,6 +12,7 @@ use node_config::limits;
 use proto::convert::{InvalidMessage, edit_token};
 use proto::metadata::CALLER;
 use std::net::IpAddr;
+use std::time::Duration;
 use tokio::time::Instant;
 use tonic::metadata::MetadataMap;
 use tonic::{Extensions, Request, Response, Status};
@@ -32,6 +33,8 @@ pub(super) struct Call {
     pub(super) metadata: MetadataMap,
     /// The edit session that the call reads or changes.
     pub(super) token: Option<EditToken>,
+    /// How long a step may take if the caller names no deadline.
+    default_time: Duration,
 }
 
 impl Call {
@@ -62,6 +65,7 @@ impl Call {
             connection,
             metadata,
             token: None,
+            default_time: limits::CALL_TIME,
         })
     }
 
@@ -69,6 +73,14 @@ impl Call {
     pub(super) fn in_session(self, token: Option<&str>) -> Result<Self, Status> {
         let token = parsed(edit_token(token))?;
         Ok(Self { token, ..self })
+    }
+
+    /// Marks a call that can change all hosts. It has as much time as an import.
+    pub(super) fn for_all_hosts(self) -> Self {
+        Self {
+            default_time: limits::IMPORT_TIME,
+            ..self
+        }
     }
 
     /// The address of the caller, and the hash of its public key. A node that forwards a call names them; earlier versions
@@ -90,7 +102,7 @@ impl Call {
 
     /// The deadline of a step that begins now.
     pub(super) fn deadline(&self) -> Instant {
-        metadata::deadline(&self.metadata, limits::CALL_TIME)
+        metadata::deadline(&self.metadata, self.default_time)
     }
 }
 

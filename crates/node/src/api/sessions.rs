@@ -80,6 +80,7 @@ impl SessionService for SessionApi {
     ) -> StreamResult<DiffSnapshotResponse> {
         let Self(api) = self;
         let (call, message) = Call::open(request, Write)?;
+        let call = call.for_all_hosts();
         let (token, deadline) = (required_token(&message.edit_token)?, call.deadline());
         // An invalid token fails without a wait for the permit.
         api.session_state(&call, token).await?;

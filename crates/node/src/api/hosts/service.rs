@@ -277,6 +277,7 @@ impl HostsService for HostsApi {
         request: Request<v1::FinishEditRequest>,
     ) -> CallResult<v1::FinishEditResponse> {
         let (call, message) = Call::open(request, Write)?;
+        let call = call.for_all_hosts();
         let since = self.since(&call.metadata)?;
         let (FirstAttempt::New(first) | FirstAttempt::Known(first)) = since;
         let token = required_token(&message.edit_token)?;
@@ -367,6 +368,7 @@ impl HostsService for HostsApi {
         request: Request<v1::RollbackToSnapshotRequest>,
     ) -> CallResult<v1::RollbackToSnapshotResponse> {
         let (call, RollBack { to, dry_run }) = Call::parse(request, Write)?;
+        let call = call.for_all_hosts();
         if dry_run {
             return self.try_rollback(&call, to).await;
         }
