@@ -7,8 +7,9 @@
 //! between nodes, and [`join`] those of new members.
 //!
 //! Only [`convert`] and [`metadata`] use both these types and those of `hosts`. [`happy_eyeballs`]
-//! connects to a node that has several addresses.
+//! connects to a node that has several addresses, and [`concurrent`] waits for calls to several nodes.
 
+pub mod concurrent;
 pub mod convert;
 mod erased;
 pub mod happy_eyeballs;

@@ -7,7 +7,7 @@
 use crate::compare::{is_blocked, is_loopback};
 use crate::query::{Answer, listed};
 use crate::zone::{Zone, Zones};
-use hosts::{Data, Host, Hostname, Names, RecordName, RecordType, Revision};
+use hosts::{Data, Host, Hostname, Names, RecordName, RecordType, Revision, sort};
 use std::cmp::max_by_key;
 use std::collections::{BTreeMap, BTreeSet};
 use std::mem;
@@ -272,7 +272,7 @@ impl Check {
         let part = |name: &RecordName| self.scope.part(&name.hostname);
         let hosts = round.names.iter().map(|one| &one.name);
         let hosts = hosts.filter(|name| self.names.is_host(name));
-        let covered: BTreeSet<_> = hosts.map(part).collect();
+        let covered = sort::set(hosts.map(part));
         let is_kept = |one: &Expected| !one.is_sample || covered.contains(&part(&one.name));
         round.names.retain(is_kept);
         for name in &self.samples {
@@ -302,7 +302,7 @@ impl Check {
     pub fn queries(&self) -> Vec<Ask> {
         let mut queries = Vec::new();
         for one in self.round.iter().flat_map(|round| &round.names) {
-            let mut kinds: BTreeSet<_> = one.seen().map(Data::kind).collect();
+            let mut kinds = sort::set(one.seen().map(Data::kind));
             let only_addresses = one.is_sample || matches!(self.scope, Scope::Hosts);
             kinds.retain(|kind| !only_addresses || one.is_address(*kind));
             queries.extend(kinds.into_iter().map(|kind| Ask {

@@ -15,7 +15,7 @@ use crate::ways::{Ways, zone_for};
 use crate::zone::View;
 use dnsmasq::Settings;
 use findings::faults::resolver::{Difference, EMPTY_CACHE};
-use hosts::{Data, Hostname, Lookup, Names, RecordName, RecordType, Revision};
+use hosts::{Data, Hostname, Lookup, Names, RecordName, RecordType, Revision, sort};
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
@@ -138,7 +138,7 @@ pub fn select(names: &Names, revision: Option<Revision>) -> Vec<RecordName> {
             }
         }
     }
-    let names: BTreeSet<_> = newest.into_values().map(|row| row.name()).collect();
+    let names = sort::set(newest.into_values().map(|row| row.name()));
     names.into_iter().collect()
 }
 

@@ -5,8 +5,7 @@
 //! another server has in the domain.
 
 use dnsmasq::{Rule, Settings};
-use hosts::Hostname;
-use std::collections::BTreeSet;
+use hosts::{Hostname, sort};
 use std::net::{IpAddr, SocketAddr};
 
 /// A domain that a private upstream server seems to serve.
@@ -101,7 +100,7 @@ fn candidates<'a>(settings: &Settings, names: impl Iterator<Item = &'a Hostname>
     let own = ["lan"].into_iter().chain(settings.domains());
     let own = own.filter_map(|domain| Hostname::parse(domain).ok());
     let rank = |domain: Hostname| (!is_private(domain.as_str()), domain.as_str().len(), domain);
-    let ranked: BTreeSet<_> = own.chain(names.filter_map(domain_of)).map(rank).collect();
+    let ranked = sort::set(own.chain(names.filter_map(domain_of)).map(rank));
     ranked.into_iter().map(|(.., domain)| domain).collect()
 }
 

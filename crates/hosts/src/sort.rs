@@ -1,9 +1,24 @@
-//! Stable sorting that is compiled once.
+//! Stable sorting that is compiled once, and sorted collections that need no sort.
 //!
 //! The sort of the standard library adds several KiB to the program for each type and comparison. These functions sort
 //! indexes through one `dyn` comparison. That is slower, so sorts of all hosts keep the standard library.
 
 use std::cmp::Ordering;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Collects a set by insertion. `collect` would compile a sort and a second way to build the tree.
+pub fn set<T: Ord>(items: impl IntoIterator<Item = T>) -> BTreeSet<T> {
+    let mut set = BTreeSet::new();
+    set.extend(items);
+    set
+}
+
+/// Collects a map by insertion, like [`set`]. Of entries with equal keys, the last value stays.
+pub fn map<K: Ord, V>(entries: impl IntoIterator<Item = (K, V)>) -> BTreeMap<K, V> {
+    let mut map = BTreeMap::new();
+    map.extend(entries);
+    map
+}
 
 /// Sorts in ascending order.
 pub fn ascending<T: Ord>(items: &mut [T]) {

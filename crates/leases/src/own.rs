@@ -9,7 +9,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, Ipv4Addr};
 
-use hosts::{Address, Hostname, Network};
+use hosts::{Address, Hostname, Network, sort};
 
 use crate::containers::Containers;
 use crate::file::{End, FileLease, LeaseFile, Mac, Source};
@@ -62,7 +62,7 @@ impl Own {
         let in_file =
             Key::InFile(index, Ipv4Addr::UNSPECIFIED)..=Key::InFile(index, Ipv4Addr::BROADCAST);
         let before = self.tracked.extract_if(in_file, |_, _| true);
-        let mut before: BTreeMap<_, _> = before.map(|(_, old)| (old.entry.address, old)).collect();
+        let mut before = sort::map(before.map(|(_, old)| (old.entry.address, old)));
         let mut facts = FileFacts {
             source: file.source,
             odd_lines: file.odd_lines,
@@ -169,7 +169,7 @@ impl Own {
             }
             is_missing
         });
-        hosts::sort::by_key(&mut remembered, |(_, tracked)| {
+        sort::by_key(&mut remembered, |(_, tracked)| {
             (tracked.entry.is_nameless(), Reverse(tracked.entry.renewed))
         });
         self.tracked.extend(remembered.into_iter().take(LEASES_MAX));
@@ -196,7 +196,7 @@ impl Own {
     /// The list of this node, by name, and what it lacks. Within the limit, containers and the newest leases come first.
     pub(crate) fn list(&self) -> (Vec<Entry>, Omissions) {
         let mut entries: Vec<&Entry> = self.tracked.values().map(|it| &it.entry).collect();
-        hosts::sort::by_key(&mut entries, |it| {
+        sort::by_key(&mut entries, |it| {
             (
                 it.is_nameless(),
                 it.outside,
@@ -218,7 +218,7 @@ impl Own {
             omissions.odd_lines += file.odd_lines;
         }
         entries.truncate(LEASES_MAX);
-        hosts::sort::by(&mut entries, |a, b| {
+        sort::by(&mut entries, |a, b| {
             (a.claim(), a.address).cmp(&(b.claim(), b.address))
         });
         (entries.into_iter().cloned().collect(), omissions)
@@ -233,7 +233,7 @@ impl Own {
     }
 
     pub(crate) fn sources(&self) -> Vec<Source> {
-        let mut sources: BTreeSet<_> = self.files.values().filter_map(|file| file.source).collect();
+        let mut sources = sort::set(self.files.values().filter_map(|file| file.source));
         sources.extend(self.containers_left_out.as_ref().map(|_| Source::Container));
         sources.into_iter().collect()
     }

@@ -2,11 +2,10 @@
 //!
 //! A line is `MAC,ADDRESS`, and never has a name: dnsmasq reads the name `ignore` as an order, and `12h` as a lease time.
 
-use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
 
 use hosts::failover::Site;
-use hosts::{Host, Hostname, Projection};
+use hosts::{Host, Hostname, Projection, sort};
 
 use crate::dhcp_settings::{DhcpSettings, may_be_repeated, quoted};
 use crate::file::Mac;
@@ -114,7 +113,7 @@ impl<'a> Server<'a> {
             text: HEADER.to_owned(),
             ..Reservations::default()
         };
-        let leased = BTreeSet::from_iter(self.leases.grants().iter().map(|it| it.mac.0));
+        let leased = sort::set(self.leases.grants().iter().map(|it| it.mac.0));
         for (mac, address, host) in hosts.reservations(self.site) {
             let (mac, name) = (Mac(mac.octets()), &host.hostname);
             let outcome = self.outcome(mac, address, host);

@@ -1,10 +1,10 @@
 //! Warnings about the leases of this node. There is one for each cause, with an example, and up to three for networks.
 
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 
-use hosts::{Address, Network, counted};
+use hosts::{Address, Network, counted, sort};
 
 use crate::containers::NAMES_MAX;
 use crate::file::Source;
@@ -66,7 +66,7 @@ pub(crate) fn warnings(input: &Input<'_>, rows: &[Row]) -> Vec<String> {
     let mut texts = outside_networks(&outside, input.networks);
     // The report of the reservations has the leases of their addresses.
     let reserved = input.records.reservations(input.own.site.as_ref());
-    let reserved = BTreeSet::from_iter(reserved.map(|(_, address, _)| address));
+    let reserved = sort::set(reserved.map(|(_, address, _)| address));
     let own = Vec::from_iter(own.into_iter().filter(|it| !reserved.contains(&it.address)));
     texts.extend(overlap(&own, &others));
     texts.extend(missing_reservation(&own, input));
@@ -80,7 +80,7 @@ fn outside_networks(rows: &[&Row], networks: &[Network]) -> Vec<String> {
         *counts.entry(row.address.to_bits() & !0xff).or_insert(0) += 1;
     }
     let mut counts: Vec<(u32, usize)> = counts.into_iter().collect();
-    hosts::sort::by_key(&mut counts, |(_, count)| Reverse(*count));
+    sort::by_key(&mut counts, |(_, count)| Reverse(*count));
     let present: String = networks.iter().map(|it| format!("\"{it}\", ")).collect();
     let text = |(first, count): (u32, usize)| {
         let (leases, missing) = (
@@ -97,7 +97,7 @@ fn outside_networks(rows: &[&Row], networks: &[Network]) -> Vec<String> {
 
 /// Addresses that this node's server and another one have given to different devices.
 fn overlap(own: &[&Row], others: &[&Row]) -> Option<String> {
-    let own: BTreeMap<Ipv4Addr, &Row> = own.iter().map(|row| (row.address, *row)).collect();
+    let own = sort::map(own.iter().map(|row| (row.address, *row)));
     let mut pairs = others.iter().filter_map(|other| {
         let row = own.get(&other.address)?;
         let is_here = !matches!(other.unused, Some(Unused::OtherSite | Unused::Outside));

@@ -36,13 +36,12 @@ use crate::system::{Service, require_linux, require_root};
 use additions::{Additions, Lines, Step};
 use answers::Answers;
 use find::Resolver;
-use hosts::Hostname;
+use hosts::{Hostname, sort};
 use node_config::config::DnsConfig;
 use plan::Plan;
 use publish::resolver_settings as settings;
 use report::ConnectionState;
 use reports::failure::{Failure, reasons};
-use std::collections::BTreeSet;
 use std::net::IpAddr;
 use switch::{Failed, Switch};
 use withdraw::{reload_resolver, reservations_warning, withdraw_leases};
@@ -247,7 +246,7 @@ async fn answers_to_keep(
     arguments: &Connect,
 ) -> Result<Answers, Failure> {
     let hosts = published(&node.config.hosts_path)?;
-    let hosts = BTreeSet::from_iter(hosts.iter().flat_map(|host| host.names()));
+    let hosts = sort::set(hosts.iter().flat_map(|host| host.names()));
     let is_hidden = |name: &Hostname| {
         let mut typed = arguments.local.iter().chain(&arguments.zone);
         typed.any(|domain| dns::is_within(name.as_str(), domain.as_str()))

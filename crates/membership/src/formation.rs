@@ -13,12 +13,13 @@
 
 use cluster::peers::Peers;
 use cluster::raft::Raft;
-use futures::future::join_all;
+use hosts::sort;
 use identity::uri_name::{ClusterId, Peer};
 use node_config::config::InitialMember;
 use node_config::data_dir::{FORMED, FormationError, has_marker};
 use openraft::async_runtime::WatchReceiver as _;
 use parking_lot::Mutex;
+use proto::concurrent::join_all;
 use raft_store::Identity;
 use raft_store::disk::{Disk, replace};
 use raft_store::raft::Member;
@@ -250,18 +251,15 @@ impl Formation {
     }
 
     async fn initialize(&self, initial: &[InitialMember]) -> Result<(), FormationError> {
-        let members: BTreeMap<u64, Member> = initial
-            .iter()
-            .map(|InitialMember { id, name, address }| {
-                (
-                    *id,
-                    Member {
-                        name: name.clone(),
-                        address: address.clone(),
-                    },
-                )
-            })
-            .collect();
+        let members = sort::map(initial.iter().map(|InitialMember { id, name, address }| {
+            (
+                *id,
+                Member {
+                    name: name.clone(),
+                    address: address.clone(),
+                },
+            )
+        }));
         tracing::info!(members = members.len(), "initializing the cluster");
         let initialized = self.raft.initialize(members).await;
         initialized.map_err(|cause| FormationError::Initialize(Box::new(cause)))

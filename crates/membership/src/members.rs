@@ -28,13 +28,13 @@ use cluster::members::is_suspended;
 use cluster::peers::Peers;
 use cluster::raft::{LEASE_CHECK_INTERVAL, Raft, leadership_lost, led_term_soon, read_index};
 use cluster::third_vote::ThirdVote;
-use futures::future::join_all;
 use identity::clock::Clock;
 use node_config::limits::MEMBERS_MAX;
 use openraft::async_runtime::WatchReceiver as _;
 use openraft::errors::{ChangeMembershipError, ClientWriteError, RaftError};
 use openraft::metrics::RaftServerMetrics;
 use openraft::raft::{ClientWriteResponse, Precondition};
+use proto::concurrent::join_all;
 use raft_store::Applied;
 use raft_store::disk::Work;
 use raft_store::raft::{

@@ -4,7 +4,7 @@
 pub(crate) mod leases;
 mod rules;
 
-use std::collections::BTreeSet;
+use hosts::sort;
 use std::net::IpAddr;
 
 use hosts::limits::IMPORT_ROWS_MAX;
@@ -225,9 +225,7 @@ impl Reader {
         let answered = answered.map(|rewrite| (rewrite.domain.as_str(), rewrite.answer.as_str()));
         rules::add(&mut records, &self.rules, answered);
         let aliases = self.rewrites.iter().filter(|rewrite| rewrite.is_alias());
-        let aliases: BTreeSet<_> = aliases
-            .map(|rewrite| rewrite.domain.to_lowercase())
-            .collect();
+        let aliases = sort::set(aliases.map(|rewrite| rewrite.domain.to_lowercase()));
         for rewrite in &self.rewrites {
             if records.is_rejected() {
                 break;

@@ -5,7 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
-use hosts::Hostname;
+use hosts::{Hostname, sort};
 use hosts_formats::ParseFault;
 use saphyr_parser::{Event, ScalarStyle};
 
@@ -140,7 +140,7 @@ impl Reader {
         let zone: String = (1..line).map(|_| "\n").chain([zone.as_str()]).collect();
         let in_zone = zone_file::records(&zone)?.names();
         let rewrites = self.rewrites.iter().filter(|it| it.1 != it.2);
-        let domains: BTreeSet<_> = rewrites.filter_map(|it| plain(&it.1)).collect();
+        let domains = sort::set(rewrites.filter_map(|it| plain(&it.1)));
         let rewritten = |name: &str| {
             let name = plain(name.trim_start_matches('*'))?;
             let mut parents = name

@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use hosts::limits::ALIASES_MAX;
-use hosts::{Address, Aliases, ConflictMode, Host, HostFields, HostId, Hostname};
+use hosts::{Address, Aliases, ConflictMode, Host, HostFields, HostId, Hostname, sort};
 use hosts_formats::{Place, Row};
 
 use crate::records::Alias;
@@ -108,7 +108,7 @@ impl Migrated {
             let names = host.names();
             names.map(move |name| ((&host.data, name), host))
         });
-        let owners: BTreeMap<_, _> = owners.collect();
+        let owners = sort::map(owners);
         let (mut rows_of, mut new_rows) = (BTreeMap::<_, Vec<_>>::new(), Vec::new());
         for row in &self.hosts {
             let (data, mut names) = (&row.host.data, row.host.names());
@@ -126,9 +126,9 @@ impl Migrated {
         let names = names.filter(|(name, id)| id.is_none_or(|id| !changes.leaves(name, id)));
         let names = names.map(|(name, _)| name);
         let plain = records.iter().filter(|row| !row.data.is_wildcard());
-        let imported: BTreeSet<_> = names.chain(plain.map(|row| &row.hostname)).collect();
+        let imported = sort::set(names.chain(plain.map(|row| &row.hostname)));
         let earlier = self.changed.iter().enumerate();
-        let earlier: BTreeMap<_, _> = earlier.map(|(at, row)| (row.id, (at, row))).collect();
+        let earlier = sort::map(earlier.map(|(at, row)| (row.id, (at, row))));
         let (mut edits, mut replaced) = (Vec::new(), BTreeSet::new());
         for host in existing.hosts.iter().filter(|host| host.enabled) {
             let rows = rows_of.get(&host.id);
@@ -204,7 +204,7 @@ fn moves<'a>(
         }
     }
     let with_policy = existing.hosts.iter().filter(|host| host.policy.is_some());
-    let with_policy: BTreeSet<_> = with_policy.map(|host| &host.hostname).collect();
+    let with_policy = sort::set(with_policy.map(|host| &host.hostname));
     let mut moves = BTreeMap::new();
     for row in new_rows {
         if let Some([host]) = named

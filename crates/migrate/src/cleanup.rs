@@ -4,7 +4,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use hosts::Address;
+use hosts::{Address, sort};
 
 use crate::limits::NAMES_MAX;
 use crate::{Program, archive, leases, openwrt, pihole, text};
@@ -84,7 +84,7 @@ impl Fates {
             .reserved
             .iter()
             .filter(|(_, address)| needed.addresses.contains(address));
-        let for_nodes = BTreeSet::from_iter(of_nodes.map(|(line, _)| *line));
+        let for_nodes = sort::set(of_nodes.map(|(line, _)| *line));
         let mut lines = self.lines(needed);
         lines.whole.retain(|line| !for_nodes.contains(line));
         let text = text::decode(file)
@@ -136,7 +136,7 @@ impl Fates {
                 .entry(*line)
                 .and_modify(|count| *count = count.saturating_sub(1));
         }
-        let mut partial = BTreeSet::from_iter(
+        let mut partial = sort::set(
             parts
                 .into_iter()
                 .filter(|(_, count)| *count > 0)

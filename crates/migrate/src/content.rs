@@ -11,14 +11,13 @@ mod json;
 mod notes;
 mod wording;
 
-use std::collections::BTreeMap;
 use std::path::Path;
 
 use hosts::error_chain::chain;
 use hosts::limits::TEXT_BYTES_MAX;
 use hosts::memory::ImportRoom;
 use hosts::{
-    Absent, Comment, ConflictMode, Host, HostFields, HostId, Hostname, Mac, RecordImport, Tag,
+    Absent, Comment, ConflictMode, Host, HostFields, HostId, Hostname, Mac, RecordImport, Tag, sort,
 };
 use hosts_formats::{
     FileFormat, Invalid, ParseError, ParseErrors, ParseFault, Parsed, Place, parse_within,
@@ -508,7 +507,7 @@ impl Content {
                 let has_key = row.data.kind() != hosts::RecordType::CNAME;
                 (row.name(), has_key.then(|| row.data.clone()))
             };
-            let by_key: BTreeMap<_, _> = existing.iter().map(|old| (key(old), old)).collect();
+            let by_key = sort::map(existing.iter().map(|old| (key(old), old)));
             for record in &mut self.records {
                 if let Some(old) = by_key.get(&key(record)) {
                     absent.fill(record, old);

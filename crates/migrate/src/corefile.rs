@@ -5,9 +5,7 @@ mod clients;
 mod order;
 mod template;
 
-use std::collections::BTreeSet;
-
-use hosts::Hostname;
+use hosts::{Hostname, sort};
 use hosts_formats::ParseFault;
 
 use self::blocks::{Block, Directive, Plugin};
@@ -40,7 +38,7 @@ pub(crate) fn records(text: &str) -> Result<Records, (u32, ParseFault)> {
     let blocks = blocks::parse(text)?;
     let clients = Clients::of(&blocks);
     let order = Order::of(&blocks, text.len())?;
-    let snippets: BTreeSet<_> = blocks.iter().filter_map(Block::snippet).collect();
+    let snippets = sort::set(blocks.iter().filter_map(Block::snippet));
     for (index, block) in blocks.iter().enumerate() {
         let is_root = block.zones().next().is_none() || block.zones().any(str::is_empty);
         let mut taken = Default::default();

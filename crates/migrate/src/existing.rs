@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use hosts::limits::ALIASES_MAX;
-use hosts::{Address, Aliases, ConflictMode, Host, Hostname, RecordType};
+use hosts::{Address, Aliases, ConflictMode, Host, Hostname, RecordType, sort};
 use hosts_formats::{Place, Row};
 
 use crate::changed_aliases::ChangedAliases;
@@ -85,9 +85,7 @@ impl<'a> Existing<'a> {
     /// Takes out the aliases that are names of a host with their target.
     pub(crate) fn take_aliases(self, aliases: &mut Vec<Alias>) -> Vec<Alias> {
         let hosts = self.hosts.iter().filter(|row| !row.is_record());
-        let hosts: BTreeMap<_, _> = hosts
-            .flat_map(|host| host.names().map(move |name| (name, host)))
-            .collect();
+        let hosts = sort::map(hosts.flat_map(|host| host.names().map(move |name| (name, host))));
         let exists = |alias: &mut Alias| {
             let host = hosts.get(&alias.name);
             host.is_some_and(|host| host.names().any(|name| *name == alias.target))
@@ -110,7 +108,7 @@ impl<'a> Existing<'a> {
             taken.extend(host.names().map(|name| (&host.data, name)));
         }
         let cnames = self.records(RecordType::CNAME);
-        let cnames: BTreeSet<_> = cnames.map(|row| &row.hostname).collect();
+        let cnames = sort::set(cnames.map(|row| &row.hostname));
         let is_cname = |alias: &mut Alias| cnames.contains(&alias.name);
         let kept: Vec<_> = aliases_of
             .values_mut()
@@ -180,6 +178,6 @@ fn leading_to<'a>(mut targets: Vec<&'a Hostname>, aliases_of: &'a AliasesOf) -> 
             found.extend(aliases);
         }
     }
-    hosts::sort::by_key(&mut found, |alias| alias.line);
+    sort::by_key(&mut found, |alias| alias.line);
     found
 }

@@ -1,8 +1,6 @@
 //! Lists in which each line has names and then their address: `nas.lan 10.0.0.5`.
 
-use std::collections::BTreeSet;
-
-use hosts::{Address, Hostname};
+use hosts::{Address, Hostname, sort};
 use hosts_formats::{FileFormat, Invalid, parse};
 
 use crate::limits::NAMES_MAX;
@@ -98,7 +96,7 @@ fn are_names(words: &[&str]) -> bool {
         .iter()
         .filter_map(|word| Some(word.split_once('.')?.0.to_lowercase()));
     words.len() < 2 || {
-        let labels: BTreeSet<_> = labels.collect();
+        let labels = sort::set(labels);
         words
             .iter()
             .all(|word| word.contains('.') || labels.contains(&word.to_lowercase()))

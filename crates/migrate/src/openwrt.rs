@@ -6,7 +6,7 @@
 pub(crate) mod removal;
 mod uci;
 
-use std::collections::BTreeSet;
+use hosts::sort;
 
 use uci::Section;
 
@@ -89,10 +89,7 @@ pub(crate) fn records(text: &str) -> Records {
         instances.push(Instance::default());
     }
     let sections = || uci::sections(text).filter_map(Result::ok);
-    let names: BTreeSet<_> = instances
-        .iter()
-        .filter_map(|one| one.name.as_deref())
-        .collect();
+    let names = sort::set(instances.iter().filter_map(|one| one.name.as_deref()));
     // A section without a name gets one such as `cfg01411c`, which is not in the file.
     let unnamed = instances.iter().position(|one| one.name.is_none());
     let are_all_disabled = instances.iter().all(|one| one.is_disabled);

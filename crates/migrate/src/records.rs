@@ -13,7 +13,7 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
 use hosts::limits::{ALIASES_MAX, COMMENT_BYTES_MAX, IMPORT_ROWS_MAX, RECORDS_MAX};
 use hosts::memory::ImportRoom;
-use hosts::{Address, Aliases, Comment, ConflictMode, HostFields, Hostname, Mac};
+use hosts::{Address, Aliases, Comment, ConflictMode, HostFields, Hostname, Mac, sort};
 use hosts_formats::{ParseFault, Place, Row};
 
 use self::dns::{Attributes, Candidate, Entry};
@@ -513,7 +513,7 @@ impl Records {
         let names = hosts.chain(existing.hosts.iter().flat_map(|host| host.names()));
         let names = names.chain(aliases.iter().map(|alias| &alias.name));
         let short = names.filter(|name| !name.as_str().contains('.'));
-        let known: BTreeSet<_> = short.cloned().collect();
+        let known = sort::set(short.cloned());
         for alias in aliases {
             // `cname=laptop.lan,laptop` must not become a loop.
             if let Some(device) = alias.device.take().filter(|it| *it != alias.name)
@@ -564,7 +564,7 @@ impl Records {
             return;
         }
         let names = self.owners.keys().map(|(_, name)| name.as_str());
-        let names: BTreeSet<String> = names.map(backwards).collect();
+        let names = sort::set(names.map(backwards));
         for (line, domain) in domains {
             let last = backwards(&domain);
             let below = format!("{last}.");

@@ -12,6 +12,7 @@ mod stale_files;
 mod starts;
 mod unreachable;
 
+use hosts::sort;
 use idle_polls::IdlePolls;
 pub(crate) use stale_files::StaleFiles;
 pub use unreachable::UnreachablePeers;
@@ -31,7 +32,7 @@ use proto::cluster::{NodeStatus, Role};
 use proto::peer::PeerStatus;
 use slow_links::{Comparisons, LeaderLinks, Successor, is_witness};
 use starts::Starts;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 use third_vote::is_third_vote;
@@ -305,7 +306,7 @@ impl PeerMonitor {
         let others_off = self.clocks.borrow().others_off.clone();
         let voters = metrics.membership_config.membership().voter_ids();
         // A third vote has no link.
-        let voters: BTreeSet<u64> = voters.filter(|id| !is_third_vote(*id)).collect();
+        let voters = sort::set(voters.filter(|id| !is_third_vote(*id)));
         let is_candidate = |id: &u64| {
             let last = replicated.get(id);
             last.is_some_and(|last| *last >= metrics.last_applied) && !others_off.contains(id)

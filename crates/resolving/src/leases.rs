@@ -21,6 +21,7 @@ pub(crate) use router::RouterLeases;
 
 use cluster::members::Members;
 use cluster::tasks::PartResult;
+use hosts::sort;
 use identity::clock::Clock;
 use leases::{Now, ROUTER_IDS, Settings, Table};
 use node_config::Environment;
@@ -168,7 +169,7 @@ impl Leases {
     /// The names of the nodes by id, and of the routers that have leases. A router with the name of a node has none.
     fn nodes_and_routers(&self) -> (BTreeMap<u64, String>, BTreeMap<u64, String>) {
         let nodes = self.members.nodes().into_iter();
-        let nodes: BTreeMap<_, _> = nodes.map(|(id, node)| (id, node.name)).collect();
+        let nodes = sort::map(nodes.map(|(id, node)| (id, node.name)));
         let applied = self.applied.borrow();
         let routers = applied.projection.routers().into_iter();
         let routers =

@@ -32,9 +32,10 @@ use dns::compare::Compared;
 use dns::query::Answer;
 use dns::samples::Sample;
 use findings::faults::resolver::Symptom;
-use futures::future::{join, join_all, try_join4};
-use hosts::{Hostname, RecordType, Revision};
+use futures::future::{join, try_join4};
+use hosts::{Hostname, RecordType, Revision, sort};
 use monitoring::resolver::{ResolverState, Wrong};
+use proto::concurrent::join_all;
 use publish::Written;
 use publish::hooks::{Event, HookReport, HookResult};
 use publish::limits::{HOOK_REPEAT, HOOK_REPEAT_MAX};
@@ -201,7 +202,7 @@ impl ResolverCheck {
 
     /// The names that cannot stand for the hosts file, because the resolver has them from elsewhere.
     fn avoided(&self) -> BTreeSet<Hostname> {
-        let mut names = BTreeSet::from_iter(self.comparer.own_names());
+        let mut names = sort::set(self.comparer.own_names());
         let leases = Arc::clone(&self.comparer.leases.borrow());
         let kept = leases.rows().iter().filter(|row| !row.is_used());
         names.extend(kept.map(|row| row.name.clone()));
@@ -264,7 +265,7 @@ impl Rounds<'_> {
         let job = move || {
             check.choose_sample(Vec::new(), &avoided);
             let revision = check.begin();
-            let names: BTreeSet<_> = check.queries().into_iter().map(|it| it.name).collect();
+            let names = sort::set(check.queries().into_iter().map(|it| it.name));
             let present = names.into_iter().map(|name| Compared::new(&view, name));
             let samples = paths.map(|it| it.samples(&view, options(found.as_ref()), &failed));
             let samples = samples.unwrap_or_default();

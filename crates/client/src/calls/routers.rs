@@ -2,8 +2,8 @@
 
 use super::{Cluster, malformed};
 use crate::{Client, READ, RequestKey, View};
-use hosts::shorten;
 use hosts::trust::RouterKind;
+use hosts::{shorten, sort};
 use proto::cluster as pb;
 use proto::cluster::router_copy::Fault;
 use proto::cluster::router_report::State;
@@ -12,7 +12,6 @@ use reports::failure::{Exit, Failure, reasons};
 use reports::lease::lost_reservations;
 use reports::router::{RouterAdded, RouterRemoved, setup};
 use reports::status::Status;
-use std::collections::BTreeSet;
 use std::net::{IpAddr, SocketAddr, UdpSocket};
 use std::time::Duration;
 use tokio::net::lookup_host;
@@ -282,7 +281,7 @@ impl Client {
         else {
             return Ok(Vec::new());
         };
-        let overridden = BTreeSet::from_iter(file.overridden.chunks(6));
+        let overridden = sort::set(file.overridden.chunks(6));
         let hosts = self.search_hosts("mac:*", View::default()).await?.value;
         let pairs = hosts.iter().filter_map(|host| {
             let site = host.policy.as_ref().and_then(|it| it.site.as_ref());
@@ -290,7 +289,7 @@ impl Client {
             let is_here = site.is_none_or(|it| it.as_str() == router.site);
             (is_here && !overridden.contains(mac.octets().as_slice())).then_some((address, mac))
         });
-        let pairs = BTreeSet::from_iter(pairs).into_iter();
+        let pairs = sort::set(pairs).into_iter();
         Ok(pairs
             .map(|(address, mac)| format!("{mac},{address}"))
             .collect())

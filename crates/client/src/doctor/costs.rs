@@ -1,10 +1,10 @@
 //! What still works after the failure of a node, a site or the vote file.
 
 use diagnosis::dns::{Evidence, Judgement, Kind, Machine, Service};
+use hosts::sort;
 use reports::doctor::{Cost, DnsOutcome, Outcome, Part};
 use reports::failover::Name;
 use reports::status::{NodeStatus, Status};
-use std::collections::BTreeSet;
 
 /// Whether a failure takes a machine with it.
 type Lost<'a> = &'a dyn Fn(&Machine<'_>) -> bool;
@@ -41,7 +41,7 @@ pub(super) fn all(status: &Status, names: Option<&[Name]>, judgement: &Judgement
     };
     let node = |one: &Machine<'_>| cost(Part::Node, one.name(), &|it| it.node.id == one.node.id);
     let mut all: Vec<_> = machines.iter().map(node).collect();
-    let sites: BTreeSet<_> = machines.iter().map(|it| it.site).collect();
+    let sites = sort::set(machines.iter().map(|it| it.site));
     // The failure of the only site is that of everything.
     for site in sites.iter().flatten().filter(|_| sites.len() > 1) {
         all.push(cost(Part::Site, site, &|it| it.site == Some(site)));

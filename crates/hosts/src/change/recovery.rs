@@ -4,7 +4,7 @@
 //! between the last certain one and that of the recovery may have meant other changes to a client, so none of them is
 //! accepted as a position in the history.
 
-use std::collections::BTreeSet;
+use crate::sort;
 
 use crate::change::{Change, Event, Outcome, Rejection, Reply};
 use crate::digest::CanonicalEncoder;
@@ -96,7 +96,7 @@ impl Recovery {
         };
         let pinned_keys = state.pinned_keys().map(|pinned_key| &pinned_key.identity);
         let nodes = pinned_keys.filter(|identity| identity.role == Role::Node && **identity != by);
-        let revoked: BTreeSet<_> = nodes.chain(&self.revoked).collect();
+        let revoked = sort::set(nodes.chain(&self.revoked));
         let ended = trust::end_all(state, revoked, &stamp).into_iter();
         let trust = ended.chain(self.trust_events.iter().cloned());
         let mut events = vec![

@@ -1,5 +1,6 @@
 //! The consequences for failover names and sites.
 
+use crate::sort;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -60,7 +61,7 @@ fn names_lost_by_sites(step: Step<'_>, found: &mut Consequences) {
                 .named(name)
                 .into_iter()
                 .filter(|host| host.enabled && !host.is_record());
-            let left = BTreeSet::from_iter(
+            let left = sort::set(
                 hosts
                     .flat_map(|host| host.priorities())
                     .map(|priority| priority.site),
@@ -93,10 +94,10 @@ fn names_lost_by_sites(step: Step<'_>, found: &mut Consequences) {
 /// Reports the new outsiders of the failover names that share a name with a changed host.
 fn new_outsiders(step: Step<'_>, found: &mut Consequences) {
     let rows = step.rows().filter_map(|[_, new]| new);
-    let names = BTreeSet::from_iter(rows.flat_map(|row| row.names()));
+    let names = sort::set(rows.flat_map(|row| row.names()));
     let named = names.into_iter().flat_map(|name| step.after.named(name));
     let members = named.filter(|host| host.failover().is_some());
-    for name in BTreeSet::from_iter(members.map(|host| &host.hostname)) {
+    for name in sort::set(members.map(|host| &host.hostname)) {
         let mut new = outsiders(step.after, name);
         if !new.is_empty() {
             let old = outsiders(step.before, name);

@@ -1,5 +1,6 @@
 //! Checks the prerequisites of an update, and turns its operations into events.
 
+use crate::sort;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -182,7 +183,7 @@ impl Edit<'_> {
     fn change(&mut self, name: &RecordName, stored: &[&Arc<Host>], kind: RecordType, set: &Set) {
         let old = stored.iter().copied();
         let old = old.filter(|row| row.enabled && row.data.kind() == kind);
-        let known: BTreeSet<_> = old.clone().map(|row| &row.data).collect();
+        let known = sort::set(old.clone().map(|row| &row.data));
         let mut new = set.data.iter().filter(|data| !known.contains(data));
         for row in old {
             let data = match set.data.get(&row.data) {

@@ -1,5 +1,6 @@
 //! Turns failover commands into events about ordinary hosts, and judgements into verdicts.
 
+use crate::sort;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -235,9 +236,7 @@ impl<'a> Edit<'a> {
         let members = self.members(name)?;
         let sites = members.iter().flat_map(|(host, _)| host.priorities());
         let sites = sites.map(|priority| priority.site);
-        let sites: BTreeSet<_> = sites
-            .filter(|it| only.is_none() || it.as_ref() == only)
-            .collect();
+        let sites = sort::set(sites.filter(|it| only.is_none() || it.as_ref() == only));
         if sites.is_empty() {
             let name = name.clone();
             return Err(FailoverRejection::UnknownName { name });
@@ -279,8 +278,8 @@ impl<'a> Edit<'a> {
 
     fn drain(&mut self, machines: &[Machine]) -> Result<(), FailoverRejection> {
         let members = self.members_on(machines)?;
-        let ids: BTreeSet<_> = members.iter().map(|(host, _)| host.id).collect();
-        for name in BTreeSet::from_iter(members.iter().map(|(host, _)| &host.hostname)) {
+        let ids = sort::set(members.iter().map(|(host, _)| host.id));
+        for name in sort::set(members.iter().map(|(host, _)| &host.hostname)) {
             for site in self.hosts.sites_of(name) {
                 let site = site.as_ref();
                 if self.is_vacant(site) {

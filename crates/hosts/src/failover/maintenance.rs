@@ -1,5 +1,6 @@
 //! The machines of a drain or a resume, and the addresses that a drain leaves in use.
 
+use crate::sort;
 use std::collections::{BTreeMap, BTreeSet};
 use std::str::FromStr;
 
@@ -60,7 +61,7 @@ impl Projection {
                 Vec::from_iter(self.named(name).iter().filter_map(|it| it.address()))
             }
         });
-        let addresses: BTreeSet<_> = addresses.collect();
+        let addresses = sort::set(addresses);
         let members = self.policy_hosts().filter(|it| it.failover().is_some());
         let members = members.filter(|it| it.address().is_some_and(|it| addresses.contains(&it)));
         members.map(|host| &**host).collect()

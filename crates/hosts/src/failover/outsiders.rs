@@ -1,6 +1,6 @@
 //! Hosts that change what a failover name does, although they are outside its lists.
 
-use std::collections::BTreeSet;
+use crate::sort;
 use std::sync::Arc;
 
 use super::policy::{Mode, Priority};
@@ -27,7 +27,7 @@ pub fn outsiders(hosts: &Projection, name: &Hostname) -> Vec<Outsider> {
     let members = hosts.failover().of_name(name);
     let members = Vec::from_iter(members.filter(|it| it.enabled && it.failover().is_some()));
     let mut found = Vec::new();
-    for shared in BTreeSet::from_iter(members.iter().flat_map(|it| it.names())) {
+    for shared in sort::set(members.iter().flat_map(|it| it.names())) {
         let named = hosts.named(shared).into_iter().filter(|it| it.enabled);
         let named = named.filter_map(|host| outsider(host, shared, name, &members));
         found.extend(named.take(POLICY_NAME_HOSTS_MAX));

@@ -1,5 +1,6 @@
 //! Validates what a change does to policies and verdicts, and computes that part of its effect.
 
+use crate::sort;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -205,7 +206,7 @@ fn targets_after(
 fn check_names(hosts: &Projection, touched: &TouchedHosts) -> Result<(), FailoverRejection> {
     let is_kept = |host: &&Arc<Host>| !touched.contains_key(&host.id);
     let new = written(touched).filter(|host| host.policy.is_some());
-    let new: BTreeSet<&Hostname> = new.map(|host| &host.hostname).collect();
+    let new = sort::set(new.map(|host| &host.hostname));
     let mut counts = BTreeMap::<&Hostname, usize>::new();
     for name in written(touched).flat_map(|host| host.names()) {
         if new.contains(name) || hosts.failover().of_name(name).any(|host| is_kept(&host)) {

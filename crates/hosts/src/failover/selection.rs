@@ -9,8 +9,9 @@
 //! Below format 13 there are no sticky pools and no step 4, as in the versions that read only earlier formats. Without
 //! a sticky pool, a name with [`Mode::Stay`] prefers the host that has been healthy for longest.
 
+use crate::sort;
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::alone::Own;
@@ -117,7 +118,7 @@ impl Projection {
     pub fn explain(&self, name: &Hostname, site: Option<&Site>) -> Selection {
         let hostnames = self.named(name).into_iter().map(|host| &host.hostname);
         let (mut by_address, mut why) = (BTreeMap::new(), Why::NoAddress);
-        for hostname in hostnames.collect::<BTreeSet<_>>() {
+        for hostname in sort::set(hostnames) {
             let mut selection = self.select(hostname, site);
             let has_name = |it: &Candidate| it.host.names().any(|other| other == name);
             selection.candidates.retain(has_name);
@@ -154,7 +155,7 @@ impl Projection {
     pub fn sites_of(&self, name: &Hostname) -> Vec<Option<Site>> {
         let sites = self.with_hostname(name).flat_map(|host| host.priorities());
         let sites = sites.map(|priority| priority.site);
-        sites.collect::<BTreeSet<_>>().into_iter().collect()
+        sort::set(sites).into_iter().collect()
     }
 
     /// The hosts with this hostname, by address.

@@ -3,7 +3,7 @@
 //! From format 14 on, a sticky pool also remembers the hosts that it has lost. Such a host gets the name again when it is
 //! restored, unless the name would move back to a better pool.
 
-use std::collections::BTreeSet;
+use crate::sort;
 use std::sync::Arc;
 
 use super::policy::Site;
@@ -107,7 +107,7 @@ impl Projection {
             .map(|it| it.site.clone());
         let mut changed = Vec::new();
         // The list without a site comes first: the others fall back to it.
-        for site in held.chain(self.sites_of(name)).collect::<BTreeSet<_>>() {
+        for site in sort::set(held.chain(self.sites_of(name))) {
             let list = (name.clone(), site.clone());
             let mut old = self.sticky_pool(name, site.as_ref()).cloned();
             old = old.filter(|_| !is_released);
@@ -156,7 +156,7 @@ impl Projection {
                 .filter(|it| it.hosts.is_empty())
                 .cloned(),
         );
-        crate::sort::by_key(&mut empty, |sticky_pool| sticky_pool.lost_at);
+        sort::by_key(&mut empty, |sticky_pool| sticky_pool.lost_at);
         let oldest = empty.iter().rev().skip(EMPTY_STICKY_POOLS_MAX);
         let lists = oldest.map(|sticky_pool| (sticky_pool.name.clone(), sticky_pool.site.clone()));
         Vec::from_iter(lists.filter_map(|list| self.failover_mut().set_sticky_pool(list, None)))

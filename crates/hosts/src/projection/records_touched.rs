@@ -1,10 +1,9 @@
 //! Estimates how long a change takes to apply.
 
-use std::collections::BTreeSet;
+use crate::sort;
 
 use crate::change::{Change, Event};
 use crate::projection::Projection;
-use crate::snapshot::SnapshotId;
 
 impl Projection {
     /// About how many records [`Projection::apply`] writes or removes for `change`; its time is proportional to that. A
@@ -20,7 +19,7 @@ impl Projection {
             Event::SnapshotDeleted { id, .. } => Some(*id),
             _ => None,
         });
-        let deleted: BTreeSet<SnapshotId> = deleted.collect();
+        let deleted = sort::set(deleted);
         if deleted.is_empty() {
             return 0;
         }

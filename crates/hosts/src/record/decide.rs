@@ -1,5 +1,6 @@
 //! Decides commands about records, and the records of an import.
 
+use crate::sort;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -94,7 +95,7 @@ pub(crate) fn import(
         }
     }
     let owner = |row: &HostFields| hosts.host(hosts.owner_of(&row.data, &row.hostname)?);
-    let listed: BTreeSet<_> = rows.iter().filter_map(owner).map(|old| old.id).collect();
+    let listed = sort::set(rows.iter().filter_map(owner).map(|old| old.id));
     let (mut moves, mut seen) = (BTreeMap::new(), BTreeSet::new());
     for row in rows.iter().filter(|row| owner(row).is_none()) {
         if seen.insert((row.name(), row.data.kind())) {

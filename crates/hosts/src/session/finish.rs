@@ -3,7 +3,7 @@
 //! Others may have changed hosts meanwhile. If they changed what the session relied on, nothing takes effect, and every
 //! conflict is reported; with `rebase`, the changes without conflict take effect.
 
-use std::collections::BTreeMap;
+use crate::sort;
 use std::fmt;
 use std::sync::Arc;
 
@@ -176,7 +176,7 @@ impl Edit {
     fn rebase(&mut self, live: &Projection, all: Vec<Difference>) {
         let total = all.len();
         let fits = all.into_iter().filter_map(|one| rebased(live, one));
-        let mut fits: BTreeMap<_, _> = fits.collect();
+        let mut fits = sort::map(fits);
         // Remove all old hosts before adding new ones: a name may move between them.
         let mut result = live.clone();
         for now in fits.values().filter_map(|one| one.before.as_ref()) {

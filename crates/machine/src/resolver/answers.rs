@@ -7,7 +7,7 @@ use dns::own_lines::{Claim, of_dnsmasq};
 use dns::query::Answer;
 use dns::rcode;
 use futures::{StreamExt as _, stream};
-use hosts::{Hostname, RecordName, RecordType};
+use hosts::{Hostname, RecordName, RecordType, sort};
 use node_config::Environment;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -67,7 +67,7 @@ impl Answers {
         let with_data = all
             .iter()
             .filter(|it| it.answer.has_records() && !intended(&it.name, it.answer.is_relayed));
-        let names = BTreeSet::from_iter(with_data.map(|it| it.name.clone()));
+        let names = sort::set(with_data.map(|it| it.name.clone()));
         all.retain(|it| names.contains(&it.name) && it.answer.code == Some(rcode::NOERROR));
         Self(all)
     }

@@ -4,10 +4,9 @@ use super::additions::{Additions, DROP_IN, Lines, Step, in_block};
 use super::settings;
 use crate::system::own_node::config_path;
 use dnsmasq::Settings;
-use hosts::Hostname;
+use hosts::{Hostname, sort};
 use node_config::config::{Config, usual_lease_files};
 use reports::failure::Failure;
-use std::collections::BTreeSet;
 use std::fs;
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
@@ -73,7 +72,7 @@ pub(super) fn groups(config: &Config) -> Option<Step> {
     let files = configured.unwrap_or_else(|| usual_lease_files(false));
     let paths = files.iter().flat_map(|file| file.ancestors().take(2));
     let paths = paths.chain([Path::new(PIHOLE)]);
-    let ids: BTreeSet<_> = paths.filter_map(needed_group).collect();
+    let ids = sort::set(paths.filter_map(needed_group));
     let (all, present) = (
         settings::text(Path::new("/etc/group")),
         settings::text(Path::new(DROP_IN)),

@@ -4,10 +4,10 @@ mod hosts_file;
 mod removal;
 
 use super::{has_procd, require_root, run, supervisor};
+use hosts::sort;
 use node_config::config::Config;
 use node_config::image::is_image;
 use reports::failure::{Failure, reasons};
-use std::collections::BTreeSet;
 use std::fs::{self, Permissions};
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
@@ -181,7 +181,7 @@ fn install_unit(config: &Config) -> Result<(), Failure> {
 pub(crate) fn permit_vote_folders(folders: &[&Path]) -> Result<(), Failure> {
     let mounts = fs::read_to_string("/proc/mounts").unwrap_or_default();
     let lines = folders.iter().map(|it| may_write(above_mount(it, &mounts)));
-    let lines = String::from_iter(BTreeSet::from_iter(lines));
+    let lines = String::from_iter(sort::set(lines));
     let directory = unit(UNITS[0]).with_extension("service.d");
     fs::create_dir_all(&directory).map_err(|cause| unwritten(&directory, &cause))?;
     install(

@@ -7,7 +7,6 @@
 use cluster::connect::{Dialer, Timing};
 use cluster::network::Network;
 use cluster::peers::Peers;
-use futures::future::join_all;
 use hosts::Timestamp;
 use identity::TlsFiles;
 use identity::clock::Clock;
@@ -16,6 +15,7 @@ use identity::tls::Tls;
 use identity::uri_name::Peer;
 use node_config::config::InitialMember;
 use parking_lot::Mutex;
+use proto::concurrent::join_all;
 use raft_store::raft::Member;
 use std::collections::BTreeMap;
 use std::sync::Arc;

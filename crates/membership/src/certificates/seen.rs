@@ -6,7 +6,7 @@
 use cluster::tasks::PartResult;
 use hosts::error_chain::chain;
 use hosts::limits::PINNED_KEYS_MAX;
-use hosts::{Actor, Timestamp};
+use hosts::{Actor, Timestamp, sort};
 use identity::issue::write_private;
 use identity::uri_name::Caller;
 use identity::x509::Certificate;
@@ -133,7 +133,7 @@ fn write(path: &Path, ends: &Ends) -> Result<(), Box<dyn Error + Send + Sync>> {
     }
     let rows = ends.iter();
     let rows = rows.map(|(identity, end)| (identity.to_string(), end.as_millis()));
-    let text = toml::to_string(&rows.collect::<BTreeMap<_, _>>())?;
+    let text = toml::to_string(&sort::map(rows))?;
     Ok(write_private(path, &text)?)
 }
 

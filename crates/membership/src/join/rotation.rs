@@ -6,10 +6,10 @@
 
 use super::{EnrolError, Enrolment, administrator, format_in_use, open_certificates};
 use cluster::forward::WriteError;
-use futures::future::join_all;
 use hosts::trust::{AuthorityCertificate, TrustCommand, node_identity};
 use hosts::{Actor, Projection};
 use identity::tls::{Tls, leads_to};
+use proto::concurrent::join_all;
 use raft_store::Applied;
 use raft_store::record::{OutdatedMembers, RECOVERY};
 use std::collections::BTreeSet;

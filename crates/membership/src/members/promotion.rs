@@ -7,9 +7,9 @@
 
 use super::{ANSWER_TIME, Basis, Membership, MembershipError};
 use cluster::members::{is_due, is_suspended};
-use futures::future::join_all;
 use openraft::async_runtime::WatchReceiver as _;
 use openraft::metrics::RaftServerMetrics;
+use proto::concurrent::join_all;
 use raft_store::raft::TypeConfig;
 use raft_store::record;
 use std::collections::BTreeMap;

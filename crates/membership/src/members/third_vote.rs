@@ -11,10 +11,10 @@ pub use folders::{FolderTest, folder_problem, race_problem};
 
 use super::{ANSWER_TIME, Basis, Membership, MembershipError, Voter};
 use folders::Folders;
-use futures::future::join_all;
 use hosts::error_chain::chain;
 use openraft::async_runtime::WatchReceiver as _;
 use openraft::metrics::RaftServerMetrics;
+use proto::concurrent::join_all;
 use proto::peer::use_vote_folder_request::Action;
 use raft_store::raft::{Member, TypeConfig};
 use std::collections::BTreeMap;

@@ -11,20 +11,19 @@ use cluster::Handles;
 use cluster::accept::KnownMember;
 use cluster::connect::AnyNode;
 use cluster::network::Network;
-use futures::future::join_all;
 use hosts::error_chain::chain;
 use hosts::trust::node_identity;
-use hosts::{Outcome, Projection, RequestRow, Revision};
+use hosts::{Outcome, Projection, RequestRow, Revision, sort};
 use identity::clock::Clock;
 use identity::tls::{Tls, leads_to};
 use monitoring::SAVED_ON;
 use node_config::data_dir::Former;
+use proto::concurrent::join_all;
 use proto::join::join_service_client::JoinServiceClient;
 use proto::join::{SupersedeRequest, SupersedeResponse};
 use raft_store::blocking::run_blocking;
 use raft_store::disk::replace;
 use raft_store::{Applied, LogTail};
-use std::collections::BTreeMap;
 use std::error::Error;
 use std::io;
 use std::path::PathBuf;
@@ -84,7 +83,7 @@ impl FormerNodes {
             let nodes = self.former.nodes.iter();
             let nodes = nodes.filter(|node| members.values().all(|m| m.address != node.address));
             // Several recoveries may have left nodes with one address. The newest one comes first.
-            let names: BTreeMap<_, _> = nodes.rev().map(|n| (&n.address, &n.name)).collect();
+            let names = sort::map(nodes.rev().map(|n| (&n.address, &n.name)));
             let calls = names.into_iter().map(async |(address, name)| {
                 self.keeps_running(name, address).await?;
                 sleep(SECOND_CALL_AFTER).await;

@@ -11,7 +11,6 @@ use crate::recovery::sole_member::{self, Renewal, RenewalError, nodes_of, time_i
 use cluster::connect::{Dialer, Timing};
 use cluster::peers::Peers;
 use futures::FutureExt as _;
-use futures::future::join_all;
 use hosts::Revision;
 use hosts::error_chain::chain;
 use identity::issue::WriteError;
@@ -21,6 +20,7 @@ use loss::Survey;
 use node_config::Environment;
 use node_config::config::{Config, InitialMember, MemberFile, Stage};
 use node_config::data_dir::{FormationError, read_lineage, refuse_missing_log, refuse_removed};
+use proto::concurrent::join_all;
 use raft_store::MemoryLimit;
 use raft_store::blocking::run_on_thread;
 use raft_store::raft::RaftMembership;

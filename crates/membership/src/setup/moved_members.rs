@@ -5,13 +5,13 @@
 
 use cluster::connect::{Dialer, Timing};
 use cluster::network::Tcp;
-use futures::future::join_all;
 use futures::{StreamExt as _, stream};
 use identity::clock::SystemClock;
 use identity::tls::Tls;
 use identity::uri_name::Peer;
 use node_config::config::{Config, InitialMember, MemberFile};
 use node_config::data_dir::MEMBER;
+use proto::concurrent::join_all;
 use std::error::Error;
 use std::fs;
 use std::net::{Ipv4Addr, SocketAddr};

@@ -1,7 +1,8 @@
 //! Names and addresses that the DHCP servers of a firewall give: static mappings of ISC DHCP and Kea, and reservations of
 //! Dnsmasq.
 
-use std::collections::{BTreeMap, BTreeSet};
+use hosts::sort;
+use std::collections::BTreeMap;
 use std::net::IpAddr;
 
 use roxmltree::Node;
@@ -21,7 +22,7 @@ impl Reader<'_> {
         let ports = child(self.config, "interfaces");
         let ports = ports.iter().flat_map(Node::children);
         let disabled = ports.filter(|port| !is_set(*port, "enable"));
-        let disabled: BTreeSet<_> = disabled.map(|port| port.tag_name().name()).collect();
+        let disabled = sort::set(disabled.map(|port| port.tag_name().name()));
         for (server, address, kea) in [("dhcpd", "ipaddr", "kea"), ("dhcpdv6", "ipaddrv6", "kea6")]
         {
             let kea = child(self.config, kea);
@@ -61,7 +62,7 @@ impl Reader<'_> {
                     let options = child(subnet, "option_data")?;
                     Some((subnet.attribute("uuid")?, text(options, "domain_name")))
                 });
-            let domains: BTreeMap<_, _> = subnets.collect();
+            let domains = sort::map(subnets);
             for mapping in child(server, "reservations")
                 .iter()
                 .flat_map(Node::children)

@@ -9,9 +9,8 @@ use super::{Content, ContentError, Options, Take, json_object};
 use crate::{Existing, Program, WhyLeftOut};
 use hosts::limits::{LISTED_MAX, TEXT_BYTES_MAX};
 use hosts::memory::ImportRoom;
-use hosts::{Data, HostFields, Hostname, Tags};
+use hosts::{Data, HostFields, Hostname, Tags, sort};
 use hosts_formats::{FileFormat, Invalid, Place, Row, editor_text, parse_within};
-use std::collections::BTreeSet;
 
 impl Content {
     /// Converts a file of another program.
@@ -75,7 +74,7 @@ impl Content {
         })?;
         // The parser leaves out a host that concerns only the machine of the file, so its entry must stay.
         if parsed.skipped_local > 0 {
-            let taken = BTreeSet::from_iter(parsed.rows.iter().map(|row| row.place.line));
+            let taken = sort::set(parsed.rows.iter().map(|row| row.place.line));
             for (_, place) in (1..).zip(&lines).filter(|(line, _)| !taken.contains(line)) {
                 migrated.fates.leave_out(place.line);
             }
@@ -133,7 +132,7 @@ impl Content {
                 .map(|(row, mac)| json_object(row.id, &row.host, mac).to_string() + "\n")
                 .collect();
             (content.bytes, content.format) = (records.into_bytes(), FileFormat::Json);
-            let sent: BTreeSet<_> = by_id.iter().flat_map(names).collect();
+            let sent = sort::set(by_id.iter().flat_map(names));
             let is_doubled = |row: &&Row| names(row).any(|name| sent.contains(&name));
             content.doubled = parsed.rows.iter().filter(is_doubled).count();
             content.summary.hosts = parsed.rows.len() - content.doubled + by_id.len();

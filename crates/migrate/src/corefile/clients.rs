@@ -3,6 +3,7 @@
 //! A block with `view` is for some clients. One with `bind` is for all if no block with names listens on another address.
 //! A line that all blocks with `bind` have is for all, too. A snippet has the clients of the blocks that import it.
 
+use hosts::sort;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::blocks::{Block, Directive};
@@ -55,7 +56,7 @@ impl<'a> Clients<'a> {
         let snippets = blocks
             .iter()
             .filter_map(|block| Some((block.snippet()?, Scope::of(block, &BTreeMap::new()))));
-        let snippets: BTreeMap<_, _> = snippets.collect();
+        let snippets = sort::map(snippets);
         let scopes: Vec<_> = blocks
             .iter()
             .map(|block| Scope::of(block, &snippets))
@@ -67,7 +68,7 @@ impl<'a> Clients<'a> {
                 groups.entry(&scope.addresses).or_insert(number);
             }
         }
-        let addresses: BTreeSet<_> = groups.keys().copied().flatten().collect();
+        let addresses = sort::set(groups.keys().copied().flatten());
         let has_unbound = groups.keys().any(|group| group.is_empty());
         let reach = scopes
             .iter()

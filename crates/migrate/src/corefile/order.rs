@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use hosts::Hostname;
+use hosts::{Hostname, sort};
 use hosts_formats::ParseFault;
 
 use super::blocks::{Block, Plugin};
@@ -21,10 +21,7 @@ pub(super) struct Order<'a> {
 
 impl<'a> Order<'a> {
     pub(super) fn of(blocks: &[Block<'a>], file_bytes: usize) -> Result<Self, (u32, ParseFault)> {
-        let snippets: BTreeMap<_, _> = blocks
-            .iter()
-            .filter_map(|it| Some((it.snippet()?, it)))
-            .collect();
+        let snippets = sort::map(blocks.iter().filter_map(|it| Some((it.snippet()?, it))));
         let (mut order, mut bytes_left) = (Self::default(), file_bytes + 8 * NAMES_MAX);
         for server in blocks.iter().filter(|it| it.snippet().is_none()) {
             let (mut open, mut plugins, mut seen) =

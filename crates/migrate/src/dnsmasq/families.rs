@@ -2,6 +2,7 @@
 //!
 //! dnsmasq asks its upstream server for the other family of such a name. A host has no public answers.
 
+use hosts::sort;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
@@ -73,7 +74,7 @@ impl OneFamily {
     pub(crate) fn warnings(&self) -> impl Iterator<Item = (u32, String)> {
         [(true, "IPv6"), (false, "IPv4")].into_iter().filter_map(|(is_ipv4, other)| {
             let names = self.names.iter().filter_map(|(name, first)| Some((first.filter(|it| it.1 == is_ipv4)?.0, name)));
-            let names = BTreeSet::from_iter(names);
+            let names = sort::set(names);
             let shown = Vec::from_iter(names.iter().take(SHOWN_MAX).map(|(_, name)| format!("`{name}`")));
             let count = if names.len() > SHOWN_MAX { format!("{} names such as ", names.len()) } else { String::new() };
             let message = format!(

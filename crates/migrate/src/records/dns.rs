@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use hosts::limits::RECORDS_MAX;
-use hosts::{Comment, HostFields, Hostname, RecordName, RecordType, Ttl};
+use hosts::{Comment, HostFields, Hostname, RecordName, RecordType, Ttl, sort};
 use hosts_formats::ParseFault;
 
 use super::{Migrated, Records};
@@ -148,7 +148,7 @@ impl Migrated {
     /// The invalid entries among those left out. One that is invalid as a host may be a valid record.
     pub(crate) fn invalid(&self) -> impl Iterator<Item = &LeftOut> {
         let valid = self.candidates.iter().filter(|one| one.record.is_ok());
-        let valid: BTreeSet<_> = valid.filter_map(|one| one.entry.listed).collect();
+        let valid = sort::set(valid.filter_map(|one| one.entry.listed));
         let entries = self.left_out.iter().enumerate();
         let invalid = entries.filter(move |(at, it)| it.why.is_invalid() && !valid.contains(at));
         invalid.map(|(_, entry)| entry)
@@ -166,7 +166,7 @@ impl Migrated {
             );
             return Err(unreadable(entry.line, &why));
         }
-        hosts::sort::by_key(&mut candidates, |one| one.entry.line);
+        sort::by_key(&mut candidates, |one| one.entry.line);
         let (mut records, mut seen, mut faults) = (Vec::new(), BTreeSet::new(), BTreeMap::new());
         for Candidate { entry, record } in candidates {
             let fault = faults.entry(entry).or_insert(None);
@@ -200,8 +200,8 @@ impl Migrated {
 /// Sorts the list by line, and keeps the candidates with their entries.
 pub(super) fn sort_by_line(migrated: &mut Migrated) {
     let mut numbered: Vec<_> = migrated.left_out.drain(..).enumerate().collect();
-    hosts::sort::by_key(&mut numbered, |(_, record)| record.line);
-    let moved: BTreeMap<_, _> = numbered.iter().map(|(old, _)| *old).zip(0..).collect();
+    sort::by_key(&mut numbered, |(_, record)| record.line);
+    let moved = sort::map(numbered.iter().map(|(old, _)| *old).zip(0..));
     for Candidate { entry, .. } in &mut migrated.candidates {
         entry.listed = entry.listed.and_then(|old| moved.get(&old).copied());
     }

@@ -5,7 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use hosts::limits::IMPORT_ROWS_MAX;
-use hosts::{Address, Comment, Host, Hostname, Mac};
+use hosts::{Address, Comment, Host, Hostname, Mac, sort};
 
 use super::{Records, WhyLeftOut};
 use crate::existing::Existing;
@@ -153,7 +153,7 @@ impl Records {
     fn find_addresses<'a>(&mut self, others: impl Iterator<Item = &'a Host>) {
         let entries = std::mem::take(&mut self.reservations.by_name);
         let names = entries.iter().filter_map(|(_, it)| it.name.clone());
-        let mut found: BTreeMap<_, _> = names.map(|name| (name, None)).collect();
+        let mut found = sort::map(names.map(|name| (name, None)));
         // dnsmasq takes the first address in its files, whose order is not known here.
         let mut ambiguous = BTreeSet::new();
         let mut offer = |name: &Hostname, at: usize, address: Option<Address>| {
@@ -192,7 +192,7 @@ impl Records {
             return;
         }
         let firsts = self.hosts.iter().enumerate().rev();
-        let first_of: BTreeMap<_, _> = firsts.map(|(at, host)| (host.address, at)).collect();
+        let first_of = sort::map(firsts.map(|(at, host)| (host.address, at)));
         let mut others = BTreeMap::<_, &Host>::new();
         let is_plain = |host: &&Host| host.enabled && host.policy.is_none();
         for host in existing.hosts.iter().filter(is_plain) {
@@ -202,7 +202,7 @@ impl Records {
         }
         self.find_addresses(existing.hosts.iter().filter(is_plain));
         let mut entries = Vec::from_iter(std::mem::take(&mut self.reservations.by_address));
-        hosts::sort::by_key(&mut entries, |(_, entry)| entry.line);
+        sort::by_key(&mut entries, |(_, entry)| entry.line);
         let mut given = BTreeSet::new();
         for (address, entry) in entries {
             let (line, text) = (entry.line, &entry.text);

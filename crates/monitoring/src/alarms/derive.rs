@@ -13,11 +13,12 @@ use crate::problems::{Origins, Survey, id_of, takes_part};
 use diagnosis::wire::subject_to_wire;
 use findings::faults::settings::BackupEnd;
 use findings::{AlarmText, Description, Reporter};
+use hosts::sort;
 use hosts::trust::Destination;
 use identity::uri_name::ClusterId;
 use proto::cluster::{NodeStatus, Role};
 use proto::convert::timestamp_to_wire;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 use third_vote::is_third_vote;
@@ -153,7 +154,7 @@ pub(crate) fn reaching_majority(Survey { nodes, voters, .. }: &Survey) -> Vec<u6
 /// Returns the alarms of a poll. A problem that was there `before` keeps its beginning, and stays until it is known to be
 /// over. Silence and a missing majority never stay: this node sees them itself.
 pub(crate) fn seen(cluster: ClusterId, survey: Arc<Survey>, before: &[Alarm]) -> Seen {
-    let mut before = BTreeMap::from_iter(before.iter().map(|it| (&*it.id, it)));
+    let mut before = sort::map(before.iter().map(|it| (&*it.id, it)));
     let (mut alarms, mut ids) = (Vec::new(), BTreeSet::new());
     let problems = survey.problems();
     let origins = Origins::new(&problems);
@@ -181,7 +182,7 @@ pub(crate) fn seen(cluster: ClusterId, survey: Arc<Survey>, before: &[Alarm]) ->
         is_present: false,
         ..it.clone()
     }));
-    hosts::sort::by_key(&mut alarms, |it| it.kind.is_about_names());
+    sort::by_key(&mut alarms, |it| it.kind.is_about_names());
     Seen::new(cluster, alarms, move |open| survey.end(cluster, open))
 }
 

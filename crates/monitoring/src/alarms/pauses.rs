@@ -2,7 +2,8 @@
 
 use super::{Alarm, AlarmKind};
 use crate::limits::ALARM_OVER;
-use std::collections::{BTreeMap, BTreeSet};
+use hosts::sort;
+use std::collections::BTreeMap;
 use tokio::time::Instant;
 
 /// The problems that have just ended, each with the time of the first poll without it, by id.
@@ -23,7 +24,7 @@ impl Pauses {
                 alarm.returns.push((now, pause));
             }
         }
-        let present = BTreeSet::from_iter(alarms.iter().map(|it| &it.id));
+        let present = sort::set(alarms.iter().map(|it| &it.id));
         // A verdict has waited for its recovery already. Under load, a healthy hosts file is often late for a moment.
         let may_return = |it: &&Alarm| !it.kind.is_about_names() && it.kind != AlarmKind::FileLate;
         let ended = before.iter().filter(|it| !present.contains(&it.id));

@@ -5,6 +5,7 @@
 
 use super::{Alarm, AlarmKind, OpenAlarm};
 use crate::problems::alarm_id;
+use hosts::sort;
 use identity::uri_name::ClusterId;
 use std::collections::BTreeMap;
 use std::fmt;
@@ -76,7 +77,7 @@ impl Seen {
         now: Instant,
     ) -> Vec<(Instant, Alarm)> {
         let due_at = |alarm: &Alarm| alarm.due_at(receiver.after);
-        let mut counts = BTreeMap::from_iter(SUMMARIES.iter().map(|Summary { kind, .. }| {
+        let mut counts = sort::map(SUMMARIES.iter().map(|Summary { kind, .. }| {
             let summary = self.summary_id(*kind);
             let open = receiver.open.values().filter(|it| it.kind == kind.as_str());
             (*kind, open.filter(|it| it.id != summary).count())

@@ -3,8 +3,8 @@
 use super::destinations::gossip_prefix;
 use super::gossip::{Gossip, GossipEntry, SENT};
 use cluster::Handles;
-use futures::future::join_all;
 use parking_lot::Mutex;
+use proto::concurrent::join_all;
 use proto::peer::PeerStatus;
 use std::collections::BTreeMap;
 use std::sync::Arc;

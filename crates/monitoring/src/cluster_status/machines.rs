@@ -2,12 +2,12 @@
 
 use super::{StatusCollector, silent_status};
 use crate::problems::{SITES_MAX, missing_site};
-use hosts::Projection;
 use hosts::failover::Site;
+use hosts::{Projection, sort};
 use proto::cluster::DnsPort;
 use proto::cluster::{Machine, NodeStatus};
 use proto::convert::machine_to_wire;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 impl StatusCollector {
     /// The states of all members at the last poll. It causes no call.
@@ -88,7 +88,7 @@ pub(crate) fn site_only_names(hosts: &Projection, vacant: &[Site]) -> Vec<(Strin
 /// The sites of hosts that none of the `members` is known to have.
 pub fn vacant_sites(hosts: &Projection, members: &[NodeStatus]) -> Vec<Site> {
     let priorities = hosts.policy_hosts().flat_map(|host| host.priorities());
-    let sites = BTreeSet::from_iter(priorities.filter_map(|it| it.site));
+    let sites = sort::set(priorities.filter_map(|it| it.site));
     let rows = to_wire(hosts, members);
     let is_vacant = |site: &Site| missing_site(site.as_str(), 0, members, &rows).is_some();
     sites.into_iter().filter(is_vacant).collect()

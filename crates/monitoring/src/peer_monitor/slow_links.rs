@@ -6,6 +6,7 @@
 //!
 //! A witness is often the slowest machine, and leads only until another node with all changes can.
 
+use hosts::sort;
 use proto::cluster::NodeStatus;
 use proto::peer::PeerStatus;
 use std::collections::{BTreeMap, BTreeSet};
@@ -52,7 +53,7 @@ impl LeaderLinks {
             let node = status.node.as_ref()?;
             let may_lead = self.may_lead(id, status) && !is_witness(node);
             let reported = status.round_trips.iter().map(|trip| (trip.node, trip.ms));
-            let mut round_trips: BTreeMap<u64, u32> = reported.collect();
+            let mut round_trips = sort::map(reported);
             // Both ends of a link measure it. With the same value for both, neither of two nodes is faster.
             round_trips.insert(self.id, *self.round_trips.get(&id)?);
             let ms = self.majority_ms(id, &round_trips)?;
@@ -102,7 +103,7 @@ impl LeaderLinks {
         let others = self.voters.iter().filter(|voter| **voter != node);
         let known = others.filter_map(|voter| round_trips.get(voter).copied());
         let mut known: Vec<u32> = known.collect();
-        hosts::sort::ascending(&mut known);
+        sort::ascending(&mut known);
         // Half of the voters are a majority together with `node`.
         let needed = self.voters.len() / 2;
         known.get(needed.checked_sub(1)?).copied()

@@ -4,9 +4,9 @@
 //! can detect it.
 
 use super::UnreachablePeers;
-use hosts::Timestamp;
+use hosts::{Timestamp, sort};
 use proto::cluster::NodeStatus;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 /// Nodes whose hosts files lack changes that every file should have, each with the time of the first poll that found
 /// this, by this node's clock. Nodes that report a write error themselves are left out.
@@ -29,7 +29,7 @@ impl StaleFiles {
             file.is_some_and(|file| file.error.is_empty() && file.revision < self.goal)
         };
         let stale = nodes.clone().filter(lacks).map(|node| node.id);
-        let stale: BTreeSet<u64> = stale.collect();
+        let stale = sort::set(stale);
         if stale.is_empty() {
             // All files should have the newest revision by the next poll.
             let newest = nodes.map(|node| node.revision).max();

@@ -3,6 +3,7 @@
 use super::id_of;
 use diagnosis::wire::{remedy_to_wire, subject_to_wire};
 use findings::{AlarmKind, Description, Remedy, Severity, Subject, all_answer};
+use hosts::sort;
 use identity::uri_name::ClusterId;
 use proto::cluster::{ListedProblem, Verdict};
 use std::collections::BTreeMap;
@@ -28,7 +29,7 @@ pub(crate) fn listed(problems: &[Description], cluster: ClusterId) -> Vec<Listed
     let (entries, origins) = (entries(problems), Origins::new(problems));
     let places = entries.iter().zip(0..);
     let places = places.flat_map(|(entry, n)| entry.all.iter().map(move |it| (it.key(), n)));
-    let places: BTreeMap<_, u32> = places.collect();
+    let places = sort::map(places);
     let single = |one: &Description| ListedProblem {
         text: one.sentence(),
         fact: one.fact.clone(),
@@ -73,7 +74,7 @@ pub(crate) struct Origins<'a>(BTreeMap<(AlarmKind, &'a str), &'a Description>);
 
 impl<'a> Origins<'a> {
     pub(crate) fn new(problems: &'a [Description]) -> Self {
-        Self(BTreeMap::from_iter(
+        Self(sort::map(
             problems.iter().filter_map(|it| Some((it.key()?, it))),
         ))
     }
@@ -107,7 +108,7 @@ fn entries<'a>(problems: &'a [Description]) -> Vec<Entry<'a>> {
     let is_shown = |one: &&Description| has_majority || one.matters_without_majority;
     let shown = problems.iter().filter(|it| it.severity != Severity::Hidden);
     let mut shown = Vec::from_iter(shown.filter(is_shown));
-    hosts::sort::by_key(&mut shown, |one| one.severity);
+    sort::by_key(&mut shown, |one| one.severity);
     let runs = shown.chunk_by(|a, b| a.plural().is_some() && a.plural() == b.plural());
     let groups =
         runs.flat_map(|run| run.chunks(if run.len() > SINGLE_MAX { run.len() } else { 1 }));

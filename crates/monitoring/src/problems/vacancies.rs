@@ -5,8 +5,8 @@ use diagnosis::wire;
 use findings::faults::sites::{OtherSites, SiteFault, Vacancy};
 use findings::faults::vip::VipFault;
 use findings::{Fault, Finding, Subject, SubjectKind};
+use hosts::sort;
 use proto::cluster::{Machine, NodeStatus};
-use std::collections::BTreeSet;
 
 /// How many sites without a node the status or a change names.
 pub(crate) const SITES_MAX: usize = 8;
@@ -17,13 +17,13 @@ const TYPOS_MAX: usize = 2;
 pub(super) fn findings(survey: &Survey) -> Vec<Finding> {
     let (nodes, rows) = (&*survey.nodes, &*survey.machines);
     let addresses = rows.iter().flat_map(|row| &row.addresses);
-    let addresses = BTreeSet::from_iter(addresses.map(|it| &*it.address)).into_iter();
+    let addresses = sort::set(addresses.map(|it| &*it.address)).into_iter();
     let addresses = addresses.filter_map(|address| missing_address(address, nodes, rows));
     let sites = survey.hosts_by_site.iter();
     let mut sites =
         Vec::from_iter(sites.filter_map(|(site, hosts)| missing_site(site, *hosts, nodes, rows)));
     // A site that has lost its machines is worse than a mistyped one.
-    hosts::sort::by_key(&mut sites, |it| {
+    sort::by_key(&mut sites, |it| {
         !matches!(it.fault, Fault::Site(SiteFault::Vacant { .. }))
     });
     sites.truncate(SITES_MAX);

@@ -5,47 +5,51 @@
 
 use hosts_formats::TomlCharacter;
 use serde::de::DeserializeOwned;
-use toml::{Table, Value};
+use toml::de::{DeTable, DeValue, Deserializer};
 
 use super::escape;
 
-/// Parses `text` as a `T`. The error is one message with the line or the key.
+/// Parses `text` as a `T`. The error is one message with the line.
 pub(super) fn read<T: DeserializeOwned>(
     text: &str,
     variable: impl Fn(&str) -> Option<String>,
 ) -> Result<T, String> {
-    let mut table: Table = toml::from_str(text).map_err(|error| {
+    let mut table = DeTable::parse(text).map_err(|error| {
         let character = error
             .span()
             .and_then(|at| TomlCharacter::at(text, at.start));
         character.map_or_else(|| explain(&error), |character| character.to_string())
     })?;
-    let original = table.clone();
-    for value in table.iter_mut().map(|(_, value)| value) {
-        expand(value, &variable)?;
+    for (_, value) in table.get_mut().iter_mut() {
+        expand(value.get_mut(), &variable)?;
     }
-    // Without variables the text itself is parsed, because these errors contain the line.
-    if table == original {
-        toml::from_str(text).map_err(|error| explain(&error))
-    } else {
-        T::deserialize(table).map_err(|error| explain(&error))
-    }
+    T::deserialize(Deserializer::from(table)).map_err(|mut error| {
+        // The message then quotes the line.
+        error.set_input(Some(text));
+        explain(&error)
+    })
 }
 
 /// The key whose value the shell expands.
 const SHELL_KEY: &str = "command";
 
-fn expand(value: &mut Value, variable: &impl Fn(&str) -> Option<String>) -> Result<(), String> {
+fn expand(
+    value: &mut DeValue<'_>,
+    variable: &impl Fn(&str) -> Option<String>,
+) -> Result<(), String> {
     match value {
-        Value::String(text) => *text = substitute(text, variable)?,
-        Value::Array(values) => {
-            for value in values {
-                expand(value, variable)?;
+        DeValue::String(text) => *text = substitute(text, variable)?.into(),
+        DeValue::Array(values) => {
+            for value in values.iter_mut() {
+                expand(value.get_mut(), variable)?;
             }
         }
-        Value::Table(table) => {
-            for (_, value) in table.iter_mut().filter(|(key, _)| *key != SHELL_KEY) {
-                expand(value, variable)?;
+        DeValue::Table(table) => {
+            for (_, value) in table
+                .iter_mut()
+                .filter(|(key, _)| key.get_ref() != SHELL_KEY)
+            {
+                expand(value.get_mut(), variable)?;
             }
         }
         _ => {}
@@ -124,6 +128,7 @@ fn explain(error: &toml::de::Error) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use toml::Table;
 
     #[test]
     fn a_message_shortens_a_long_line() {

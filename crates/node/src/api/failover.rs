@@ -10,7 +10,9 @@ use hosts::failover::{
     Candidate, FailoverCommand, FailoverRejection, Mode, Selection, SetFailover, Site, Standing,
     Target, Why,
 };
-use hosts::{Command, Consequence, EditCounts, FormatLevel, Host, Hostname, Outcome, Projection};
+use hosts::{
+    Command, Consequence, EditCounts, FormatLevel, Host, Hostname, Outcome, Projection, sort,
+};
 use leases::{Row, Source, Unused};
 use monitoring::cluster_status::failover::recovery_wait;
 use monitoring::cluster_status::machines::vacant_sites;
@@ -496,7 +498,7 @@ impl FailoverApi {
 /// Names the silent members, and the sites of the `shown` names in which no member answers. A site that is cut off goes on
 /// answering its devices.
 fn unconfirmed(shown: &ShowFailoverResponse) -> Option<Warning> {
-    let mut sites = BTreeSet::from_iter(shown.names.iter().map(|name| name.site.as_str()));
+    let mut sites = sort::set(shown.names.iter().map(|name| name.site.as_str()));
     sites.retain(|site| !site.is_empty() && shown.observers.iter().all(|it| it.site != *site));
     let silent = shown.observers.iter().filter(|it| !it.problem.is_empty());
     let silent = Vec::from_iter(silent.map(|it| it.name.as_str())).join(", ");
@@ -605,8 +607,8 @@ fn add_completed(
     asked: &str,
 ) {
     let addresses = completed.iter().filter_map(|host| host.address());
-    let addresses: BTreeSet<_> = addresses.map(|address| address.to_string()).collect();
-    let names: BTreeSet<_> = completed.iter().map(|host| &host.hostname).collect();
+    let addresses = sort::set(addresses.map(|address| address.to_string()));
+    let names = sort::set(completed.iter().map(|host| &host.hostname));
     for name in names {
         let Some(mut found) = answer_of(node.clone(), hosts, name).answer else {
             continue;

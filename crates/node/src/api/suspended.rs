@@ -16,7 +16,7 @@ use cluster::peers::{self, Peers};
 use diagnosis::earlier;
 use diagnosis::wire::set_node_faults;
 use findings::NodeFault;
-use futures::future::{join_all, ready};
+use futures::future::ready;
 use futures::stream::{self, StreamExt as _};
 use hosts::failover::Site;
 use hosts::memory::OverMemory;
@@ -30,6 +30,7 @@ use proto::cluster::{
     NodeMemory, NodeStatus, Role, StatusRequest, StatusResponse, Verdict, WaitPublishedRequest,
     WaitPublishedResponse,
 };
+use proto::concurrent::join_all;
 use proto::convert::timestamp_to_wire;
 use proto::peer::{PeerStatus, StatusPeer};
 use raft_store::raft::Member;

@@ -3,12 +3,12 @@
 use cluster::tasks::Tasks;
 use diagnosis::wire::{obstacle, set_obstacle};
 use findings::Obstacle;
-use futures::future::join_all;
 use monitoring::cluster_status::StatusCollector;
 use node_config::Environment;
 use node_config::config::Config;
 use node_config::data_dir::REVOKED;
 use proto::cluster::{VirtualAddress, virtual_address::State};
+use proto::concurrent::join_all;
 use raft_store::blocking::run_blocking;
 use raft_store::disk::Work;
 use std::collections::BTreeMap;

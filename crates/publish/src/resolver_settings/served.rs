@@ -4,8 +4,7 @@ use super::{RESOLV_CONF, listed_servers, resolv_text, text};
 use dns::local_domain::{Served, is_private_server};
 use dns::query::Question;
 use dnsmasq::{Settings, resolv_conf};
-use hosts::Hostname;
-use std::collections::BTreeSet;
+use hosts::{Hostname, sort};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::path::Path;
 use std::time::Duration;
@@ -21,7 +20,7 @@ const ANSWER_TIME: Duration = Duration::from_secs(1);
 /// For each private upstream server: the search domains of this machine, and the domain of the server's own name.
 /// `own` is the address of the dnsmasq itself.
 pub async fn served(settings: &Settings, own: SocketAddr) -> Vec<Served> {
-    let mut servers = BTreeSet::from_iter(settings.servers().chain(listed_servers(settings)));
+    let mut servers = sort::set(settings.servers().chain(listed_servers(settings)));
     servers.retain(|one| *one != own && is_private_server(one.ip()));
     let all = text(Path::new(RESOLV_CONF)) + "\n" + &resolv_text(settings);
     let searched = resolv_conf(&all, "search").chain(resolv_conf(&all, "domain"));

@@ -6,11 +6,10 @@ use crate::failure::{Failure, reasons};
 use crate::status::{self, NodeStatus, ResolverState};
 use crate::table::{Table, records};
 use crate::{Page, Report, escape_controls};
-use hosts::RecordName;
+use hosts::{RecordName, sort};
 use proto::cluster::Comparison;
 use proto::failover as pb;
 use serde::Serialize;
-use std::collections::BTreeSet;
 
 /// Report of `explain`.
 #[derive(Serialize, Clone, PartialEq, Eq, Debug, utoipa::ToSchema)]
@@ -117,7 +116,7 @@ impl Explanation {
         let mut nodes: Vec<_> = nodes.collect();
         name_sites(&mut nodes);
         let mut asked = Vec::from_iter(compared.iter().flat_map(|it| &it.routers).cloned());
-        hosts::sort::by(&mut asked, |a, b| a.name.cmp(&b.name));
+        sort::by(&mut asked, |a, b| a.name.cmp(&b.name));
         // Two nodes look after a router during a hand-over.
         asked.dedup_by(|a, b| a.name == b.name);
         let routers = asked.iter().map(|it| RouterComparison {
@@ -141,7 +140,7 @@ impl Explanation {
 /// Adds the reason to each node without an address, if only other sites have one.
 fn name_sites(nodes: &mut [NodeAnswer]) {
     let served = nodes.iter().filter(|it| !it.answer.addresses.is_empty());
-    let sites: BTreeSet<_> = served.map(|it| it.site.clone()).collect();
+    let sites = sort::set(served.map(|it| it.site.clone()));
     let places = sites.iter().map(|site| match site {
         Some(site) => format!("of the site {site}"),
         None => "without a site".to_owned(),

@@ -4,9 +4,8 @@ use super::ask::ask;
 use super::compare::Comparer;
 use dns::compare::{Compared, NAMES_MAX};
 use futures::{StreamExt as _, stream};
-use hosts::{Names, RecordName};
+use hosts::{Names, RecordName, sort};
 use raft_store::blocking::run_blocking;
-use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::task::JoinError;
@@ -62,7 +61,7 @@ impl Comparer {
             let rows = names.rows().filter(|row| !row.is_record());
             let all = rows.flat_map(|row| row.names().map(|name| (name, row.data.kind())));
             let all = all.filter(|(name, _)| scope.has(name, true));
-            let all = BTreeMap::from_iter(all);
+            let all = sort::map(all);
             let first = all.iter().take(HOSTS_MAX).map(|(&name, &kind)| {
                 let name = RecordName::from(name.clone());
                 let mut data = names.data(&name);

@@ -7,11 +7,11 @@ use dns::check::Path;
 use dns::compare::NAMES_MAX;
 use dns::own_lines::{Claim, OwnLine};
 use dns::samples::Hosts;
-use hosts::{Hostname, Names, RecordName};
+use hosts::{Hostname, Names, RecordName, sort};
 use publish::resolver_settings::foreign::Entries;
 use publish::resolver_settings::start_time;
 use raft_store::blocking::run_blocking;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::os::unix::fs::MetadataExt as _;
 use std::sync::Arc;
 use std::{fs, mem};
@@ -36,7 +36,7 @@ impl ResolverCheck {
                     let mode = fs::metadata(&file).ok()?.mode();
                     (mode & 0o004 == 0).then(|| ((path, file.display().to_string()), mode))
                 });
-                (entries, is_changed, start, BTreeMap::from_iter(modes))
+                (entries, is_changed, start, sort::map(modes))
             };
             let (is_changed, start, modes);
             (entries, is_changed, start, modes) = run_blocking(self.comparer.work, look).await?;

@@ -6,14 +6,14 @@ use dns::local_domain::{Safety, Served, examine};
 use dns::samples::Records;
 use dnsmasq::{SYSTEM_HOSTS, Settings, resolv_conf};
 use futures::future::try_join;
-use hosts::{Hostname, Names, RecordType};
+use hosts::{Hostname, Names, RecordType, sort};
 use nix::ifaddrs::getifaddrs;
 use publish::own_name;
 use publish::resolver_settings::{
     ResolverSettings, listed_servers, served, text, upstream_addresses,
 };
 use raft_store::blocking::run_blocking;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -244,7 +244,7 @@ fn localised_names(names: &Names) -> BTreeMap<String, String> {
             });
             all.flat_map(|row| row.names())
         };
-        let inside = BTreeSet::from_iter(hosts(true));
+        let inside = sort::set(hosts(true));
         inside.first()?;
         let name = hosts(false).find(|name| inside.contains(name))?;
         Some((own.to_string(), name.to_string()))

@@ -3,7 +3,7 @@
 use client::Client;
 use client::endpoint::Endpoint;
 use client::settings::Settings;
-use futures::future::join_all;
+use proto::concurrent::join_all;
 use reports::failure::Failure;
 use reports::status::{NodeStatus, Status};
 use std::collections::BTreeMap;

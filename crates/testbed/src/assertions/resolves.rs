@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use dns::query::{Family, Question};
-use hosts::Hostname;
+use hosts::{Hostname, sort};
 use tokio::time::{sleep, timeout};
 
 use super::INTERVAL;
@@ -57,7 +57,7 @@ impl Resolves {
 
     async fn compare_once(&self, limit: Duration) -> Result<(String, Vec<String>), Failure> {
         let (server, name) = (self.server.address()?, self.name.as_str());
-        let families: BTreeSet<_> = self.addresses.iter().copied().map(Family::of).collect();
+        let families = sort::set(self.addresses.iter().copied().map(Family::of));
         let (mut answers, mut problems) = (Vec::new(), Vec::new());
         for family in families {
             let asked = timeout(limit, ask(server, &self.name, family)).await;

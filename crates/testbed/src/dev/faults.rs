@@ -10,7 +10,7 @@ use std::path::PathBuf;
 use std::slice;
 use std::time::Duration;
 
-use futures::future::join_all;
+use proto::concurrent::join_all;
 
 use self::active::{Fault, StartTimes};
 use self::flags::Flag;

@@ -1,13 +1,13 @@
 //! What the queries of a failed command suggest about its failure.
 
-use std::collections::BTreeMap;
+use hosts::sort;
 
 use crate::output::QueryReport;
 
 /// Sentences about the `queries` of a run, which are in the order of their arrival.
 pub(super) fn of_failure(queries: &[QueryReport], has_upstream: bool) -> Vec<String> {
     let of_programs = queries.iter().filter(|query| !query.assertion);
-    let last = BTreeMap::from_iter(of_programs.map(|query| (&query.name, query)));
+    let last = sort::map(of_programs.map(|query| (&query.name, query)));
     let mut hints = Vec::new();
     if let Some(query) = last.values().find(|query| query.fault.is_some()) {
         hints.push(format!(

@@ -2,8 +2,9 @@
 
 use std::path::Path;
 
-use futures::future::{join_all, pending, select_all};
+use futures::future::{pending, select_all};
 use hosts::Network;
+use proto::concurrent::join_all;
 
 use super::faults::flags::FaultFlags;
 use super::layout::Layout;

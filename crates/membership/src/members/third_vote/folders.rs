@@ -5,13 +5,14 @@ use cluster::backoff::Backoff;
 use cluster::members::is_suspended;
 use cluster::third_vote::RaceError;
 use hosts::error_chain::chain;
+use hosts::sort;
 use node_config::config::{is_loopback, vote_folder};
 use parking_lot::Mutex;
 use proto::cluster::VoteFolderStatus;
 use proto::peer::use_vote_folder_request::Action;
 use proto::peer::{UseVoteFolderResponse, VoteRace};
 use raft_store::blocking::run_blocking;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::io;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -92,7 +93,7 @@ impl Membership {
         after: &Folders,
         deadline: Instant,
     ) -> Result<(), MembershipError> {
-        let nodes: BTreeSet<u64> = before.keys().chain(after.keys()).copied().collect();
+        let nodes = sort::set(before.keys().chain(after.keys()).copied());
         for id in nodes {
             let folder = after.get(&id);
             if before.get(&id) != folder {

@@ -1,16 +1,16 @@
 //! Collects who has access: from the members, the trust table, and the certificates that the nodes have seen.
 
 use super::CertificateApi;
-use futures::future::{join, join_all};
+use futures::future::join;
 use hosts::trust::{Invitation, MemberNames, node_identity};
-use hosts::{Actor, Labels, Projection, Role, Timestamp};
+use hosts::{Actor, Labels, Projection, Role, Timestamp, sort};
 use membership::certificates::{Ends, keep_later, node_id};
 use membership::join::administrator;
 use proto::certificates::certificate_service_client::CertificateServiceClient;
 use proto::certificates::holder::State;
 use proto::certificates::{self as pb, Holder, ListResponse, ListSeenRequest};
+use proto::concurrent::join_all;
 use proto::convert::{timestamp_from_wire, timestamp_to_wire};
-use std::collections::BTreeMap;
 use std::time::Duration;
 use tokio::time::timeout;
 
@@ -36,11 +36,7 @@ impl CertificateApi {
                 .unwrap_or(identity.name.as_str());
             (identity.clone(), name.to_owned())
         };
-        let mut names: BTreeMap<Actor, String> = seen_clients
-            .chain(with_pinned_key)
-            .cloned()
-            .map(named)
-            .collect();
+        let mut names = sort::map(seen_clients.chain(with_pinned_key).cloned().map(named));
         for node in status.nodes {
             let identity = node_identity(node.id);
             // The administrator has got its certificate with the node, and may have no pinned key yet.
@@ -53,7 +49,7 @@ impl CertificateApi {
             names.insert(identity, node.name);
         }
         let mut names: Vec<_> = names.into_iter().collect();
-        hosts::sort::by_key(&mut names, |(identity, name)| {
+        sort::by_key(&mut names, |(identity, name)| {
             (node_id(identity).unwrap_or(u64::MAX), name.clone())
         });
         let holders = names.into_iter().map(|(identity, name)| {

@@ -2,12 +2,12 @@
 
 use super::ClusterApi;
 use crate::api::grpc_status;
-use futures::future::join_all;
 use hosts::trust::{KeyName, LoginKind};
 use hosts::{Actor, Projection, Role, Sha256};
 use proto::certificates::DiscoverRequest;
 use proto::certificates::certificate_service_client::CertificateServiceClient;
 use proto::cluster::{RotateAuthorityRequest, RotateAuthorityResponse};
+use proto::concurrent::join_all;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::{Instant, sleep, timeout_at};

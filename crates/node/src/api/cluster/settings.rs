@@ -5,7 +5,6 @@ use crate::api::auth::Permission;
 use crate::api::call::{Call, CallResult};
 use crate::api::grpc_status;
 use cluster::Handles;
-use futures::future::join_all;
 use hosts::trust::{
     BackupSchedule, Destination, SecretUrl, Setting, SettingChange, SettingRejection, TrustCommand,
 };
@@ -19,6 +18,7 @@ use proto::cluster::{
     ChangeSettingRequest, ChangeSettingResponse, Delivery, NewDestination, NewSchedule,
     ReportBackupRequest, ReportBackupResponse, TestDestinationsRequest, TestDestinationsResponse,
 };
+use proto::concurrent::join_all;
 use proto::convert::Consistency;
 use std::sync::Arc;
 use std::time::Duration;

@@ -12,7 +12,7 @@ use crate::api::{grpc_status, metadata};
 use cluster::forward::{FirstAttempt, WriteRequest};
 use futures::future::{BoxFuture, Shared, join_all};
 use futures::{FutureExt as _, Stream, StreamExt as _, stream};
-use hosts::{Command, Data, HostFields, Hostname, Outcome, RequestId};
+use hosts::{Command, Data, HostFields, Hostname, Outcome, RequestId, sort};
 use node_config::limits;
 use proto::convert::edit_token;
 use proto::metadata::{REQUEST_ID, REQUEST_SINCE};
@@ -213,7 +213,7 @@ impl RowsInFlight {
             aliases,
             ..
         } = host;
-        let names: BTreeSet<_> = aliases.into_iter().chain([hostname]).cloned().collect();
+        let names = sort::set(aliases.into_iter().chain([hostname]).cloned());
         let related = self
             .0
             .iter()

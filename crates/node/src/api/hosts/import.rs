@@ -20,7 +20,7 @@ use hosts::memory::check_import;
 use hosts::{
     Answer, Change, Command, Consequence, Decision, Difference, EditToken, Holder, HostFields,
     ImportConflict, ImportCounts, ImportRow, ImportedFile, Outcome, Preview, Projection, Rejection,
-    Reply, Revision, preview,
+    Reply, Revision, preview, sort,
 };
 use hosts_formats::{ParseErrors, Place};
 use node_config::limits;
@@ -30,7 +30,6 @@ use proto::v1;
 use raft_store::Applied;
 use raft_store::blocking::{drop_on_thread, run_blocking};
 use raft_store::record::MemberTooSmall;
-use std::collections::BTreeMap;
 use std::sync::Arc;
 use tokio::sync::OwnedSemaphorePermit;
 use tokio::time::Instant;
@@ -253,7 +252,7 @@ impl HostsApi {
 /// lacks that row.
 fn with_rows(found: Vec<Consequence>, import: &Command) -> Vec<(Option<usize>, Consequence)> {
     let key = |it: &Consequence| (it.row.data.clone(), it.row.hostname.clone());
-    let mut indexes: BTreeMap<_, _> = found.iter().map(|it| (key(it), None)).collect();
+    let mut indexes = sort::map(found.iter().map(|it| (key(it), None)));
     if let Command::ImportHosts { rows, records, .. } = import
         && !found.is_empty()
     {
@@ -334,7 +333,7 @@ impl ReceivedImport {
         sites: Vec<String>,
         mut found: Vec<(Option<usize>, Consequence)>,
     ) -> Vec<v1::ImportLine> {
-        hosts::sort::by_key(&mut found, |(index, _)| *index);
+        sort::by_key(&mut found, |(index, _)| *index);
         let found = found.into_iter().map(|(index, it)| {
             let (name, kind) = (it.row.name(), it.row.data.kind());
             match index.and_then(|index| self.places.get(index)) {
@@ -358,9 +357,9 @@ impl ReceivedImport {
             Consequence::MAC_LEFT_OUT | Consequence::MAC_KEPT => 1,
             _ => 2,
         };
-        hosts::sort::by_key(&mut warnings, |it| (rank(it), it.line));
+        sort::by_key(&mut warnings, |it| (rank(it), it.line));
         warnings.truncate(LISTED_MAX);
-        hosts::sort::by_key(&mut warnings, |it| (it.line, it.record));
+        sort::by_key(&mut warnings, |it| (it.line, it.record));
         warnings
     }
 

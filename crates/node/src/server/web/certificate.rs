@@ -7,7 +7,7 @@
 use cluster::Handles;
 use hosts::error_chain::chain;
 use hosts::trust::WebRoot;
-use hosts::{Address, Hostname, Projection, Timestamp};
+use hosts::{Address, Hostname, Projection, Timestamp, sort};
 use identity::issue::{Authority, PAGE_VALID, cross_certificates, write_private};
 use identity::pem_files::{read_certificates, read_key};
 use identity::x509::Certificate;
@@ -21,7 +21,6 @@ use rustls::ServerConfig;
 use rustls::sign::{CertifiedKey, SingleCertAndKey};
 use rustls_pki_types::pem::PemObject as _;
 use rustls_pki_types::{CertificateDer, DnsName, PrivateKeyDer};
-use std::collections::BTreeSet;
 use std::fs;
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
@@ -273,7 +272,7 @@ fn all_names(
     let loopback = ["localhost", "127.0.0.1", "::1"];
     let more = configured.filter(|name| is_dns_name(name)).chain(loopback);
     let all = own.into_iter().chain(more.map(str::to_owned)).chain(found);
-    all.collect::<BTreeSet<_>>().into_iter().collect()
+    sort::set(all).into_iter().collect()
 }
 
 fn is_dns_name(name: &str) -> bool {

@@ -5,10 +5,11 @@ use cluster::network::Network;
 use dns::local_domain::is_private;
 use dns::query::{Answer, Question};
 use dns::rcode;
-use futures::future::{join, join_all};
+use futures::future::join;
 use hosts::trust::Router;
 use hosts::{Hostname, Projection, RecordType};
 use node_config::config::DNS_ZONES_MAX;
+use proto::concurrent::join_all;
 use std::time::Duration;
 use tokio::time::timeout;
 

@@ -6,11 +6,10 @@ use crate::api::grpc_status;
 use crate::api::hosts::HostsApi;
 use hosts::{
     ConflictMode, Consequence, Consequences, FormatLevel, ImportRow, ImportedFile, Projection,
-    Role, counted,
+    Role, counted, sort,
 };
 use monitoring::cluster_status::usable_format;
 use raft_store::blocking::run_blocking;
-use std::collections::BTreeSet;
 use tonic::Status;
 
 impl HostsApi {
@@ -78,7 +77,7 @@ pub(super) fn add_unlisted(
         return;
     }
     let listed = file.rows.iter().filter_map(|row| row.host.reservation());
-    let listed: BTreeSet<_> = listed.collect();
+    let listed = sort::set(listed);
     if listed.is_empty() && !file.rows.iter().any(|row| row.clears_mac) {
         let deleted = file
             .before

@@ -1,6 +1,6 @@
 //! The warnings of an import that is not exact: it can keep a record that the file has changed, and drop a name.
 
-use hosts::{Consequences, HostFields, ImportedFile, RecordName, RecordType};
+use hosts::{Consequences, HostFields, ImportedFile, RecordName, RecordType, sort};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Finds the records that the file lacks, and that have got a new one of their name and type. Addresses have
@@ -14,9 +14,9 @@ pub(super) fn add_kept_records(
     let stored = |row: &HostFields| after.host(after.owner_of(&row.data, &row.hostname)?);
     let listed = records.iter().filter_map(stored);
     let listed = listed.filter(|it| it.enabled && !it.data.kind().gives_address());
-    let ids: BTreeSet<_> = listed.clone().map(|it| it.id).collect();
+    let ids = sort::set(listed.clone().map(|it| it.id));
     let added = listed.filter(|it| before.host(it.id).is_none());
-    let added: BTreeMap<_, _> = added.map(|it| (key(it), it)).collect();
+    let added = sort::map(added.map(|it| (key(it), it)));
     for old in after.records() {
         if let Some(new) = added.get(&key(old))
             && old.enabled
