@@ -3,7 +3,11 @@
 #
 #   dist/build.sh ARCH [PROFILE]
 #
-# ARCH is amd64, arm64 or armhf. The profile `release` has all commands; `router` is smaller, and omits those for tests.
+# ARCH is amd64, arm64 or armhf. PROFILE is one of:
+#
+#                                                   quick build     slow build, as in a published release
+#   the normal program, with all commands           release         optimized
+#   the program for routers, without test commands  router-quick    router
 #
 # MORE_RUSTFLAGS has further flags for the compiler, separated by spaces (dist/profiled.sh).
 #
@@ -21,17 +25,17 @@ if ! choose_processor "$arch"; then
     exit 2
 fi
 case $profile in
-release) features='' flags='' ;;
+release | optimized) kind=normal features='' flags='' ;;
 # Fewer tables for backtraces make a smaller program.
-router) features="--no-default-features --features web" flags=" -C force-unwind-tables=no" ;;
+router | router-quick) kind=router features="--no-default-features --features web" flags=" -C force-unwind-tables=no" ;;
 *)
-    echo "$profile is not one of release, router" >&2
+    echo "$profile is not one of release, optimized, router, router-quick" >&2
     exit 2
     ;;
 esac
-case "$arch $profile" in
+case "$arch $kind" in
 # See crates/cli/src/allocator.rs.
-"amd64 release") flags=" --cfg jemalloc" ;;
+"amd64 normal") flags=" --cfg jemalloc" ;;
 # The machine outliner of LLVM (below) moves repeated instructions into shared functions. It cannot move those that use the
 # stack pointer, so local variables are addressed by a frame pointer. Both together save 1.2 MiB.
 "amd64 router") flags="$flags -C force-frame-pointers=yes" ;;
@@ -54,11 +58,11 @@ else
 fi
 # The script saves 2 MB.
 set --
-[ "$profile" != router ] || set -- -C "link-arg=-T$PWD/dist/router.ld"
+[ "$kind" != router ] || set -- -C "link-arg=-T$PWD/dist/router.ld"
 [ "$arch $profile" != "amd64 router" ] || set -- "$@" -C llvm-args=-enable-machine-outliner
 # Above 16 MiB of Thumb code, GNU ld 2.40 calls the selector of glibc's `memcpy` as ARM code, and the program crashes at its
 # start. LLD is part of the toolchains of rustup.
-if [ "$arch $profile" = "armhf release" ]; then
+if [ "$arch $kind" = "armhf normal" ]; then
     set -- -C link-arg=-fuse-ld=lld -C "link-arg=-B$(dirname "$(rustc --print target-libdir)")/bin/gcc-ld"
 fi
 # Older versions load modules of the machine even for /etc/hosts and DNS (crates/cli/src/name_lookup.rs).

@@ -1,7 +1,7 @@
 #!/bin/sh
 # Builds router-hosts and makes one package of it, in the folder `packages` of the repository.
 #
-# Usage: dist/package.sh ARCH FORMAT
+# Usage: dist/package.sh [--optimized] ARCH FORMAT
 #
 # ARCH is the processor of the machine that gets the package. On Debian and Raspberry Pi OS,
 # `dpkg --print-architecture` prints it; elsewhere, compare `uname -m`:
@@ -23,8 +23,11 @@
 # The script runs on Linux, without root. It downloads Rust's standard library for ARCH. If other
 # tools are missing, it prints the command that installs them, and builds nothing.
 #
-# The one release build takes about 30 minutes on two cores, and 11 GB of memory. Later runs reuse
-# it: deb and tar.gz share the normal program, ipk and oci the small one for routers.
+# The build takes about 10 minutes on two cores, and 3 GiB of memory. Later runs reuse it: deb and
+# tar.gz share the normal program, ipk and oci the program for routers.
+#
+# --optimized makes the program of a published release instead. For ipk and oci, that program is
+# smaller; for deb and tar.gz, it is faster. Its build takes about 30 minutes, and 11 GiB of memory.
 set -eu
 
 main() {
@@ -42,6 +45,7 @@ main() {
 
     check_rust
     check_tools
+    announce_build
     provide_standard_library
     build
     pack
@@ -70,18 +74,29 @@ has() {
 }
 
 read_arguments() {
+    is_optimized=''
     for argument; do
-        case $argument in -h | --help) usage && exit ;; esac
+        shift
+        case $argument in
+        -h | --help) usage && exit ;;
+        --optimized) is_optimized=yes ;;
+        -*) refuse "there is no option $argument" ;;
+        *) set -- "$@" "$argument" ;;
+        esac
     done
     [ $# = 2 ] || refuse "expected two arguments, ARCH and FORMAT, but got $#"
     arch=$1 format=$2
     choose_processor "$arch" || refuse "ARCH is '$arch', which is not one of amd64, arm64, armhf"
-    # The same programs as in dist/release.sh.
     case $format in
-    deb | tar.gz) profile=release ;;
-    ipk | oci) profile=router ;;
+    deb | tar.gz) kind=normal quick=release slow=optimized ;;
+    ipk | oci) kind=router quick=router-quick slow=router ;;
     *) refuse "FORMAT is '$format', which is not one of deb, ipk, tar.gz, oci" ;;
     esac
+    if [ -n "$is_optimized" ]; then
+        profile=$slow minutes=30 gib_needed=11
+    else
+        profile=$quick minutes=10 gib_needed=3
+    fi
 }
 
 # Sets `host`, the Rust target of this computer.
@@ -105,12 +120,12 @@ check_tools() {
         links cc || lacks "a C compiler for this computer" gcc libc6-dev
         links "$compiler" -static ||
             lacks "a C compiler and C library for $arch" "gcc-$(echo "${compiler%-gcc}" | tr _ -)" "libc6-dev-$arch-cross"
-        if [ "$profile" = release ]; then
+        if [ "$kind" = normal ]; then
             emulator=$(command -v "$qemu" || command -v "$qemu-static") || lacks "$qemu, which writes the manual pages" qemu-user
         fi
     fi
     # Only this program has jemalloc.
-    [ "$arch $profile" != "amd64 release" ] || has make || lacks make make
+    [ "$arch $kind" != "amd64 normal" ] || has make || lacks make make
     tar --version 2>/dev/null | grep -q GNU || lacks "GNU tar" tar
     has gzip || lacks gzip gzip
     [ "$format" != deb ] || has dpkg-deb || lacks dpkg-deb dpkg
@@ -134,6 +149,31 @@ lacks() {
   $1"
     shift
     debian_packages="$debian_packages $*"
+}
+
+# Says what the build needs, and warns if this machine has less memory.
+announce_build() {
+    echo "The first build takes about $minutes minutes on two cores, and needs $gib_needed GiB of memory." >&2
+    [ -z "$is_optimized" ] || echo "Its last step takes half of that time, and shows no progress." >&2
+    mib=$(memory_mib)
+    [ "$mib" -lt $((gib_needed * 1024)) ] || return 0
+    if [ -n "$is_optimized" ]; then
+        way="leave out --optimized"
+    else
+        way="set CARGO_BUILD_JOBS=1, or build on a PC"
+    fi
+    echo "warning: this machine has only $mib MiB of memory, so the system may end the build: $way" >&2
+}
+
+# Prints the memory of this machine, or the lower limit of its container.
+memory_mib() {
+    bytes=$(($(getconf _PHYS_PAGES) * $(getconf PAGESIZE)))
+    for file in /sys/fs/cgroup/memory.max /sys/fs/cgroup/memory/memory.limit_in_bytes; do
+        [ -r "$file" ] || continue
+        limit=$(cat "$file")
+        [ "$limit" = max ] || [ "$limit" -ge "$bytes" ] || bytes=$limit
+    done
+    echo $((bytes / 1024 / 1024))
 }
 
 # From rustup if possible; otherwise with Debian's Rust compiler, which is then RUSTC.
@@ -170,8 +210,7 @@ build() {
     # Each of them would replace the flags that make the program static.
     [ -z "${RUSTFLAGS:-}${CARGO_ENCODED_RUSTFLAGS:-}" ] || echo "warning: RUSTFLAGS is ignored; use MORE_RUSTFLAGS" >&2
     unset RUSTFLAGS CARGO_ENCODED_RUSTFLAGS
-    echo "Building the program for $arch. The first build takes about 30 minutes on two cores, and 11 GB of memory." >&2
-    echo "Its last step takes half of that time, and shows no progress." >&2
+    echo "Building the program for $arch." >&2
     program=$(dist/build.sh "$arch" "$profile")
     program=$(realpath "$program")
 }
@@ -197,6 +236,8 @@ print_next_step() {
     ipk)
         echo "  opkg install ./$name"
         echo "OpenWrt 25.12 and newer needs an .apk instead: see docs/install.md."
+        [ -n "$is_optimized" ] ||
+            echo "The program has $(($(stat -c %s "$program") / 1024 / 1024)) MiB. If the router lacks the flash for it, build with --optimized."
         ;;
     tar.gz) echo "  tar -xzf $name && sudo ${name%.tar.gz}/install.sh" ;;
     oci) echo "  docker load -i $name" ;;

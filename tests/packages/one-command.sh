@@ -97,11 +97,28 @@ stand_in qemu-aarch64 "$emulate"
 stand_in qemu-arm-static "$emulate"
 
 for arch in amd64 arm64 armhf; do
-    for format in deb:release tar.gz:release ipk:router oci:router; do
+    for format in deb:release tar.gz:release ipk:router-quick oci:router-quick; do
         package 0 1 $arch "${format%:*}"
-        grep -q -- "--profile ${format#*:}" "$sandbox/builds" || fail "$format: another profile was built"
+        grep -q -- "--profile ${format#*:} " "$sandbox/builds" || fail "$format: another profile was built"
         [ -s "$(sed -n 's/^The package is //p' "$sandbox/output")" ] || fail "$arch $format: the named package does not exist"
     done
     dpkg-deb --contents packages/*_$arch.deb | grep man1/router-hosts.1.gz >/dev/null || fail "$arch: the .deb has no manual page"
 done
+
+for format in deb:optimized ipk:router; do
+    package 0 1 arm64 "${format%:*}" --optimized
+    grep -q -- "--profile ${format#*:} " "$sandbox/builds" || fail "$format: another profile was built"
+done
+package 2 0 --fast arm64 deb
+printed "no option --fast"
+
+# A machine with 2 GiB.
+rm "$sandbox/bin/getconf"
+# shellcheck disable=SC2016 # the stand-in expands its variable
+stand_in getconf 'case $1 in _PHYS_PAGES) echo 524288 ;; PAGESIZE) echo 4096 ;; *) echo glibc 2.36 ;; esac'
+package 0 1 arm64 deb
+printed "needs 3 GiB of memory"
+printed "warning: this machine has only 2048 MiB"
+package 0 1 --optimized arm64 deb
+printed "leave out --optimized"
 echo "dist/package.sh: passed"
