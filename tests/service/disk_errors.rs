@@ -2,7 +2,7 @@
 //! after a restart on a working disk it has all acknowledged writes.
 
 use crate::support::{Cluster, add, listed};
-use futures::future::join_all;
+use futures::{StreamExt as _, stream};
 use hosts::error_chain::chain;
 use node_config::Environment;
 use proto::cluster::Verdict;
@@ -62,8 +62,9 @@ const TABLE: [Row; 18] = [
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_node_with_a_failing_disk_acknowledges_nothing_more_and_ends() {
-    // Concurrently: each row mostly waits for elections.
-    join_all(TABLE.map(async |row| {
+    // Each row mostly waits for elections. But the rows share one task, and each blocks it while its node starts: with all
+    // at once, a client can miss the server's limit for a handshake.
+    let rows = stream::iter(TABLE).for_each_concurrent(ROWS_AT_ONCE, async |row| {
         let Row {
             fails: (operation, nth, injected),
             last_line,
@@ -82,9 +83,11 @@ async fn a_node_with_a_failing_disk_acknowledges_nothing_more_and_ends() {
             !words.contains("rebuild the whole cluster"),
             "{row:?}: {words}"
         );
-    }))
-    .await;
+    });
+    rows.await;
 }
+
+const ROWS_AT_ONCE: usize = 3;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_node_that_cannot_store_its_state_ends() {

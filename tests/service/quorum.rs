@@ -146,7 +146,7 @@ async fn a_change_without_a_quorum_blocks_no_later_change_of_its_host() {
     until_quorum_is_missed(client, "10.0.0.8", "tv.lan").await;
     let begun = Instant::now();
     let answer = client.update_host(change("second")).await;
-    refused(answer, Code::Unavailable, "NO_QUORUM", &["2 of 3 voters"]);
+    refused(answer, Code::Unavailable, "NO_QUORUM", &["2 of 3 votes"]);
     let took = begun.elapsed();
     assert!(took < CALL_TIMEOUT / 2, "{took:?}");
     for id in cluster.others(leader) {
@@ -192,7 +192,7 @@ async fn assert_refuses(cluster: &Cluster, left: u64, others: [u64; 2], file: &s
     let client = &mut cluster.editor(left);
     until_quorum_is_missed(client, "10.0.0.7", "nas.lan").await;
     let names: Vec<String> = others.iter().map(|id| format!("n{id}")).collect();
-    let words = ["2 of 3 voters must agree", &names[0], &names[1]];
+    let words = ["a change needs 2 of 3 votes", &names[0], &names[1]];
     let begun = Instant::now();
     let answer = client.add_host(add("10.0.0.8", "printer.lan")).await;
     refused(answer, Code::Unavailable, "NO_QUORUM", &words);

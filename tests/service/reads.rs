@@ -33,8 +33,8 @@ async fn a_read_without_a_quorum_ends_at_its_deadline() {
         client.clone().list_hosts(request).await.map(drop)
     };
     let (patient, hurried) = tokio::join!(patient, hurried);
-    refused(hurried, Code::Unavailable, "NO_QUORUM", &["2 of 3 voters"]);
-    refused(patient, Code::Unavailable, "NO_QUORUM", &["2 of 3 voters"]);
+    refused(hurried, Code::Unavailable, "NO_QUORUM", &["2 of 3 votes"]);
+    refused(patient, Code::Unavailable, "NO_QUORUM", &["2 of 3 votes"]);
 
     let local = v1::ListHostsRequest {
         consistency: v1::Consistency::Local.into(),

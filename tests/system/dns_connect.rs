@@ -3,7 +3,7 @@
 //! Scripts take the place of systemd, procd, `uci` and Pi-hole's own commands.
 
 mod moving_in;
-mod pihole;
+pub(crate) mod pihole;
 mod records;
 mod removal;
 mod warnings;
@@ -142,7 +142,10 @@ fn dnsmasq_is_connected_once_and_disconnected_completely() {
     let notes = machine.run(APPLY);
     has(
         &notes,
-        &["example.com gets no local=", "--local example.com"],
+        &[
+            "Unknown names in example.com still go",
+            "--local example.com",
+        ],
     );
     assert_eq!(notes.matches(".local is reserved").count(), 1, "{notes}");
     assert!(!notes.contains("--local mac.local"), "{notes}");
@@ -292,15 +295,12 @@ fn the_setup_asks_in_a_terminal_and_flags_answer_for_scripts() {
         "{leave}; {LEASE}; echo domain=home.arpa >/etc/dnsmasq.conf; systemctl restart dnsmasq"
     ));
     let typed = |keys: &str| format!("printf '{keys}' | script -qec '{INIT}' /dev/null");
-    let question = "dnsmasq runs here. Connect it? It restarts once. [Y/n]";
+    let question =
+        "dnsmasq runs here. Let it answer the names of the cluster? It restarts once. [Y/n]";
     for (command, words, is_connected) in [
         (typed("n\\n"), question, false),
         (typed("\\n"), question, true),
-        (
-            format!("{INIT} --connect"),
-            "Restarted dnsmasq and router-hosts.",
-            true,
-        ),
+        (format!("{INIT} --connect"), "dnsmasq is connected", true),
         (
             format!("! {INIT} --no-connect 2>&1 | grep dnsmasq"),
             "",
@@ -397,7 +397,7 @@ fn other_resolvers_are_found_by_their_processes() {
 }
 
 /// Makes the machine an OpenWrt system. /sbin/procd is on an overlay, because /usr is that of the real machine.
-const OPENWRT: &str = r#"
+pub(crate) const OPENWRT: &str = r#"
 sbin=$(readlink -f /sbin)
 mkdir /run/layer
 touch /run/layer/procd /etc/openwrt_release
@@ -505,7 +505,7 @@ fn openwrt_gets_options_and_the_safe_hook() {
         &[
             "instead of `ubus call",
             "The devices of a get no records",
-            "internal gets no local=, because a rule forwards it to 127.0.0.9",
+            "in internal still go to the upstream server, because a rule forwards it to 127.0.0.9",
             "Restarted dnsmasq and router-hosts.",
         ],
     );

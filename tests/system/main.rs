@@ -24,6 +24,7 @@ mod examples;
 mod failover;
 #[cfg(feature = "failpoints")]
 mod failpoints;
+mod guides;
 mod hosts_file;
 mod household;
 mod lease_commands;

@@ -2,6 +2,7 @@
 
 mod disturbance;
 mod settings;
+mod wildcards;
 
 use std::ops::{Deref, DerefMut};
 use std::time::Instant;

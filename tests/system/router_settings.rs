@@ -335,6 +335,7 @@ fn nodes_with_names_are_printed_with_addresses_and_a_stolen_one_has_the_key_of_a
         attic.until(&format!("router-hosts router add 192.168.1.1 --kind pfsense --print | grep 'primary: 192.168.1.{number}@'"));
     }
 
+    attic.run("router-hosts record add '*.apps.lan' 192.168.1.9");
     for name in ["hall", "porch"] {
         let added = attic.json(&format!(
             "router-hosts router add 192.168.1.{} --kind openwrt --name {name} --print -f json",

@@ -2,6 +2,7 @@
 
 #[path = "../cluster/support/mod.rs"]
 mod clusters;
+mod guide;
 mod knot;
 pub(crate) mod namespaces;
 mod resolver;
@@ -9,6 +10,7 @@ pub(crate) mod small_router;
 mod switch;
 
 pub(crate) use clusters::*;
+pub(crate) use guide::Guide;
 pub(crate) use knot::Knot;
 pub(crate) use resolver::Dnsmasq;
 pub(crate) use switch::Switch;

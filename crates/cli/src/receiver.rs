@@ -195,9 +195,13 @@ fn login_failure(said: &str, address: IpAddr, port: u16, user: &str) -> Failure 
         "host key mismatch",
         "Didn't validate host key",
     ]) {
+        let known = match port {
+            22 => address.to_string(),
+            _ => format!("'[{address}]:{port}'"),
+        };
         let hint = format!(
-            "run the command on a terminal, and accept the key; after a reset of the router, first delete the line for \
-             {address} in ~/.ssh/known_hosts"
+            "run the command on a terminal, and accept the key; after a reset of the router, first run `ssh-keygen -R \
+             {known}`, or delete that line in ~/.ssh/known_hosts"
         );
         (
             format!("your SSH client does not trust the host key of {address}"),

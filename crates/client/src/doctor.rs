@@ -94,7 +94,7 @@ fn danger(changes: &Need<'_>, dns: &Need<'_>, has_router: bool) -> Option<String
     Some(match (&*changes, &*dns) {
         ("", "") => return None,
         (_, "") if has_router => {
-            format!("the names stay on the router, but changes need {changes}")
+            format!("if {changes} fails, the router keeps the names, but they cannot be changed")
         }
         (_, "") => format!("changes end if {changes} fails"),
         ("", _) => format!("DNS ends if {dns} fails"),

@@ -43,7 +43,7 @@ pub struct Global {
     /// Print only errors on standard error
     #[arg(short, long, global = true, conflicts_with = "verbose")]
     pub quiet: bool,
-    /// Log each attempt; twice for debug output [env: RUST_LOG]
+    /// Show details and each attempt; twice for debug output [env: RUST_LOG]
     #[arg(short, long, global = true, action = clap::ArgAction::Count)]
     pub verbose: u8,
     /// Never use colours [env: NO_COLOR]

@@ -4,6 +4,7 @@ use crate::{FolderTest, Invitee, NodeFolder, output::shell_word};
 use reports::members::{ClusterNode, Invitation};
 use reports::{Csv, Page, Report, escape_controls, table::with_header};
 use serde::Serialize;
+use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 
 /// Report of `cluster init`, `join` and `rejoin`.
@@ -37,8 +38,17 @@ pub struct Joined {
     #[serde(skip)]
     pub has_page: bool,
     /// The hosts file of the node; `None`: a witness, or a client.
-    #[serde(skip)]
+    #[serde(rename = "hosts_file", skip_serializing_if = "Option::is_none")]
     pub hosts: Option<PathBuf>,
+    /// The resolver that the command has connected.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub resolver: Option<String>,
+    /// What the command has done to the resolver and found there, as sentences.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub details: Vec<String>,
+    /// For the first node: the router that devices probably ask.
+    #[serde(skip)]
+    pub router: Option<IpAddr>,
     /// The number of nodes in the cluster, for a node.
     #[serde(skip)]
     pub nodes: usize,
@@ -107,6 +117,23 @@ impl Joined {
         }
     }
 
+    /// The next steps after `init`. Many homes never get a second machine, so the invitation comes last.
+    fn steps_of_one_machine(&self, page: Page) -> String {
+        let mut text = String::new();
+        if let Some(router) = self.router {
+            text += "\nMost devices ask the router. Give it the names; `--help` lists the kinds, such as openwrt:\n";
+            text += &self.command(&format!("router add {router} --kind KIND"));
+        }
+        text += "\nAdd a first name:\n";
+        text += &self.command("host add nas.lan 192.168.1.8");
+        text += "\nOne machine is enough. ";
+        text += self.tolerance();
+        match &self.next {
+            Some(next) => text + &next.table(page),
+            None => text + "Invite the next machine:\n" + &self.command("cluster invite"),
+        }
+    }
+
     fn node_text(&self, config: &Path, page: Page) -> String {
         let mut text = match (self.restored, self.nodes) {
             (Some(restored), _) => format!(
@@ -122,6 +149,7 @@ impl Joined {
             (None, nodes) => format!("{} is one of the {nodes} nodes of the cluster.", self.name),
         };
         text += &match &self.hosts {
+            Some(_) if self.resolver.is_some() => "\n".to_owned(),
             Some(hosts) => escape_controls(&format!(
                 " It writes the host names into {}.\n",
                 hosts.display()
@@ -146,6 +174,14 @@ impl Joined {
         }
         if let Some(test) = &self.third_vote {
             text += &raced(test);
+        }
+        if let Some(resolver) = &self.resolver {
+            text +=
+                &format!("{resolver} is connected: devices that ask this machine get the names.\n");
+        }
+        let is_first = self.is_running && self.nodes == 1 && self.restored.is_none();
+        if is_first && !self.has_vote_folder && !self.is_in_memory {
+            return text + &self.steps_of_one_machine(page);
         }
         text += self.tolerance();
         if !self.is_running {
@@ -322,6 +358,9 @@ mod tests {
             is_running,
             has_page: true,
             hosts: Some("/etc/hosts".into()),
+            resolver: None,
+            details: Vec::new(),
+            router: None,
             nodes,
             has_vote_folder: false,
             is_in_memory: false,
@@ -334,14 +373,26 @@ mod tests {
     #[test]
     fn a_new_node_names_the_next_steps() {
         let first = "\
-attic is the first node of a new cluster. It writes the host names into /etc/hosts.
+attic is the first node of a new cluster.
 Its service runs, and starts with this machine.
-With two more nodes, any one of the three may fail.
+dnsmasq is connected: devices that ask this machine get the names.
 
+Most devices ask the router. Give it the names; `--help` lists the kinds, such as openwrt:
+  router-hosts router add 192.168.1.1 --kind KIND
+
+Add a first name:
+  router-hosts host add nas.lan 192.168.1.8
+
+One machine is enough. With two more nodes, any one of the three may fail.
 Run this on the new machine, as root, within 15 minutes. It works once:
   router-hosts cluster join rh1-04g0820c20a1
 ";
-        assert_eq!(joined(1, true).table(PAGE), first);
+        let beside_router = Joined {
+            resolver: Some("dnsmasq".into()),
+            router: Some([192, 168, 1, 1].into()),
+            ..joined(1, true)
+        };
+        assert_eq!(beside_router.table(PAGE), first);
         let last = "\
 attic is one of the 3 nodes of the cluster. It writes the host names into /etc/hosts.
 When `cluster status` shows that all three nodes vote, any one of them may fail.

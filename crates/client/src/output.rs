@@ -185,6 +185,9 @@ impl Output {
 
     /// Writes a failure to standard error, as JSON only if the user chose JSON.
     pub fn failure(&self, failure: &Failure) {
+        if failure.data.is_reported {
+            return;
+        }
         to_stderr(&if self.is_configured && self.format == Format::Json {
             failure_as_json(failure)
         } else {

@@ -414,8 +414,7 @@ impl Forwarder {
         checked.map_err(WriteError::MemberTooSmall)
     }
 
-    /// Returns the voters that this node cannot reach. A third vote is among them, with the reason, while this node
-    /// could not use it.
+    /// Returns the voters that this node cannot reach, and why it cannot use a third vote.
     pub(crate) fn missing(&self) -> UnreachableVoters {
         let metrics = self.raft.metrics().borrow_watched().clone();
         let membership = metrics.membership_config.membership();
@@ -425,20 +424,19 @@ impl Forwarder {
             member.map_or_else(|| voter.to_string(), |member| member.name.clone())
         };
         let others = voters.iter().copied().filter(|voter| *voter != self.id);
-        let unreachable = others.filter_map(|voter| match is_third_vote(voter) {
-            true => {
-                let reason = self.third_vote.unavailable_reason()?;
-                Some(format!("the {} ({reason})", name(voter)))
-            }
-            false => (!self.peers.answers(voter)).then(|| name(voter)),
-        });
-        let unreachable = unreachable.collect();
+        let silent = others.filter(|voter| !is_third_vote(*voter) && !self.peers.answers(*voter));
+        let unreachable = silent.map(name).collect();
+        let has_third_vote = voters.iter().any(|voter| is_third_vote(*voter));
         let heard = metrics
             .current_leader
             .filter(|id| self.peers.only_hears(*id));
         UnreachableVoters {
             heard: heard.and_then(|id| Some(self.peers.get(id)?.member())),
             unreachable,
+            third_vote: self
+                .third_vote
+                .unavailable_reason()
+                .filter(|_| has_third_vote),
             voters: voters.len(),
         }
     }
@@ -505,6 +503,7 @@ mod tests {
             WriteError::TooLong(record::ChangeTooLong { len: 1 << 30 }),
             WriteError::NoLeader(UnreachableVoters {
                 unreachable: vec!["n2".into()],
+                third_vote: None,
                 voters: 3,
                 heard: None,
             }),

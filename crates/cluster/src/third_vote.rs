@@ -232,7 +232,7 @@ impl ThirdVote {
                 let peer = self.peers.get(by);
                 let name = peer.map_or_else(|| format!("node {by}"), |peer| peer.name().to_owned());
                 let since = Timestamp::from_millis(since.saturating_mul(1000));
-                Some(format!("{name} has it since {since}"))
+                Some(format!("{name} has had it since {}", since.short()))
             }
             _ => None,
         })

@@ -141,6 +141,27 @@ impl Settings {
             .any(|range| Range::parse(range).is_some())
     }
 
+    /// The DNS servers that its DHCP options name, for any tag; none if it names only itself. `None` if it serves no DHCP, or
+    /// has a file with further options.
+    pub fn dhcp_dns_servers(&self) -> Option<Vec<Ipv4Addr>> {
+        if !self.has_dhcp() || self.has("dhcp-optsfile") || self.has("dhcp-optsdir") {
+            return None;
+        }
+        let mut servers = Vec::new();
+        for option in self
+            .values("dhcp-option")
+            .chain(self.values("dhcp-option-force"))
+        {
+            // Tags come before the option, which is a number or has a prefix.
+            let is_option = |word: &&str| word.parse::<u16>().is_ok() || word.starts_with("option");
+            let mut words = option.split(',').map(str::trim);
+            if matches!(words.find(is_option), Some("6" | "option:dns-server")) {
+                servers.extend(words.filter_map(|word| word.parse::<Ipv4Addr>().ok()));
+            }
+        }
+        Some(servers)
+    }
+
     /// The options that concern DHCP, as lines. Those with reservations come last.
     pub fn dhcp_lines(&self) -> String {
         let is_wanted =
@@ -311,6 +332,32 @@ const SWITCHES: [(&str, &str); 4] = [
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_dns_servers_of_devices_are_those_of_option_6_with_any_tag() {
+        let servers = |lines: &str| {
+            Settings::of_file(&format!("dhcp-range=10.0.0.9,10.0.0.99\n{lines}")).dhcp_dns_servers()
+        };
+        let given = Some(vec![Ipv4Addr::new(10, 0, 0, 53)]);
+        for line in [
+            "dhcp-option=lan,6,10.0.0.53",
+            "dhcp-option-force=tag:a, option:dns-server, 10.0.0.53",
+        ] {
+            assert_eq!(servers(line), given, "{line}");
+        }
+        for line in [
+            "dhcp-option=3,10.0.0.1",
+            "dhcp-option=23,6",
+            "dhcp-option=option6:dns-server,[fd00::53]",
+        ] {
+            assert_eq!(servers(line), Some(Vec::new()), "{line}");
+        }
+        assert_eq!(servers("dhcp-optsfile=/etc/options"), None);
+        assert_eq!(
+            Settings::of_file("dhcp-option=6,10.0.0.53").dhcp_dns_servers(),
+            None
+        );
+    }
 
     #[test]
     fn a_file_and_the_arguments_give_the_same_settings() {

@@ -1,35 +1,49 @@
-//! The codes of findings, each with its effect on devices. A released code keeps its spelling and its meaning.
+//! The codes of findings, each with its meaning and its effect on devices. A released code keeps its spelling and its meaning.
 
-/// Defines [`Code`] from rows with the variant, its spelling, its [`Scope`] and its effect on devices.
+/// Defines [`Code`] from topics. Each row has the variant, its spelling, its [`Scope`], its meaning and its effect on devices.
 macro_rules! codes {
-    ($($variant:ident $spelling:literal $scope:ident $effect:literal)*) => {
-        /// What kind of fault a finding has. `docs/monitoring.md` describes each.
+    ($($topic:literal { $($variant:ident $spelling:literal $scope:ident $meaning:literal $effect:literal)* })*) => {
+        /// What kind of fault a finding has. `docs/problems.md` is generated from these rows.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
         pub enum Code {
-            $(#[doc = $effect] $variant,)*
+            $($(#[doc = concat!("`", $spelling, "`")] $variant,)*)*
         }
 
         impl Code {
             /// All codes.
-            pub const ALL: &[Self] = &[$(Self::$variant,)*];
+            pub const ALL: &[Self] = &[$($(Self::$variant,)*)*];
 
             /// The spelling on the wire, in stored alarms and in JSON.
             pub const fn as_str(self) -> &'static str {
                 match self {
-                    $(Self::$variant => $spelling,)*
+                    $($(Self::$variant => $spelling,)*)*
+                }
+            }
+
+            /// The title of its section in the reference.
+            pub const fn topic(self) -> &'static str {
+                match self {
+                    $($(Self::$variant => $topic,)*)*
+                }
+            }
+
+            /// When a finding has this code, as Markdown.
+            pub const fn meaning(self) -> &'static str {
+                match self {
+                    $($(Self::$variant => $meaning,)*)*
                 }
             }
 
             /// What the fault means for devices, as a sentence.
             pub const fn effect(self) -> &'static str {
                 match self {
-                    $(Self::$variant => $effect,)*
+                    $($(Self::$variant => $effect,)*)*
                 }
             }
 
             const fn scope(self) -> Scope {
                 match self {
-                    $(Self::$variant => Scope::$scope,)*
+                    $($(Self::$variant => Scope::$scope,)*)*
                 }
             }
         }
@@ -37,129 +51,365 @@ macro_rules! codes {
 }
 
 codes! {
-    // The leader and the members
-    NoMajority "NO_MAJORITY" Majority "Devices keep their names, but no name can be changed."
-    NodeSilent "NODE_SILENT" Other "Devices that ask only this machine may get no answers, or old ones."
-    AddressLost "ADDRESS_LOST" Majority "The other nodes, and devices that ask this machine at its old address, no longer reach it."
-    NotFollowing "NOT_FOLLOWING" Other "Changes through this node wait for some seconds."
-    CutOff "CUT_OFF" Other "Devices that ask this machine get the old names."
-    Stalled "STALLED" Other "Devices that ask this machine get the old names."
-    LeaderUncalled "LEADER_UNCALLED" Other "Names cannot be changed through this node."
-    SlowLinks "SLOW_LINKS" Other "Devices keep their names, but changes may fail."
-    Learner "LEARNER" Other "Devices notice nothing."
-    // The third vote
-    NodeAlone "NODE_ALONE" Other "Devices notice nothing now, but the next failure can stop changes of names."
-    ThirdVoteHeld "THIRD_VOTE_HELD" Other "Devices notice nothing now, but the next failure can stop changes of names."
-    ThirdVoteUnusable "THIRD_VOTE_UNUSABLE" Other "Devices notice nothing now, but the next failure can stop changes of names."
-    ThirdVoteMissing "THIRD_VOTE_MISSING" Other "Devices notice nothing now, but the next failure can stop changes of names."
-    ThirdVoteWaiting "THIRD_VOTE_WAITING" Other "Devices notice nothing."
-    // Hosts files and hooks
-    FileUnwritable "FILE_UNWRITABLE" Other "Devices that ask this machine get the old names."
-    ServersUnwritable "SERVERS_UNWRITABLE" Other "Devices that ask this machine miss new wildcards and records."
-    FileStale "FILE_STALE" Other "Devices that ask this machine get the old names."
-    HookFails "HOOK_FAILS" Other "If the hook reloads the resolver, devices that ask this machine get the old names."
-    AlarmHookFails "ALARM_HOOK_FAILS" Other "Devices notice nothing, but alarms do not arrive."
-    HookOutdated "HOOK_OUTDATED" Other "A change of names can stop the resolver of this machine."
-    // Resolvers
-    ResolverWrong "RESOLVER_WRONG" Other "Devices that ask this machine get wrong answers, or none."
-    ResolverStopped "RESOLVER_STOPPED" Dns "Devices that ask this machine get no answers."
-    PortClosed "PORT_CLOSED" Other "Devices that ask this machine get hosts, but no wildcards and records."
-    NamesDiffer "NAMES_DIFFER" Other "Devices may get other answers for these names than the cluster has."
-    NamesMissing "NAMES_MISSING" Other "Devices that ask this resolver get no answers for these names, or wrong ones."
-    NotLocalised "NOT_LOCALISED" Other "A device may get an address of this name that is in another network."
-    NoUpstream "NO_UPSTREAM" Dns "Devices that ask this machine may not find names on the Internet."
-    SettingsUnreadable "SETTINGS_UNREADABLE" Other "Devices notice nothing, but the cause of a wrong answer may stay unknown."
-    StepMissing "STEP_MISSING" Other "Devices that ask this machine get a wrong answer for some name."
-    ResolverUnchecked "RESOLVER_UNCHECKED" Other "It is not known whether devices that ask this machine get the names."
-    SecondaryWrong "SECONDARY_WRONG" Other "Devices that ask this secondary get old names, or none."
-    // Machines, clocks and data
-    CertificateEnds "CERTIFICATE_ENDS" Other "When the certificate has expired, this machine gets no more changes."
-    Suspended "SUSPENDED" Majority "Devices that ask this machine get the old names."
-    MemoryFull "MEMORY_FULL" Other "Devices keep their names, but no name can be added."
-    MemoryShort "MEMORY_SHORT" Other "After its next start, this machine gets no more changes."
-    DiskStalled "DISK_STALLED" Other "Devices that ask this machine get the old names."
-    SlowDisk "SLOW_DISK" Other "Changes reach devices later."
-    FileAhead "FILE_AHEAD" Other "Devices that ask this machine get no changes until its node has caught up."
-    NodeFault "NODE_FAULT" Other "This machine may miss changes."
-    ClockWrong "CLOCK_WRONG" Other "Devices notice nothing now, but the next failure can stop changes of names."
-    ClockUnset "CLOCK_UNSET" Other "Devices notice nothing now, but the next failure can stop changes of names."
-    ClocksDiffer "CLOCKS_DIFFER" Other "Devices notice nothing, but changes may get wrong times."
-    NoClock "NO_CLOCK" Other "Devices notice nothing, but changes get wrong times."
-    WorkHeld "WORK_HELD" Other "Hosts that have expired stay a while longer."
-    DataInMemory "DATA_IN_MEMORY" Other "After a reboot, this machine gets no more changes."
-    FilesLost "FILES_LOST" Other "After its next start, this machine gets no more changes."
-    CertificateFilesLost "CERTIFICATE_FILES_LOST" Other "After its next start, this machine gets no more changes."
-    ServiceDisabled "SERVICE_DISABLED" Other "After a reboot, this machine lacks that service."
-    StatesDiffer "STATES_DIFFER" Majority "Devices get different answers from different machines."
-    HostsSaved "HOSTS_SAVED" Other "Devices lack the changes that are only in the saved file."
-    FormerNode "FORMER_NODE" Other "Devices that ask the former node get other names than the cluster has."
-    // Virtual addresses
-    VipUnheld "VIP_UNHELD" Dns "Devices that ask the virtual address get no answers."
-    VipStranger "VIP_STRANGER" Dns "Devices that ask the virtual address may get old names."
-    VipHolders "VIP_HOLDERS" Dns "Devices reach either machine at the virtual address, and may miss answers."
-    VipUnanswered "VIP_UNANSWERED" Dns "Devices that ask the virtual address may get no answers."
-    VipNoTcp "VIP_NO_TCP" Dns "Devices get no long answers at the virtual address."
-    VipClaimed "VIP_CLAIMED" Dns "Devices get answers now, but may get none when the address moves back."
-    VipKept "VIP_KEPT" Dns "Devices that ask the virtual address may get old names."
-    VipOptions "VIP_OPTIONS" Dns "Devices may lose answers when the virtual address moves."
-    VipLoss "VIP_LOSS" Dns "Devices may miss some answers at the virtual address."
-    VipNarrower "VIP_NARROWER" Dns "Some devices get no answers while this machine holds the virtual address."
-    VipLoop "VIP_LOOP" Dns "Devices that ask this machine may not find names on the Internet."
-    VipUpstream "VIP_UPSTREAM" Other "Devices that ask this machine may not find names on the Internet."
-    VipAlone "VIP_ALONE" Other "Devices lose DNS when this machine fails."
-    VipSites "VIP_SITES" Other "Devices get other answers when the virtual address moves."
-    VipVacant "VIP_VACANT" Other "Devices that ask the virtual address get no answers."
-    // The obstacles of one machine at a virtual address
-    VipUnfit "VIP_UNFIT" Dns "This machine cannot serve the virtual address. Devices lose DNS if no other machine can."
-    VipSettingsUnreadable "VIP_SETTINGS_UNREADABLE" Dns "This machine cannot serve the virtual address. Devices lose DNS if no other machine can."
-    VipKeepalivedMissing "VIP_KEEPALIVED_MISSING" Dns "This machine cannot serve the virtual address. Devices lose DNS if no other machine can."
-    VipServiceStopped "VIP_SERVICE_STOPPED" Dns "This machine cannot serve the virtual address. Devices lose DNS if no other machine can."
-    VipServiceHangs "VIP_SERVICE_HANGS" Dns "The virtual address no longer moves away when this machine has a fault."
-    VipServiceStarting "VIP_SERVICE_STARTING" Dns "It is not known whether this machine would serve the virtual address."
-    VipServiceOutdated "VIP_SERVICE_OUTDATED" Dns "It is not known whether this machine would serve the virtual address."
-    VipNoNetwork "VIP_NO_NETWORK" Dns "This machine cannot serve the virtual address. Devices lose DNS if no other machine can."
-    VipNoLink "VIP_NO_LINK" Dns "This machine cannot serve the virtual address. Devices lose DNS if no other machine can."
-    VipArpOff "VIP_ARP_OFF" Dns "This machine cannot serve the virtual address. Devices lose DNS if no other machine can."
-    VipResolverSilent "VIP_RESOLVER_SILENT" Dns "This machine cannot serve the virtual address. Devices lose DNS if no other machine can."
-    VipAddressSilent "VIP_ADDRESS_SILENT" Dns "This machine cannot serve the virtual address. Devices lose DNS if no other machine can."
-    VipNotListening "VIP_NOT_LISTENING" Dns "This machine cannot serve the virtual address. Devices lose DNS if no other machine can."
-    VipUnreached "VIP_UNREACHED" Dns "This machine cannot serve the virtual address. Devices lose DNS if no other machine can."
-    VipSendsNothing "VIP_SENDS_NOTHING" Dns "This machine cannot serve the virtual address. Devices lose DNS if no other machine can."
-    VipHearsNoHolder "VIP_HEARS_NO_HOLDER" Dns "This machine cannot serve the virtual address. Devices lose DNS if no other machine can."
-    VipIpv6Off "VIP_IPV6_OFF" Dns "Devices get no answers over IPv6 while this machine holds the virtual address."
-    VipIpv6Missing "VIP_IPV6_MISSING" Dns "Devices get no answers over IPv6 while this machine holds the virtual address."
-    VipMisrouted "VIP_MISROUTED" Dns "Some devices get no answers while this machine holds the virtual address."
-    VipShared "VIP_SHARED" Dns "Some queries to the virtual address reach the other device."
-    VipFiltered "VIP_FILTERED" Dns "It is not known whether this machine would serve the virtual address."
-    VipUntested "VIP_UNTESTED" Dns "It is not known whether this machine would serve the virtual address."
-    VipCannotAsk "VIP_CANNOT_ASK" Dns "It is not known whether this machine would serve the virtual address."
-    VipLapsed "VIP_LAPSED" Dns "It is not known whether this machine would serve the virtual address."
-    VipLeaving "VIP_LEAVING" Dns "Devices notice nothing while another machine has the virtual address."
-    // Sites, backups and destinations
-    SiteVacant "SITE_VACANT" Other "No device gets the names of this site."
-    SiteUnknown "SITE_UNKNOWN" Other "No device gets the names of this site."
-    SiteMissing "SITE_MISSING" Other "Devices that ask this machine miss these names."
-    BackupMissing "BACKUP_MISSING" Other "Devices notice nothing, but no backup has the newest names."
-    BackupDirectoryMissing "BACKUP_DIRECTORY_MISSING" Other "Devices notice nothing, but the next backup will fail."
-    DestinationFails "DESTINATION_FAILS" Other "Devices notice nothing, but alarms do not arrive."
-    // Routers and reservations
-    RouterWrong "ROUTER_WRONG" Dns "Devices that ask the router get wrong or old names."
-    RouterSilent "ROUTER_SILENT" Dns "Devices that ask the router may get no answers."
-    RouterUnattended "ROUTER_UNATTENDED" Dns "Devices that ask the router may get old names."
-    ReservationsUnwritten "RESERVATIONS_UNWRITTEN" Other "A device may get another address than its reserved one."
-    ReservationsUnread "RESERVATIONS_UNREAD" Other "A device may get another address than its reserved one."
-    ReservationsOutdated "RESERVATIONS_OUTDATED" Other "A device may get another address than its reserved one."
-    ReservationDiffers "RESERVATION_DIFFERS" Other "A device may get another address than its reserved one."
-    ReservationLags "RESERVATION_LAGS" Other "A name leads to an address that its device does not have."
-    ReservationTaken "RESERVATION_TAKEN" Other "A device may get another address than its reserved one."
-    NodeAddressLeased "NODE_ADDRESS_LEASED" Other "Devices notice nothing now, but this machine can get another address and lose its cluster."
-    // Failover names
-    DecidesAlone "DECIDES_ALONE" Majority "Devices at this site may get other addresses than those at other sites."
-    AnswerFails "ANSWER_FAILS" Other "Devices at this site get an address that they cannot reach."
-    NameDown "NAME_DOWN" Other "Devices get no address of a service that works."
-    NameMoved "NAME_MOVED" Other "Devices get the address of a standby."
-    AddressDown "ADDRESS_DOWN" Other "Devices get another address, if the name has one."
-    NameMixed "NAME_MIXED" Other "Devices may get an address whose service is down."
+    "The leader and the members" {
+        NoMajority "NO_MAJORITY" Majority
+            "No leader has a majority of the votes."
+            "Devices keep their names, but no name can be changed."
+        NodeSilent "NODE_SILENT" Other
+            "A node does not answer."
+            "Devices that ask only this machine may get no answers, or old ones."
+        AddressLost "ADDRESS_LOST" Majority
+            "A machine has another address than its node, as after a reset of the router."
+            "The other nodes, and devices that ask this machine at its old address, no longer reach it."
+        NotFollowing "NOT_FOLLOWING" Other
+            "The node that you have asked knows no leader yet."
+            "Changes through this node wait for some seconds."
+        CutOff "CUT_OFF" Other
+            "The leader cannot reach a node that other nodes reach."
+            "Devices that ask this machine get the old names."
+        Stalled "STALLED" Other
+            "The link to a node loses large packets, so changes do not arrive."
+            "Devices that ask this machine get the old names."
+        LeaderUncalled "LEADER_UNCALLED" Other
+            "A node gets the messages of the leader, but its own calls to the leader fail."
+            "Names cannot be changed through this node."
+        SlowLinks "SLOW_LINKS" Other
+            "The round trip from the leader to a majority exceeds `election_timeout`, by default 300 ms."
+            "Devices keep their names, but changes may fail."
+        Learner "LEARNER" Other
+            "A node is new, and will get a vote."
+            "Devices notice nothing."
+    }
+    "The third vote" {
+        NodeAlone "NODE_ALONE" Other
+            "One of two nodes continues alone, with the third vote."
+            "Devices notice nothing now, but the next failure can stop changes of names."
+        ThirdVoteHeld "THIRD_VOTE_HELD" Other
+            "One of two nodes keeps the third vote while the other node catches up."
+            "Devices notice nothing now, but the next failure can stop changes of names."
+        ThirdVoteUnusable "THIRD_VOTE_UNUSABLE" Other
+            "A node cannot use the file of the third vote."
+            "Devices notice nothing now, but the next failure can stop changes of names."
+        ThirdVoteMissing "THIRD_VOTE_MISSING" Other
+            "One of two nodes has a folder for the third vote, but the file does not exist."
+            "Devices notice nothing now, but the next failure can stop changes of names."
+        ThirdVoteWaiting "THIRD_VOTE_WAITING" Other
+            "The folder of the third vote is slow to answer."
+            "Devices notice nothing."
+    }
+    "Hosts files and hooks" {
+        FileUnwritable "FILE_UNWRITABLE" Other
+            "A node cannot write its hosts file."
+            "Devices that ask this machine get the old names."
+        ServersUnwritable "SERVERS_UNWRITABLE" Other
+            "A node cannot write the file that tells dnsmasq which names to ask the node for."
+            "Devices that ask this machine miss new wildcards and records."
+        FileStale "FILE_STALE" Other
+            "A hosts file has lacked a change for 30 s."
+            "Devices that ask this machine get the old names."
+        HookFails "HOOK_FAILS" Other
+            "A hook that runs after a change of the hosts file has failed."
+            "If the hook reloads the resolver, devices that ask this machine get the old names."
+        AlarmHookFails "ALARM_HOOK_FAILS" Other
+            "An alarm hook has failed."
+            "Devices notice nothing, but alarms do not arrive."
+        HookOutdated "HOOK_OUTDATED" Other
+            "A node has an unsafe hook from an earlier version."
+            "A change of names can stop the resolver of this machine."
+    }
+    "Resolvers" {
+        ResolverWrong "RESOLVER_WRONG" Other
+            "The resolver check has failed for 5 s."
+            "Devices that ask this machine get wrong answers, or none."
+        ResolverStopped "RESOLVER_STOPPED" Dns
+            "The port of a resolver is closed."
+            "Devices that ask this machine get no answers."
+        PortClosed "PORT_CLOSED" Other
+            "A node cannot open an address of its DNS port."
+            "Devices that ask this machine get hosts, but no wildcards and records."
+        NamesDiffer "NAMES_DIFFER" Other
+            "A resolver or a router has further data for single names, or has no way to get these names."
+            "Devices may get other answers for these names than the cluster has."
+        NamesMissing "NAMES_MISSING" Other
+            "A resolver or a router lacks a name that it should get."
+            "Devices that ask this resolver get no answers for these names, or wrong ones."
+        NotLocalised "NOT_LOCALISED" Other
+            "`localise-queries` of dnsmasq hides an address at the machine's own address, but not at the virtual one."
+            "A device may get an address of this name that is in another network."
+        NoUpstream "NO_UPSTREAM" Dns
+            "A dnsmasq has no upstream server."
+            "Devices that ask this machine may not find names on the Internet."
+        SettingsUnreadable "SETTINGS_UNREADABLE" Other
+            "The node cannot read a file with settings of dnsmasq."
+            "Devices notice nothing, but the cause of a wrong answer may stay unknown."
+        StepMissing "STEP_MISSING" Other
+            "`/etc/hosts` gives a machine another address than its node has."
+            "Devices that ask this machine get a wrong answer for some name."
+        ResolverUnchecked "RESOLVER_UNCHECKED" Other
+            "Some nodes check a resolver, and another node with a hosts file does not."
+            "It is not known whether devices that ask this machine get the names."
+        SecondaryWrong "SECONDARY_WRONG" Other
+            "A secondary on another machine has been silent for 5 s, or has had another serial for 10 s."
+            "Devices that ask this secondary get old names, or none."
+    }
+    "Machines, clocks and data" {
+        CertificateEnds "CERTIFICATE_ENDS" Other
+            "A certificate expires within 14 days, or has expired."
+            "When the certificate has expired, this machine gets no more changes."
+        Suspended "SUSPENDED" Majority
+            "The hosts exceed the memory of a node, so the node has not loaded them."
+            "Devices that ask this machine get the old names."
+        MemoryFull "MEMORY_FULL" Other
+            "A node has no memory for further hosts."
+            "Devices keep their names, but no name can be added."
+        MemoryShort "MEMORY_SHORT" Other
+            "The hosts would not fit into the memory of a node at its next start."
+            "After its next start, this machine gets no more changes."
+        DiskStalled "DISK_STALLED" Other
+            "The disk of a node has not answered for 5 s."
+            "Devices that ask this machine get the old names."
+        SlowDisk "SLOW_DISK" Other
+            "The disk of a node needs 500 ms or more to store a change."
+            "Changes reach devices later."
+        FileAhead "FILE_AHEAD" Other
+            "The hosts file of a node is newer than the data of the node."
+            "Devices that ask this machine get no changes until its node has caught up."
+        NodeFault "NODE_FAULT" Other
+            "A node of a later version reports a fault that this version does not know."
+            "This machine may miss changes."
+        ClockWrong "CLOCK_WRONG" Other
+            "The clock of a node is wrong by more than 5 minutes."
+            "Devices notice nothing now, but the next failure can stop changes of names."
+        ClockUnset "CLOCK_UNSET" Other
+            "The clock of a node is not set."
+            "Devices notice nothing now, but the next failure can stop changes of names."
+        ClocksDiffer "CLOCKS_DIFFER" Other
+            "Two clocks differ by more than 5 minutes, and no third clock tells which one is right."
+            "Devices notice nothing, but changes may get wrong times."
+        NoClock "NO_CLOCK" Other
+            "No node has the time."
+            "Devices notice nothing, but changes get wrong times."
+        WorkHeld "WORK_HELD" Other
+            "Expiries or a scheduled snapshot wait until the clock of the leader is settled."
+            "Hosts that have expired stay a while longer."
+        DataInMemory "DATA_IN_MEMORY" Other
+            "A node has its data in memory, although it has not joined with `--in-memory`."
+            "After a reboot, this machine gets no more changes."
+        FilesLost "FILES_LOST" Other
+            "The log of a running node was deleted or replaced."
+            "After its next start, this machine gets no more changes."
+        CertificateFilesLost "CERTIFICATE_FILES_LOST" Other
+            "The key or the certificate of a running node is gone."
+            "After its next start, this machine gets no more changes."
+        ServiceDisabled "SERVICE_DISABLED" Other
+            "A service does not start with its machine, or the timer of the daily backup is stopped."
+            "After a reboot, this machine lacks that service."
+        StatesDiffer "STATES_DIFFER" Majority
+            "Two nodes have different hosts at the same revision."
+            "Devices get different answers from different machines."
+        HostsSaved "HOSTS_SAVED" Other
+            "A node had changes that the leader lacks, and has saved its hosts in a file."
+            "Devices lack the changes that are only in the saved file."
+        FormerNode "FORMER_NODE" Other
+            "A node that a recovery or a restore has left behind still runs."
+            "Devices that ask the former node get other names than the cluster has."
+    }
+    "Virtual addresses" {
+        VipUnheld "VIP_UNHELD" Dns
+            "No node has held a virtual address for 10 s, although all nodes answer."
+            "Devices that ask the virtual address get no answers."
+        VipStranger "VIP_STRANGER" Dns
+            "No node holds a virtual address, but a standby hears another machine that holds it."
+            "Devices that ask the virtual address may get old names."
+        VipHolders "VIP_HOLDERS" Dns
+            "Two nodes of one site, or of one LAN, hold a virtual address at the same time."
+            "Devices reach either machine at the virtual address, and may miss answers."
+        VipUnanswered "VIP_UNANSWERED" Dns
+            "A standby has got no answer at the virtual address for 10 s."
+            "Devices that ask the virtual address may get no answers."
+        VipNoTcp "VIP_NO_TCP" Dns
+            "The virtual address answers a standby only over UDP."
+            "Devices get no long answers at the virtual address."
+        VipClaimed "VIP_CLAIMED" Dns
+            "A standby has taken the virtual address, because the holder did not answer there."
+            "Devices get answers now, but may get none when the address moves back."
+        VipKept "VIP_KEPT" Dns
+            "A standby still hears the holder 8 s after the node of the holder has fallen silent."
+            "Devices that ask the virtual address may get old names."
+        VipOptions "VIP_OPTIONS" Dns
+            "The machines of a virtual address differ in `--ipv6` or `--router-id`."
+            "Devices may lose answers when the virtual address moves."
+        VipLoss "VIP_LOSS" Dns
+            "A standby has missed over 5 % of the packets that the holder has sent in a minute."
+            "Devices may miss some answers at the virtual address."
+        VipNarrower "VIP_NARROWER" Dns
+            "A machine serves fewer devices than another one: it has a longer prefix or `local-service`, or lacks a default route or an IPv6 address."
+            "Some devices get no answers while this machine holds the virtual address."
+        VipLoop "VIP_LOOP" Dns
+            "A dnsmasq forwards to its own virtual address, or two resolvers forward to each other."
+            "Devices that ask this machine may not find names on the Internet."
+        VipUpstream "VIP_UPSTREAM" Other
+            "The upstream server of a machine is silent or refuses. If no other machine gets answers either, the Internet may be down, and the cluster stays healthy."
+            "Devices that ask this machine may not find names on the Internet."
+        VipAlone "VIP_ALONE" Other
+            "Only one node has a virtual address, although another node of that site has a resolver."
+            "Devices lose DNS when this machine fails."
+        VipSites "VIP_SITES" Other
+            "The machines of a virtual address hear each other, but have different sites."
+            "Devices get other answers when the virtual address moves."
+        VipVacant "VIP_VACANT" Other
+            "Only machines that were removed had a virtual address."
+            "Devices that ask the virtual address get no answers."
+    }
+    "One machine of a virtual address" {
+        VipUnfit "VIP_UNFIT" Dns
+            "A machine cannot take a virtual address, for a reason that this version does not know. This and the following faults are reported when they have lasted for 10 s in all, without 10 good seconds in a row."
+            "This machine cannot serve the virtual address. Devices lose DNS if no other machine can."
+        VipSettingsUnreadable "VIP_SETTINGS_UNREADABLE" Dns
+            "The file `vip.toml` is invalid."
+            "This machine cannot serve the virtual address. Devices lose DNS if no other machine can."
+        VipKeepalivedMissing "VIP_KEEPALIVED_MISSING" Dns
+            "keepalived is not installed."
+            "This machine cannot serve the virtual address. Devices lose DNS if no other machine can."
+        VipServiceStopped "VIP_SERVICE_STOPPED" Dns
+            "The service `router-hosts-vip` does not run."
+            "This machine cannot serve the virtual address. Devices lose DNS if no other machine can."
+        VipServiceHangs "VIP_SERVICE_HANGS" Dns
+            "The service `router-hosts-vip` has written nothing for 10 s. systemd starts it again after 15 s, and procd after 25 s."
+            "The virtual address no longer moves away when this machine has a fault."
+        VipServiceStarting "VIP_SERVICE_STARTING" Dns
+            "The service `router-hosts-vip` has just started, or keeps ending."
+            "It is not known whether this machine would serve the virtual address."
+        VipServiceOutdated "VIP_SERVICE_OUTDATED" Dns
+            "The service `router-hosts-vip` has not restarted since an upgrade, or since an edit of `vip.toml`."
+            "It is not known whether this machine would serve the virtual address."
+        VipNoNetwork "VIP_NO_NETWORK" Dns
+            "The interface has no address in the network of the virtual address. keepalived waits."
+            "This machine cannot serve the virtual address. Devices lose DNS if no other machine can."
+        VipNoLink "VIP_NO_LINK" Dns
+            "The interface has no link. keepalived waits."
+            "This machine cannot serve the virtual address. Devices lose DNS if no other machine can."
+        VipArpOff "VIP_ARP_OFF" Dns
+            "ARP is off on the interface, so devices would not find the address there."
+            "This machine cannot serve the virtual address. Devices lose DNS if no other machine can."
+        VipResolverSilent "VIP_RESOLVER_SILENT" Dns
+            "The resolver does not answer its own machine. With `--ipv6`, it must also answer over IPv6."
+            "This machine cannot serve the virtual address. Devices lose DNS if no other machine can."
+        VipAddressSilent "VIP_ADDRESS_SILENT" Dns
+            "The resolver of the holder answers at its other addresses, but has missed four queries in a row at the virtual one."
+            "This machine cannot serve the virtual address. Devices lose DNS if no other machine can."
+        VipNotListening "VIP_NOT_LISTENING" Dns
+            "The settings of dnsmasq or Pi-hole exclude the virtual address."
+            "This machine cannot serve the virtual address. Devices lose DNS if no other machine can."
+        VipUnreached "VIP_UNREACHED" Dns
+            "The resolver answers none of the other nodes, as behind a firewall."
+            "This machine cannot serve the virtual address. Devices lose DNS if no other machine can."
+        VipSendsNothing "VIP_SENDS_NOTHING" Dns
+            "keepalived has neither heard nor sent a packet for 10 s. The service starts it again."
+            "This machine cannot serve the virtual address. Devices lose DNS if no other machine can."
+        VipHearsNoHolder "VIP_HEARS_NO_HOLDER" Dns
+            "The keepalived of a standby does not hear the holder."
+            "This machine cannot serve the virtual address. Devices lose DNS if no other machine can."
+        VipIpv6Off "VIP_IPV6_OFF" Dns
+            "The machine has `--ipv6`, but IPv6 is off on its interface."
+            "Devices get no answers over IPv6 while this machine holds the virtual address."
+        VipIpv6Missing "VIP_IPV6_MISSING" Dns
+            "keepalived has not set the IPv6 address on the holder. The service starts it again."
+            "Devices get no answers over IPv6 while this machine holds the virtual address."
+        VipMisrouted "VIP_MISROUTED" Dns
+            "A route of the machine leads a part of the LAN elsewhere. The service looks every 10 s."
+            "Some devices get no answers while this machine holds the virtual address."
+        VipShared "VIP_SHARED" Dns
+            "Another device has answered three ARP probes for the virtual address, 3 s apart."
+            "Some queries to the virtual address reach the other device."
+        VipFiltered "VIP_FILTERED" Dns
+            "The firewall of the machine may block the virtual address."
+            "It is not known whether this machine would serve the virtual address."
+        VipUntested "VIP_UNTESTED" Dns
+            "The firewall rules of the machine cannot be read."
+            "It is not known whether this machine would serve the virtual address."
+        VipCannotAsk "VIP_CANNOT_ASK" Dns
+            "The firewall of the machine drops its own queries to the virtual address."
+            "It is not known whether this machine would serve the virtual address."
+        VipLapsed "VIP_LAPSED" Dns
+            "The proof of a standby is some seconds old. Only `vip list` has this code."
+            "It is not known whether this machine would serve the virtual address."
+        VipLeaving "VIP_LEAVING" Dns
+            "A command is giving the virtual address up. Only `vip list` has this code."
+            "Devices notice nothing while another machine has the virtual address."
+    }
+    "Sites, backups and destinations" {
+        SiteVacant "SITE_VACANT" Other
+            "Hosts have a site that only removed machines had."
+            "No device gets the names of this site."
+        SiteUnknown "SITE_UNKNOWN" Other
+            "Hosts have a site that no node has, as after a typo."
+            "No device gets the names of this site."
+        SiteMissing "SITE_MISSING" Other
+            "A node lacks names that exist only for other sites."
+            "Devices that ask this machine miss these names."
+        BackupMissing "BACKUP_MISSING" Other
+            "The daily backup has failed or is late, or its machine was removed."
+            "Devices notice nothing, but no backup has the newest names."
+        BackupDirectoryMissing "BACKUP_DIRECTORY_MISSING" Other
+            "The directory of the daily backup does not exist."
+            "Devices notice nothing, but the next backup will fail."
+        DestinationFails "DESTINATION_FAILS" Other
+            "No node can send to a destination of alarms."
+            "Devices notice nothing, but alarms do not arrive."
+    }
+    "Routers and reservations" {
+        RouterWrong "ROUTER_WRONG" Dns
+            "A router has answered a host wrongly for 5 s, or its copy could not be reached or written for 10 s. A router that forwards may keep an old answer for 60 s more."
+            "Devices that ask the router get wrong or old names."
+        RouterSilent "ROUTER_SILENT" Dns
+            "A router has not replied for 5 s, and no other node reaches it."
+            "Devices that ask the router may get no answers."
+        RouterUnattended "ROUTER_UNATTENDED" Dns
+            "No node can look after a router. That needs a running node of its site, with the router's address in `[checks] allow`, and for a copy an SSH client."
+            "Devices that ask the router may get old names."
+        ReservationsUnwritten "RESERVATIONS_UNWRITTEN" Other
+            "The file with the reservations cannot be written, on a node or on a router."
+            "A device may get another address than its reserved one."
+        ReservationsUnread "RESERVATIONS_UNREAD" Other
+            "A dnsmasq serves DHCP without the reservations of the cluster."
+            "A device may get another address than its reserved one."
+        ReservationsOutdated "RESERVATIONS_OUTDATED" Other
+            "A dnsmasq has settings that are newer than its process, and needs a restart."
+            "A device may get another address than its reserved one."
+        ReservationDiffers "RESERVATION_DIFFERS" Other
+            "A DHCP server has a reservation of its own, which wins over that of a host."
+            "A device may get another address than its reserved one."
+        ReservationLags "RESERVATION_LAGS" Other
+            "A device has a lease for another address than its reserved one."
+            "A name leads to an address that its device does not have."
+        ReservationTaken "RESERVATION_TAKEN" Other
+            "Another device has a lease for a reserved address."
+            "A device may get another address than its reserved one."
+        NodeAddressLeased "NODE_ADDRESS_LEASED" Other
+            "The address of a node is from a DHCP pool, or only the cluster reserves it."
+            "Devices notice nothing now, but this machine can get another address and lose its cluster."
+    }
+    "Failover names" {
+        DecidesAlone "DECIDES_ALONE" Majority
+            "A node without a majority moves autonomous names by its own probes."
+            "Devices at this site may get other addresses than those at other sites."
+        AnswerFails "ANSWER_FAILS" Other
+            "All nodes of a site find an address down that they answer, while the majority finds it up."
+            "Devices at this site get an address that they cannot reach."
+        NameDown "NAME_DOWN" Other
+            "A failover name has no healthy address, or none of one family."
+            "Devices get no address of a service that works."
+        NameMoved "NAME_MOVED" Other
+            "A failover name is not on its first choice. A drain does not count, nor does a name with `--elected`."
+            "Devices get the address of a standby."
+        AddressDown "ADDRESS_DOWN" Other
+            "The check of an address fails. That is normal for a name with `--elected`, and a drained address causes no alarm."
+            "Devices get another address, if the name has one."
+        NameMixed "NAME_MIXED" Other
+            "A host outside the lists of a failover name has that name, too."
+            "Devices may get an address whose service is down."
+    }
 }
 
 /// Why a finding matters while the cluster has no majority.

@@ -93,6 +93,8 @@ impl Consequence {
     pub const STAY_ENDS: &'static str = "STAY_ENDS";
     /// A host of an imported file has not got its MAC address.
     pub const MAC_LEFT_OUT: &'static str = "MAC_LEFT_OUT";
+    /// A DHCP server has an entry of its own for a reservation.
+    pub const OWN_ENTRY: &'static str = "OWN_ENTRY";
     /// A host keeps a MAC address that the file of a DHCP server no longer has.
     pub const MAC_KEPT: &'static str = "MAC_KEPT";
     /// A host outside the lists of a failover name changes what the name does.

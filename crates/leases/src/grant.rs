@@ -81,5 +81,8 @@ impl Grant {
 
 /// The end of a lease in words.
 pub fn until(ends: Option<Timestamp>) -> String {
-    ends.map_or_else(|| "without an end".to_owned(), |it| format!("until {it}"))
+    ends.map_or_else(
+        || "without an end".to_owned(),
+        |it| format!("until {}", it.short()),
+    )
 }

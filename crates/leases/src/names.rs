@@ -226,9 +226,7 @@ impl<'a> Rules<'a> {
         list: &'a List,
         entry: &'a Entry,
     ) -> Result<(), Unused> {
-        if self.is_forbidden(list, entry) {
-            return Err(Unused::Forbidden);
-        }
+        self.check_name(list, entry)?;
         if !entry.is_container() {
             row.name = joined(&[entry.name.as_str(), list.domain.as_str()])?;
         }
@@ -238,10 +236,10 @@ impl<'a> Rules<'a> {
         if entry.outside {
             return Err(Unused::Outside);
         }
-        let lost = self.holder(&row.name, entry.address);
+        let lost = self.holder(&row.name, entry);
         if let Some(why) = lost
             .clone()
-            .filter(|why| *why == Unused::Kept || entry.is_container())
+            .filter(|why| matches!(why, Unused::Kept { .. }) || entry.is_container())
         {
             return Err(why);
         }
@@ -256,7 +254,7 @@ impl<'a> Rules<'a> {
             .owners
             .get(&first)
             .is_some_and(|(_, it)| it.address == entry.address);
-        if !is_own && self.holder(&first, entry.address).is_some() {
+        if !is_own && self.holder(&first, entry).is_some() {
             if let Some(why) = lost {
                 return Err(why);
             }
@@ -271,7 +269,7 @@ impl<'a> Rules<'a> {
         Ok(())
     }
 
-    fn is_forbidden(&self, list: &List, entry: &Entry) -> bool {
+    fn check_name(&self, list: &List, entry: &Entry) -> Result<(), Unused> {
         let name = entry.name.as_str();
         let (label, domain) = name.split_once('.').unwrap_or((name, list.domain.as_str()));
         let is_node = |member: &String| {
@@ -280,11 +278,18 @@ impl<'a> Rules<'a> {
             name.eq_ignore_ascii_case(member)
                 || (is_beside_leases && label.eq_ignore_ascii_case(node))
         };
-        FORBIDDEN.contains(&label) || self.input.members.values().any(is_node)
+        if FORBIDDEN.contains(&label) {
+            return Err(Unused::Forbidden);
+        }
+        match self.input.members.values().any(is_node) {
+            true => Err(Unused::Node),
+            false => Ok(()),
+        }
     }
 
     /// Who has a name already. A wildcard does not, and neither does a record such as TXT.
-    fn holder(&self, name: &Hostname, address: Ipv4Addr) -> Option<Unused> {
+    fn holder(&self, name: &Hostname, lease: &Entry) -> Option<Unused> {
+        let address = lease.address;
         let exact = RecordName {
             hostname: name.clone(),
             wildcard: false,
@@ -296,7 +301,10 @@ impl<'a> Rules<'a> {
         let mut held: Vec<_> = records.iter().map(|it| it.address()).collect();
         held.extend((self.input.completed)(name).into_iter().map(Some));
         if held.iter().flatten().any(|it| it.ip() == address) {
-            return Some(Unused::Kept);
+            let mut reserved = records.iter().filter_map(|it| it.reservation());
+            let is_reserved = reserved
+                .any(|(mac, ip)| lease.mac.is_some_and(|it| it.0 == mac.octets()) && ip == address);
+            return Some(Unused::Kept { is_reserved });
         }
         if let Some(&address) = held.first() {
             return Some(Unused::Record { address });

@@ -42,6 +42,8 @@ impl Row {
     /// The text for the column NOTE.
     pub fn note(&self) -> Option<String> {
         match &self.unused {
+            // The device has its name or its address from the cluster, so nothing is lost.
+            Some(why @ (Unused::Node | Unused::Kept { .. })) => Some(why.to_string()),
             Some(why) => Some(format!("not used: {why}")),
             None => self
                 .remembered
@@ -53,7 +55,9 @@ impl Row {
 /// Why the name of a lease is not used.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Unused {
-    /// It is the name of a node, or one by which programs configure themselves.
+    /// It is the name of a node.
+    Node,
+    /// Programs configure themselves by this name.
     Forbidden,
     /// With the node and the domain, it is longer than DNS permits.
     TooLong,
@@ -62,7 +66,10 @@ pub enum Unused {
     /// Its node is at another site.
     OtherSite,
     /// A host has the same name and address.
-    Kept,
+    Kept {
+        /// Whether the host also has the MAC address of the lease.
+        is_reserved: bool,
+    },
     /// A host or a CNAME has the name.
     Record {
         /// The first address of the name; `None` for a CNAME.
@@ -77,11 +84,13 @@ pub enum Unused {
 impl fmt::Display for Unused {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
+            Self::Node => out.write_str("named like a node of the cluster"),
             Self::Forbidden => out.write_str("forbidden name"),
             Self::TooLong => out.write_str("the name is too long with its domain"),
             Self::Outside => out.write_str("the address is not in `networks`"),
             Self::OtherSite => out.write_str("its node is at another site"),
-            Self::Kept => out.write_str("a host has this name and address"),
+            Self::Kept { is_reserved: true } => out.write_str("reserved"),
+            Self::Kept { is_reserved: false } => out.write_str("kept as a host"),
             Self::Record {
                 address: Some(address),
             } => write!(out, "a host has this name, with {address}"),

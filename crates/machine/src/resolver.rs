@@ -74,7 +74,7 @@ pub async fn connect(arguments: &Connect, user: &impl User) -> Result<Connection
         arguments.apply,
     ) {
         (true, _) => {}
-        (false, true) => pinning::offer(true, user).await?,
+        (false, true) => pinning::offer(user).await?,
         (false, false) => pinning::warn(user),
     }
     Ok(report)
@@ -228,13 +228,14 @@ async fn perform(node: &OwnNode, plan: &Plan, arguments: &Connect) -> Result<Con
         true => Answers::default(),
         false => answers_to_keep(node, plan, arguments).await?,
     };
-    let (restarted, answer) = Switch::new(node, &before, &after)
+    let switched = Switch::new(node, &before, &after)
         .connect(plan, earlier)
         .await?;
     Ok(Connection {
         state: ConnectionState::Connected,
-        restarted,
-        answer: Some(answer),
+        restarted: switched.restarted,
+        answer: Some(switched.answer),
+        is_confirmed: switched.is_confirmed,
         ..plan.report()
     })
 }
@@ -319,6 +320,7 @@ async fn change_additions(
         steps,
         notes: Vec::from_iter(left_to_user),
         restarted,
+        is_confirmed: false,
         answer: None,
         taken_back: Vec::new(),
         unsolved: Vec::new(),

@@ -359,7 +359,7 @@ pub fn add<P>(
         user.warn(&format!("the cluster has not stored {address} yet, so a backup lacks it: see `router-hosts status`"));
     }
     match settings.service {
-        Some(_) => in_one_thread(pinning::offer(true, user))?,
+        Some(_) => in_one_thread(pinning::offer(user))?,
         None => pinning::warn(user),
     }
     let lacks = |node: &&NodeStatus| {

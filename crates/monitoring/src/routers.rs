@@ -56,7 +56,11 @@ pub fn to_wire(row: &Router, nodes: &[NodeStatus]) -> wire::Router {
     let in_charge = known().filter(|(_, it)| it.looks_after);
     if let Some((node, report)) = in_charge.min_by_key(|(_, it)| rank(it)) {
         (router.node_id, router.node) = (node.id, node.name.clone());
-        router.report = Some(report.clone());
+        let mut report = report.clone();
+        if sends_devices_to_cluster(&report, nodes) {
+            report.differences.retain(|it| it.cause != "NOT_SERVED");
+        }
+        router.report = Some(report);
         return router;
     }
     let unable = known().filter(|(_, it)| !it.obstacle.is_empty());
@@ -80,6 +84,21 @@ pub fn to_wire(row: &Router, nodes: &[NodeStatus]) -> wire::Router {
     }
     router.report = Some(report);
     router
+}
+
+/// Whether the router gives its devices only addresses of the cluster as their DNS servers. The names that it does not get
+/// then matter to no device.
+fn sends_devices_to_cluster(report: &RouterReport, nodes: &[NodeStatus]) -> bool {
+    let has_address = |node: &NodeStatus, server: &str| {
+        let own = node.address.rsplit_once(':').map(|(host, _port)| host);
+        own == Some(server) || node.vips.iter().any(|it| it.address == server)
+    };
+    let options = report.copy.as_ref().and_then(|it| it.dhcp_options.as_ref());
+    let servers = options.map_or(&[][..], |it| &it.dns_servers);
+    !servers.is_empty()
+        && servers
+            .iter()
+            .all(|server| nodes.iter().any(|node| has_address(node, server)))
 }
 
 /// Whether the router is wrong or silent, or no node can look after it.

@@ -61,6 +61,8 @@ pub struct FailureData {
     pub detail: Option<String>,
     /// The name whose present use is the cause.
     pub name: Option<String>,
+    /// Whether the report has said all, so that only the exit status is left.
+    pub is_reported: bool,
 }
 
 impl Failure {

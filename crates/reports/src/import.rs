@@ -313,7 +313,10 @@ impl Imported {
         ] {
             for line in lines {
                 // A MAC that the node has left out is a warning, and an omitted entry.
-                if title == "warning: " && content.omitted.contains(line) {
+                let is_omitted = content.omitted.contains(line);
+                // The steps at the end say which of the server's own entries to delete.
+                let is_in_cleanup = self.cleanup.is_some() && line.reason == Consequence::OWN_ENTRY;
+                if title == "warning: " && (is_omitted || is_in_cleanup) {
                     all.total -= 1;
                     continue;
                 }

@@ -8,7 +8,7 @@ use crate::change::{Changed, Outcome};
 use crate::failure::{Failure, escaped, reasons};
 use crate::reservation::ReservationState;
 use crate::status::some;
-use crate::table::Table;
+use crate::table::{Table, or};
 use crate::{Csv, Page, Report};
 use hosts::{Address, Host, HostFields, Hostname, Mac, Timestamp};
 use proto::convert::timestamp_from_wire;
@@ -133,23 +133,7 @@ impl Lease {
         matches!(&*self.source, "dnsmasq" | "pihole")
             && own.any(|it| !matches!(&*it.state, "not_connected" | "unknown"))
     }
-
-    /// The time of day of its end, or the date if that is [`SOON_MS`] or more away.
-    fn ends(&self, now: Timestamp) -> String {
-        let Some(end) = self.end else {
-            return "-".to_owned();
-        };
-        let text = end.to_string();
-        let (date, clock) = text.split_once('T').unwrap_or((&text, ""));
-        match (end.as_millis().abs_diff(now.as_millis()), clock.get(..5)) {
-            (..SOON_MS, Some(clock)) => format!("{clock} UTC"),
-            _ => date.to_owned(),
-        }
-    }
 }
-
-/// How long a time of day is unambiguous.
-const SOON_MS: u64 = 24 * 60 * 60 * 1000;
 
 /// Report of `lease list`.
 #[derive(Serialize, Debug)]
@@ -157,9 +141,6 @@ const SOON_MS: u64 = 24 * 60 * 60 * 1000;
 pub struct Leases {
     /// By name.
     pub leases: Vec<Lease>,
-    /// The present time.
-    #[serde(skip)]
-    pub now: Timestamp,
 }
 
 impl Report for Leases {
@@ -186,7 +167,7 @@ impl Report for Leases {
             .fixed("NAME", |lease| escaped(&lease.name))
             .fixed("ADDRESS", |lease| escaped(&lease.ip_address))
             .fixed("FROM", |lease| escaped(&lease.node))
-            .spare("ENDS", |lease| lease.ends(self.now))
+            .spare("ENDS", |lease| or(lease.end.map(Timestamp::short), "-"))
             .flowing("NOTE", note)
             .text(page)
     }

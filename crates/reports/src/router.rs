@@ -28,6 +28,9 @@ pub struct RouterAdded {
     pub steps: Vec<SetupStep>,
     /// The names that it lacks or hides.
     pub warnings: Vec<String>,
+    /// Whether a copy of the hosts has arrived there.
+    #[serde(skip)]
+    pub has_copy: bool,
 }
 
 /// A router that was removed.
@@ -97,6 +100,10 @@ impl Report for Routers {
     }
 }
 
+const COPY_STAYS: &str =
+    "Devices that ask the router get the names of hosts, also while all nodes are off.\n";
+const DOCTOR: &str = "\nSee what a failure would cost:\n  router-hosts doctor\n";
+
 impl Report for RouterAdded {
     fn table(&self, _: Page) -> String {
         let first = match (&self.router, &self.answered) {
@@ -106,7 +113,15 @@ impl Report for RouterAdded {
                  DHCP. The zones hide them; --print shows the remedy.\n",
                 router.name
             ),
-            (Some(router), Some(host)) => format!("Added {}: it answers {host}.\n", router.name),
+            (Some(router), Some(host)) if self.has_copy => format!("Added {}: it answers {host}.\n{COPY_STAYS}{DOCTOR}", router.name),
+            (Some(router), Some(host)) => format!(
+                "Added {}: it answers {host}.\nDevices that ask the router get the names while a node runs.\n{DOCTOR}",
+                router.name
+            ),
+            (Some(router), None) if self.has_copy => format!(
+                "Added {}: it gets a copy of the names after each change.\n{COPY_STAYS}",
+                router.name
+            ),
             (Some(router), None) => {
                 format!("Stored {}. It is unchecked: see `router-hosts router list`.\n", router.name)
             }

@@ -169,31 +169,23 @@ fn the_short_status_has_states_in_words_and_fits_into_100_columns() {
         silent_since: [(3, now)].into(),
         changes_behind: [(1, 0), (2, 3)].into(),
     });
-    let brief = |status: &Status, now, width| {
-        status::Brief { status, now }.table(Page {
+    let brief = |status: &Status, width| {
+        status::Brief { status }.table(Page {
             width,
             color: false,
         })
     };
     assert_eq!(
-        brief(&status, now, Some(200)),
+        brief(&status, Some(200)),
         include_str!("golden/status-brief.txt")
     );
-    let narrow = brief(&status, now, Some(50));
+    let narrow = brief(&status, Some(50));
     assert!(narrow.lines().all(|line| line.len() <= 50), "{narrow}");
-    let later = Timestamp::from_millis(now.as_millis() + 86_400_000);
-    assert!(brief(&status, later, None).contains("no answer since 2026-11-20 "));
-    assert_eq!(
-        json(&status::Brief {
-            status: &status,
-            now
-        }),
-        json(&status)
-    );
+    assert_eq!(json(&status::Brief { status: &status }), json(&status));
 
     // An earlier version has answered.
     status.overview = None;
-    let text = brief(&status, now, None);
+    let text = brief(&status, None);
     assert!(
         text.contains("  behind  ")
             && text.contains("  no answer  ")

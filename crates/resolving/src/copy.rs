@@ -13,12 +13,14 @@ use cluster::backoff::Backoff;
 use cluster::tasks::PartResult;
 use dns::ShortNames;
 use dnsmasq::Settings;
+use findings::faults::routers::add_command;
 use hosts::failover::{Own, Site};
 use hosts::trust::Router;
 use hosts::{Projection, RenderOptions, Revision, hex, sha256};
 use identity::ssh::Client;
 use identity::uri_name::ClusterId;
 use leases::{DhcpSettings, Server};
+use proto::cluster::DhcpOptions;
 use proto::cluster::RouterCopy;
 use proto::cluster::router_copy::Fault;
 use raft_store::Applied;
@@ -295,7 +297,7 @@ impl Keeper<'_> {
         Ok((key.0, offer))
     }
 
-    /// Sends the reservations to a router that reads them, and reports their state. `last` is as for [`Offer::deliver`].
+    /// Sends the reservations to a router that reads them, and reports their state and its options for DHCP. `last` is as for [`Offer::deliver`].
     async fn reserve(
         &self,
         session: &mut Session,
@@ -337,6 +339,15 @@ impl Keeper<'_> {
         }
         self.report
             .send_if_modified(|it| replace(&mut it.reservations, now.clone()) != now);
+        let servers = state
+            .settings
+            .dhcp_dns_servers()
+            .filter(|_| state.cut.is_none());
+        let options = servers.map(|all| DhcpOptions {
+            dns_servers: all.iter().map(ToString::to_string).collect(),
+        });
+        self.report
+            .send_if_modified(|it| replace(&mut it.dhcp_options, options.clone()) != options);
         Ok(())
     }
 
@@ -358,10 +369,14 @@ impl Keeper<'_> {
             );
         }
         match &self.leases {
-            _ if state.is_unsaved => "it cannot save the hosts for a reboot; check that its flash is writable".to_owned(),
-            _ if self.is_outdated => "its receiver is that of version 0.5, which keeps the router busy and passes on public IPv6 \
-                addresses of hosts; run `router-hosts router add` for it again"
-                .to_owned(),
+            _ if state.is_unsaved => {
+                "it cannot save the hosts for a reboot; check that its flash is writable".to_owned()
+            }
+            _ if self.is_outdated => format!(
+                "its receiver is that of version 0.5, which keeps the router busy and passes on public IPv6 addresses of hosts; \
+                 run `{}`",
+                add_command(self.router, None)
+            ),
             Some(leases) => leases.warning().cloned().unwrap_or_default(),
             None => format!(
                 "it shares no names of DHCP devices; add the line `[leases]` to node.toml on {node}, and restart that node"

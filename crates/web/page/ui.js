@@ -107,9 +107,9 @@ export const Notice = ({ tone = 'warn', title, action, role, children }) => html
 
 /** A message of the API as a sentence, with its code and links, and its times in local time. @param {{ text: string }} props */
 export const Prose = ({ text }) => parts(sentence(text)).map(({ text: part, href, isCode }) =>
-  (href && href !== location.hash ? html`<a class="inline" href=${href}>${decoded(part)}</a>` : isCode ? html`<code>${part}</code>` : decoded(part).replace(TIME, moment)));
+  (href && href !== location.hash ? html`<a class="inline" href=${href}>${decoded(part)}</a>` : isCode ? html`<code>${part}</code>` : decoded(part).replace(TIME, (time) => moment(time.replace(' UTC', 'Z').replace(' ', 'T')))));
 
-const TIME = /\d{4}-\d\d-\d\dT[\d:.]+Z/g;
+const TIME = /\d{4}-\d\d-\d\d(?:T[\d:.]+Z| \d\d:\d\d UTC)/g;
 
 /** The next step after an error. @param {{ error: Pick<ApiError, 'hint' | 'taken'> }} props */
 export const Hint = ({ error: { hint, taken } }) => (taken ? html`<a class="inline" href="#/names/${encodeURIComponent(decoded(taken))}">Show ${decoded(taken)}</a>` : hint && html`<${Prose} text=${hint} />`);

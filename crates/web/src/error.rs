@@ -312,6 +312,7 @@ impl IntoResponse for ApiError {
             field,
             detail,
             name,
+            is_reported: _,
         } = *data;
         let error = ErrorDetails {
             code: exit as u8,

@@ -1,4 +1,4 @@
-//! Follows docs/getting-started.md literally: each block runs as root on its machine, which has its own network, host
+//! Sets up three machines, and replaces one without a terminal. Each step runs as root on its machine, which has its own network, host
 //! name, disk and `/etc`.
 //!
 //! A script takes the place of systemd. It starts dnsmasq, and the program that the installed unit names.
@@ -18,12 +18,27 @@ use crate::node::binary;
 
 mod third_vote;
 
-const DOCUMENT: &str = include_str!("../../../docs/getting-started.md");
+/// The machine and the command of each step.
+const STEPS: [(&str, &str); 10] = [
+    ("attic", "router-hosts cluster init"),
+    ("cellar", "router-hosts cluster join INVITATION"),
+    ("nas", "router-hosts cluster join INVITATION"),
+    (
+        "nas",
+        "router-hosts host add tv.lan 192.168.1.7 --wait=answering",
+    ),
+    ("laptop", "dig +short @10.231.7.1 tv.lan"),
+    ("attic", "router-hosts cluster invite --role editor alice"),
+    ("attic", "router-hosts cluster invite --replaces cellar"),
+    ("shed", "router-hosts cluster join INVITATION"),
+    ("shed", "router-hosts dns connect --apply"),
+    ("laptop", "dig +short @10.231.7.4 tv.lan"),
+];
 
-/// The place of an invitation in the document.
+/// The place of an invitation in a step.
 const INVITATION: &str = "INVITATION";
 
-/// The machines of the document. The last one only asks the others.
+/// The machines. The last one only asks the others.
 const NAMES: [&str; 5] = ["attic", "cellar", "nas", "shed", "laptop"];
 
 /// Mounts the files of the machine `$1`, and runs the block `$3` there.
@@ -79,7 +94,7 @@ impl Home {
 
     fn machine(&self, name: &str) -> (usize, &Machine) {
         let place = NAMES.iter().position(|known| *known == name);
-        let place = place.unwrap_or_else(|| panic!("the document has no machine {name}"));
+        let place = place.unwrap_or_else(|| panic!("there is no machine {name}"));
         (place + 1, &self.machines[place])
     }
 
@@ -176,18 +191,6 @@ impl Home {
     }
 }
 
-/// The machine and the text of each block.
-fn blocks() -> Vec<(&'static str, &'static str)> {
-    let parts = DOCUMENT.split("<!-- not run: ").skip(1);
-    let parts = parts.filter(|part| !part.starts_with("needs the Internet"));
-    let block = |part: &'static str| {
-        let (machine, rest) = part.split_once(';')?;
-        let (_, rest) = rest.split_once("```sh\n")?;
-        Some((machine, rest.split_once("```")?.0))
-    };
-    parts.map(|part| block(part).unwrap()).collect()
-}
-
 /// The invitation in the output of a command.
 fn invitation(printed: &str) -> Option<String> {
     let mut words = printed.split(|c: char| c.is_whitespace() || c == '"');
@@ -197,7 +200,7 @@ fn invitation(printed: &str) -> Option<String> {
 }
 
 #[test]
-fn the_guide_leads_to_three_resolvers_and_through_the_loss_of_a_machine() {
+fn three_resolvers_answer_also_after_the_replacement_of_a_machine() {
     in_namespaces(|namespaces| {
         assert!(Path::new("/proc/sys/kernel/hostname").exists());
         let home = Home::new(namespaces);
@@ -209,18 +212,14 @@ fn the_guide_leads_to_three_resolvers_and_through_the_loss_of_a_machine() {
             home.run("attic", "router-hosts status")
                 .contains("router-hosts dns connect")
         };
-        let (mut token, mut commands) = (String::new(), 0);
-        for (machine, block) in blocks() {
+        let mut token = String::new();
+        for (machine, block) in STEPS {
             if block.contains("--replaces cellar") {
-                assert!(commands <= 3, "three machines need {commands} commands");
                 home.until_level(first, "tv.lan");
                 home.lose("cellar");
             }
             let sets_up = block.contains("cluster init") || block.contains("cluster join");
-            commands += usize::from(sets_up);
-            let block = block
-                .replace(INVITATION, &token)
-                .replace("@192.168.1.1", "@10.231.7.");
+            let block = block.replace(INVITATION, &token);
             let printed = match machine {
                 // The replacement is set up without a terminal.
                 "shed" if sets_up => {

@@ -259,7 +259,11 @@ fn connecting_keeps_the_empty_answer_of_an_address_line() {
     let machine = with_dnsmasq("address=/nuc.lan/192.168.1.29");
     has(
         &machine.run(&format!("{INIT} --connect")),
-        &["lan gets no local= yet", "nuc.lan"],
+        &[
+            "Unknown names in lan still go",
+            "Import that line",
+            "nuc.lan",
+        ],
     );
     answers(&machine, "nuc.lan AAAA", "NOERROR");
     let forced = machine.run(&format!("{APPLY} --local lan"));

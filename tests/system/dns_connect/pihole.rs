@@ -22,6 +22,13 @@ const BURST: u64 = 60;
 /// The machine `attic`, on which Pi-hole has started once after these commands.
 fn with_pihole(commands: &str) -> Machine {
     let machine = Machine::boot();
+    machine.run("hostname attic");
+    install(&machine, commands);
+    machine
+}
+
+/// Installs Pi-hole, and starts it after these commands.
+pub(crate) fn install(machine: &Machine, commands: &str) {
     machine.needs(&["/usr/bin/python3"]);
     let shared = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
     fs::copy(
@@ -32,8 +39,7 @@ fn with_pihole(commands: &str) -> Machine {
     fs::write(shared.path().join("FTL"), include_str!("pihole-FTL")).unwrap();
     let shared_name = shared.path().file_name().unwrap().display();
     machine.run(&format!(
-        "hostname attic
-        echo pihole:x:4321:4321::/:/bin/false >>/etc/passwd; echo pihole:x:4321: >>/etc/group
+        "echo pihole:x:4321:4321::/:/bin/false >>/etc/passwd; echo pihole:x:4321: >>/etc/group
         chmod 755 /etc; echo 0 >/proc/sys/net/ipv4/ip_unprivileged_port_start
         install -d -o pihole -g pihole /etc/pihole /var/lib/pihole
         install -D /run/shared/{shared_name}/engine /run/pihole/engine
@@ -43,7 +49,6 @@ fn with_pihole(commands: &str) -> Machine {
     ));
     machine.until(ANSWERS);
     machine.restarts();
-    machine
 }
 
 /// A Pi-hole with a connected node that has one host.

@@ -4,10 +4,8 @@
 
 use std::time::Instant;
 
-use crate::support::Switch;
 use crate::support::namespaces::Machine;
-
-const PAGE: &str = include_str!("../../../docs/guides/two-sites.md");
+use crate::support::{Guide, Switch};
 
 const BERLIN: &str = "10.1.0.21";
 const PARIS: &str = "10.2.0.21";
@@ -31,13 +29,6 @@ END
 systemctl restart unbound"#;
 
 const PORT_SERIAL: &str = "dig @127.0.0.1 -p 5300 +short SOA lan | cut -d' ' -f3";
-
-/// The blocks that name this file.
-fn blocks() -> [&'static str; 4] {
-    let blocks = PAGE.split("two_sites.rs runs it -->\n```sh\n").skip(1);
-    let blocks = blocks.map(|rest| rest.split_once("```").unwrap().0);
-    blocks.collect::<Vec<_>>().try_into().unwrap()
-}
 
 fn serve(machine: &Machine, address: &str) {
     machine.run(&format!(
@@ -97,7 +88,6 @@ fn cluster(switch: &Switch) -> [Machine; 3] {
 fn a_site_continues_through_a_cut_link_a_restart_and_the_loss_of_the_other_site() {
     let switch = Switch::boot();
     switch.machine.needs(&["unbound"]);
-    let [in_berlin, in_paris, set_lists, look] = blocks();
     let [a1, a2, b1] = cluster(&switch);
     a1.run("systemctl restart dnsmasq; router-hosts dns connect --apply");
     b1.run(&format!(
@@ -106,12 +96,14 @@ fn a_site_continues_through_a_cut_link_a_restart_and_the_loss_of_the_other_site(
     for (machine, address) in [(&a2, BERLIN), (&b1, PARIS), (&b1, SPARE)] {
         serve(machine, address);
     }
-    for (machine, block) in [(&a1, in_berlin), (&a2, in_berlin), (&b1, in_paris)] {
-        machine.run(block);
+    let machines = [("a1", &a1), ("a2", &a2), ("b1", &b1)];
+    let mut guide = Guide::open("guides/two-sites.md");
+    guide.follow("## Give each node its site", &machines);
+    for (_, machine) in machines {
         machine.until(r#"router-hosts status | grep -q '"verdict": *"healthy"'"#);
     }
     a1.until(r#"router-hosts status | grep -q '"spare_voters": *1'"#);
-    assert!(!a1.run(set_lists).contains("warning"));
+    guide.follow("## Give each site its list", &machines);
     for (name, first, second) in [
         ("www.lan", BERLIN, PARIS),
         ("files.lan --site paris", SPARE, PARIS),
@@ -132,7 +124,9 @@ fn a_site_continues_through_a_cut_link_a_restart_and_the_loss_of_the_other_site(
         until_answer(&b1, "www.lan", PARIS);
     });
     until_answer(&a1, "app.lan", BERLIN);
-    let shown = b1.run(&format!("export ROUTER_HOSTS_FORMAT=table; {look}"));
+    guide.follow("## Try a failure", &machines);
+    guide.end();
+    let shown = b1.run("router-hosts failover show app.lan --consistency local -f table");
     assert!(shown.contains("decided by b1 alone"), "{shown}");
     let alone = serial(&b1);
     b1.run("kill -KILL $(cat /run/router-hosts.pid); rm /run/router-hosts.pid; systemctl restart router-hosts");

@@ -8,7 +8,7 @@ use std::process::{Child, Command, Output, Stdio};
 
 use serde_json::Value;
 use tempfile::TempDir;
-use test_support::needs;
+use test_support::{needs, on_terminal};
 
 use super::{chosen_program, wait_for};
 
@@ -36,6 +36,8 @@ echo ready
 # `cat` as a child: the shell reaps orphans while it waits.
 cat >/dev/null
 exit"#;
+
+const PATH: &str = "/run/tools:/usr/sbin:/usr/bin:/sbin:/bin";
 
 const NAMESPACES: [&str; 6] = [
     "--mount",
@@ -107,10 +109,24 @@ impl Machine {
             .args(["--mount", "--net", "--uts", "--pid", "--target", &self.init])
             .args(["sh", "-euc", script])
             .env_clear()
-            .env("PATH", "/run/tools:/usr/sbin:/usr/bin:/sbin:/bin")
+            .env("PATH", PATH)
             .env("HOME", "/nonexistent")
             .output()
             .unwrap()
+    }
+
+    /// Runs a script in a terminal of 100 columns, and presses Enter at each question. Returns what the terminal shows, and
+    /// whether the script has succeeded.
+    pub(crate) fn type_in(&self, script: &str) -> (String, bool) {
+        let mut command = Command::new("nsenter");
+        command
+            .args(["--mount", "--net", "--uts", "--pid", "--target", &self.init])
+            .args(["env", "-i", "HOME=/root", "NO_COLOR=1", "TERM=dumb"])
+            .args([&format!("PATH={PATH}"), "sh", "-euc", script]);
+        let (shown, status) = on_terminal(&command, "\n\n", 100);
+        // The keys were pressed in advance, so the terminal has shown them first.
+        let shown = shown.trim_start_matches('\n').replace("[Y/n] ", "[Y/n]\n");
+        (shown, status == Some(0))
     }
 
     /// Runs a script, which must succeed. Returns its standard output, and after that its standard error.

@@ -7,7 +7,6 @@ use client::flags::Global;
 use client::output::Output;
 use client::signals::Interrupt;
 use client::{Client, Invitee, joined::Invited};
-use identity::clock::{Clock as _, SystemClock};
 use proto::cluster::change_setting_request::Change;
 use reports::failure::{Exit, Failure, reasons};
 use reports::member_changes::{Leader, NodeRemoved};
@@ -35,10 +34,7 @@ pub(super) async fn run(
             super::own_node::root_access::explain_status(&status, global, output);
             match *wide || !io::stdout().is_terminal() {
                 true => output.report(&status),
-                false => output.report(&Brief {
-                    status: &status,
-                    now: SystemClock.now(),
-                }),
+                false => output.report(&Brief { status: &status }),
             }
         }
         Manage::Invite(Invite {

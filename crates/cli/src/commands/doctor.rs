@@ -1,6 +1,7 @@
 //! Runs `router-hosts doctor`.
 
-use client::{Client, output::Output};
+use client::Client;
+use client::output::{Format, Output};
 use proto::convert::Consistency;
 use reports::escape_controls;
 use reports::failure::{Exit, Failure, reasons};
@@ -18,6 +19,11 @@ pub(super) async fn run(client: &mut Client, output: &Output) -> Result<(), Fail
     };
     let doctor = client::doctor::examine(&status, names.as_deref());
     output.report(&doctor)?;
-    let failure = doctor.danger.map(|it| Failure::of(reasons::AT_RISK, it));
-    failure.map_or(Ok(()), Err)
+    let Some(danger) = doctor.danger else {
+        return Ok(());
+    };
+    let mut failure = Failure::of(reasons::AT_RISK, danger);
+    // For a person, a risk is no error: one machine may be all that they want.
+    failure.data.is_reported = output.format() == Format::Table && !doctor.has_ended;
+    Err(failure)
 }

@@ -5,7 +5,6 @@ use crate::args::host::HostRef;
 use crate::args::lease::Lease as Command;
 use client::Client;
 use client::output::{Format, Output};
-use identity::clock::{Clock as _, SystemClock};
 use reports::failure::{Exit, Failure};
 use reports::lease::Leases;
 use std::io::{self, IsTerminal as _};
@@ -23,7 +22,6 @@ pub(super) async fn run(
             }
             output.report(&Leases {
                 leases: leases.unwrap_or_default(),
-                now: SystemClock.now(),
             })
         }
         Command::Keep { name, change } => {

@@ -18,6 +18,7 @@ use identity::join_token::{Invitee, JoinToken};
 use machine::resolver::{self, Connect, Kind};
 use machine::setup::{self, Options, TakeOver};
 use reports::failure::Failure;
+use reports::{Page, Report as _};
 use std::io::{IsTerminal as _, stdout};
 use std::process::ExitCode;
 use terminal::Terminal;
@@ -48,7 +49,17 @@ pub(super) fn init(arguments: Init, global: &Global) -> ExitCode {
             }
             None => setup::init(&options, &Terminal(output)).await?,
         };
-        let text = link.map(|link| format!("\n{}", output.text(&link)));
+        // Without a width, the link has no QR code, which would push the next steps off the screen.
+        let page = Page {
+            width: None,
+            ..output.page()
+        };
+        let text = link.map(|link| {
+            format!(
+                "\n{}`router-hosts web` prints a new link, with a QR code for a phone.\n",
+                link.table(page)
+            )
+        });
         text.map_or(Ok(()), |text| client::output::bytes(text.as_bytes()))
     })
 }

@@ -45,7 +45,7 @@ impl Report for VoteChecked {
             let holder = vote.held_by.as_ref()?;
             Some(format!(
                 "{holder} has the third vote since {}.",
-                vote.since?
+                vote.since?.short()
             ))
         });
         let state = held.unwrap_or_else(|| "The third vote is free.".to_owned());

@@ -77,12 +77,20 @@ impl Client {
             mut warnings,
         } = answer.value;
         let router = router.ok_or_else(|| malformed("it has no router"))?;
-        warnings.extend(setup::not_copied(&router, &status));
+        if let Some(warning) = setup::not_copied(&router, &status)
+            && !self
+                .list_records(None, None, View::default())
+                .await?
+                .value
+                .is_empty()
+        {
+            warnings.push(warning);
+        }
         let report = RouterAdded {
             steps: setup::steps(&router, &status),
             router: Some(router.clone().into()),
-            answered: None,
             warnings,
+            ..RouterAdded::default()
         };
         Ok(StoredRouter {
             is_new: status.routers.iter().all(|it| it.name != router.name),
@@ -195,15 +203,18 @@ impl Client {
         warnings.extend(conflicts);
         warnings.extend(report.copy.map(|it| it.detail).filter(|it| !it.is_empty()));
         let answered = Some(report.answered_host).filter(|host| !host.is_empty());
-        let first_names = "It has the receiver, and gets each host at once. Add one, or import the router's own entries";
-        let commands = "router-hosts host add nas.lan 192.168.1.8\nrouter-hosts import FILE";
+        let mut steps = Vec::from_iter(answered.is_none().then(|| setup::first_names(&router)));
+        let router = router.into();
+        if is_copy {
+            steps.extend(setup::give_virtual_address(
+                &router,
+                &self.status_without_hashes().await?,
+            ));
+        }
         Ok(RouterAdded {
-            router: Some(router.into()),
-            steps: Vec::from_iter(
-                answered
-                    .is_none()
-                    .then(|| setup::step(first_names, commands)),
-            ),
+            steps,
+            router: Some(router),
+            has_copy: is_copy,
             answered,
             warnings,
         })

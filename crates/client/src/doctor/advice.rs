@@ -6,6 +6,7 @@ use findings::Code;
 use findings::faults::vip::Options;
 use hosts::shell::{Shell, Task};
 use reports::doctor::{Advice, Level};
+use reports::router::setup::give_virtual_address;
 use reports::status::{ListedProblem, Status};
 
 pub(super) fn all(status: &Status, judgement: &Judgement<'_>, starting: &[String]) -> Vec<Advice> {
@@ -18,7 +19,7 @@ pub(super) fn all(status: &Status, judgement: &Judgement<'_>, starting: &[String
         command: None,
         on: Vec::new(),
     }));
-    all.extend(vote(status));
+    all.extend(vote(status, machines));
     all.extend(resolvers(machines));
     all.extend(machines.iter().filter_map(optional_steps));
     all.extend(
@@ -26,6 +27,16 @@ pub(super) fn all(status: &Status, judgement: &Judgement<'_>, starting: &[String
             .iter()
             .filter_map(|service| address(status, machines, service)),
     );
+    let not_given = status
+        .routers
+        .iter()
+        .filter_map(|it| give_virtual_address(it, status));
+    all.extend(not_given.map(|step| Advice {
+        level: Level::Suggestion,
+        text: step.text,
+        command: step.lines,
+        on: Vec::new(),
+    }));
     let has_destination = |beats| status.destinations.iter().any(|it| it.heartbeat == beats);
     let has_schedule = status.backup.iter().any(|it| it.schedule.is_some());
     for (exists, text, command) in [
@@ -97,22 +108,39 @@ fn problem(status: &Status, problem: &ListedProblem) -> Advice {
 }
 
 /// A cluster that is too small for a spare vote. In a larger one, a problem says why a vote is missing.
-fn vote(status: &Status) -> Option<Advice> {
-    let (text, command) = match (&status.nodes[..], &status.third_vote) {
-        ([only], _) => (
-            format!(
-                "Only {} has the hosts. Add two nodes, or one and a vote file",
+fn vote(status: &Status, machines: &[Machine<'_>]) -> Vec<Advice> {
+    const BOTH: &str = "Changes need both nodes. Add a third one, or a vote file on a NAS";
+    const ADD: &str = "router-hosts cluster vote add FOLDER";
+    match (&status.nodes[..], &status.third_vote) {
+        ([only], _) => {
+            let text = format!(
+                "Only {} can change the names. Add two nodes, or one and a vote file",
                 only.name
-            ),
-            "router-hosts invite",
-        ),
-        ([_, _], None) => (
-            "Changes need both nodes. Add a third one, or a vote file on a NAS".to_owned(),
-            "router-hosts cluster vote add FOLDER",
-        ),
-        _ => return None,
-    };
-    Some(advice(Level::Risk, &text, command, &[]))
+            );
+            vec![advice(Level::Risk, &text, "router-hosts invite", &[])]
+        }
+        ([_, _], None) => {
+            // A container may write wherever it has a mount; a service needs a permission.
+            let services = Vec::from_iter(
+                machines
+                    .iter()
+                    .filter(|it| !wire::machine(it.node).is_image),
+            );
+            if services.is_empty() {
+                return vec![advice(Level::Risk, BOTH, ADD, &[])];
+            }
+            let text = format!("{BOTH}. For the file, let the nodes write in its folder");
+            let allow = as_root(
+                &["cluster", "vote", "allow", "FOLDER"],
+                services.iter().copied(),
+            );
+            vec![
+                advice(Level::Risk, &text, &allow, &services),
+                advice(Level::Risk, "Then create the vote file", ADD, &[]),
+            ]
+        }
+        _ => Vec::new(),
+    }
 }
 
 fn resolvers(machines: &[Machine<'_>]) -> Option<Advice> {

@@ -178,13 +178,15 @@ fn one_new_box_lacks_everything_and_the_problems_come_first() {
         color: false,
     };
     let expected = "\
+Result: changes end if a fails.
+
 IF THIS FAILS  CHANGES
 a              end
 
 To do
   Problem: full
   Warning: late\\u{1b}
-  Only a has the hosts. Add two nodes, or one and a vote file:
+  Only a can change the names. Add two nodes, or one and a vote file:
       router-hosts invite
   A node has no connected resolver. On a:
       sudo router-hosts dns connect --apply
@@ -214,7 +216,11 @@ fn two_boxes_need_a_vote_file_which_helps_only_its_holder() {
     assert_eq!(without.critical, ["a", "b"]);
     assert_eq!(
         commands(&without),
-        ["cluster vote add FOLDER []", "vip add IP [a, b]"]
+        [
+            "cluster vote allow FOLDER [a, b]",
+            "cluster vote add FOLDER []",
+            "vip add IP [a, b]"
+        ]
     );
     let with = |spare, vote| cells(&doctor(&status(spare, pair(), Some(vote))));
     let mut vote = pb::ThirdVote::default();
@@ -498,7 +504,7 @@ fn one_machine_and_a_copy_keep_the_names_and_changes_need_the_machine() {
         (
             "openwrt",
             Right,
-            "the names stay on the router, but changes need a",
+            "if a fails, the router keeps the names, but they cannot be changed",
         ),
         ("openwrt", Unchecked, both_end),
         ("unifi", Right, both_end),

@@ -75,8 +75,10 @@ pub enum ReadError {
 /// The voters that this node cannot reach.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct UnreachableVoters {
-    /// Their names; for a third vote with the reason.
+    /// The names of the nodes.
     pub unreachable: Vec<String>,
+    /// Why this node cannot use the third vote.
+    pub third_vote: Option<String>,
     /// The number of all voters.
     pub voters: usize,
     /// A leader whose heartbeats arrive, although the calls to it fail.
@@ -92,19 +94,20 @@ impl std::fmt::Display for UnreachableVoters {
             return f.write_str(&findings::legacy::uncalled_leader(name, address));
         }
         let needed = self.voters / 2 + 1;
-        if self.unreachable.is_empty() {
-            write!(
-                f,
-                "{needed} of {} voters must agree, and they have not yet",
-                self.voters
-            )
-        } else {
-            write!(
-                f,
-                "{needed} of {} voters must agree, and {} cannot be reached from here",
-                self.voters,
-                self.unreachable.join(", ")
-            )
+        let mut obstacles = Vec::new();
+        if !self.unreachable.is_empty() {
+            obstacles.push(format!(
+                "cannot reach {}",
+                findings::listed(&self.unreachable)
+            ));
         }
+        if let Some(reason) = &self.third_vote {
+            obstacles.push(format!("cannot use the third vote ({reason})"));
+        }
+        match obstacles.is_empty() {
+            true => f.write_str("the nodes have not elected one yet")?,
+            false => write!(f, "this node {}", obstacles.join(", and "))?,
+        }
+        write!(f, "; a change needs {needed} of {} votes", self.voters)
     }
 }

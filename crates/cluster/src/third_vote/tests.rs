@@ -273,7 +273,7 @@ async fn only_one_of_two_nodes_gets_the_file() {
     assert!(!votes(&two).await);
     assert_eq!(one.unavailable_reason(), None);
     let reason = two.unavailable_reason().unwrap();
-    assert!(reason.starts_with("n1 has it since "), "{reason}");
+    assert!(reason.starts_with("n1 has had it since "), "{reason}");
     assert_eq!(two.report().problem, None, "the folder works");
 }
 

@@ -144,8 +144,11 @@ impl<'a> Service<'a> {
             Kind::Virtual(_) => self.now_at_address(),
             Kind::Resolvers => best(self.members.iter().map(Member::now)),
             Kind::Router(router) => match (checked_router(router), &router.report) {
-                (Evidence::Seen, Some(report)) if !report.differences.is_empty() => {
-                    let names = report.differences.iter().map(|it| it.name.clone());
+                (Evidence::Seen, Some(report))
+                    if report.differences.iter().any(|it| !it.has_own_entry) =>
+                {
+                    let wrong = report.differences.iter().filter(|it| !it.has_own_entry);
+                    let names = wrong.map(|it| it.name.clone());
                     Evidence::Failed(Doubt::RouterNames(router.name.clone(), names.collect()))
                 }
                 (checked, _) => checked,

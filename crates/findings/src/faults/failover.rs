@@ -88,6 +88,7 @@ impl FailoverFault {
         match self {
             Self::DecidesAlone { since, moved_names } => {
                 let moved = hosts::counted(*moved_names, "name");
+                let since = since.short();
                 let fact = format!("{subject} decides alone since {since}, and has moved {moved}");
                 Code::DecidesAlone
                     .degrades(fact, Remedy::by_hand("repair its link to the other nodes"))

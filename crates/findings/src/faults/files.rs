@@ -68,7 +68,10 @@ impl FileFault {
                 } else {
                     Severity::Hidden
                 };
-                let fact = format!("the hosts file of {node} lacks changes since {since}");
+                let fact = format!(
+                    "the hosts file of {node} lacks changes since {}",
+                    since.short()
+                );
                 let remedy = format!("look at the log of {node} for the reason");
                 // The leader reports it too, because a node whose disk hangs may not notice the delay.
                 Code::FileStale

@@ -78,8 +78,10 @@ impl MachineFault {
                     .capitalized()
             }
             Self::NoClock { node, shown } => {
-                let fact =
-                    format!("no clock is set ({node} shows {shown}), so changes get wrong times");
+                let fact = format!(
+                    "no clock is set ({node} shows {}), so changes get wrong times",
+                    shown.short()
+                );
                 Code::NoClock.remarks(fact, Remedy::by_hand("set the clock of a node"))
             }
             Self::WorkHeld { sentence } => Code::WorkHeld.remarks(sentence.clone(), Remedy::Wait),
@@ -233,6 +235,7 @@ fn reported(node: &str, fault: &NodeFault) -> Description {
 }
 
 fn certificate_ends(node: &str, at: Timestamp, left: Option<Duration>) -> Description {
+    let at = at.short();
     let (severity, end) = match left {
         Some(left) => (
             Severity::Remark,

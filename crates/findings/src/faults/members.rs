@@ -234,7 +234,7 @@ fn silent_remedy(node: &str, can_be_replaced: bool, makes_backups: bool) -> Stri
 
 fn silent(node: &str, since: Option<Timestamp>, remedy: &str) -> Description {
     let fact = match since {
-        Some(since) => format!("{node} has been unreachable since {since}"),
+        Some(since) => format!("{node} has been unreachable since {}", since.short()),
         None => format!("{node} cannot be reached"),
     };
     Code::NodeSilent
@@ -318,8 +318,9 @@ impl Stop {
                 )
             }
             Self::VoteHeld { holder, since } => format!(
-                "{holder} has the third vote since {since} and may have newer hosts: connect this node to {holder}, or start \
-                 {holder}; hosts cannot be changed here, and the last hosts files stay in use"
+                "{holder} has the third vote since {} and may have newer hosts: connect this node to {holder}, or start \
+                 {holder}; hosts cannot be changed here, and the last hosts files stay in use",
+                since.short()
             ),
             Self::VoteUnusable { why, down } if down.is_empty() => format!("{why}: {EFFECT}"),
             Self::VoteUnusable { why, down } => {

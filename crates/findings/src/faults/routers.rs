@@ -25,6 +25,11 @@ pub enum RouterFault {
         names: Vec<String>,
         difference: Difference,
     },
+    /// The router does not get `names`, and answers them rightly from entries of its own.
+    OwnEntries {
+        names: Vec<String>,
+        difference: Difference,
+    },
     /// The router lacks data of `names`, although it gets those names.
     NamesMissing {
         names: Vec<String>,
@@ -118,6 +123,23 @@ impl RouterFault {
             Self::NamesDiffer { names, difference } => {
                 difference.describe(names, &format!("the router {router}"), None)
             }
+            Self::OwnEntries { names, difference } => {
+                let fact = format!(
+                    "the router {router} answers {} only from its own settings, and would miss a change: {}",
+                    names.join(", "),
+                    difference.fact
+                );
+                let remedy = format!(
+                    "keep those entries, and change them in both places; or {}",
+                    difference.by_hand
+                );
+                Description {
+                    names: names.clone(),
+                    ..Code::NamesDiffer
+                        .remarks(fact, Remedy::ByHand(remedy))
+                        .advised("; ")
+                }
+            }
             Self::NamesMissing { names, difference } => {
                 let ends = format!("{router} answers like the cluster again.");
                 difference
@@ -130,8 +152,8 @@ impl RouterFault {
     }
 }
 
-/// The command that adds `router` again, with one more domain.
-pub fn add_command(router: &Router, domain: &str) -> String {
+/// The command that adds `router` again, perhaps with one more domain.
+pub fn add_command(router: &Router, domain: Option<&str>) -> String {
     let address = match router.address.port() {
         53 => router.address.ip().to_string(),
         _ => router.address.to_string(),
@@ -141,7 +163,7 @@ pub fn add_command(router: &Router, domain: &str) -> String {
     if let Some(site) = &router.site {
         words.extend(["--site", site.as_str()]);
     }
-    for domain in router.domains.iter().map(String::as_str).chain([domain]) {
+    for domain in router.domains.iter().map(String::as_str).chain(domain) {
         words.extend(["--domain", domain]);
     }
     command(&words)
@@ -162,7 +184,9 @@ impl Broken {
         }
         let add = command(&words);
         match self {
-            Self::HostKey => format!("if you have reset or replaced it, run `{add}`"),
+            Self::HostKey => format!(
+                "if you have reset or replaced it, run `ssh-keygen -R {address}` to forget its old key, and then `{add}`"
+            ),
             Self::Ssh { node, port } => {
                 format!("start its SSH server, and let {node} reach its port {port}")
             }

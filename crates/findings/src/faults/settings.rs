@@ -113,7 +113,9 @@ impl BackupEnd {
                 "has ended, because its certificate or token was revoked".to_owned()
             }
             BackupFailure::Failed(error) => format!("has failed ({error})"),
-            BackupFailure::Late(since) => format!("has not saved the changes since {since}"),
+            BackupFailure::Late(since) => {
+                format!("has not saved the changes since {}", since.short())
+            }
         };
         format!("the daily backup {place} {failure}")
     }

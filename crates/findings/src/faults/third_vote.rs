@@ -53,6 +53,7 @@ impl VoteFault {
                         format!(": {changes} changes, from revision {first} on, are on {node} only")
                     }
                 };
+                let since = since.short();
                 let fact = format!("{node} continues with the third vote since {since}{changes}");
                 Code::NodeAlone
                     .degrades(fact, Remedy::by_hand("start the other node, or replace it"))

@@ -30,6 +30,13 @@ impl Timestamp {
         Self(self.0.saturating_add(millis))
     }
 
+    /// The form for sentences and overviews: `2026-11-20 18:00 UTC`.
+    pub fn short(self) -> String {
+        let (year, month, day) = civil_date(self.0 / DAY);
+        let (hour, minute) = (self.0 % DAY / HOUR, self.0 % HOUR / MINUTE);
+        format!("{year:04}-{month:02}-{day:02} {hour:02}:{minute:02} UTC")
+    }
+
     /// Parses a time of RFC 3339 in the years 1970 to 9999, and drops what is less than a millisecond.
     pub fn from_rfc_3339(text: &str) -> Option<Self> {
         let text = text.to_ascii_uppercase().replacen(' ', "T", 1);

@@ -69,7 +69,7 @@ fn an_enabled_host_or_cname_has_its_name_and_other_records_do_not() {
     });
     let expected = [
         "cname.lan not used: a CNAME record has this name",
-        "kept.lan not used: a host has this name and address",
+        "kept.lan kept as a host",
         "off.lan",
         "printer.lan not used: a host has this name, with 10.0.0.200",
         "six.lan not used: a host has this name, with fd00::6",
@@ -149,7 +149,7 @@ fn invalid_and_forbidden_names_are_skipped_and_the_other_lines_count() {
     assert_eq!(
         house.notes(SHED),
         [
-            forbidden("cellar"),
+            "cellar named like a node of the cluster".into(),
             forbidden("localhost"),
             "phone.lan".into(),
             forbidden("wpad")

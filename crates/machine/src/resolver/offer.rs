@@ -18,6 +18,15 @@ const PUBLISH_TIME: Duration = Duration::from_secs(30);
 /// Pause between two requests for the status.
 const PAUSE: Duration = Duration::from_millis(200);
 
+/// What became of the resolver.
+#[derive(Default)]
+pub(crate) struct Offered {
+    /// The name of the resolver, if it was connected and has answered rightly.
+    pub(crate) connected: Option<String>,
+    /// What was done and found, for `-v` and JSON.
+    pub(crate) details: Vec<String>,
+}
+
 /// Connects the resolver of a node whose service was just started, if that `is_ordered` or the user agrees. Otherwise
 /// a note names the command. `inherited` has the upstream servers of a machine whose place this one takes.
 ///
@@ -29,12 +38,14 @@ pub(crate) async fn offer(
     config: &Config,
     client: &ClientFiles,
     user: &impl User,
-) -> Result<(), Failure> {
+) -> Result<Offered, Failure> {
     if config.is_witness || (config.resolver.is_some() && !is_ordered) {
-        return Ok(());
+        return Ok(Offered::default());
     }
     let Some(mut resolver) = Resolver::find(None) else {
-        return is_ordered.then(not_found).map_or(Ok(()), Err);
+        return is_ordered
+            .then(not_found)
+            .map_or(Ok(Offered::default()), Err);
     };
     let kind = resolver.kind;
     let command = format!(
@@ -42,7 +53,7 @@ pub(crate) async fn offer(
     );
     if !is_ordered && !user.is_present() {
         user.note(&command);
-        return Ok(());
+        return Ok(Offered::default());
     }
     let node = OwnNode::find()?;
     if node.service.is_some() {
@@ -57,25 +68,36 @@ pub(crate) async fn offer(
     if !is_ordered {
         if plan.obstacle.is_some() {
             user.tell(&report.summary());
-            return Ok(());
+            return Ok(Offered::default());
         }
-        let question = format!("{kind} runs here. Connect it? It restarts once.");
+        let question =
+            format!("{kind} runs here. Let it answer the names of the cluster? It restarts once.");
         if !user.agrees(&question).await? {
             user.note(&command);
-            return Ok(());
+            return Ok(Offered::default());
         }
-        // The question has named it.
-        report.resolver = None;
     }
-    // `dns connect` lists them.
-    report.steps.clear();
-    // The failure of `apply` has it.
-    report
-        .notes
-        .retain(|note| Some(note) != plan.left_to_user().as_ref());
+    // The report of the command names the resolver, `dns connect` lists the steps, and the failure of `apply` has what is
+    // left to the user.
+    (report.resolver, report.steps) = (None, Vec::new());
+    let is_elsewhere =
+        |note: &String| Some(note) == plan.left_to_user().as_ref() || plan.details.contains(note);
+    report.notes.retain(|note| !is_elsewhere(note));
     report.summary().lines().for_each(|line| user.note(line));
-    user.note(&apply(&node, &plan, &Connect::default()).await?.result());
-    pinning::offer(!is_ordered, user).await
+    let applied = apply(&node, &plan, &Connect::default()).await?;
+    let mut details = plan.details.clone();
+    match applied.is_confirmed && applied.taken_back.is_empty() {
+        true => details.push(applied.result()),
+        false => user.note(&applied.result()),
+    }
+    match is_ordered {
+        true => pinning::remember(user).await,
+        false => pinning::offer(user).await?,
+    }
+    Ok(Offered {
+        connected: applied.is_confirmed.then(|| kind.to_string()),
+        details,
+    })
 }
 
 /// Waits until the hosts file has the names of the cluster: the steps depend on their domains, and the final query asks

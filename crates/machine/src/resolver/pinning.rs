@@ -16,8 +16,8 @@ use std::path::Path;
 use std::process::Command;
 use vip::questions::upstream_answers;
 
-const RISK: &str = "dnsmasq takes its upstream servers from DHCP, so public names fail once DHCP gives out the nodes as \
-    DNS servers";
+const RISK: &str = "dnsmasq gets its DNS server for Internet names by DHCP. If your router gives out this machine as the DNS \
+    server, dnsmasq would ask itself, and Internet names would fail";
 
 /// The resolver of this machine, if DHCP sets its upstream servers. A DHCP server has its own lease from another network.
 fn at_risk() -> Option<Resolver> {
@@ -37,40 +37,62 @@ fn at_risk() -> Option<Resolver> {
 /// Warns if DHCP sets the upstream servers.
 pub(crate) fn warn(user: &impl User) {
     if at_risk().is_some() {
-        let shell = Shell::find(|path| Path::new("/").join(path).exists());
-        let command = shell.spell(Task::RunAsRoot(&[
-            "dns",
-            "connect",
-            "--apply",
-            "--pin-upstream",
-        ]));
-        user.warn(&format!("{RISK}. Give it fixed ones:\n  {command}"));
+        user.warn(&advice());
     }
 }
 
-/// If DHCP sets the upstream servers, remembers them, and pins them if the user agrees. Otherwise it warns.
+fn advice() -> String {
+    let shell = Shell::find(|path| Path::new("/").join(path).exists());
+    let command = shell.spell(Task::RunAsRoot(&[
+        "dns",
+        "connect",
+        "--apply",
+        "--pin-upstream",
+    ]));
+    format!("{RISK}. Before you set that up, give dnsmasq a fixed server:\n  {command}")
+}
+
+/// If DHCP sets the upstream servers, pins them if the user agrees. Otherwise it remembers them, and warns.
 ///
 /// # Errors
 /// The user has interrupted the question. Another failure is a warning, because the caller has done its own work.
-pub(crate) async fn offer(may_ask: bool, user: &impl User) -> Result<(), Failure> {
+pub(crate) async fn offer(user: &impl User) -> Result<(), Failure> {
     let Some(resolver) = at_risk() else {
         return Ok(());
     };
     if let Ok(node) = OwnNode::find() {
-        let members = cluster::addresses(&node.config).await;
-        let mut present = upstream::present();
-        present.retain(|ip| !ip.is_loopback() && !members.contains(ip));
-        let question = format!("{RISK}. Give it fixed ones? It restarts once.");
-        let done = match may_ask && user.is_present() && user.agrees(&question).await? {
+        let question = format!("{RISK}. Give dnsmasq a fixed server? It restarts once.");
+        let done = match user.is_present() && user.agrees(&question).await? {
             true => pin(&node, resolver, Vec::new())
                 .await
                 .map(|result| user.note(&result)),
-            false => Additions::read(&node.path).and_then(|it| it.remember_upstream(&present)),
+            false => remember_present(&node).await,
         };
         done.unwrap_or_else(|failure| user.warn(&failure.message));
     }
     warn(user);
     Ok(())
+}
+
+/// As [`offer`], for a user who wants no question. No device asks a new machine yet, so the advice is no warning.
+pub(super) async fn remember(user: &impl User) {
+    if at_risk().is_none() {
+        return;
+    }
+    if let Ok(node) = OwnNode::find()
+        && let Err(failure) = remember_present(&node).await
+    {
+        user.warn(&failure.message);
+    }
+    user.note(&advice());
+}
+
+/// Stores the present upstream servers, for the day on which DHCP has replaced them.
+async fn remember_present(node: &OwnNode) -> Result<(), Failure> {
+    let members = cluster::addresses(&node.config).await;
+    let mut present = upstream::present();
+    present.retain(|ip| !ip.is_loopback() && !members.contains(ip));
+    Additions::read(&node.path)?.remember_upstream(&present)
 }
 
 /// Gives a new machine fixed upstream servers if it takes the place of another one, which had the `inherited` ones, or if DHCP
@@ -116,7 +138,13 @@ async fn pin(
     (plan.sample, plan.kept_local) = (None, Vec::new());
     let mut report = apply(node, &plan, &arguments).await?;
     (report.resolver, report.notes) = (None, Vec::new());
-    Ok(report.summary() + &report.result())
+    tracing::info!("{}{}", report.summary(), report.result());
+    let servers = upstream::of(Resolver::find(None).as_ref());
+    let servers = Vec::from_iter(servers.iter().map(ToString::to_string));
+    Ok(format!(
+        "dnsmasq now always asks {} for Internet names.",
+        findings::listed(&servers)
+    ))
 }
 
 pub(super) const WHY: &str = "so DHCP cannot change the upstream servers";
@@ -208,7 +236,7 @@ async fn answering(servers: &[SocketAddr]) -> Vec<SocketAddr> {
 }
 
 /// The gateways of the default routes for IPv4. The kernel prints each address as a number in its own byte order.
-fn gateways() -> Vec<IpAddr> {
+pub(crate) fn gateways() -> Vec<IpAddr> {
     let gateway = |line: &str| match *Vec::from_iter(line.split_whitespace()) {
         [_, "00000000", gateway, ..] => u32::from_str_radix(gateway, 16).ok().filter(|it| *it != 0),
         _ => None,

@@ -79,6 +79,8 @@ pub(super) struct Plan {
     /// What to do if the program at port 53 does not pass on the answers of a dnsmasq behind it.
     pub(super) front: Option<String>,
     notes: Vec<String>,
+    /// Notes that need no step of the user. `init` and `join` show them only with `-v`.
+    pub(super) details: Vec<String>,
     /// The node's DNS port, as the resolver reaches it.
     server: Option<SocketAddr>,
     /// The domains that the steps keep from the upstream servers of the resolver.
@@ -133,6 +135,7 @@ impl Plan {
             steps: Vec::new(),
             front: None,
             notes: Vec::new(),
+            details: Vec::new(),
             server: None,
             kept_local: Vec::new(),
             spared,
@@ -249,10 +252,12 @@ impl Plan {
                 .collect(),
             notes: obstacle
                 .chain(self.notes.clone())
+                .chain(self.details.clone())
                 .chain(self.left_to_user())
                 .collect(),
             restarted: Vec::new(),
             answer: None,
+            is_confirmed: false,
             taken_back: Vec::new(),
             unsolved: Vec::new(),
         }
@@ -531,12 +536,14 @@ impl Plan {
                 Safety::Forwarded(server) if own.as_ref() == Some(&server) => {}
                 Safety::Safe if self.keeps_local(domain) => self.line(format!("local=/{domain}/"), why),
                 Safety::Safe => {}
-                Safety::Addressed(_) => self.notes.push(format!(
-                    "{domain} gets no local= yet, because {safety}. Import that line, delete it, and run this command again."
+                Safety::Addressed(_) => self.details.push(format!(
+                    "Unknown names in {domain} still go to the upstream server, because {safety}. Import that line, delete it, \
+                     and run `router-hosts dns connect --apply`."
                 )),
-                _ => self.notes.push(format!(
-                    "{domain} gets no local=, because {safety}. While its upstream server does not answer, a lookup of \
-                     these names can take 15 s. If this machine has all names in {domain}, add `--local {domain}`."
+                _ => self.details.push(format!(
+                    "Unknown names in {domain} still go to the upstream server, because {safety}. While that server is off, such \
+                     a lookup can take 15 s. If this machine has all names in {domain}, run `router-hosts dns connect --apply \
+                     --local {domain}`."
                 )),
             }
         }

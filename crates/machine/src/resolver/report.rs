@@ -17,6 +17,9 @@ pub struct Connection {
     pub(crate) restarted: Vec<String>,
     /// The result of the final query, as a sentence.
     pub(crate) answer: Option<String>,
+    /// Whether all final queries had the right answers.
+    #[serde(skip)]
+    pub(crate) is_confirmed: bool,
     /// Why steps were taken back, as sentences.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) taken_back: Vec<String>,

@@ -72,6 +72,15 @@ enum Unit {
 pub(super) const RESTART_CONTAINER: &str =
     "Restart the container of the resolver, which reads its settings only at its start.";
 
+/// The result of a change that stays.
+pub(super) struct Switched {
+    pub(super) restarted: Vec<String>,
+    /// The answers of the resolver, as sentences.
+    pub(super) answer: String,
+    /// Whether the resolver was asked, and all its answers were right.
+    pub(super) is_confirmed: bool,
+}
+
 /// Why a resolver is not connected.
 pub(super) struct Failed {
     pub(super) failure: Failure,
@@ -103,13 +112,12 @@ impl<'a> Switch<'a> {
         }
     }
 
-    /// Returns the restarted services, and the answers of the resolver as sentences. The resolver must keep its `earlier`
-    /// answers.
+    /// Performs the change. The resolver must keep its `earlier` answers.
     pub(super) async fn connect(
         mut self,
         plan: &Plan,
         earlier: Answers,
-    ) -> Result<(Vec<String>, String), Failed> {
+    ) -> Result<Switched, Failed> {
         let left_to_user = plan.left_to_user();
         let tried = async {
             let changed = self.to.replace(self.from)?;
@@ -155,7 +163,13 @@ impl<'a> Switch<'a> {
             });
         }
         self.to.remove_directories(self.from)?;
-        Ok((self.names(), answer + &port_answer(plan).await))
+        let records = port_answer(plan).await;
+        let was_asked = !plan.resolver.settings.is_only_for_dhcp() && !plan.is_unreachable;
+        Ok(Switched {
+            restarted: self.names(),
+            is_confirmed: was_asked && records.is_ok(),
+            answer: answer + &records.unwrap_or_else(|sentence| sentence),
+        })
     }
 
     /// Returns the restarted services, and what is left to the user. Services that do not run stay stopped.
@@ -384,9 +398,9 @@ async fn lasting_loss(mut earlier: Answers, address: SocketAddr) -> Option<Loss>
 
 /// Asks for the name that only the DNS port has, and returns the result as a further sentence. A wrong answer restores
 /// nothing: the hosts resolve, and the user may have yet to add a rule.
-async fn port_answer(plan: &Plan) -> String {
+async fn port_answer(plan: &Plan) -> Result<String, String> {
     let Some(sample) = &plan.sample else {
-        return String::new();
+        return Ok(String::new());
     };
     let (name, address, remedy) = (&sample.name, sample.address, sample.remedy);
     // Only dnsmasq waits for a file of the node.
@@ -399,11 +413,11 @@ async fn port_answer(plan: &Plan) -> String {
     let data = Data::Address(Address::new(PORT_SAMPLE_ADDRESS.into()));
     loop {
         match ask(address, Some((name, &data))).await {
-            Ok(_) => return format!(" {names} resolve at {address}."),
+            Ok(_) => return Ok(format!(" {names} resolve at {address}.")),
             Err(wrong) if Instant::now() >= deadline => {
-                return format!(
+                return Err(format!(
                     " {names} do not resolve yet, because {address} {wrong}: {remedy}."
-                );
+                ));
             }
             Err(_) => sleep(QUERY_PAUSE).await,
         }

@@ -6,8 +6,9 @@ use super::own_node::foreign_address;
 use super::take_over::Choice;
 use super::{Options, own_address, removed, running};
 use crate::User;
-use crate::resolver::{leases::permit_reading, offer::offer};
-use crate::system::{Service, own_node::config_path, readers};
+use crate::resolver::offer::{Offered, offer};
+use crate::resolver::{find::Resolver, leases::permit_reading, pinning::gateways};
+use crate::system::{Service, is_openwrt, own_node::config_path, readers};
 use client::client_files::{ClientFiles, unusable};
 use client::join::{self, Applicant, Enrolled, Greeted, JoinTarget, Known, enrol, greet};
 use client::joined::{Joined, Restored, nodes_usual};
@@ -26,6 +27,7 @@ use reports::failure::{Exit, Failure, chain, reasons};
 use reports::web::SignInLink;
 use std::fs;
 use std::io::ErrorKind;
+use std::net::IpAddr;
 use std::path::Path;
 
 /// Creates a cluster. Returns a link to its page, if `setup` wants one.
@@ -388,6 +390,16 @@ pub(super) async fn start_first(
     }
 }
 
+/// The router that devices probably ask: the gateway of this machine, unless the machine serves DHCP itself.
+fn router_of_lan() -> Option<IpAddr> {
+    let serves_dhcp = Resolver::find(None).is_some_and(|it| it.settings.has_dhcp());
+    let is_private = |ip: &IpAddr| matches!(ip, IpAddr::V4(ip) if ip.is_private());
+    gateways()
+        .into_iter()
+        .find(is_private)
+        .filter(|_| !serves_dhcp && !is_openwrt())
+}
+
 /// Starts the service, if there is one, and reports what to do next. `taken` is the name that this machine wanted, if
 /// another node has it.
 async fn start(
@@ -414,7 +426,11 @@ async fn start(
     let is_ordered = setup.connect.is_some() || (choice.connects() && config.resolver.is_none());
     let connected = match setup.connect.unwrap_or(is_running) {
         true => offer(is_ordered, choice.upstream(), config, client, user).await,
-        false => Ok(()),
+        false => Ok(Offered::default()),
+    };
+    let (offered, connected) = match connected {
+        Ok(offered) => (offered, Ok(())),
+        Err(failure) => (Offered::default(), Err(failure)),
     };
     let has_vote_folder = config.vote_folder.is_some();
     let next = match is_running && nodes < nodes_usual(has_vote_folder) {
@@ -442,7 +458,13 @@ async fn start(
     };
     let taken_over = choice.apply(machine, connected.is_err(), user);
     let is_in_image = node_config::image::is_image() && machine.config == config_path();
+    for detail in &offered.details {
+        tracing::info!("{detail}");
+    }
     user.report(&Joined {
+        resolver: offered.connected,
+        details: offered.details,
+        router: router_of_lan().filter(|_| nodes == 1 && restored.is_none()),
         address: Some(config.peer_address().to_owned()),
         identity: format!("node:{}", config.id),
         name: config.name.clone(),

@@ -108,7 +108,7 @@ fn describe(backup: &Backup) -> Result<Vec<String>, Failure> {
     let trailer = &backup.trailer;
     let mut lines = vec![format!(
         "The backup of {} has revision {}; hosts: {}, snapshots: {}, changes: {}. Later changes are lost.",
-        trailer.created_at(),
+        trailer.created_at().short(),
         trailer.revision,
         trailer.hosts,
         trailer.snapshots,
@@ -121,7 +121,7 @@ fn describe(backup: &Backup) -> Result<Vec<String>, Failure> {
     let access = access(&backup.state.projection);
     let heading = match &backup.authority {
         Some(authority) => {
-            let created = authority.created().map_err(refused)?;
+            let created = authority.created().map_err(refused)?.short();
             lines.push(format!(
                 "Its certificate authority is that of {created}. If it was replaced since, run `router-hosts cluster \
                  rotate-ca` again, and invite the clients that were used since."

@@ -51,6 +51,14 @@ impl Report for VipAdded {
         let mut text = format!(
             "This machine can take {address} on {interface}, and {resolver} listens at it.\n"
         );
+        text += "Devices that ask this address get answers from whichever of its machines is in the best state.\n";
+        if let Some(router) = &self.router_with_copy {
+            text += &format!(
+                "Devices that ask the router {router} do not need this address: it has a copy of the hosts, and answers while all \
+                 nodes are off. Devices that ask only {address} also get wildcards, but have no DNS while all its machines are off.\n"
+            );
+        }
+        text += "\n";
         if !self.is_running {
             let config = shell_word(&self.config.to_string_lossy());
             text +=
@@ -60,12 +68,6 @@ impl Report for VipAdded {
             text += &format!(
                 "Run the same command on {}.\n",
                 self.missing_on.join(" and ")
-            );
-        }
-        if let Some(router) = &self.router_with_copy {
-            text += &format!(
-                "Devices that ask the router {router} do not need this address: it has a copy of the hosts, and answers while all \
-                 nodes are off. With only {address}, they get wildcards, too, but no DNS while all these machines are off.\n"
             );
         }
         text += &format!(

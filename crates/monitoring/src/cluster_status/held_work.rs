@@ -11,8 +11,7 @@ impl StatusCollector {
         let standing = self.board.clocks.borrow().standing(now);
         let (state, when, held_until) = match standing {
             Standing::New { until, .. } if leads => {
-                let until = until.to_string();
-                let when = format!("at {} UTC", until.get(11..16).unwrap_or(&until));
+                let when = format!("at {}", until.short());
                 let first_due = standing.due_ends(now).map_or(now, |due| *due.start());
                 ("new", when, first_due.as_millis().saturating_sub(1))
             }

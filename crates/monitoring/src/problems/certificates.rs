@@ -56,7 +56,7 @@ mod tests {
         ] {
             let certificate = before(left).unwrap();
             let words = format!(
-                "the certificate of attic, or its CA, expires at 2026-11-20T18:00:00.000Z, {words}"
+                "the certificate of attic, or its CA, expires at 2026-11-20 18:00 UTC, {words}"
             );
             assert_eq!(
                 (certificate.fact, certificate.severity),
@@ -72,8 +72,7 @@ mod tests {
             Severity::Remark
         );
         let expired = at(ENDS.as_millis() + 1000).unwrap();
-        let words =
-            "the certificate of attic, or its CA, expired at 2026-11-20T18:00:00.000Z, and new";
+        let words = "the certificate of attic, or its CA, expired at 2026-11-20 18:00 UTC, and new";
         assert!(
             expired.severity == Severity::Degrades && expired.fact.starts_with(words),
             "{expired:?}"

@@ -71,15 +71,16 @@ pub(super) fn differences(router: &Router) -> impl Iterator<Item = Finding> {
     let report = router.report.iter().filter(|_| !is_failing(router));
     for name in report.flat_map(|it| &it.differences) {
         by_cause
-            .entry((name.is_missing, difference(name)))
+            .entry((name.is_missing, name.has_own_entry, difference(name)))
             .or_default()
             .push(name.name.clone());
     }
     by_cause
         .into_iter()
-        .map(|((is_missing, difference), names)| {
+        .map(|((is_missing, has_own_entry, difference), names)| {
             let fault = match is_missing {
                 true => RouterFault::NamesMissing { names, difference },
+                false if has_own_entry => RouterFault::OwnEntries { names, difference },
                 false => RouterFault::NamesDiffer { names, difference },
             };
             SubjectKind::Router.named(&router.name).has(fault)

@@ -5,6 +5,7 @@ mod codes;
 mod files;
 mod machines;
 mod members;
+mod reference;
 mod remedies;
 mod routers;
 mod services;
@@ -37,7 +38,7 @@ struct Row {
     alarms: &'static [&'static str],
 }
 
-/// All rows, in the order of the manual.
+/// All rows.
 fn rows() -> impl Iterator<Item = &'static Row> {
     let all = [
         members::ROWS,
@@ -113,35 +114,6 @@ fn an_alarm_names_the_holder_of_the_third_vote() {
             "{cut_off}"
         );
     }
-}
-
-/// The manual has the same rows in the same order, each with a part of the explanation and its first alarm.
-#[test]
-fn the_manual_has_the_same_table() {
-    let page = include_str!("../../../../docs/monitoring.md");
-    let lines = page
-        .lines()
-        .skip_while(|line| !line.starts_with("| Problem |"));
-    let lines: Vec<_> = lines
-        .skip(2)
-        .take_while(|line| line.starts_with('|'))
-        .collect();
-    for (row, line) in rows().zip(&lines) {
-        let cells: Vec<_> = line
-            .split('|')
-            .map(|cell| cell.trim().trim_matches('`'))
-            .collect();
-        let has_words = |words: &str| row.explanation.contains(words.trim());
-        assert!(
-            !cells[3].is_empty() && cells[3].split('…').all(has_words),
-            "{:?}: {line}",
-            row.code
-        );
-        let alarm = row.alarms.first().and_then(|alarm| alarm.split(' ').next());
-        assert_eq!(cells[2], row.code.as_str(), "{line}");
-        assert_eq!(cells[4..6], [row.verdict, alarm.unwrap_or("")], "{line}");
-    }
-    assert_eq!(lines.len(), rows().count());
 }
 
 #[test]

@@ -110,7 +110,7 @@ mod tests {
     use super::*;
     use findings::faults::members::{EFFECT, WAY_OUT};
 
-    const SINCE: &str = "2026-11-20T18:00:00.000Z";
+    const SINCE: &str = "2026-11-20 18:00 UTC";
 
     #[test]
     fn a_node_that_continues_alone_is_named_with_its_changes() {

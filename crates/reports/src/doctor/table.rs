@@ -12,7 +12,14 @@ impl Report for Doctor {
             true => "Nothing to do.\n".to_owned(),
             false => format!("To do\n{}", escape_controls(&todo)),
         };
-        format!("{}\n{todo}", self.grid(&titles).text_or_blocks(page))
+        let danger = self.danger.as_deref();
+        let result = escape_controls(
+            danger.unwrap_or("no failure of one node is known to end changes or DNS"),
+        );
+        format!(
+            "Result: {result}.\n\n{}\n{todo}",
+            self.grid(&titles).text_or_blocks(page)
+        )
     }
 
     fn csv(&self) -> Vec<Vec<String>> {

@@ -19,12 +19,13 @@ pub struct Cleanup {
     pub steps: Vec<String>,
 }
 
-const CONNECTED: &str = "Once the resolver gets the names of the cluster (`router-hosts dns connect --apply`, or \
-    `router-hosts router add`)";
+/// The first step before a deletion. The command does not know whose file it has read.
+const CHECK_FIRST: &str = "The old entries would hide later changes from devices. Before you delete them, check that `router-hosts \
+    status`\nlists their resolver or router; if not, run `router-hosts dns connect --apply` or `router-hosts router add`.";
 
 impl Imported {
     /// Adds what to delete in the file `name`, whose bytes are `original`. `nodes` are the addresses of the nodes' machines;
-    /// `None` if they are unknown.
+    /// `None` if they are unknown. `has_copy`: a router may have a copy of the hosts, and so lack the records.
     #[must_use]
     pub fn with_cleanup(
         mut self,
@@ -32,17 +33,20 @@ impl Imported {
         content: &Content,
         original: &[u8],
         nodes: Option<&[Address]>,
+        has_copy: bool,
     ) -> Self {
         let Imports::Done(done) = &self.at else {
             return self;
         };
+        let name = if name == "-" { "the file" } else { name };
         let needed = Needed {
             addresses: nodes.unwrap_or_default(),
             reservations: nodes.is_none() || self.has_other_macs(),
-            records: done
-                .resolver_warnings
-                .iter()
-                .any(ResolverWarning::lacks_way),
+            records: has_copy
+                || done
+                    .resolver_warnings
+                    .iter()
+                    .any(ResolverWarning::lacks_way),
         };
         self.cleanup =
             content
@@ -56,7 +60,13 @@ impl Imported {
                             "Delete nothing in {name} yet: {obstacle}, and import the file again."
                         )],
                     },
-                    None => Cleanup::new(name, found, needed, self.content.reservations.read > 0),
+                    None => Cleanup::new(
+                        name,
+                        found,
+                        needed,
+                        self.content.reservations.read > 0,
+                        has_copy,
+                    ),
                 });
         self
     }
@@ -82,6 +92,7 @@ impl Cleanup {
         found: migrate::Cleanup,
         needed: Needed<'_>,
         has_reservations: bool,
+        has_copy: bool,
     ) -> Self {
         let mut steps = Vec::new();
         if !found.for_nodes.is_empty() {
@@ -93,7 +104,9 @@ impl Cleanup {
         if has_reservations && needed.reservations {
             steps.push("Keep the reservations: it is not certain that the cluster can replace each of them.".to_owned());
         }
-        if needed.records {
+        if has_copy {
+            steps.push("If the file is that of the router, keep its wildcards and other records: a copy has only hosts.".to_owned());
+        } else if needed.records {
             steps.push(
                 "Keep the wildcards and other records until the warning about them is gone."
                     .to_owned(),
@@ -102,19 +115,19 @@ impl Cleanup {
         let mut commands = Vec::new();
         steps.push(match found.means {
             Means::Lines if !found.lines.is_empty() => format!(
-                "{CONNECTED}, delete {} of {name}, and restart the resolver. Keep all other lines.",
+                "{CHECK_FIRST}\nThen delete {} of {name}, and restart the resolver. Keep all other lines.",
                 lines(&found.lines)
             ),
             Means::Commands(all) if !all.is_empty() => {
                 commands = all;
                 format!(
-                    "{CONNECTED}, delete the imported entries with these commands on its machine, for a container after \
-                     `docker exec NAME`. They keep all others, unless the settings have changed since this file was saved:"
+                    "{CHECK_FIRST}\nThen run these commands on the resolver's machine, for a container after `docker exec NAME`.\n\
+                     They delete only the imported entries, unless the settings have changed since this file was saved:"
                 )
             }
             Means::Lines | Means::Commands(_) => format!("Keep all of {name}: the cluster replaces no whole entry."),
             Means::Settings => format!(
-                "{CONNECTED}, delete the imported names in its settings. Keep the entries that are listed above{}.",
+                "{CHECK_FIRST}\nThen delete the imported names in its settings. Keep the entries that the import has left out{}.",
                 if has_reservations { ", and the reservations unless its DHCP server is dnsmasq or Pi-hole" } else { "" }
             ),
         });

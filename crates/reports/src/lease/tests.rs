@@ -29,16 +29,15 @@ fn a_list_shows_ends_and_notes_and_keeps_a_name_as_text() {
     };
     let list = Leases {
         leases: vec![ending("phone.lan", 18), ending("tv.lan", 48), foreign],
-        now: Timestamp::from_millis(0),
     };
     let page = Page {
         width: None,
         color: false,
     };
-    let expected = r"NAME            ADDRESS        FROM   ENDS        NOTE
-phone.lan       192.168.1.120  attic  18:00 UTC
-tv.lan          192.168.1.120  attic  1970-01-03
-=1,\u{1b}[2J\n  192.168.1.120  attic  -           not used: invalid name
+    let expected = r"NAME            ADDRESS        FROM   ENDS                  NOTE
+phone.lan       192.168.1.120  attic  1970-01-01 18:00 UTC
+tv.lan          192.168.1.120  attic  1970-01-03 00:00 UTC
+=1,\u{1b}[2J\n  192.168.1.120  attic  -                     not used: invalid name
 ";
     assert_eq!(list.table(page), expected);
     assert!(csv(&list.csv()).contains("\n\"'=1,"));

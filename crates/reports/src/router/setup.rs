@@ -2,7 +2,7 @@
 //!
 //! Only those for Unbound and dnsmasq have run. docs/guides/your-router.md has the state of the others.
 
-use crate::status::{NodeStatus, Status};
+use crate::status::{NodeStatus, RouterState, Status};
 use hosts::shell::{Shell, Task};
 use hosts::trust::RouterKind;
 use proto::cluster as pb;
@@ -50,6 +50,50 @@ pub fn steps(router: &pb::Router, status: &Status) -> Vec<SetupStep> {
         Some(kind) if kind.is_secondary() && !nodes.is_empty() => secondary(kind, router, &nodes),
         kind => forwarding(kind, &router.domains, &nodes),
     })
+}
+
+/// The step that gives the devices of `router` the virtual address of its site, if its DHCP server is known to lack that
+/// setting, as after a reset.
+pub fn give_virtual_address(router: &RouterState, status: &Status) -> Option<SetupStep> {
+    let given = router.copy.as_ref()?.dhcp_dns_servers.as_ref()?;
+    let nodes = nodes_of(status, router.site.as_deref().unwrap_or_default());
+    let address = virtual_address(&nodes).filter(|it| !given.iter().any(|one| one == it))?;
+    let text = format!(
+        "The router {} does not give devices the virtual address {address}. If they should ask it",
+        router.name
+    );
+    Some(match RouterKind::parse(&router.kind) {
+        Some(RouterKind::OpenWrt) => step(
+            format!("{text}, run there"),
+            format!(
+                "uci add_list dhcp.lan.dhcp_option=6,{address} && uci commit dhcp && /etc/init.d/dnsmasq reload"
+            ),
+        ),
+        _ => step(
+            format!("{text}, add this line to the settings of its dnsmasq, and restart that"),
+            format!("dhcp-option=option:dns-server,{address}"),
+        ),
+    })
+}
+
+/// The step after a router has got the copy of a cluster without hosts.
+pub fn first_names(router: &pb::Router) -> SetupStep {
+    let file = match RouterKind::parse(&router.kind) {
+        Some(RouterKind::OpenWrt) => "/etc/config/dhcp",
+        _ => "/etc/dnsmasq.conf",
+    };
+    let port = match router.ssh_port {
+        0 | 22 => String::new(),
+        port => format!("-p {port} "),
+    };
+    let ip = router_address(&router.address)
+        .map_or_else(|| router.address.clone(), |it| it.ip().to_string());
+    step(
+        "Add a first name, or import the names that the router has",
+        format!(
+            "router-hosts host add nas.lan 192.168.1.8\nssh {port}root@{ip} cat {file} | router-hosts import -"
+        ),
+    )
 }
 
 /// The warning about the records that a copy lacks; none for another router.

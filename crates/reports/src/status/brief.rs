@@ -16,9 +16,6 @@ use std::collections::BTreeMap;
 pub struct Brief<'a> {
     /// The status.
     pub status: &'a Status,
-    /// The present time: times of the last hours are shown without a date.
-    #[serde(skip)]
-    pub now: Timestamp,
 }
 
 /// What the answering node derives from the answers of all nodes.
@@ -73,7 +70,7 @@ impl Report for Brief<'_> {
             table = table.flowing("LEASES", NodeStatus::leases_cell);
         }
         let mut below = status.remarks() + &status.verdict_line(page) + &self.numbers();
-        below += &status.settings(status.backup.as_ref(), &|time| self.time(time));
+        below += &status.settings(status.backup.as_ref());
         let tables = table.text(page) + &status.router_table(page);
         status.dns_line(page) + &tables + &wrapped(&below, width.into())
     }
@@ -104,7 +101,7 @@ impl Brief<'_> {
             let since = overview.and_then(|overview| overview.silent_since.get(&node.id));
             return since.map_or_else(
                 || "no answer".to_owned(),
-                |since| format!("no answer since {}", self.time(*since)),
+                |since| format!("no answer since {}", since.short()),
             );
         }
         if node.memory.as_ref().is_some_and(|memory| memory.suspended) {
@@ -131,19 +128,6 @@ impl Brief<'_> {
     fn newest(&self) -> Option<&NodeStatus> {
         let answering = self.status.nodes.iter().filter(|node| node.reachable);
         answering.max_by_key(|node| node.revision)
-    }
-
-    /// The time of day, or the date if it is longer ago than [`RECENT_MS`].
-    fn time(&self, time: Timestamp) -> String {
-        let text = time.to_string();
-        let (date, clock) = text.split_once('T').unwrap_or((&text, ""));
-        match (
-            self.now.as_millis().abs_diff(time.as_millis()),
-            clock.get(..5),
-        ) {
-            (..RECENT_MS, Some(clock)) => format!("{clock} UTC"),
-            _ => date.to_owned(),
-        }
     }
 
     /// The number of hosts, and of the nodes that may still fail.
@@ -196,6 +180,3 @@ pub(super) fn wrapped(text: &str, width: usize) -> String {
 
 /// The longest line, also on a wider terminal.
 const WIDTH: u16 = 100;
-
-/// How long a time of day is unambiguous.
-const RECENT_MS: u64 = 20 * 60 * 60 * 1000;

@@ -122,11 +122,24 @@ fn line(addresses: &[DnsAddress]) -> String {
     };
     let with = |state| addresses.iter().filter(move |it| it.state == state);
     let each = |state, words| {
-        with(state).map(move |it| format!("DNS {words} at {}: {}.", place(it), it.reason))
+        with(state).map(move |it| match it.is_unnamed_router() {
+            // The reason has the address.
+            true => format!("DNS {words}: {}.", it.reason),
+            false => format!("DNS {words} at {}: {}.", place(it), it.reason),
+        })
     };
     let places = Vec::from_iter(with(DnsState::Works).map(place));
-    let names = Vec::from_iter(with(DnsState::Works).filter_map(|it| it.machine.clone()));
-    let verb = if names.len() == 1 {
+    let named = with(DnsState::Works).filter(|it| !it.is_unnamed_router());
+    let mut names = Vec::from_iter(named.filter_map(|it| it.machine.as_deref()));
+    match with(DnsState::Works)
+        .filter(|it| it.is_unnamed_router())
+        .count()
+    {
+        0 => {}
+        1 => names.push("the router"),
+        _ => names.push("the routers"),
+    }
+    let verb = if places.len() == 1 {
         "answers"
     } else {
         "answer"
@@ -144,6 +157,11 @@ fn line(addresses: &[DnsAddress]) -> String {
 }
 
 impl DnsAddress {
+    /// Whether it is a router whose name is only its address.
+    fn is_unnamed_router(&self) -> bool {
+        self.kind == "router" && self.machine.as_ref() == Some(&self.address)
+    }
+
     fn new(address: &str, kind: &'static str, site: Option<&str>, evidence: &Evidence) -> Self {
         Self {
             address: address.to_owned(),

@@ -68,7 +68,6 @@ mod tests {
     use super::*;
     use crate::status::Brief;
     use crate::{Page, Report as _};
-    use hosts::Timestamp;
 
     fn tables(leases: Vec<Option<pb::LeaseStatus>>) -> [String; 2] {
         let node = |(leases, id)| pb::NodeStatus {
@@ -82,10 +81,7 @@ mod tests {
             nodes: leases.into_iter().zip(1..).map(node).collect(),
             ..pb::StatusResponse::default()
         });
-        let brief = Brief {
-            status: &status,
-            now: Timestamp::from_millis(0),
-        };
+        let brief = Brief { status: &status };
         let page = Page {
             width: None,
             color: false,

@@ -191,14 +191,11 @@ mod tests {
             ..Status::default()
         };
         let table = |status: &Status| {
-            let (now, page) = (
-                hosts::Timestamp::default(),
-                Page {
-                    width: Some(40),
-                    color: false,
-                },
-            );
-            Brief { status, now }.table(page)
+            let page = Page {
+                width: Some(40),
+                color: false,
+            };
+            Brief { status }.table(page)
         };
         let warning = "warning: cellar is new\n  remedy: wait; it ends by itself\n";
         let expected = format!(

@@ -50,6 +50,9 @@ pub struct RouterCopy {
     pub fault: Option<&'static str>,
     /// What does not prevent changes, such as leases that are left out.
     pub warning: Option<String>,
+    /// The DNS servers that its DHCP server gives to devices; empty if it names only itself. Null if it serves no DHCP, or
+    /// if its options are unknown.
+    pub dhcp_dns_servers: Option<Vec<String>>,
 }
 
 /// Whether a router answers a change.
@@ -74,7 +77,10 @@ impl RouterState {
     pub fn table(routers: &[Self]) -> Table<'_, Self> {
         Table::of(routers)
             .fixed("ROUTER", |it| &it.name)
-            .spare("ADDRESS", |it| &it.address)
+            // By default, the address is also the name.
+            .spare("ADDRESS", |it| {
+                or(Some(&it.address).filter(|ip| **ip != it.name), "")
+            })
             .fixed("KIND", |it| &it.kind)
             .fixed("SITE", |it| or(it.site.as_ref(), ""))
             .fixed("NODE", |it| or(it.node.as_ref(), "-"))
@@ -122,6 +128,7 @@ impl From<pb::RouterCopy> for RouterCopy {
             it.as_str_name().trim_start_matches("FAULT_")
         });
         Self {
+            dhcp_dns_servers: message.dhcp_options.clone().map(|it| it.dns_servers),
             revision: message.revision,
             leases: message.leases,
             fault: (message.fault != 0).then_some(code),

@@ -154,7 +154,7 @@ impl Backups {
     }
 
     /// The last backup in words; `time` shows its time.
-    pub(super) fn last_text(&self, time: &dyn Fn(Timestamp) -> String) -> String {
+    pub(super) fn last_text(&self) -> String {
         let Some(LastBackup { at, node, by, .. }) = &self.last else {
             return "none".to_owned();
         };
@@ -164,7 +164,7 @@ impl Backups {
         };
         format!(
             "{} {}; {since} since",
-            or(at.map(time), "once"),
+            or(at.map(Timestamp::short), "once"),
             place(node.as_deref(), by)
         )
     }
@@ -207,7 +207,7 @@ impl Report for Backups {
                     "none: run `router-hosts backup schedule DIR` on a machine",
                 ),
             ),
-            ("last backup", self.last_text(&|time| time.to_string())),
+            ("last backup", self.last_text()),
         ];
         rows.extend(self.problem.clone().map(|problem| ("problem", problem)));
         pairs(page, rows)

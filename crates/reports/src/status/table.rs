@@ -26,7 +26,7 @@ impl Report for Status {
         text.push_str(&hooks::table(&self.nodes, page));
         text.push_str(&sinks::table(&self.nodes, page));
         let backups = self.backup.as_ref().filter(|it| it.last.is_some());
-        text.push_str(&self.settings(backups, &|time| time.to_string()));
+        text.push_str(&self.settings(backups));
         text.push_str(&self.remarks());
         text.push_str(&self.verdict_line(page));
         text
@@ -138,13 +138,9 @@ impl Status {
         self.nodes.iter().any(|node| node.resolver.is_some())
     }
 
-    /// The lines about virtual addresses, destinations and the last backup. `time` shows a time.
-    pub(super) fn settings(
-        &self,
-        backups: Option<&Backups>,
-        time: &dyn Fn(Timestamp) -> String,
-    ) -> String {
-        let last = backups.map(|it| format!("last backup: {}\n", it.last_text(time)));
+    /// The lines about virtual addresses, destinations and the last backup.
+    pub(super) fn settings(&self, backups: Option<&Backups>) -> String {
+        let last = backups.map(|it| format!("last backup: {}\n", it.last_text()));
         Vips::of(&self.nodes).lines()
             + &Destinations::line(&self.destinations)
             + &last.unwrap_or_default()
@@ -221,8 +217,8 @@ fn known<C: Display>(value: impl Fn(&NodeStatus) -> Option<C>) -> impl Fn(&NodeS
 fn holder(third_vote: &ThirdVote) -> String {
     let state = third_vote.state;
     match (&third_vote.held_by, third_vote.since, third_vote.seen_at) {
-        (Some(holder), Some(since), _) => format!("{holder}, since {since}"),
-        (_, _, Some(seen_at)) => format!("{state}, seen {seen_at}"),
+        (Some(holder), Some(since), _) => format!("{holder}, since {}", since.short()),
+        (_, _, Some(seen_at)) => format!("{state}, seen {}", seen_at.short()),
         _ => state.to_owned(),
     }
 }

@@ -130,11 +130,15 @@ impl ResolverCheck {
             is_missing: one.compared.is_missing() && one.since.elapsed() >= patience,
             ..comparer.report(&one.compared)
         }));
-        for one in comparer.unreached().await? {
-            if listed.iter().all(|old| old.compared.name != one.name) {
-                names.push(comparer.report(&one));
-            }
+        let mut unreached = comparer.unreached().await?;
+        unreached.retain(|one| listed.iter().all(|old| old.compared.name != one.name));
+        if comparer.router.is_some() {
+            // A router may have to keep its own entries for these names, and then answers them rightly.
+            let asked = unreached.into_iter().map(|one| one.name).collect();
+            unreached = comparer.compare(asked, Duration::ZERO, None).await?;
+            unreached.retain(|one| one.cause.is_some_and(Cause::lacks_way));
         }
+        names.extend(unreached.iter().map(|one| comparer.report(one)));
         hosts::sort::by(&mut names, |a, b| a.name.cmp(&b.name));
         Ok(names)
     }

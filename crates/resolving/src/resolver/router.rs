@@ -126,7 +126,7 @@ impl Comparer {
             return;
         };
         let add_domain = match zone_for(&compared.name) {
-            Some(domain) => format!("run `{}`", add_command(router, domain.as_str())),
+            Some(domain) => format!("run `{}`", add_command(router, Some(domain.as_str()))),
             None => format!("use a name in {}", router.domains.join(" or ")),
         };
         let (fact, remedy) = match cause {
@@ -160,6 +160,17 @@ impl Comparer {
         };
         if matches!(cause, Some(Cause::NoPort | Cause::NoZone)) {
             "NOT_SERVED".clone_into(&mut name.cause);
+            let mut with_data = compared
+                .rows
+                .iter()
+                .filter(|row| !row.cluster.data.is_empty())
+                .peekable();
+            let is_equal = |row: &Row| {
+                row.resolver
+                    .as_ref()
+                    .is_some_and(|it| it.data == row.cluster.data)
+            };
+            name.has_own_entry = with_data.peek().is_some() && with_data.all(is_equal);
         }
         set_difference(name, Difference::by_hand(fact, remedy));
     }

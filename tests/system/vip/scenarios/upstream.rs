@@ -81,7 +81,7 @@ fn a_terminal_is_asked_and_the_step_is_undone() {
     let lan = Lan::of_one_with_lease();
     let printed = lan.run(A, &format!("echo | script -qec '{ADD}' /dev/null"));
     assert!(
-        printed.contains("Give it fixed ones?") && !printed.contains(PIN),
+        printed.contains("Give dnsmasq a fixed server?") && !printed.contains(PIN),
         "{printed}"
     );
     assert_eq!(lan.run(A, PINNED), LINES);

@@ -15,6 +15,7 @@ use client::output::{Format, Output, shell_word, to_stderr};
 use client::signals::Interrupt;
 use client::{Answer, Client, Import, ImportFile, ImportRun, RequestKey, View, required};
 use hosts::limits::{IMPORT_ROWS_MAX, TEXT_BYTES_MAX};
+use hosts::trust::RouterKind;
 use hosts::{Absent, Address, ConflictMode, Consequence, FormatLevel, Host, counted};
 use identity::clock::{Clock as _, SystemClock};
 use migrate::{Content, Options, Take};
@@ -190,7 +191,15 @@ pub(in crate::commands) async fn run(
             0 => Some(Vec::new()),
             _ => addresses_of_nodes(client, output).await,
         };
-        report = report.with_cleanup(&import.name, &import.content, &original, nodes.as_deref());
+        let has_records = report.content.records.is_some_and(|count| count > 0);
+        let has_copy = has_records && may_have_copy(client).await;
+        report = report.with_cleanup(
+            &import.name,
+            &import.content,
+            &original,
+            nodes.as_deref(),
+            has_copy,
+        );
     }
     output.report(&report)?;
     note_other();
@@ -201,6 +210,15 @@ pub(in crate::commands) async fn run(
         );
     }
     done.waited
+}
+
+/// Whether a router has a copy of the hosts, or the cluster does not tell.
+async fn may_have_copy(client: &mut Client) -> bool {
+    let status = client.status_without_hashes().await;
+    let is_copy = |kind: &str| RouterKind::parse(kind).is_some_and(RouterKind::is_copy);
+    status.map_or(true, |it| {
+        it.routers.iter().any(|router| is_copy(&router.kind))
+    })
 }
 
 /// The addresses of the nodes' machines; `None` if they are unknown.

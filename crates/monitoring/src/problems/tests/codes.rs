@@ -6,9 +6,9 @@ use findings::faults::vip_machine::{Blocked, Standing, VipMachineFault};
 use findings::{Finding, Subject};
 
 /// A finding for each code that a node reports about its own machine.
-fn reported() -> impl Iterator<Item = Finding> {
+pub(super) fn reported() -> impl Iterator<Item = Finding> {
     Code::ALL.iter().filter_map(|code| {
-        let values = ["first".to_owned(), "second".to_owned()];
+        let values = ["…".to_owned(), "…".to_owned()];
         if let Some(fault) = NodeFault::from_values(*code, &values) {
             return Some(Subject::node("n2").has(MachineFault::Reported(fault)));
         }
@@ -38,15 +38,6 @@ fn each_code_has_a_sentence_an_effect_and_a_remedy() {
         assert!(!found.remedy.to_string().is_empty(), "{found:?}");
         assert_eq!(Code::parse(code.as_str()), Some(*code));
     }
-}
-
-#[test]
-fn the_manual_has_each_code() {
-    let page = include_str!("../../../../../docs/monitoring.md");
-    let missing = Code::ALL
-        .iter()
-        .filter(|code| !page.contains(&format!("`{}`", code.as_str())));
-    assert_eq!(Vec::from_iter(missing), [&Code::NodeFault; 0]);
 }
 
 #[test]

@@ -29,7 +29,7 @@ pub(super) const ROWS: &[Row] = &[
         code: Code::FileStale,
         cause: |s| s.stale_since = [(2, after(-30))].into(),
         verdict: "degraded",
-        explanation: "the hosts file of n2 lacks changes since 2026-11-20T17:59:30.000Z",
+        explanation: "the hosts file of n2 lacks changes since 2026-11-20 17:59 UTC",
         alarms: &["FILE_LATE n2 by NodeAndLeader"],
     },
     Row {

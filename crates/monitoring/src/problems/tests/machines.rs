@@ -7,7 +7,7 @@ pub(super) const ROWS: &[Row] = &[
         code: Code::CertificateEnds,
         cause: |s| node(s, 2).certificate_expires_at = Some(timestamp_to_wire(after(-1))),
         verdict: "degraded",
-        explanation: "the certificate of n2, or its CA, expired at 2026-11-20T17:59:59.000Z, and new connections to this \
+        explanation: "the certificate of n2, or its CA, expired at 2026-11-20 17:59 UTC, and new connections to this \
                       node fail: renew it and copy it to the machine",
         alarms: &["CERTIFICATE_ENDS n2 by Node"],
     },
@@ -15,7 +15,7 @@ pub(super) const ROWS: &[Row] = &[
         code: Code::CertificateEnds,
         cause: |s| node(s, 2).certificate_expires_at = Some(timestamp_to_wire(after(7200))),
         verdict: "healthy",
-        explanation: "all 3 nodes answer; the certificate of n2, or its CA, expires at 2026-11-20T20:00:00.000Z, in 2 \
+        explanation: "all 3 nodes answer; the certificate of n2, or its CA, expires at 2026-11-20 20:00 UTC, in 2 \
                       hours: renew it and copy it to the machine",
         alarms: &["CERTIFICATE_ENDS n2 by Node"],
     },
@@ -44,7 +44,7 @@ pub(super) const ROWS: &[Row] = &[
         code: Code::NoClock,
         cause: |s| (s.has_no_clock, s.now) = (true, Timestamp::from_millis(0)),
         verdict: "healthy",
-        explanation: "all 3 nodes answer; no clock is set (n1 shows 1970-01-01T00:00:00.000Z), so changes get wrong times",
+        explanation: "all 3 nodes answer; no clock is set (n1 shows 1970-01-01 00:00 UTC), so changes get wrong times",
         alarms: &[],
     },
     Row {

@@ -27,7 +27,7 @@ pub(super) const ROWS: &[Row] = &[
             s.silent_since.insert(3, NOW);
         },
         verdict: "degraded",
-        explanation: "n3 has been unreachable since 2026-11-20T18:00:00.000Z",
+        explanation: "n3 has been unreachable since 2026-11-20 18:00 UTC",
         alarms: &["NODE_SILENT n3 by Leader"],
     },
     Row {
@@ -86,7 +86,7 @@ pub(super) const ROWS: &[Row] = &[
             silence(s, 2);
         },
         verdict: "degraded",
-        explanation: "n2 cannot be reached; n1 continues with the third vote since 2026-11-20T18:00:00.000Z",
+        explanation: "n2 cannot be reached; n1 continues with the third vote since 2026-11-20 18:00 UTC",
         alarms: &["NODE_SILENT n2 by Leader"],
     },
     Row {

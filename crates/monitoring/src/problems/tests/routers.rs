@@ -33,8 +33,8 @@ pub(super) const ROWS: &[Row] = &[
             });
         },
         verdict: "degraded",
-        explanation: "the router hall has another host key: if you have reset or replaced it, run `router-hosts router add \
-            10.0.0.1 --kind openwrt`",
+        explanation: "the router hall has another host key: if you have reset or replaced it, run `ssh-keygen -R 10.0.0.1` to forget \
+            its old key, and then `router-hosts router add 10.0.0.1 --kind openwrt`",
         alarms: &["ROUTER by Leader"],
     },
     Row {

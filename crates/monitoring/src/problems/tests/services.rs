@@ -12,7 +12,7 @@ pub(super) const ROWS: &[Row] = &[
             });
         },
         verdict: "degraded",
-        explanation: "n3 decides alone since 1970-01-01T00:01:00.000Z, and has moved 1 name",
+        explanation: "n3 decides alone since 1970-01-01 00:01 UTC, and has moved 1 name",
         alarms: &[],
     },
     Row {
@@ -119,7 +119,7 @@ pub(super) const ROWS: &[Row] = &[
             s.silent_since.insert(3, after(-8));
         },
         verdict: "degraded",
-        explanation: "n3 has been unreachable since 2026-11-20T17:59:52.000Z; n3 keeps 10.0.0.53 without its node, so \
+        explanation: "n3 has been unreachable since 2026-11-20 17:59 UTC; n3 keeps 10.0.0.53 without its node, so \
             devices may get old names: check the firewall of n1, then restart the service router-hosts-vip on n3",
         alarms: &["NODE_SILENT n3 by Leader"],
     },

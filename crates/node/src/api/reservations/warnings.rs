@@ -123,7 +123,7 @@ pub(in crate::api) fn warn(
             server.name,
             and_more(host, repeated.len())
         );
-        found.add(OWN_ENTRY, host, message);
+        found.add(hosts::Consequence::OWN_ENTRY, host, message);
     }
 }
 
@@ -195,7 +195,7 @@ fn warn_of_servers(found: &mut Consequences, host: &Arc<Host>, all: &[AtServer<'
                 at.report.name,
                 quoted(entry)
             );
-            found.add(OWN_ENTRY, host, message);
+            found.add(hosts::Consequence::OWN_ENTRY, host, message);
         }
     }
     let why = if all.iter().any(|it| it.outcome == Outcome::NoDevice) {
@@ -246,7 +246,7 @@ fn warn_of_end(found: &mut Consequences, old: &Arc<Host>, all: &[AtServer<'_>]) 
                 old.hostname,
                 quoted(entry)
             );
-            found.add(OWN_ENTRY, old, message);
+            found.add(hosts::Consequence::OWN_ENTRY, old, message);
         }
     }
 }
@@ -262,8 +262,12 @@ fn warn_of_names(found: &mut Consequences, old: &Arc<Host>, after: &Projection, 
     let mut rows = rows
         .take_while(|it| it.name == *name)
         .filter(|it| !is_renamed(it));
-    let row =
-        rows.find(|it| matches!(it.unused, None | Some(Unused::Kept | Unused::Record { .. })));
+    let row = rows.find(|it| {
+        matches!(
+            it.unused,
+            None | Some(Unused::Kept { .. } | Unused::Record { .. })
+        )
+    });
     if let Some(row) = row.filter(|_| !after.named(name).iter().any(|it| it.enabled)) {
         let message = format!(
             "{name} still resolves, to {}: {} has a lease with this name, {}",
@@ -317,5 +321,3 @@ fn takes_name(row: &Row, name: &Hostname) -> bool {
         && !name.as_str().starts_with('*')
         && (of_host.is_none() || of_host == of_lease)
 }
-
-const OWN_ENTRY: &str = "OWN_ENTRY";

@@ -37,7 +37,7 @@ pub(super) fn warn(
             let remedy = match zone_for(&outside.first) {
                 Some(domain) => format!(
                     "Use one of these domains, or run `{}`",
-                    add_command(router, domain.as_str())
+                    add_command(router, Some(domain.as_str()))
                 ),
                 None => "Use one of these domains".to_owned(),
             };

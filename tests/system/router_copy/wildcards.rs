@@ -1,0 +1,45 @@
+//! A copy has no wildcards. What the import and the status say about that must be true for the devices.
+
+use super::{Router, first_node, until_answers};
+use crate::support::Switch;
+
+const STATUS: &str = "router-hosts status -f table";
+const RESTART: &str = "/etc/init.d/dnsmasq restart";
+
+#[test]
+fn a_router_keeps_its_wildcard_until_it_sends_devices_to_the_virtual_address() {
+    let switch = Switch::boot();
+    let (node, router) = (first_node(&switch), Router::boot(&switch, 2));
+    node.needs(&["keepalived"]);
+    let own = "address=/apps.lan/192.168.1.6\nhost-record=tv.lan,192.168.1.7\n";
+    router.run(&format!(
+        "echo dhcp-range=192.168.1.100,192.168.1.199 >/etc/ranges; printf '{own}' >/etc/dnsmasq.conf; {RESTART}"
+    ));
+    assert!(!router.add(&node).contains("not copied"));
+
+    let imported = node.json(&format!("printf '{own}' | router-hosts import -"));
+    assert_eq!(imported["cleanup"]["delete_lines"], serde_json::json!([2]));
+    node.until(&format!(
+        "{STATUS} | grep -F 'answers *.apps.lan only from its own settings'"
+    ));
+    node.until(&format!("{STATUS} | grep -F 'DNS works at 192.168.1.11 and 192.168.1.2: attic and the router answer.'"));
+
+    router.run(&format!(": >/etc/dnsmasq.conf; {RESTART}"));
+    until_answers(&node, 2, "wiki.apps.lan", "");
+    node.until(&format!(
+        "{STATUS} | grep -F 'gives wrong answers for *.apps.lan'"
+    ));
+
+    // The router has not been told of the address yet, as after a reset.
+    node.run("router-hosts vip add 192.168.1.53 --no-upstream-check");
+    let setting = "dhcp_option=6,192.168.1.53";
+    assert!(router.add(&node).contains(setting));
+    node.until(&format!("router-hosts doctor | grep {setting}"));
+    router.run(&format!(
+        "echo dhcp-option=lan,6,192.168.1.53 >/etc/dnsmasq.conf; {RESTART}"
+    ));
+    node.until(&format!(
+        "{STATUS} >/tmp/status; grep -q '^DNS works at' /tmp/status; ! grep apps.lan /tmp/status"
+    ));
+    node.run(&format!("! router-hosts doctor | grep {setting}"));
+}
