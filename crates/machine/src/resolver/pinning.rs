@@ -16,8 +16,8 @@ use std::path::Path;
 use std::process::Command;
 use vip::questions::upstream_answers;
 
-const RISK: &str = "dnsmasq gets its DNS server for Internet names by DHCP. If your router gives out this machine as the DNS \
-    server, dnsmasq would ask itself, and Internet names would fail";
+const RISK: &str = "The dnsmasq on this machine gets its DNS server for Internet names by DHCP. If DHCP ever names this \
+    machine instead, Internet names would fail";
 
 /// The resolver of this machine, if DHCP sets its upstream servers. A DHCP server has its own lease from another network.
 fn at_risk() -> Option<Resolver> {
@@ -49,7 +49,7 @@ fn advice() -> String {
         "--apply",
         "--pin-upstream",
     ]));
-    format!("{RISK}. Before you set that up, give dnsmasq a fixed server:\n  {command}")
+    format!("{RISK}. Before you change DHCP, give dnsmasq a fixed server:\n  {command}")
 }
 
 /// If DHCP sets the upstream servers, pins them if the user agrees. Otherwise it remembers them, and warns.
@@ -61,7 +61,7 @@ pub(crate) async fn offer(user: &impl User) -> Result<(), Failure> {
         return Ok(());
     };
     if let Ok(node) = OwnNode::find() {
-        let question = format!("{RISK}. Give dnsmasq a fixed server? It restarts once.");
+        let question = format!("{RISK}. Give dnsmasq a fixed server? That is recommended; it restarts once.");
         let done = match user.is_present() && user.agrees(&question).await? {
             true => pin(&node, resolver, Vec::new())
                 .await

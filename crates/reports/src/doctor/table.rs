@@ -6,7 +6,13 @@ use crate::{Page, Report, escape_controls};
 
 impl Report for Doctor {
     fn table(&self, page: Page) -> String {
-        let titles = self.dns_titles();
+        let mut titles = self.dns_titles();
+        // Beside the column of a router, a bare DNS would read as all DNS. CSV keeps its title.
+        if let [_, _, ..] = *titles
+            && let Some(bare) = titles.iter_mut().find(|title| *title == "DNS")
+        {
+            bare.push_str(" AT THE NODES");
+        }
         let todo: String = self.todo.iter().map(Advice::lines).collect();
         let todo = match todo.is_empty() {
             true => "Nothing to do.\n".to_owned(),
