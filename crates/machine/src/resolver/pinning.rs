@@ -61,7 +61,8 @@ pub(crate) async fn offer(user: &impl User) -> Result<(), Failure> {
         return Ok(());
     };
     if let Ok(node) = OwnNode::find() {
-        let question = format!("{RISK}. Give dnsmasq a fixed server? That is recommended; it restarts once.");
+        let question =
+            format!("{RISK}. Give dnsmasq a fixed server? That is recommended; it restarts once.");
         let done = match user.is_present() && user.agrees(&question).await? {
             true => pin(&node, resolver, Vec::new())
                 .await

@@ -141,7 +141,9 @@ impl Brief<'_> {
         {
             _ if self.status.verdict == "no quorum" => format!("{hosts}\n"),
             None => format!("{hosts}\n"),
-            Some(0) if self.status.nodes.len() == 1 => format!("{hosts}; changes need this one node\n"),
+            Some(0) if self.status.nodes.len() == 1 => {
+                format!("{hosts}; changes need this one node\n")
+            }
             Some(0) => format!("{hosts}; 0 nodes may fail: another failure can stop changes\n"),
             Some(spare) => format!("{hosts}; {} may fail\n", counted(spare, "node")),
         }
