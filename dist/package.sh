@@ -23,11 +23,11 @@
 # The script runs on Linux, without root. It downloads Rust's standard library for ARCH. If other
 # tools are missing, it prints the command that installs them, and builds nothing.
 #
-# The build takes about 10 minutes on two cores, and 3 GiB of memory. Later runs reuse it: deb and
+# The build takes 10 to 15 minutes on two cores, and 4 GiB of memory. Later runs reuse it: deb and
 # tar.gz share the normal program, ipk and oci the program for routers.
 #
-# --optimized makes the program of a published release instead. For ipk and oci, that program is
-# smaller; for deb and tar.gz, it is faster. Its build takes about 30 minutes, and 11 GiB of memory.
+# --optimized makes the program of a published release instead. That program is smaller, and a
+# little faster. Its build takes about 30 minutes, and 11 GiB of memory.
 set -eu
 
 main() {
@@ -95,7 +95,7 @@ read_arguments() {
     if [ -n "$is_optimized" ]; then
         profile=$slow minutes=30 gib_needed=11
     else
-        profile=$quick minutes=10 gib_needed=3
+        profile=$quick minutes='10 to 15' gib_needed=4
     fi
 }
 

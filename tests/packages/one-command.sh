@@ -117,7 +117,7 @@ rm "$sandbox/bin/getconf"
 # shellcheck disable=SC2016 # the stand-in expands its variable
 stand_in getconf 'case $1 in _PHYS_PAGES) echo 524288 ;; PAGESIZE) echo 4096 ;; *) echo glibc 2.36 ;; esac'
 package 0 1 arm64 deb
-printed "needs 3 GiB of memory"
+printed "needs 4 GiB of memory"
 printed "warning: this machine has only 2048 MiB"
 package 0 1 --optimized arm64 deb
 printed "leave out --optimized"
