@@ -51,8 +51,8 @@ scenario('the history hides the entries of the cluster until they are asked for'
   const { revision } = await api('POST', '/snapshots', { name: 'by a user' });
   await page.route('**/api/v1/changes?limit=*', async (route) => {
     const [last] = await api('GET', `/changes?limit=1&before=${revision + 1}`);
-    const own = { ...last, revision: revision + 1, changed_by: 'node:11', action: 'remember machine', object: 'machine attic (node 11)' };
-    await route.fulfill({ json: [last, own, { ...own, revision: revision + 2, action: 'expire', object: undefined, hosts: 4000 }] });
+    const own = { ...last, revision: revision + 1, changed_by: 'node:11', action: 'remember machine', object: 'machine attic (node 11)', machine: 'attic' };
+    await route.fulfill({ json: [last, own, { ...own, revision: revision + 2, action: 'expire', object: undefined, machine: undefined, hosts: 4000 }] });
   });
   await signIn(page, 'history');
   const entries = page.locator('.changes b');

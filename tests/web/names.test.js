@@ -293,6 +293,8 @@ scenario('a name in .local or without a domain gets a warning and an offer, and 
   assert.doesNotMatch(await errorAt(page, 'Primary'), /router-hosts/);
   await api('PATCH', '/hosts/mac.lan', { site: 'cabin' });
   await field(page, 'Primary').fill('10.2.7.1');
+  // Only a name that stays cannot share a host with another site.
+  await field(page, 'When the primary recovers').selectOption('stay');
   await button(page, 'Save').click();
   await sees(page.getByRole('alert'), /^A host of mac\.lan has another site: [^-]+$/);
   await api('PATCH', '/hosts/mac.lan', { site: '' });

@@ -64,7 +64,7 @@ export default function Names({ path: [wanted] }) {
 
   function content() {
     if (!first.data || (!rows.length && !draft && isSearching)) return html`<${Missing} what="the names" error=${error} rows=${10} />`;
-    if (rows.length || draft) return html`<${NameTable} ...${{ rows, choice, choose, picked, setPicked, draft, setDraft, edited }} selected=${selection.length} />`;
+    if (rows.length || draft) return html`<${NameTable} ...${{ rows, leases, choice, choose, picked, setPicked, draft, setDraft, edited }} selected=${selection.length} />`;
     if (!text && kind === 'all') return html`<${Empty} icon="names" title="No names yet" text="Add the first one, or import a hosts file or the backup of another program. Every node publishes it at once.">${importing}<//>`;
     return html`
       <${Empty} icon="search" title="No name matches" text="Search for a part of a name, an address, a network, tag:NAME or is:disabled.">
@@ -186,10 +186,10 @@ const ORDERS = {
 };
 
 /**
- * @param {{ rows: Row[], choice: typeof lastChoice, choose: (changes: object) => void, picked: Set<string>,
+ * @param {{ rows: Row[], leases: Lease[], choice: typeof lastChoice, choose: (changes: object) => void, picked: Set<string>,
  *   setPicked: (keys: Set<string>) => void, selected: number, draft?: Draft, setDraft: (draft?: Draft) => void, edited?: Row }} props
  */
-function NameTable({ rows: matching, choice: { by, isDescending }, choose, picked, setPicked, selected, draft, setDraft, edited }) {
+function NameTable({ rows: matching, leases, choice: { by, isDescending }, choose, picked, setPicked, selected, draft, setDraft, edited }) {
   // The row with the open field is always rendered: also outside the window, and after it has left the list.
   const last = useRef({ key: edited?.key, index: 0 }).current;
   const found = edited ? matching.findIndex((row) => row.kind !== 'failover' && row.hosts.some((host) => host.id === edited.key)) : -1;
@@ -221,7 +221,7 @@ function NameTable({ rows: matching, choice: { by, isDescending }, choose, picke
         ${indexes.flatMap((index, at) => {
           const row = rows[index];
           return [gap(index - (indexes[at - 1] ?? -1) - 1), row.lease ? html`<${LeaseRow} key=${row.key} lease=${row.lease} index=${index} />` : html`
-            <${NameRow} key=${row.key} row=${row} index=${index} isPicked=${picked.has(row.key)} toggle=${toggle} draft=${index === place ? draft : undefined} setDraft=${setDraft} />`];
+            <${NameRow} key=${row.key} row=${row} leases=${leases} index=${index} isPicked=${picked.has(row.key)} toggle=${toggle} draft=${index === place ? draft : undefined} setDraft=${setDraft} />`];
         })}
         ${gap(rows.length - Math.max(end, place + 1))}
       </tbody>
@@ -248,8 +248,8 @@ function useWindow(length) {
   return { body, start, end: Math.min(length, start + size), height };
 }
 
-/** @param {{ row: Row, index: number, isPicked: boolean, toggle: (key: string) => void, draft?: Draft, setDraft: (draft?: Draft) => void }} props */
-function NameRow({ row, index, isPicked, toggle, draft, setDraft }) {
+/** @param {{ row: Row, leases: Lease[], index: number, isPicked: boolean, toggle: (key: string) => void, draft?: Draft, setDraft: (draft?: Draft) => void }} props */
+function NameRow({ row, leases, index, isPicked, toggle, draft, setDraft }) {
   const { host, hosts } = row;
   const { hostname, policy_site: site = null } = host;
   const [name, own] = [letters(host), shownHosts(row)];
@@ -261,7 +261,7 @@ function NameRow({ row, index, isPicked, toggle, draft, setDraft }) {
   const isOff = hosts.every((it) => it.disabled);
   const isFresh = state.changes.some(({ revision, arrived }) => Date.now() - arrived < FRESH_MS && hosts.some(({ version }) => Number(version) === revision));
   const overridden = !isOff && !host.type && state.leases.find((it) => !it.used && it.name === hostname && hosts.every(({ ip_address }) => ip_address !== it.ip_address));
-  const lagging = !isOff && host.mac && !state.leases.some((it) => it.mac === host.mac && it.ip_address === host.ip_address) && state.leases.find((it) => it.mac === host.mac);
+  const lagging = !isOff && host.mac && !leases.some((it) => it.mac === host.mac && it.ip_address === host.ip_address) && leases.find((it) => it.mac === host.mac);
   const type = host.type && (/^A+$/.test(host.type) ? 'Wildcard' : host.type);
   const shown = (/** @type {Host} */ it) => isFailover ? failover?.addresses.join(', ') : answer(it).replace(/\.$/, '').replace(/^\d+ \d+ (\d+) (\S+)$/, host.type === 'SRV' ? '$2:$1' : '$&');
 
