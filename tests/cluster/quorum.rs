@@ -80,7 +80,7 @@ fn the_status_of_a_degraded_cluster_names_the_node_and_the_time() {
         let status = cluster.via(&others[0]).status()?;
         missed(&status.explanation).ok_or(status.explanation)
     });
-    assert!(first.ends_with('Z') && first.contains('T'), "{first}");
+    assert!(first.ends_with(" UTC"), "{first}");
     // The time of the first failed poll must stay after further polls.
     let revision = cluster.via(&others[0]).add("nas.lan", "10.0.0.7");
     cluster

@@ -300,7 +300,11 @@ fn the_setup_asks_in_a_terminal_and_flags_answer_for_scripts() {
     for (command, words, is_connected) in [
         (typed("n\\n"), question, false),
         (typed("\\n"), question, true),
-        (format!("{INIT} --connect"), "dnsmasq is connected", true),
+        (
+            format!("{INIT} --connect"),
+            r#""resolver": "dnsmasq""#,
+            true,
+        ),
         (
             format!("! {INIT} --no-connect 2>&1 | grep dnsmasq"),
             "",

@@ -101,10 +101,10 @@ fn only_a_backup_has_the_key_and_a_restore_without_the_recovery_key_names_the_lo
     // Without a host key, no node logs in.
     let add = format!("router add {address} --kind openwrt --name small --port 2222");
     let printed = cli.line(&format!("{add} --print -vvv"));
-    assert!(
-        printed.json()["warnings"]
-            .to_string()
-            .contains("not copied to the router small"),
+    // The cluster has no record that the copy would lack.
+    assert_eq!(
+        printed.json()["warnings"],
+        serde_json::json!([]),
         "{printed:?}"
     );
     assert_eq!(
