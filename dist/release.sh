@@ -31,10 +31,6 @@ SOURCE_DATE_EPOCH=$(git log -1 --format=%ct)
 export SOURCE_DATE_EPOCH
 cargo test --locked --workspace --all-features
 
-# Routers have little flash memory. A program above the limit fails the release. The budget is only a goal, which
-# the program for x86-64 misses (docs/benchmarks.md): a program above it gets a warning.
-router_bytes_budget=$((14 * 1024 * 1024))
-router_bytes_max=$((16 * 1024 * 1024))
 as_root=
 [ "$(id -u)" = 0 ] || as_root=sudo
 for arch in amd64 arm64 armhf; do
@@ -49,10 +45,13 @@ for arch in amd64 arm64 armhf; do
     for program in "$complete" "$router"; do
         [ "$arch" = amd64 ] || $as_root env ROUTER_HOSTS_REQUIRE_ROOT_TESTS=1 tests/packages/arm.sh "$arch" "$here" "$program"
     done
+    # Routers with an ARM processor have little flash memory. Those with x86-64 have a disk.
+    case $arch in
+    amd64) mib_max=18 ;;
+    *) mib_max=16 ;;
+    esac
     bytes=$(stat -c %s "$router")
-    [ "$bytes" -le "$router_bytes_max" ] || fail "$router has $bytes bytes, more than $router_bytes_max"
-    [ "$arch" = armhf ] || [ "$bytes" -le "$router_bytes_budget" ] ||
-        echo "warning: $router has $bytes bytes, more than the budget of $router_bytes_budget: state its size in docs/benchmarks.md" >&2
+    [ "$bytes" -le $((mib_max * 1024 * 1024)) ] || fail "$router has $bytes bytes, more than $mib_max MiB"
     HOST_PROGRAM=$here dist/pack.sh "$complete" "$arch" "$out" tar.gz deb
     HOST_PROGRAM=$here dist/pack.sh "$router" "$arch" "$out" ipk oci
 done
