@@ -3,8 +3,8 @@
 //! Local data of a name hide all other types of that name, so a name gets all its records or none. Wildcards and CNAME
 //! records need a zone, and so does the top of a zone, whose SOA record must stay visible.
 //!
-//! Each name is a transparent zone of its own in the file. Without that, a `redirect` zone of the user above the name would
-//! keep Unbound from starting. The text has only validated names, addresses and hexadecimal digits.
+//! A name is a transparent zone of its own in the file, unless it is in a static zone. Without that, a `redirect` zone of
+//! the user above the name would keep Unbound from starting. The text has only validated names, addresses and hexadecimal digits.
 
 use crate::response::{GENERATED_TTL, LEASE_TTL};
 use crate::zone::{View, Zones};
@@ -121,13 +121,12 @@ impl LocalData {
         }
     }
 
-    /// The file for Unbound. A name for which the user `has_zone` gets no second zone. `outdated` are the names of which
-    /// the running Unbound may have old data.
-    pub fn text(&self, has_zone: impl Fn(&str) -> bool, outdated: &BTreeSet<String>) -> String {
+    /// The file for Unbound. `outdated` are the names of which the running Unbound may have old data.
+    pub fn text(&self, needs_zone: impl Fn(&str) -> bool, outdated: &BTreeSet<String>) -> String {
         let mut text = HEADER.to_owned();
         text.extend(outdated.iter().flat_map(|name| [OUTDATED, name, "\n"]));
         for (name, records) in &self.0 {
-            if !has_zone(name) {
+            if needs_zone(name) {
                 text.extend(["local-zone: \"", name, ".\" transparent\n"]);
             }
             text.extend(
@@ -218,7 +217,7 @@ mod tests {
             "nas.example.com A 10.0.0.5; nas.example.com TXT a; *.apps.lan A 10.0.0.9; www.lan CNAME nas.example.com; lan TXT top",
         );
         let text = data.text(
-            |name| name == "nas.example.com",
+            |name| name != "nas.example.com",
             &["old.lan".to_owned()].into(),
         );
         let expected = r#"# outdated: old.lan

@@ -142,7 +142,7 @@ impl Writer {
         let path = &self.places.file;
         let text = self
             .data
-            .text(|name| self.settings.has_zone(name), &self.outdated);
+            .text(|name| self.settings.needs_zone(name), &self.outdated);
         if has_bytes(files, path, text.as_bytes()) {
             return Ok(());
         }

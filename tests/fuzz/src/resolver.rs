@@ -72,7 +72,7 @@ fn read_as_unbound(text: &str) {
     }
     let (data, outdated) = LocalData::parse(text);
     assert_eq!(
-        LocalData::parse(&data.text(|_| false, &outdated)),
+        LocalData::parse(&data.text(|_| true, &outdated)),
         (data, outdated)
     );
 }

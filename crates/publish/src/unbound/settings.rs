@@ -28,12 +28,22 @@ pub struct Settings {
     pub lines: Vec<OwnLine>,
     /// The first file that cannot be read whole, and why.
     pub problem: Option<String>,
-    /// Whether each local zone answers from the data of the names below it.
-    zones: BTreeMap<String, bool>,
+    zones: BTreeMap<String, ZoneKind>,
     /// The local data as lines of a zone file, by the reversed name.
     records: BTreeMap<String, Vec<String>>,
     aliases: BTreeSet<String>,
     marks: Marks,
+}
+
+/// What a local zone answers for the names below it.
+#[derive(Copy, Clone, PartialEq, Eq, Debug)]
+enum ZoneKind {
+    /// Their local data, or else the answer of the Internet.
+    Transparent,
+    /// Their local data, or else that they do not exist.
+    Static,
+    /// The same for all of them, as `redirect` does.
+    Uniform,
 }
 
 const REVERSE_OF_IPV6_LOOPBACK: &str =
@@ -77,14 +87,23 @@ impl Settings {
         is_loopback || self.zones.contains_key(name)
     }
 
+    /// Whether the file needs a zone for the data of `name`. In a static zone of the user, such a zone would send the
+    /// queries for the names below `name` to the Internet.
+    pub(super) fn needs_zone(&self, name: &str) -> bool {
+        !self.has_zone(name) && self.closest_zone(name) != Some(ZoneKind::Static)
+    }
+
     pub(super) fn has_alias(&self, name: &str) -> bool {
         self.aliases.contains(name)
     }
 
     /// Whether the closest zone is above `name`, and would ignore or reject data of that name.
     pub(super) fn hides_data_at(&self, name: &str) -> bool {
-        let closest = domains_of(name).find_map(|domain| self.zones.get(domain));
-        !self.has_zone(name) && closest == Some(&false)
+        !self.has_zone(name) && self.closest_zone(name) == Some(ZoneKind::Uniform)
+    }
+
+    fn closest_zone(&self, name: &str) -> Option<ZoneKind> {
+        domains_of(name).find_map(|domain| self.zones.get(domain).copied())
     }
 
     /// The local data at and below `name`.
@@ -250,11 +269,13 @@ impl<'a> Reader<'a> {
         if !is_kept || kind == "nodefault" || (self.wanted.is_none() && self.is_full()) {
             return;
         }
-        let is_transparent = matches!(kind, "transparent" | "typetransparent" | "inform");
-        self.found
-            .zones
-            .insert(name.clone(), is_transparent || kind == "static");
-        if !is_transparent {
+        let kind = match kind {
+            "transparent" | "typetransparent" | "inform" => ZoneKind::Transparent,
+            "static" => ZoneKind::Static,
+            _ => ZoneKind::Uniform,
+        };
+        self.found.zones.insert(name.clone(), kind);
+        if kind != ZoneKind::Transparent {
             self.add(place, name, Claim::Domain);
         }
     }
