@@ -103,6 +103,8 @@ impl Consequence {
     pub const OUTSIDE_ROUTER: &'static str = "OUTSIDE_ROUTER";
     /// The resolver of a node does not get a host, because that is outside its zones.
     pub const OUTSIDE_ZONES: &'static str = "OUTSIDE_ZONES";
+    /// A CNAME points to a name that the cluster does not have.
+    pub const UNKNOWN_TARGET: &'static str = "UNKNOWN_TARGET";
     const LOST_CHECK: &'static str = "LOST_CHECK";
     const LOST_AUTONOMY: &'static str = "LOST_AUTONOMY";
     /// A list loses its check or its autonomy.

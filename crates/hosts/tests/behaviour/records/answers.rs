@@ -352,3 +352,45 @@ fn a_host_that_loses_a_name_gets_a_warning_for_each_record_that_leads_to_it() {
         assert_begin(&after(still_answered, None), &[]);
     }
 }
+
+#[test]
+fn a_wildcard_that_keeps_the_old_address_of_its_host_gets_a_warning() {
+    let lines = [
+        "nas.lan A 10.0.0.5",
+        "*.nas.lan A 10.0.0.5",
+        "web.lan A 10.0.0.6",
+        "*.web.lan A 10.0.0.9",
+    ];
+    let after = |host: &str, patch: Option<HostPatch>| {
+        let mut world = of(&lines);
+        let (before, expected) = (world.hosts.clone(), None);
+        let id = before.stored_at(&host.parse().unwrap())[0].id;
+        let update = |patch| Command::UpdateHost {
+            id,
+            patch,
+            expected,
+        };
+        let command = patch.map_or_else(|| delete(id), update);
+        world.run(&command).unwrap();
+        warnings(&before, &world.hosts)
+    };
+    let moved = HostPatch {
+        address: Some(address("10.0.0.7")),
+        ..HostPatch::default()
+    };
+    let stays = "WILDCARD_STAYS the names below nas.lan keep the address 10.0.0.5, because of the wildcard *.nas.lan. To";
+    let update =
+        "move them, too, run `router-hosts record update '*.nas.lan' 10.0.0.7 --old 10.0.0.5`";
+    assert_eq!(
+        after("nas.lan", Some(moved.clone())),
+        [format!("{stays} {update}")]
+    );
+    let deletion = "delete them, too, run `router-hosts record delete '*.nas.lan' 10.0.0.5`";
+    assert_eq!(after("nas.lan", None), [format!("{stays} {deletion}")]);
+    let with_alias = HostPatch {
+        aliases: Some(aliases("files.lan")),
+        ..HostPatch::default()
+    };
+    assert_begin(&after("nas.lan", Some(with_alias)), &[]);
+    assert_begin(&after("web.lan", Some(moved)), &[]);
+}
