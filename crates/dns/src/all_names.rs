@@ -1,7 +1,7 @@
 //! The questions with which a node asks a resolver for all names of the cluster.
 
 use crate::check::asked;
-use crate::compare::{Compared, is_blocked};
+use crate::compare::{Compared, Row, is_blocked};
 use crate::local_domain::domain_of;
 use crate::query::Answer;
 use crate::ways::Ways;
@@ -19,6 +19,8 @@ pub struct Question {
     data: BTreeSet<Data>,
     /// Whether it is the reverse name of a host. A resolver may know the address by another name, too.
     is_derived: bool,
+    /// Whether it is a CNAME whose target has no address in the cluster.
+    lacks_target: bool,
 }
 
 /// How an answer deviates from the data of the cluster, the worse one first.
@@ -28,6 +30,8 @@ pub enum Deviation {
     Lacks,
     /// It has further data.
     Adds,
+    /// It has the CNAME, and only a query for the addresses can show whether the resolver follows it.
+    MayLackAddress,
 }
 
 /// The most names that are asked at a time. Above that, the names are a sample.
@@ -65,6 +69,10 @@ pub fn questions(view: &View, ways: &Ways<'_>, turn: usize) -> Vec<Question> {
     }
     let question = |(name, kind, is_derived): (RecordName, RecordType, bool)| {
         let rows = Compared::new(view, name.clone()).rows;
+        let has_address = |row: &Row| {
+            matches!(row.kind, RecordType::A | RecordType::AAAA) && !row.cluster.data.is_empty()
+        };
+        let lacks_target = kind == RecordType::CNAME && !rows.iter().any(has_address);
         let data = rows.into_iter().find(|row| row.kind == kind)?.cluster.data;
         Some(Question {
             asked: asked(&name)?,
@@ -72,6 +80,7 @@ pub fn questions(view: &View, ways: &Ways<'_>, turn: usize) -> Vec<Question> {
             kind,
             data,
             is_derived,
+            lacks_target,
         })
     };
     let sample = sample(groups.into_values().collect(), turn);
@@ -105,7 +114,10 @@ impl Question {
         if !self.data.is_subset(&answer.data) {
             return Some(Deviation::Lacks);
         }
-        (self.data != answer.data).then_some(Deviation::Adds)
+        if self.data != answer.data {
+            return Some(Deviation::Adds);
+        }
+        self.lacks_target.then_some(Deviation::MayLackAddress)
     }
 }
 

@@ -137,6 +137,62 @@ local-data: "pi.home.arpa. AAAA fd00::9""#,
 }
 
 #[test]
+fn a_static_zone_of_unbound_stays_closed() {
+    let machine = with_unbound(
+        r#"local-zone: "home.example.com." static
+local-data: "nas.home.example.com. A 192.168.1.7""#,
+    );
+    machine.run(&format!("{INIT} --connect"));
+    assert_eq!(move_in(&machine, OWN, "unbound"), "3d;");
+    answers(&machine, "nas.home.example.com", "192.168.1.7");
+    answers(&machine, "x.nas.home.example.com", "NXDOMAIN");
+    answers(&machine, "home.example.com", "NOERROR");
+    machine
+        .until("router-hosts host update nas.home.example.com --ip 192.168.1.8 --wait=answering");
+    answers(&machine, "nas.home.example.com", "192.168.1.8");
+    machine.run("router-hosts host delete nas.home.example.com --wait=answering");
+    answers(&machine, "nas.home.example.com", "NXDOMAIN");
+}
+
+#[test]
+fn each_cname_whose_target_has_not_moved_in_is_kept_and_reported() {
+    let names = ('a'..='f').map(|it| format!("cname={it}.lan,nas.lan"));
+    let machine = with_dnsmasq(&format!(
+        "{} cname=z.lan,tv.lan",
+        Vec::from_iter(names).join(" ")
+    ));
+    machine.run(&format!(
+        "printf '10.0.0.5 nas.lan\\n10.0.0.6 tv.lan\\n' >>/etc/hosts; {INIT} --connect"
+    ));
+    assert_eq!(move_in(&machine, "/etc/dnsmasq.conf", "dnsmasq"), "");
+
+    machine.run("sed -i /^cname=/d /etc/dnsmasq.conf; systemctl restart dnsmasq");
+    status_with(&machine, "add tv.lan as a host");
+    for name in 'a'..='f' {
+        status_with(&machine, &format!("\"name\": \"{name}.lan\""));
+    }
+    machine.run("router-hosts import /etc/hosts");
+    has_no_problem(&machine);
+    machine.until("dig @127.0.0.1 +short z.lan | tee /dev/stderr | grep -x 10.0.0.6");
+}
+
+#[test]
+fn the_printed_commands_take_the_wildcard_of_an_address_line_along() {
+    let machine = with_dnsmasq("address=/nas.lan/10.0.0.5");
+    machine.run(&format!("{INIT} --connect"));
+    move_in(&machine, "/etc/dnsmasq.conf", "dnsmasq");
+    for (change, expected) in [
+        ("update nas.lan --ip 10.0.0.7", "10.0.0.7"),
+        ("delete nas.lan", "NXDOMAIN"),
+    ] {
+        machine.run(&format!(
+            "router-hosts host {change} -f table 2>&1 | grep -o 'router-hosts record [^`]*' | sh -e"
+        ));
+        answers(&machine, "x.nas.lan", expected);
+    }
+}
+
+#[test]
 fn a_change_costs_unbound_neither_a_query_nor_its_cache() {
     let machine = with_unbound("");
     machine.run(&format!(

@@ -43,6 +43,10 @@ impl Imported {
             addresses: nodes.unwrap_or_default(),
             reservations: nodes.is_none() || self.has_other_macs(),
             records: has_copy
+                || self
+                    .warnings
+                    .iter()
+                    .any(|it| it.reason == Consequence::UNKNOWN_TARGET)
                 || done
                     .resolver_warnings
                     .iter()
@@ -108,7 +112,7 @@ impl Cleanup {
             steps.push("If the file is that of the router, keep its wildcards and other records: a copy has only hosts.".to_owned());
         } else if needed.records {
             steps.push(
-                "Keep the wildcards and other records until the warning about them is gone."
+                "Keep the wildcards and other records for now. Follow the warnings about them, and import the file again."
                     .to_owned(),
             );
         }

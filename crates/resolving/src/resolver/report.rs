@@ -62,6 +62,14 @@ impl Comparer {
             Cause::Forwarded if self.settings.borrow().is_none() => {
                 Some(Difference::by_hand(usual_fact(), FORWARDED_BY_HAND))
             }
+            Cause::NoTarget => {
+                let mut rows = compared.rows.iter();
+                let target = rows.find_map(|row| row.cluster.alias.as_ref())?;
+                Some(Difference::by_hand(
+                    usual_fact(),
+                    format!("add {target} as a host"),
+                ))
+            }
             Cause::OwnData | Cause::OwnRule | Cause::NoWildcards | Cause::BlockList => {
                 self.own_line(compared)
             }
