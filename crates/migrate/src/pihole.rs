@@ -180,20 +180,10 @@ pub(crate) fn removal(text: &str, whole: &mut BTreeSet<u32>) -> Vec<String> {
     let (mut commands, mut deleted) = (Vec::new(), BTreeSet::new());
     // The forwarders are never imported.
     for path in LISTS.into_iter().filter(|path| *path != "dns.revServers") {
-        let list =
-            config
-                .as_ref()
-                .ok()
-                .zip(path.split_once('.'))
-                .and_then(|(config, (table, key))| {
-                    config
-                        .get_ref()
-                        .get(table)?
-                        .get_ref()
-                        .get(key)?
-                        .get_ref()
-                        .as_array()
-                });
+        let setting = config.as_ref().ok().zip(path.split_once('.'));
+        let setting = setting
+            .and_then(|(config, (table, key))| config.get_ref().get(table)?.get_ref().get(key));
+        let list = setting.and_then(|it| it.get_ref().as_array());
         let items = list.into_iter().flat_map(|items| items.iter());
         let items: Option<Vec<_>> = items
             .map(|item| Some((lines.at(item.span().start), item.get_ref().as_str()?)))
@@ -213,15 +203,33 @@ pub(crate) fn removal(text: &str, whole: &mut BTreeSet<u32>) -> Vec<String> {
         let (gone, kept): (Vec<_>, Vec<_>) = items.into_iter().flatten().partition(can_go);
         if !gone.is_empty() {
             deleted.extend(gone.into_iter().map(|(line, _)| line));
-            let kept = serde_json::Value::from_iter(kept.into_iter().map(|(_, item)| item));
-            commands.push(format!(
-                "sudo pihole-FTL --config {path} {}",
-                hosts::shell::word(&kept.to_string())
-            ));
+            let kept = Vec::from_iter(kept.into_iter().map(|(_, item)| item));
+            let comment = setting.and_then(|it| text.get(it.span().end..)?.lines().next());
+            let is_from_variable = comment.is_some_and(|it| it.contains("### CHANGED (env)"));
+            commands.extend(assignment(path, &kept, is_from_variable));
         }
     }
     *whole = deleted;
     commands
+}
+
+/// The lines for a shell that give the list `path` these `items`. Pi-hole refuses the command for a list that a variable
+/// sets, so the lines for such a list are comments.
+fn assignment(path: &str, items: &[&str], is_from_variable: bool) -> Vec<String> {
+    if !is_from_variable {
+        let list = serde_json::Value::from(items).to_string();
+        let list = hosts::shell::word(&list);
+        return vec![format!("sudo pihole-FTL --config {path} {list}")];
+    }
+    // Compose reads `$$` as `$`, and YAML `''` as `'`. For Pi-hole, a line break separates items as `;` does.
+    let value = items.join(";").replace(['\n', '\r'], ";");
+    let value = value.replace('$', "$$").replace('\'', "''");
+    vec![
+        format!(
+            "# A variable sets {path}. Write the next line into the compose file, without `#`, and run `docker compose up -d`:"
+        ),
+        format!("# FTLCONF_{}: '{value}'", path.replace('.', "_")),
+    ]
 }
 
 /// Lists unknown keys, and lists of names that have another type.

@@ -184,3 +184,27 @@ fn the_names_between_two_address_lines_keep_the_address_of_the_upper_one() {
         assert!(rows.iter().any(|row| row == expected), "{rows:?}");
     }
 }
+
+#[test]
+fn a_list_of_pi_hole_that_a_variable_sets_gets_a_line_for_the_compose_file() {
+    let text = r#"[dns]
+hosts = []
+[misc]
+dnsmasq_lines = [
+    "server=/consul/10.0.0.1#8600",
+    "address=/apps.lan/10.0.0.9",
+    "local=/$lan/",
+] ### CHANGED (env), default = []
+"#;
+    let Means::Commands(lines) = cleanup(text, Take::All, Needed::default()).means else {
+        panic!("no commands");
+    };
+    assert!(
+        lines[0].starts_with("# A variable sets misc.dnsmasq_lines."),
+        "{lines:?}"
+    );
+    assert_eq!(
+        lines[1..],
+        ["# FTLCONF_misc_dnsmasq_lines: 'server=/consul/10.0.0.1#8600;local=/$$lan/'"]
+    );
+}
