@@ -109,7 +109,8 @@ impl Paths {
         all
     }
 
-    /// The sample of the port; `None` if neither a record nor one of these `leases` takes that path.
+    /// The sample of the port; `None` if no name takes that path. A resolver that gets the hosts there, too, always has a
+    /// sample: in an empty cluster, nothing else shows whether it forwards.
     fn port_name(
         self,
         view: &View,
@@ -117,14 +118,16 @@ impl Paths {
         leases: &[&Hostname],
     ) -> Option<Hostname> {
         let names = Names::of(view.visible());
-        let records = || names.rows().take_while(|row: &&Host| row.is_record());
+        let has_no_other_path = self.hosts == Hosts::Zones;
+        let takes_path = |row: &&Host| row.is_record() || has_no_other_path;
+        let rows = || names.rows().take_while(takes_path);
         match self.records {
             Records::None | Records::Transferred => return None,
-            Records::ByName => return records().next().map(|_| port_sample(view.zones())),
+            Records::ByName => return rows().next().map(|_| port_sample(view.zones())),
             Records::ByZone => {}
         }
         let carries = |zone: &&Zone| {
-            let mut names = records()
+            let mut names = rows()
                 .map(|row| &row.hostname)
                 .chain(leases.iter().copied());
             names.any(|name| zone.contains(name.as_str()))
@@ -137,7 +140,8 @@ impl Paths {
                 .then_some((!is_forwarded, name))
         });
         // Without a servers file, dnsmasq may forward only some zones.
-        samples.min().map(|(_, name)| name)
+        let of_used_zone = samples.min().map(|(_, name)| name);
+        of_used_zone.or_else(|| has_no_other_path.then(|| port_sample(view.zones())))
     }
 }
 

@@ -229,3 +229,25 @@ fn the_remedy_gives_a_setup_of_version_0_5_all_names() {
     ));
     is_healthy(&host, IN_IMAGE);
 }
+
+#[test]
+fn a_forwarder_without_its_rule_is_a_problem_and_a_change_outlasts_its_cache() {
+    let switch = lan();
+    let host = Host::boot(&switch, 11, "attic");
+    let start = |rule: &str| {
+        host.in_project(&format!(
+            "docker ps -aq | xargs -r docker rm -f; docker run -d -p 53:53 -p 53:53/udp busybox AdGuardHome {rule} -k -8 -"
+        ));
+        answers(&switch, &host.address, "example.com", "198.18.0.1");
+    };
+    start("");
+    host.run(&format!("router-hosts init; {APPLY}"));
+    host.until("router-hosts status -f table | tee /dev/stderr | grep ^degraded");
+    host.run("! router-hosts status -f table | grep 'DNS works at'");
+
+    start("'--server=/lan/192.168.1.11#5300'");
+    host.until("router-hosts status -f table | grep 'DNS works at'");
+    host.run("router-hosts host add nas.lan 192.168.1.8 --wait=answering");
+    host.run("router-hosts host update nas.lan --ip 192.168.1.9 --wait=answering");
+    answers(&switch, &host.address, "nas.lan", "192.168.1.9");
+}

@@ -6,13 +6,15 @@ use hosts::Revision;
 use proto::cluster as pb;
 use proto::cluster::change_setting_request::Change;
 use reports::failure::Failure;
-use reports::status::{Delivery, Destination, Publication, Status, Tested};
+use reports::status::{Delivery, Destination, Publication, ResolverState, Status, Tested};
 use std::time::Duration;
 
 /// Maximum time that a node waits for its peers, whatever `--timeout` is. The protocol would permit 600 s.
 const WAIT_MAX: Duration = Duration::from_secs(60);
 /// Time that a node waits for its peers, without `--timeout`.
 const WAIT: Duration = Duration::from_secs(30);
+/// Further time for a resolver that forwards. It keeps an old answer for the default TTL of 60 s.
+const CACHE_WAIT: Duration = Duration::from_secs(40);
 /// Additional time of the client, so that the node's answer arrives.
 const GRACE: Duration = Duration::from_secs(5);
 /// Time for a test of destinations, which takes a node up to 13 s.
@@ -140,6 +142,26 @@ impl Client {
         answering: bool,
     ) -> Result<Vec<Publication>, Failure> {
         let wait = self.limit(WAIT).min(WAIT_MAX);
+        let nodes = self.wait_up_to(wait, revision, answering).await?;
+        // A node reports a fault after 5 s, unless a cache can explain it.
+        let may_cache = |node: &Publication| {
+            let routers = node.routers.iter().map(|router| router.state);
+            routers
+                .chain(node.resolver)
+                .any(|it| it == ResolverState::Checking)
+        };
+        if answering && self.timeout.is_none() && nodes.iter().any(may_cache) {
+            return self.wait_up_to(CACHE_WAIT, revision, answering).await;
+        }
+        Ok(nodes)
+    }
+
+    async fn wait_up_to(
+        &mut self,
+        wait: Duration,
+        revision: Revision,
+        answering: bool,
+    ) -> Result<Vec<Publication>, Failure> {
         let what = format!("wait until revision {revision} is published");
         let message = pb::WaitPublishedRequest {
             revision: revision.get(),
