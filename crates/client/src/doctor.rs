@@ -33,9 +33,21 @@ pub fn examine(status: &Status, names: Option<&[Name]>) -> Doctor {
     };
     let has_ended = changes.has_ended || dns.has_ended;
     let names = judgement.machines.iter().map(Machine::name);
-    let critical = names.filter(|name| changes.nodes.contains(name) || dns.nodes.contains(name));
+    let upstream = failures
+        .iter()
+        .filter(|cost| cost.part == Part::Node && cost.ends_internet_names());
+    let upstream = Vec::from_iter(upstream.map(|cost| &*cost.name));
+    let critical = names.filter(|name| {
+        [&changes.nodes, &dns.nodes, &upstream]
+            .iter()
+            .any(|nodes| nodes.contains(name))
+    });
     let starting = starting(status, &judgement);
     let mut danger = danger(&changes, &dns, has_only_router_left(&judgement));
+    if !has_ended && !upstream.is_empty() {
+        let clause = format!("Internet names end if {} fails", upstream.join(" or "));
+        danger = Some(danger.map_or_else(|| clause.clone(), |it| format!("{it}; {clause}")));
+    }
     if let Some(danger) = danger
         .as_mut()
         .filter(|_| !has_ended && !starting.is_empty())
@@ -46,7 +58,7 @@ pub fn examine(status: &Status, names: Option<&[Name]>) -> Doctor {
         critical: critical.map(str::to_owned).collect(),
         has_ended,
         danger,
-        todo: advice::all(status, &judgement, &starting),
+        todo: advice::all(status, &judgement, &failures, &starting),
         starting,
         failures,
     }

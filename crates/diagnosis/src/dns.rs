@@ -10,6 +10,7 @@ mod evidence;
 mod machines;
 mod service;
 mod settings;
+mod upstream;
 
 pub use evidence::Evidence;
 pub use machines::Machine;

@@ -43,6 +43,13 @@ pub struct Cost {
     pub backups: Option<Outcome>,
 }
 
+impl Cost {
+    /// Whether devices lose the Internet names at some address that keeps the names of the cluster.
+    pub fn ends_internet_names(&self) -> bool {
+        self.dns.iter().any(|it| it.outcome == Outcome::Partly)
+    }
+}
+
 /// A part that can fail.
 #[derive(Serialize, Copy, Clone, PartialEq, Eq, Debug, ToSchema)]
 #[serde(rename_all = "snake_case")]
@@ -63,7 +70,8 @@ pub enum Part {
 pub enum Outcome {
     /// It works.
     Continues,
-    /// Only for failover names: the autonomous ones move, and the others do not.
+    /// Of failover names, only the autonomous ones move. DNS has the names of the cluster, but no upstream server for
+    /// Internet names.
     Partly,
     /// It does not work.
     Ends,

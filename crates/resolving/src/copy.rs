@@ -348,6 +348,15 @@ impl Keeper<'_> {
         });
         self.report
             .send_if_modified(|it| replace(&mut it.dhcp_options, options.clone()) != options);
+        let has_all = state.cut.is_none() && state.settings.has("no-resolv");
+        let upstream = state.settings.servers().filter(|_| has_all);
+        let upstream = Vec::from_iter(
+            upstream
+                .take(UPSTREAM_SERVERS_MAX)
+                .map(|it| it.ip().to_string()),
+        );
+        self.report
+            .send_if_modified(|it| replace(&mut it.upstream_servers, upstream.clone()) != upstream);
         Ok(())
     }
 
@@ -406,6 +415,9 @@ impl Keeper<'_> {
             .send_if_modified(|it| replace(it, now.clone()) != now);
     }
 }
+
+/// The most upstream servers in the report of a router.
+const UPSTREAM_SERVERS_MAX: usize = 8;
 
 impl Offer {
     fn new(verb: &str, bytes: Vec<u8>, order: &str) -> Self {

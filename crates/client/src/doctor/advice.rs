@@ -5,11 +5,16 @@ use diagnosis::wire;
 use findings::Code;
 use findings::faults::vip::Options;
 use hosts::shell::{Shell, Task};
-use reports::doctor::{Advice, Level};
+use reports::doctor::{Advice, Cost, Level, Outcome, Part};
 use reports::router::setup::give_virtual_address;
 use reports::status::{ListedProblem, Status};
 
-pub(super) fn all(status: &Status, judgement: &Judgement<'_>, starting: &[String]) -> Vec<Advice> {
+pub(super) fn all(
+    status: &Status,
+    judgement: &Judgement<'_>,
+    failures: &[Cost],
+    starting: &[String],
+) -> Vec<Advice> {
     let (machines, services) = (&*judgement.machines, &judgement.services);
     let problems = ListedProblem::causes(&status.problems).filter(|(it, _)| !is_repeated(it));
     let mut all: Vec<_> = problems.map(|(it, _)| problem(status, it)).collect();
@@ -27,6 +32,7 @@ pub(super) fn all(status: &Status, judgement: &Judgement<'_>, starting: &[String
             .iter()
             .filter_map(|service| address(status, machines, service)),
     );
+    all.extend(failures.iter().flat_map(|cost| upstream(cost, services)));
     let not_given = status
         .routers
         .iter()
@@ -105,6 +111,44 @@ fn problem(status: &Status, problem: &ListedProblem) -> Advice {
         command: remedy.and_then(|it| it.command.clone()),
         on: Vec::from_iter(remedy.and_then(|it| it.node.clone())),
     }
+}
+
+/// A further upstream server for each service that the failure leaves without one. A router is usually the way to the
+/// Internet, too, so the advice about its failure is only a suggestion.
+fn upstream(cost: &Cost, services: &[Service<'_>]) -> Vec<Advice> {
+    let (level, failing) = match cost.part {
+        Part::Router => (Level::Suggestion, format!("The router {}", cost.name)),
+        Part::Node => (Level::Risk, cost.name.clone()),
+        Part::Site | Part::VoteFile => return Vec::new(),
+    };
+    let affected = services.iter().zip(&cost.dns);
+    let affected = affected.filter(|(_, dns)| dns.outcome == Outcome::Partly);
+    let for_service = |(service, _): (&Service<'_>, _)| {
+        if let Kind::Router(router) = service.kind {
+            let text = format!(
+                "{failing} is the only server that the router {} asks for Internet names. Add a further `server=` line to \
+                 the router's dnsmasq",
+                router.name
+            );
+            return Advice {
+                level,
+                text,
+                command: None,
+                on: Vec::new(),
+            };
+        }
+        let mut on = machines_of(service);
+        on.retain(|it| cost.part == Part::Router || it.name() != cost.name);
+        let text = format!(
+            "{failing} is the only server for Internet names. Add a further one, such as your provider's"
+        );
+        let command = as_root(
+            &["dns", "connect", "--apply", "--upstream", "IP"],
+            on.iter().copied(),
+        );
+        advice(level, &text, &command, &on)
+    };
+    affected.map(for_service).collect()
 }
 
 /// A cluster that is too small for a spare vote. In a larger one, a problem says why a vote is missing.

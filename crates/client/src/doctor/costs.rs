@@ -16,11 +16,19 @@ pub(super) fn all(status: &Status, names: Option<&[Name]>, judgement: &Judgement
         let answering = || machines.iter().filter(|it| it.node.reachable);
         let left: Vec<_> = answering().filter(|it| !lost(it)).collect();
         let dns = judgement.services.iter().map(|service| {
-            let has_failed = matches!(service.kind, Kind::Router(router) if part == Part::Router && router.name == name);
+            let lost_router = (part == Part::Router).then_some(name);
+            let has_failed =
+                matches!(service.kind, Kind::Router(router) if Some(&*router.name) == lost_router);
             DnsOutcome {
                 address: address(service),
                 site: service.site.map(str::to_owned),
-                outcome: if has_failed { Outcome::Ends } else { outcome(&service.without(lost)) },
+                outcome: match outcome(&service.without(lost)) {
+                    _ if has_failed => Outcome::Ends,
+                    Outcome::Continues if judgement.loses_upstream(service, lost, lost_router) => {
+                        Outcome::Partly
+                    }
+                    outcome => outcome,
+                },
             }
         });
         Cost {

@@ -539,3 +539,44 @@ fn a_standby_without_public_names_is_not_proven() {
         );
     }
 }
+
+#[test]
+fn the_failure_of_the_only_upstream_server_leaves_only_the_names_of_the_cluster() {
+    let home = |of_b: &[&str], of_router: &[&str]| {
+        let owned = |servers: &[&str]| servers.iter().map(|it| (*it).to_owned()).collect();
+        let mut nodes = vec![
+            node("a", "", Some(State::Holds)),
+            node("b", "", Some(State::Standby)),
+        ];
+        nodes[0].address = format!("{OWN}:50051");
+        nodes[0].vips[0].upstream_servers = owned(&["192.168.1.1"]);
+        nodes[1].vips[0].upstream_servers = owned(of_b);
+        let mut gate = router("openwrt", pb::router_report::State::Right);
+        let report = gate.report.get_or_insert_default();
+        report.copy.get_or_insert_default().upstream_servers = owned(of_router);
+        let mut status = status(1, nodes, None);
+        edit(&mut status, |answer| answer.routers = vec![gate]);
+        doctor(&status)
+    };
+    let found = home(&["192.168.1.1"], &[]);
+    assert_eq!(
+        cells(&found)[3],
+        "router gate,continue,only your names,ends,continue"
+    );
+    assert_eq!(found.danger, None);
+    let advice = found.todo.last().unwrap();
+    assert_eq!(
+        advice.command.as_deref(),
+        Some("sudo router-hosts dns connect --apply --upstream IP")
+    );
+    assert_eq!(advice.on, ["a", "b"]);
+
+    let found = home(&["192.168.1.1", "192.0.2.53"], &[OWN]);
+    assert_eq!(cells(&found)[1], "a,continue,stays,only your names,end");
+    assert_eq!(cells(&found)[3], "router gate,continue,stays,ends,continue");
+    assert_eq!(
+        found.danger.as_deref(),
+        Some("Internet names end if a fails")
+    );
+    assert_eq!(found.critical, ["a"]);
+}

@@ -46,7 +46,7 @@ fn forwards_to(from: &NodeStatus, to: &NodeStatus) -> bool {
 }
 
 /// The service of a virtual address knows the servers better than the check, because it also sees the command line.
-fn upstream_servers(node: &NodeStatus) -> &[String] {
+pub(super) fn upstream_servers(node: &NodeStatus) -> &[String] {
     match (node.vips.first(), &node.resolver) {
         (Some(report), _) => &report.upstream_servers,
         (None, Some(check)) => &check.upstream_servers,

@@ -52,7 +52,10 @@ impl Doctor {
             .fixed("CHANGES", |it| word(Some(it.changes), "continue", "end"));
         for (index, title) in dns_titles.iter().enumerate() {
             let outcome = |it: &Cost| it.dns.get(index).map(|dns| dns.outcome);
-            table = table.fixed(title, |it| word(outcome(it), "stays", "ends"));
+            table = table.fixed(title, |it| match outcome(it) {
+                Some(Outcome::Partly) => "only your names",
+                other => word(other, "stays", "ends"),
+            });
         }
         table
             .fixed("FAILOVER NAMES", |it| word(it.failover, "move", "freeze"))

@@ -44,7 +44,7 @@ function Failures({ failures, todo }) {
     const cells = columns.map(([title, continues, ends, of]) => {
       const outcome = of(cost) ?? 'unknown';
       const isExpected = ['ends', 'partly'].includes(outcome) && (isFinished || title === 'Backups');
-      return html`<${State} tone=${isExpected ? 'info' : TONES[outcome]}>${{ continues, ends, partly: 'Some move', unknown: 'Unknown' }[outcome]}<//>`;
+      return html`<${State} tone=${isExpected ? 'info' : TONES[outcome]}>${{ continues, ends, partly: title.startsWith('DNS') ? 'Only your names' : 'Some move', unknown: 'Unknown' }[outcome]}<//>`;
     });
     return { key: cost.part + cost.name, cells: [html`${label}${cost.is_down && html` <span class="kind deleted">Down</span>`}`, ...cells] };
   });
