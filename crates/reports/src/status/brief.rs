@@ -163,7 +163,7 @@ pub(super) fn wrapped(text: &str, width: usize) -> String {
         let indent = line.strip_suffix(words).unwrap_or_default();
         out.push_str(indent);
         let mut used = 0;
-        for word in words.split(' ') {
+        for word in words_and_commands(words) {
             let length = word.chars().count();
             if used > 0 && indent.len() + used + 1 + length > width {
                 out.extend(["\n ", indent]);
@@ -181,5 +181,28 @@ pub(super) fn wrapped(text: &str, width: usize) -> String {
     out
 }
 
+/// Splits `line` at the spaces that are not between backticks.
+fn words_and_commands(line: &str) -> impl Iterator<Item = &str> {
+    let mut is_quoted = false;
+    line.split(move |character| {
+        is_quoted ^= character == '`';
+        character == ' ' && !is_quoted
+    })
+}
+
 /// The longest line, also on a wider terminal.
 const WIDTH: u16 = 100;
+
+#[cfg(test)]
+mod tests {
+    use super::wrapped;
+
+    #[test]
+    fn a_line_is_not_broken_inside_a_command() {
+        let text = wrapped("if it is gone, run `sed -i 1d leases; reboot` there", 20);
+        assert_eq!(
+            text,
+            "if it is gone, run\n  `sed -i 1d leases; reboot`\n  there\n"
+        );
+    }
+}
