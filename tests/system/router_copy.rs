@@ -421,9 +421,18 @@ fn another_linux_gets_its_copy_from_the_printed_lines() {
         "{add} --host-key '{}'",
         shown.trim().strip_prefix("host key: ").unwrap()
     ));
-    // Its dnsmasq has another domain, so it needs its own leases, too.
-    until_answers(&node, 2, "nas.lan phone.lan", "192.168.1.8 192.168.1.120");
-    until_answers(&node, 11, "phone.pi.lan", "192.168.1.120");
+    until_answers(&node, 2, "nas.lan", "192.168.1.8");
+    // Its leases keep the domain of its dnsmasq, and follow a change of that domain.
+    until_answers(
+        &node,
+        11,
+        "phone.other phone.pi.other",
+        "192.168.1.120 192.168.1.120",
+    );
+    linux
+        .run("sed -i s/domain=other/domain=home.lan/ /etc/dnsmasq.conf; systemctl restart dnsmasq");
+    until_answers(&node, 11, "phone.home.lan", "192.168.1.120");
+    linux.run("sed -i s/domain=home.lan/domain=other/ /etc/dnsmasq.conf");
 
     linux.run("sh /etc/router-hosts-copy/setup remove");
     assert_eq!(linux.run(files), before);

@@ -6,7 +6,7 @@
 use super::{Leases, Shown};
 use crate::copy::reply::Reply;
 use hosts::trust::{Router, RouterKind};
-use hosts::{Revision, Timestamp};
+use hosts::{Hostname, Revision, Timestamp};
 use leases::{DhcpSettings, Names, Now, Settings, Table, default_network};
 use raft_store::blocking::run_blocking;
 use std::future::pending;
@@ -21,10 +21,12 @@ pub(crate) struct RouterLeases {
     shown: watch::Receiver<Shown>,
     name: Arc<str>,
     address: IpAddr,
+    /// Those of `table`.
+    settings: Settings,
     table: Table,
     /// How many milliseconds the router's clock is ahead. The ends in its file are on that clock.
     lead: i64,
-    /// Whether its dnsmasq answers its leases in the domain of this node.
+    /// Whether its dnsmasq answers its leases in the domain of `settings`.
     names_leases: bool,
     /// Its lease file in the last reply, and whether the table has that.
     file: Option<(String, bool)>,
@@ -37,20 +39,21 @@ pub(crate) struct RouterLeases {
 
 impl RouterLeases {
     pub(crate) fn new(leases: Arc<Leases>, router: &Router) -> Self {
-        let table = Table::new(Settings {
+        let settings = Settings {
             node: router.name.clone(),
             site: router.site.clone(),
             domain: leases.config.domain.clone(),
             networks: Vec::new(),
             share: true,
             on_openwrt: router.kind == RouterKind::OpenWrt,
-        });
+        };
         Self {
             shown: leases.shown(),
             leases,
             name: router.name.as_str().into(),
             address: router.address.ip(),
-            table,
+            table: Table::new(settings.clone()),
+            settings,
             lead: 0,
             names_leases: false,
             file: None,
@@ -69,8 +72,15 @@ impl RouterLeases {
         if (lead - self.lead).abs() > CLOCK_ERROR_MAX {
             self.lead = lead;
         }
-        let has_domain = state.domain.eq_ignore_ascii_case(config.domain.as_str());
-        self.names_leases = has_domain && DhcpSettings::parse(&state.dhcp, "").serves();
+        // Devices complete names with the router's domain. A router with none, or with several, gets that of this node.
+        let own_domain = Hostname::parse(&state.domain).ok();
+        self.names_leases = own_domain.is_some() && DhcpSettings::parse(&state.dhcp, "").serves();
+        let domain = own_domain.unwrap_or_else(|| config.domain.clone());
+        if domain != self.settings.domain {
+            self.settings.domain = domain;
+            self.table = Table::new(self.settings.clone());
+            (self.file, self.names, self.has_read) = (None, None, false);
+        }
         let mut networks = config.networks.clone().unwrap_or_default();
         let network = default_network(&state.routes, self.address);
         networks.extend(Some(network).filter(|it| !networks.contains(it)));
