@@ -43,3 +43,22 @@ fn a_router_keeps_its_wildcard_until_it_sends_devices_to_the_virtual_address() {
     ));
     node.run(&format!("! router-hosts doctor | grep {setting}"));
 }
+
+#[test]
+fn a_cname_that_the_copy_has_as_an_alias_is_no_wrong_answer() {
+    let switch = Switch::boot();
+    let (node, router) = (first_node(&switch), Router::boot(&switch, 2));
+    router.add(&node);
+    node.run("router-hosts record add wiki.lan CNAME tv.lan");
+    node.until(&format!("{STATUS} | grep -F 'wrong answers for wiki.lan'"));
+    node.run("router-hosts host add tv.lan 192.168.1.7");
+    until_answers(&node, 2, "wiki.lan", "192.168.1.7");
+    node.until(&format!(
+        "{STATUS} >/tmp/status; grep -q '^DNS works at' /tmp/status; ! grep wiki.lan /tmp/status"
+    ));
+    node.run("! router-hosts explain wiki.lan | grep NOT_SERVED");
+
+    let removed = node.run("router-hosts router remove 192.168.1.2 -f table");
+    assert!(removed.contains("no longer answers the names"), "{removed}");
+    node.run("router-hosts host export | grep '^192.168.1.7 tv.lan'");
+}

@@ -270,6 +270,8 @@ impl Client {
             Cluster::remove_router,
         );
         let why = answer.await?.value.left_because;
+        let had_copy = RouterKind::parse(&kind).is_some_and(RouterKind::is_copy);
+        let names = (had_copy && why.is_empty()).then(|| setup::step(LOST_NAMES, EXPORT_AS_HOSTS));
         let step = match RouterKind::parse(&kind) {
             Some(kind) if kind.is_copy() => (!why.is_empty()).then(|| {
                 let text = format!("The router {why}, so it may keep the names. If it has the receiver, run there as root");
@@ -279,7 +281,7 @@ impl Client {
         };
         Ok(RouterRemoved {
             removed: name,
-            steps: step.into_iter().chain(lost).collect(),
+            steps: step.into_iter().chain(names).chain(lost).collect(),
         })
     }
 
@@ -381,3 +383,8 @@ fn find(mut routers: Vec<pb::Router>, wanted: &str) -> Result<pb::Router, Failur
         }
     }
 }
+
+const LOST_NAMES: &str = "The router no longer answers the names of the cluster. If devices still ask it, add the lines \
+    that this command prints to its /etc/hosts, and restart dnsmasq";
+
+const EXPORT_AS_HOSTS: &str = "router-hosts host export";

@@ -308,6 +308,7 @@ impl Comparer {
             is_apart: self.is_apart(),
         });
         self.note_localised(&mut compared);
+        self.note_flattened(&mut compared);
         self.note_unserved(&mut compared);
         compared
     }

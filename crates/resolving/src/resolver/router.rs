@@ -9,8 +9,8 @@ use dns::samples::{Hosts, Paths, Records};
 use dns::ways::zone_for;
 use findings::faults::resolver::Difference;
 use findings::faults::routers::add_command;
-use hosts::Data;
 use hosts::trust::Router;
+use hosts::{Data, RecordType};
 use monitoring::resolver::ResolverState;
 use proto::cluster::ComparedName;
 use std::collections::BTreeSet;
@@ -117,6 +117,25 @@ impl Comparer {
         if compared.cause == Some(Cause::OwnData) && compared.rows.iter().all(is_right) {
             (compared.cause, compared.is_answered) = (None, true);
             compared.rows.iter_mut().for_each(|row| row.differs = false);
+        }
+    }
+
+    /// A copy has a CNAME that leads to a host as a further name of that host. Devices then get the right addresses.
+    pub(super) fn note_flattened(&self, compared: &mut Compared) {
+        let has_copy = self.router.iter().any(|it| it.kind.is_copy());
+        let is_right = |row: &Row| {
+            row.resolver.as_ref().is_some_and(|answer| match row.kind {
+                RecordType::CNAME => answer.data.is_empty(),
+                _ => answer.data == row.cluster.data,
+            })
+        };
+        let has_address = |row: &Row| row.kind != RecordType::CNAME && !row.cluster.data.is_empty();
+        let rows = &mut compared.rows;
+        let is_alias =
+            !compared.name.wildcard && rows.iter().any(|row| row.cluster.alias.is_some());
+        if has_copy && is_alias && rows.iter().any(has_address) && rows.iter().all(is_right) {
+            rows.iter_mut().for_each(|row| row.differs = false);
+            (compared.cause, compared.is_answered) = (None, true);
         }
     }
 
