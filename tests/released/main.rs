@@ -76,6 +76,14 @@ fn two_nodes_of_a_release_continue_with_the_changes_of_the_holder_of_the_third_v
 }
 
 #[test]
+fn the_row_of_a_machine_of_a_release_keeps_its_upstream_servers() {
+    for release in releases_with("upstream") {
+        let copy = Copy::of(&release.join("upstream"));
+        continued(&release, "upstream", &copy, &["attic"]);
+    }
+}
+
+#[test]
 fn the_first_change_after_an_upgrade_can_be_a_new_authority() {
     for release in releases_with("pair") {
         let copy = pair_of(&release);

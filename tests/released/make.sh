@@ -1,8 +1,11 @@
 #!/bin/sh
 # sh tests/released/make.sh BINARY REVISION
 # Writes to tests/released/REVISION what that version, of which BINARY is the program, leaves on disk, and what it
-# answers about that. README.md says more. Needs root, curl, dnsmasq, git, jq, keepalived, openssl and python3.
+# answers about that. README.md says more. Needs root, curl, dnsmasq, git, ip, jq, keepalived, openssl and python3.
 set -eu
+# The nodes and the dnsmasq get only loopback.
+[ "${3:-}" = inside ] || exec unshare --net --mount --pid --fork --kill-child --mount-proc sh "$0" "$1" "$2" inside
+ip link set lo up
 umask 077
 
 here=$(cd "$(dirname "$0")" && pwd)
@@ -297,13 +300,34 @@ router-hosts cluster status | jq -c '.nodes[0] as {$revision, $digest, $hosts}
 stop KILL
 prolong "$pair"
 
+# One node beside a dnsmasq, whose upstream server is in the row of the machine. The copy has no resolver, as the test has none.
+upstream=$work/upstream
+cp -a /etc "$work/etc"
+printf '%s\n' no-resolv server=192.0.2.53 "addn-hosts=$upstream/attic/hosts" >"$work/etc/dnsmasq.conf"
+mount --bind "$work/etc" /etc
+dnsmasq --pid-file="$work/dnsmasq.pid"
+settings="$settings
+[resolver]
+address = '127.0.0.1:53'"
+machine "$upstream/attic" 50051 init
+export ROUTER_HOSTS_CONFIG="$upstream/attic/client.toml"
+until_status '.machines[0].upstream_servers == ["192.0.2.53"]'
+router-hosts host add nas.home.arpa 192.168.7.10 --wait=published
+cut='{nodes: [.nodes[] | {name, revision, digest}], machines}'
+ask cluster status >"$release/upstream.jsonl"
+stop TERM
+kill "$(cat "$work/dnsmasq.pid")"
+umount --lazy /etc
+sed -i '/^\[resolver]/,+1d' "$upstream/attic/node.toml"
+prolong "$upstream"
+
 # A backup, with its recovery key.
 sh "$here/make_backup.sh" "$work/bin/router-hosts" "$2"
 sh "$here/make_vip.sh" "$work/bin/router-hosts" "$2"
 
 # The store makes this again from snapshot and log, as ARCHITECTURE.md says; the first node of each cluster keeps it.
 rm -r "$dev"/n[23]/data/raft/state "$joined/cellar/data/raft/state" "$joined/shed/data/raft/state"
-cp -R "$dev" "$box" "$joined" "$pair" "$release"
+cp -R "$dev" "$box" "$joined" "$pair" "$upstream" "$release"
 # Git keeps no empty folder: the test makes one where it finds this file.
 find "$release" -type d -empty -exec touch {}/.empty \;
 chmod -R u=rwX,go=rX "$release"
