@@ -3,6 +3,7 @@
 //! Each box has the real program, dnsmasq or Unbound, and keepalived. The test uses only the command line, so the program can be a
 //! release. tests/README.md has the variables.
 
+mod busy;
 mod choice;
 mod device;
 mod dhcp;
@@ -77,9 +78,9 @@ fn live(dir: &Path) {
     let program = path("ROUTER_HOSTS_BINARY").unwrap_or(env!("CARGO_BIN_EXE_router-hosts").into());
     let pairs =
         Pairs::new(env::var_os("ROUTER_HOSTS_PAIRS").map_or(dir.join("pairs"), PathBuf::from));
-    // Version 0.3 cannot set up two sites with its command line, and the later shapes are untried with it.
-    let released =
-        path("ROUTER_HOSTS_FIRST_BINARY").filter(|_| matches!(shape, Shape::Pair | Shape::Trio));
+    // A release may lack what the other shapes need, so only a list upgrades these.
+    let can_upgrade = drawn == 0 || matches!(shape, Shape::Pair | Shape::Trio);
+    let released = path("ROUTER_HOSTS_FIRST_BINARY").filter(|_| can_upgrade);
     let mut house = House::new(shape, dir, &program, released.as_deref());
     let mut taken = Vec::<Step>::new();
 
@@ -102,6 +103,10 @@ fn live(dir: &Path) {
         eprintln!("{:<32}# {} s", step.to_string(), BEGUN.elapsed().as_secs());
         taken.push(step);
         result = house.live_through(step).inspect(|()| pairs.cover(&new));
+    }
+    let busy_minutes = number("ROUTER_HOSTS_BUSY", 0);
+    if busy_minutes > 0 {
+        result = result.and_then(|()| house.stay_busy(busy_minutes));
     }
     let (count, covered) = (taken.len(), pairs.covered().len());
     note(&format!(

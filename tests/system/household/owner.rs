@@ -103,7 +103,8 @@ impl House {
         let status = self.on(0).output("router-hosts status").json;
         let has_address = |it: &&Value| !list(&it["addresses"]).is_empty();
         let (rows, shape) = (list(&status["machines"]), self.model.shape);
-        let sharing = shape.places().filter(|&it| shape.lan(it) == 1).count();
+        let shares = |&it: &Place| shape.lan(it) == 1 && shape != Shape::Routers;
+        let sharing = shape.places().filter(shares).count();
         let lacks_upstream =
             |it: &Value| shape == Shape::Dhcp && it["upstream_servers"] == serde_json::json!([]);
         let is_complete = rows.len() == shape.places().len()

@@ -203,8 +203,8 @@ impl House {
     fn printed_command(&self, gate: Gate) -> Result<String, String> {
         let status = self.on(0).output("router-hosts status");
         let remedy = problem(&status.json, gate).and_then(|it| it["remedy"]["text"].as_str());
-        let command = remedy.and_then(|it| it.split('`').nth(1));
-        let command = command.filter(|it| it.contains("router add"));
+        let mut commands = remedy.unwrap_or_default().split('`').skip(1).step_by(2);
+        let command = commands.find(|it| it.starts_with("router-hosts router add"));
         command.map(str::to_owned).ok_or(status.text)
     }
 
@@ -327,6 +327,12 @@ fn problem(status: &Value, gate: Gate) -> Option<&Value> {
     let words = format!("router {}", name(gate));
     list(&status["problems"])
         .iter()
+        // After an upgrade, the status says to replace the receiver.
+        .filter(|it| {
+            !it["text"]
+                .to_string()
+                .contains("its receiver is that of version")
+        })
         // The status always warns that a copy has no wildcards.
         .find(|it| it["code"] != "NAMES_DIFFER" && it["fact"].to_string().contains(&words))
 }
