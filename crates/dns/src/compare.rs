@@ -181,6 +181,14 @@ impl Compared {
         !answer.data.is_empty() && self.rows.iter().any(is_equal)
     }
 
+    /// Whether the resolver gives a further address that only a lease explains. That is wrong as soon as the lease ends.
+    pub fn has_leased_address(&self) -> bool {
+        self.rows.iter().any(|row| {
+            let adds = |answer: &Answer| !answer.data.is_subset(&row.cluster.data);
+            !row.differs && row.cluster.alias.is_none() && row.resolver.iter().any(adds)
+        })
+    }
+
     /// Whether the resolver lacks data of the name, although the name has a way to the resolver.
     pub fn is_missing(&self) -> bool {
         let lacks_data = self.rows.iter().any(|row| row.differs && row.lacks_data());
@@ -602,6 +610,17 @@ pub fn zone_remedy(name: &RecordName) -> String {
     match name.wildcard || is_private(zone) {
         true => command,
         false => format!("{command}, which hides the public names in {zone}"),
+    }
+}
+
+/// As [`zone_remedy`] for a host. Unlike a CNAME, a host can be at the top of a zone, so a zone of its own name is enough.
+pub fn host_zone_remedy(name: &RecordName) -> String {
+    match zone_for(name) {
+        Some(domain) if !is_private(domain.as_str()) && domain != name.hostname => format!(
+            "run `{CONNECT} --zone {name}` there. The zone {domain} would serve all your names in that domain, but hide \
+             its public names"
+        ),
+        _ => zone_remedy(name),
     }
 }
 

@@ -62,3 +62,21 @@ fn a_cname_that_the_copy_has_as_an_alias_is_no_wrong_answer() {
     assert!(removed.contains("no longer answers the names"), "{removed}");
     node.run("router-hosts host export | grep '^192.168.1.7 tv.lan'");
 }
+
+#[test]
+fn an_old_entry_that_a_lease_has_explained_is_reported_when_that_lease_ends() {
+    let switch = Switch::boot();
+    let (node, router) = (first_node(&switch), Router::boot(&switch, 2));
+    router.run(&format!(
+        "echo '0 02:00:00:00:00:01 192.168.1.120 tv *' >/tmp/dhcp.leases
+        echo host-record=tv.lan,192.168.1.120 >/etc/dnsmasq.conf; {RESTART}"
+    ));
+    router.add(&node);
+    node.run("router-hosts host add tv.lan 192.168.1.120");
+    node.until("router-hosts lease list | grep 192.168.1.120");
+    node.run(
+        "router-hosts host update tv.lan --ip 192.168.1.7 --wait=answering --timeout 15s || true",
+    );
+    router.run("echo '0 02:00:00:00:00:01 192.168.1.7 tv *' >/tmp/dhcp.leases");
+    node.until(&format!("{STATUS} | grep -F 'wrong answers for tv.lan'"));
+}

@@ -51,14 +51,23 @@ impl ResolverCheck {
         wanted: &watch::Sender<Wanted>,
     ) -> Result<(), JoinError> {
         let (mut changes, mut listed) = (wanted.subscribe(), Vec::<Listed>::new());
-        // The names that a failing path has kept from a result. The check may never see a short failure.
+        // The names that a failing path or a lease has kept from a result. The check may never see a short failure.
         let mut undecided = BTreeSet::new();
         // After a power cut, the hosts file can be newer than the node's state, and the resolver is then right.
         super::next(&mut self.written.clone()).await;
         loop {
             let is_due = |it: &Wanted| it.survey || it.listed || !it.changed.is_empty();
-            // Without a change, the names of the list are due.
-            drop(timeout(IDLE, changes.wait_for(is_due)).await);
+            // Without a change, the names of the list are due. An old answer in a cache may end at any moment.
+            let may_expire = |one: &Listed| {
+                one.compared.cause == Some(Cause::Unexpired)
+                    && one.since.elapsed() < CACHE_TIME + GRACE
+            };
+            let pause = if listed.iter().any(may_expire) {
+                Duration::ZERO
+            } else {
+                IDLE
+            };
+            drop(timeout(pause, changes.wait_for(is_due)).await);
             sleep(SETTLE).await;
             let mut due = wanted.send_replace(Wanted::default());
             if due.survey {
@@ -79,6 +88,9 @@ impl ResolverCheck {
                 {
                     undecided.extend((undecided.len() < REPEATED_MAX).then_some(one.name));
                     continue;
+                }
+                if one.has_leased_address() && undecided.len() < REPEATED_MAX {
+                    undecided.insert(one.name.clone());
                 }
                 let earlier = listed
                     .extract_if(.., |old| old.compared.name == one.name)

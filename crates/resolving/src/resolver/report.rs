@@ -3,7 +3,7 @@
 use super::compare::Comparer;
 use diagnosis::wire::set_difference;
 use dns::Zone;
-use dns::compare::{Cause, Compared};
+use dns::compare::{Cause, Compared, host_zone_remedy};
 use dns::own_lines::{self, Claim, OwnLine};
 use dns::query::Answer;
 use dns::samples::Hosts;
@@ -62,6 +62,9 @@ impl Comparer {
             Cause::Forwarded if self.settings.borrow().is_none() => {
                 Some(Difference::by_hand(usual_fact(), FORWARDED_BY_HAND))
             }
+            Cause::NoZone if self.router.is_none() && !needs_zone(compared) => Some(
+                Difference::by_hand(usual_fact(), host_zone_remedy(&compared.name)),
+            ),
             Cause::NoTarget => {
                 let mut rows = compared.rows.iter();
                 let target = rows.find_map(|row| row.cluster.alias.as_ref())?;

@@ -1,7 +1,7 @@
 //! The warnings about changed names that a resolver with only zones does not get, or gets without an address.
 
 use dns::Zones;
-use dns::compare::{is_blocked, zone_remedy};
+use dns::compare::{host_zone_remedy, is_blocked};
 use dns::ways::zone_for;
 use findings::faults::routers::add_command;
 use hosts::trust::Router;
@@ -59,7 +59,7 @@ pub(super) fn warn(
             found.add(
                 Consequence::OUTSIDE_ZONES,
                 outside.row,
-                format!("{fact}: {}", zone_remedy(&outside.first)),
+                format!("{fact}: {}", host_zone_remedy(&outside.first)),
             );
         }
     }
