@@ -250,4 +250,13 @@ fn a_forwarder_without_its_rule_is_a_problem_and_a_change_outlasts_its_cache() {
     host.run("router-hosts host add nas.lan 192.168.1.8 --wait=answering");
     host.run("router-hosts host update nas.lan --ip 192.168.1.9 --wait=answering");
     answers(&switch, &host.address, "nas.lan", "192.168.1.9");
+    // Without a reason, the node compares the names only every 30 s.
+    host.run("timeout 15 sh -c 'until router-hosts status -f table | grep \"DNS works at\"; do sleep 0.5; done'");
+
+    let said = host.run("router-hosts host add cloud.example.com 192.168.1.9 -f table 2>&1");
+    assert!(said.contains("--zone cloud.example.com`"), "{said}");
+    host.run(
+        "docker ps -q | xargs docker rm -f; docker run -d -p 5353:53 busybox AdGuardHome -k -8 -",
+    );
+    host.until("router-hosts status | grep 'if it listens at another address'");
 }

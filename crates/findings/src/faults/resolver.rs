@@ -185,6 +185,10 @@ impl ResolverFault {
     }
 }
 
+/// The step for a resolver that runs, and accepts no connection where the node asks it.
+pub const OTHER_ADDRESS: &str = "if it listens at another address or port, correct `address` in the table `[resolver]` \
+    of node.toml, and restart the node";
+
 fn stopped(node: &str, resolver: &Resolver, address: &str) -> Description {
     let mut fact = format!(
         "{} is stopped on {node}",
@@ -193,8 +197,12 @@ fn stopped(node: &str, resolver: &Resolver, address: &str) -> Description {
     if !resolver.lacks_process {
         fact += &format!(", or does not listen at {address}");
     }
+    let by_hand = match resolver.lacks_process {
+        true => "start it".to_owned(),
+        false => format!("start it; {OTHER_ADDRESS}"),
+    };
     let described = Code::ResolverStopped
-        .degrades(fact, resolver.restart("start it"))
+        .degrades(fact, resolver.restart(&by_hand))
         .advised(": ")
         .announces(
             (AlarmKind::ResolverWrong, node, Reporter::Node),

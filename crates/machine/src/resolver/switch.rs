@@ -15,6 +15,7 @@ use client::signals::Interrupt;
 use dns::PORT_SAMPLE_ADDRESS;
 use dns::check::mismatch;
 use dns::compare::own_names;
+use findings::faults::resolver::OTHER_ADDRESS;
 use hosts::{Address, Data, Hostname};
 use node_config::Environment;
 use publish::RealFiles;
@@ -415,6 +416,10 @@ async fn port_answer(plan: &Plan) -> Result<String, String> {
         match ask(address, Some((name, &data))).await {
             Ok(_) => return Ok(format!(" {names} resolve at {address}.")),
             Err(wrong) if Instant::now() >= deadline => {
+                let remedy = match ask(address, None).await {
+                    Ok(_) => remedy.to_owned(),
+                    Err(_) => format!("start the resolver; {OTHER_ADDRESS}"),
+                };
                 return Err(format!(
                     " {names} do not resolve yet, because {address} {wrong}: {remedy}."
                 ));

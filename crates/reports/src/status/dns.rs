@@ -198,12 +198,14 @@ fn shared(address: &str, service: &Service<'_>) -> DnsAddress {
     }
 }
 
-/// A resolver that its node asks at a loopback address is taken to listen at the node's address, too.
+/// A resolver that its node asks at port 53 of loopback is taken to listen at the node's address, too. Devices ask no
+/// other port, so a resolver at another one is shown with the address that was checked.
 fn own(member: &Member<'_>) -> DnsAddress {
     let node = member.machine.node;
     let check = node.resolver.as_ref();
     let asked = check.and_then(|it| it.address.parse::<SocketAddr>().ok());
-    let remote = check.filter(|_| asked.is_some_and(|it| !it.ip().is_loopback()));
+    let remote =
+        check.filter(|_| asked.is_some_and(|it| !it.ip().is_loopback() || it.port() != 53));
     let address = remote.map_or(&node.address, |it| &it.address);
     let host = address
         .rsplit_once(':')

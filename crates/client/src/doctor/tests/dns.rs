@@ -196,3 +196,14 @@ fn a_holder_works_only_if_a_query_was_answered_at_the_address() {
     let fails = "DNS fails at VIP: a holds the address, and its resolver does not answer there.";
     check(vec![dead], DnsState::Fails, fails);
 }
+
+#[test]
+fn a_resolver_at_another_port_of_loopback_is_shown_there() {
+    for (asked, shown) in [("127.0.0.1:53", OWN), ("127.0.0.1:5353", "127.0.0.1:5353")] {
+        let mut only = plain("a");
+        only.address = format!("{OWN}:50051");
+        only.resolver.get_or_insert_default().address = asked.into();
+        let line = format!("DNS works at {shown}: a answers.");
+        check(vec![only], DnsState::Works, &line);
+    }
+}
