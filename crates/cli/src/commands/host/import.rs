@@ -5,6 +5,7 @@
 //! The command recognises the format, converts the files of other programs with the crate `migrate`, and checks the
 //! result with the parser that the nodes use.
 
+mod hosts_file;
 mod input;
 
 use super::{all_hosts, all_records, is_of_earlier_version};
@@ -17,7 +18,8 @@ use client::{Answer, Client, Import, ImportFile, ImportRun, RequestKey, View, re
 use hosts::limits::{IMPORT_ROWS_MAX, TEXT_BYTES_MAX};
 use hosts::trust::RouterKind;
 use hosts::{Absent, Address, ConflictMode, Consequence, FormatLevel, Host, counted};
-use hosts_formats::block;
+use hosts_file::{note_on_system_file, notes_on_other_file};
+use hosts_formats::FileFormat;
 use identity::clock::{Clock as _, SystemClock};
 use migrate::{Content, Options, Take};
 use reports::difference_lines::SHOWN_MAX;
@@ -25,7 +27,6 @@ use reports::failure::{Failure, FileLines, reasons};
 use reports::import::{Imported, Imports, not_imported};
 use reports::table::notes_table;
 use reports::{escape_controls, lines_table};
-use std::net::IpAddr;
 
 pub(in crate::commands) async fn run(
     arguments: Arguments,
@@ -55,7 +56,6 @@ pub(in crate::commands) async fn run(
             "restore it with `router-hosts cluster init --restore FILE`, on a machine that is no node",
         ));
     }
-    let old_lines = advice_on_old_lines(&bytes).filter(|_| path.ends_with("etc/hosts"));
     let refused = |error| not_imported(&name, &error);
     let invalid = invalid.into();
     // A larger file is none of another program.
@@ -206,30 +206,20 @@ pub(in crate::commands) async fn run(
     }
     output.report(&report)?;
     note_other();
-    if let Some(advice) = old_lines.filter(|_| take != Take::Records) {
-        output.note(&advice);
+    let file = &import.content.bytes;
+    let is_plain = import.content.format == FileFormat::Hosts && !import.content.is_converted();
+    let notes = match take {
+        Take::Records => Vec::new(),
+        _ if path.ends_with("etc/hosts") => Vec::from_iter(note_on_system_file(file)),
+        _ if is_plain && output.format() == Format::Table => {
+            notes_on_other_file(file, report.processed)
+        }
+        _ => Vec::new(),
+    };
+    for note in notes {
+        output.note(&note);
     }
     done.waited
-}
-
-/// What to do with the imported lines of /etc/hosts; `None` if only the block of the node has hosts.
-fn advice_on_old_lines(file: &[u8]) -> Option<String> {
-    let advice = "note: delete the imported lines from /etc/hosts on each machine: after a change, a resolver would answer \
-                  with the old address, too";
-    // The node reports markers that form no block.
-    let Ok(Some(found)) = block::find(file) else {
-        return Some(advice.to_owned());
-    };
-    let is_of_device = |line: &str| {
-        let address = line
-            .split_whitespace()
-            .next()
-            .and_then(|it| it.parse::<IpAddr>().ok());
-        address.is_some_and(|it| !it.is_loopback() && !it.is_multicast())
-    };
-    let has_hosts = |part| String::from_utf8_lossy(part).lines().any(is_of_device);
-    let keep = format!("Keep the lines from `{}` to `{}`", block::BEGIN, block::END);
-    (has_hosts(found.before) || has_hosts(found.after)).then(|| format!("{advice}. {keep}"))
 }
 
 /// Whether a router has a copy of the hosts, or the cluster does not tell.
