@@ -71,6 +71,16 @@ scenario('the card of DNS servers has the nodes with a resolver, or else their v
   await sees(card.getByRole('cell').last(), /Gets no answers from the address/);
 });
 
+scenario('the card of DNS servers leaves devices at a router that has the names', async (test) => {
+  const { page } = test;
+  await editStatus(test, (status) => {
+    Object.assign(status.nodes[0], { address: '192.168.1.11:50051', resolver: { state: 'right', problem: null } });
+    status.routers = [{ name: 'hall', kind: 'openwrt', address: '192.168.1.1', state: 'right', site: null, domains: [], node: 'n1' }];
+  });
+  await signIn(page, 'setup');
+  await sees(page.locator('.card', { has: page.getByRole('heading', { name: 'DNS servers' }) }), /keep asking the router/);
+});
+
 scenario('the schedule of backups says that its node does not answer', async (test) => {
   await editStatus(test, (status) => {
     status.backup = { ...status.backup, schedule: { node: 'n3', by: 'admin:root@n3.3', directory: '/mnt/nas' } };

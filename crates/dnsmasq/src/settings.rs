@@ -141,25 +141,32 @@ impl Settings {
             .any(|range| Range::parse(range).is_some())
     }
 
-    /// The DNS servers that its DHCP options name, for any tag; none if it names only itself. `None` if it serves no DHCP, or
-    /// has a file with further options.
+    /// The DNS servers that its DHCP options give to any devices; none if it names only itself. `None` if it serves no DHCP,
+    /// or has a file with further options.
     pub fn dhcp_dns_servers(&self) -> Option<Vec<Ipv4Addr>> {
         if !self.has_dhcp() || self.has("dhcp-optsfile") || self.has("dhcp-optsdir") {
             return None;
         }
-        let mut servers = Vec::new();
-        for option in self
+        let options = self
             .values("dhcp-option")
-            .chain(self.values("dhcp-option-force"))
-        {
-            // Tags come before the option, which is a number or has a prefix.
-            let is_option = |word: &&str| word.parse::<u16>().is_ok() || word.starts_with("option");
-            let mut words = option.split(',').map(str::trim);
-            if matches!(words.find(is_option), Some("6" | "option:dns-server")) {
-                servers.extend(words.filter_map(|word| word.parse::<Ipv4Addr>().ok()));
-            }
-        }
-        Some(servers)
+            .chain(self.values("dhcp-option-force"));
+        let options = Vec::from_iter(options.filter_map(tags_and_dns_servers));
+        // An option with a tag wins over one without, so the latter reaches only the ranges that lack such a tag.
+        let has_own_option = |range: &str| {
+            let words = range.split(',').map(str::trim);
+            let mut tags = words.map(|word| word.trim_start_matches("set:"));
+            tags.any(|tag| options.iter().any(|(wanted, _)| *wanted == [tag]))
+        };
+        let is_overridden = self.values("dhcp-range").all(has_own_option);
+        let effective = options
+            .iter()
+            .filter(|(tags, _)| !tags.is_empty() || !is_overridden);
+        Some(
+            effective
+                .flat_map(|(_, servers)| servers)
+                .copied()
+                .collect(),
+        )
     }
 
     /// The options that concern DHCP, as lines. Those with reservations come last.
@@ -329,6 +336,21 @@ const SWITCHES: [(&str, &str); 4] = [
     ("-h", "no-hosts"),
 ];
 
+/// The tags and the addresses in the value of a `dhcp-option`; `None` unless it names DNS servers.
+fn tags_and_dns_servers(value: &str) -> Option<(Vec<&str>, Vec<Ipv4Addr>)> {
+    let words = Vec::from_iter(value.split(',').map(str::trim));
+    // Tags come before the option, which is a number or has a prefix.
+    let is_option = |word: &&str| word.parse::<u16>().is_ok() || word.starts_with("option");
+    let (tags, ["6" | "option:dns-server", servers @ ..]) =
+        words.split_at(words.iter().position(is_option)?)
+    else {
+        return None;
+    };
+    let tags = tags.iter().map(|tag| tag.trim_start_matches("tag:"));
+    let servers = servers.iter().filter_map(|word| word.parse().ok());
+    Some((tags.collect(), servers.collect()))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -353,6 +375,8 @@ mod tests {
             assert_eq!(servers(line), Some(Vec::new()), "{line}");
         }
         assert_eq!(servers("dhcp-optsfile=/etc/options"), None);
+        let tagged = "dhcp-range=lan,10.0.0.9,10.0.0.99\ndhcp-option=lan,6,10.0.0.53\ndhcp-option=6,10.0.0.1";
+        assert_eq!(Settings::of_file(tagged).dhcp_dns_servers(), given);
         assert_eq!(
             Settings::of_file("dhcp-option=6,10.0.0.53").dhcp_dns_servers(),
             None

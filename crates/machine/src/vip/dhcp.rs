@@ -75,6 +75,14 @@ pub(super) fn advice(vip: &Vip, resolver: Option<&Resolver>, routers: &[RouterSt
                 steps.unwrap_or_default(),
             )
         }
+        // A further line would have no effect beside one with a tag.
+        (None, _, Some(router)) if names_dns_servers(router) => (
+            format!(
+                "on the router {}, in place of its present `dhcp-option` line for DNS servers",
+                router.name
+            ),
+            (line(""), Vec::new()),
+        ),
         _ => (GENERAL.to_owned(), (line(""), Vec::new())),
     };
     Advice {
@@ -83,6 +91,11 @@ pub(super) fn advice(vip: &Vip, resolver: Option<&Resolver>, routers: &[RouterSt
         commands,
         copy: router.map(|it| it.name.clone()),
     }
+}
+
+fn names_dns_servers(router: &RouterState) -> bool {
+    let mut given = router.copy.iter().flat_map(|it| &it.dhcp_dns_servers);
+    given.any(|servers| !servers.is_empty())
 }
 
 const GENERAL: &str = "in the settings of the DHCP server";

@@ -69,6 +69,11 @@ pub fn give_virtual_address(router: &RouterState, status: &Status) -> Option<Set
                 "uci add_list dhcp.lan.dhcp_option=6,{address} && uci commit dhcp && /etc/init.d/dnsmasq reload"
             ),
         ),
+        // A further line would have no effect beside one with a tag.
+        _ if !given.is_empty() => advice(format!(
+            "{text}, put it in place of {} in the `dhcp-option` line for DNS servers of its dnsmasq, and restart that",
+            given.join(", ")
+        )),
         _ => step(
             format!("{text}, add this line to the settings of its dnsmasq, and restart that"),
             format!("dhcp-option=option:dns-server,{address}"),

@@ -18,7 +18,7 @@ export default function Setup() {
     <section class="setup">
       <${Head} title="Setup" about=${doctor && !error && summary(doctor)} />
       ${doctor && !error ? html`<${ToDo} ...${doctor} /><${Failures} ...${doctor} />` : html`<div class="card"><${Missing} what="the cost of failures" error=${error} /></div>`}
-      ${status && html`<${Addresses} nodes=${status.nodes} /><${Alarms} status=${status} /><${Backups} status=${status} />`}
+      ${status && html`<${Addresses} nodes=${status.nodes} hasRouter=${Boolean(status.routers?.length)} /><${Alarms} status=${status} /><${Backups} status=${status} />`}
     </section>`;
 }
 
@@ -68,8 +68,8 @@ const ToDo = ({ todo }) => html`
       </ul>`}
   <//>`;
 
-/** @param {{ nodes: Member[] }} props */
-function Addresses({ nodes }) {
+/** @param {{ nodes: Member[], hasRouter: boolean }} props */
+function Addresses({ nodes, hasRouter }) {
   const shared = nodes.flatMap((node) => (node.vips ?? []).map((vip) => ({ node: node.name, ...vip })));
   const rows = shared.map(({ node, address, interface: port, state: role, cause, unanswered, proven }) => {
     const problem = cause ? capital(cause) : unanswered && 'Gets no answers from the address';
@@ -78,8 +78,11 @@ function Addresses({ nodes }) {
   });
   const servers = shared.length ? [...new Set(shared.map((it) => it.address).filter(Boolean))] : nodes.filter((node) => node.resolver).map((node) => node.address.replace(/:\d+$/, ''));
   const advice = shared.length ? '' : ' With one address from `router-hosts vip add IP`, no device waits for a machine that is off.';
+  const text = hasRouter && !shared.length
+    ? `Devices can keep asking the router. The nodes answer at ${listed(servers)}.`
+    : `In the settings of the DHCP server, give devices ${listed(servers)}.${advice}`;
   return servers.length > 0 && html`
-    <${Card} title="DNS servers" about=${html`<${Prose} text="In the settings of the DHCP server, give devices ${listed(servers)}.${advice}" />`}>
+    <${Card} title="DNS servers" about=${html`<${Prose} text=${text} />`}>
       ${rows.length > 0 && html`<${Table} columns=${['Address', 'Machine', 'Interface', 'State']} long="State" rows=${rows} />`}
     <//>`;
 }
