@@ -276,10 +276,14 @@ impl Run {
                 .map_or(0, |all| all.reach(id, &self.committed.log));
             let state =
                 state_of(machine_of(&mut self.machines, id)).ok_or("a survivor does not run")?;
-            if let Some(host) = replay
-                .at(reach)
-                .hosts()
-                .find(|host| !state.hosts().any(|kept| kept == *host))
+            let lacking = |index| {
+                let mut hosts = replay.at(index).hosts();
+                hosts.find(|host| !state.hosts().any(|kept| kept == *host))
+            };
+            // While a fault waits in its disk, the reach of a node stays, although the node gets later changes of these hosts.
+            let mut later = reach..=replay.revision_at(u64::MAX);
+            if let Some(host) = lacking(reach)
+                && later.all(|index| lacking(index).is_some())
             {
                 return Err(format!(
                     "a recovery keeps the log: n{id} had index {reach}, and lacks {host:?}"
