@@ -1,5 +1,6 @@
 //! The notes after the import of a plain hosts file, which a resolver may still read.
 
+use hosts::Hostname;
 use hosts_formats::block;
 use std::net::IpAddr;
 
@@ -33,9 +34,9 @@ pub(super) fn notes_on_other_file(file: &[u8], rows: i32) -> Vec<String> {
     let text = String::from_utf8_lossy(file);
     let lacks_domain = |names: &&str| !names.contains('.');
     let short = names_of_devices(&text).find(lacks_domain);
-    let short = short.and_then(|names| names.split_whitespace().next());
+    // An invalid name was skipped, and must not reach a printed command.
+    let short = short.and_then(|names| Hostname::parse(names.split_whitespace().next()?).ok());
     let on_domain = short.map(|name| {
-        let name = name.escape_debug();
         format!(
             "note: names such as {name} have no domain. If the old resolver appends one, as dnsmasq does with \
              `expand-hosts`, the nodes lack the full names. Add each as in \
@@ -71,5 +72,6 @@ mod tests {
         let notes = notes_on_other_file(format!("{system}10.0.0.7 tv # v1.2\n").as_bytes(), 2);
         let command = "host update tv --hostname tv.DOMAIN --add-alias tv";
         assert!(notes[0].contains(command), "{notes:?}");
+        assert_eq!(notes_on_other_file(b"10.0.0.8 a;b\n", 1).len(), 1);
     }
 }
