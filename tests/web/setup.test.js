@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { act, button, editStatus, field, link, row, scenario, screenshot, sees, signIn } from './browser.js';
-import { cli, healing, members } from './cluster.js';
+import { api, cli, healing, members } from './cluster.js';
 
 scenario('Setup has the cost of each failure and the commands to copy, and follows the loss of a node', async ({ page }) => {
   const { leader, followers: [lost] } = await members();
@@ -88,4 +88,16 @@ scenario('the schedule of backups says that its node does not answer', async (te
   });
   await signIn(test.page, 'setup');
   await sees(test.page.locator('.state.warn'), 'Interrupted on n3, which does not answer');
+});
+
+scenario('a failure of the only upstream server leaves only the names of the cluster', async ({ page }) => {
+  await page.route('**/api/v1/doctor', async (route) => {
+    const json = await api('GET', '/doctor');
+    json.failures.forEach((cost, index) => {
+      cost.dns = [{ address: '192.168.1.53', site: null, outcome: index ? 'continues' : 'partly' }];
+    });
+    await route.fulfill({ json });
+  });
+  await signIn(page, 'setup');
+  await sees(page, /Only your names/);
 });
