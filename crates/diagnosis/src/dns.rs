@@ -4,7 +4,8 @@
 //! `vip remove` and `cluster leave` read its result. Only [`Evidence::Seen`] supports "works", "proven" or "stays": a report
 //! that is missing, old or of an earlier version leaves the evidence unknown.
 //!
-//! `machines` finds the machines that share a LAN, `evidence` judges one machine, and `service` one address.
+//! `machines` finds the machines that share a LAN, `evidence` judges one machine, and `service` one address. `upstream`
+//! finds the failures that end Internet names.
 
 mod evidence;
 mod machines;
