@@ -2,6 +2,7 @@
 
 mod disturbance;
 mod settings;
+mod upstream;
 mod wildcards;
 
 use std::ops::{Deref, DerefMut};

@@ -1,0 +1,23 @@
+//! A router that is the only upstream server of a node's resolver.
+
+use super::{Router, first_node, until_answers};
+use crate::support::Switch;
+
+#[test]
+fn the_command_of_doctor_keeps_internet_names_without_the_router() {
+    let switch = Switch::boot();
+    let node = first_node(&switch);
+    let [router, provider] = [2, 3].map(|number| Router::boot(&switch, number));
+    for server in [&router, &provider] {
+        server.run("echo 'address=/#/198.18.0.1' >/etc/dnsmasq.conf; /etc/init.d/dnsmasq restart");
+    }
+    router.add(&node);
+    node.run("router-hosts dns connect --apply --upstream 192.168.1.2");
+    node.until("router-hosts doctor -f table | grep '^router.*only your names'");
+
+    node.run("router-hosts doctor -f table | grep -e '--upstream IP' | sed 's/sudo //; s/IP/192.168.1.3/' | sh -e");
+    node.until("router-hosts doctor -f table | grep '^router.*stays'");
+    router.run("kill $(cat /var/run/dnsmasq*.pid /var/run/dnsmasq/*.pid 2>/dev/null)");
+    node.until("! dig @192.168.1.2 +tries=1 +time=1 www.example.com");
+    until_answers(&node, 11, "www.example.com", "198.18.0.1");
+}
