@@ -18,7 +18,8 @@ fail() {
 }
 
 # The start of a command on the machine. As a variable, it leaves no shell between this one and a node in the background.
-machine="env -i PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin HOME=/root DEBIAN_FRONTEND=noninteractive chroot $root"
+# A shell cannot trap a signal that is ignored at its start, as SIGHUP is under `nohup`.
+machine="env --default-signal=HUP -i PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin HOME=/root DEBIAN_FRONTEND=noninteractive chroot $root"
 
 # on COMMAND...: runs a command on the machine.
 on() {
