@@ -59,13 +59,7 @@ impl Planner<'_> {
     /// An address of `--listen` cannot be used.
     pub(crate) fn port_table(&self, avoided: &[String]) -> Result<PortTable, Failure> {
         let facts = self.facts;
-        let mut table = facts
-            .node
-            .config
-            .dns
-            .as_ref()
-            .map(PortTable::of)
-            .unwrap_or_default();
+        let mut table = self.present_table();
         table.listen_at(&self.wanted.listen, &facts.system.bind_errors)?;
         for domain in local_domain::private_domains(&facts.resolver.settings, facts.names.iter()) {
             let is_avoided = avoided.iter().any(|other| other == domain.as_str());
@@ -143,17 +137,16 @@ impl Planner<'_> {
         Some(hidden.server.ip())
     }
 
+    /// The `[dns]` table of the node; the default one if it has none.
+    fn present_table(&self) -> PortTable {
+        let configured = self.facts.node.config.dns.as_ref();
+        configured.map(PortTable::of).unwrap_or_default()
+    }
+
     /// Removes each new zone that would hide names of an upstream server. Such a zone stays, with a note, if the user
     /// has named it or the resolver gets `only_zones`.
     pub(crate) fn spare_upstream_names(&mut self, table: &mut PortTable, only_zones: bool) {
-        let present = self
-            .facts
-            .node
-            .config
-            .dns
-            .as_ref()
-            .map(PortTable::of)
-            .unwrap_or_default();
+        let present = self.present_table();
         for zone in table.zones.clone() {
             let is_typed = self
                 .wanted
