@@ -162,7 +162,7 @@ fn may_ask(failure: &Failure) -> bool {
 /// Asks whether to remove a node although no further one may fail then.
 ///
 /// # Errors
-/// The refusal has another reason, nobody can be asked, or the user does not agree.
+/// The refusal has another reason, there is no terminal for the question, or the user does not agree.
 pub(super) async fn confirm_removal(refusal: Failure) -> Result<(), Failure> {
     if !may_ask(&refusal) {
         return Err(refusal);
