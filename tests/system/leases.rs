@@ -69,6 +69,71 @@ fn two_dnsmasq_know_all_devices_through_moves_deaths_and_a_reboot() {
     names_survive_a_reboot_and_the_death_of_either_node(routers);
 }
 
+#[test]
+fn a_standby_answers_a_device_as_its_dhcp_server_did() {
+    let house = House::with(&[]);
+    let _permit = ClusterPermit::take();
+    let entries = format!(
+        "dhcp-host={},tv,192.168.1.102 cname=telly.lan,tv.lan",
+        mac(TV)
+    );
+    let attic = house.dhcp_router(
+        "attic",
+        1,
+        &format!("dhcp-range=fd00::100,fd00::199 {entries}"),
+    );
+    let cellar = house.router("cellar", 2, "expand-hosts addn-hosts=/run/own");
+    cellar.machine.run("echo 192.168.1.30 printer >/run/own");
+    attic.machine.run(&format!(
+        "systemctl stop dnsmasq
+        echo '0 02:00:00:00:00:01 192.168.1.101 phone *
+0 02:00:00:00:00:02 192.168.1.102 tv *
+0 02:00:00:00:00:03 192.168.1.103 printer *
+duid 00:03:00:01:02:00:00:00:00:09
+0 1 fd00::101 phone 00:03:00:01:02:00:00:00:00:01
+0 1 fd00::102 tv 00:03:00:01:02:00:00:00:00:02' >{LEASE_FILE}
+        systemctl restart dnsmasq"
+    ));
+    attic.init();
+    // As an alias, the CNAME would lose the IPv6 address of its device.
+    let refusal = attic
+        .machine
+        .run("if router-hosts migrate --yes -f table 2>&1; then exit 1; fi");
+    assert!(
+        refusal.contains("telly.lan") && refusal.contains("fd00::102"),
+        "{refusal}"
+    );
+    attic.machine.until("router-hosts lease keep tv");
+    attic
+        .machine
+        .run("router-hosts record add films.lan CNAME tv.lan");
+    cellar.join(&attic);
+    cellar.reloads_early.set(true);
+    let has_devices = |router: &Router<'_>| {
+        for (name, number) in [("phone", 101), ("tv", 102)] {
+            for (kind, network) in [("A", "192.168.1."), ("AAAA", "fd00::")] {
+                let address = format!("{network}{number}");
+                router.until_dig(
+                    &format!("{name} {kind} {name}.lan {kind} -x {address}"),
+                    &format!("{address} {address} {name}.lan."),
+                );
+            }
+        }
+    };
+    has_devices(&attic);
+    has_devices(&cellar);
+    assert_eq!(cellar.dig("printer"), "192.168.1.30");
+    cellar.until_dig("films.lan AAAA", "tv.lan. fd00::102");
+    cellar.machine.until("router-hosts explain tv.lan");
+
+    // The changed file of the user makes cellar write its second file again.
+    attic.kill_node();
+    attic.kill("/run/dnsmasq/dnsmasq.pid");
+    cellar.machine.run(": >/run/own");
+    cellar.until_dig("printer", "192.168.1.103");
+    has_devices(&cellar);
+}
+
 #[track_caller]
 fn resolve(routers: [&Router<'_>; 2], names: &[(&str, u8)]) {
     for router in routers {

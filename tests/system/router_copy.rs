@@ -142,6 +142,7 @@ fn routers_share_leases_outlast_their_node_and_reboot_without_any() {
         "router-hosts cluster join {token} --name cellar --address 192.168.1.12 --connect"
     ));
     let mut routers = [2, 3, 4].map(|number| Router::boot(&switch, number));
+    routers[0].run("echo 192.168.1.30 radio >>/etc/hosts");
     for router in &routers {
         router.add(&first);
     }
@@ -149,6 +150,8 @@ fn routers_share_leases_outlast_their_node_and_reboot_without_any() {
     // A router that hangs delays no other.
     routers[2].run("kill -STOP $(pidof dropbear)");
     first.run("router-hosts host add tv.lan 192.168.1.9");
+    // As odhcpd does.
+    routers[0].run("echo fd00::120 phone.lan phone >/tmp/hosts/odhcpd; kill -HUP $(pidof dnsmasq)");
     routers[0].run("echo '0 02:00:00:00:00:01 192.168.1.120 phone *' >/tmp/dhcp.leases");
     for number in [3, 11, 12] {
         until_answers(
@@ -158,14 +161,25 @@ fn routers_share_leases_outlast_their_node_and_reboot_without_any() {
             "192.168.1.9 192.168.1.120",
         );
     }
+    for number in [3, 11] {
+        until_answers(
+            &first,
+            number,
+            "phone A phone.lan AAAA",
+            "192.168.1.120 fd00::120",
+        );
+    }
+    assert_eq!(dig(&first, 11, "-x 192.168.1.120"), "phone.lan.");
     assert_eq!(dig(&first, 4, "tv.lan"), "");
 
     let kill = "kill -9 $(cat /run/router-hosts.pid)";
     first.run(kill);
-    routers[1].run("echo '0 02:00:00:00:00:02 192.168.1.121 tablet *' >/tmp/dhcp.leases");
+    routers[1].run("echo '0 02:00:00:00:00:02 192.168.1.121 tablet *\n0 02:00:00:00:00:03 192.168.1.122 radio *' >/tmp/dhcp.leases");
     for number in [2, 12] {
         until_answers(&first, number, "tablet.lan", "192.168.1.121");
     }
+    assert_eq!(dig(&first, 2, "tablet radio"), "192.168.1.121 192.168.1.30");
+    routers[0].run("rm /etc/hosts");
     assert_eq!(dig(&first, 3, "phone.lan"), "192.168.1.120");
     second.run(kill);
     routers[2].run("kill -CONT $(pidof dropbear)");

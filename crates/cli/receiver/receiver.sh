@@ -405,6 +405,17 @@ own_hosts_sum() {
     done | sha256sum
 }
 
+# The names without a dot in the user's hosts files. No lease of another server gets them.
+short_hosts() {
+    for file in $own_hosts; do
+        head -c 262144 "$file"
+        echo
+    done | awk '{
+        sub(/#.*/, "")
+        for (i = 2; i <= NF; i++) if ($i !~ /[.]/ && (bytes += length($1 $i) + 13) <= 65536) print "short-host", $1, $i
+    }'
+}
+
 # The other programs that announce DNS servers for IPv6.
 announcers() {
     [ ! -s /etc/radvd.conf ] || echo ipv6 radvd
@@ -451,6 +462,7 @@ look() {
             flags
             announcers
             echo "own-hosts $(own_hosts_sum)"
+            short_hosts
             printf '%s\n' "$settings" "$entries" |
                 awk '(bytes += length($0) + 1) > 524288 { print "cut", "with the last settings"; exit } NF'
         )

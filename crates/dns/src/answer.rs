@@ -325,6 +325,19 @@ impl<'a> Search<'a> {
         }
     }
 
+    /// Adds the IPv6 addresses of the DHCP device with this name, and returns whether it has some.
+    fn add_leased_ipv6(&mut self, name: &str, owner: Owner<'_>) -> bool {
+        if self.is_signed {
+            return false;
+        }
+        let addresses = self.view.leases().ipv6_addresses(name);
+        for &address in addresses {
+            self.response
+                .answer(owner, LEASE_TTL, Rdata::Stored(&address.into()));
+        }
+        !addresses.is_empty()
+    }
+
     /// Adds the records of one name, which the response has at the offset `at`.
     fn step(&mut self, name: &str, at: usize, zone: Option<&Zone>, node: Option<Node<'_>>) -> Step {
         let code = node.as_ref().map_or(rcode::NXDOMAIN, |_| rcode::NOERROR);
@@ -359,6 +372,10 @@ impl<'a> Search<'a> {
             wanted => wanted,
         };
         let set = rows.filter(|row| kind_of(row) == chosen);
+        if chosen == kind::AAAA && set.clone().next().is_none() && self.add_leased_ipv6(name, owner)
+        {
+            return Step::Done(code);
+        }
         let (ttl, mut last) = (self.view.ttl(set.clone()), None);
         for row in set {
             let data_at = self.response.answer(owner, ttl, Rdata::Stored(&row.data));

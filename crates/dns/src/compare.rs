@@ -169,7 +169,14 @@ impl Row {
 impl Compared {
     /// The answers of the cluster, to which the caller adds those of the resolver.
     pub fn new(view: &View, name: RecordName) -> Self {
-        let rows = asked(&name).map(|asked| expected(view, &asked));
+        let mut rows = asked(&name).map(|asked| expected(view, &asked));
+        // The DHCP server decides about the IPv6 addresses of a device, and the node's copy may be minutes old.
+        for row in rows.iter_mut().flatten() {
+            let end = row.cluster.alias.as_ref().unwrap_or(&name.hostname);
+            for address in view.leases().ipv6_addresses(end.as_str()) {
+                row.cluster.data.remove(&Data::from(*address));
+            }
+        }
         Self {
             name,
             rows: rows.unwrap_or_default(),
@@ -373,7 +380,8 @@ impl Compared {
             return Cause::NoLeases;
         }
         let leases = context.view.leases();
-        let is_own = |it: &leases::Row| it.name == *name && leases.name(it.address) == Some(name);
+        let is_own =
+            |it: &leases::Row| it.name == *name && leases.sample_name(it.address) == Some(name);
         if context.settings.is_some_and(|it| !it.has_dhcp()) && leases.rows().iter().any(is_own) {
             return Cause::DhcpOff;
         }

@@ -77,6 +77,11 @@ impl Source for View {
         {
             records.push(format!("{name}. {LEASE_TTL} IN A {address}"));
         }
+        if !has_row(&[RecordType::AAAA, RecordType::CNAME]) {
+            for address in self.leases().ipv6_addresses(name) {
+                records.push(format!("{name}. {LEASE_TTL} IN AAAA {address}"));
+            }
+        }
         if let Some((target, ttl)) = reverse_target(self, name)
             && !has_row(&[RecordType::PTR, RecordType::CNAME])
         {

@@ -78,7 +78,7 @@ impl Paths {
         let mut of_port = Vec::new();
         for row in rows {
             // The resolver has its own leases by their names, and the others by their names below the node.
-            let Some(name) = leases.name(row.address) else {
+            let Some(name) = leases.sample_name(row.address) else {
                 continue;
             };
             let path = match *name == row.name {

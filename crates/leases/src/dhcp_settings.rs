@@ -9,12 +9,14 @@ use dnsmasq::{
 use hosts::{Host, Mac};
 use ipnet::Ipv4Net;
 
+use crate::lines::label;
 use crate::route::direct_prefix;
 
 /// The settings of one DHCP server. The default has no network and no entry.
 #[derive(Clone, Default, Debug)]
 pub struct DhcpSettings<'a> {
     networks: BTreeSet<Ipv4Net>,
+    ranges: Vec<Range>,
     lease_file: Option<&'a str>,
     entries: Vec<&'a str>,
     /// The first entry with each pattern, and with each address.
@@ -48,7 +50,10 @@ impl<'a> DhcpSettings<'a> {
             all.uninterpreted.extend(named.filter(is_new));
             let key = Key::of(&name);
             match Value::parse(key, &value) {
-                Value::Range(range) => all.networks.extend(network(range, routes)),
+                Value::Range(range) => {
+                    all.networks.extend(network(range, routes));
+                    all.ranges.push(range);
+                }
                 Value::Path {
                     option: PathOption::LeaseFile,
                     ..
@@ -117,6 +122,22 @@ impl<'a> DhcpSettings<'a> {
             .chain(entries)
             .take_while(fits)
             .collect()
+    }
+
+    /// Its ranges of IPv4 addresses.
+    pub fn ranges(&self) -> &[Range] {
+        &self.ranges
+    }
+
+    /// The short names in its entries, each with the address of its entry.
+    pub fn reserved_names(&self) -> Vec<(&'a str, Option<Ipv4Addr>)> {
+        let mut names = Vec::new();
+        for entry in self.entries.iter().copied().map(HostEntry) {
+            for name in entry.fields().filter(|field| Word::of(field) == Word::Name) {
+                names.push((label(name), entry.address()));
+            }
+        }
+        names
     }
 
     /// Whether it gives IPv4 addresses.
@@ -214,10 +235,6 @@ fn takes_address_of(entry: &str, host: &Host) -> bool {
         host.names()
             .any(|name| wanted.eq_ignore_ascii_case(name.as_str()))
     })
-}
-
-fn label(name: &str) -> &str {
-    name.split('.').next().unwrap_or_default()
 }
 
 /// Whether a line with the same MAC and address takes nothing from `entry`. Of two with one address, dnsmasq skips the later

@@ -18,11 +18,13 @@ mod file;
 mod grant;
 mod isc;
 mod kea;
+mod lines;
 mod list;
 mod names;
 mod notes;
 mod own;
 mod reservations;
+mod resolver;
 mod route;
 mod table;
 #[cfg(test)]
@@ -39,10 +41,12 @@ pub use file::{
 pub use grant::{Grant, until};
 pub use isc::{is_isc, isc_entries};
 pub use kea::{KEA_SUFFIXES, is_kea, kea_entries, parse_kea};
+pub use lines::Ipv6Addresses;
 pub use list::{Entry, LEASES_MAX, List, Version};
-pub use names::{Counts, FORBIDDEN, Names};
+pub use names::{Counts, FORBIDDEN, Names, SECOND_FILE_HEADER};
 pub use notes::{Row, Unused};
 pub use reservations::{Lag, Outcome, Reservations, Server};
+pub use resolver::LocalResolver;
 pub use route::default_network;
 pub use table::{Due, ROUTER_IDS, Settings, Table};
 pub use time::{Millis, Now};

@@ -1,21 +1,19 @@
 //! The rules for names. Nodes of one site with equal lists and records get the same result.
 //!
 //! Records win over containers, containers over leases, and among these the highest rank.
-//!
-//! The first name on a line of the second file is below the node, as in `phone.attic.lan phone.lan`: dnsmasq would give
-//! a first name in its own domain to the next device that gets the address. Short names are never written, because
-//! dnsmasq would take them as the addresses of reservations.
 
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 
 use hosts::{Address, Hostname, Network, Projection, RecordName, RecordType, Timestamp};
 
 use crate::file::Source;
 use crate::grant::Grant;
+use crate::lines::{Ipv6Addresses, Lines};
 use crate::list::{Entry, List};
 use crate::notes::{Row, Unused};
+use crate::resolver::LocalResolver;
 use crate::table::ROUTER_IDS;
 use crate::time::{Millis, Now};
 use crate::warnings::{Omissions, warnings};
@@ -31,7 +29,8 @@ pub struct Names {
     /// Sorted by name.
     addresses: Vec<(Hostname, Ipv4Addr)>,
     names: BTreeMap<Ipv4Addr, Hostname>,
-    lines: Vec<Line>,
+    samples: BTreeMap<Ipv4Addr, Hostname>,
+    lines: Lines,
     warnings: Vec<String>,
     counts: Counts,
     sources: Vec<Source>,
@@ -48,16 +47,6 @@ pub struct Counts {
     pub skipped: usize,
 }
 
-/// A line of the second file. Its order does not depend on ranks, which change with renewals.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
-struct Line {
-    address: Ipv4Addr,
-    /// Whether the lease has lost `name`.
-    is_unused: bool,
-    first: Hostname,
-    name: Hostname,
-}
-
 /// What the rules need besides the lists.
 pub(crate) struct Input<'a> {
     pub(crate) own: &'a List,
@@ -66,8 +55,8 @@ pub(crate) struct Input<'a> {
     pub(crate) node_addresses: &'a BTreeMap<u64, Ipv4Addr>,
     pub(crate) omissions: &'a Omissions,
     pub(crate) records: &'a Projection,
-    pub(crate) completed: &'a dyn Fn(&Hostname) -> Vec<Address>,
-    pub(crate) names_lease: &'a dyn Fn(Ipv4Addr) -> bool,
+    pub(crate) resolver: &'a dyn LocalResolver,
+    pub(crate) ipv6: &'a Ipv6Addresses,
     pub(crate) now: Now,
 }
 
@@ -95,24 +84,24 @@ impl Names {
         let mut rows: Vec<Row> = entries.iter().map(|&(of, it)| rules.row(of, it)).collect();
         // Of several leases with one address, the first gives the answer for PTR.
         rows.sort_by_key(|row| !row.is_used());
-        let (mut names, mut lines) = (BTreeMap::new(), BTreeSet::new());
+        let mut names = BTreeMap::new();
+        let mut samples = BTreeMap::new();
         for row in &rows {
-            let is_current = row.node == *input.own.node() && !row.remembered;
-            let is_of_resolver = matches!(
-                row.source,
-                Source::Dnsmasq | Source::PiHole | Source::AdGuard
-            );
-            if row.is_used() && is_current && is_of_resolver && (input.names_lease)(row.address) {
-                names.entry(row.address).or_insert_with(|| row.name.clone());
-            } else if let Some(first) = &row.node_name {
-                names.entry(row.address).or_insert_with(|| first.clone());
-                lines.insert(Line {
-                    address: row.address,
-                    is_unused: !row.is_used(),
-                    first: first.clone(),
-                    name: row.name.clone(),
-                });
-            }
+            let Some(node_name) = &row.node_name else {
+                continue;
+            };
+            let name = if row.is_named_device() {
+                &row.name
+            } else {
+                node_name
+            };
+            let sample = if input.is_answered_by_resolver(row) {
+                name
+            } else {
+                node_name
+            };
+            names.entry(row.address).or_insert_with(|| name.clone());
+            samples.entry(row.address).or_insert_with(|| sample.clone());
         }
         rows.sort_by(|a, b| {
             (&a.name, !a.is_used(), a.address).cmp(&(&b.name, !b.is_used(), b.address))
@@ -125,7 +114,8 @@ impl Names {
                 .map(|(name, (_, it))| (name, it.address))
                 .collect(),
             names,
-            lines: lines.into_iter().collect(),
+            samples,
+            lines: Lines::new(input, &rows),
             warnings: warnings(input, &rows),
             counts: Counts {
                 own: rows
@@ -166,14 +156,8 @@ impl Names {
 
     /// The second file: the names that this node's resolver cannot know. Equal names give equal bytes.
     pub fn file(&self) -> String {
-        let mut text = String::from(HEADER);
-        for line in &self.lines {
-            let (address, first) = (line.address, &line.first);
-            text += &match line.is_unused {
-                true => format!("{address} {first}\n"),
-                false => format!("{address} {first} {}\n", line.name),
-            };
-        }
+        let mut text = String::from(SECOND_FILE_HEADER);
+        text.extend(self.lines.all.iter().map(ToString::to_string));
         text
     }
 
@@ -188,6 +172,17 @@ impl Names {
     /// The name of an address, for PTR.
     pub fn name(&self, address: Ipv4Addr) -> Option<&Hostname> {
         self.names.get(&address)
+    }
+
+    /// The name that shows whether the lease of an address reaches the resolver: the plain name for the resolver's own lease,
+    /// and otherwise the name below the node, which no upstream server has.
+    pub fn sample_name(&self, address: Ipv4Addr) -> Option<&Hostname> {
+        self.samples.get(&address)
+    }
+
+    /// The IPv6 addresses that the DHCP server of another node or of a router answers for a name.
+    pub fn ipv6_addresses(&self, name: &str) -> &[Address] {
+        self.lines.ipv6.get(name).map_or(&[], Vec::as_slice)
     }
 
     /// What the operator should know about this node's leases.
@@ -315,7 +310,7 @@ impl<'a> Rules<'a> {
             it.enabled && (it.address().is_some() || it.data.kind() == RecordType::CNAME)
         });
         let mut held: Vec<_> = records.iter().map(|it| it.address()).collect();
-        held.extend((self.input.completed)(name).into_iter().map(Some));
+        held.extend(self.input.resolver.completed(name).into_iter().map(Some));
         if held.iter().flatten().any(|it| it.ip() == address) {
             let mut reserved = records.iter().filter_map(|it| it.reservation());
             let is_reserved = reserved.any(|(mac, ip)| lease.mac == Some(mac) && ip == address);
@@ -394,4 +389,6 @@ fn joined(parts: &[&str]) -> Result<Hostname, Unused> {
 /// Names by which programs find a proxy, a tunnel or the settings for mail.
 pub const FORBIDDEN: [&str; 5] = ["localhost", "wpad", "isatap", "autoconfig", "autodiscover"];
 
-const HEADER: &str = "# Names of DHCP devices and containers. router-hosts replaces this file.\n";
+/// The first line of the second file.
+pub const SECOND_FILE_HEADER: &str =
+    "# Names of DHCP devices and containers. router-hosts replaces this file.\n";

@@ -39,6 +39,11 @@ impl Row {
         self.unused.is_none()
     }
 
+    /// Whether it is a lease whose name resolves to its address, also through a host.
+    pub fn is_named_device(&self) -> bool {
+        self.source != Source::Container && matches!(self.unused, None | Some(Unused::Kept { .. }))
+    }
+
     /// The text for the column NOTE.
     pub fn note(&self) -> Option<String> {
         match &self.unused {

@@ -9,13 +9,15 @@ use std::net::Ipv4Addr;
 use std::sync::Arc;
 
 use hosts::failover::Site;
-use hosts::{Address, Hostname, Mac, Network, Projection, sha256};
+use hosts::{Hostname, Mac, Network, Projection, sha256};
 
 use crate::containers::Containers;
 use crate::file::LeaseFile;
+use crate::lines::Ipv6Addresses;
 use crate::list::{Entry, List, Version};
 use crate::names::{Input, Names};
 use crate::own::Own;
+use crate::resolver::{LocalResolver, UnknownResolver};
 use crate::time::{MINUTE, Millis, Now, shifted};
 use crate::warnings::Omissions;
 
@@ -33,6 +35,7 @@ pub struct Table {
     current: List,
     /// What `current` lacks.
     omissions: Omissions,
+    ipv6: Ipv6Addresses,
     /// This node's list as the others get it.
     offered: Option<List>,
     /// The highest counter of this node's lists; `None` until another node has told it.
@@ -98,6 +101,7 @@ impl Table {
                 entries: Vec::new(),
             },
             omissions: Omissions::default(),
+            ipv6: Ipv6Addresses::new(),
             offered: None,
             counter: None,
             recent: VecDeque::new(),
@@ -295,18 +299,29 @@ impl Table {
         (self.counter, self.renewed_since, self.due.share) = (Some(counter), None, true);
     }
 
-    /// Applies the rules for names to all lists, as of the last [`Table::tick`].
-    pub fn names(&self, records: &Projection, now: Now) -> Names {
-        self.names_beside(records, &|_| Vec::new(), &|_| true, now)
+    /// Sets the IPv6 addresses of the devices. They are in no list.
+    pub fn set_ipv6(&mut self, addresses: &Ipv6Addresses) {
+        if self.ipv6 != *addresses {
+            self.ipv6.clone_from(addresses);
+            self.due.names = true;
+        }
     }
 
-    /// The same beside a resolver that completes short names. `completed` gets a name, and returns the addresses that it
-    /// has in this way. `names_lease` tells whether it has the name of an own lease; otherwise it gets that like all others.
+    /// The addresses of the last [`Table::set_ipv6`].
+    pub const fn ipv6(&self) -> &Ipv6Addresses {
+        &self.ipv6
+    }
+
+    /// Applies the rules for names to all lists, as of the last [`Table::tick`].
+    pub fn names(&self, records: &Projection, now: Now) -> Names {
+        self.names_beside(records, &UnknownResolver, now)
+    }
+
+    /// The same beside a resolver of which more is known.
     pub fn names_beside(
         &self,
         records: &Projection,
-        completed: &dyn Fn(&Hostname) -> Vec<Address>,
-        names_lease: &dyn Fn(Ipv4Addr) -> bool,
+        resolver: &dyn LocalResolver,
         now: Now,
     ) -> Names {
         let own = self.current.entries.iter().map(|it| (&self.current, it));
@@ -319,8 +334,8 @@ impl Table {
             node_addresses: &self.node_addresses,
             omissions: &self.omissions,
             records,
-            completed,
-            names_lease,
+            resolver,
+            ipv6: &self.ipv6,
             now,
         };
         Names::new(&input, own.chain(others).collect(), self.own.sources())

@@ -3,6 +3,7 @@
 mod agreement;
 mod containers;
 mod files;
+mod lines;
 mod lists;
 mod reservations;
 mod rules;

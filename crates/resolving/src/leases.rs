@@ -3,10 +3,12 @@
 //! The rules are in the crate `leases`, whose [`Table`] has the lists of all nodes. Here, `watch` reads the lease files
 //! into it and `containers` the labels, `network` finds the addresses that count, `exchange` shares lists with the other
 //! members, and `outputs` derives the second file, the names of the DNS port and the status. All of them run in one task.
-//! `router` adds the list of a router that has a copy of the hosts.
+//! `router` adds the list of a router that has a copy of the hosts, and `ipv6` the IPv6 addresses of the devices.
 
 mod containers;
+mod dnsmasq_facts;
 mod exchange;
+mod ipv6;
 mod network;
 mod outputs;
 mod router;
@@ -20,6 +22,7 @@ pub use outputs::{Outputs, Shown};
 pub(crate) use router::RouterLeases;
 
 use cluster::members::Members;
+use cluster::network::Network;
 use cluster::tasks::PartResult;
 use hosts::sort;
 use identity::clock::Clock;
@@ -49,6 +52,7 @@ pub struct Leases {
     applied: Receiver<Arc<Applied>>,
     clock: Arc<dyn Clock>,
     files: Arc<dyn Files>,
+    network: Arc<dyn Network>,
     kernel_files: Option<PathBuf>,
     work: Work,
     started: Instant,
@@ -121,6 +125,7 @@ impl Leases {
             applied,
             clock: Arc::clone(&environment.clock),
             files: Arc::clone(&environment.files),
+            network: Arc::clone(&environment.network),
             kernel_files: environment.kernel_files.clone(),
             work: environment.store.work,
             started: Instant::now(),
@@ -150,6 +155,7 @@ impl Leases {
             self.watch_files(outputs.settings.clone()),
             self.poll_containers(),
             self.exchange(),
+            self.follow_ipv6(),
             outputs.run(&self),
         )
         .map(drop)

@@ -137,7 +137,7 @@ local-data: "pi.home.arpa. AAAA fd00::9""#,
             ("cam", "192.168.1.9"),
             ("pi.home.arpa AAAA", "fd00::9"),
             ("laptop.lan", "192.168.1.120"),
-            ("-x 192.168.1.120", "laptop.attic.lan."),
+            ("-x 192.168.1.120", "laptop.lan."),
         ] {
             answers(&machine, query, expected);
         }

@@ -1,6 +1,7 @@
 //! The advice about DHCP settings that weaken a virtual IP.
 
 use diagnosis::dns::{Bypass, Judgement, Kind, Service};
+use findings::connection::ResolverKind;
 use findings::faults::vip::{dhcp_warning, ipv6_dns_option};
 use findings::listed;
 use reports::doctor::{Advice, Cost, Level, Outcome, Part};
@@ -28,10 +29,16 @@ pub(super) fn caveat(judgement: &Judgement<'_>, failures: &[Cost]) -> Option<Str
     (!sentences.is_empty()).then(|| sentences.join(". "))
 }
 
-/// Only the dnsmasq that gave a lease answers its name without a domain.
+/// Only dnsmasq and Pi-hole get the short names of the leases of another node.
 fn short_lease_names(judgement: &Judgement<'_>, failures: &[Cost]) -> Option<String> {
     let mut servers = Vec::new();
+    let mut lacking = Vec::new();
     for machine in judgement.machines.iter() {
+        let kind = diagnosis::wire::machine(machine.node).connection.kind;
+        if matches!(kind, Some(ResolverKind::Unbound | ResolverKind::AdGuard)) {
+            lacking.push(machine.name());
+            continue;
+        }
         let has_leases = machine.node.leases.as_ref().is_some_and(|leases| {
             let mut sources = leases.sources.iter();
             leases.own > 0 && sources.any(|source| source == "dnsmasq" || source == "pihole")
@@ -45,12 +52,13 @@ fn short_lease_names(judgement: &Judgement<'_>, failures: &[Cost]) -> Option<Str
             servers.push(machine.name());
         }
     }
-    if servers.is_empty() {
+    if servers.is_empty() || lacking.is_empty() {
         return None;
     }
     Some(format!(
-        "If {} fails, the names of its DHCP devices resolve only with their domain, and their reverse names include the node's name",
-        servers.join(" or ")
+        "If {} fails, the names of its DHCP devices resolve at {} only with their domain",
+        servers.join(" or "),
+        lacking.join(" and ")
     ))
 }
 

@@ -428,12 +428,18 @@ fn each_of_two_sites_has_its_own_dns_and_its_own_lists() {
 
 #[test]
 fn the_caveat_names_the_node_that_alone_answers_short_lease_names() {
-    for (source, is_named) in [("pihole", true), ("container", false)] {
+    for (source, resolver, is_named) in [
+        ("pihole", "unbound", true),
+        ("pihole", "pihole", false),
+        ("container", "unbound", false),
+    ] {
         let mut holder = node("a", "", Some(State::Holds));
         let leases = holder.leases.get_or_insert_default();
         leases.own = 3;
         leases.sources = vec![source.into()];
-        let nodes = vec![holder, node("b", "", Some(State::Standby))];
+        let mut standby = node("b", "", Some(State::Standby));
+        standby.shell.get_or_insert_default().resolver_kind = resolver.into();
+        let nodes = vec![holder, standby];
         let caveat = doctor(&status(0, nodes, None)).caveat.unwrap();
         assert_eq!(caveat.contains("If a fails, the names"), is_named);
     }

@@ -24,7 +24,7 @@ impl<'a> Device<'a> {
         }
     }
 
-    /// Whether a lease of this device explains `data`, which the cluster lacks. Nodes know no IPv6 leases, so an IPv4 lease
+    /// Whether a lease of this device explains `data`, which the cluster lacks. Nodes learn IPv6 addresses late, so an IPv4 lease
     /// explains each IPv6 address.
     pub(super) fn explains(&self, data: &Data) -> bool {
         let all = self.view.leases().rows();

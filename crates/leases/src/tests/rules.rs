@@ -30,7 +30,7 @@ fn a_node_writes_the_names_that_its_resolver_cannot_know_and_answers_all() {
     );
     assert_eq!(
         house.names(SHED).name(ip(20)).unwrap().as_str(),
-        "phone.attic.lan"
+        "phone.lan"
     );
     assert_eq!(house.names(CELLAR).sources(), [Source::Kea]);
     assert_eq!(

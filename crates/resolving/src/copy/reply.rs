@@ -34,6 +34,8 @@ pub struct Reply {
     pub settings: Settings,
     /// Changes with its own hosts files; empty from a receiver of version 0.6 or earlier.
     pub own_hosts_sum: String,
+    /// The names without a dot in those files, as lines of a hosts file.
+    pub short_hosts: String,
     /// The version of its dnsmasq.
     pub version: Option<(u32, u32)>,
     /// Whether its dnsmasq reads the servers file of the cluster.
@@ -139,6 +141,7 @@ impl Reply {
             ("same", "") => self.is_same = true,
             ("set", line) => self.settings.extend(Settings::of_file(line)),
             ("own-hosts", sum) => self.own_hosts_sum = printable(sum),
+            ("short-host", line) => self.short_hosts.extend([line, "\n"]),
             ("entry", line) => self.entries.extend([line, "\n"]),
             ("version", printed) => self.version = dnsmasq::version(printed),
             ("servers", "") => self.reads_servers = true,

@@ -1,5 +1,6 @@
 //! Derives the names from the table and the records, for the second file, the DNS port, the API and the status.
 
+use super::dnsmasq_facts::{OwnDnsmasq, ResolverBeside};
 use super::watch::Found;
 use super::{Leases, State, send_if_differs};
 use cluster::tasks::PartResult;
@@ -66,7 +67,10 @@ impl Outputs {
         };
         let (mut file, mut was_known) = (self.file.subscribe(), false);
         let mut short = ShortNames::default();
+        let mut dnsmasq = OwnDnsmasq::default();
         loop {
+            let settings = self.settings.borrow().clone();
+            let has_new_facts = dnsmasq.refresh(settings, leases.work).await?;
             let (mut state, now) = (leases.lock().await, leases.now());
             let due = state.table.tick(now);
             if due.share {
@@ -79,20 +83,20 @@ impl Outputs {
             if is_configured {
                 short = short_names(self.settings.borrow_and_update().as_deref());
             }
-            let is_due =
-                due.names || is_configured || !outdated.is_empty() || is_known != was_known;
+            let is_due = due.names
+                || has_new_facts
+                || is_configured
+                || !outdated.is_empty()
+                || is_known != was_known;
             was_known = is_known;
             if is_due {
                 let (records, short) = (Arc::clone(&records.in_file), short.clone());
                 let found = self.settings.borrow().clone();
                 let domain = leases.config.domain.clone();
+                let facts = dnsmasq.facts.clone();
                 let derive = move || {
                     // The last owner of a large state frees it.
                     drop(outdated);
-                    let completed = |name: &Hostname| {
-                        let hosts = short.completed(&records.projection, name.as_str());
-                        hosts.iter().filter_map(|host| host.address()).collect()
-                    };
                     let known = found.filter(|it| it.problem.is_none());
                     let domains = known.as_ref().map(|found| found.settings.only_domains());
                     let has_dhcp = known.is_none_or(|it| it.settings.has_dhcp());
@@ -103,12 +107,15 @@ impl Outputs {
                                 .iter()
                                 .all(|it| ShortNames::names_lease(it, &domain, address))
                     };
-                    let names = state.table.names_beside(
-                        &records.projection,
-                        &completed,
-                        &names_lease,
-                        now,
-                    );
+                    let resolver = ResolverBeside {
+                        records: &records.projection,
+                        completion: &short,
+                        facts: facts.as_deref(),
+                        names_lease: &names_lease,
+                    };
+                    let names = state
+                        .table
+                        .names_beside(&records.projection, &resolver, now);
                     (is_known.then(|| names.file()), Arc::new(names), state)
                 };
                 let (text, names);

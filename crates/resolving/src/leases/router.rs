@@ -3,8 +3,10 @@
 //! The router has a [`Table`] of its own here, which exchanges lists with that of the node as another member would. So its
 //! list follows the rules of a node's, also when another node takes over, and its names are those of a node in its place.
 
+use super::dnsmasq_facts::{DnsmasqFacts, ResolverBeside};
 use super::{Leases, Shown};
 use crate::copy::reply::Reply;
+use dns::ShortNames;
 use hosts::trust::{Router, RouterKind};
 use hosts::{Hostname, Revision, Timestamp};
 use leases::{DhcpSettings, Names, Now, Settings, Table, default_network};
@@ -28,6 +30,8 @@ pub(crate) struct RouterLeases {
     lead: i64,
     /// Whether its dnsmasq answers its leases in the domain of `settings`.
     names_leases: bool,
+    /// `None` without its complete settings.
+    facts: Option<DnsmasqFacts>,
     /// Its lease file in the last reply, and whether the table has that.
     file: Option<(String, bool)>,
     /// Why the last file was not used.
@@ -56,6 +60,7 @@ impl RouterLeases {
             settings,
             lead: 0,
             names_leases: false,
+            facts: None,
             file: None,
             invalid: None,
             has_read: false,
@@ -74,7 +79,13 @@ impl RouterLeases {
         }
         // Devices complete names with the router's domain. A router with none, or with several, gets that of this node.
         let own_domain = Hostname::parse(&state.domain).ok();
-        self.names_leases = own_domain.is_some() && DhcpSettings::parse(&state.dhcp, "").serves();
+        let names_leases = own_domain.is_some() && DhcpSettings::parse(&state.dhcp, "").serves();
+        let facts = facts_of(state);
+        if names_leases != self.names_leases || facts != self.facts {
+            self.names_leases = names_leases;
+            self.facts = facts;
+            self.names = None;
+        }
         let domain = own_domain.unwrap_or_else(|| config.domain.clone());
         if domain != self.settings.domain {
             self.settings.domain = domain;
@@ -125,6 +136,7 @@ impl RouterLeases {
         self.table
             .set_members(nodes.into_iter().chain(routers).collect());
         self.table.set_node_addresses(leases.node_addresses());
+        self.table.set_ipv6(state.table.ipv6());
         for list in state.table.newer_than(&self.table.versions(there), here) {
             self.table.receive(list, there);
         }
@@ -154,24 +166,21 @@ impl RouterLeases {
                 .is_none_or(|(last, _)| *last != revision)
         {
             let table = self.table.clone();
-            let names = run_blocking(leases.work, move || table.names(&records, there)).await?;
+            let facts = self.facts.clone();
+            let names_leases = self.names_leases;
+            let derive = move || {
+                let resolver = ResolverBeside {
+                    records: &records,
+                    completion: &ShortNames::default(),
+                    facts: facts.as_ref(),
+                    names_lease: &|_| names_leases,
+                };
+                table.names_beside(&records, &resolver, there)
+            };
+            let names = run_blocking(leases.work, derive).await?;
             self.names = Some((revision, names));
         }
-        Ok(self.names.as_ref().map(|(_, names)| self.file_of(names)))
-    }
-
-    fn file_of(&self, names: &Names) -> String {
-        let mut text = names.file();
-        let rows = names.rows().iter().filter(|_| !self.names_leases);
-        // A node leaves these to its dnsmasq.
-        for row in rows.filter(|row| row.node == self.name && row.is_used() && !row.remembered) {
-            text.extend(
-                row.node_name
-                    .iter()
-                    .map(|first| format!("{} {first} {}\n", row.address, row.name)),
-            );
-        }
-        text
+        Ok(self.names.as_ref().map(|(_, names)| names.file()))
     }
 
     /// The number of the router's own leases.
@@ -193,6 +202,15 @@ impl RouterLeases {
         let wall = Timestamp::from_millis(now.wall.as_millis().saturating_add_signed(self.lead));
         Now { wall, ..now }
     }
+}
+
+fn facts_of(state: &Reply) -> Option<DnsmasqFacts> {
+    if state.cut.is_some() {
+        return None;
+    }
+    let reports_hosts = !state.own_hosts_sum.is_empty();
+    let hosts = reports_hosts.then_some(state.short_hosts.as_str());
+    Some(DnsmasqFacts::new(&state.settings, &state.dhcp, hosts))
 }
 
 /// A smaller difference of the clocks is ignored, in milliseconds: a reply has whole seconds, and takes time.

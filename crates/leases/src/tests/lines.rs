@@ -1,0 +1,100 @@
+//! Short names, reverse names and IPv6 addresses in the second file.
+
+use hosts::{Address, Hostname};
+
+use super::*;
+use crate::LocalResolver;
+
+/// A dnsmasq without names of its own, whose pool begins at 10.0.0.100.
+struct Dnsmasq;
+
+impl LocalResolver for Dnsmasq {
+    fn has_in_pool(&self, address: Ipv4Addr) -> bool {
+        address >= ip(100)
+    }
+
+    fn accepts_short_name(&self, _: &Hostname, _: Ipv4Addr, _: Address) -> bool {
+        true
+    }
+}
+
+fn lines(house: &House, at: usize) -> Vec<String> {
+    let names = house.nodes[at]
+        .table
+        .names_beside(&house.records, &Dnsmasq, house.now(at));
+    names.file().lines().skip(1).map(str::to_owned).collect()
+}
+
+fn lease(house: &mut House, at: usize, devices: &[(u16, &str)]) {
+    let file: String = devices
+        .iter()
+        .map(|&(host, name)| house.line(at, host, host, name, HOUR))
+        .collect();
+    house.write(at, &file);
+}
+
+#[test]
+fn the_plain_name_is_first_unless_the_resolver_may_lease_the_address() {
+    let mut house = House::new();
+    lease(&mut house, ATTIC, &[(1, "phone"), (100, "tv")]);
+    let expected = [
+        "10.0.0.1 phone.lan phone.attic.lan phone",
+        "10.0.0.100 tv.attic.lan tv.lan tv",
+    ];
+    assert_eq!(lines(&house, SHED), expected);
+}
+
+#[test]
+fn a_lease_gets_no_short_name_that_anything_else_has() {
+    let mut house = House::with(|at, settings| {
+        if at == CELLAR {
+            settings.domain = "home".parse().unwrap();
+        }
+    });
+    house.add(record("nas A 10.0.0.50"));
+    house.add(record("files CNAME nas"));
+    let names = [
+        "nas",
+        "files",
+        "shed",
+        "wpad",
+        "localhost",
+        "ip6-loopback",
+        "tv",
+        "free",
+    ];
+    lease(&mut house, ATTIC, &Vec::from_iter((1..).zip(names)));
+    lease(&mut house, CELLAR, &[(20, "tv")]);
+    let text = lines(&house, SHED).join(" ");
+    let short = Vec::from_iter(text.split(' ').filter(|word| !word.contains('.')));
+    assert_eq!(short, ["free"]);
+}
+
+#[test]
+fn a_kept_lease_has_its_short_name_after_its_server_has_lost_the_file() {
+    let mut house = House::new();
+    lease(&mut house, ATTIC, &[(1, "phone")]);
+    house.add(record("phone.lan A 10.0.0.1"));
+    assert!(lines(&house, ATTIC).is_empty());
+    house.start(ATTIC, "");
+    house.settle();
+    for at in [ATTIC, SHED] {
+        assert_eq!(lines(&house, at), ["10.0.0.1 phone.lan phone"]);
+    }
+}
+
+#[test]
+fn ipv6_addresses_reach_neither_their_server_nor_a_host_with_other_addresses() {
+    let mut house = House::new();
+    lease(&mut house, ATTIC, &[(1, "phone")]);
+    house.add(record("phone.lan A 10.0.0.1"));
+    let device = ("phone.lan".parse().unwrap(), ip(1));
+    let addresses = [(device, vec![Address::parse("fd00::1").unwrap()])].into();
+    for node in &mut house.nodes {
+        node.table.set_ipv6(&addresses);
+    }
+    assert_eq!(lines(&house, SHED)[1], "fd00::1 phone.lan phone");
+    assert!(lines(&house, ATTIC).is_empty());
+    house.add(record("phone.lan AAAA fd00::2"));
+    assert!(lines(&house, SHED).is_empty());
+}

@@ -1,0 +1,197 @@
+//! Asks the resolver of each DHCP server for the IPv6 addresses of its devices (ADR 40).
+//!
+//! A device gets these addresses soon after its IPv4 lease. So it is asked for after each lease and renewal, and then ever
+//! more rarely. While a server does not reply, its last answers stay.
+
+use super::Leases;
+use crate::resolver::ask;
+use cluster::tasks::PartResult;
+use dns::query::Answer;
+use hosts::{Address, Data, Hostname, RecordType, Timestamp};
+use leases::{Ipv6Addresses, Row, Source};
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::time::Duration;
+use tokio::time::{Instant, sleep};
+
+/// A device with a name, and the state of the queries for it.
+struct Device {
+    name: Hostname,
+    leased: Ipv4Addr,
+    server: SocketAddr,
+    ends: Option<Timestamp>,
+    addresses: Vec<Address>,
+    due: Instant,
+    /// The time between the next query and the one after it.
+    pause: Duration,
+}
+
+impl Leases {
+    /// Keeps the IPv6 addresses in the table current. A node without a real machine has no resolvers around it.
+    pub(super) async fn follow_ipv6(&self) -> PartResult {
+        if self.kernel_files.is_none() {
+            return Ok(());
+        }
+        let mut shown = self.shown();
+        let mut version = 0;
+        let mut devices = Vec::new();
+        // Its sender reports once a second.
+        while shown.changed().await.is_ok() {
+            let current = shown.borrow_and_update().clone();
+            let mut has_changed = current.version != version;
+            if has_changed {
+                version = current.version;
+                devices = self.devices(current.names.rows(), devices);
+            }
+            for _ in 0..QUERIES_PER_ROUND {
+                has_changed |= self.ask_for_next(&mut devices).await;
+            }
+            if has_changed {
+                self.lock().await.table.set_ipv6(&addresses_of(&devices));
+                self.changed.notify_one();
+            }
+            sleep(ROUND_PAUSE).await;
+        }
+        Ok(())
+    }
+
+    /// The devices in `rows` whose DHCP server is a resolver, each with its state from `known`.
+    fn devices(&self, rows: &[Row], mut known: Vec<Device>) -> Vec<Device> {
+        let servers = self.dns_servers();
+        let mut devices = Vec::new();
+        // Both lists have the same order, so the search ends at once.
+        known.reverse();
+        for row in rows {
+            let Some(&(_, server)) = servers.iter().find(|(name, _)| **name == *row.node) else {
+                continue;
+            };
+            if !row.is_named_device() || !matches!(row.source, Source::Dnsmasq | Source::PiHole) {
+                continue;
+            }
+            let mut device = Device {
+                name: row.name.clone(),
+                leased: row.address,
+                server,
+                ends: row.ends,
+                addresses: Vec::new(),
+                due: Instant::now(),
+                pause: FIRST_PAUSE,
+            };
+            let place = known.iter().rposition(|old| {
+                old.leased == row.address && old.server == server && old.name == row.name
+            });
+            match place.map(|place| known.remove(place)) {
+                Some(old) if is_renewal(old.ends, row.ends) => device.addresses = old.addresses,
+                Some(old) => device = old,
+                None => {}
+            }
+            devices.push(device);
+        }
+        devices
+    }
+
+    /// The resolvers of the routers and the nodes, by name. Only a router needs the answers of this node's own resolver.
+    fn dns_servers(&self) -> Vec<(String, SocketAddr)> {
+        let mut servers = Vec::new();
+        for (id, node) in self.members.nodes() {
+            let has_routers = !self.applied.borrow().projection.routers().is_empty();
+            if (id != self.members.id || has_routers)
+                && let Ok(address) = node.address.parse::<SocketAddr>()
+                && !address.ip().is_loopback()
+            {
+                servers.push((node.name, SocketAddr::new(address.ip(), 53)));
+            }
+        }
+        let applied = self.applied.borrow();
+        for router in applied.projection.routers() {
+            servers.push((router.name.clone(), router.address));
+        }
+        servers
+    }
+
+    /// Asks for the device that has been due for the longest time, and returns whether its addresses have changed.
+    async fn ask_for_next(&self, devices: &mut [Device]) -> bool {
+        let has_ipv6 = devices.iter().any(|device| !device.addresses.is_empty());
+        let pause_max = if has_ipv6 {
+            PAUSE_MAX
+        } else {
+            PAUSE_MAX_WITHOUT_IPV6
+        };
+        let now = Instant::now();
+        let due = devices.iter_mut().filter(|device| device.due <= now);
+        let Some(device) = due.min_by_key(|device| device.due) else {
+            return false;
+        };
+        device.due = now + device.pause;
+        device.pause = (device.pause * 3).min(pause_max);
+
+        match ask(
+            &*self.network,
+            device.server,
+            &device.name,
+            RecordType::AAAA,
+        )
+        .await
+        {
+            Ok(answer) => {
+                let addresses = device_addresses(&answer);
+                let has_changed = addresses != device.addresses;
+                device.addresses = addresses;
+                has_changed
+            }
+            Err(cause) => {
+                tracing::debug!(server = %device.server, ?cause, "the IPv6 addresses of a device stay as they are");
+                false
+            }
+        }
+    }
+}
+
+/// The end of one lease differs slightly between the lists that carry it.
+fn is_renewal(before: Option<Timestamp>, after: Option<Timestamp>) -> bool {
+    let millis = |ends: Option<Timestamp>| ends.map_or(0, Timestamp::as_millis);
+    millis(before).abs_diff(millis(after)) > END_ERROR_MILLIS
+}
+
+/// The addresses in an answer, unless they are from an upstream server, of another name or from a block list.
+fn device_addresses(answer: &Answer) -> Vec<Address> {
+    let mut addresses = Vec::new();
+    if answer.is_relayed || answer.alias.is_some() {
+        return addresses;
+    }
+    for data in answer.data.iter().take(ADDRESSES_MAX) {
+        if let Data::Address(address) = data
+            && let IpAddr::V6(ip) = address.ip()
+            && !ip.is_unspecified()
+            && !ip.is_loopback()
+        {
+            addresses.push(*address);
+        }
+    }
+    addresses
+}
+
+fn addresses_of(devices: &[Device]) -> Ipv6Addresses {
+    let mut all = Ipv6Addresses::new();
+    for device in devices.iter().filter(|device| !device.addresses.is_empty()) {
+        all.insert(
+            (device.name.clone(), device.leased),
+            device.addresses.clone(),
+        );
+    }
+    all
+}
+
+/// With [`ROUND_PAUSE`], this is half of the 1,000 queries a minute that Pi-hole permits a client.
+const QUERIES_PER_ROUND: usize = 8;
+const ROUND_PAUSE: Duration = Duration::from_secs(1);
+
+const FIRST_PAUSE: Duration = Duration::from_secs(2);
+const PAUSE_MAX: Duration = Duration::from_secs(300);
+
+/// While no device has an IPv6 address, the queries only fill the resolver's log.
+const PAUSE_MAX_WITHOUT_IPV6: Duration = Duration::from_secs(3600);
+
+const END_ERROR_MILLIS: u64 = 30_000;
+
+/// The most IPv6 addresses of one device.
+const ADDRESSES_MAX: usize = 8;
