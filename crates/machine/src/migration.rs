@@ -14,6 +14,7 @@ pub(crate) mod give_back;
 mod journal;
 mod place;
 mod report;
+mod restoration;
 mod rewrite;
 mod rollback;
 mod saved_rows;

@@ -10,6 +10,7 @@
 mod below_hosts;
 mod commenting;
 mod counts;
+mod definition;
 mod holding;
 mod item;
 mod local_rules;
@@ -32,6 +33,7 @@ use crate::limits::RECORD_CHARS_MAX;
 use crate::{Content, ContentError, ImportFormat, Options, Take};
 pub use counts::Counts;
 use item::{Item, Items};
+pub use newer_entries::NewerEntries;
 pub use pihole_lists::restarts_pihole;
 use reading::Reading;
 
@@ -94,6 +96,8 @@ pub struct Plan {
     pub repeated_wildcards: Vec<String>,
     /// One edit for each file. That of pihole.toml is the last, because Pi-hole restarts when it is written.
     pub edits: Vec<Edit>,
+    /// The entries in the other files, which [`NewerEntries`] must not take for newer ones.
+    pub unedited_entries: Vec<String>,
     /// Orders for the entries that only the user can remove.
     pub manual: Vec<String>,
     /// The entries that contradict the cluster. They are neither imported nor disabled.
@@ -174,6 +178,12 @@ pub fn plan(files: &[SettingsFile], cluster: Cluster<'_>) -> Result<Plan, Unread
         let whole = replaced.iter().filter_map(|number| items.get(*number));
         let entries: Vec<_> = whole.filter(|item| item.file.path == file.path).collect();
         plan.disable(file, &entries)?;
+    }
+    let edited = hosts::sort::set(plan.edits.iter().map(|edit| edit.path.as_str()));
+    for (_, item) in items.numbered() {
+        if item.kind.is_some() && !edited.contains(item.file.path.as_str()) {
+            plan.unedited_entries.push(item.identity());
+        }
     }
     plan.edits.sort_by_key(|edit| edit.syntax == Syntax::PiHole);
     Ok(plan)
@@ -278,6 +288,18 @@ impl Plan {
             });
         }
         Ok(())
+    }
+}
+
+impl Edit {
+    /// The edited file with this text.
+    pub fn file_with(&self, text: &str) -> SettingsFile {
+        SettingsFile {
+            path: self.path.clone(),
+            syntax: self.syntax,
+            text: text.to_owned(),
+            is_writable: true,
+        }
     }
 }
 

@@ -145,6 +145,15 @@ pub fn only_for_dhcp(root: &Path) -> Option<ResolverSettings> {
     sets.find(|it| it.settings.is_only_for_dhcp())
 }
 
+/// The settings of a dnsmasq that does not run, from the usual files.
+pub fn of_stopped() -> Settings {
+    let mut reader = Reader::below(Path::new("/"));
+    match reader.main_files().iter().find(|main| main.exists()) {
+        Some(main) => reader.set_of(main).settings,
+        None => Settings::default(),
+    }
+}
+
 /// Whether a dnsmasq with these settings serves DHCP with the reservations in this directory.
 pub fn reads_reservations(settings: &Settings, directory: &Path) -> bool {
     let mut named = settings.paths_of(PathOption::DhcpHostsFile);

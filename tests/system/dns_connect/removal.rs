@@ -111,6 +111,23 @@ fn migrated_entries_are_back_while_the_package_is_removed_and_after_a_purge() {
 }
 
 #[test]
+fn no_old_address_returns_beside_an_installed_export() {
+    let machine = migrated();
+    machine.run(
+        "router-hosts host update tv.lan --ip 10.0.0.66; router-hosts host delete nas.lan --wait
+        router-hosts export --to dnsmasq >/etc/dnsmasq.d/names.conf",
+    );
+    has(
+        &machine.run("router-hosts cluster leave --yes -f table"),
+        &["/etc/hosts: `10.0.0.6 tv.lan` stays disabled"],
+    );
+    assert_eq!(
+        machine.run("dig @127.0.0.1 +short tv.lan nas.lan"),
+        "10.0.0.66\n10.0.0.7\n"
+    );
+}
+
+#[test]
 fn the_last_node_saves_the_migrated_entries_of_a_router_when_it_leaves() {
     let machine = migrated();
     machine.run("cd /etc/router-hosts/migration; mv resolver.json router-gate.json");

@@ -60,6 +60,14 @@ fn the_offered_migration_completes_short_names_as_the_generated_settings_do() {
         "{said}"
     );
     assert_eq!(first_reply(&node, "files.lan AAAA"), "fd00:1::8");
+
+    // A newer entry wins over the one that returns.
+    router.run("echo host-record=nas.lan,fd00:1::88 >>/etc/dnsmasq.conf");
+    let said = node.run(&format!(
+        "{TYPING} router-hosts migrate --router 192.168.1.2 --undo --yes -f table"
+    ));
+    assert_eq!(first_reply(&node, "nas.lan AAAA"), "fd00:1::88");
+    assert!(said.contains("`fd00:1::8 nas` stays disabled"), "{said}");
 }
 
 #[test]

@@ -4,14 +4,14 @@
 //! outlasts a purge.
 
 use super::journal::{Journal, Move, migrated_routers};
+use super::restoration::{EditedFiles, present_settings};
 use super::{Place as _, own_directory};
 use crate::User;
 use crate::resolver::local::LocalResolver;
 use client::client_files::unusable;
-use migrate::entries::{Edit, Syntax, Unreadable, disabled_again, restored};
+use migrate::entries::Edit;
 use node_config::image::{is_image, system_directory};
-use reports::failure::{Failure, reasons};
-use std::collections::BTreeSet;
+use reports::failure::Failure;
 use std::fs::OpenOptions;
 use std::io::Write as _;
 use std::os::unix::fs::OpenOptionsExt as _;
@@ -29,16 +29,19 @@ pub(crate) async fn enable_entries(user: &impl User) -> Result<(), Failure> {
         return Ok(());
     }
     let moves = Vec::from_iter(journal.earlier().iter().chain([&last]));
-    let edits = Vec::from_iter(moves.iter().flat_map(|record| &record.edits).rev());
     let Rewritten {
         files,
         mut obstacles,
-    } = rewrite(&edits, |edit, text| restored(edit.syntax, edit, text)).await;
+        superseded_note,
+    } = rewrite(&moves, Direction::Enable, user).await;
     if !files.is_empty() {
         user.note(&format!(
             "The entries that `migrate` had moved are back in {}, without later changes in the cluster.",
             files.join(", ")
         ));
+    }
+    if let Some(note) = superseded_note {
+        user.note(&note);
     }
 
     // The user may have entered the manual ones again.
@@ -73,9 +76,10 @@ pub(crate) async fn disable_entries(user: &impl User) -> Result<(), Failure> {
     last.is_given_back = false;
     journal.save(&last)?;
 
-    let moves = journal.earlier().iter().chain([&last]);
-    let edits = Vec::from_iter(moves.flat_map(|record| &record.edits));
-    let Rewritten { files, obstacles } = rewrite(&edits, disabled_again).await;
+    let moves = Vec::from_iter(journal.earlier().iter().chain([&last]));
+    let Rewritten {
+        files, obstacles, ..
+    } = rewrite(&moves, Direction::Disable, user).await;
     if !files.is_empty() {
         user.note(&format!(
             "The migrated entries in {} are disabled again.",
@@ -123,37 +127,48 @@ struct Rewritten {
     files: Vec<String>,
     /// Why other files are unchanged.
     obstacles: Vec<String>,
+    superseded_note: Option<String>,
 }
 
-/// Makes the next text of a file from an edit and the present text.
-type Transform = fn(&Edit, &str) -> Result<String, Unreadable>;
+/// What happens to the migrated entries.
+#[derive(Clone, Copy)]
+enum Direction {
+    Enable,
+    Disable,
+}
 
-async fn rewrite(edits: &[&Edit], transform: Transform) -> Rewritten {
-    if edits.is_empty() {
+async fn rewrite(moves: &[&Move], direction: Direction, user: &impl User) -> Rewritten {
+    if moves.iter().all(|record| record.edits.is_empty()) {
         return Rewritten::default();
     }
-    try_rewrite(edits, transform)
+    try_rewrite(moves, direction, user)
         .await
         .unwrap_or_else(|failure| Rewritten {
-            files: Vec::new(),
             obstacles: vec![failure.message],
+            ..Rewritten::default()
         })
 }
 
 /// Changes each file that allows it, and restarts a running resolver. If that fails, the files get their texts back.
-async fn try_rewrite(edits: &[&Edit], transform: Transform) -> Result<Rewritten, Failure> {
+async fn try_rewrite(
+    moves: &[&Move],
+    direction: Direction,
+    user: &impl User,
+) -> Result<Rewritten, Failure> {
     let place = LocalResolver::find_during_removal()?;
     let runs = place.runs();
-    let mut obstacles = Vec::new();
+    let mut edited = EditedFiles::read(&place, moves).await;
+    match direction {
+        Direction::Enable => edited.enable(moves, present_settings(&place, user).await),
+        Direction::Disable => edited.disable(moves),
+    }
+
+    let mut obstacles = Vec::from_iter(edited.obstacles.drain(..).map(|failure| failure.message));
     let mut earlier = Vec::new();
-    // pihole.toml is the last, because Pi-hole restarts when it is written.
-    let paths = edits
-        .iter()
-        .map(|edit| (edit.syntax == Syntax::PiHole, &edit.path));
-    for (_, path) in BTreeSet::from_iter(paths) {
-        match rewrite_file(&place, path, edits, transform).await {
-            Ok(Some(text)) => earlier.push((path, text)),
-            Ok(None) => {}
+    for file in edited.changed() {
+        let path = &file.planned.path;
+        match place.write_file(path, &file.planned.text).await {
+            Ok(()) => earlier.push((path, &file.present_text)),
             Err(failure) => obstacles.push(failure.message),
         }
     }
@@ -169,27 +184,11 @@ async fn try_rewrite(edits: &[&Edit], transform: Transform) -> Result<Rewritten,
         return Err(failure);
     }
     let files = earlier.into_iter().map(|(path, _)| path.clone()).collect();
-    Ok(Rewritten { files, obstacles })
-}
-
-/// Returns the earlier text if the file has changed.
-async fn rewrite_file(
-    place: &LocalResolver,
-    path: &str,
-    edits: &[&Edit],
-    transform: Transform,
-) -> Result<Option<String>, Failure> {
-    let present = place.read_file(path).await?;
-    let mut text = present.clone();
-    for edit in edits.iter().filter(|edit| edit.path == path) {
-        text = transform(edit, &text)
-            .map_err(|cause| Failure::of(reasons::MIGRATION_CONFLICT, cause))?;
-    }
-    if text == present {
-        return Ok(None);
-    }
-    place.write_file(path, &text).await?;
-    Ok(Some(present))
+    Ok(Rewritten {
+        files,
+        obstacles,
+        superseded_note: edited.superseded_note(),
+    })
 }
 
 async fn restart(place: &LocalResolver) -> Result<(), Failure> {

@@ -40,6 +40,9 @@ pub(super) struct Move {
     pub(super) connection_after: Option<String>,
     /// The edits that may have been written, in that order.
     pub(super) edits: Vec<Edit>,
+    /// The entries that the other files had at that time.
+    #[serde(default)]
+    pub(super) unedited_entries: Vec<String>,
     /// Whether the resolver may run with other settings than its files have.
     pub(super) needs_restart: bool,
     /// The last step that the connection has left to the user.
@@ -100,6 +103,7 @@ impl Move {
             connection_after: Some(connection.clone()),
             connection_before: connection,
             edits: Vec::new(),
+            unedited_entries: Vec::new(),
             needs_restart: false,
             user_step: None,
             is_given_back: false,

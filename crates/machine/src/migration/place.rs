@@ -30,6 +30,9 @@ pub trait Place {
     /// the addresses of `nodes` stay where they are.
     async fn read(&self, existing: &[Host], nodes: &[Address]) -> Result<Entries, Failure>;
 
+    /// The files in which the user can have entries for it.
+    async fn settings_files(&self) -> Result<Vec<SettingsFile>, Failure>;
+
     /// Fails if its container finds a mistake in the settings.
     fn check_container(&self) -> Result<(), Failure> {
         Ok(())

@@ -5,20 +5,23 @@
 use super::cluster::WayBack;
 use super::journal::{Move, Phase};
 use super::report::Outcome;
+use super::restoration::{EditedFiles, present_settings};
 use super::rewrite::rewrite;
 use super::{Migration, Place, claims, cluster};
 use crate::User;
 use dns_compare::Comparison;
-use migrate::entries::restored;
 use reports::failure::{Failure, reasons};
-use std::collections::BTreeSet;
 
 impl<P: Place, U: User> Migration<'_, P, U> {
     /// Undoes the last migration, or completes its rollback. A conflict is found before anything changes.
     pub(super) async fn undo(&mut self, mut record: Move) -> Result<(), Failure> {
         let is_begun = record.phase == Phase::RollingBack;
         let files = self.restored_files(&record).await?;
-        self.report.files = files.into_iter().map(|(path, _)| path).collect();
+        self.report.files = files
+            .changed()
+            .map(|file| file.planned.path.clone())
+            .collect();
+        self.report.notes.extend(files.superseded_note());
         self.report.resumed = is_begun;
         if !is_begun {
             self.require_manual_entries(&record).await?;
@@ -104,29 +107,29 @@ impl<P: Place, U: User> Migration<'_, P, U> {
         if record.edits.is_empty() {
             return Ok(());
         }
-        for (path, text) in self.restored_files(record).await? {
-            self.place.write_file(&path, &text).await?;
+        for file in self.restored_files(record).await?.changed() {
+            self.place
+                .write_file(&file.planned.path, &file.planned.text)
+                .await?;
         }
         self.place.restart().await
     }
 
-    /// The path and the restored text of each file that has disabled entries.
-    async fn restored_files(&self, record: &Move) -> Result<Vec<(String, String)>, Failure> {
-        let mut files = Vec::new();
-        for path in BTreeSet::from_iter(record.edits.iter().map(|edit| &edit.path)) {
-            let present = self.place.read_file(path).await?;
-            let mut text = present.clone();
-            for edit in record.edits.iter().rev().filter(|edit| edit.path == *path) {
-                text = restored(edit.syntax, edit, &text).map_err(|cause| {
-                    Failure::of(reasons::MIGRATION_CONFLICT, cause)
-                        .hint("correct that file, then run the command again")
-                })?;
-            }
-            if text != present {
-                files.push((path.clone(), text));
-            }
+    /// The files that have disabled entries, with their restored texts.
+    async fn restored_files(&self, record: &Move) -> Result<EditedFiles, Failure> {
+        // The user has made no entries during the run that has begun the migration.
+        let is_later_run = self.arguments.undo || self.report.resumed;
+        let settings = if is_later_run && !record.edits.is_empty() {
+            present_settings(self.place, self.user).await
+        } else {
+            Vec::new()
+        };
+        let mut files = EditedFiles::read(self.place, &[record]).await;
+        files.enable(&[record], settings);
+        match files.obstacles.pop() {
+            Some(failure) => Err(failure),
+            None => Ok(files),
         }
-        Ok(files)
     }
 
     pub(super) async fn restore_connection(&mut self, record: &mut Move) -> Result<(), Failure> {

@@ -151,6 +151,9 @@ impl<P: Place, U: User> Migration<'_, P, U> {
             return Ok(());
         }
         record.edits.extend(edits.iter().cloned());
+        record
+            .unedited_entries
+            .clone_from(&entries.plan.unedited_entries);
         record.needs_restart = true;
         self.journal.save(record)?;
 

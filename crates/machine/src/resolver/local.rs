@@ -12,7 +12,7 @@ use crate::migration::{Entries, Place};
 use crate::system::{Service, own_node::OwnNode};
 use dns_client::{Probe, ask_blocking};
 use hosts::{Address, Host};
-use migrate::entries::{Cluster, Syntax};
+use migrate::entries::{Cluster, SettingsFile, Syntax};
 use publish::container::{Directory, process::Process};
 use reports::failure::{Failure, reasons};
 use resolving::lan::DEVICE_PORT;
@@ -210,6 +210,27 @@ impl Place for LocalResolver {
             uci::refuse_staged_changes()?;
         }
         Ok(entries)
+    }
+
+    async fn settings_files(&self) -> Result<Vec<SettingsFile>, Failure> {
+        let kind = self.resolver.kind;
+        let mut resolver = match Resolver::find(Some(kind)) {
+            Some(running) => running,
+            None => {
+                let mut resolver = stopped(&self.node, kind).ok_or_else(not_found)?;
+                if kind.has_dnsmasq() {
+                    resolver.settings = settings::of_stopped();
+                }
+                resolver
+            }
+        };
+        let ours = OwnNode::find()?.config.originals();
+        if let Some(delivery) = resolver.delivery(ours.clone()) {
+            resolver.settings = settings::of_container(&delivery);
+        }
+        let (mut files, _block_lists) = user_files::read(&resolver, &ours)?;
+        files.extend(user_files::our_naming_options(&resolver)?);
+        Ok(files)
     }
 
     fn check_container(&self) -> Result<(), Failure> {

@@ -45,12 +45,36 @@ pub(super) fn restored(edit: &Edit, current: &str) -> Result<String, String> {
         }
     }
     match pending.iter().find(|(_, count)| **count > 0) {
-        Some((line, _)) => Err(format!(
-            "the disabled line `{}` was changed or deleted",
-            shown(line)
-        )),
+        Some((line, _)) => Err(gone(line)),
         None => Ok(text),
     }
+}
+
+/// Adds the part of a disabled `entry` that returns, above its line.
+pub(super) fn with_remainder(text: &str, entry: &str, remainder: &str) -> Result<String, String> {
+    let mut lines = Vec::from_iter(text.split_inclusive('\n'));
+    let index = lines.iter().position(|line| {
+        line.strip_prefix(MARK)
+            .is_some_and(|disabled| disabled.trim_start().starts_with(entry))
+    });
+    let added = format!("{remainder}\n");
+    lines.insert(index.ok_or_else(|| gone(entry))?, &added);
+    Ok(lines.concat())
+}
+
+fn gone(line: &str) -> String {
+    format!("the disabled line `{}` was changed or deleted", shown(line))
+}
+
+/// Whether [`with_remainder`] can have added `line` above the `next` one.
+fn is_remainder(line: &str, next: &str) -> bool {
+    const SEPARATORS: [char; 6] = [' ', '\t', ',', '=', '/', '#'];
+    let Some(entry) = next.strip_prefix(MARK) else {
+        return false;
+    };
+    let mut words = entry.split(SEPARATORS);
+    line.split(SEPARATORS)
+        .all(|word| words.any(|other| other == word))
 }
 
 /// Disables the lines that `edit` has disabled, wherever they are now. A line that it has also left enabled, as in a
@@ -70,6 +94,11 @@ pub(super) fn disabled_again(edit: &Edit, current: &str) -> String {
             .and_then(VecDeque::pop_front)
             == Some(true)
         {
+            numbers.insert(number);
+        }
+    }
+    for ((number, line), (_, next)) in user_lines(current).zip(user_lines(current).skip(1)) {
+        if is_remainder(line, next) && !was_disabled.contains_key(line.trim()) {
             numbers.insert(number);
         }
     }

@@ -114,6 +114,12 @@ impl<'a> Item<'a> {
         }
     }
 
+    /// Recognises it in a later version of its file.
+    pub(super) fn identity(&self) -> String {
+        let words = Vec::from_iter(self.text.split_whitespace());
+        format!("{} {}", self.file.path, words.join(" "))
+    }
+
     /// Its names, addresses and other words, without final dots.
     pub(super) fn words(&self) -> impl Iterator<Item = &str> {
         let words = self

@@ -8,7 +8,7 @@ use toml::de::{DeTable, DeValue};
 
 use super::commenting::is_statement;
 use super::item::{Form, Item};
-use super::newer_entries::NewerEntries;
+use super::newer_entries::Superseded;
 use super::{Edit, SettingsFile, shown};
 use crate::compose_variable::ComposeVariable;
 use crate::lines::Lines;
@@ -104,39 +104,51 @@ pub(super) fn restored(edit: &Edit, current: &str) -> Result<String, String> {
     let before = Document::parse(&edit.before)?;
     let after = Document::parse(&edit.after)?;
     let document = Document::parse(current)?;
-    let mut newer = NewerEntries::default();
-    for (key, ..) in LISTS {
-        for value in &sort::set(document.values(key)) - &sort::set(before.values(key)) {
-            newer.add(key, value);
-        }
-    }
-
     let mut changes = Vec::new();
     for (key, ..) in LISTS {
         let present = document.values(key);
         let not_missing = sort::set(present.iter().copied().chain(after.values(key)));
-        let mut values = Vec::from_iter(present.iter().copied().map(str::to_owned));
+        let mut values = present.clone();
         for (index, value) in before.values(key).into_iter().enumerate() {
             if not_missing.contains(value) {
                 continue;
             }
-            let Some(remainder) = newer.remainder(key, value) else {
-                continue;
-            };
             if document.is_from_variable(key) || (key == HOST_RECORD && !values.is_empty()) {
                 return Err(format!(
                     "{key} was set anew, and cannot take `{}` back",
                     shown(value)
                 ));
             }
-            values.insert(index.min(values.len()), remainder);
+            values.insert(index.min(values.len()), value);
         }
-        let values = Vec::from_iter(values.iter().map(String::as_str));
         if values != present {
             changes.push((document.span(key)?, rendered(key, &values)));
         }
     }
     Ok(replaced(current, changes))
+}
+
+/// The text with only the remainders of these entries, which are in the order of their lists.
+pub(super) fn with_remainders(text: &str, entries: &[Superseded<'_>]) -> Result<String, String> {
+    let document = Document::parse(text)?;
+    let mut changes = Vec::new();
+    for (key, _, prefix) in LISTS {
+        let mut values = document.values(key);
+        for entry in entries.iter().rev() {
+            if let Some((list, index)) = entry.item.element
+                && list == key
+            {
+                values.remove(index);
+                if let Some(remainder) = &entry.remainder {
+                    values.insert(index, remainder.strip_prefix(prefix).unwrap_or(remainder));
+                }
+            }
+        }
+        if values != document.values(key) {
+            changes.push((document.span(key)?, rendered(key, &values)));
+        }
+    }
+    Ok(replaced(text, changes))
 }
 
 /// Removes the entries that `edit` has removed, wherever they are in their lists now.

@@ -7,7 +7,7 @@ use std::ops::RangeInclusive;
 
 use super::commenting::{self, MARK};
 use super::item::{Form, Item};
-use super::{Edit, SettingsFile};
+use super::{Edit, SettingsFile, shown};
 use crate::openwrt::uci::{self, Section};
 use crate::openwrt::{NAME_OPTIONS, settings};
 use crate::records::one_line;
@@ -118,12 +118,7 @@ pub(super) fn restored(edit: &Edit, current: &str) -> Result<String, String> {
 /// Disables the entries that `edit` has disabled, also after `uci` has rewritten them.
 pub(super) fn disabled_again(edit: &Edit, current: &str) -> String {
     let entries = |text: &str| {
-        let file = SettingsFile {
-            path: edit.path.clone(),
-            syntax: edit.syntax,
-            text: text.to_owned(),
-            is_writable: true,
-        };
+        let file = edit.file_with(text);
         let movable = items(&file)
             .into_iter()
             .filter(|item| item.kind.is_some() && item.pinned.is_none());
@@ -135,6 +130,27 @@ pub(super) fn disabled_again(edit: &Edit, current: &str) -> String {
         .into_iter()
         .filter(|(entry, _)| moved.contains(entry));
     commenting::disabled(current, &found.flat_map(|(_, lines)| lines).collect())
+}
+
+/// The text with a further entry, which has the syntax of an item.
+pub(super) fn with_entry(text: &str, entry: &str) -> Result<String, String> {
+    let (kind, value) = match entry.split_once('=') {
+        None => ("domain", entry),
+        Some(("host-record", value)) => ("hostrecord", value),
+        Some(("address", value)) => {
+            return with_address(text, &format!("\tlist address '{value}'"));
+        }
+        Some(_) => return Err(format!("no section can have only `{}`", shown(entry))),
+    };
+    let (addresses, names): (Vec<_>, Vec<_>) = value
+        .split([' ', ','])
+        .partition(|word| dnsmasq::is_address(word));
+    Ok(format!(
+        "{}\n\nconfig {kind}\n\toption name '{}'\n\toption ip '{}'\n",
+        text.trim_end(),
+        names.join(" "),
+        addresses.join(" ")
+    ))
 }
 
 /// The text with this `list address` line in the first instance.

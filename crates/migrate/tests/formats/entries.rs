@@ -2,7 +2,8 @@
 
 use hosts::{Address, Host, Revision, Timestamp};
 use migrate::entries::{
-    Cluster, Plan, SettingsFile, Syntax, disabled_again, plan, restarts_pihole, restored,
+    Cluster, NewerEntries, Plan, SettingsFile, Syntax, disabled_again, plan, restarts_pihole,
+    restored,
 };
 
 const MARK: &str = "# moved to router-hosts: ";
@@ -414,10 +415,7 @@ fn a_device_with_a_new_static_lease_in_pi_hole_gets_no_old_one_back() {
     };
     let plan = migrated(&[(Syntax::PiHole, &settings("10.0.0.9"))], &mut Vec::new());
     let current = settings("10.0.0.88");
-    assert_eq!(
-        restored(Syntax::PiHole, &plan.edits[0], &current).unwrap(),
-        current
-    );
+    assert_eq!(returned(&plan, &[(Syntax::PiHole, &current)]).0, current);
 }
 
 #[test]
@@ -431,7 +429,100 @@ fn a_name_that_pi_hole_has_again_gets_no_old_address_back() {
     let current = settings(r#""10.0.0.88 Git.lan code.lan""#, "");
     let hosts = r#""10.0.0.9 web.lan","fd00::9 git.lan","10.0.0.88 Git.lan code.lan""#;
     assert_eq!(
-        restored(Syntax::PiHole, &plan.edits[0], &current).unwrap(),
+        returned(&plan, &[(Syntax::PiHole, &current)]).0,
         settings(hosts, "")
     );
+}
+
+/// The first of the `present` files after its entries have returned, and how many of them newer ones supersede.
+fn returned(plan: &Plan, present: &[(Syntax, &str)]) -> (String, usize) {
+    let newer = NewerEntries::find(&files(present), &plan.edits, &plan.unedited_entries).unwrap();
+    let (text, superseded) = newer.restored(&plan.edits[0], present[0].1).unwrap();
+    (text, superseded.len())
+}
+
+#[test]
+fn an_entry_returns_without_what_a_newer_file_defines() {
+    use Syntax::{Dnsmasq, Hosts, Unbound};
+    const LEASE: &str = "dhcp-host=02:00:00:00:00:08,10.0.0.8,tv";
+    const HOST: &str = "host-record=a.lan,10.0.0.7";
+    const NEW_HOST: &str = "host-record=A.lan,10.0.0.88";
+    for (syntax, old, new, expected) in [
+        (Dnsmasq, HOST, NEW_HOST, ""),
+        (Dnsmasq, HOST, "host-record=a.lan,fd00::1", HOST),
+        (Dnsmasq, HOST, "txt-record=a.lan,text", HOST),
+        (Dnsmasq, HOST, "cname=a.lan,b.lan", ""),
+        (Dnsmasq, HOST, "address=/a.lan/10.0.0.88", ""),
+        (Dnsmasq, HOST, "address=/*.a.lan/10.0.0.88", HOST),
+        (
+            Dnsmasq,
+            "host-record=a.lan,b.lan,10.0.0.7",
+            NEW_HOST,
+            "host-record=b.lan,10.0.0.7",
+        ),
+        (
+            Dnsmasq,
+            "address=/a.lan/b.lan/10.0.0.7",
+            "address=/*.a.lan/10.0.0.88",
+            "address=/b.lan/10.0.0.7",
+        ),
+        (Dnsmasq, "txt-record=a.lan,old", "txt-record=a.lan,new", ""),
+        (Dnsmasq, LEASE, LEASE, ""),
+        (Hosts, "10.0.0.7 a b # attic", NEW_HOST, "10.0.0.7 b"),
+        (Hosts, "10.0.0.7 a", HOST, "10.0.0.7 a"),
+        (Hosts, "10.0.0.7 tv.lan", LEASE, ""),
+        (Hosts, "10.0.0.8 tv.lan", LEASE, "10.0.0.8 tv.lan"),
+        (
+            Unbound,
+            "local-data: 'a.lan. A 10.0.0.7'\nlocal-data-ptr: '10.0.0.7 a.lan'",
+            "local-data: 'a.lan 60 IN A 10.0.0.88'",
+            "",
+        ),
+        (
+            Unbound,
+            "local-data: 'a.lan. A 10.0.0.7'",
+            "view:\nlocal-data: 'a.lan A 10.0.0.88'",
+            "local-data: 'a.lan. A 10.0.0.7'",
+        ),
+    ] {
+        let (main, options) = if syntax == Unbound {
+            (Unbound, String::new())
+        } else {
+            (Dnsmasq, format!("{DHCP}expand-hosts\n"))
+        };
+        let plan = migrated(&[(syntax, old), (main, &options)], &mut Vec::new());
+        let beside_new =
+            |text: &str| returned(&plan, &[(syntax, text), (main, &options), (main, new)]);
+        let enabled =
+            |text: &str| String::from_iter(text.lines().filter(|line| !line.starts_with(MARK)));
+
+        let (text, superseded) = beside_new(&plan.edits[0].after);
+        assert_eq!(enabled(&text), expected, "{old} beside {new}");
+        assert_eq!(superseded == 0, old == expected, "{old} beside {new}");
+        assert_eq!(beside_new(&text).0, text);
+        assert_eq!(enabled(&disabled_again(&plan.edits[0], &text).unwrap()), "");
+    }
+}
+
+#[test]
+fn an_entry_that_the_migration_has_left_is_not_newer() {
+    let old = "10.0.0.7 nas.lan\n";
+    let left = (Syntax::Hosts, "10.0.0.8 nas.lan\n");
+    let mut files = files(&[(Syntax::Hosts, old), left]);
+    files[1].is_writable = false;
+    let plan = planned(&files, &[]);
+    let present = [(Syntax::Hosts, plan.edits[0].after.as_str()), left];
+    assert_eq!(returned(&plan, &present), (old.to_owned(), 0));
+}
+
+#[test]
+fn a_newer_section_of_openwrt_wins() {
+    let section = |names, address| {
+        format!("\nconfig domain\n\toption name '{names}'\n\toption ip '{address}'\n")
+    };
+    let before = format!("config dnsmasq\n{}", section("nas.lan git.lan", "10.0.0.7"));
+    let plan = migrated(&[(Syntax::Uci, &before)], &mut Vec::new());
+    let current = format!("config dnsmasq\n{}", section("git.lan", "10.0.0.88"));
+    let (text, _) = returned(&plan, &[(Syntax::Uci, &current)]);
+    assert_eq!(text, current + &section("nas.lan", "10.0.0.7"));
 }

@@ -1,6 +1,6 @@
 //! The whole settings of a resolver: the planned rows can be imported, and an edit can be taken back.
 
-use migrate::entries::{Cluster, SettingsFile, Syntax, plan, restored};
+use migrate::entries::{Cluster, NewerEntries, SettingsFile, Syntax, plan, restored};
 
 /// Plans the migration of a text in each syntax.
 pub(crate) fn run(bytes: &[u8]) {
@@ -24,6 +24,17 @@ pub(crate) fn run(bytes: &[u8]) {
         };
         assert_eq!(plan.content().err(), None);
         for edit in &plan.edits {
+            // A copy in another file supersedes the entries.
+            let copy = SettingsFile {
+                path: "/etc/copy".to_owned(),
+                ..edit.file_with(&edit.before)
+            };
+            if let Ok(newer) = NewerEntries::find(&[copy], &plan.edits, &[])
+                && let Ok((text, superseded)) = newer.restored(edit, &edit.after)
+            {
+                assert!(text == edit.before || !superseded.is_empty(), "{text}");
+            }
+
             let later = format!("{}\n# later\n", edit.after);
             if let Ok(text) = restored(syntax, edit, &later) {
                 assert!(text.contains("# later"), "{text}");

@@ -138,16 +138,17 @@ impl Place for RemoteResolver<'_> {
         let Some(copy) = self.copy.as_ref().filter(|copy| copy.revision > 0) else {
             return Err(self.without_delivery("gets no names from a node"));
         };
-        let settings = RouterSettings::read(&self.shell, self.output).await?;
         let cluster = Cluster {
             rows: existing,
             node_addresses: nodes,
             keeps_leases: copy.reservations.as_ref().is_none_or(|file| file.is_unread),
             keeps_records: !copy.takes_records,
         };
-        let mut files = Vec::from_iter(SettingsFile::of_naming_options(&settings.options));
-        files.extend(settings.files);
-        Entries::of(&files, cluster)
+        Entries::of(&self.settings_files().await?, cluster)
+    }
+
+    async fn settings_files(&self) -> Result<Vec<SettingsFile>, Failure> {
+        read_files(&self.shell, self.output).await
     }
 
     async fn needs_connection(&self) -> Result<bool, Failure> {
@@ -203,6 +204,13 @@ impl Place for RemoteResolver<'_> {
             .await
             .map(drop)
     }
+}
+
+async fn read_files(shell: &RouterShell, output: &Output) -> Result<Vec<SettingsFile>, Failure> {
+    let settings = RouterSettings::read(shell, output).await?;
+    let mut files = Vec::from_iter(SettingsFile::of_naming_options(&settings.options));
+    files.extend(settings.files);
+    Ok(files)
 }
 
 /// The state of the copy. Right after `router add`, the report does not say yet that the router takes records.

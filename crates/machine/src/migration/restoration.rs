@@ -1,0 +1,126 @@
+//! Plans the texts of a resolver's files when migrated entries return, or are disabled again. It writes nothing.
+
+use super::Place;
+use super::journal::Move;
+use crate::User;
+use migrate::entries::{NewerEntries, Remark, SettingsFile, Syntax, Unreadable, disabled_again};
+use reports::failure::{Failure, reasons};
+
+/// The files that some migrations have edited.
+#[derive(Default)]
+pub(super) struct EditedFiles {
+    files: Vec<EditedFile>,
+    /// Why some files cannot change.
+    pub(super) obstacles: Vec<Failure>,
+    /// The entries that do not return because of newer ones.
+    superseded: Vec<Remark>,
+}
+
+pub(super) struct EditedFile {
+    pub(super) present_text: String,
+    pub(super) planned: SettingsFile,
+}
+
+impl EditedFiles {
+    pub(super) async fn read(place: &impl Place, moves: &[&Move]) -> Self {
+        let mut found = Self::default();
+        // pihole.toml is the last, because Pi-hole restarts when it is written.
+        let edits = moves.iter().flat_map(|record| &record.edits);
+        let by_path = edits.map(|edit| ((edit.syntax == Syntax::PiHole, &edit.path), edit));
+        for edit in hosts::sort::map(by_path).into_values() {
+            match place.read_file(&edit.path).await {
+                Ok(text) => found.files.push(EditedFile {
+                    planned: edit.file_with(&text),
+                    present_text: text,
+                }),
+                Err(failure) => found.obstacles.push(failure),
+            }
+        }
+        found
+    }
+
+    /// Enables the entries of `moves`, except for those that have newer ones here or in the other `settings`.
+    pub(super) fn enable(&mut self, moves: &[&Move], mut settings: Vec<SettingsFile>) {
+        // What a later migration gives back is newer than the entries of an earlier one.
+        for record in moves.iter().rev() {
+            for file in &self.files {
+                settings.retain(|other| other.path != file.planned.path);
+                settings.push(file.planned.clone());
+            }
+            match NewerEntries::find(&settings, &record.edits, &record.unedited_entries) {
+                Ok(newer) => self.enable_beside(record, &newer),
+                Err(cause) => self.obstacles.push(conflict(cause)),
+            }
+        }
+    }
+
+    fn enable_beside(&mut self, record: &Move, newer: &NewerEntries) {
+        for EditedFile { planned, .. } in &mut self.files {
+            let edits = record.edits.iter().filter(|edit| edit.path == planned.path);
+            for edit in edits.rev() {
+                match newer.restored(edit, &planned.text) {
+                    Ok((text, superseded)) => {
+                        planned.text = text;
+                        self.superseded.extend(superseded);
+                    }
+                    Err(cause) => self.obstacles.push(conflict(cause)),
+                }
+            }
+        }
+    }
+
+    /// The reverse of [`Self::enable`].
+    pub(super) fn disable(&mut self, moves: &[&Move]) {
+        for EditedFile { planned, .. } in &mut self.files {
+            let edits = moves.iter().flat_map(|record| &record.edits);
+            for edit in edits.filter(|edit| edit.path == planned.path) {
+                match disabled_again(edit, &planned.text) {
+                    Ok(text) => planned.text = text,
+                    Err(cause) => self.obstacles.push(conflict(cause)),
+                }
+            }
+        }
+    }
+
+    /// The files to write, in that order.
+    pub(super) fn changed(&self) -> impl Iterator<Item = &EditedFile> {
+        let files = self.files.iter();
+        files.filter(|file| file.planned.text != file.present_text)
+    }
+
+    /// Lists the entries that do not return, if there are any.
+    pub(super) fn superseded_note(&self) -> Option<String> {
+        const SHOWN_MAX: usize = 40;
+        if self.superseded.is_empty() {
+            return None;
+        }
+        let mut note = "Entries that you have made since the migration win over these:".to_owned();
+        for Remark {
+            path, text, why, ..
+        } in self.superseded.iter().take(SHOWN_MAX)
+        {
+            note += &format!("\n  {path}: `{text}` {why}");
+        }
+        if self.superseded.len() > SHOWN_MAX {
+            note += &format!("\n  and {} more", self.superseded.len() - SHOWN_MAX);
+        }
+        Some(note)
+    }
+}
+
+/// The files that can have newer entries. A failure is only a warning, because the resolver still needs its names back.
+pub(super) async fn present_settings(place: &impl Place, user: &impl User) -> Vec<SettingsFile> {
+    place.settings_files().await.unwrap_or_else(|failure| {
+        user.warn(&format!(
+            "cannot look for newer entries in all files of {} ({}): if you have entered a migrated name again, delete its old entry",
+            place.name(),
+            failure.message
+        ));
+        Vec::new()
+    })
+}
+
+fn conflict(cause: Unreadable) -> Failure {
+    Failure::of(reasons::MIGRATION_CONFLICT, cause)
+        .hint("correct that file, then run the command again")
+}
