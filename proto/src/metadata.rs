@@ -28,6 +28,8 @@ pub const WARNING: &str = "router-hosts-warning";
 /// In the answer to a change whose message has no field `warnings`, once for each warning that is no [`WARNING`]: its
 /// reason code, a blank and its sentence.
 pub const CONSEQUENCE: &str = "router-hosts-consequence";
+/// In the answer to a change if a node cannot query its resolver. Only `Compare` then finds a contradicting entry.
+pub const COMPARE: &str = "router-hosts-compare";
 /// A header of `/healthz`, present while the node passes a change to Unbound, which may then pause its answers.
 pub const RESOLVER_LOADING: &str = "router-hosts-resolver-loading";
 /// The log index the answering node had applied.

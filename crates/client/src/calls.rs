@@ -232,6 +232,7 @@ impl Client {
     fn note(&mut self, answer: MetadataMap, is_main: bool) -> Option<::hosts::Revision> {
         self.warnings.extend(metadata::warnings(&answer));
         self.consequences.extend(metadata::consequences(&answer));
+        self.should_compare |= answer.contains_key(metadata::COMPARE);
         let revision = metadata::revision(&answer);
         if is_main || metadata::revision(&self.main_answer).is_none() {
             self.main_answer = answer;

@@ -118,7 +118,8 @@ impl Client {
                 Failure::of(reasons::NOT_PUBLISHED, message)
             })?);
         }
-        if (request.is_compared || done.asked_resolvers) && done.staged_in.is_none() {
+        let is_advised = std::mem::take(&mut self.should_compare);
+        if (request.is_compared || is_advised || done.asked_resolvers) && done.staged_in.is_none() {
             let message = CompareRequest {
                 revision: done.revision,
                 ..CompareRequest::default()

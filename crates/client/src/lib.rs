@@ -84,6 +84,8 @@ pub struct Client {
     warnings: Vec<String>,
     /// The other warnings in the metadata of answers, until they are taken.
     consequences: Vec<String>,
+    /// Whether a node has advised a comparison after the last change.
+    should_compare: bool,
     /// See [`Client::main_answer`].
     main_answer: MetadataMap,
 }
@@ -227,6 +229,7 @@ impl Client {
             nodes: BTreeMap::new(),
             warnings: Vec::new(),
             consequences: Vec::new(),
+            should_compare: false,
             main_answer: MetadataMap::new(),
         }
     }

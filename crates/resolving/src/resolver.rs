@@ -26,6 +26,7 @@ mod router;
 #[cfg(test)]
 mod tests;
 mod unmigrated;
+mod unqueried;
 
 pub use ask::{NoAnswer, ask, unique_name};
 pub use examine::Conflicts;

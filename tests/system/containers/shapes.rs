@@ -153,6 +153,15 @@ fn a_macvlan_container_gets_hosts_and_is_not_called_right() {
         "'DNS works'",
     ));
 
+    let printed = host.run("router-hosts host add old.lan 192.168.1.88 -f table");
+    assert!(
+        printed.contains("old.lan has another answer") && printed.contains("Local DNS Records"),
+        "{printed}"
+    );
+    let printed = host.run("router-hosts host update old.lan --ip 192.168.1.5 -f table");
+    assert!(!printed.contains("another answer"), "{printed}");
+    host.run("router-hosts host delete old.lan");
+
     host.fails(
         "router-hosts migrate --yes",
         &["macvlan", "migrate --accept-differences"],

@@ -2,6 +2,7 @@
 
 use super::{StatusCollector, silent_status};
 use crate::problems::{SITES_MAX, missing_site};
+use findings::connection::ConnectObstacle;
 use hosts::failover::Site;
 use hosts::{Projection, sort};
 use proto::cluster::DnsPort;
@@ -37,6 +38,18 @@ impl StatusCollector {
         let others = view.others.values().filter_map(|seen| seen.status.as_ref());
         let others = others.filter_map(|node| limited(&node.name, node.dns.as_ref()));
         own.into_iter().chain(others).collect()
+    }
+
+    /// Whether the resolver of a member is in a network such as macvlan. It causes no call, and copies no status.
+    pub fn has_resolver_in_separate_network(&self) -> bool {
+        let view = self.board.view.borrow();
+        let others = view
+            .others
+            .values()
+            .filter_map(|seen| seen.status.as_ref()?.shell.as_ref());
+        others
+            .chain([&self.facts.shell])
+            .any(|shell| shell.connect_obstacle == ConnectObstacle::SeparateNetwork.as_str())
     }
 
     /// The warnings about the first of `sites` that no member has. `sites` are a part of [`hosts_by_site`].

@@ -15,13 +15,14 @@ use cluster::limits::CATCH_UP_TIME_MAX;
 use hosts::limits::LISTED_MAX;
 use hosts::{Command, Consequences, Difference, Projection, Revision, WarningCode, consequences};
 use monitoring::cluster_status::machines::hosts_by_site;
-use proto::metadata::{CONSEQUENCE, REQUEST_ID, WARNING};
+use proto::metadata::{COMPARE, CONSEQUENCE, REQUEST_ID, WARNING};
 use proto::v1;
 use raft_store::blocking::{drop_on_thread, run_blocking};
 use std::cell::LazyCell;
 use std::sync::Arc;
 use tokio::time::Instant;
 use tonic::Response;
+use tonic::metadata::MetadataValue;
 
 /// The beginning of a call that changes hosts.
 pub(super) struct Begun {
@@ -38,6 +39,8 @@ pub(super) struct Warnings {
     pub(super) sites: Vec<String>,
     /// A state that has the change; `None` if this node is behind.
     pub(super) after: Option<Arc<Projection>>,
+    /// Whether the client should have the change compared, because no check would find a wrong answer later.
+    should_compare: bool,
 }
 
 /// What an import adds to the warnings about its change.
@@ -211,6 +214,7 @@ impl HostsApi {
             sites: self.status.site_warnings(&after, &counts),
             found,
             after: Some(after),
+            should_compare: self.status.has_resolver_in_separate_network(),
         }
     }
 }
@@ -258,6 +262,11 @@ impl Warnings {
             let text = text.replace(char::is_control, " ").parse();
             let text = text.expect("metadata may have all other characters");
             response.metadata_mut().append(key, text);
+        }
+        if self.should_compare {
+            response
+                .metadata_mut()
+                .insert(COMPARE, MetadataValue::from_static("true"));
         }
         response
     }

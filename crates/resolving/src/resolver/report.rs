@@ -118,13 +118,18 @@ impl Comparer {
                 "see `router-hosts status`",
             ));
         }
+        Some(self.difference_of_line(line))
+    }
+
+    /// A line of the user as a cause, with the remedy for this kind of resolver.
+    pub(super) fn difference_of_line(&self, line: &OwnLine) -> Difference {
         let mut difference = line.difference();
         if self.connection.kind == Some(ResolverKind::PiHole)
             && line.place.file.ends_with("custom.list")
         {
             DELETE_IN_PIHOLE.clone_into(&mut difference.by_hand);
         }
-        Some(difference)
+        difference
     }
 
     /// The line of the user that wins over the local data of Unbound for `name`, or over its zone with that name.

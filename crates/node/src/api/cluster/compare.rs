@@ -155,6 +155,12 @@ async fn compare_one(
     let why = match compared.map_err(grpc_status::internal)? {
         Ok((compared, why)) => {
             comparison.names = compared.iter().map(|it| comparer.report(it)).collect();
+            if request.names.is_empty() {
+                let contradicted = comparer.contradicted(revision).await;
+                comparison
+                    .names
+                    .extend(contradicted.map_err(grpc_status::internal)?);
+            }
             let file = published.borrow();
             let failure = file.servers_error.as_ref();
             if let Some(cause) = failure.filter(|_| comparer.router.is_none()) {
