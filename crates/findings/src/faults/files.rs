@@ -138,7 +138,7 @@ impl HookCause {
             Self::ResolverSilent => Remedy::ByHand(format!("start the resolver of {node}")),
             Self::Container(machine) => machine
                 .restart_node()
-                .noting("the node then uses the present directory of the container"),
+                .noting("a restart makes the node use the present directory of the container"),
             Self::NoProcess { resolver, is_back } => {
                 let restart = resolver.restart(&format!("restart the resolver of {node}"));
                 if !is_back {

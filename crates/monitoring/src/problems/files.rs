@@ -59,12 +59,13 @@ pub(super) fn failed_hooks(node: &NodeStatus) -> impl Iterator<Item = Finding> {
 }
 
 fn hook_cause(node: &NodeStatus, hook: &Hook) -> HookCause {
+    // That hook says so if the resolver is stopped. Its other failures have their own cause.
+    if !hook.finds_no_resolver && hook.name == publish::container::HOOK {
+        return HookCause::Container(machine(node));
+    }
     let needs_resolver = hook.finds_no_resolver || hook.name.starts_with("reload");
     if needs_resolver && resolver::is_silent(node) {
         return HookCause::ResolverSilent;
-    }
-    if !hook.finds_no_resolver && hook.name == publish::container::HOOK {
-        return HookCause::Container(machine(node));
     }
     if !hook.finds_no_resolver {
         return HookCause::Unknown;
