@@ -1,6 +1,7 @@
 //! The file in which `vip run` tells the node what it has found.
 
 use crate::RUNTIME_DIRECTORY;
+use crate::rank::SILENT;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::fs;
@@ -23,6 +24,9 @@ pub struct Observation {
     /// Whether the service has yet to learn if the resolver answers.
     #[serde(default)]
     pub is_starting: bool,
+    /// Whether the rank is low only because the machine had no address at which to ask the resolver.
+    #[serde(default)]
+    pub is_unasked: bool,
     /// Whether the resolver gets answers from its upstream server; `None` if that is unknown, or changing.
     pub upstream_answers: Option<bool>,
     /// The [`uptime_seconds`] at the writing. The service of version 0.4 gives none.
@@ -55,6 +59,13 @@ pub struct Observation {
     /// Whether the machine has its own address in this network only from DHCP.
     #[serde(default)]
     pub depends_on_dhcp: bool,
+}
+
+impl Observation {
+    /// Whether the resolver has failed to answer a recent query.
+    pub(crate) const fn is_resolver_silent(&self) -> bool {
+        self.rank == SILENT && !self.is_unasked
+    }
 }
 
 /// What the counters of keepalived show.

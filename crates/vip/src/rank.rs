@@ -41,6 +41,8 @@ pub struct Round {
     pub lacks_arp: bool,
     /// Whether keepalived hears a holder. An address that no machine holds needs no claim.
     pub hears_holder: bool,
+    /// Whether the machine had an own address at which to ask its resolver. Many lose it with their link.
+    pub asks_resolver: bool,
     pub resolver_answers: bool,
     /// Whether the address was this machine's own when it was asked.
     pub held_before: bool,
@@ -74,6 +76,8 @@ pub struct Ranking {
     answers: u8,
     /// Whether the own resolver has ever missed a round.
     has_missed: bool,
+    /// Whether it was not asked in the last round that it has missed.
+    was_unasked: bool,
     /// The answers that the own resolver must yet give over IPv6, after a miss.
     ipv6_due: u8,
     /// Whether another machine has answered at the address in the last round.
@@ -136,6 +140,7 @@ impl Ranking {
             },
             unanswered: self.misses.max(self.unserved) >= MISSES,
             is_starting: !self.has_missed && !self.is_answering(),
+            is_unasked: self.was_unasked && !self.is_answering(),
             lacks_arp: self.lacks_arp,
             upstream_answers: upstream.and_then(Upstream::result),
             answers_itself: match self.own_misses {
@@ -255,7 +260,10 @@ impl Ranking {
         }
         self.holds = round.holds;
         self.note_own_address(round);
-        self.has_missed |= !round.resolver_answers;
+        if !round.resolver_answers {
+            self.has_missed = true;
+            self.was_unasked = !round.asks_resolver;
+        }
         // A machine that could not serve the second address itself must not claim for it.
         let misses_ipv6 = round.ipv6_answers == Some(false) && ipv6_due == 0;
         let address_answers = round

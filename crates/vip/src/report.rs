@@ -1,7 +1,7 @@
 //! What a node reports about a virtual address of its machine, from the interfaces and the observations of `vip run`.
 
 use crate::observations::{Observation, Observations, Proof, uptime_seconds};
-use crate::rank::{ANSWERING, IPV4_ONLY, SILENT};
+use crate::rank::{ANSWERING, IPV4_ONLY};
 use crate::{Interfaces, Vip, is_running, keepalived, last_error};
 use diagnosis::wire::set_obstacle;
 use findings::Obstacle;
@@ -133,7 +133,7 @@ fn state(
             let interface = interface.to_owned();
             (State::Unfit, Some(Obstacle::HearsNoHolder { interface }))
         }
-        _ if has_lapsed => (role, Some(Obstacle::Lapsed)),
+        _ if has_lapsed || found.is_unasked => (role, Some(Obstacle::Lapsed)),
         (_, Some(mac)) if is_here => (State::Unfit, Some(Obstacle::Shared { mac: mac.clone() })),
         _ => (role, missing_test(found, is_here)),
     }
@@ -158,7 +158,7 @@ fn unfitness(
     if found.is_starting {
         return Some(Obstacle::ServiceStarting);
     }
-    if found.rank == SILENT {
+    if found.is_resolver_silent() {
         return Some(Obstacle::ResolverSilent {
             address: at_port(own),
         });

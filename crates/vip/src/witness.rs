@@ -2,7 +2,7 @@
 //! other's reports (ADR 49).
 
 use crate::questions::{Asker, upstream_answers};
-use crate::rank::CLAIMED;
+use crate::rank::{CLAIMED, SILENT};
 use crate::tcp_test::TcpTest;
 use diagnosis::dns::{Reports, judge};
 use diagnosis::wire::{obstacle, set_obstacle};
@@ -91,6 +91,7 @@ impl Witness {
                 | Obstacle::NoLink { .. }
                 | Obstacle::NoNetwork { .. },
             ) => STALE_ROUNDS,
+            Some(Obstacle::Lapsed) if report.rank == u32::from(SILENT) => STALE_ROUNDS,
             _ => self.stale_rounds.saturating_sub(1),
         };
     }

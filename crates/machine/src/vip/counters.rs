@@ -57,6 +57,11 @@ impl Counters {
         self.quiet = self.quiet.map(|looks| looks.max(LAPSED_LOOKS));
     }
 
+    /// Notes that the interface has no link or no address. Silence in that time is no failure of keepalived.
+    pub(super) fn note_no_link(&mut self) {
+        self.quiet = self.quiet.map(|looks| looks.min(LAPSED_LOOKS));
+    }
+
     pub(super) fn note_look(&mut self, found: Option<(Instant, Count)>) {
         let before = self.last.map(|(_, count)| count).unwrap_or_default();
         self.quiet = match found {
@@ -156,6 +161,14 @@ mod tests {
             counters.note_look((look != '-').then_some((now, count)));
         }
         counters
+    }
+
+    #[test]
+    fn the_time_without_a_link_is_no_failure() {
+        let mut counters = after("5000000000000");
+        assert_eq!(counters.proof(), Some(Proof::Fails));
+        counters.note_no_link();
+        assert_eq!(counters.proof(), Some(Proof::Lapsed));
     }
 
     #[test]

@@ -152,10 +152,13 @@ impl<'a> Rounds<'a> {
             }
             let (lan, ipv6) = (vip.lan(&interfaces), vip.own_ipv6(&interfaces));
             let lacks_arp = lan.is_some_and(|(name, _)| arp::is_off(name));
+            let has_link = lan.is_some_and(|(name, _)| interfaces.is_up(name));
+            if !has_link {
+                counters.borrow_mut().note_no_link();
+            }
             // Without a link or ARP, a miss says nothing about the holder.
             let held_before = interfaces.have(vip.address.into());
-            let stands_by =
-                !held_before && !lacks_arp && lan.is_some_and(|(name, _)| interfaces.is_up(name));
+            let stands_by = !held_before && !lacks_arp && has_link;
             let second = vip.ipv6.filter(|_| stands_by && ipv6.is_some());
             let own_ip = lan.map(|(_, ip)| IpAddr::V4(ip));
             // A holder asks the address from its own one, which reveals a resolver that replies from there.
@@ -192,6 +195,7 @@ impl<'a> Rounds<'a> {
                 holds: interfaces.have(vip.address.into()),
                 held_before,
                 hears_holder: counters.borrow().may_hear(),
+                asks_resolver: resolver_answers.is_some(),
                 resolver_answers: resolver_answers.is_some_and(Answer::is_given),
                 address_answers,
                 resolver_answers_ipv6: resolver_answers_ipv6

@@ -91,6 +91,7 @@ impl Lan {
                     holds,
                     held_before: holds,
                     lacks_arp: false,
+                    asks_resolver: true,
                     hears_holder: true,
                     resolver_answers,
                     address_answers,
@@ -121,6 +122,7 @@ fn a_machine_whose_keepalived_starts_slowly_takes_a_free_address_without_a_claim
             holds,
             held_before: holds,
             lacks_arp: false,
+            asks_resolver: true,
             hears_holder: holds,
             resolver_answers: true,
             address_answers: (!holds).then_some(false),
@@ -325,6 +327,7 @@ fn a_holder_that_gets_no_answers_at_the_address_reports_that_and_keeps_its_rank(
             holds: true,
             held_before: true,
             lacks_arp: false,
+            asks_resolver: true,
             hears_holder: true,
             resolver_answers: true,
             address_answers: Some(address_answers),
@@ -392,5 +395,37 @@ proptest! {
         } else {
             prop_assert!(moves.len() <= 5 * (faults.len() - 1), "{moves:?}");
         }
+    }
+}
+
+#[test]
+fn a_resolver_is_silent_only_after_a_query_without_an_answer() {
+    // `-`: the machine has no address; `a`: the resolver answers; `m`: it does not.
+    for (rounds, is_silent, is_unasked) in [
+        ("aa--", false, true),
+        ("aa--a", false, true),
+        ("aa--aa", false, false),
+        ("aa--m", true, false),
+        ("aa--aam", true, false),
+    ] {
+        let mut ranking = Ranking::default();
+        let now = Instant::now();
+        for result in rounds.chars() {
+            let round = Round {
+                holds: false,
+                held_before: false,
+                lacks_arp: false,
+                hears_holder: false,
+                asks_resolver: result != '-',
+                resolver_answers: result == 'a',
+                address_answers: None,
+                resolver_answers_ipv6: None,
+                ipv6_answers: None,
+            };
+            ranking.note_round(now, round);
+        }
+        let found = ranking.observation(now);
+        assert_eq!(found.is_resolver_silent(), is_silent, "{rounds}");
+        assert_eq!(found.is_unasked, is_unasked, "{rounds}");
     }
 }
