@@ -29,6 +29,8 @@ pub enum VipMachineFault {
         is_resolver_silent: bool,
         /// The standbys of the site that get no answers either, and have no finding of their own.
         standbys: Vec<String>,
+        /// The router that is an upstream server of the resolver, and answers no query.
+        silent_router: Option<String>,
     },
 }
 
@@ -128,6 +130,7 @@ impl VipMachineFault {
                 is_own_fault,
                 is_resolver_silent,
                 standbys,
+                silent_router,
             } => {
                 let fact = if standbys.is_empty() {
                     format!("the resolver of {node} gets no answers from its upstream server")
@@ -149,6 +152,13 @@ impl VipMachineFault {
                         .announces(alarm, ends)
                         .capitalized()
                         .about("upstream")
+                } else if let Some(router) = silent_router
+                    && !is_resolver_silent
+                {
+                    return Code::VipUpstream
+                        .remarks(fact, Remedy::ByHand(format!("check the router {router}")))
+                        .degrading_if(*holds)
+                        .following(AlarmKind::Router, Some(router.as_str()));
                 } else {
                     let remedy = Remedy::by_hand(
                         "check the connection to the Internet, and the upstream server",

@@ -47,7 +47,7 @@ pub(super) fn findings(survey: &Survey) -> Vec<Finding> {
                 .filter_map(|report| machines::blocked(node, report)),
         );
     }
-    all.extend(machines::public_names(&survey.nodes));
+    all.extend(machines::public_names(&survey.nodes, &survey.routers));
     all
 }
 

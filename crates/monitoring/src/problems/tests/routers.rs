@@ -237,3 +237,27 @@ fn lease_to_n3(survey: &mut Survey, host: &str) {
         ..ReservationFile::default()
     });
 }
+
+#[test]
+fn a_silent_router_is_the_cause_if_it_is_the_upstream_server() {
+    for (upstream, is_router) in [("10.0.0.1", true), ("192.0.2.1", false)] {
+        let outage = survey(|s| {
+            found(s, State::Silent, "is off");
+            vips(s, &[proto::cluster::virtual_address::State::Holds]);
+            let holder = &mut node(s, 1).vips[0];
+            holder.upstream_answers = Some(false);
+            holder.upstream_servers = vec![upstream.into()];
+        });
+        let problems = outage.problems();
+        let public = problems
+            .iter()
+            .find(|problem| problem.code == Code::VipUpstream)
+            .unwrap();
+        let origin = Origins::new(&problems).of(public);
+        assert_eq!(
+            origin.map(|problem| problem.code),
+            is_router.then_some(Code::RouterSilent)
+        );
+        assert_eq!(public.fact.contains("Internet"), !is_router);
+    }
+}

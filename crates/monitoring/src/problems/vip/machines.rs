@@ -7,7 +7,7 @@ use diagnosis::wire;
 use findings::faults::vip_machine::{Blocked, Standing, VipMachineFault};
 use findings::{Finding, Obstacle, Subject};
 use proto::cluster::virtual_address::State;
-use proto::cluster::{NodeStatus, VirtualAddress};
+use proto::cluster::{NodeStatus, Router, VirtualAddress, router_report};
 
 /// How long only the holder must get answers from upstream. When the Internet returns, the other machines notice that at
 /// their next query, within 20 s.
@@ -62,11 +62,11 @@ pub(super) fn narrower((node, report): Reporting<'_>, lan: &[Reporting<'_>]) -> 
 }
 
 /// The resolvers that fail for public names. An outage of the Internet is one finding for a holder and the standbys of its site.
-pub(super) fn public_names(nodes: &[NodeStatus]) -> Vec<Finding> {
+pub(super) fn public_names(nodes: &[NodeStatus], routers: &[Router]) -> Vec<Finding> {
     let (holders, others): (Vec<_>, Vec<_>) = nodes.iter().partition(|node| holds_any(node));
     let mut faults: Vec<(&NodeStatus, VipMachineFault)> = Vec::new();
     for node in holders.into_iter().chain(others) {
-        let Some(fault) = upstream_fault(node, nodes) else {
+        let Some(fault) = upstream_fault(node, nodes, routers) else {
             continue;
         };
         let outage = faults
@@ -103,7 +103,11 @@ const fn may_be_internet_outage(fault: &VipMachineFault) -> bool {
 }
 
 /// The resolver of `node` forwards in a loop, or gets no answers from upstream.
-fn upstream_fault(node: &NodeStatus, nodes: &[NodeStatus]) -> Option<VipMachineFault> {
+fn upstream_fault(
+    node: &NodeStatus,
+    nodes: &[NodeStatus],
+    routers: &[Router],
+) -> Option<VipMachineFault> {
     if let Some(target) = forwarding_loop(node, nodes) {
         let machine = wire::machine(node);
         return Some(VipMachineFault::Loop { target, machine });
@@ -118,6 +122,12 @@ fn upstream_fault(node: &NodeStatus, nodes: &[NodeStatus]) -> Option<VipMachineF
             && report.upstream_answers == Some(true)
             && report.seconds >= UPSTREAM_SECONDS
     };
+    let silent_router = routers.iter().find(|router| {
+        let state = router.report.as_ref().map(|report| report.state());
+        state == Some(router_report::State::Silent)
+            && router.site == node.site
+            && failing.upstream_servers.contains(&router.address)
+    });
     let at_site = nodes.iter().filter(|other| other.site == node.site);
     Some(VipMachineFault::NoPublicAnswers {
         holds: holds_any(node),
@@ -125,5 +135,6 @@ fn upstream_fault(node: &NodeStatus, nodes: &[NodeStatus]) -> Option<VipMachineF
             || at_site.flat_map(|it| &it.vips).any(shows_internet),
         is_resolver_silent: resolver::is_silent(node),
         standbys: Vec::new(),
+        silent_router: silent_router.map(|router| router.name.clone()),
     })
 }
