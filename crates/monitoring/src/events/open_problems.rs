@@ -7,6 +7,7 @@ use crate::problems::{Survey, id_of, takes_part};
 use findings::{Code, Description, Remedy, Severity, SubjectKind};
 use std::collections::BTreeMap;
 use std::mem;
+use std::time::Duration;
 use tokio::time::Instant;
 
 /// The problems that have begun, and are not known to be over.
@@ -49,6 +50,11 @@ impl OpenProblems {
             };
             // Several problems of one poll can share a topic.
             let earlier = before.remove(&topic).or_else(|| self.0.remove(&topic));
+            // The resolvers notice an outage of the Internet one after the other.
+            let has_other_nodes = problem.code == Code::VipUpstream
+                && earlier
+                    .as_ref()
+                    .is_some_and(|open| open.fact != problem.fact);
             let mut open = OpenProblem {
                 code: problem.code,
                 fact: problem.fact.clone(),
@@ -58,11 +64,17 @@ impl OpenProblems {
                 sources: sources(problem, survey),
             };
 
-            let is_confirmed = open.since < observation.at || !needs_second_poll(problem);
+            let is_confirmed = (open.since < observation.at || !needs_second_poll(problem))
+                && observation.at >= open.since + setup_time(problem, survey);
             let priority = priority(problem);
             if !is_starting && is_confirmed && open.logged < Some(priority) {
                 open.logged = Some(priority);
                 events.push(open.beginning(topic.clone(), priority));
+            } else if has_other_nodes && open.logged.is_some() {
+                events.push(Event {
+                    transition: Transition::Changed,
+                    ..open.beginning(topic.clone(), priority)
+                });
             }
             self.0.insert(topic, open);
         }
@@ -147,6 +159,22 @@ fn needs_second_poll(problem: &Description) -> bool {
     )
 }
 
+/// How long a faultless setup can have this problem: between `join` and `dns connect`, or during the first `vip add`.
+fn setup_time(problem: &Description, survey: &Survey) -> Duration {
+    let reports = survey.nodes.iter().flat_map(|node| &node.vips);
+    let reports = Vec::from_iter(reports.filter(|report| report.address == problem.subject.name));
+    let is_new_address = !reports.is_empty()
+        && survey.silent_names().is_empty()
+        && reports
+            .iter()
+            .all(|report| !report.is_here && report.seconds < VIP_START_TIME.as_secs());
+    match problem.code {
+        Code::ResolverUnchecked => CONNECT_TIME,
+        Code::DnsImpaired if is_new_address => VIP_START_TIME,
+        _ => Duration::ZERO,
+    }
+}
+
 fn priority(problem: &Description) -> Priority {
     match problem.severity {
         Severity::Stops => Priority::Error,
@@ -166,3 +194,6 @@ fn sources(problem: &Description, survey: &Survey) -> Vec<u64> {
         });
     sources.map(|node| node.id).collect()
 }
+
+const CONNECT_TIME: Duration = Duration::from_mins(2);
+const VIP_START_TIME: Duration = Duration::from_secs(10);

@@ -271,3 +271,47 @@ fn many_events_at_once_are_spread_over_polls() {
     let counts = [(); 4].map(|()| observer.poll(many).len());
     assert_eq!(counts, [200, 200, 50, 0]);
 }
+
+#[test]
+fn a_resolver_that_notices_an_outage_later_is_named_too() {
+    let failing = |count| {
+        move |survey: &mut Survey| {
+            vips(survey, &[State::Holds, State::Standby, State::Standby]);
+            for id in 1..=count {
+                node(survey, id).vips[0].upstream_answers = Some(false);
+            }
+        }
+    };
+    let mut observer = Observer::new();
+    observer.poll(failing(2));
+    let texts = observer.texts(failing(3));
+    assert!(texts.concat().contains("n1, n2 and n3"), "{texts:?}");
+    observer.expect(failing(3), &[]);
+}
+
+#[test]
+fn the_states_of_a_setup_are_logged_only_if_they_last() {
+    let unconnected: fn(&mut Survey) = |survey| {
+        node(survey, 1).resolver.get_or_insert_default();
+        node(survey, 2).published.get_or_insert_default().path = "/etc/hosts".into();
+    };
+    let first_vip: fn(&mut Survey) = |survey| {
+        vips(survey, &[State::Stopped; 3]);
+        for id in 1..=3 {
+            node(survey, id).vips[0].seconds = 0;
+        }
+    };
+    for (state, code, quiet_polls) in [
+        (unconnected, "RESOLVER_UNCHECKED", 60),
+        (first_vip, "DNS_IMPAIRED", 5),
+    ] {
+        let mut observer = Observer::new();
+        let logged = (0..100).find(|_| {
+            observer
+                .poll(state)
+                .iter()
+                .any(|event| event.topic.code == code)
+        });
+        assert_eq!(logged, Some(quiet_polls), "{code}");
+    }
+}
