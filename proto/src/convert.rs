@@ -28,7 +28,10 @@ use thiserror::Error;
 
 pub use access::{InvalidLogin, login_command, login_to_wire};
 pub use change::{FindRevision, ListChanges, ReceivedChange, WatchChanges, change_to_wire};
-pub use edits::{InvalidEdits, PlanEdits, edits_from_wire, plan_to_wire};
+pub use edits::{
+    InvalidEdits, PlanEdits, edits_from_wire, plan_to_wire, planned_row_from_wire,
+    planned_rows_to_wire,
+};
 pub use failover::{FailoverFilter, hostname, names_to_wire, optional_hostname};
 pub use field::InvalidField;
 pub use import::{

@@ -44,7 +44,8 @@ use tonic_reflection::pb::v1::server_reflection_client::ServerReflectionClient;
 use tonic_reflection::pb::v1alpha::server_reflection_client as v1alpha;
 
 /// Methods for reading.
-const READS: [&str; 21] = [
+const READS: [&str; 22] = [
+    "preview_plan",
     "get",
     "list",
     "search",
@@ -230,7 +231,7 @@ pub(crate) async fn call_all(channel: Channel) -> BTreeMap<&'static str, Result<
     };
     let import = futures::stream::iter(chunks(b"", "skip"));
     let (no_watch, no_rows) = (futures::stream::empty(), futures::stream::empty());
-    let no_plan = futures::stream::empty();
+    let no_plan = futures::stream::empty::<v1::ApplyPlanRequest>;
     let compact = v1::CompactAggregatesRequest::default();
     let now = WaitPublishedRequest::default();
     let transfer = TransferLeaderRequest::default();
@@ -247,7 +248,8 @@ pub(crate) async fn call_all(channel: Channel) -> BTreeMap<&'static str, Result<
         ),
         ("search", done(hosts.search_hosts(search).await)),
         ("import", done(hosts.import_hosts(import).await)),
-        ("apply_plan", done(hosts.apply_plan(no_plan).await)),
+        ("apply_plan", done(hosts.apply_plan(no_plan()).await)),
+        ("preview_plan", done(hosts.preview_plan(no_plan()).await)),
         ("watch", done(hosts.watch_hosts(no_watch).await)),
         ("bulk add", done(hosts.bulk_add_hosts(no_rows).await)),
         ("compact", done(hosts.compact_aggregates(compact).await)),

@@ -58,6 +58,16 @@ fn every_change_of_records_warns_of_nodes_without_a_dns_port() {
     assert_eq!(warnings(&run(&import)), no_port("b.lan"));
     assert_eq!(cli.line("host add nas.lan 10.0.0.7").stderr, "");
 
+    let names = cluster.scratch("names.yaml");
+    fs::write(&names, "{owner: a, records: {e.lan: {TXT: e}}}").unwrap();
+    let planned = run(&format!("apply {} --dry-run", names.display()));
+    let applied = run(&format!("apply {}", names.display()));
+    assert_eq!(warnings(&applied), no_port("e.lan"));
+    assert_eq!(
+        planned["warnings"],
+        json!([applied["resolver_warnings"][0]["message"]])
+    );
+
     let upload = ["--data-binary", "txt-record=c.lan,c\n"];
     let imported = web.call("POST", "/import?from=dnsmasq", &upload);
     assert_eq!(warnings(&imported.json(200)), no_port("c.lan"));

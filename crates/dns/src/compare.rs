@@ -4,6 +4,7 @@
 //! Outside the zones, only names that the cluster has are compared. For the top of a public domain and a name without a
 //! dot, the types that the name lacks are always forwarded: only data from the upstream server are a difference there.
 
+pub mod forecast;
 mod leased;
 
 use crate::answer::{Asker, Transport, answer};

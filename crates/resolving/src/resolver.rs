@@ -13,6 +13,7 @@ mod delivery;
 mod differences;
 mod examine;
 mod files;
+mod forecast;
 mod lan_check;
 mod left_over;
 mod local_data;

@@ -5,6 +5,7 @@ use super::{InvalidMessage, timestamp_to_wire};
 use crate::v1::{self, host_edit::Edit};
 use hosts::{Host, HostEdit, HostFields, HostId, HostRef, Revision, Timestamp};
 use prost::Message as _;
+use prost::bytes::Bytes;
 use std::collections::BTreeSet;
 use thiserror::Error;
 
@@ -132,6 +133,26 @@ pub fn plan_to_wire<'a>(
     parts
 }
 
+/// The first `rows` that fit into one `CompareRequest`.
+pub fn planned_rows_to_wire(rows: &[Host]) -> Vec<Bytes> {
+    let mut encoded = Vec::new();
+    let mut bytes = 0;
+    for row in rows {
+        let entry = v1::HostEntry::from(row).encode_to_vec();
+        bytes += entry.len();
+        if bytes > PLANNED_BYTES_MAX {
+            break;
+        }
+        encoded.push(entry.into());
+    }
+    encoded
+}
+
+/// Parses one of the `planned_rows` of a `CompareRequest`; `None` if it is no valid host or record.
+pub fn planned_row_from_wire(bytes: &[u8]) -> Option<Host> {
+    Host::try_from(v1::HostEntry::decode(bytes).ok()?).ok()
+}
+
 fn fields_to_wire(fields: &HostFields) -> v1::HostEntry {
     v1::HostEntry::from(&Host {
         id: HostId::from_u128(0),
@@ -155,3 +176,6 @@ fn fields_from_wire(row: v1::HostEntry) -> Result<HostFields, InvalidMessage> {
 
 /// The size at which a part of a plan ends. With one more row, it stays below the 128 KiB that a node accepts.
 const PART_BYTES: usize = 32 * 1024;
+
+/// With their tags and lengths, planned rows of this size stay below that limit, too.
+const PLANNED_BYTES_MAX: usize = 96 * 1024;

@@ -165,6 +165,33 @@ fn the_zones_with_records_are_forwarded_when_an_ad_blocker_takes_the_servers_fil
 }
 
 #[test]
+fn a_plan_has_the_warnings_of_its_apply() {
+    let machine = connected("no-resolv\nstop-dns-rebind\nhost-record=old.lan,10.0.0.3");
+    serves_wildcards(&machine);
+    let apply = "router-hosts apply /tmp/names.yaml -f table";
+    for (names, expected) in [
+        (
+            "hosts: {old.lan: 10.0.0.4, git.example.com: 10.0.0.5}, records: {'*.k8s.internal': {A: 10.0.0.9}, tv.lan: {CNAME: git.example.com}}",
+            "*.k8s.internal is not served",
+        ),
+        (
+            "records: {tv.lan: {CNAME: gone.lan}}",
+            "add gone.lan as a host",
+        ),
+    ] {
+        machine.run(&format!("echo \"{{owner: a, {names}}}\" >/tmp/names.yaml"));
+        // The node reads the entries of dnsmasq in the background.
+        machine.until(&format!("{apply} --dry-run | grep '^warning: old.lan'"));
+        let planned = machine.run(&format!("{apply} --dry-run | grep ^warning"));
+        has(&planned, &[expected]);
+        assert_eq!(
+            planned,
+            machine.run(&format!("{apply} 2>&1 | grep ^warning"))
+        );
+    }
+}
+
+#[test]
 fn a_problem_that_no_step_ends_is_named() {
     let machine = connected("no-resolv");
     machine.run(

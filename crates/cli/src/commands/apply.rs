@@ -13,6 +13,7 @@ use hosts::{Host, Label, Revision, counted};
 use hosts_formats::Place;
 use proto::Reason;
 use proto::convert::{CreateSnapshot, plan_to_wire};
+use proto::v1::ApplyPlanRequest;
 use reports::failure::{Exit, Failure, FileLine, FileLines, chain, reasons};
 use std::collections::BTreeSet;
 use std::fs::File;
@@ -32,23 +33,27 @@ pub(super) async fn run(
         )
         .hint("finish or cancel the session first"));
     }
-    if arguments.dry_run || arguments.check {
+    let is_dry_run = arguments.dry_run || arguments.check;
+    let mut leased_names = BTreeSet::new();
+    if is_dry_run {
         let leases = client.leases(None).await?.unwrap_or_default();
         let used = leases.into_iter().filter(|lease| lease.used);
-        let leased_names = used.map(|lease| lease.name).collect();
-        let planned = Planned::new(&file, &leased_names, client, output).await?;
-        return planned.show(arguments, output);
+        leased_names.extend(used.map(|lease| lease.name));
     }
 
     // If another writer changes one of the names meanwhile, the new plan must pass the same checks.
     let mut attempts = 1;
     let mut snapshot_id = None;
     loop {
-        let planned = Planned::new(&file, &BTreeSet::new(), client, output).await?;
-        match planned
-            .apply(arguments, &mut snapshot_id, client, output)
-            .await
-        {
+        let planned = Planned::new(&file, &leased_names, client, output).await?;
+        let result = if is_dry_run {
+            planned.show(arguments, client, output).await
+        } else {
+            planned
+                .apply(arguments, &mut snapshot_id, client, output)
+                .await
+        };
+        match result {
             Err(failure) if failure.reason == Reason::Overtaken && attempts < ATTEMPTS_MAX => {
                 attempts += 1;
             }
@@ -121,8 +126,14 @@ impl<'a> Planned<'a> {
         })
     }
 
-    fn show(&self, arguments: &Apply, output: &Output) -> Result<(), Failure> {
-        let mut warnings = self.rehearsal.warnings.clone();
+    async fn show(
+        &self,
+        arguments: &Apply,
+        client: &mut Client,
+        output: &Output,
+    ) -> Result<(), Failure> {
+        let mut warnings = self.warnings_of_nodes(client, output).await?;
+        warnings.retain(|warning| !self.rehearsal.emptied_lists.contains(warning));
         warnings.extend_from_slice(&self.warnings);
         for emptied in &self.rehearsal.emptied_lists {
             warnings.push(format!("the apply needs --force, because {emptied}"));
@@ -148,6 +159,34 @@ impl<'a> Planned<'a> {
             ));
         }
         Ok(())
+    }
+
+    /// The warnings that the apply would get. The rehearsal stands in for a node that is too old to give them.
+    async fn warnings_of_nodes(
+        &self,
+        client: &mut Client,
+        output: &Output,
+    ) -> Result<Vec<String>, Failure> {
+        if self.plan.steps.is_empty() {
+            return Ok(Vec::new());
+        }
+        let _spinner = output.waiting("checking the plan");
+        let previewed = client.preview_plan(&self.parts()).await?;
+        let mut warnings = previewed.unwrap_or_else(|| self.rehearsal.warnings.clone());
+        match client.require_plans().await {
+            Err(failure) if failure.reason == reasons::OLD_MEMBER.reason() => warnings.push(format!(
+                "{}: upgrade first, and plan again for all warnings about resolvers and DHCP servers",
+                failure.message
+            )),
+            result => result?,
+        }
+        Ok(warnings)
+    }
+
+    fn parts(&self) -> Vec<ApplyPlanRequest> {
+        let steps = self.plan.steps.iter();
+        let edits = steps.map(|step| (step.before().map(|row| row.id), step.after()));
+        plan_to_wire(edits, self.revision)
     }
 
     /// All attempts of a run share the snapshot in `snapshot_id`.
@@ -182,11 +221,8 @@ impl<'a> Planned<'a> {
             if !self.rehearsal.can_be_undone && snapshot_id.is_none() {
                 *snapshot_id = Some(self.snapshot(&request.key, client).await?);
             }
-            let steps = self.plan.steps.iter();
-            let edits = steps.map(|step| (step.before().map(|row| row.id), step.after()));
-            let parts = plan_to_wire(edits, self.revision);
             revision = client
-                .apply_plan(&parts, &request.key)
+                .apply_plan(&self.parts(), &request.key)
                 .await
                 .map_err(with_retry_hint)?;
         }

@@ -1,9 +1,11 @@
-//! The calls of `apply`: reads all rows of one revision, and commits a plan that was made from them.
+//! The calls of `apply`: reads all rows of one revision, and previews or commits a plan that was made from them.
 
 use super::{Hosts, malformed, start};
-use crate::{Call, Client, Listing, RequestKey, View, required};
+use crate::{Call, Client, Listing, RequestKey, STREAM, View, required};
 use hosts::{Host, Revision};
+use proto::cluster::CompareRequest;
 use proto::v1;
+use reports::change::CommitInfo;
 use reports::failure::{Failure, reasons};
 
 impl Client {
@@ -58,6 +60,44 @@ impl Client {
             return Err(Failure::of(reasons::OLD_MEMBER, message));
         }
         Ok(())
+    }
+
+    /// The warnings that the nodes would give for the apply of a plan; `None` if the answering node is too old.
+    ///
+    /// # Errors
+    /// As [`Self::apply_plan`].
+    pub async fn preview_plan(
+        &mut self,
+        parts: &[v1::ApplyPlanRequest],
+    ) -> Result<Option<Vec<String>>, Failure> {
+        let attempt = |transport, metadata| async move {
+            let stream = tokio_stream::iter(Vec::from(parts));
+            let answer = start(transport, metadata, stream, Hosts::preview_plan).await?;
+            let (metadata, mut replies, _) = answer.into_parts();
+            Ok((metadata, replies.message().await?))
+        };
+        let call = Call::read("preview the plan", self.limit(STREAM));
+        let (metadata, preview) = match self.call(call, attempt).await {
+            Err(failure) if failure.reason == reasons::UNIMPLEMENTED.reason() => return Ok(None),
+            answer => answer?,
+        };
+        let v1::PreviewPlanResponse { planned_rows } =
+            preview.ok_or_else(|| malformed("the result is missing"))?;
+
+        self.note(metadata, true);
+        let mut report = CommitInfo {
+            failover_warnings: self.take_warnings(),
+            warnings: std::mem::take(&mut self.consequences),
+            ..CommitInfo::default()
+        };
+        if !planned_rows.is_empty() {
+            let request = CompareRequest {
+                planned_rows,
+                ..CompareRequest::default()
+            };
+            report.add_comparison(self.compare(request).await);
+        }
+        Ok(Some(report.warnings().map(str::to_owned).collect()))
     }
 
     /// Commits the parts of a plan as one change, and returns its revision.

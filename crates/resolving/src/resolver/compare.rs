@@ -397,7 +397,12 @@ impl Comparer {
         Some(self.judged(compared, view, &failing))
     }
 
-    fn judged(&self, mut compared: Compared, view: &View, failing: &BTreeSet<Path>) -> Compared {
+    pub(super) fn judged(
+        &self,
+        mut compared: Compared,
+        view: &View,
+        failing: &BTreeSet<Path>,
+    ) -> Compared {
         let settings = self.settings.borrow().clone();
         compared.judge(&Context {
             view,

@@ -2,10 +2,11 @@
 
 use super::compare::{Comparer, REPEAT_TIME, SLOW_RELOAD_TIME};
 use dns::compare::{Cause, Compared, Row};
+use dns::own_lines::{Claim, OwnLine};
 use dns::query::Answer;
-use dns::rcode;
+use dns::{View, rcode};
 use futures::future::try_join_all;
-use hosts::{Data, Hostname, Revision};
+use hosts::{Address, Data, Host, Hostname, RecordType, Revision};
 use std::net::SocketAddr;
 use std::time::Duration;
 use tokio::task::JoinError;
@@ -53,17 +54,9 @@ impl Comparer {
         revision: Revision,
     ) -> Result<Option<Compared>, JoinError> {
         let (_applied, view) = self.view().await?;
-        let mut compared = Compared::new(&view, name.clone().into());
-        // The name can keep its address through a lease, a wildcard or a short name.
-        let is_leased = self
-            .leases
-            .borrow()
-            .rows()
-            .iter()
-            .any(|lease| lease.name == *name);
-        if compared.exists() || is_leased || self.own_names().contains(name) {
+        let Some(compared) = self.vanished(&view, name) else {
             return Ok(None);
-        }
+        };
         let mut end = Instant::now() + REPEAT_TIME;
         let delivery_end = Instant::now() + SLOW_RELOAD_TIME;
         let answer = loop {
@@ -84,16 +77,69 @@ impl Comparer {
             }
             sleep(PAUSE).await;
         };
-        compared.rows = vec![Row {
-            kind: old.kind(),
-            cluster: Answer {
-                code: Some(rcode::NXDOMAIN),
-                ..Answer::default()
-            },
-            resolver: Some(answer),
-            differs: true,
-        }];
-        compared.cause = Some(Cause::OwnData);
-        Ok(Some(compared))
+        Ok(Some(still_answered(compared, old.kind(), answer)))
     }
+
+    /// The difference that one of the resolver's own `lines` will cause when `deleted` is gone.
+    pub(super) fn forecast_left_over(
+        &self,
+        view: &View,
+        lines: &[OwnLine],
+        deleted: &Host,
+    ) -> Option<Compared> {
+        if deleted.data.is_wildcard() {
+            return None;
+        }
+        let mut at_name = lines
+            .iter()
+            .filter(|line| line.name == deleted.hostname.as_str());
+        let data = at_name.find_map(|line| {
+            let data = match line.claim {
+                Claim::Address(address) => Data::from(Address::new(address)),
+                _ => return None,
+            };
+            (deleted.is_record() || data.kind() == deleted.data.kind()).then_some(data)
+        })?;
+        let kind = data.kind();
+        let answer = Answer {
+            code: Some(rcode::NOERROR),
+            data: [data].into(),
+            ..Answer::default()
+        };
+        Some(still_answered(
+            self.vanished(view, &deleted.hostname)?,
+            kind,
+            answer,
+        ))
+    }
+
+    /// The cluster's answers for a deleted name, unless the resolver is right to have an address for it.
+    fn vanished(&self, view: &View, name: &Hostname) -> Option<Compared> {
+        let compared = Compared::new(view, name.clone().into());
+        // The name can keep its address through a lease, a wildcard or a short name.
+        let is_leased = self
+            .leases
+            .borrow()
+            .rows()
+            .iter()
+            .any(|lease| lease.name == *name);
+        if compared.exists() || is_leased || self.own_names().contains(name) {
+            return None;
+        }
+        Some(compared)
+    }
+}
+
+fn still_answered(mut compared: Compared, kind: RecordType, answer: Answer) -> Compared {
+    compared.rows = vec![Row {
+        kind,
+        cluster: Answer {
+            code: Some(rcode::NXDOMAIN),
+            ..Answer::default()
+        },
+        resolver: Some(answer),
+        differs: true,
+    }];
+    compared.cause = Some(Cause::OwnData);
+    compared
 }

@@ -104,6 +104,15 @@ impl HostsService for Service {
         Err(Status::unimplemented(""))
     }
 
+    type PreviewPlanStream = BoxStream<'static, Result<v1::PreviewPlanResponse, Status>>;
+
+    async fn preview_plan(
+        &self,
+        _: Request<tonic::Streaming<v1::ApplyPlanRequest>>,
+    ) -> Result<Response<Self::PreviewPlanStream>, Status> {
+        Err(Status::unimplemented(""))
+    }
+
     async fn list_hosts(
         &self,
         request: Request<v1::ListHostsRequest>,

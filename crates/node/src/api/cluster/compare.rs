@@ -11,12 +11,14 @@ use dns::compare::{Cause, NAMES_MAX};
 use dns::samples::Records;
 use findings::faults::resolver::Difference;
 use futures::future::{try_join, try_join_all};
-use hosts::{RecordName, Revision};
+use hosts::{Host, Position, Projection, RecordName, Revision, Row};
 use monitoring::cluster_status::StatusCollector;
 use node_config::limits;
 use proto::DifferenceCause;
 use proto::cluster::{CompareRequest, CompareResponse, Comparison};
+use proto::convert::planned_row_from_wire;
 use resolving::resolver::compare::{Comparer, REPEAT_TIME};
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::{Instant, timeout_at};
 use tonic::{Request, Response, Status};
@@ -112,6 +114,7 @@ async fn compare_one(
     deadline: Instant,
 ) -> Result<Comparison, Status> {
     let (names, revision) = (names(request)?, Revision::new(request.revision));
+    let planned = planned(request)?;
     let mut comparison = Comparison::default();
     (comparison.id, comparison.name) = match &comparer.router {
         Some(router) => (0, router.name.clone()),
@@ -137,12 +140,19 @@ async fn compare_one(
                 .await
                 .map(Ok);
         }
-        let changed = comparer.compare_now(
-            comparer.select_changed(revision).await?,
-            request.revision > 0,
-        );
-        let ((mut compared, why), left_over) =
-            try_join(changed, comparer.left_over(revision)).await?;
+        let ((mut compared, why), left_over) = if let Some((rows, deleted)) = &planned {
+            (
+                (
+                    comparer.forecast(rows, deleted),
+                    "the change is only planned",
+                ),
+                Vec::new(),
+            )
+        } else {
+            let names = comparer.select_changed(revision).await?;
+            let changed = comparer.compare_now(names, request.revision > 0);
+            try_join(changed, comparer.left_over(revision)).await?
+        };
         if comparer.router.is_some() {
             // The change itself warns of these.
             compared.retain(|it| !matches!(it.cause, Some(Cause::NoZone | Cause::OtherZone)));
@@ -189,6 +199,31 @@ fn names(request: &CompareRequest) -> Result<Vec<RecordName>, Status> {
     }
     let parse = |name: &String| name.parse().map_err(|error| grpc_status::invalid(&error));
     request.names.iter().map(parse).collect()
+}
+
+/// A state with only the enabled planned rows of `request`, and the disabled ones, which the plan deletes.
+fn planned(request: &CompareRequest) -> Result<Option<(Projection, Vec<Host>)>, Status> {
+    if request.planned_rows.is_empty() {
+        return Ok(None);
+    }
+    let mut position = Position::default();
+    let mut rows = Vec::new();
+    let mut deleted = Vec::new();
+    for bytes in &request.planned_rows {
+        let row = planned_row_from_wire(bytes)
+            .ok_or_else(|| invalid("a planned row is no valid host or record"))?;
+        if !row.enabled {
+            deleted.push(row);
+            continue;
+        }
+        position.revision = position.revision.max(row.version);
+        position.last_stamp = position.last_stamp.max(row.updated);
+        rows.push(Row::Host(Arc::new(row)));
+    }
+    let planned = Projection::restore(position, rows);
+    planned
+        .map(|rows| Some((rows, deleted)))
+        .map_err(|error| grpc_status::invalid(&error))
 }
 
 /// Leaves time for an answer to arrive before `deadline`.

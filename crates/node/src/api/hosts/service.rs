@@ -26,6 +26,7 @@ use tonic::metadata::MetadataMap;
 use tonic::{Request, Response, Streaming};
 
 impl HostsService for HostsApi {
+    type PreviewPlanStream = AnswerStream<v1::PreviewPlanResponse>;
     type ApplyPlanStream = AnswerStream<v1::FinishEditResponse>;
     type ListHostsStream = AnswerStream<v1::ListHostsResponse>;
     type SearchHostsStream = AnswerStream<v1::SearchHostsResponse>;
@@ -154,6 +155,15 @@ impl HostsService for HostsApi {
     ) -> StreamResult<v1::FinishEditResponse> {
         let (call, parts) = Call::open(request, Write)?;
         let response = self.commit_plan(call, parts).await?;
+        Ok(response.map(|message| stream::iter([Ok(message)]).boxed()))
+    }
+
+    async fn preview_plan(
+        &self,
+        request: Request<Streaming<v1::ApplyPlanRequest>>,
+    ) -> StreamResult<v1::PreviewPlanResponse> {
+        let (call, parts) = Call::open(request, Read)?;
+        let response = self.try_plan(call, parts).await?;
         Ok(response.map(|message| stream::iter([Ok(message)]).boxed()))
     }
 
