@@ -65,18 +65,8 @@ impl<P: Place, U: User> Migration<'_, P, U> {
 
     /// Waits for the port of a resolver that this machine cannot query. Nothing else shows that it has started again.
     pub(super) async fn until_listening(&self) -> Result<(), Failure> {
-        const START_TIME: Duration = Duration::from_secs(60);
-        const PAUSE: Duration = Duration::from_millis(250);
-        let deadline = Instant::now() + START_TIME;
-        while !self.place.listens_in_separate_network() {
-            if Instant::now() >= deadline {
-                let name = self.place.name();
-                let message = format!("{name} has not opened its DNS port after the migration");
-                return Err(Failure::of(reasons::RESOLVER_SETUP, message));
-            }
-            sleep(PAUSE).await;
-        }
-        Ok(())
+        let is_open = || self.place.listens_in_separate_network();
+        until_port_opens(&self.place.name(), is_open).await
     }
 
     async fn import(&mut self, record: &mut Move) -> Result<(), Failure> {
@@ -176,6 +166,20 @@ impl<P: Place, U: User> Migration<'_, P, U> {
     }
 }
 
+async fn until_port_opens(resolver: &str, is_open: impl Fn() -> bool) -> Result<(), Failure> {
+    const START_TIME: Duration = Duration::from_secs(60);
+    const PAUSE: Duration = Duration::from_millis(250);
+    let deadline = Instant::now() + START_TIME;
+    while !is_open() {
+        if Instant::now() >= deadline {
+            let message = format!("{resolver} has not opened its DNS port after the migration");
+            return Err(Failure::of(reasons::RESOLVER_SETUP, message));
+        }
+        sleep(PAUSE).await;
+    }
+    Ok(())
+}
+
 fn with_saved_reverse_name(hosts_text: &str, answers: &SavedAnswers) -> Option<String> {
     let (address, _) = own_name::find(hosts_text)?;
     let address = Address::new(address.parse().ok()?);
@@ -199,4 +203,19 @@ fn changed_meanwhile(what: &str) -> Failure {
         format!("{what} changed during the migration"),
     )
     .hint("run the command again")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn a_port_may_open_late_but_must_open() {
+        let opens_at = Instant::now() + Duration::from_secs(50);
+        let late = until_port_opens("Pi-hole", || Instant::now() >= opens_at).await;
+        assert_eq!(late, Ok(()));
+
+        let failure = until_port_opens("Pi-hole", || false).await.unwrap_err();
+        assert_eq!(failure.reason, reasons::RESOLVER_SETUP.reason());
+    }
 }
