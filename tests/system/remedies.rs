@@ -456,7 +456,6 @@ fn the_status_names_an_entry_that_only_one_resolver_of_a_virtual_ip_has() {
     let switch = Switch::boot();
     let first = new_box(&switch, 11);
     first.needs(&["keepalived", "nft"]);
-    first.run("echo '127.0.1.1 n11 n11.lan' >>/etc/hosts");
     first.run("echo '192.168.1.30 tv.lan' >>/etc/hosts; systemctl restart dnsmasq");
     first.run(&format!("router-hosts init --connect; {ADD}"));
     let second = node(&switch, 12, Some(&first), "--connect");
@@ -466,14 +465,73 @@ fn the_status_names_an_entry_that_only_one_resolver_of_a_virtual_ip_has() {
         .confirmed()
         .ends_it();
     second.until("dig @192.168.1.12 +short tv.lan | grep -x 192.168.1.30");
+}
 
-    // The migration has left the name of the machine alone.
-    let doctor = "{ router-hosts doctor -f table || true; }";
-    let add = "router-hosts host add n11.lan 192.168.1.11 --alias n11";
-    second.until(&format!("{doctor} | grep -F '{add}'"));
-    second.run(add);
-    second.until("dig @192.168.1.12 +short n11 | grep -x 192.168.1.11");
-    second.until(&script::lacks(doctor, "'host add'"));
+#[test]
+fn all_resolvers_of_a_virtual_ip_know_the_names_of_its_machines() {
+    let switch = Switch::boot();
+    let first = new_box(&switch, 11);
+    first.needs(&["keepalived", "nft"]);
+    first.run(
+        "echo '127.0.1.1 n11' >>/etc/hosts; printf 'domain=lan\\nexpand-hosts\\n' >>/etc/dnsmasq.conf
+        systemctl restart dnsmasq; router-hosts init --connect",
+    );
+    let printed = first.run(&format!("{ADD} 2>&1"));
+    assert!(printed.contains("Added the host n11.lan"), "{printed}");
+    let join_as_n12 = |number| {
+        let machine = new_box(&switch, number);
+        let token = first.json("router-hosts invite")["token"].take();
+        machine.run(&format!(
+            "echo n12 >/proc/sys/kernel/hostname; echo '127.0.1.1 n12' >>/etc/hosts
+            router-hosts join {token} --connect"
+        ));
+        machine
+    };
+    let until_answers = |machine: &Machine, short: &str, number: u8| {
+        for name in [short, &format!("{short}.lan")] {
+            machine.until(&format!(
+                "test \"$(dig @127.0.0.1 +short {name})\" = 192.168.1.{number}"
+            ));
+        }
+    };
+    let second = join_as_n12(12);
+    second.run(ADD);
+    for machine in [&first, &second] {
+        until_answers(machine, "n11", 11);
+        until_answers(machine, "n12", 12);
+    }
+
+    // A file adopts one name, and leaves nothing to add.
+    let again = format!("{ADD} --if-not-exists");
+    first.run("printf 'owner: git\\nhosts:\\n  n11.lan: 192.168.1.11\\n' | router-hosts apply -");
+    assert_eq!(first.json(&again)["changed"], false);
+
+    // As after an upgrade.
+    first.run("router-hosts host delete n11");
+    Printed::of(
+        "MachineNameUnshared",
+        "machine n11 (n11)",
+        &[&first, &second],
+    )
+    .ends_it();
+    until_answers(&second, "n11", 11);
+
+    // A name that stands for another address stays as it is.
+    first.run("router-hosts host delete n12.lan; router-hosts host add n12.lan 10.0.0.9");
+    assert_eq!(second.json(&again)["changed"], false);
+    first.run("router-hosts host delete n12.lan");
+    assert_eq!(second.json(&again)["changed"], true);
+
+    let printed = second.run("ip address add 192.168.1.22/24 dev eth0; router-hosts config set address 192.168.1.22 2>&1");
+    assert!(!printed.contains("host update"), "{printed}");
+    until_answers(&first, "n12", 22);
+
+    first.run("router-hosts cluster remove n12 --yes");
+    drop(second);
+    first.run("router-hosts host add gone.lan 192.168.1.13 --tag address-of-node:gone");
+    let _replacement = join_as_n12(13);
+    until_answers(&first, "n12", 13);
+    first.run(&script::lacks("router-hosts host list", "gone.lan"));
 }
 
 fn vacancies(switch: &Switch) {

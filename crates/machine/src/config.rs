@@ -6,6 +6,7 @@ mod address;
 pub use address::NewAddress;
 
 use crate::User;
+use crate::machine_names::follow_addresses;
 use crate::resolver::ports::{is_open, until_started};
 use crate::resolver::{files, move_own_name};
 use crate::system::own_node::OwnNode;
@@ -157,6 +158,9 @@ pub async fn set(
         && service.is_some()
     {
         address::wait_for_certificate(&config, user).await;
+    }
+    if service.is_some() && address::old_hosts(old, &config).is_some() {
+        follow_addresses(&config, user).await;
     }
     let warnings = [
         address::leftover(old, &config, &new),

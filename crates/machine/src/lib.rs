@@ -5,6 +5,7 @@
 //!   └─────► backup ────────────────┘
 //! migration ──────► resolver
 //! config ─────────► resolver
+//! setup, vip, config ──► machine_names ──► resolver
 //! ```
 //!
 //! A module uses only those to its right. Functions take plain values and return reports; questions and notes go through
@@ -14,6 +15,7 @@
 
 pub mod backup;
 pub mod config;
+mod machine_names;
 pub mod migration;
 pub mod resolver;
 pub mod setup;

@@ -21,6 +21,7 @@ pub use process::become_keepalived;
 pub use report::{VipAdded, VipRemoved};
 
 use crate::User;
+use crate::machine_names::MachineNames;
 use crate::resolver::pinning;
 use crate::resolver::{Kind, find::Resolver};
 use crate::setup::root_access::client_of_node;
@@ -148,6 +149,45 @@ impl Settings {
         Some((client, status.nodes))
     }
 
+    /// Plans the hosts for the machines of `address`; `None` without a running node or a quorum.
+    async fn machine_names(
+        &self,
+        address: Ipv4Addr,
+    ) -> Result<Option<(Client, MachineNames)>, Failure> {
+        let Some((mut client, status)) = self.status().await else {
+            return Ok(None);
+        };
+        if status.verdict == Verdict::NoQuorum {
+            return Ok(None);
+        }
+        let interfaces = Interfaces::list();
+        let Some(own) = status
+            .nodes
+            .iter()
+            .find(|node| node.reachable && is_own_node(node, &interfaces))
+        else {
+            return Ok(None);
+        };
+        let names = MachineNames::plan(&mut client, own.id, &address.to_string()).await?;
+        Ok(Some((client, names)))
+    }
+
+    /// Adds those hosts, and returns whether any were missing. A failure does not keep the address from working.
+    fn share_machine_names(&self, address: Ipv4Addr, user: &impl User) -> bool {
+        let mut were_missing = false;
+        let shared = in_one_thread(async {
+            let Some((mut client, names)) = self.machine_names(address).await? else {
+                return Ok(());
+            };
+            were_missing = !names.is_empty();
+            names.apply(&mut client, user).await
+        });
+        if let Err(Failure { message, .. }) = shared {
+            user.warn(&format!("some resolvers may lack the names of the machines: {message}; correct that, and run this command again"));
+        }
+        were_missing
+    }
+
     /// Waits until the row of this machine has `address`. Returns false if the cluster could store it, and has not.
     async fn until_stored(&self, address: Ipv4Addr, interfaces: &Interfaces) -> bool {
         let Some((mut client, nodes)) = self.cluster().await.filter(|_| self.has_node()) else {
@@ -236,7 +276,8 @@ impl Add {
     }
 }
 
-/// The wanted virtual IP, if this machine shares it and its service runs. Fails if it has other options.
+/// The wanted virtual IP, if this machine shares it, its service runs, and the cluster has the names of its machines.
+/// Fails if it has other options.
 pub fn existing(settings: &Settings, wanted: &Add) -> Result<Option<Unchanged<Vip>>, Failure> {
     let Some(found) = settings
         .all
@@ -260,6 +301,14 @@ pub fn existing(settings: &Settings, wanted: &Add) -> Result<Option<Unchanged<Vi
     );
     let unchanged =
         existing.unchanged(found.clone(), "omit --if-not-exists to change the options")?;
+    // `add` reports a failure.
+    let lacks_names = in_one_thread(async {
+        let planned = settings.machine_names(wanted.address).await?;
+        Ok(planned.is_some_and(|(_, names)| !names.is_empty()))
+    });
+    if lacks_names.unwrap_or(true) {
+        return Ok(None);
+    }
     Ok((settings.service.is_none() || vip::is_running()).then_some(unchanged))
 }
 
@@ -370,6 +419,9 @@ pub fn add<P>(
         let fact = format!("{node} has {other} in this network");
         confirm_second(address, &fact, &settings, user)?;
     }
+    // The names come first, because the address may move here at once.
+    let has_new_names = own_node.is_some() && settings.share_machine_names(address, user);
+
     let bar = progress();
     let changed = before != Some(&new)
         || settings
@@ -434,7 +486,10 @@ pub fn add<P>(
         router_with_copy: advice.copy,
         config: settings.path,
     };
-    Ok(WithChanged { report, changed })
+    Ok(WithChanged {
+        report,
+        changed: changed || has_new_names,
+    })
 }
 
 /// Names the entries that would come and go as `address` moves between its machines.

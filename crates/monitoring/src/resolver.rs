@@ -48,6 +48,8 @@ pub struct ResolverState {
     pub unmigrated_names: Vec<String>,
     /// The same for the names of the machine itself at the node's address.
     pub machine_names: Vec<String>,
+    /// Whether these two lists are still unknown.
+    pub has_unread_names: bool,
     /// The IP addresses to which dnsmasq forwards.
     pub upstream_servers: Vec<String>,
     /// Whether dnsmasq serves no DHCP, and takes upstream servers from resolv.conf.
@@ -107,6 +109,7 @@ impl ResolverState {
             optional_steps: Vec::new(),
             unmigrated_names: Vec::new(),
             machine_names: Vec::new(),
+            has_unread_names: true,
             upstream_servers: Vec::new(),
             follows_resolv_conf: false,
             lacks_upstream: false,
@@ -181,6 +184,7 @@ impl ResolverState {
             optional_steps: self.optional_steps.clone(),
             unmigrated_names: self.unmigrated_names.clone(),
             machine_names: self.machine_names.clone(),
+            has_unread_names: self.has_unread_names,
             upstream_servers: self.upstream_servers.clone(),
             follows_resolv_conf: self.follows_resolv_conf,
             lacks_upstream: self.lacks_upstream,

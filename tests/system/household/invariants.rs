@@ -522,7 +522,9 @@ impl House {
             )
         };
         let export = self.on(desk).run("router-hosts export")?;
-        let found: BTreeSet<_> = list(&export).iter().map(row).collect();
+        // The model lacks the hosts that `vip add` makes for the machines.
+        let is_of_owner = |host: &&Value| !host["tags"].to_string().contains("address-of-node:");
+        let found: BTreeSet<_> = list(&export).iter().filter(is_of_owner).map(row).collect();
         let mut rows = BTreeSet::new();
         for (&name, entry) in &model.data.names.entries {
             match FAILOVER.contains(&name) {

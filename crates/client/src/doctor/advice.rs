@@ -38,7 +38,6 @@ pub(super) fn all(
     all.extend(super::router_loss::steps(judgement));
     all.extend(super::dhcp::advice(judgement));
     all.extend(services.iter().flat_map(super::migration_advice));
-    all.extend(super::unshared::machine_name_advice(services));
     all.extend(unpinned_upstream(status, machines));
     let not_given = status
         .routers

@@ -24,7 +24,11 @@ impl Service<'_> {
         let machines = || self.members.iter().map(|member| &member.machine);
         let is_everywhere = |name: &String| {
             !is_alone
-                && machines().all(|other| !other.node.reachable || unmigrated(other).contains(name))
+                && machines().all(|other| {
+                    !other.node.reachable
+                        || has_unread_names(other)
+                        || unmigrated(other).contains(name)
+                })
         };
 
         let mut all = Vec::new();
@@ -47,7 +51,10 @@ impl Service<'_> {
     ///
     /// A name in the files of a second machine is left out, because it may have another address there.
     pub fn unshared_machine_names<'a>(&self, machine: &Machine<'a>) -> Vec<&'a str> {
-        if self.virtual_address().is_none() || self.members.len() < 2 {
+        let has_peer = self.members.iter().any(|other| {
+            other.machine.node.id != machine.node.id && !has_unread_names(&other.machine)
+        });
+        if self.virtual_address().is_none() || !has_peer {
             return Vec::new();
         }
         let is_elsewhere = |name: &String| {
@@ -73,6 +80,7 @@ impl Unshared<'_> {
         let reported = unmigrated(other);
         let is_complete = other.node.reachable
             && other.node.resolver.is_some()
+            && !has_unread_names(other)
             && other.node.version == self.machine.node.version
             && reported.len() < UNMIGRATED_NAMES_MAX;
         is_complete
@@ -83,6 +91,11 @@ impl Unshared<'_> {
 
 fn first_label(name: &str) -> &str {
     name.split('.').next().unwrap_or_default()
+}
+
+fn has_unread_names(machine: &Machine<'_>) -> bool {
+    let check = machine.node.resolver.as_ref();
+    check.is_some_and(|check| check.has_unread_names)
 }
 
 fn unmigrated<'a>(machine: &Machine<'a>) -> &'a [String] {

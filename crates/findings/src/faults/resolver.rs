@@ -1,5 +1,6 @@
 //! The faults on the way from a node to its resolver.
 
+use super::vip::Options;
 pub use crate::connection::manual_forwarding;
 use crate::{AlarmKind, Code, Description, Machine, Remedy, Reporter};
 use hosts::shell::{Task, word};
@@ -43,6 +44,13 @@ pub enum ResolverFault {
     NamesUnshared {
         names: Vec<String>,
         address: String,
+        machine: Machine,
+    },
+    /// Only this resolver has the `names` of its own machine, which shares the virtual `address` with `options`.
+    MachineNameUnshared {
+        names: Vec<String>,
+        address: String,
+        options: Options,
         machine: Machine,
     },
     /// The resolver has old addresses for `names`, because the hosts file cannot be written.
@@ -185,6 +193,12 @@ impl ResolverFault {
                 address,
                 machine,
             } => unshared(names, address, machine),
+            Self::MachineNameUnshared {
+                names,
+                address,
+                options,
+                machine,
+            } => machine_name_unshared(names, address, options, machine),
             Self::NamesUnwritten { names } => Difference::by_hand(
                 "its hosts file lacks changes",
                 "let the node write that file again",
@@ -250,6 +264,24 @@ fn unshared(names: &[String], address: &str, machine: &Machine) -> Description {
         "import the entries of the resolver",
     );
     Code::NamesUnshared.remarks(fact, remedy).advised(": ")
+}
+
+fn machine_name_unshared(
+    names: &[String],
+    address: &str,
+    options: &Options,
+    machine: &Machine,
+) -> Description {
+    let names = Vec::from_iter(names.iter().map(String::as_str));
+    let fact = format!(
+        "the cluster lacks the name of the machine {} ({}), so devices can lose it while another machine holds {address}",
+        machine.name,
+        crate::listed(&names)
+    );
+    let remedy = options.add_on(machine, address);
+    Code::MachineNameUnshared
+        .remarks(fact, remedy)
+        .advised(": ")
 }
 
 fn unchecked(node: &str, machine: &Machine) -> Description {

@@ -304,7 +304,7 @@ impl Options {
         ))
     }
 
-    fn add_on(&self, machine: &Machine, address: &str) -> Remedy {
+    pub(super) fn add_on(&self, machine: &Machine, address: &str) -> Remedy {
         let arguments = self.arguments(address);
         let mut words = Vec::from_iter(arguments.iter().map(String::as_str));
         if self.prefer {

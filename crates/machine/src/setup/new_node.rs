@@ -428,6 +428,10 @@ pub(super) async fn start(
         user.warn(&warning);
     }
     let is_running = machine.service.is_some();
+    // The hosts of a replaced machine would contradict the line that connecting writes into /etc/hosts.
+    if is_running && (nodes > 1 || restored.is_some()) {
+        crate::machine_names::follow_addresses(config, user).await;
+    }
     let is_ordered = setup.connect.is_some() || (choice.connects() && config.resolver.is_none());
     let connected = match setup.connect.unwrap_or(is_running) {
         true => offer(is_ordered, choice.upstream(), config, client, user).await,

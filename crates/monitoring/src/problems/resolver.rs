@@ -234,6 +234,30 @@ pub(super) fn unshared(judgement: &Judgement<'_>, starting: &[u64]) -> Vec<Findi
     by_node.into_values().collect()
 }
 
+/// The machines whose own names come and go as a virtual IP moves.
+pub(super) fn unshared_machine_names(judgement: &Judgement<'_>) -> Vec<Finding> {
+    let mut by_node = BTreeMap::new();
+    for service in &judgement.services {
+        for member in &service.members {
+            let node = member.machine.node;
+            let names = service.unshared_machine_names(&member.machine);
+            if let Some(report) = member.report
+                && node.reachable
+                && !names.is_empty()
+            {
+                let finding = Subject::node(&node.name).has(ResolverFault::MachineNameUnshared {
+                    names: names.into_iter().map(str::to_owned).collect(),
+                    address: report.address.clone(),
+                    options: super::vip::options(report),
+                    machine: machine(node),
+                });
+                by_node.entry(node.id).or_insert(finding);
+            }
+        }
+    }
+    by_node.into_values().collect()
+}
+
 /// Whether the resolver fails to answer from a file of the node. That finding explains missing names.
 fn has_unread_file(node: &NodeStatus) -> bool {
     node.resolver.as_ref().is_some_and(|check| {

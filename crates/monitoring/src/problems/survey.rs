@@ -94,6 +94,7 @@ impl Survey {
         all.extend(resolver::closed_to_devices(&self.judgement()));
         all.extend(resolver::differences(&self.nodes));
         all.extend(resolver::unshared(&self.judgement(), &self.starting));
+        all.extend(resolver::unshared_machine_names(&self.judgement()));
         all.extend(resolver::unchecked(&self.nodes));
         all.extend(each().filter_map(files::outdated_hook));
         all.extend(each().filter_map(resolver::wrong_secondary));

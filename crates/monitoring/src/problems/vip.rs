@@ -59,7 +59,7 @@ pub(super) fn options_for_others(report: &VirtualAddress) -> Options {
     }
 }
 
-fn options(report: &VirtualAddress) -> Options {
+pub(super) fn options(report: &VirtualAddress) -> Options {
     Options {
         ipv6: report.ipv6.clone(),
         router_id: report.router_id,

@@ -9,18 +9,23 @@ use dns::own_lines::{Claim, OwnLine};
 use dns::samples::Hosts;
 use hosts::{Hostname, Names, RecordName, sort};
 use publish::resolver_settings::foreign::Entries;
-use publish::resolver_settings::start_time;
+use publish::resolver_settings::{short_names, start_time};
 use raft_store::blocking::run_blocking;
 use std::collections::BTreeSet;
 use std::os::unix::fs::MetadataExt as _;
 use std::sync::Arc;
 use std::{fs, mem};
+use tokio::sync::Notify;
 use tokio::task::JoinError;
 use tokio::time::sleep;
 
 impl ResolverCheck {
-    /// Never returns, unless a thread panics.
-    pub(super) async fn follow_files(&self, machine: &Machine) -> Result<(), JoinError> {
+    /// Notifies `files_read` after each look. Never returns, unless a thread panics.
+    pub(super) async fn follow_files(
+        &self,
+        machine: &Machine,
+        files_read: &Notify,
+    ) -> Result<(), JoinError> {
         let (queries, mut entries) = (&self.comparer.queries, Entries::default());
         let mut last_start = None;
         loop {
@@ -29,6 +34,7 @@ impl ResolverCheck {
                 self.comparer.settings.borrow().clone(),
                 machine.files.clone(),
             );
+            let short_names = short_names(found.as_deref());
             let look = move || {
                 let start = found.as_ref().and_then(|it| start_time(&it.settings));
                 let is_changed = entries.update(found, own.values().cloned());
@@ -56,7 +62,11 @@ impl ResolverCheck {
                 self.run_hooks.notify_one();
             }
             let unreadable = modes.into_keys().collect();
-            self.state.send_modify(|it| it.unreadable = unreadable);
+            self.state.send_modify(|state| {
+                state.unreadable = unreadable;
+                state.short_name_domains = short_names.domains().map(str::to_owned).collect();
+            });
+            files_read.notify_one();
             self.note_suspects().await?;
             self.note_overridden_zone();
             self.note_silent_container(machine).await?;

@@ -10,7 +10,7 @@ use hosts::{Hostname, Names, RecordType, sort};
 use nix::ifaddrs::getifaddrs;
 use publish::own_name;
 use publish::resolver_settings::{
-    ResolverSettings, listed_servers, served, short_names, text, upstream_addresses,
+    ResolverSettings, listed_servers, served, text, upstream_addresses,
 };
 use raft_store::blocking::run_blocking;
 use std::collections::BTreeMap;
@@ -18,6 +18,7 @@ use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
+use tokio::sync::Notify;
 use tokio::task::JoinError;
 use tokio::time::{Instant, sleep};
 
@@ -50,11 +51,12 @@ impl ResolverCheck {
         let Some(machine) = &self.machine else {
             return Ok(());
         };
+        let files_read = Notify::new();
         try_join4(
-            self.follow_files(machine),
+            self.follow_files(machine, &files_read),
             self.follow_lan(machine),
             self.follow_steps(machine),
-            self.follow_unmigrated(machine),
+            self.follow_unmigrated(machine, &files_read),
         )
         .await
         .map(drop)
@@ -87,7 +89,6 @@ impl ResolverCheck {
             let follows = found.as_ref().is_some_and(|found| {
                 !found.settings.has_dhcp() && !found.settings.is_on(Switch::NoResolv)
             });
-            let short_names = short_names(found.as_deref());
             let look = move || {
                 let listed = found.as_ref().and_then(|it| only_listed(&it.settings));
                 let lacks =
@@ -120,7 +121,6 @@ impl ResolverCheck {
                     it.missing_steps.push(LACKS_LOCAL_DATA.to_owned());
                 }
                 it.follows_resolv_conf = follows;
-                it.short_name_domains = short_names.domains().map(str::to_owned).collect();
             });
         }
     }

@@ -1,28 +1,32 @@
 //! Reports the names that the user's files give to this resolver, and that the cluster lacks.
 
-use super::{LIVENESS, Machine, ResolverCheck};
+use super::{Machine, ResolverCheck};
 use diagnosis::dns::UNMIGRATED_NAMES_MAX;
 use dns::View;
 use dns::compare::Compared;
 use dns::own_lines::{Claim, OwnLine};
 use dnsmasq::{Settings, Target, Value};
-use hosts::{Address, Data, Names, RecordName, RecordType};
+use hosts::{Address, Data, Hostname, Names, Projection, RecordName, RecordType};
 use publish::unbound::settings::Settings as UnboundSettings;
 use raft_store::blocking::run_blocking;
 use std::collections::BTreeSet;
 use std::net::IpAddr;
 use std::sync::Arc;
+use tokio::sync::Notify;
 use tokio::task::JoinError;
-use tokio::time::sleep;
 
 impl ResolverCheck {
     /// Never returns, unless a thread panics.
-    pub(super) async fn follow_unmigrated(&self, machine: &Machine) -> Result<(), JoinError> {
+    pub(super) async fn follow_unmigrated(
+        &self,
+        machine: &Machine,
+        files_read: &Notify,
+    ) -> Result<(), JoinError> {
         let comparer = &self.comparer;
         let mut unbound = UnboundLines::default();
         let mut examined: Option<(Arc<[OwnLine]>, Names)> = None;
         loop {
-            sleep(LIVENESS).await;
+            files_read.notified().await;
             let Some(written) = self.written.borrow().clone() else {
                 continue;
             };
@@ -39,19 +43,26 @@ impl ResolverCheck {
             }
             examined = Some((Arc::clone(&lines), written.names.clone()));
 
-            let (_, view) = comparer.view().await?;
+            let (applied, view) = comparer.view().await?;
             let found = comparer.settings.borrow().clone();
             let own_name = comparer.machine.clone();
             let second_file = comparer.second_file.clone();
             let address = machine.address;
+            // Pi-hole answers its host name without a line. In a container, that is not the name of the machine.
+            let mut of_machine = comparer.own_names();
+            of_machine.retain(|name| machine.container.is_none() && name.as_str() != "pi.hole");
+            let leases = Arc::clone(&comparer.leases.borrow());
             let find = move || {
                 let of_user = lines
                     .iter()
                     .filter(|line| second_file.as_deref() != Some(&*line.place.file));
-                let of_machine = of_user
-                    .clone()
-                    .filter_map(|line| machine_entry(line, &own_name, address?));
-                let machine_names = missing(of_machine.collect(), &written.names, &view);
+                of_machine.extend(
+                    of_user
+                        .clone()
+                        .filter_map(|line| machine_name(line, &own_name, address?)),
+                );
+                let unclaimed = unclaimed(of_machine, address, &applied.projection, &leases);
+                let machine_names = missing(unclaimed, &written.names, &view);
 
                 let mut entries = Vec::from_iter(of_user.filter_map(|line| entry(line, &own_name)));
                 if let Some(found) = found {
@@ -63,6 +74,7 @@ impl ResolverCheck {
             self.state.send_modify(|state| {
                 state.unmigrated_names = names;
                 state.machine_names = machine_names;
+                state.has_unread_names = false;
             });
         }
     }
@@ -112,12 +124,45 @@ fn entry(line: &OwnLine, machine: &str) -> Option<Entry> {
 }
 
 /// `None` unless the line gives a name of the machine the `address` of its node.
-fn machine_entry(line: &OwnLine, machine: &str, address: IpAddr) -> Option<Entry> {
+fn machine_name(line: &OwnLine, machine: &str, address: IpAddr) -> Option<Hostname> {
     let is_about_machine = first_label(&line.name).eq_ignore_ascii_case(first_label(machine));
     if !is_about_machine || line.claim != Claim::Address(address) || !is_of_device(address) {
         return None;
     }
-    Some((line.name.parse().ok()?, Some(address)))
+    Hostname::parse(&line.name).ok()
+}
+
+/// The names of the machine that `vip add` would add: none, if one of them stands for another address.
+/// A disabled host counts, so that the user can decline a name.
+fn unclaimed(
+    names: Vec<Hostname>,
+    address: Option<IpAddr>,
+    rows: &Projection,
+    leases: &leases::Names,
+) -> Vec<Entry> {
+    let Some(ip) = address else {
+        return Vec::new();
+    };
+    let mut entries = Vec::new();
+    for hostname in names {
+        let leased = leases.address(hostname.as_str());
+        let name = RecordName {
+            hostname,
+            wildcard: false,
+        };
+        let mut holders = rows.stored_at(&name);
+        holders.retain(|row| row.data.kind().gives_address());
+
+        if holders.is_empty() && leased.is_none_or(|leased| leased == ip) {
+            entries.push((name, address));
+        } else if holders
+            .iter()
+            .all(|row| row.address() != Some(Address::new(ip)))
+        {
+            return Vec::new();
+        }
+    }
+    entries
 }
 
 /// The `address=` rules of dnsmasq that block nothing.

@@ -19,7 +19,8 @@ fn a_closed_resolver_beside_the_machines_of_a_virtual_ip_is_reported() {
 
 #[test]
 fn an_own_entry_is_no_problem_unless_another_machine_of_the_address_is_known_to_lack_it() {
-    let changes: [fn(&mut Survey); 8] = [
+    let changes: [fn(&mut Survey); 9] = [
+        |s| node(s, 2).resolver.get_or_insert_default().has_unread_names = true,
         |s| own_entries(s, 2, &["tv.lan"]),
         |s| own_entries(s, 2, &["tv.lan"; diagnosis::dns::UNMIGRATED_NAMES_MAX]),
         |s| own_entries(s, 1, &["n2.lan"]),
@@ -227,6 +228,19 @@ pub(super) const ROWS: &[Row] = &[
         verdict: "healthy",
         explanation: "all 3 nodes answer; the resolver of n1 has names that the cluster lacks (tv.lan), so devices can lose them \
                       while another machine holds 10.0.0.53: run `router-hosts migrate` on n1",
+        alarms: &[],
+    },
+    Row {
+        code: Code::MachineNameUnshared,
+        cause: |s| {
+            vips(s, &[State::Holds, State::Standby]);
+            own_entries(s, 2, &[]);
+            node(s, 1).vips[0].prefer = true;
+            node(s, 1).resolver.get_or_insert_default().machine_names = vec!["n1.lan".into()];
+        },
+        verdict: "healthy",
+        explanation: "all 3 nodes answer; the cluster lacks the name of the machine n1 (n1.lan), so devices can lose it \
+                      while another machine holds 10.0.0.53: run `router-hosts vip add 10.0.0.53 --prefer` on n1",
         alarms: &[],
     },
     Row {

@@ -1,0 +1,295 @@
+//! Keeps the names of the machines of a virtual IP in the cluster. Otherwise each resolver knows only its own machine.
+//!
+//! Each name is a host of its own, so that a file of `apply` can adopt one without declaring the others. A tag names the
+//! node whose address the host follows. Commands write these hosts, because a node's certificate may not.
+
+mod wanted;
+
+use crate::User;
+use crate::setup::root_access::client_of_node;
+use client::choices::Wait;
+use client::client_files::ClientFiles;
+use client::{Client, Request, RequestKey, View, atomic_file};
+use hosts::{
+    Address, Host, HostFields, HostPatch, HostRef, Hostname, RecordName, RequestId, Tag, Tags,
+};
+use node_config::config::Config;
+use proto::cluster::{NodeStatus, StatusResponse};
+use reports::failure::{Failure, reasons};
+use std::net::SocketAddr;
+use std::time::{Duration, Instant};
+
+/// The changes that give the cluster the names of its machines.
+#[derive(Default)]
+pub(crate) struct MachineNames {
+    additions: Vec<HostFields>,
+    moves: Vec<(Host, Address)>,
+    /// The hosts of removed nodes whose addresses now belong to other nodes.
+    deletions: Vec<Host>,
+    /// The names that stand for another address than that of their machine, each with its node.
+    taken: Vec<(Hostname, String)>,
+}
+
+impl MachineNames {
+    /// Plans for the node with the id `own`, and for the other machines of `vip`.
+    pub(crate) async fn plan(client: &mut Client, own: u64, vip: &str) -> Result<Self, Failure> {
+        let status = status_with_names(client, own, vip).await?;
+        let tagged = tagged_hosts(client).await?;
+        let mut plan = Self::following(&tagged, &status.nodes);
+
+        let machines = machines_of(&status, own, vip);
+        for node in &machines {
+            let Some(address) = address_of(node) else {
+                continue;
+            };
+            let stored = tagged
+                .iter()
+                .filter(|host| host.enabled && follows(host, node));
+            let mut known = Vec::from_iter(stored.map(|host| host.hostname.to_string()));
+            if node.id == own {
+                known.extend(wanted::in_system_hosts(&node.name)?);
+            }
+            let domains = wanted::domains(&machines, &status.routers, address);
+            let names = wanted::names(node, &machines, known, &domains);
+            plan.add_missing(client, node, address, names).await?;
+        }
+        Ok(plan)
+    }
+
+    /// Moves the `tagged` hosts to the present addresses of their nodes.
+    fn following(tagged: &[Host], nodes: &[NodeStatus]) -> Self {
+        let mut plan = Self::default();
+        for host in tagged {
+            let is_removed = nodes.iter().all(|node| !follows(host, node));
+            let is_reused = nodes.iter().any(|node| address_of(node) == host.address());
+            // A reservation may be what gives the new machine that address.
+            if is_removed && is_reused && host.mac.is_none() && host.aliases.is_empty() {
+                plan.deletions.push(host.clone());
+            }
+
+            let node = nodes
+                .iter()
+                .find(|node| node.reachable && follows(host, node));
+            if let Some(address) = node.and_then(address_of)
+                && host.address() != Some(address)
+            {
+                plan.moves.push((host.clone(), address));
+            }
+        }
+        plan
+    }
+
+    /// Adds no name if one stands for another address: `expand-hosts` could give that name a second address.
+    async fn add_missing(
+        &mut self,
+        client: &mut Client,
+        node: &NodeStatus,
+        address: Address,
+        names: Vec<Hostname>,
+    ) -> Result<(), Failure> {
+        let mut missing = Vec::new();
+        for name in names {
+            let holders = holders(client, &name).await?;
+            if holders
+                .iter()
+                .any(|row| row.address() == Some(address) || follows(row, node))
+            {
+                continue;
+            }
+            let lease = client.used_lease(&name).await;
+            if !holders.is_empty()
+                || lease.is_some_and(|lease| lease.ip_address != address.to_string())
+            {
+                self.taken.push((name, node.name.clone()));
+                return Ok(());
+            }
+            missing.push(HostFields {
+                tags: Tags::new(Vec::from_iter(tag_of(node))).expect("one tag is not too many"),
+                ..HostFields::new(address, name)
+            });
+        }
+        self.additions.extend(missing);
+        Ok(())
+    }
+
+    /// Whether it changes no host.
+    pub(crate) const fn is_empty(&self) -> bool {
+        self.additions.is_empty() && self.moves.is_empty() && self.deletions.is_empty()
+    }
+
+    /// Makes the changes, tells the user of each, and waits until they are published.
+    pub(crate) async fn apply(&self, client: &mut Client, user: &impl User) -> Result<(), Failure> {
+        let mut revision = None;
+        for host in &self.deletions {
+            let id = HostRef::Id(host.id);
+            revision = client
+                .delete_host(&id, Some(host.version), &new_key()?)
+                .await?
+                .revision;
+            user.note(&format!(
+                "Deleted the host {}: its node was removed, and another node has its address.",
+                host.hostname
+            ));
+        }
+        for (host, address) in &self.moves {
+            let patch = HostPatch {
+                address: Some(*address),
+                ..HostPatch::default()
+            };
+            let id = HostRef::Id(host.id);
+            revision = client
+                .update_host(&id, &patch, Some(host.version), &new_key()?)
+                .await?
+                .revision;
+            user.note(&format!(
+                "Moved the host {} to {address}, the new address of its machine.",
+                host.hostname
+            ));
+        }
+        for host in &self.additions {
+            revision = client.add_host(host, &new_key()?).await?.revision;
+            user.note(&format!(
+                "Added the host {} ({}), so that all resolvers know this name of the machine.",
+                host.hostname, host.data
+            ));
+        }
+        for (name, node) in &self.taken {
+            user.note(&format!("The names of the machine {node} were not added, because {name} already stands for another address."));
+        }
+
+        if revision.is_some() {
+            let request = Request::new(new_key()?, Wait::Published);
+            client.finish(&request, revision).await?.waited?;
+        }
+        Ok(())
+    }
+}
+
+/// Gives the machines' hosts the addresses of their nodes, after the node of `config` has moved or replaced another one.
+pub(crate) async fn follow_addresses(config: &Config, user: &impl User) {
+    let files = ClientFiles::new(atomic_file::directory(&config.path));
+    let follow = async {
+        let mut client = client_of_node(&files, Some(CALL_TIME)).await?;
+        let tagged = tagged_hosts(&mut client).await?;
+        if tagged.is_empty() {
+            return Ok(());
+        }
+        let mut nodes = client.status_without_hashes().await?.answer.nodes;
+        // The answering node may not know the new address yet.
+        for node in nodes.iter_mut().filter(|node| node.name == config.name) {
+            config.peer_address().clone_into(&mut node.address);
+            node.reachable = true;
+        }
+        MachineNames::following(&tagged, &nodes)
+            .apply(&mut client, user)
+            .await
+    };
+    // Most clusters have nothing to move. `config set` lists the hosts that remain, and `vip add` tries again.
+    if let Err(failure) = Box::pin(follow).await {
+        tracing::info!(
+            error = failure.message,
+            "cannot move the hosts of the machines"
+        );
+    }
+}
+
+/// Waits for nodes that have just started, as after `dns connect`. The status warns of the names of a slower one.
+async fn status_with_names(
+    client: &mut Client,
+    own: u64,
+    vip: &str,
+) -> Result<StatusResponse, Failure> {
+    let deadline = Instant::now() + READING_TIME;
+    loop {
+        let status = client.status_without_hashes().await?.answer;
+        let is_reading = machines_of(&status, own, vip)
+            .iter()
+            .flat_map(|node| &node.resolver)
+            .any(|check| check.has_unread_names);
+        if !is_reading || Instant::now() >= deadline {
+            return Ok(status);
+        }
+        tokio::time::sleep(READING_PAUSE).await;
+    }
+}
+
+/// The nodes with a connected resolver that share `vip`, or are about to.
+fn machines_of<'a>(status: &'a StatusResponse, own: u64, vip: &str) -> Vec<&'a NodeStatus> {
+    status
+        .nodes
+        .iter()
+        .filter(|node| node.reachable && node.resolver.is_some())
+        .filter(|node| node.id == own || node.vips.iter().any(|report| report.address == vip))
+        .collect()
+}
+
+/// Without those of a file of `apply`, which keeps the tags of an export.
+async fn tagged_hosts(client: &mut Client) -> Result<Vec<Host>, Failure> {
+    let mut hosts = client
+        .search_hosts(TAG_PREFIX, View::default())
+        .await?
+        .value;
+    hosts.retain(|host| {
+        host.applied_by().is_none()
+            && host
+                .tags
+                .iter()
+                .any(|tag| tag.as_str().starts_with(TAG_PREFIX))
+    });
+    Ok(hosts)
+}
+
+/// The hosts and CNAME records with this name, also disabled ones.
+async fn holders(client: &mut Client, hostname: &Hostname) -> Result<Vec<Host>, Failure> {
+    let query = format!("name:{hostname}.");
+    let mut rows = client.search_hosts(&query, View::default()).await?.value;
+    let name = RecordName {
+        hostname: hostname.clone(),
+        wildcard: false,
+    };
+    rows.extend(
+        client
+            .list_records(Some(&name), None, View::default())
+            .await?
+            .value,
+    );
+    rows.retain(|row| {
+        row.record_sets()
+            .any(|set| set.name == name && set.kind.is_none())
+    });
+    Ok(rows)
+}
+
+/// `None` if the node's address is a name, or is of no use to devices.
+fn address_of(node: &NodeStatus) -> Option<Address> {
+    let ip = node.address.parse::<SocketAddr>().ok()?.ip();
+    (!ip.is_loopback()).then(|| Address::new(ip))
+}
+
+fn follows(host: &Host, node: &NodeStatus) -> bool {
+    tag_of(node).is_some_and(|tag| host.tags.as_slice().contains(&tag))
+}
+
+/// `None` if the node's name does not fit into a tag.
+fn tag_of(node: &NodeStatus) -> Option<Tag> {
+    Tag::parse(&format!("{TAG_PREFIX}{}", node.name)).ok()
+}
+
+fn new_key() -> Result<RequestKey, Failure> {
+    let bits = getrandom::u64().map_err(|cause| {
+        Failure::of(
+            reasons::RUNTIME,
+            format!("cannot generate a request id: {cause}"),
+        )
+    })?;
+    let id = RequestId::parse(&format!("machine-name-{bits:016x}")).map_err(Failure::usage)?;
+    Ok(RequestKey::new(id, None))
+}
+
+const TAG_PREFIX: &str = "address-of-node:";
+
+const CALL_TIME: Duration = Duration::from_secs(5);
+
+/// A node reads the files of its resolver 2 s after its start.
+const READING_TIME: Duration = Duration::from_secs(8);
+const READING_PAUSE: Duration = Duration::from_millis(200);
