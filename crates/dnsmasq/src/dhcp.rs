@@ -98,7 +98,7 @@ pub fn is_lease_time(word: &str) -> bool {
 }
 
 /// The options for DHCP that cannot keep a reserved address from a device that gets a lease.
-const HARMLESS: [&str; 15] = [
+const HARMLESS: [&str; 16] = [
     "dhcp-authoritative",
     "dhcp-boot",
     "dhcp-broadcast",
@@ -107,6 +107,7 @@ const HARMLESS: [&str; 15] = [
     "dhcp-hostsfile",
     "dhcp-ignore-names",
     "dhcp-leasefile",
+    "dhcp-mac",
     "dhcp-name-match",
     "dhcp-option",
     "dhcp-option-force",

@@ -94,6 +94,7 @@ fn an_option_that_is_not_known_to_be_harmless_is_named_also_at_another_node() {
         ),
         ""
     );
+    assert_eq!(named("dhcp-mac=set:kids,02:00:00:00:00:01"), "");
     // The address in such an option is no entry.
     assert_at(
         &house(),
