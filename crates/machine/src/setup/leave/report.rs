@@ -3,6 +3,7 @@
 use crate::migration::NOT_COMPARED;
 use crate::resolver::keep::KeptNames;
 use client::output::shell_word;
+use dns_compare::Difference;
 use reports::user_command;
 use reports::{Csv, Page, Report, escape_controls};
 use serde::Serialize;
@@ -58,8 +59,13 @@ impl Report for Left {
             } else {
                 text += &format!("{comparison}\n");
             }
-            for difference in &comparison.differences {
-                text += &format!("  {difference}\n");
+            for alike in comparison.differences.chunk_by(has_same_failure) {
+                if let [first, others @ ..] = alike {
+                    text += &format!("  {first}\n");
+                    if !others.is_empty() {
+                        text += &format!("  and {} more with the same answers\n", others.len());
+                    }
+                }
             }
         }
         if self.is_still_member {
@@ -73,4 +79,10 @@ impl Report for Left {
     fn quotes_commands(&self) -> bool {
         true
     }
+}
+
+/// Whether two questions had no records, and now fail in the same way: as all do that reach no upstream server.
+fn has_same_failure(one: &Difference, next: &Difference) -> bool {
+    let is_new_failure = !one.before.has_records() && one.after.is_failure();
+    is_new_failure && one.before == next.before && one.after == next.after
 }
