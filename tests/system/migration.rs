@@ -1,5 +1,6 @@
 //! `migrate` as root on a machine with a real dnsmasq. `dig` and the bytes of the files are the judges.
 
+mod connecting;
 mod interruptions;
 mod without_history;
 
@@ -243,7 +244,7 @@ fn the_static_lease_of_an_offline_device_is_mentioned_and_is_no_difference() {
     assert_eq!(machine.run(ask), "");
     let shown = machine.run(&format!("{MIGRATE} -f table"));
     assert!(
-        shown.contains("no difference") && shown.contains("offline: laptop"),
+        shown.contains("no difference") && shown.contains("offline: laptop and 1 more name."),
         "{shown}"
     );
     assert_eq!(machine.run(ask), "192.168.1.21\n");

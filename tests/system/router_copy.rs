@@ -514,6 +514,12 @@ impl Router {
 
     #[track_caller]
     fn add(&self, node: &Machine) -> String {
+        self.trust_at(node);
+        node.run(&self.add_command())
+    }
+
+    /// Makes the SSH client of root on `node` trust the host key.
+    fn trust_at(&self, node: &Machine) {
         let key =
             self.run("dropbearkey -y -f /etc/dropbear/*_host_key | grep ^ssh | cut -d' ' -f1,2");
         let known = format!(
@@ -521,7 +527,7 @@ impl Router {
             self.number,
             key.trim()
         );
-        node.run(&format!("{known}; {}", self.add_command()))
+        node.run(&known);
     }
 
     /// Replaces the receiver with that of a release, and ends the session.

@@ -19,7 +19,8 @@ pub(crate) struct Installed {
     pub(crate) host_key: String,
     /// What the installation has replaced.
     pub(crate) warnings: Vec<String>,
-    client: Child,
+    /// The SSH client, whose shell can run other commands meanwhile.
+    pub(crate) client: Child,
     address: IpAddr,
 }
 

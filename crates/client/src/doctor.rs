@@ -6,7 +6,7 @@ mod dhcp;
 mod router_loss;
 mod unshared;
 
-pub use router_loss::short_name_advice;
+pub use router_loss::{completing_routers, short_name_warning, short_name_warnings};
 pub use unshared::migration_advice;
 
 use diagnosis::dns::{Judgement, Kind, Machine};

@@ -26,6 +26,15 @@ pub struct Comparison {
     pub sample: Option<Sample>,
     /// The harmful differences, the worst first.
     pub differences: Vec<Difference>,
+    /// The harmful differences from connecting the resolver before the change. They outlast an undo of the change.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub connection_differences: Vec<Difference>,
+    /// As those, for names that have other data in the cluster.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub cluster_differences: Vec<Difference>,
+    /// How many answers are known from before connecting, if the resolver gave only a part of them then.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub saved_before_connecting: Option<usize>,
 }
 
 /// The part of the questions that was asked.
@@ -49,7 +58,12 @@ pub struct Difference {
 }
 
 impl Comparison {
-    /// Whether no compared answer has a harmful difference.
+    /// The number of harmful differences, including those from connecting.
+    pub const fn difference_count(&self) -> usize {
+        self.differences.len() + self.connection_differences.len() + self.cluster_differences.len()
+    }
+
+    /// Whether the change itself has made no harmful difference.
     pub const fn is_same(&self) -> bool {
         self.differences.is_empty()
     }
@@ -58,9 +72,9 @@ impl Comparison {
 impl fmt::Display for Comparison {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         let answers = counted(self.compared, "answer");
-        let differences = counted(self.differences.len(), "difference");
+        let differences = counted(self.difference_count(), "difference");
         write!(out, "Compared {answers} before and after: {differences}")?;
-        if self.is_same() && self.harmless > 0 {
+        if self.difference_count() == 0 && self.harmless > 0 {
             out.write_str(" that harms a device")?;
         }
         out.write_str(".")?;
@@ -75,6 +89,13 @@ impl fmt::Display for Comparison {
             write!(
                 out,
                 " {questions} had no answer before the change, and could not be compared."
+            )?;
+        }
+        if let Some(count) = self.saved_before_connecting {
+            let saved = counted(count, "answer");
+            write!(
+                out,
+                " Connecting may have changed more: {saved} could be saved before it."
             )?;
         }
         for (change, names) in &self.harmless_changes {
@@ -99,6 +120,11 @@ fn write_change(
     change: impl fmt::Display,
     names: &BTreeSet<String>,
 ) -> fmt::Result {
+    // The short and the full name of a device count as one.
+    let names = Vec::from_iter(names.iter().filter(|name| {
+        name.split_once('.')
+            .is_none_or(|(short, _)| !names.contains(short))
+    }));
     let Some(first) = names.first() else {
         return Ok(());
     };

@@ -41,6 +41,12 @@ pub enum HarmlessChange {
     LoopbackReplaced,
     /// An answer without data has another response code or CNAME.
     EmptyAnswer,
+    /// Connecting has brought a name that the cluster already had.
+    ClusterNameAdded,
+    /// Connecting has given the DHCP devices a domain.
+    DhcpDomainAdded,
+    /// The line that had 127.0.1.1 now gives the machine's address its reverse name, without a domain.
+    OwnReverseNameShortened,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -52,6 +58,10 @@ pub(crate) enum Outcome {
     /// A reply is missing, and the other one shows no harm.
     Unknown,
     Differs(Effect),
+    /// The connection, which preceded the change, has made the difference.
+    DiffersByConnection(Effect),
+    /// The same, because the cluster has other data for the name.
+    DiffersByCluster(Effect),
 }
 
 /// `addresses` are the present answers for A and AAAA of the same name.
@@ -146,6 +156,11 @@ impl fmt::Display for HarmlessChange {
             Self::ReverseNameAdded => "Addresses now have a reverse name",
             Self::LoopbackReplaced => "The name of the machine no longer gets 127.0.1.1",
             Self::EmptyAnswer => "Empty answers have another response code or CNAME",
+            Self::ClusterNameAdded => "Connecting has added the existing names of the cluster",
+            Self::DhcpDomainAdded => "Connecting has added a domain to the names of DHCP devices",
+            Self::OwnReverseNameShortened => {
+                "Connecting has made the short name of the machine its reverse name"
+            }
         })
     }
 }

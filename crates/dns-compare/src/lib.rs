@@ -11,6 +11,7 @@
 mod answer;
 mod asker;
 mod comparison;
+mod connecting;
 mod effect;
 mod leases;
 mod questions;
@@ -22,6 +23,7 @@ mod words;
 pub use answer::{Answer, RecordType};
 pub use asker::{Progress, RateLimit, Server};
 pub use comparison::{Comparison, Difference, Sample};
+pub use connecting::Connecting;
 pub use effect::{Effect, HarmlessChange};
 pub use questions::{Origin, Questions, Source};
 pub use saved::{NoReply, SavedAnswers};

@@ -38,6 +38,8 @@ pub struct Questions {
     /// The addresses in the files.
     pub(crate) addresses: BTreeSet<IpAddr>,
     pub(crate) leases: StaticLeases,
+    /// The domains that the resolver may append to a short name.
+    pub(crate) domains: BTreeSet<String>,
     /// The names that got no questions, because the files have too many.
     names_skipped: usize,
 }
@@ -80,6 +82,7 @@ impl Questions {
         let domains = BTreeSet::from_iter(with_domains.flat_map(|words| &words.names));
         let appended = Vec::from_iter(domains.iter().copied().take(DOMAINS_MAX));
         questions.leases = StaticLeases::of(&lines, &appended);
+        questions.domains = appended.iter().copied().cloned().collect();
 
         for (origin, words) in lines.iter().enumerate() {
             let mut line = LineQuestions {
@@ -113,6 +116,18 @@ impl Questions {
         Self {
             all: all.collect(),
             ..Self::default()
+        }
+    }
+
+    /// Adds the machine's own name, and the reverse name of its address. The line of 127.0.1.1 gives no questions.
+    pub fn add_machine(&mut self, name: &str, address: Option<IpAddr>) {
+        let mut added = vec![(name.to_owned(), RecordType::A)];
+        if let Some(address) = address {
+            let reverse = Name::from(address).to_ascii();
+            added.push((reverse.trim_end_matches('.').to_owned(), RecordType::PTR));
+        }
+        for (question, reason) in Self::exactly(added).all {
+            self.all.entry(question).or_insert(reason);
         }
     }
 
@@ -278,6 +293,10 @@ pub(crate) fn is_reverse(name: &str) -> bool {
 
 impl fmt::Display for Origin {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        // A description, such as "the names of the cluster", has no lines that the user could look up.
+        if !self.file.contains('/') && self.file.contains(' ') {
+            return write!(out, "{}: {}", self.file, self.text);
+        }
         write!(out, "{}:{}: {}", self.file, self.line, self.text)
     }
 }

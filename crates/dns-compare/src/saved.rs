@@ -8,7 +8,8 @@ use serde::{Deserialize, Serialize};
 use tokio::time::{Instant, sleep};
 
 use crate::asker::{Asker, SECOND_WAIT};
-use crate::effect::{Outcome, judge};
+use crate::connecting::{Connecting, is_domain_added, is_shortened_to};
+use crate::effect::{HarmlessChange, Outcome, judge};
 use crate::leases::StaticLeases;
 use crate::questions::{ADDRESS_TYPES, PUBLIC_NAME, Question, is_reverse};
 use crate::words::is_nowhere;
@@ -28,6 +29,21 @@ pub struct SavedAnswers {
     leases: StaticLeases,
     /// Whether even a public name had the AA flag: dnsmasq passes on the flag of its upstream server.
     is_upstream_authoritative: bool,
+    /// As in [`Questions`].
+    #[serde(default)]
+    domains: BTreeSet<String>,
+    /// Whether the connection has preceded these answers, so that it explains no later change.
+    #[serde(default)]
+    is_after_connecting: bool,
+    /// As in [`Connecting`].
+    #[serde(default)]
+    dhcp_domain: Option<String>,
+    /// As in [`Connecting`].
+    #[serde(default)]
+    own_name: Option<String>,
+    /// As in [`Comparison`].
+    #[serde(default)]
+    saved_before_connecting: Option<usize>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -36,6 +52,12 @@ struct SavedAnswer {
     /// An index into the origins.
     origin: Option<usize>,
     answer: Answer,
+    /// The answer before the resolver was connected, if that was another one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    unconnected: Option<Answer>,
+    /// Whether connecting brings data of the cluster for this name.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    is_cluster_name: bool,
 }
 
 /// The resolver has ignored, refused or failed every question, so a comparison would prove nothing.
@@ -57,11 +79,32 @@ impl SavedAnswers {
         questions: Questions,
         progress: Progress<'_>,
     ) -> Result<Self, NoReply> {
+        Self::ask_up_to(DEFINED_PERCENT, server, questions, progress).await
+    }
+
+    /// As [`Self::ask`], with a sample that never has to wait for the rate limit.
+    ///
+    /// # Errors
+    /// No question has got an answer.
+    pub async fn ask_briefly(
+        server: Server,
+        questions: Questions,
+        progress: Progress<'_>,
+    ) -> Result<Self, NoReply> {
+        Self::ask_up_to(SAMPLE_PERCENT, server, questions, progress).await
+    }
+
+    async fn ask_up_to(
+        defined_percent: usize,
+        server: Server,
+        questions: Questions,
+        progress: Progress<'_>,
+    ) -> Result<Self, NoReply> {
         let share = |percent| match server.rate_limit {
             Some(limit) => limit.percent(percent).min(QUESTIONS_MAX),
             None => QUESTIONS_MAX,
         };
-        let (chosen, sample) = questions.choose(share(SAMPLE_PERCENT), share(DEFINED_PERCENT));
+        let (chosen, sample) = questions.choose(share(SAMPLE_PERCENT), share(defined_percent));
         let asked = Vec::from_iter(chosen.iter().map(|(question, _)| question));
         let answers = Asker::new(server).ask_all(&asked, progress).await;
         if answers.iter().all(Answer::is_failure) {
@@ -82,6 +125,11 @@ impl SavedAnswers {
             addresses: questions.addresses,
             leases: questions.leases,
             is_upstream_authoritative,
+            domains: questions.domains,
+            is_after_connecting: false,
+            dhcp_domain: None,
+            own_name: None,
+            saved_before_connecting: None,
         };
         for ((question, reason), mut answer) in chosen.into_iter().zip(answers) {
             answer.is_relayed = saved.is_public(&question, &answer);
@@ -89,9 +137,47 @@ impl SavedAnswers {
                 question,
                 origin: reason.origin,
                 answer,
+                unconnected: None,
+                is_cluster_name: false,
             });
         }
         Ok(saved)
+    }
+
+    /// Makes the intended changes of a connection harmless.
+    pub fn allow(&mut self, connecting: Connecting) {
+        for saved in &mut self.answers {
+            let mut names = saved.answer.alias.iter().chain([&saved.question.name]);
+            saved.is_cluster_name = names.any(|name| connecting.has_name(name, &self.domains));
+        }
+        self.dhcp_domain = connecting.dhcp_domain;
+        self.own_name = connecting.own_name;
+    }
+
+    /// Makes comparisons start from the answers of the resolver before it was connected. The present answers then tell
+    /// whether the connection or the later change has made a difference.
+    pub fn start_from(&mut self, unconnected: Self) {
+        self.is_after_connecting = true;
+        let is_partial = unconnected.is_empty() || unconnected.sample.is_some();
+        if is_partial && unconnected.len() < self.len() {
+            self.saved_before_connecting = Some(unconnected.len());
+        }
+
+        let mut earlier = BTreeMap::new();
+        for saved in unconnected.answers {
+            earlier.insert(saved.question, saved.answer);
+        }
+        for saved in &mut self.answers {
+            let Some(answer) = earlier.remove(&saved.question) else {
+                continue;
+            };
+            // An upstream server that was slow or down at first is no effect of connecting.
+            let has_recovered =
+                answer.code.is_none() || (answer.is_failure() && saved.answer.is_relayed);
+            if answer != saved.answer && !has_recovered {
+                saved.unconnected = Some(answer);
+            }
+        }
     }
 
     /// Asks again. It waits up to 20 s for a resolver that is starting, and up to 5 s for differences to end.
@@ -106,10 +192,12 @@ impl SavedAnswers {
         let deadline = Instant::now() + SETTLE_TIME;
         let mut pause = FIRST_PAUSE;
         loop {
-            let differing = self
-                .answers
-                .iter()
-                .filter(|saved| matches!(saved.outcome(&later, &self.leases), Outcome::Differs(_)));
+            let differing = self.answers.iter().filter(|saved| {
+                matches!(
+                    self.outcome(saved, &later),
+                    Outcome::Differs(_) | Outcome::DiffersByConnection(_)
+                )
+            });
             let differing = Vec::from_iter(differing.map(|saved| &saved.question));
             let time_left = deadline.saturating_duration_since(Instant::now());
             if differing.is_empty() || time_left.is_zero() {
@@ -196,10 +284,23 @@ impl SavedAnswers {
     fn comparison(&self, later: &LaterAnswers) -> Comparison {
         let mut comparison = Comparison {
             sample: self.sample,
+            saved_before_connecting: self.saved_before_connecting,
             ..Comparison::default()
         };
         for saved in &self.answers {
-            match saved.outcome(later, &self.leases) {
+            let difference = |before: &Answer, effect| Difference {
+                name: saved.question.name.clone(),
+                record_type: saved.question.record_type,
+                origin: saved
+                    .origin
+                    .and_then(|index| self.origins.get(index))
+                    .cloned(),
+                before: before.clone(),
+                after: later.get(&saved.question).cloned().unwrap_or_default(),
+                effect,
+            };
+            let first = saved.unconnected.as_ref().unwrap_or(&saved.answer);
+            match self.outcome(saved, later) {
                 Outcome::Same => {}
                 Outcome::Harmless(change) => {
                     comparison.harmless += 1;
@@ -213,17 +314,23 @@ impl SavedAnswers {
                         .insert(saved.question.name.clone());
                 }
                 Outcome::Unknown => comparison.unanswered += 1,
-                Outcome::Differs(effect) => comparison.differences.push(Difference {
-                    name: saved.question.name.clone(),
-                    record_type: saved.question.record_type,
-                    origin: saved
-                        .origin
-                        .and_then(|index| self.origins.get(index))
-                        .cloned(),
-                    before: saved.answer.clone(),
-                    after: later.get(&saved.question).cloned().unwrap_or_default(),
-                    effect,
-                }),
+                Outcome::Differs(effect) => {
+                    comparison
+                        .differences
+                        .push(difference(&saved.answer, effect));
+                }
+                // The line of the question is not the cause.
+                Outcome::DiffersByConnection(effect) => {
+                    comparison.connection_differences.push(Difference {
+                        origin: None,
+                        ..difference(first, effect)
+                    });
+                }
+                Outcome::DiffersByCluster(effect) => {
+                    comparison
+                        .cluster_differences
+                        .push(difference(first, effect));
+                }
             }
         }
         comparison.compared = self.len() - comparison.unanswered;
@@ -232,23 +339,62 @@ impl SavedAnswers {
             .sort_by_key(|difference| difference.effect);
         comparison
     }
-}
 
-impl SavedAnswer {
-    fn outcome(&self, later: &LaterAnswers, leases: &StaticLeases) -> Outcome {
+    /// Judges the way from the first answer to the later one, and finds the step that has made a difference.
+    fn outcome(&self, saved: &SavedAnswer, later: &LaterAnswers) -> Outcome {
+        let of_change = self.outcome_since(&saved.answer, saved, later);
+        let Some(unconnected) = &saved.unconnected else {
+            return of_change;
+        };
+        let is_local = later.get(&saved.question).is_some_and(Answer::is_local);
+        match (self.outcome_since(unconnected, saved, later), of_change) {
+            // The change has restored what the connection had altered.
+            (Outcome::Same, _) if unconnected.has_data() => Outcome::Same,
+            (_, Outcome::Differs(_)) => of_change,
+            (Outcome::Differs(effect), _) if saved.is_cluster_name && is_local => {
+                Outcome::DiffersByCluster(effect)
+            }
+            (Outcome::Differs(effect), _) => Outcome::DiffersByConnection(effect),
+            (overall, _) => overall,
+        }
+    }
+
+    fn outcome_since(&self, before: &Answer, saved: &SavedAnswer, later: &LaterAnswers) -> Outcome {
+        let question = &saved.question;
         let of_type = |record_type| {
             later.get(&Question {
-                name: self.question.name.clone(),
+                name: question.name.clone(),
                 record_type,
             })
         };
         let addresses = Vec::from_iter(ADDRESS_TYPES.into_iter().filter_map(of_type));
         let no_reply = Answer::default();
-        let after = later.get(&self.question).unwrap_or(&no_reply);
-        let outcome = judge(self.question.record_type, &self.answer, after, &addresses);
-        if outcome == Outcome::Differs(Effect::Added) && leases.explains(&self.question.name, after)
-        {
+        let after = later.get(question).unwrap_or(&no_reply);
+        let outcome = judge(question.record_type, before, after, &addresses);
+        let Outcome::Differs(effect) = outcome else {
+            return outcome;
+        };
+
+        if effect == Effect::Added && self.leases.explains(&question.name, after) {
             return Outcome::OfflineLease;
+        }
+        if self.is_after_connecting && *before == saved.answer {
+            return outcome;
+        }
+        if saved.is_cluster_name && !before.is_local() && after.is_local() {
+            return Outcome::Harmless(HarmlessChange::ClusterNameAdded);
+        }
+        if let Some(domain) = &self.dhcp_domain
+            && is_domain_added(domain, question, before, after)
+        {
+            return Outcome::Harmless(HarmlessChange::DhcpDomainAdded);
+        }
+        // Only the connection may do this: a migrated entry must keep its reverse name.
+        if let Some(own_name) = &self.own_name
+            && self.is_after_connecting
+            && is_shortened_to(own_name, before, after)
+        {
+            return Outcome::Harmless(HarmlessChange::OwnReverseNameShortened);
         }
         outcome
     }

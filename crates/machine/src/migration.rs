@@ -7,6 +7,9 @@
 //!
 //! The journal records each change before it is made. Every step starts from the present state, so the run after an
 //! interruption performs all steps again, and compares with the answers that the first run has saved.
+//!
+//! A setup connects first, and brings the answers from before that. What its connection has changed is reported, and
+//! causes no rollback, which would not reverse it.
 
 mod claims;
 mod cluster;
@@ -19,19 +22,21 @@ mod rewrite;
 mod rollback;
 mod saved_rows;
 mod steps;
+mod unconnected;
 
 pub(crate) use journal::discard_journals;
 pub use place::{Entries, Place};
 pub(crate) use report::NOT_COMPARED;
+pub use unconnected::Unconnected;
 
 use crate::User;
-use crate::resolver::{ONLY_ROOT, local::LocalResolver};
+use crate::resolver::{ONLY_ROOT, local::LocalResolver, short_names::ShortNameCheck};
 use crate::setup::root_access::client_of_node;
 use crate::system::{own_node::OwnNode, require_linux, require_root};
 use client::Client;
 use client::client_files::ClientFiles;
 use client::signals::Interrupt;
-use dns_compare::{Comparison, NoReply, Questions, RateLimit, SavedAnswers, Server};
+use dns_compare::{Comparison, Connecting, NoReply, Questions, RateLimit, SavedAnswers, Server};
 use hosts::counted;
 use journal::{Journal, Move, Phase, UserStep};
 use node_config::image::system_directory;
@@ -72,49 +77,56 @@ pub async fn run_here(arguments: &Migrate, user: &impl User) -> Result<(), Failu
     require_root(ONLY_ROOT)?;
     OwnNode::find()?;
     let place = LocalResolver::find()?;
-    run(
-        &place,
-        &mut own_client().await?,
-        arguments,
-        &own_directory(),
-        user,
-    )
-    .await
+    let mut client = own_client().await?;
+    let short_names = ShortNameCheck::begin().await;
+    run(&place, &mut client, arguments, None, &own_directory(), user).await?;
+    short_names.warn(user).await;
+    Ok(())
 }
 
 /// As [`offer`], for the resolver of this machine, if it has one that can be migrated.
-pub async fn offer_here(user: &impl User) -> Result<(), Failure> {
+pub async fn offer_here(unconnected: Option<Unconnected>, user: &impl User) -> Result<(), Failure> {
     if !user.is_present() || require_root(ONLY_ROOT).is_err() {
         return Ok(());
     }
     let Ok(place) = LocalResolver::find() else {
         return Ok(());
     };
+    let mut client = own_client().await?;
+    let short_names = ShortNameCheck::begin().await;
     offer(
         &place,
-        &mut own_client().await?,
+        &mut client,
         None,
+        unconnected,
         &own_directory(),
         user,
     )
-    .await
+    .await?;
+    short_names.warn(user).await;
+    Ok(())
 }
 
 /// Whether the resolver of the node at `address`, on this machine, has entries to migrate. It needs no quorum.
 pub(crate) async fn has_entries_here(address: &str) -> bool {
-    let Ok(place) = LocalResolver::find() else {
-        return false;
-    };
+    entries_here(address)
+        .await
+        .is_some_and(|(_, entries)| entries.are_movable())
+}
+
+/// That resolver, and its entries as for an empty cluster.
+async fn entries_here(address: &str) -> Option<(LocalResolver, Entries)> {
+    let place = LocalResolver::find().ok()?;
     let own = address.parse::<std::net::SocketAddr>().ok();
     let own = own.map(|address| hosts::Address::new(address.ip()));
     match place.read(&[], own.as_slice()).await {
-        Ok(entries) => entries.are_movable(),
+        Ok(entries) => Some((place, entries)),
         Err(failure) => {
             tracing::info!(
                 error = failure.message,
                 "cannot read the entries of the resolver"
             );
-            false
+            None
         }
     }
 }
@@ -124,6 +136,7 @@ pub async fn offer(
     place: &impl Place,
     client: &mut Client,
     router: Option<String>,
+    unconnected: Option<Unconnected>,
     journal_directory: &Path,
     user: &impl User,
 ) -> Result<(), Failure> {
@@ -137,7 +150,16 @@ pub async fn offer(
         router,
         ..Migrate::default()
     };
-    match run(place, client, &arguments, journal_directory, user).await {
+    match run(
+        place,
+        client,
+        &arguments,
+        unconnected,
+        journal_directory,
+        user,
+    )
+    .await
+    {
         Err(failure) if failure.data.row == Some(reasons::DECLINED) => {
             user.note(&format!("To migrate later: {}", arguments.command()));
             Ok(())
@@ -146,11 +168,13 @@ pub async fn offer(
     }
 }
 
-/// Begins, continues or undoes a migration, and shows its report.
+/// Begins, continues or undoes a migration, and shows its report. `unconnected` is given if this command has just
+/// connected the resolver.
 pub async fn run(
     place: &impl Place,
     client: &mut Client,
     arguments: &Migrate,
+    unconnected: Option<Unconnected>,
     journal_directory: &Path,
     user: &impl User,
 ) -> Result<(), Failure> {
@@ -179,7 +203,7 @@ pub async fn run(
         Some(last) if last.phase != Phase::Done => migration.resume(last).await,
         done => {
             migration.journal.keep(done);
-            migration.begin().await
+            migration.begin(unconnected).await
         }
     }
 }
@@ -195,7 +219,7 @@ struct Migration<'a, P, U> {
 }
 
 impl<P: Place, U: User> Migration<'_, P, U> {
-    async fn begin(&mut self) -> Result<(), Failure> {
+    async fn begin(&mut self, unconnected: Option<Unconnected>) -> Result<(), Failure> {
         let entries = self.entries().await?;
         self.report
             .describe(&entries.plan, self.place.forwards_records());
@@ -215,10 +239,25 @@ impl<P: Place, U: User> Migration<'_, P, U> {
         self.confirm(needs_connection).await?;
 
         let progress = self.user.progress("saving the answers");
-        let questions = Questions::of(&entries.sources);
+        let mut questions = Questions::of(&entries.sources);
+        if needs_connection && let Some(name) = entries.own_name() {
+            questions.add_machine(&name, None);
+        }
         let answers = SavedAnswers::ask(self.server(&entries), questions, &progress).await;
         drop(progress);
-        let answers = answers.or_else(|cause| self.without_answers(cause))?;
+        let mut answers = answers.or_else(|cause| self.without_answers(cause))?;
+        if needs_connection || unconnected.is_some() {
+            let mut connecting = Connecting {
+                cluster_names: unconnected::cluster_names(self.client).await?,
+                dhcp_domain: self.place.missing_dhcp_domain(),
+                own_name: entries.own_name(),
+            };
+            if let Some(unconnected) = unconnected {
+                connecting.dhcp_domain = unconnected.dhcp_domain;
+                answers.start_from(unconnected.answers);
+            }
+            answers.allow(connecting);
+        }
 
         let (_, revision) = cluster::rows(self.client).await?;
         let claim = claims::new_claim(self.arguments.router.as_deref(), revision);
@@ -417,23 +456,27 @@ impl<P: Place, U: User> Migration<'_, P, U> {
     }
 
     fn server(&self, entries: &Entries) -> Server {
-        let settings = entries
-            .sources
-            .iter()
-            .find(|source| source.file.ends_with("pihole.toml"));
-        let rate_limit = match settings {
-            Some(settings) => RateLimit::of_pi_hole(&settings.text),
-            None => self.place.is_rate_limited().then_some(RateLimit::PI_HOLE),
-        };
-        Server {
-            address: self.place.address(),
-            rate_limit,
-        }
+        server_of(self.place, entries)
     }
 
     fn show(&mut self, outcome: Outcome) -> Result<(), Failure> {
         self.report.state = outcome;
         self.user.report(&self.report)
+    }
+}
+
+fn server_of(place: &impl Place, entries: &Entries) -> Server {
+    let settings = entries
+        .sources
+        .iter()
+        .find(|source| source.file.ends_with("pihole.toml"));
+    let rate_limit = match settings {
+        Some(settings) => RateLimit::of_pi_hole(&settings.text),
+        None => place.is_rate_limited().then_some(RateLimit::PI_HOLE),
+    };
+    Server {
+        address: place.address(),
+        rate_limit,
     }
 }
 

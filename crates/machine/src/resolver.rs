@@ -27,6 +27,7 @@ mod reach;
 pub(crate) mod reconnect;
 mod report;
 mod reverse_name;
+pub(crate) mod short_names;
 mod step;
 pub(crate) mod upstream;
 mod verify;
@@ -55,6 +56,7 @@ use publish::resolver_settings as settings;
 use report::ConnectionState;
 use reports::failure::{Failure, reasons};
 use reverse_name::ReverseName;
+use short_names::ShortNameCheck;
 use std::net::{IpAddr, SocketAddr};
 use step::Step;
 use withdraw::{reload_resolver, reservations_warning, withdraw_leases};
@@ -95,7 +97,10 @@ pub async fn connect(arguments: &Connect, user: &impl User) -> Result<Connection
     let resolver = chosen_resolver(&node, arguments).ok_or_else(not_found)?;
     let plan = make_plan(&node, resolver, arguments, &[]).await?;
     let mut report = if arguments.apply {
-        apply(&node, &plan, arguments).await?
+        let short_names = ShortNameCheck::begin().await;
+        let applied = apply(&node, &plan, arguments).await?;
+        short_names.warn(user).await;
+        applied
     } else {
         plan.report()
     };

@@ -21,7 +21,7 @@ mod withdraw;
 pub use existing::keep_existing;
 pub(crate) use leave::is_copy;
 pub use leave::{leave, report::Left};
-pub use new_node::{IN_MEMORY, init, join, rejoin, renew_ended, return_to};
+pub use new_node::{IN_MEMORY, Started, init, join, rejoin, renew_ended, return_to};
 pub use next_steps::NextSteps;
 pub use options::{Options, TakeOver};
 pub use recover::recover;

@@ -510,9 +510,8 @@ fn warn_of_unshared_names(status: &Status, address: Ipv4Addr, user: &impl User) 
 
 /// Names the hosts whose full names would end at a virtual IP together with a router.
 fn warn_of_short_names(status: &Status, user: &impl User) {
-    for step in client::doctor::short_name_advice(&status.judgement()) {
-        let command = step.command.unwrap_or_default();
-        user.warn(&format!("{}: `{command}`", step.text));
+    for warning in client::doctor::short_name_warnings(&status.judgement()) {
+        user.warn(&warning);
     }
 }
 

@@ -190,6 +190,8 @@ impl Keeper<'_> {
                 let mut refusal = hosts
                     .deliver(&mut session, &state.sums, &mut of_hosts)
                     .await?;
+                // `router add` reads the completed names as soon as the report has the revision.
+                let rendered = self.render(revision, &hosts, &state).await?;
                 if refusal.is_none() {
                     self.report.send_if_modified(|it| {
                         replace(&mut it.revision, revision.get()) != revision.get()
@@ -202,7 +204,6 @@ impl Keeper<'_> {
                         .deliver(&mut session, &state.sums, &mut of_names)
                         .await?);
                 }
-                let rendered = self.render(revision, &hosts, &state).await?;
                 if let Some(servers) = &rendered.servers {
                     refusal = refusal.or(servers
                         .deliver(&mut session, &state.sums, &mut of_servers)

@@ -55,6 +55,10 @@ fn enter_migrates_the_entries_and_sends_nothing_to_the_gateway() {
         "\n\n\n\n",
     );
     assert!(!has_entry(&cellar) && !shown.contains(GATEWAY), "{shown}");
+    assert!(
+        shown.contains("existing names of the cluster: attic-tv.lan."),
+        "{shown}"
+    );
     attic.until("dig @127.0.0.1 +short cellar-tv.lan | grep -x 192.168.1.112");
 }
 

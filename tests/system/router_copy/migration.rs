@@ -51,7 +51,8 @@ fn the_offered_migration_completes_short_names_as_the_generated_settings_do() {
         r"printf '192.168.1.8 nas\nfd00:1::8 nas\n' >/etc/hosts
         echo cname=files.lan,nas.lan >/etc/dnsmasq.conf; /etc/init.d/dnsmasq restart",
     );
-    router.add(&node);
+    router.trust_at(&node);
+    node.run("router-hosts host add lan 192.168.1.9");
     let said = node.run(&format!(
         r"printf '\n\n' | {TYPING} script -qec 'router-hosts router add 192.168.1.2 --kind openwrt -f table' /dev/null"
     ));
@@ -59,6 +60,7 @@ fn the_offered_migration_completes_short_names_as_the_generated_settings_do() {
         said.contains("\r\n\r\nThe router has names of its own.") && said.contains("no difference"),
         "{said}"
     );
+    assert!(said.contains("names of the cluster: lan"), "{said}");
     assert_eq!(first_reply(&node, "files.lan AAAA"), "fd00:1::8");
 
     // A newer entry wins over the one that returns.

@@ -34,13 +34,20 @@ fn the_commands_of_doctor_keep_all_names_without_the_router() {
 }
 
 #[test]
-fn host_add_and_vip_add_warn_of_a_name_that_only_the_router_completes() {
+fn each_command_warns_that_leads_to_a_name_that_only_the_router_completes() {
     let switch = Switch::boot();
     let node = first_node(&switch);
     node.needs(&["keepalived", "nft"]);
     let router = Router::boot(&switch, 2);
     node.run("router-hosts host add radio 192.168.1.44");
-    router.add(&node);
+    let said = router.add(&node);
+    assert!(said.contains("--add-alias radio.lan"), "{said}");
+
+    node.run("router-hosts dns connect --undo");
+    let said = router.add(&node);
+    assert!(!said.contains("--add-alias"), "{said}");
+    let said = node.run("router-hosts dns connect --apply 2>&1");
+    assert!(said.contains("--add-alias radio.lan"), "{said}");
     node.until("router-hosts doctor | grep -e '--add-alias radio.lan'");
 
     let said = node.run("router-hosts vip add 192.168.1.53 --no-upstream-check 2>&1");

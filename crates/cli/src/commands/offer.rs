@@ -8,24 +8,32 @@ use super::router;
 use crate::args::router::{Add, KINDS, Router};
 use client::output::{Format, Output, to_stderr};
 use client::signals::Interrupt;
-use machine::migration;
+use machine::migration::{self, Unconnected};
 use machine::setup::{NextSteps, Options};
 use reports::failure::{Exit, Failure};
 use std::net::IpAddr;
 
 /// Offers to migrate the entries of this machine's resolver, and then to add the gateway as a router.
-pub(super) async fn after_init(setup: &Options, output: &Output) -> Result<(), Failure> {
+pub(super) async fn after_init(
+    setup: &Options,
+    unconnected: Option<Unconnected>,
+    output: &Output,
+) -> Result<(), Failure> {
     let Some(next) = next_steps(setup, output)? else {
         return Ok(());
     };
-    migrate_here(&next, output).await?;
+    migrate_here(&next, unconnected, output).await?;
     optional(add_gateway(&next, output).await, output)
 }
 
 /// Offers to migrate the entries of this machine's resolver.
-pub(super) async fn after_join(setup: &Options, output: &Output) -> Result<(), Failure> {
+pub(super) async fn after_join(
+    setup: &Options,
+    unconnected: Option<Unconnected>,
+    output: &Output,
+) -> Result<(), Failure> {
     match next_steps(setup, output)? {
-        Some(next) => migrate_here(&next, output).await,
+        Some(next) => migrate_here(&next, unconnected, output).await,
         None => Ok(()),
     }
 }
@@ -53,21 +61,29 @@ pub(super) fn has_user(output: &Output) -> bool {
     Confirmation::given().has_terminal() && output.format() == Format::Table && !output.is_quiet()
 }
 
-/// `None` if nobody is there to answer, or the options ask for no further questions.
+/// Whether somebody is there to answer, and the options allow further questions.
+pub(super) fn is_wanted(setup: &Options, output: &Output) -> bool {
+    has_user(output) && !setup.yes && setup.connect != Some(false)
+}
+
 fn next_steps(setup: &Options, output: &Output) -> Result<Option<NextSteps>, Failure> {
-    if !has_user(output) || setup.yes || setup.connect == Some(false) {
+    if !is_wanted(setup, output) {
         return Ok(None);
     }
     NextSteps::after(setup)
 }
 
-async fn migrate_here(next: &NextSteps, output: &Output) -> Result<(), Failure> {
+async fn migrate_here(
+    next: &NextSteps,
+    unconnected: Option<Unconnected>,
+    output: &Output,
+) -> Result<(), Failure> {
     // A migration would connect the resolver, which the user may just have declined.
     if !next.has_resolver {
         return Ok(());
     }
     optional(
-        Box::pin(migration::offer_here(&Terminal(output))).await,
+        Box::pin(migration::offer_here(unconnected, &Terminal(output))).await,
         output,
     )
 }

@@ -35,7 +35,9 @@ pub(super) fn init(arguments: Init, global: &Global) -> ExitCode {
         // The link is a secret, and other output than a terminal may end in a log.
         options.wants_link = stdout().is_terminal() && output.format() == Format::Table;
         let key_file = arguments.recovery_key_file.as_deref();
-        let link = match &arguments.restore {
+        options.offers_migration =
+            arguments.restore.is_none() && offer::is_wanted(&options, output);
+        let started = match &arguments.restore {
             Some(file) => {
                 backup::refuse_key_flag(global, key_file)?;
                 let open = |typed: Option<&str>| {
@@ -60,7 +62,7 @@ pub(super) fn init(arguments: Init, global: &Global) -> ExitCode {
             width: None,
             ..output.page()
         };
-        let text = link.map(|link| {
+        let text = started.link.map(|link| {
             format!(
                 "\n{}`router-hosts web` prints a new link, with a QR code for a phone.\n",
                 link.table(page)
@@ -72,7 +74,7 @@ pub(super) fn init(arguments: Init, global: &Global) -> ExitCode {
         if arguments.restore.is_some() {
             return Ok(());
         }
-        offer::after_init(&options, output).await
+        offer::after_init(&options, started.unconnected, output).await
     })
 }
 
@@ -95,8 +97,9 @@ pub(super) async fn join(
     {
         return Ok(());
     }
-    setup::join(&options, token, &Terminal(output)).await?;
-    offer::after_join(&options, output).await
+    options.offers_migration = offer::is_wanted(&options, output);
+    let started = setup::join(&options, token, &Terminal(output)).await?;
+    offer::after_join(&options, started.unconnected, output).await
 }
 
 fn options(setup: SetupArgs, mode: NodeMode) -> Options {
@@ -127,6 +130,7 @@ fn options(setup: SetupArgs, mode: NodeMode) -> Options {
         witness: mode.witness,
         in_memory: mode.in_memory,
         wants_link: false,
+        offers_migration: false,
     }
 }
 

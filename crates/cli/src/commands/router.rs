@@ -81,7 +81,15 @@ async fn add(arguments: Add, client: &mut Client, output: &Output) -> Result<(),
     )]
     let (mut stored, login) = match copy {
         Some(kind) if logs_in => {
-            let (stored, login) = install(request, kind, client, output, &mut interrupt).await?;
+            let (stored, login) = install(
+                request,
+                kind,
+                !arguments.no_wait,
+                client,
+                output,
+                &mut interrupt,
+            )
+            .await?;
             (stored, Some(login))
         }
         _ => (client.add_router(request, &new_request()?).await?, None),
@@ -164,15 +172,32 @@ async fn require_stored(address: &str, client: &mut Client) -> Result<(), Failur
         .hint("run the command with --print instead of --host-key, and paste its lines again"))
 }
 
+/// What an installation leaves for the migration that may follow.
+struct Login {
+    /// The SSH client, which is still logged in.
+    #[cfg_attr(
+        not(feature = "node"),
+        expect(dead_code, reason = "only a migration needs the login")
+    )]
+    client: Child,
+    #[cfg(feature = "node")]
+    unconnected: Option<machine::migration::Unconnected>,
+}
+
 /// Stores the row first, so that the cluster refuses before the router is touched, and the host key last. After a
-/// failure, both are as they were. Also returns the SSH client, which is still logged in.
+/// failure, both are as they were.
 async fn install(
     request: AddRouterRequest,
     kind: RouterKind,
+    #[cfg_attr(
+        not(feature = "node"),
+        expect(unused_variables, reason = "it decides whether a migration is offered")
+    )]
+    waits: bool,
     client: &mut Client,
     output: &Output,
     interrupt: &mut Interrupt,
-) -> Result<(StoredRouter, Child), Failure> {
+) -> Result<(StoredRouter, Login), Failure> {
     // A working row keeps its port until the new one has worked.
     let first = AddRouterRequest {
         ssh_port: 0,
@@ -208,6 +233,18 @@ async fn install(
             Failure::of(reasons::SSH_FAILED, why)
                 .hint("wait longer with --timeout, or add --print, which needs no login")
         })??;
+        // The router gets the names of the cluster as soon as its host key is stored.
+        #[cfg(feature = "node")]
+        let (installed, unconnected) = if is_new && waits && super::offer::has_user(output) {
+            let mut installed = installed;
+            let shell =
+                shell::RouterShell::of_login(&router, address, port, user, installed.client);
+            let unconnected = Box::pin(migration::save_answers(&shell, output)).await;
+            installed.client = shell.into_login();
+            (installed, Some(unconnected))
+        } else {
+            (installed, None)
+        };
         let host_key = installed.host_key.clone();
         let last = AddRouterRequest {
             host_key,
@@ -218,7 +255,12 @@ async fn install(
             .report
             .warnings
             .extend_from_slice(&installed.warnings);
-        installed.keep().await.map(|login| (stored, login))
+        let login = Login {
+            client: installed.keep().await?,
+            #[cfg(feature = "node")]
+            unconnected,
+        };
+        Ok((stored, login))
     };
     let stored = tokio::select! {
         stored = steps => stored,

@@ -209,10 +209,9 @@ impl Client {
         let mut steps = Vec::from_iter(answered.is_none().then(|| setup::first_names(&router)));
         let router = router.into();
         if is_copy {
-            steps.extend(setup::give_virtual_address(
-                &router,
-                &self.status_without_hashes().await?,
-            ));
+            let status = self.status_without_hashes().await?;
+            steps.extend(setup::give_virtual_address(&router, &status));
+            warnings.extend(crate::doctor::short_name_warnings(&status.judgement()));
         }
         Ok(RouterAdded {
             steps,

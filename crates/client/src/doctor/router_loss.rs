@@ -4,8 +4,9 @@ use super::advice::{advice, as_root};
 use diagnosis::dns::{Judgement, Kind, Service, UpstreamLoss};
 use findings::listed;
 use hosts::Hostname;
-use proto::cluster::Router;
+use proto::cluster::{Router, RouterCopy};
 use reports::doctor::{Advice, Level};
+use std::collections::BTreeSet;
 
 /// Whether the router with the name `lost_router` completes short names that `service` lacks.
 pub(super) fn takes_names(
@@ -18,8 +19,42 @@ pub(super) fn takes_names(
     })
 }
 
+/// The advice about short names, as the warnings of a command that has added a router or a virtual IP.
+pub fn short_name_warnings(judgement: &Judgement<'_>) -> Vec<String> {
+    short_name_advice(judgement)
+        .into_iter()
+        .map(as_warning)
+        .collect()
+}
+
+/// The same warning for one resolver, which adds only `own_domains` to short names.
+pub fn short_name_warning(router: &Router, own_domains: &[&str]) -> Option<String> {
+    let names = copy_of(router)?.completed_names.iter().map(String::as_str);
+    let lacking = names.filter(|name| {
+        name.split_once('.')
+            .is_some_and(|(_, domain)| !own_domains.contains(&domain))
+    });
+    alias_advice(router, &hosts::sort::set(lacking)).map(as_warning)
+}
+
+/// The routers that are known to add a domain to short names.
+pub fn completing_routers(judgement: &Judgement<'_>) -> Vec<Router> {
+    let completing = routers(judgement)
+        .into_iter()
+        .filter(|router| copy_of(router).is_some_and(|copy| !copy.short_name_settings.is_empty()));
+    completing.cloned().collect()
+}
+
+fn copy_of(router: &Router) -> Option<&RouterCopy> {
+    router.report.as_ref()?.copy.as_ref()
+}
+
+fn as_warning(step: Advice) -> String {
+    format!("{}: `{}`", step.text, step.command.unwrap_or_default())
+}
+
 /// One step for each router that completes short names which a node's resolver does not.
-pub fn short_name_advice(judgement: &Judgement<'_>) -> Vec<Advice> {
+fn short_name_advice(judgement: &Judgement<'_>) -> Vec<Advice> {
     routers(judgement)
         .into_iter()
         .filter_map(|router| full_names(judgement, router))
@@ -47,6 +82,10 @@ fn routers<'a>(judgement: &Judgement<'a>) -> Vec<&'a Router> {
 fn full_names(judgement: &Judgement<'_>, router: &Router) -> Option<Advice> {
     let services = judgement.services.iter();
     let names = hosts::sort::set(services.flat_map(|service| service.names_only_at(router)));
+    alias_advice(router, &names)
+}
+
+fn alias_advice(router: &Router, names: &BTreeSet<&str>) -> Option<Advice> {
     let first = Hostname::parse(names.first()?).ok()?;
     let (label, domain) = first.as_str().split_once('.')?;
     let host = if names.len() == 1 { label } else { "NAME" };

@@ -46,6 +46,11 @@ pub trait Place {
     /// Whether [`Self::connect`] would change anything.
     async fn needs_connection(&self) -> Result<bool, Failure>;
 
+    /// The domain that connecting gives the devices of its DHCP server, if they have none.
+    fn missing_dhcp_domain(&self) -> Option<String> {
+        None
+    }
+
     /// Makes it answer the present names of the cluster. Does nothing if it already does.
     /// Returns the step that the user must take before the connection has an effect.
     async fn connect(&self) -> Result<Option<String>, Failure>;
@@ -101,6 +106,14 @@ impl Entries {
             plan,
             sources: sources.collect(),
         })
+    }
+
+    /// The name of the machine in the line of /etc/hosts that has or had 127.0.1.1.
+    pub(super) fn own_name(&self) -> Option<String> {
+        let mut sources = self.sources.iter();
+        let hosts = sources.find(|source| source.file == dnsmasq::SYSTEM_HOSTS)?;
+        let (_, name) = publish::own_name::find(&hosts.text)?;
+        Some(name.to_ascii_lowercase())
     }
 
     /// Whether there is anything to import or to disable. Contradicting entries are neither.

@@ -43,6 +43,9 @@ pub(super) struct MigrationReport {
     pub(super) has_shown_differences: bool,
     #[serde(skip)]
     command: String,
+    /// The command that takes the connection back.
+    #[serde(skip)]
+    disconnection: String,
 }
 
 #[derive(Serialize, Clone, Copy, Default)]
@@ -64,7 +67,12 @@ pub(super) enum Outcome {
 
 impl MigrationReport {
     pub(super) fn new(resolver: String, arguments: &Migrate) -> Self {
+        let disconnection = match &arguments.router {
+            Some(name) => format!("router-hosts router remove {}", hosts::shell::word(name)),
+            None => "router-hosts dns connect --undo".to_owned(),
+        };
         Self {
+            disconnection: reports::user_command::spelled(&disconnection),
             resolver,
             dry_run: arguments.dry_run,
             command: arguments.command(),
@@ -159,9 +167,37 @@ impl MigrationReport {
             return String::new();
         }
         format!(
-            "{}\n{}",
+            "{}\n{}{}",
             self.comparison,
-            items(&self.comparison.differences, DIFFERENCES_SHOWN_MAX)
+            items(&self.comparison.differences, DIFFERENCES_SHOWN_MAX),
+            self.earlier_differences(&self.comparison)
+        )
+    }
+
+    /// The differences that are not from the migration, each kind with its cause and its remedy.
+    fn earlier_differences(&self, comparison: &Comparison) -> String {
+        // A migrated resolver needs its connection.
+        let undo = match self.state {
+            Outcome::RolledBack | Outcome::Undone => String::new(),
+            _ => format!("`{} --undo` and then ", self.command),
+        };
+        let by_connection = format!(
+            "Connecting {} has changed these answers. To reverse that, run {undo}`{}`:",
+            self.resolver, self.disconnection
+        );
+        let by_cluster = format!(
+            "The cluster already had other data for these names. If that is wrong, correct it with `{}` or `{}`:",
+            reports::user_command::spelled("router-hosts host update"),
+            reports::user_command::spelled("router-hosts record update")
+        );
+        list(
+            &by_connection,
+            &comparison.connection_differences,
+            DIFFERENCES_SHOWN_MAX,
+        ) + &list(
+            &by_cluster,
+            &comparison.cluster_differences,
+            DIFFERENCES_SHOWN_MAX,
         )
     }
 
@@ -191,12 +227,13 @@ impl MigrationReport {
     fn rollback(&self) -> String {
         match &self.after_rollback {
             Some(after) if after.compared == 0 => format!("Rolled back. {NOT_COMPARED}\n"),
-            Some(after) if after.is_same() => {
+            Some(after) if after.difference_count() == 0 && after.harmless == 0 => {
                 format!("Rolled back: {} answers as before.\n", self.resolver)
             }
             Some(after) => format!(
-                "Rolled back. {after}\n{}",
-                items(&after.differences, DIFFERENCES_SHOWN_MAX)
+                "Rolled back. {after}\n{}{}",
+                items(&after.differences, DIFFERENCES_SHOWN_MAX),
+                self.earlier_differences(after)
             ),
             None => String::new(),
         }

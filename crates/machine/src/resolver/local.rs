@@ -248,6 +248,19 @@ impl Place for LocalResolver {
         reconnect::is_needed().await
     }
 
+    fn missing_dhcp_domain(&self) -> Option<String> {
+        let settings = &self.resolver.settings;
+        if !settings.has_dhcp() || settings.has_domain() {
+            return None;
+        }
+        let leases = self.node.config.leases.as_ref();
+        Some(
+            leases
+                .map_or("lan", |leases| leases.domain.as_str())
+                .to_owned(),
+        )
+    }
+
     async fn connect(&self) -> Result<Option<String>, Failure> {
         reconnect::connect().await
     }

@@ -1,6 +1,7 @@
 //! The question of `cluster init` and `cluster join`: whether to connect the resolver of the new node.
 
 use super::find::Resolver;
+use super::short_names::ShortNameCheck;
 use super::{Connect, apply, make_plan, not_found, pinning};
 use crate::User;
 use crate::system::own_node::OwnNode;
@@ -29,6 +30,7 @@ pub(crate) struct Offered {
 
 /// Connects the resolver of a node whose service was just started, if that `is_ordered` or the user agrees. Otherwise
 /// a note names the command. `inherited` has the upstream servers of a machine whose place this one takes.
+/// `before_change` runs once, before the first change of the resolver.
 ///
 /// # Errors
 /// The resolver was to be connected, and is not. The node runs all the same.
@@ -37,6 +39,7 @@ pub(crate) async fn offer(
     inherited: Option<&[IpAddr]>,
     config: &Config,
     client: &ClientFiles,
+    mut before_change: impl AsyncFnMut(),
     user: &impl User,
 ) -> Result<Offered, Failure> {
     if config.is_witness || (config.resolver.is_some() && !is_ordered) {
@@ -60,6 +63,9 @@ pub(crate) async fn offer(
     if node.service.is_some() {
         until_published(config, client).await;
     }
+    if is_ordered {
+        before_change().await;
+    }
     // The plan asks the upstream server about the domains, so that server must not be the cluster.
     if is_ordered && pinning::leave_loop(&node, inherited, user).await {
         resolver = Resolver::find(None).ok_or_else(not_found)?;
@@ -77,6 +83,7 @@ pub(crate) async fn offer(
             user.note(&command);
             return Ok(Offered::default());
         }
+        before_change().await;
     }
     if let Some(obstacle) = &plan.obstacle {
         return Err(Failure::of(reasons::RESOLVER_MANUAL, obstacle));
@@ -88,7 +95,9 @@ pub(crate) async fn offer(
         |note: &String| Some(note) == plan.left_to_user.as_ref() || plan.details.contains(note);
     report.notes.retain(|note| !is_elsewhere(note));
     report.summary().lines().for_each(|line| user.note(line));
+    let short_names = ShortNameCheck::begin().await;
     let applied = apply(&node, &plan, &Connect::default()).await?;
+    short_names.warn(user).await;
     let planned_notes = plan.report().notes;
     for note in &applied.notes {
         if !planned_notes.contains(note) {

@@ -6,7 +6,7 @@ use super::own_node::foreign_address;
 use super::take_over::Choice;
 use super::{Options, own_address, removed, running};
 use crate::User;
-use crate::migration::has_entries_here;
+use crate::migration::{Unconnected, has_entries_here};
 use crate::resolver::offer::{Offered, offer};
 use crate::resolver::ports::is_open;
 use crate::resolver::{find::Resolver, leases::permit_reading, pinning::gateways};
@@ -34,8 +34,17 @@ use std::io::ErrorKind;
 use std::net::IpAddr;
 use std::path::Path;
 
-/// Creates a cluster. Returns a link to its page, if `setup` wants one.
-pub async fn init(setup: &Options, user: &impl User) -> Result<Option<SignInLink>, Failure> {
+/// What the command needs after the start of a new node.
+#[derive(Debug)]
+pub struct Started {
+    /// A link to the web UI, if the options want one.
+    pub link: Option<SignInLink>,
+    /// The resolver before the setup has connected it, if the options announce a migration.
+    pub unconnected: Option<Unconnected>,
+}
+
+/// Creates a cluster.
+pub async fn init(setup: &Options, user: &impl User) -> Result<Started, Failure> {
     let machine = Machine::of(setup)?;
     let address = own_address::find(setup.address.as_ref(), None)?;
     let new = machine.plan(setup, &address, false)?;
@@ -53,7 +62,11 @@ pub async fn init(setup: &Options, user: &impl User) -> Result<Option<SignInLink
 }
 
 /// Joins a cluster.
-pub async fn join(setup: &Options, token: &JoinToken, user: &impl User) -> Result<(), Failure> {
+pub async fn join(
+    setup: &Options,
+    token: &JoinToken,
+    user: &impl User,
+) -> Result<Started, Failure> {
     let mut machine = Machine::of(setup)?;
     if setup.in_memory {
         machine.keep_in_memory();
@@ -112,7 +125,8 @@ pub async fn rejoin(setup: &Options, user: &impl User) -> Result<(), Failure> {
             Choice::default(),
             user,
         )
-        .await;
+        .await
+        .map(drop);
     }
     let joined = join_again(&machine, config, target, user).await;
     let (config, taken) = joined.map_err(|failure| match failure.exit {
@@ -129,6 +143,7 @@ pub async fn rejoin(setup: &Options, user: &impl User) -> Result<(), Failure> {
         user,
     )
     .await
+    .map(drop)
 }
 
 /// The hint if the cluster does not admit a node again.
@@ -385,13 +400,13 @@ pub(super) async fn start_first(
     restored: Option<Restored>,
     choice: Choice,
     user: &impl User,
-) -> Result<Option<SignInLink>, Failure> {
+) -> Result<Started, Failure> {
     let config = choice.set_site(machine, config, setup, user).await?;
-    start(machine, setup, &config, None, restored, choice, user).await?;
-    match setup.wants_link && machine.service.is_some() && config.web.is_some() {
-        true => Ok(running::link(&machine.client, user).await),
-        false => Ok(None),
+    let mut started = start(machine, setup, &config, None, restored, choice, user).await?;
+    if setup.wants_link && machine.service.is_some() && config.web.is_some() {
+        started.link = running::link(&machine.client, user).await;
     }
+    Ok(started)
 }
 
 /// The router that devices probably ask: the gateway of this machine, unless the machine serves DHCP itself.
@@ -414,7 +429,7 @@ pub(super) async fn start(
     restored: Option<Restored>,
     choice: Choice,
     user: &impl User,
-) -> Result<(), Failure> {
+) -> Result<Started, Failure> {
     let client = &machine.client;
     let nodes = config.initial.len();
     if machine.service == Some(Service::Systemd) {
@@ -433,8 +448,14 @@ pub(super) async fn start(
         crate::machine_names::follow_addresses(config, user).await;
     }
     let is_ordered = setup.connect.is_some() || (choice.connects() && config.resolver.is_none());
+    let mut unconnected = None;
+    let save = async || {
+        if setup.offers_migration && is_running {
+            unconnected = Some(Box::pin(Unconnected::ask_here(config.peer_address(), user)).await);
+        }
+    };
     let connected = match setup.connect.unwrap_or(is_running) {
-        true => offer(is_ordered, choice.upstream(), config, client, user).await,
+        true => offer(is_ordered, choice.upstream(), config, client, save, user).await,
         false => Ok(Offered::default()),
     };
     let (offered, connected) = match connected {
@@ -504,7 +525,15 @@ pub(super) async fn start(
         failure
             .hint("the node is set up: correct that, then run `router-hosts dns connect --apply`")
     });
-    let results = [tested.map(drop), connected, taken_over];
+    first_failure([tested.map(drop), connected, taken_over], user)?;
+    Ok(Started {
+        link: None,
+        unconnected,
+    })
+}
+
+/// Returns the first failure, and shows the others as warnings.
+fn first_failure(results: [Result<(), Failure>; 3], user: &impl User) -> Result<(), Failure> {
     let mut failures = results.into_iter().filter_map(Result::err);
     let first = failures.next();
     for Failure { message, hint, .. } in failures {

@@ -39,6 +39,8 @@ pub struct Options {
     pub in_memory: bool,
     /// Whether the first node returns a link to its page.
     pub wants_link: bool,
+    /// Whether the command goes on to offer a migration, which needs the answers from before connecting.
+    pub offers_migration: bool,
 }
 
 /// The answer to the offer to take over what another machine had.

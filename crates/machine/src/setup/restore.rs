@@ -1,7 +1,7 @@
 //! `cluster init --restore`: creates a cluster with the state of a backup.
 
 use super::machine::{Machine, refused};
-use super::new_node::{start_first, write_client};
+use super::new_node::{Started, start_first, write_client};
 use super::take_over::{Choice, Remembered};
 use super::{Options, open_port::OpenPort, own_address};
 use crate::{User, system::readers};
@@ -18,15 +18,14 @@ use node_config::config::InitialMember;
 use proto::convert::router_to_wire;
 use reports::failure::{Failure, reasons};
 use reports::router::add_command;
-use reports::web::SignInLink;
 
 /// Restores the backup that `open` loads: with the recovery key in a typed line, or else with a configured key.
-/// Every refusal comes before the first write. Returns a link to the page, if `setup` wants one.
+/// Every refusal comes before the first write.
 pub async fn restore(
     setup: &Options,
     open: impl Fn(Option<&str>) -> Result<Backup, Failure>,
     user: &impl User,
-) -> Result<Option<SignInLink>, Failure> {
+) -> Result<Started, Failure> {
     let machine = Machine::of(setup)?;
     let address = own_address::find(setup.address.as_ref(), None)?;
     let mut backup = open(None)?;

@@ -1,14 +1,15 @@
 //! Runs `migrate --router`: gives the migration the settings of a router with a copy.
 
-use super::kind_of_copy;
 use super::settings::RouterSettings;
 use super::shell::RouterShell;
+use super::{Login, kind_of_copy};
 use crate::commands::own_node::terminal::Terminal;
 use client::Client;
 use client::output::Output;
+use dns_compare::Server;
 use hosts::{Address, Host};
 use machine::User as _;
-use machine::migration::{self, Entries, Migrate, Place};
+use machine::migration::{self, Entries, Migrate, Place, Unconnected};
 use migrate::entries::{Cluster, SettingsFile};
 use proto::cluster::{Router, RouterCopy};
 use reports::failure::{Failure, reasons};
@@ -16,7 +17,7 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::time::Duration;
 use tokio::process::Child;
-use tokio::time::{Instant, sleep};
+use tokio::time::{Instant, sleep, timeout};
 
 /// Migrates the entries of the router with this name or address, or undoes that.
 pub(in crate::commands) async fn run(
@@ -43,6 +44,7 @@ pub(in crate::commands) async fn run(
         &place,
         client,
         &arguments,
+        None,
         &journal_directory()?,
         &Terminal(output),
     )
@@ -50,9 +52,9 @@ pub(in crate::commands) async fn run(
 }
 
 /// Offers the migration in a terminal, if the router has a copy and entries of its own. `login` is that of `router add`.
-pub(in crate::commands) async fn offer(
+pub(super) async fn offer(
     name: &str,
-    login: Child,
+    login: Login,
     client: &mut Client,
     output: &Output,
 ) -> Result<(), Failure> {
@@ -64,15 +66,40 @@ pub(in crate::commands) async fn offer(
     if kind_of_copy(&router).is_none() {
         return Ok(());
     }
-    let place = RemoteResolver::open(&router, Some(login), client, output).await?;
+    let place = RemoteResolver::open(&router, Some(login.client), client, output).await?;
     migration::offer(
         &place,
         client,
         Some(router.name),
+        login.unconnected,
         &journal_directory()?,
         &user,
     )
     .await
+}
+
+/// Saves the answers of a router that has not got the names of the cluster yet.
+pub(super) async fn save_answers(shell: &RouterShell, output: &Output) -> Unconnected {
+    let empty = Cluster {
+        rows: &[],
+        node_addresses: &[],
+        keeps_leases: false,
+        keeps_records: false,
+    };
+    let entries = async {
+        shell.send_functions().await?;
+        Entries::of(&read_files(shell, output).await?, empty)
+    };
+    // The offer reads the settings again, and reports a failure. The shell's own time limit would end the login, and
+    // with it the installation.
+    let Ok(Ok(entries)) = timeout(READING_TIME, entries).await else {
+        return Unconnected::default();
+    };
+    let server = Server {
+        address: shell.address,
+        rate_limit: None,
+    };
+    Unconnected::ask(server, None, &entries, &Terminal(output)).await
 }
 
 /// Any administrator can migrate a router, so the journal is beside the settings of this user.
@@ -229,6 +256,7 @@ async fn reported_copy(name: &str, client: &mut Client) -> Result<Option<RouterC
     }
 }
 
+const READING_TIME: Duration = Duration::from_secs(10);
 const REPORT_TIME: Duration = Duration::from_secs(8);
 const DELIVERY_TIME: Duration = Duration::from_secs(30);
 const POLL_INTERVAL: Duration = Duration::from_millis(500);

@@ -43,19 +43,36 @@ impl RouterShell {
                 failure.hint("install an SSH client, and run the command again")
             })?,
         };
-        let shell = Self {
-            name: router.name.clone(),
-            address,
-            is_openwrt: super::kind_of_copy(router) == Some(hosts::trust::RouterKind::OpenWrt),
-            port,
-            user: router.user.clone(),
-            client: Mutex::new(client),
-        };
+        let shell = Self::of_login(router, address, port, &router.user, client);
         shell.send_functions().await?;
         shell
             .run("change the settings", &["require_receiver"])
             .await?;
         Ok(shell)
+    }
+
+    /// Uses a login that is open. Commands need [`Self::send_functions`] first.
+    pub(super) fn of_login(
+        router: &Router,
+        address: SocketAddr,
+        port: u16,
+        user: &str,
+        client: Child,
+    ) -> Self {
+        Self {
+            name: router.name.clone(),
+            address,
+            is_openwrt: super::kind_of_copy(router) == Some(hosts::trust::RouterKind::OpenWrt),
+            port,
+            user: user.to_owned(),
+            client: Mutex::new(client),
+        }
+    }
+
+    /// Gives the login back without ending it.
+    #[cfg(feature = "node")]
+    pub(super) fn into_login(self) -> Child {
+        self.client.into_inner()
     }
 
     /// The content of a text file; empty if there is no such file.
@@ -100,7 +117,7 @@ impl RouterShell {
             .hint("correct that, then run the command again")
     }
 
-    async fn send_functions(&self) -> Result<(), Failure> {
+    pub(super) async fn send_functions(&self) -> Result<(), Failure> {
         let functions = format!(
             "{}{}eval \"$setup\"; eval \"$edit\"; until_unlocked",
             variable("setup", include_str!("../../../receiver/setup.sh")),

@@ -1,0 +1,61 @@
+//! Commands that connect and then migrate compare with the answers from before connecting.
+
+use super::{MIGRATE, UNDO, home, report};
+use crate::support::namespaces::Machine;
+
+#[test]
+fn init_names_what_connecting_has_changed_and_the_commands_that_reverse_it() {
+    let machine = Machine::boot();
+    // The machine's own line in /etc/hosts will take the reverse name from /etc/more.
+    machine.run(
+        r"ip address add 192.168.1.2/32 dev lo
+        echo 127.0.1.1 attic >/etc/hosts; echo 192.168.1.2 dns.home >/etc/more
+        echo '0 02:00:00:00:00:21 192.168.1.21 pi *' >/tmp/leases
+        printf '%s\n' dhcp-range=192.168.1.100,192.168.1.199 dhcp-leasefile=/tmp/leases no-resolv \
+            dhcp-host=02:00:00:00:00:21,pi,192.168.1.21 addn-hosts=/etc/more >/etc/dnsmasq.conf
+        systemctl restart dnsmasq",
+    );
+    let (shown, has_succeeded) =
+        machine.type_in("router-hosts cluster init --name attic --address 192.168.1.2 --connect");
+    assert!(has_succeeded, "{shown}");
+    for expected in [
+        "before and after: 1 difference.",
+        "no longer gets 127.0.1.1: attic",
+        "a domain to the names of DHCP devices: 21.1.168.192.in-addr.arpa",
+        "`router-hosts migrate --undo` and then `router-hosts dns connect --undo`",
+        "PTR: dns.home before, attic after",
+        "To go back",
+    ] {
+        assert!(shown.contains(expected), "{expected}: {shown}");
+    }
+
+    machine.run(&format!("{UNDO}; router-hosts dns connect --undo"));
+    assert_eq!(
+        machine.run("dig @127.0.0.1 +short -x 192.168.1.2 -x 192.168.1.21"),
+        "dns.home.\npi.\n"
+    );
+}
+
+#[test]
+fn an_existing_name_of_the_cluster_rolls_nothing_back() {
+    let machine = home();
+    machine.run("router-hosts host add nas 192.168.1.9 --wait");
+    let migrated = report(&machine, MIGRATE, 0);
+    assert_eq!(migrated["harmless_changes"]["cluster_name_added"][0], "nas");
+}
+
+#[test]
+fn init_names_the_shortened_reverse_name_of_the_machine_as_intended() {
+    let machine = Machine::boot();
+    machine.run(
+        r"ip address add 192.168.1.2/32 dev lo
+        echo 127.0.1.1 attic >/etc/hosts; echo 192.168.1.2 attic.lan >/etc/more
+        printf '%s\n' no-resolv addn-hosts=/etc/more >/etc/dnsmasq.conf; systemctl restart dnsmasq",
+    );
+    let (shown, _) =
+        machine.type_in("router-hosts cluster init --name attic --address 192.168.1.2 --connect");
+    assert!(
+        shown.contains("no difference") && shown.contains("the machine its reverse name"),
+        "{shown}"
+    );
+}
