@@ -70,15 +70,16 @@ fn the_second_run_of_the_role_changes_nothing() {
     play(&["--check", "-e", no_packages]).unwrap();
 
     let first = play(&[]).unwrap();
-    assert!(first.contains("warning: *.apps.lan"), "{first}");
+    assert!(!first.contains("is not served"), "{first}");
     assert!(first.contains("dnsmasq has 1 host"), "{first}");
     assert!(!first.contains("that the cluster lacks"), "{first}");
-    assert!(!first.contains("can lose the name"), "{first}");
+    assert!(first.contains("Added the host attic"), "{first}");
     attic.run("grep -rx no-resolv /etc/dnsmasq.d && grep -r local=/home.test/ /etc/dnsmasq.d");
     assert_eq!(first.matches(" changed=0 ").count(), 0, "{first}");
     let servers = ["192.168.1.11", "192.168.1.12", "192.168.1.53"];
     lan.until_answer(&servers, "nas.lan", "192.168.1.8");
     lan.until_answer(&servers, "attic", "192.168.1.11");
+    lan.until_answer(&servers, "cellar", "192.168.1.12");
     lan.until_answer(&servers, "tv.lan", "192.168.1.30");
     lan.until_answer(&servers, "wiki.apps.lan", "192.168.1.9");
     lan.until_answer(&servers, "example.com", PUBLIC_ADDRESS);

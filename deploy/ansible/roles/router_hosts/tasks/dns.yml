@@ -8,11 +8,20 @@
   changed_when: router_hosts_apply.rc == 0 and (router_hosts_apply.stdout | from_json).changed
   when: router_hosts_names_file | length > 0
 
-- name: Show the warnings about the names, before the resolver is connected
+- name: Show the warnings about the names
+  vars:
+    router_hosts_report: "{{ router_hosts_apply.stdout | from_json }}"
+    # Connecting the resolver turns on the built-in DNS server.
+    router_hosts_passing: "{{ ['NO_PORT'] if router_hosts_resolver | length > 0 else [] }}"
+    router_hosts_warnings: >-
+      {{ router_hosts_report.warnings | default([]) + router_hosts_report.failover_warnings | default([])
+         + router_hosts_report.resolver_warnings | default([]) | rejectattr('cause', 'in', router_hosts_passing) | map(attribute='message') | list }}
   ansible.builtin.debug:
-    msg: "{{ router_hosts_apply.stderr_lines }}"
+    msg: "{{ router_hosts_warnings }}"
   run_once: true
-  when: router_hosts_apply.stderr | default('') | length > 0
+  when:
+    - router_hosts_apply is not skipped
+    - router_hosts_warnings | length > 0
 
 - name: Prepare Unbound
   ansible.builtin.include_tasks: unbound.yml
@@ -54,11 +63,22 @@
   changed_when: router_hosts_share.rc == 0 and (router_hosts_share.stdout | from_json).changed
   when: router_hosts_vip | length > 0
 
+- name: Connect the domains of the machines' names
+  ansible.builtin.command:
+    argv: "{{ router_hosts_connect.cmd }}"
+  throttle: 1
+  register: router_hosts_last_connect
+  changed_when: router_hosts_last_connect.rc == 0 and (router_hosts_last_connect.stdout | from_json).changed
+  when:
+    - router_hosts_resolver | length > 0
+    - ansible_play_batch | map('extract', hostvars, 'router_hosts_share') | select('changed') | list | length > 0
+
 - name: Show the notes and warnings of the commands
   vars:
     router_hosts_results:
       - "{{ router_hosts_init }}"
-      - "{{ router_hosts_join }}"
+      # The notes of a join propose steps that the play has taken since. doctor lists those that remain.
+      - stderr_lines: "{{ router_hosts_join.stderr_lines | default([]) | select('match', 'warning:') | list }}"
       - "{{ router_hosts_set }}"
       - "{{ router_hosts_migration }}"
       - "{{ router_hosts_connect if router_hosts_reconnect is skipped else router_hosts_reconnect }}"
