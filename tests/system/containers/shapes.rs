@@ -160,7 +160,12 @@ fn a_macvlan_container_gets_hosts_and_is_not_called_right() {
     );
     let printed = host.run("router-hosts host update old.lan --ip 192.168.1.5 -f table");
     assert!(!printed.contains("another answer"), "{printed}");
-    host.run("router-hosts host delete old.lan");
+    let printed = host.run("router-hosts host delete old.lan -f table");
+    assert!(printed.contains("old.lan has another answer"), "{printed}");
+    let printed = host.run(
+        "printf 'owner: git\\nhosts:\\n  old.lan: 192.168.1.88\\n' | router-hosts apply - --dry-run -f table",
+    );
+    assert!(printed.contains("old.lan has another answer"), "{printed}");
 
     host.fails(
         "router-hosts migrate --yes",

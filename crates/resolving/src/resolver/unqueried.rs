@@ -5,7 +5,7 @@ use diagnosis::wire::set_difference;
 use dns::compare::{Cause, NAMES_MAX};
 use dns::own_lines::{Claim, OwnLine};
 use findings::connection::ConnectObstacle;
-use hosts::{Data, Hostname, Names, RecordName, RecordType, Revision, sort};
+use hosts::{Data, Host, Hostname, Names, Projection, RecordName, RecordType, Revision, sort};
 use proto::cluster::ComparedName;
 use publish::resolver_settings::foreign::Entries;
 use raft_store::blocking::run_blocking;
@@ -13,25 +13,46 @@ use std::sync::Arc;
 use tokio::task::JoinError;
 
 impl Comparer {
-    /// The first names of `revision` that such a resolver also has, with other data.
+    /// The first names that `revision` has changed or deleted, and that such a resolver has with other data.
     pub async fn contradicted(&self, revision: Revision) -> Result<Vec<ComparedName>, JoinError> {
+        let state = Arc::clone(&self.applied.borrow().projection);
+        let differences = state
+            .change_at(revision)
+            .and_then(|change| change.differences.as_deref())
+            .unwrap_or_default();
+        let former = differences
+            .iter()
+            .filter_map(|change| change.before.as_deref().cloned());
+        let former = Vec::from_iter(former.take(NAMES_MAX));
+        self.contradicted_in(state, revision, former).await
+    }
+
+    /// As [`Self::contradicted`], for a `state` that may be only planned. The change replaces the rows in `former`.
+    pub async fn contradicted_in(
+        &self,
+        state: Arc<Projection>,
+        revision: Revision,
+        former: Vec<Host>,
+    ) -> Result<Vec<ComparedName>, JoinError> {
         if self.state.is_some()
             || self.connection.obstacle != Some(ConnectObstacle::SeparateNetwork)
         {
             return Ok(Vec::new());
         }
-        let applied = Arc::clone(&self.applied.borrow());
         let settings = self.settings.borrow().clone();
         let site = self.site.clone();
         let second_file = self.second_file.clone();
         let find = move || {
             let mut entries = Entries::default();
             entries.update(settings, std::iter::empty());
-            let names = Names::of(&applied.projection.visible(site.as_ref()));
+            let names = Names::of(&state.visible(site.as_ref()));
             let rows = names
                 .rows()
                 .filter(|row| row.version == revision && !row.is_record());
-            let changed = sort::set(rows.flat_map(|row| row.names()).map(Hostname::as_str));
+            let mut changed = sort::set(rows.flat_map(|row| row.names()).map(Hostname::as_str));
+            for host in former.iter().filter(|row| !row.is_record()) {
+                changed.extend(host.names().map(Hostname::as_str));
+            }
             entries.all.retain(|line| {
                 changed.contains(line.name.as_str())
                     && second_file.as_deref() != Some(&*line.place.file)

@@ -166,7 +166,15 @@ async fn compare_one(
         Ok((compared, why)) => {
             comparison.names = compared.iter().map(|it| comparer.report(it)).collect();
             if request.names.is_empty() {
-                let contradicted = comparer.contradicted(revision).await;
+                let contradicted = match planned {
+                    Some((rows, deleted)) => {
+                        let revision = rows.revision();
+                        comparer
+                            .contradicted_in(Arc::new(rows), revision, deleted)
+                            .await
+                    }
+                    None => comparer.contradicted(revision).await,
+                };
                 comparison
                     .names
                     .extend(contradicted.map_err(grpc_status::internal)?);
