@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use crate::change::expiry::{all_until, expire};
 use crate::change::import::import;
-use crate::change::plan::{check_version, plan};
+use crate::change::plan::{Plan, check_version, plan};
 use crate::change::undo::undo;
 use crate::change::{
     Answer, Change, Command, Decision, DeleteReason, DropReason, Event, Expected, HostPatch,
@@ -83,13 +83,13 @@ pub(crate) fn decide_with<E: From<Rejection>>(
     };
     retention.limit_snapshots(hosts, &mut events);
     events.extend(retention.keep_history(hosts, stamp.settled_time()));
-    let change = Change {
+    let mut change = Change {
         events,
         reply,
         expected,
         stamp,
     };
-    let planned = plan(hosts, hosts.next_revision(), &change)?;
+    let planned = plan_replacing_automatic(hosts, &mut change)?;
     trust::check_domain(hosts, &change, &planned)?;
     if let Some(target) = planned.failover.new_target
         && change.stamp.by.role != Role::Admin
@@ -102,6 +102,34 @@ pub(crate) fn decide_with<E: From<Rejection>>(
     }
     Ok(Decision::Commit(change))
 }
+
+/// Plans `change`, and adds the deletions of the [automatic](HostFields::is_automatic) hosts that are in its way.
+fn plan_replacing_automatic(hosts: &Projection, change: &mut Change) -> Result<Plan, Rejection> {
+    let mut replaced = 0;
+    loop {
+        let planned = plan(hosts, hosts.next_revision(), change);
+        let Err(Rejection::Duplicate { existing: id, .. }) = planned else {
+            return planned;
+        };
+        let Some(host) = hosts.host(id).filter(|host| host.is_automatic()) else {
+            return planned;
+        };
+        let is_changed = change.events.iter().any(|event| event.host() == Some(id));
+        if is_changed || replaced == REPLACED_AUTOMATIC_MAX {
+            return planned;
+        }
+
+        let reason = DeleteReason::Requested;
+        let old = Arc::clone(host);
+        change
+            .events
+            .insert(0, Event::HostDeleted { id, reason, old });
+        replaced += 1;
+    }
+}
+
+/// Each replaced host costs another plan of the whole change. A machine has two or three names.
+const REPLACED_AUTOMATIC_MAX: usize = 32;
 
 fn draft(
     hosts: &Projection,

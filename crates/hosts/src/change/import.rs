@@ -32,7 +32,7 @@ use known_ids::KnownIds;
 ///
 /// A row with the id of an existing host updates all fields of that host; `Strict` rejects it. Other ids are ignored.
 /// A row conflicts if a host or an earlier row has its address and one of its names. An exact repetition of an earlier
-/// row is skipped in every mode.
+/// row is skipped in every mode, and a row replaces an [automatic](HostFields::is_automatic) host that would be in its way.
 /// - `Skip` skips conflicting rows: the first one wins. Those with information that no host has afterwards are
 ///   reported.
 /// - `Move` does the same, after it has given hosts their new addresses: see [`moves`].
@@ -208,6 +208,12 @@ impl<'a> Import<'a> {
         if repeats {
             return;
         }
+        let only_automatic = owners.iter().all(|(_, other)| self.is_automatic(*other));
+        if only_automatic && (!self.mode.skips() || self.is_lost(row, owner)) {
+            // `decide` deletes the other owners.
+            self.replace(owner, index, row);
+            return;
+        }
         match self.mode {
             ConflictMode::Skip | ConflictMode::Move => return self.skipped.push((index, owner)),
             ConflictMode::Replace
@@ -222,6 +228,13 @@ impl<'a> Import<'a> {
         }
         let held_by = self.holder(owner);
         self.conflict(index, row, name, held_by);
+    }
+
+    fn is_automatic(&self, owner: Owner) -> bool {
+        match owner {
+            Owner::Host(id) => self.hosts.host(id).is_some_and(|host| host.is_automatic()),
+            Owner::Entry(_) => false,
+        }
     }
 
     fn conflict(&mut self, index: usize, row: &HostFields, name: &Hostname, held_by: Holder) {

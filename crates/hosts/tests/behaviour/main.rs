@@ -22,6 +22,7 @@ mod import;
 mod import_ids;
 mod line_order;
 mod local_lines;
+mod machine_hosts;
 mod memory;
 mod merged_lines;
 mod model;

@@ -50,6 +50,8 @@ async fn find(
             .await?
     };
     rows.retain(|row| row.data.kind() == kind && row.record_sets().any(|set| set.name == name));
+    // The add replaces such a host.
+    rows.retain(|row| !(row.is_automatic() && row.data == wanted.data));
 
     // Several TXT or MX records are usual. A second address would hide that the first one is outdated.
     let is_address = matches!(kind, RecordType::A | RecordType::AAAA);
