@@ -522,9 +522,20 @@ fn all_resolvers_of_a_virtual_ip_know_the_names_of_its_machines() {
     first.run("router-hosts host delete n12.lan");
     assert_eq!(second.json(&again)["changed"], true);
 
+    first.run("router-hosts snapshot create --name unmoved");
     let printed = second.run("ip address add 192.168.1.22/24 dev eth0; router-hosts config set address 192.168.1.22 2>&1");
     assert!(!printed.contains("host update"), "{printed}");
     until_answers(&first, "n12", 22);
+
+    first.run("router-hosts snapshot rollback unmoved");
+    second.until(
+        "{ router-hosts status -f table || true; } | grep 'present address of the machine n12'",
+    );
+    second.run(ADD);
+    until_answers(&first, "n12", 22);
+
+    // A script that adds the machine itself keeps working.
+    first.run("router-hosts host add n11 192.168.1.11 --alias dns.lan --if-not-exists");
 
     first.run("router-hosts cluster remove n12 --yes");
     drop(second);

@@ -146,7 +146,7 @@ codes! {
             "The resolver of one machine of a virtual IP has names in its own files that the cluster and another machine lack."
             "Devices can lose these names when the virtual IP moves."
         MachineNameUnshared "MACHINE_NAME_UNSHARED" Other
-            "Only its own resolver has the name of a machine that shares a virtual IP, as after an upgrade from version 0.6."
+            "Only its own resolver answers the name of a machine of a virtual IP correctly, as after an upgrade from version 0.6 or a rollback."
             "Devices can lose that name when the virtual IP moves."
         NotLocalised "NOT_LOCALISED" Other
             "`localise-queries` of dnsmasq hides an address at the machine's own address, but not at the virtual IP."

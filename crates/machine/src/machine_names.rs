@@ -1,7 +1,6 @@
 //! Keeps the names of the machines of a virtual IP in the cluster. Otherwise each resolver knows only its own machine.
 //!
-//! Each name is a host of its own, so that a file of `apply` can adopt one without declaring the others. A tag names the
-//! node whose address the host follows. Commands write these hosts, because a node's certificate may not.
+//! Each name is a host, with a tag that names the node whose address it follows (ADR 75).
 
 mod wanted;
 
@@ -11,13 +10,15 @@ use client::choices::Wait;
 use client::client_files::ClientFiles;
 use client::{Client, Request, RequestKey, View, atomic_file};
 use hosts::{
-    Address, Host, HostFields, HostPatch, HostRef, Hostname, RecordName, RequestId, Tag, Tags,
+    Address, Host, HostFields, HostPatch, HostRef, Hostname, NODE_TAG_PREFIX, RecordName,
+    RequestId, Tag, Tags,
 };
 use node_config::config::Config;
 use proto::cluster::{NodeStatus, StatusResponse};
 use reports::failure::{Failure, reasons};
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::time::{Duration, Instant};
+use vip::Interfaces;
 
 /// The changes that give the cluster the names of its machines.
 #[derive(Default)]
@@ -62,8 +63,7 @@ impl MachineNames {
         for host in tagged {
             let is_removed = nodes.iter().all(|node| !follows(host, node));
             let is_reused = nodes.iter().any(|node| address_of(node) == host.address());
-            // A reservation may be what gives the new machine that address.
-            if is_removed && is_reused && host.mac.is_none() && host.aliases.is_empty() {
+            if is_removed && is_reused && host.is_automatic() {
                 plan.deletions.push(host.clone());
             }
 
@@ -154,7 +154,7 @@ impl MachineNames {
             ));
         }
         for (name, node) in &self.taken {
-            user.note(&format!("The names of the machine {node} were not added, because {name} already stands for another address."));
+            user.note(&format!("The names of the machine {node} were not added, because {name} already stands for another address. If that is a mistake, correct it and run this command again."));
         }
 
         if revision.is_some() {
@@ -180,15 +180,17 @@ pub(crate) async fn follow_addresses(config: &Config, user: &impl User) {
             config.peer_address().clone_into(&mut node.address);
             node.reachable = true;
         }
-        MachineNames::following(&tagged, &nodes)
-            .apply(&mut client, user)
-            .await
+        let moves = MachineNames::following(&tagged, &nodes);
+        if let Err(Failure { message, .. }) = moves.apply(&mut client, user).await {
+            user.warn(&format!("the names of the machines may still have old addresses: {message}; see `router-hosts status`"));
+        }
+        Ok::<(), Failure>(())
     };
-    // Most clusters have nothing to move. `config set` lists the hosts that remain, and `vip add` tries again.
+    // Without quorum it is unknown whether any host needs a move. The status reports one that does.
     if let Err(failure) = Box::pin(follow).await {
         tracing::info!(
             error = failure.message,
-            "cannot move the hosts of the machines"
+            "cannot look for the hosts of the machines"
         );
     }
 }
@@ -223,19 +225,12 @@ fn machines_of<'a>(status: &'a StatusResponse, own: u64, vip: &str) -> Vec<&'a N
         .collect()
 }
 
-/// Without those of a file of `apply`, which keeps the tags of an export.
 async fn tagged_hosts(client: &mut Client) -> Result<Vec<Host>, Failure> {
     let mut hosts = client
-        .search_hosts(TAG_PREFIX, View::default())
+        .search_hosts(NODE_TAG_PREFIX, View::default())
         .await?
         .value;
-    hosts.retain(|host| {
-        host.applied_by().is_none()
-            && host
-                .tags
-                .iter()
-                .any(|tag| tag.as_str().starts_with(TAG_PREFIX))
-    });
+    hosts.retain(|host| host.follows_node());
     Ok(hosts)
 }
 
@@ -260,10 +255,23 @@ async fn holders(client: &mut Client, hostname: &Hostname) -> Result<Vec<Host>, 
     Ok(rows)
 }
 
-/// `None` if the node's address is a name, or is of no use to devices.
+/// `None` if the node's address is a name, or may be of no use to devices, like a forwarded one.
 fn address_of(node: &NodeStatus) -> Option<Address> {
     let ip = node.address.parse::<SocketAddr>().ok()?.ip();
-    (!ip.is_loopback()).then(|| Address::new(ip))
+    let is_answered = node
+        .resolver
+        .as_ref()
+        .is_some_and(|check| !check.machine_names.is_empty());
+    (is_answered || is_in_lan(ip)).then(|| Address::new(ip))
+}
+
+/// Whether `ip` is in a network of this machine.
+fn is_in_lan(ip: IpAddr) -> bool {
+    let IpAddr::V4(ip) = ip else {
+        return false;
+    };
+    let interfaces = Interfaces::list();
+    !ip.is_loopback() && (interfaces.have(ip.into()) || interfaces.lan_of(ip).is_some())
 }
 
 fn follows(host: &Host, node: &NodeStatus) -> bool {
@@ -272,7 +280,7 @@ fn follows(host: &Host, node: &NodeStatus) -> bool {
 
 /// `None` if the node's name does not fit into a tag.
 fn tag_of(node: &NodeStatus) -> Option<Tag> {
-    Tag::parse(&format!("{TAG_PREFIX}{}", node.name)).ok()
+    Tag::parse(&format!("{NODE_TAG_PREFIX}{}", node.name)).ok()
 }
 
 fn new_key() -> Result<RequestKey, Failure> {
@@ -285,8 +293,6 @@ fn new_key() -> Result<RequestKey, Failure> {
     let id = RequestId::parse(&format!("machine-name-{bits:016x}")).map_err(Failure::usage)?;
     Ok(RequestKey::new(id, None))
 }
-
-const TAG_PREFIX: &str = "address-of-node:";
 
 const CALL_TIME: Duration = Duration::from_secs(5);
 

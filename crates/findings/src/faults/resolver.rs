@@ -274,7 +274,7 @@ fn machine_name_unshared(
 ) -> Description {
     let names = Vec::from_iter(names.iter().map(String::as_str));
     let fact = format!(
-        "the cluster lacks the name of the machine {} ({}), so devices can lose it while another machine holds {address}",
+        "the cluster lacks the name or the present address of the machine {} ({}), so devices can lose that name while another machine holds {address}",
         machine.name,
         crate::listed(&names)
     );

@@ -61,8 +61,10 @@ impl ResolverCheck {
                         .clone()
                         .filter_map(|line| machine_name(line, &own_name, address?)),
                 );
+                let outdated = outdated(&of_machine, address, &applied.projection);
                 let unclaimed = unclaimed(of_machine, address, &applied.projection, &leases);
-                let machine_names = missing(unclaimed, &written.names, &view);
+                let mut machine_names = missing(unclaimed, &written.names, &view);
+                machine_names.extend(outdated);
 
                 let mut entries = Vec::from_iter(of_user.filter_map(|line| entry(line, &own_name)));
                 if let Some(found) = found {
@@ -130,6 +132,24 @@ fn machine_name(line: &OwnLine, machine: &str, address: IpAddr) -> Option<Hostna
         return None;
     }
     Hostname::parse(&line.name).ok()
+}
+
+/// The names of the machine whose hosts `vip add` would move to its `address`, as after a rollback.
+fn outdated(names: &[Hostname], address: Option<IpAddr>, rows: &Projection) -> BTreeSet<String> {
+    let Some(address) = address.map(Address::new) else {
+        return BTreeSet::new();
+    };
+    let is_outdated = |name: &&Hostname| {
+        let holders = rows.stored_at(&RecordName::from((*name).clone()));
+        holders
+            .iter()
+            .any(|row| row.enabled && row.follows_node() && row.address() != Some(address))
+    };
+    names
+        .iter()
+        .filter(is_outdated)
+        .map(Hostname::to_string)
+        .collect()
 }
 
 /// The names of the machine that `vip add` would add: none, if one of them stands for another address.

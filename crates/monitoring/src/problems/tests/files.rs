@@ -239,7 +239,7 @@ pub(super) const ROWS: &[Row] = &[
             node(s, 1).resolver.get_or_insert_default().machine_names = vec!["n1.lan".into()];
         },
         verdict: "healthy",
-        explanation: "all 3 nodes answer; the cluster lacks the name of the machine n1 (n1.lan), so devices can lose it \
+        explanation: "all 3 nodes answer; the cluster lacks the name or the present address of the machine n1 (n1.lan), so devices can lose that name \
                       while another machine holds 10.0.0.53: run `router-hosts vip add 10.0.0.53 --prefer` on n1",
         alarms: &[],
     },
