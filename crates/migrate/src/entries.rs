@@ -33,7 +33,7 @@ use crate::limits::RECORD_CHARS_MAX;
 use crate::{Content, ContentError, ImportFormat, Options, Take};
 pub use counts::Counts;
 use item::{Item, Items};
-pub use newer_entries::NewerEntries;
+pub use newer_entries::{NewerEntries, Returned};
 pub use pihole_lists::restarts_pihole;
 use reading::Reading;
 
@@ -221,6 +221,28 @@ pub fn disabled_again(edit: &Edit, current: &str) -> Result<String, Unreadable> 
             Ok(commenting::disabled_again(edit, current))
         }
     }
+}
+
+/// The text of `file` with the [`Returned::remainders`] disabled.
+///
+/// # Errors
+/// The file is invalid as a whole.
+pub fn without_remainders(
+    file: &SettingsFile,
+    remainders: &[String],
+) -> Result<String, Unreadable> {
+    if remainders.is_empty() {
+        return Ok(file.text.clone());
+    }
+    let items = Items::of(std::slice::from_ref(file))?;
+    let mut entries = Vec::from_iter(items.numbered().map(|(_, item)| item));
+    entries.retain(|item| item.pinned.is_none() && remainders.contains(&item.identity()));
+    let mut plan = Plan::default();
+    plan.disable(file, &entries)?;
+    Ok(plan
+        .edits
+        .pop()
+        .map_or_else(|| file.text.clone(), |edit| edit.after))
 }
 
 impl Plan {

@@ -119,8 +119,9 @@ fn no_old_address_returns_beside_an_installed_export() {
     );
     has(
         &machine.run("router-hosts cluster leave --yes -f table"),
-        &["/etc/hosts: `10.0.0.6 tv.lan` stays disabled"],
+        &["/etc/hosts: `10.0.0.6 tv.lan` does not return"],
     );
+    machine.run("grep -x '10.0.0.6 tv.lan' /etc/entries-before-router-hosts.txt");
     assert_eq!(
         machine.run("dig @127.0.0.1 +short tv.lan nas.lan"),
         "10.0.0.66\n10.0.0.7\n"

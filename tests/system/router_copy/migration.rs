@@ -69,7 +69,8 @@ fn the_offered_migration_completes_short_names_as_the_generated_settings_do() {
         "{TYPING} router-hosts migrate --router 192.168.1.2 --undo --yes -f table"
     ));
     assert_eq!(first_reply(&node, "nas.lan AAAA"), "fd00:1::88");
-    assert!(said.contains("`fd00:1::8 nas` stays disabled"), "{said}");
+    assert!(said.contains("`fd00:1::8 nas` does not return"), "{said}");
+    node.run("grep -x 'fd00:1::8 nas' /etc/entries-before-router-hosts.txt");
 }
 
 #[test]

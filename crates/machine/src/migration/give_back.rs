@@ -33,6 +33,7 @@ pub(crate) async fn enable_entries(user: &impl User) -> Result<(), Failure> {
         files,
         mut obstacles,
         superseded_note,
+        remainders,
     } = rewrite(&moves, Direction::Enable, user).await;
     if !files.is_empty() {
         user.note(&format!(
@@ -40,8 +41,8 @@ pub(crate) async fn enable_entries(user: &impl User) -> Result<(), Failure> {
             files.join(", ")
         ));
     }
-    if let Some(note) = superseded_note {
-        user.note(&note);
+    if let Some(note) = &superseded_note {
+        user.note(note);
     }
 
     // The user may have entered the manual ones again.
@@ -57,9 +58,12 @@ pub(crate) async fn enable_entries(user: &impl User) -> Result<(), Failure> {
         user.warn(&format!(
             "the resolver {lacks} entries that `migrate` had moved ({}): copy them from {}",
             obstacles.join("; "),
-            save_entries(&moves)?.display()
+            save_entries(&journal, &moves)?.display()
         ));
+    } else if superseded_note.is_some() {
+        user.note(&save_superseded(&journal, &moves)?);
     }
+    last.remainders = remainders;
     last.is_given_back = true;
     journal.save(&last)
 }
@@ -106,7 +110,7 @@ pub(crate) fn save_entries_of_routers(kept: &[String], user: &impl User) -> Resu
         let moves = Vec::from_iter(journal.earlier().iter().chain(&last));
         user.note(&format!(
             "The entries that `migrate` had moved from the router {router} are saved in {}.",
-            save_entries(&moves)?.display()
+            save_entries(&journal, &moves)?.display()
         ));
     }
     Ok(())
@@ -128,6 +132,7 @@ struct Rewritten {
     /// Why other files are unchanged.
     obstacles: Vec<String>,
     superseded_note: Option<String>,
+    remainders: Vec<String>,
 }
 
 /// What happens to the migrated entries.
@@ -159,7 +164,7 @@ async fn try_rewrite(
     let runs = place.runs();
     let mut edited = EditedFiles::read(&place, moves).await;
     match direction {
-        Direction::Enable => edited.enable(moves, present_settings(&place, user).await),
+        Direction::Enable => edited.enable(moves, present_settings(&place, user).await, user),
         Direction::Disable => edited.disable(moves),
     }
 
@@ -188,6 +193,7 @@ async fn try_rewrite(
         files,
         obstacles,
         superseded_note: edited.superseded_note(),
+        remainders: edited.remainders,
     })
 }
 
@@ -196,8 +202,17 @@ async fn restart(place: &LocalResolver) -> Result<(), Failure> {
     place.until_replying().await
 }
 
+/// Saves the original entries, and returns a note that says where. Pi-hole and `uci` keep no disabled ones.
+pub(super) fn save_superseded(journal: &Journal, moves: &[&Move]) -> Result<String, Failure> {
+    let path = save_entries(journal, moves)?;
+    Ok(format!(
+        "All original entries are saved in {}.",
+        path.display()
+    ))
+}
+
 /// Appends the imported names and the original files to a private file, and returns its path.
-fn save_entries(moves: &[&Move]) -> Result<PathBuf, Failure> {
+fn save_entries(journal: &Journal, moves: &[&Move]) -> Result<PathBuf, Failure> {
     let mut text = String::new();
     for record in moves {
         text.push_str("==> The names that router-hosts migrate has imported <==\n");
@@ -217,8 +232,12 @@ fn save_entries(moves: &[&Move]) -> Result<PathBuf, Failure> {
         }
     }
 
-    // OpenWrt has /var in memory, and a container keeps only its volume.
-    let directory = if is_image() {
+    // Only root can write to /etc. OpenWrt has /var in memory, and a container keeps only its volume.
+    let directory = if let Some(of_user) = journal.path().parent()
+        && of_user != own_directory().as_path()
+    {
+        of_user
+    } else if is_image() {
         system_directory()
     } else {
         Path::new("/etc")

@@ -51,6 +51,9 @@ pub(super) struct Move {
     /// dist/withdraw.sh and dist/purge.sh look for it.
     #[serde(default)]
     pub(super) is_given_back: bool,
+    /// The entries that this removal has written for those that have returned only in part.
+    #[serde(default)]
+    pub(super) remainders: Vec<String>,
 }
 
 /// A step that ends with a restart of the resolver's container.
@@ -107,6 +110,7 @@ impl Move {
             needs_restart: false,
             user_step: None,
             is_given_back: false,
+            remainders: Vec::new(),
         }
     }
 }
@@ -167,6 +171,10 @@ impl Journal {
             },
             last,
         ))
+    }
+
+    pub(super) fn path(&self) -> &Path {
+        &self.path
     }
 
     /// The migrations before the last one, the oldest first.

@@ -3,7 +3,9 @@
 use super::Place;
 use super::journal::Move;
 use crate::User;
-use migrate::entries::{NewerEntries, Remark, SettingsFile, Syntax, Unreadable, disabled_again};
+use migrate::entries::{
+    NewerEntries, Remark, SettingsFile, Syntax, Unreadable, disabled_again, without_remainders,
+};
 use reports::failure::{Failure, reasons};
 
 /// The files that some migrations have edited.
@@ -14,6 +16,8 @@ pub(super) struct EditedFiles {
     pub(super) obstacles: Vec<Failure>,
     /// The entries that do not return because of newer ones.
     superseded: Vec<Remark>,
+    /// Identifies the parts of them that do return.
+    pub(super) remainders: Vec<String>,
 }
 
 pub(super) struct EditedFile {
@@ -40,7 +44,12 @@ impl EditedFiles {
     }
 
     /// Enables the entries of `moves`, except for those that have newer ones here or in the other `settings`.
-    pub(super) fn enable(&mut self, moves: &[&Move], mut settings: Vec<SettingsFile>) {
+    pub(super) fn enable(
+        &mut self,
+        moves: &[&Move],
+        mut settings: Vec<SettingsFile>,
+        user: &impl User,
+    ) {
         // What a later migration gives back is newer than the entries of an earlier one.
         for record in moves.iter().rev() {
             for file in &self.files {
@@ -48,7 +57,12 @@ impl EditedFiles {
                 settings.push(file.planned.clone());
             }
             match NewerEntries::find(&settings, &record.edits, &record.unedited_entries) {
-                Ok(newer) => self.enable_beside(record, &newer),
+                Ok(newer) => {
+                    for Unreadable { path, why } in &newer.skipped {
+                        warn_of_unsearched(path, why, user);
+                    }
+                    self.enable_beside(record, &newer);
+                }
                 Err(cause) => self.obstacles.push(conflict(cause)),
             }
         }
@@ -59,9 +73,10 @@ impl EditedFiles {
             let edits = record.edits.iter().filter(|edit| edit.path == planned.path);
             for edit in edits.rev() {
                 match newer.restored(edit, &planned.text) {
-                    Ok((text, superseded)) => {
-                        planned.text = text;
-                        self.superseded.extend(superseded);
+                    Ok(returned) => {
+                        planned.text = returned.text;
+                        self.superseded.extend(returned.superseded);
+                        self.remainders.extend(returned.remainders);
                     }
                     Err(cause) => self.obstacles.push(conflict(cause)),
                 }
@@ -71,7 +86,14 @@ impl EditedFiles {
 
     /// The reverse of [`Self::enable`].
     pub(super) fn disable(&mut self, moves: &[&Move]) {
+        let remainders = moves
+            .last()
+            .map_or(&[][..], |last| last.remainders.as_slice());
         for EditedFile { planned, .. } in &mut self.files {
+            match without_remainders(planned, remainders) {
+                Ok(text) => planned.text = text,
+                Err(cause) => self.obstacles.push(conflict(cause)),
+            }
             let edits = moves.iter().flat_map(|record| &record.edits);
             for edit in edits.filter(|edit| edit.path == planned.path) {
                 match disabled_again(edit, &planned.text) {
@@ -111,13 +133,16 @@ impl EditedFiles {
 /// The files that can have newer entries. A failure is only a warning, because the resolver still needs its names back.
 pub(super) async fn present_settings(place: &impl Place, user: &impl User) -> Vec<SettingsFile> {
     place.settings_files().await.unwrap_or_else(|failure| {
-        user.warn(&format!(
-            "cannot look for newer entries in all files of {} ({}): if you have entered a migrated name again, delete its old entry",
-            place.name(),
-            failure.message
-        ));
+        let files = format!("all files of {}", place.name());
+        warn_of_unsearched(&files, &failure.message, user);
         Vec::new()
     })
+}
+
+fn warn_of_unsearched(files: &str, why: &str, user: &impl User) {
+    user.warn(&format!(
+        "cannot look for newer entries in {files} ({why}): if you have entered a migrated name again, delete its old entry"
+    ));
 }
 
 fn conflict(cause: Unreadable) -> Failure {

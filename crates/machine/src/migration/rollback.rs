@@ -3,6 +3,7 @@
 //! The resolver gets its entries back first, which needs no quorum. Every step can be repeated.
 
 use super::cluster::WayBack;
+use super::give_back::save_superseded;
 use super::journal::{Move, Phase};
 use super::report::Outcome;
 use super::restoration::{EditedFiles, present_settings};
@@ -21,7 +22,6 @@ impl<P: Place, U: User> Migration<'_, P, U> {
             .changed()
             .map(|file| file.planned.path.clone())
             .collect();
-        self.report.notes.extend(files.superseded_note());
         self.report.resumed = is_begun;
         if !is_begun {
             self.require_manual_entries(&record).await?;
@@ -29,6 +29,7 @@ impl<P: Place, U: User> Migration<'_, P, U> {
             self.keep_needed_connection(&mut record).await?;
         }
         if self.arguments.dry_run {
+            self.report.notes.extend(files.superseded_note());
             return self.show(Outcome::UndoPlanned);
         }
 
@@ -89,7 +90,9 @@ impl<P: Place, U: User> Migration<'_, P, U> {
 
     /// Returns how the answers compare with the saved ones afterwards.
     async fn roll_back(&mut self, record: &mut Move) -> Result<Comparison, Failure> {
-        self.restore_entries(record).await?;
+        let superseded_note = self.restore_entries(record).await?;
+        let has_superseded = superseded_note.is_some();
+        self.report.notes.extend(superseded_note);
         self.restore_connection(record).await?;
         self.undo_imports(record).await?;
 
@@ -99,20 +102,27 @@ impl<P: Place, U: User> Migration<'_, P, U> {
         if !record.imports.is_empty() && !is_connected {
             self.place.restart().await?;
         }
+        if has_superseded {
+            let note = save_superseded(&self.journal, &[&*record])?;
+            self.report.notes.push(note);
+        }
         self.journal.forget_last()?;
         Ok(self.compare(record, self.server(&entries)).await)
     }
 
-    pub(super) async fn restore_entries(&self, record: &Move) -> Result<(), Failure> {
+    /// Returns the note about the entries that do not return, if there are any.
+    pub(super) async fn restore_entries(&self, record: &Move) -> Result<Option<String>, Failure> {
         if record.edits.is_empty() {
-            return Ok(());
+            return Ok(None);
         }
-        for file in self.restored_files(record).await?.changed() {
+        let files = self.restored_files(record).await?;
+        for file in files.changed() {
             self.place
                 .write_file(&file.planned.path, &file.planned.text)
                 .await?;
         }
-        self.place.restart().await
+        self.place.restart().await?;
+        Ok(files.superseded_note())
     }
 
     /// The files that have disabled entries, with their restored texts.
@@ -125,7 +135,7 @@ impl<P: Place, U: User> Migration<'_, P, U> {
             Vec::new()
         };
         let mut files = EditedFiles::read(self.place, &[record]).await;
-        files.enable(&[record], settings);
+        files.enable(&[record], settings, self.user);
         match files.obstacles.pop() {
             Some(failure) => Err(failure),
             None => Ok(files),

@@ -66,17 +66,6 @@ fn gone(line: &str) -> String {
     format!("the disabled line `{}` was changed or deleted", shown(line))
 }
 
-/// Whether [`with_remainder`] can have added `line` above the `next` one.
-fn is_remainder(line: &str, next: &str) -> bool {
-    const SEPARATORS: [char; 6] = [' ', '\t', ',', '=', '/', '#'];
-    let Some(entry) = next.strip_prefix(MARK) else {
-        return false;
-    };
-    let mut words = entry.split(SEPARATORS);
-    line.split(SEPARATORS)
-        .all(|word| words.any(|other| other == word))
-}
-
 /// Disables the lines that `edit` has disabled, wherever they are now. A line that it has also left enabled, as in a
 /// view of Unbound, is identified by its position among the equal ones.
 pub(super) fn disabled_again(edit: &Edit, current: &str) -> String {
@@ -94,11 +83,6 @@ pub(super) fn disabled_again(edit: &Edit, current: &str) -> String {
             .and_then(VecDeque::pop_front)
             == Some(true)
         {
-            numbers.insert(number);
-        }
-    }
-    for ((number, line), (_, next)) in user_lines(current).zip(user_lines(current).skip(1)) {
-        if is_remainder(line, next) && !was_disabled.contains_key(line.trim()) {
             numbers.insert(number);
         }
     }

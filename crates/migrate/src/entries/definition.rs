@@ -22,8 +22,10 @@ pub(super) enum Meaning {
     Wildcard(IpAddr),
     /// `None` for a type that the cluster cannot have.
     Record(Option<RecordType>),
-    /// A static lease has this MAC or IP address.
-    Lease,
+    /// A static lease has this MAC or IP address. A device can have one lease of each family.
+    Lease {
+        is_ipv4: bool,
+    },
     /// The address from a static lease or an `address` rule. dnsmasq prefers any host of that name.
     FallbackAddress(IpAddr),
     /// The reverse lookup of this address gives the name.
@@ -64,7 +66,10 @@ fn read_option(item: &Item<'_>, define: &mut dyn FnMut(&str, Meaning)) {
     };
     let key = Key::of(&line.name);
     if key == Key::DhcpHost {
-        read_lease(&line.value, item.addresses().next(), define);
+        // An entry without an address only names a device, or sets its options.
+        for address in item.addresses() {
+            read_lease(&line.value, address, define);
+        }
         return;
     }
     match Value::parse(key, &line.value) {
@@ -97,15 +102,14 @@ fn read_option(item: &Item<'_>, define: &mut dyn FnMut(&str, Meaning)) {
     }
 }
 
-fn read_lease(value: &str, address: Option<IpAddr>, define: &mut dyn FnMut(&str, Meaning)) {
-    // An entry without an address only names a device, or sets its options.
-    let Some(address) = address else {
-        return;
+fn read_lease(value: &str, address: IpAddr, define: &mut dyn FnMut(&str, Meaning)) {
+    let lease = Meaning::Lease {
+        is_ipv4: address.is_ipv4(),
     };
-    define(&address.to_string(), Meaning::Lease);
+    define(&address.to_string(), lease);
     for (word, kind) in Word::split(value) {
         if let Ok(mac) = Mac::parse(word) {
-            define(&mac.to_string(), Meaning::Lease);
+            define(&mac.to_string(), lease);
         } else if kind == Word::Name {
             define(word, Meaning::FallbackAddress(address));
         }

@@ -116,8 +116,7 @@ impl<'a> Item<'a> {
 
     /// Recognises it in a later version of its file.
     pub(super) fn identity(&self) -> String {
-        let words = Vec::from_iter(self.text.split_whitespace());
-        format!("{} {}", self.file.path, words.join(" "))
+        identity(&self.file.path, &self.text)
     }
 
     /// Its names, addresses and other words, without final dots.
@@ -153,6 +152,12 @@ impl<'a> Item<'a> {
             Some(EntryKind::Cname | EntryKind::Lease) | None => false,
         }
     }
+}
+
+/// The [`Item::identity`] of an item with this `text`.
+pub(super) fn identity(path: &str, text: &str) -> String {
+    let words = Vec::from_iter(text.split_whitespace());
+    format!("{path} {}", words.join(" "))
 }
 
 /// The items of a file with one statement on each line.

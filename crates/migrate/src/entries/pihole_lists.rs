@@ -129,7 +129,14 @@ pub(super) fn restored(edit: &Edit, current: &str) -> Result<String, String> {
 }
 
 /// The text with only the remainders of these entries, which are in the order of their lists.
-pub(super) fn with_remainders(text: &str, entries: &[Superseded<'_>]) -> Result<String, String> {
+/// Those that do not fit into the single host record of the `current` text become lines for dnsmasq.
+pub(super) fn with_remainders(
+    text: &str,
+    entries: &[Superseded<'_>],
+    current: &str,
+) -> Result<String, String> {
+    let has_host_record = !Document::parse(current)?.values(HOST_RECORD).is_empty();
+    let mut further_lines = Vec::new();
     let document = Document::parse(text)?;
     let mut changes = Vec::new();
     for (key, _, prefix) in LISTS {
@@ -139,10 +146,17 @@ pub(super) fn with_remainders(text: &str, entries: &[Superseded<'_>]) -> Result<
                 && list == key
             {
                 values.remove(index);
-                if let Some(remainder) = &entry.remainder {
-                    values.insert(index, remainder.strip_prefix(prefix).unwrap_or(remainder));
+                for remainder in entry.remainders.iter().rev() {
+                    if key == HOST_RECORD && (has_host_record || !values.is_empty()) {
+                        further_lines.push(remainder.as_str());
+                    } else {
+                        values.insert(index, remainder.strip_prefix(prefix).unwrap_or(remainder));
+                    }
                 }
             }
+        }
+        if key == DNSMASQ_LINES {
+            values.append(&mut further_lines);
         }
         if values != document.values(key) {
             changes.push((document.span(key)?, rendered(key, &values)));
@@ -262,11 +276,13 @@ fn replaced(text: &str, mut changes: Vec<(Range<usize>, String)>) -> String {
 /// The only setting with one entry instead of a list.
 const HOST_RECORD: &str = "dns.hostRecord";
 
+const DNSMASQ_LINES: &str = "misc.dnsmasq_lines";
+
 /// The settings with entries, and what Pi-hole writes before each for its dnsmasq.
 const LISTS: [(&str, Form, &str); 5] = [
     ("dns.hosts", Form::GeneratedHostsLine, ""),
     (HOST_RECORD, Form::Option, "host-record="),
     ("dhcp.hosts", Form::Option, "dhcp-host="),
     ("dns.cnameRecords", Form::Option, "cname="),
-    ("misc.dnsmasq_lines", Form::Option, ""),
+    (DNSMASQ_LINES, Form::Option, ""),
 ];

@@ -3,7 +3,7 @@
 use hosts::{Address, Host, Revision, Timestamp};
 use migrate::entries::{
     Cluster, NewerEntries, Plan, SettingsFile, Syntax, disabled_again, plan, restarts_pihole,
-    restored,
+    restored, without_remainders,
 };
 
 const MARK: &str = "# moved to router-hosts: ";
@@ -437,8 +437,21 @@ fn a_name_that_pi_hole_has_again_gets_no_old_address_back() {
 /// The first of the `present` files after its entries have returned, and how many of them newer ones supersede.
 fn returned(plan: &Plan, present: &[(Syntax, &str)]) -> (String, usize) {
     let newer = NewerEntries::find(&files(present), &plan.edits, &plan.unedited_entries).unwrap();
-    let (text, superseded) = newer.restored(&plan.edits[0], present[0].1).unwrap();
-    (text, superseded.len())
+    let returned = newer.restored(&plan.edits[0], present[0].1).unwrap();
+    (returned.text, returned.superseded.len())
+}
+
+/// The first of the `present` files after a removal and a new installation.
+fn reinstalled(plan: &Plan, present: &[(Syntax, &str)]) -> String {
+    let edit = &plan.edits[0];
+    let newer = NewerEntries::find(&files(present), &plan.edits, &plan.unedited_entries).unwrap();
+    let returned = newer.restored(edit, present[0].1).unwrap();
+    let text = without_remainders(&edit.file_with(&returned.text), &returned.remainders).unwrap();
+    disabled_again(edit, &text).unwrap()
+}
+
+fn enabled(text: &str) -> String {
+    Vec::from_iter(text.lines().filter(|line| !line.starts_with(MARK))).join("\n")
 }
 
 #[test]
@@ -447,7 +460,8 @@ fn an_entry_returns_without_what_a_newer_file_defines() {
     const LEASE: &str = "dhcp-host=02:00:00:00:00:08,10.0.0.8,tv";
     const HOST: &str = "host-record=a.lan,10.0.0.7";
     const NEW_HOST: &str = "host-record=A.lan,10.0.0.88";
-    for (syntax, old, new, expected) in [
+    const DATA: &str = "local-data: 'a.x.lan. A 10.0.0.7'";
+    let cases = [
         (Dnsmasq, HOST, NEW_HOST, ""),
         (Dnsmasq, HOST, "host-record=a.lan,fd00::1", HOST),
         (Dnsmasq, HOST, "txt-record=a.lan,text", HOST),
@@ -470,8 +484,18 @@ fn an_entry_returns_without_what_a_newer_file_defines() {
         (Dnsmasq, LEASE, LEASE, ""),
         (Hosts, "10.0.0.7 a b # attic", NEW_HOST, "10.0.0.7 b"),
         (Hosts, "10.0.0.7 a", HOST, "10.0.0.7 a"),
+        (Hosts, "10.0.0.7 a", "host-record=a,10.0.0.7", "10.0.0.7 a"),
+        (Hosts, "10.0.0.7 a", "host-record=a,a.lan,10.0.0.7", ""),
         (Hosts, "10.0.0.7 tv.lan", LEASE, ""),
         (Hosts, "10.0.0.8 tv.lan", LEASE, "10.0.0.8 tv.lan"),
+        (Unbound, DATA, "local-zone: 'x.lan.' redirect", ""),
+        (Unbound, DATA, "local-zone: 'a.x.lan' redirect", DATA),
+        (
+            Unbound,
+            DATA,
+            "local-zone: lan redirect\nlocal-zone: x.lan static",
+            DATA,
+        ),
         (
             Unbound,
             "local-data: 'a.lan. A 10.0.0.7'\nlocal-data-ptr: '10.0.0.7 a.lan'",
@@ -484,24 +508,55 @@ fn an_entry_returns_without_what_a_newer_file_defines() {
             "view:\nlocal-data: 'a.lan A 10.0.0.88'",
             "local-data: 'a.lan. A 10.0.0.7'",
         ),
-    ] {
-        let (main, options) = if syntax == Unbound {
-            (Unbound, String::new())
-        } else {
-            (Dnsmasq, format!("{DHCP}expand-hosts\n"))
-        };
-        let plan = migrated(&[(syntax, old), (main, &options)], &mut Vec::new());
-        let beside_new =
-            |text: &str| returned(&plan, &[(syntax, text), (main, &options), (main, new)]);
-        let enabled =
-            |text: &str| String::from_iter(text.lines().filter(|line| !line.starts_with(MARK)));
-
-        let (text, superseded) = beside_new(&plan.edits[0].after);
-        assert_eq!(enabled(&text), expected, "{old} beside {new}");
-        assert_eq!(superseded == 0, old == expected, "{old} beside {new}");
-        assert_eq!(beside_new(&text).0, text);
-        assert_eq!(enabled(&disabled_again(&plan.edits[0], &text).unwrap()), "");
+    ];
+    for (syntax, old, new, expected) in cases {
+        assert_returns_as(syntax, old, new, expected);
     }
+}
+
+#[test]
+fn a_newer_entry_wins_only_for_its_ip_version() {
+    const LEASE: &str = "dhcp-host=02:00:00:00:00:08,10.0.0.8,tv";
+    const NEW_HOST: &str = "host-record=a.lan,10.0.0.88";
+    for (old, new, expected) in [
+        (
+            "host-record=a.lan,10.0.0.7,fd00::7",
+            NEW_HOST,
+            "host-record=a.lan,fd00::7",
+        ),
+        (
+            "host-record=a.lan,b.lan,10.0.0.7,fd00::7",
+            NEW_HOST,
+            "host-record=b.lan,10.0.0.7\nhost-record=a.lan,b.lan,fd00::7",
+        ),
+        (LEASE, "dhcp-host=02:00:00:00:00:08,[::5]", LEASE),
+        (LEASE, "dhcp-host=02:00:00:00:00:08,[::5],10.0.0.9", ""),
+    ] {
+        assert_returns_as(Syntax::Dnsmasq, old, new, expected);
+    }
+}
+
+/// Checks what returns of `old` beside a file with `new`, also when that is repeated and taken back.
+fn assert_returns_as(syntax: Syntax, old: &str, new: &str, expected: &str) {
+    use Syntax::{Dnsmasq, Unbound};
+    let (main, options) = if syntax == Unbound {
+        (Unbound, String::new())
+    } else {
+        (Dnsmasq, format!("{DHCP}expand-hosts\n"))
+    };
+    let plan = migrated(&[(syntax, old), (main, &options)], &mut Vec::new());
+    let beside_new = |text: &str| returned(&plan, &[(syntax, text), (main, &options), (main, new)]);
+
+    let (text, superseded) = beside_new(&plan.edits[0].after);
+    assert_eq!(enabled(&text), expected, "{old} beside {new}");
+    assert_eq!(superseded == 0, old == expected, "{old} beside {new}");
+    assert_eq!(beside_new(&text).0, text);
+    let present = [
+        (syntax, plan.edits[0].after.as_str()),
+        (main, &options),
+        (main, new),
+    ];
+    assert_eq!(enabled(&reinstalled(&plan, &present)), "");
 }
 
 #[test]
@@ -524,5 +579,105 @@ fn a_newer_section_of_openwrt_wins() {
     let plan = migrated(&[(Syntax::Uci, &before)], &mut Vec::new());
     let current = format!("config dnsmasq\n{}", section("git.lan", "10.0.0.88"));
     let (text, _) = returned(&plan, &[(Syntax::Uci, &current)]);
+    let again = reinstalled(&plan, &[(Syntax::Uci, &current)]);
+    assert_eq!(enabled(&again), current);
     assert_eq!(text, current + &section("nas.lan", "10.0.0.7"));
+}
+
+#[test]
+fn a_part_of_an_openwrt_host_record_is_disabled_again() {
+    let before = "config dnsmasq\nconfig hostrecord\n\toption name 'a.lan b.lan'\n\toption ip '10.0.0.7 fd00::7'\n";
+    let plan = migrated(&[(Syntax::Uci, before)], &mut Vec::new());
+    let present = [
+        (Syntax::Uci, "config dnsmasq\n"),
+        (Syntax::Hosts, "10.0.0.88 a.lan"),
+    ];
+    let (text, _) = returned(&plan, &present);
+    assert!(
+        text.contains("'a.lan b.lan'\n\toption ip 'fd00::7'"),
+        "{text}"
+    );
+    assert_eq!(
+        enabled(&reinstalled(&plan, &present)).trim(),
+        "config dnsmasq"
+    );
+}
+
+#[test]
+fn parts_of_pi_hole_entries_return_until_the_next_installation() {
+    let settings = |hosts: &str, record: &str, lines: &str| {
+        format!(
+            "[dns]\nhosts = [{hosts}]\nhostRecord = \"{record}\"\n[misc]\ndnsmasq_lines = [{lines}]\n"
+        )
+    };
+    let before = settings(r#""10.0.0.9 b.lan c.lan""#, "a.lan,10.0.0.7,fd00::7", "");
+    let plan = migrated(&[(Syntax::PiHole, &before)], &mut Vec::new());
+    let record = "a.lan,b.lan,10.0.0.88";
+    let current = settings("", record, "");
+    let present = [(Syntax::PiHole, current.as_str())];
+    assert_eq!(
+        returned(&plan, &present).0,
+        settings(
+            r#""10.0.0.9 c.lan""#,
+            record,
+            r#""host-record=a.lan,fd00::7""#
+        )
+    );
+    assert_eq!(reinstalled(&plan, &present), current);
+}
+
+#[test]
+fn an_invalid_file_does_not_keep_the_entries_of_others_away() {
+    let plan = migrated(
+        &[(Syntax::Hosts, "10.0.0.7 a.lan b.lan\n")],
+        &mut Vec::new(),
+    );
+    let present = [
+        (Syntax::Hosts, plan.edits[0].after.as_str()),
+        (Syntax::PiHole, "[dns"),
+        (Syntax::Hosts, "10.0.0.88 a.lan"),
+    ];
+    assert_eq!(enabled(&returned(&plan, &present).0), "10.0.0.7 b.lan");
+    let newer = NewerEntries::find(&files(&present), &plan.edits, &[]).unwrap();
+    assert_eq!(newer.skipped[0].path, "/etc/1");
+}
+
+#[test]
+fn a_host_that_is_back_verbatim_wins_only_in_its_file() {
+    let first = "10.0.0.7 a.lan\n";
+    let second = "10.0.0.8 a.lan\n";
+    let plan = migrated(
+        &[(Syntax::Hosts, &format!("{first}{second}"))],
+        &mut Vec::new(),
+    );
+    let current = format!("{}{second}", plan.edits[0].after);
+    assert_eq!(
+        returned(&plan, &[(Syntax::Hosts, &current)]),
+        (current.clone(), 1)
+    );
+
+    // An interrupted run has restored the second file.
+    let plan = migrated(
+        &[(Syntax::Hosts, first), (Syntax::Hosts, second)],
+        &mut Vec::new(),
+    );
+    let present = [
+        (Syntax::Hosts, plan.edits[0].after.as_str()),
+        (Syntax::Hosts, second),
+    ];
+    assert_eq!(returned(&plan, &present), (first.to_owned(), 0));
+}
+
+#[test]
+fn a_redirect_zone_never_has_to_return() {
+    for data in ["", "local-data: 'x.lan A 10.0.0.7'\n"] {
+        let text = format!("server:\nlocal-zone: 'x.lan' redirect\n{data}");
+        assert_eq!(planned(&files(&[(Syntax::Unbound, &text)]), &[]).edits, []);
+    }
+}
+
+#[test]
+fn a_static_lease_with_both_ip_versions_never_has_to_return() {
+    let text = format!("{DHCP}dhcp-host=02:00:00:00:00:08,10.0.0.8,[fd00::8],tv\n");
+    assert_eq!(planned(&files(&[(Syntax::Dnsmasq, &text)]), &[]).edits, []);
 }

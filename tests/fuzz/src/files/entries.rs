@@ -1,6 +1,6 @@
 //! The whole settings of a resolver: the planned rows can be imported, and an edit can be taken back.
 
-use migrate::entries::{Cluster, NewerEntries, SettingsFile, Syntax, plan, restored};
+use migrate::entries::{Cluster, NewerEntries, Returned, SettingsFile, Syntax, plan, restored};
 
 /// Plans the migration of a text in each syntax.
 pub(crate) fn run(bytes: &[u8]) {
@@ -30,7 +30,9 @@ pub(crate) fn run(bytes: &[u8]) {
                 ..edit.file_with(&edit.before)
             };
             if let Ok(newer) = NewerEntries::find(&[copy], &plan.edits, &[])
-                && let Ok((text, superseded)) = newer.restored(edit, &edit.after)
+                && let Ok(Returned {
+                    text, superseded, ..
+                }) = newer.restored(edit, &edit.after)
             {
                 assert!(text == edit.before || !superseded.is_empty(), "{text}");
             }
