@@ -126,6 +126,15 @@ duid 00:03:00:01:02:00:00:00:00:09
     cellar.until_dig("films.lan AAAA", "tv.lan. fd00::102");
     cellar.machine.until("router-hosts explain tv.lan");
 
+    // The lease takes over the short name of a deleted host.
+    cellar
+        .machine
+        .run("router-hosts host add phone 192.168.1.101");
+    let deleted = cellar
+        .machine
+        .run("router-hosts host delete phone -f table 2>&1");
+    assert!(!deleted.contains("still"), "{deleted}");
+
     // The changed file of the user makes cellar write its second file again.
     attic.kill_node();
     attic.kill("/run/dnsmasq/dnsmasq.pid");

@@ -142,7 +142,7 @@ fn routers_share_leases_outlast_their_node_and_reboot_without_any() {
         "router-hosts cluster join {token} --name cellar --address 192.168.1.12 --connect"
     ));
     let mut routers = [2, 3, 4].map(|number| Router::boot(&switch, number));
-    routers[0].run("echo 192.168.1.30 radio >>/etc/hosts");
+    routers[0].run("echo 192.168.1.30 radio >/tmp/hosts/own");
     for router in &routers {
         router.add(&first);
     }
@@ -179,7 +179,8 @@ fn routers_share_leases_outlast_their_node_and_reboot_without_any() {
         until_answers(&first, number, "tablet.lan", "192.168.1.121");
     }
     assert_eq!(dig(&first, 2, "tablet radio"), "192.168.1.121 192.168.1.30");
-    routers[0].run("rm /etc/hosts");
+    routers[0].run("rm /tmp/hosts/own");
+    until_answers(&first, 2, "radio", "192.168.1.122");
     assert_eq!(dig(&first, 3, "phone.lan"), "192.168.1.120");
     second.run(kill);
     routers[2].run("kill -CONT $(pidof dropbear)");

@@ -25,7 +25,7 @@ reserved=$home/reservations/router-hosts servers=$home/servers
 # dnsmasq ignores a file whose name begins with a dot.
 new=$dir/.router-hosts-$$
 # What this session knows: the settings, their paths and that of the leases, their last listing, and whether flash has the hosts.
-settings='' watched='' leases='' listing='' settings_listing='' is_saved=''
+settings='' watched='' hosts_paths='' leases='' listing='' settings_listing='' is_saved=''
 
 is_installed() {
     # shellcheck source=/dev/null
@@ -351,7 +351,7 @@ read_settings() {
     entries=$(texts entry $own)
     watched="$main $pid_file /var/run/dnsmasq /etc/config/dhcp /etc/radvd.conf"
     # Of the directories, only OpenWrt's file with the user's entries counts: other files there change with each lease.
-    own_hosts=''
+    own_hosts='' hosts_paths=$(paths 'addn-hosts|hostsdir')
     for path in /etc/hosts "/tmp/hosts/dhcp.${instance:-}" $(paths addn-hosts); do
         case $path in */router-hosts-copy*) ;; *) [ ! -f "$path" ] || own_hosts="$own_hosts $path" ;; esac
     done
@@ -405,15 +405,39 @@ own_hosts_sum() {
     done | sha256sum
 }
 
+# Sets $more_hosts to the user's further files in the directories of hosts files, and $has_odd_path if a list cannot hold
+# one. The directories are not watched: our files and those of odhcpd change with each lease.
+find_more_hosts() {
+    more_hosts='' has_odd_path=''
+    for path in $hosts_paths; do
+        for file in "$path"/*; do
+            [ -f "$file" ] || continue
+            case "$own_hosts " in *" $file "*) continue ;; esac
+            case ${file##*/} in
+            router-hosts-copy* | odhcpd* | *~ | '#'*'#') ;;
+            *[!A-Za-z0-9_.,+@-]*) has_odd_path=1 ;;
+            *) more_hosts="$more_hosts $file" ;;
+            esac
+        done
+    done
+}
+
 # The names without a dot in the user's hosts files. No lease of another server gets them.
+# shellcheck disable=SC2086 # lists of paths
 short_hosts() {
-    for file in $own_hosts; do
-        head -c 262144 "$file"
-        echo
-    done | awk '{
-        sub(/#.*/, "")
-        for (i = 2; i <= NF; i++) if ($i !~ /[.]/ && (bytes += length($1 $i) + 13) <= 65536) print "short-host", $1, $i
-    }'
+    find_more_hosts
+    [ -z "$has_odd_path" ] && awk '
+        FNR == 1 { size = 0 }
+        (size += length($0) + 1) > 262144 { exit 1 }
+        {
+            sub(/#.*/, "")
+            for (i = 2; i <= NF; i++) {
+                if ($i ~ /[.]/) continue
+                if ((bytes += length($1 $i) + 13) > 65536) exit 1
+                print "short-host", $1, $i
+            }
+        }' $own_hosts $more_hosts /dev/null 2>/dev/null && return
+    echo short-hosts cut
 }
 
 # The other programs that announce DNS servers for IPv6.
@@ -444,7 +468,8 @@ is_before() {
 look() {
     date '+time %s'
     last=$listing
-    set -- "$leases" "$hosts" "$names" $reserved $servers $run/unsaved $watched
+    find_more_hosts
+    set -- "$leases" "$hosts" "$names" $reserved $servers $run/unsaved $watched $more_hosts
     listing=$(exec ls -lLni "$@" 2>/dev/null)
     forwarding=0
     read -r forwarding 2>/dev/null </proc/sys/net/ipv6/conf/all/forwarding
@@ -453,8 +478,8 @@ look() {
     [ ! -r /proc/net/if_inet6 ] || while read -r inet6 _; do listing="$listing $inet6"; done </proc/net/if_inet6
     if [ "$listing" = "$last" ] && is_before $run/seen-$$ "$@"; then printf 'same\nok\n' && return; fi
     : >$run/seen-$$
-    is_saved='' last=$settings_listing settings_listing=$(exec ls -lLni $watched /dev/null 2>/dev/null)
-    if [ "$settings_listing" != "$last" ] || ! is_before $run/read-$$ $watched; then
+    is_saved='' last=$settings_listing settings_listing=$(exec ls -lLni $watched $more_hosts /dev/null 2>/dev/null)
+    if [ "$settings_listing" != "$last" ] || ! is_before $run/read-$$ $watched $more_hosts; then
         : >$run/read-$$
         read_settings
         facts=$(

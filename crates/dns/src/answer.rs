@@ -23,7 +23,7 @@ use crate::transfer::{self, Transfer};
 use crate::zone::{View, Zone};
 use hosts::limits::CNAMES_MAX;
 use hosts::{Address, Host, Hostname, Lookup};
-use std::net::{IpAddr, Ipv4Addr};
+use std::net::Ipv4Addr;
 use std::sync::Arc;
 
 /// How a request has arrived.
@@ -316,10 +316,10 @@ impl<'a> Search<'a> {
                 .any(|row| kinds.contains(&row.data.kind().number()))
         };
         let leases = (!self.is_signed).then_some(self.view.leases())?;
-        match address.map(Address::ip) {
+        match address {
             None if !has(&[kind::A, kind::AAAA, kind::CNAME]) => leases.address(name).map(Rdata::A),
-            Some(IpAddr::V4(ip)) if !has(&[kind::PTR, kind::CNAME]) => {
-                leases.name(ip).map(Rdata::Reverse)
+            Some(address) if !has(&[kind::PTR, kind::CNAME]) => {
+                leases.reverse(address).map(Rdata::Reverse)
             }
             _ => None,
         }

@@ -271,6 +271,10 @@ impl Compared {
                 // The data of a name on the Internet are not the cluster's.
                 continue;
             }
+            if leased::is_longer_reverse_name(view, &name, ours, theirs) {
+                row.differs = false;
+                continue;
+            }
             let more = theirs.data.difference(&ours.data);
             let more: Vec<_> = more.filter(|data| !device.explains(data)).collect();
             let is_negative = |code| matches!(code, Some(rcode::NOERROR | rcode::NXDOMAIN));

@@ -13,7 +13,6 @@ use crate::zone::{View, Zones, is_within};
 use hosts::{Address, Data, Host, Hostname, Lookup, RecordType};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
-use std::net::IpAddr;
 use std::sync::Arc;
 
 /// The records by their name. A record is a line of a zone file.
@@ -262,10 +261,7 @@ fn reverse_target<'a>(view: &'a View, name: &str) -> Option<(&'a Hostname, u32)>
     if let Some(host) = view.visible().reverse(address) {
         return Some((host, GENERATED_TTL));
     }
-    let IpAddr::V4(ip) = address.ip() else {
-        return None;
-    };
-    Some((view.leases().name(ip)?, LEASE_TTL))
+    Some((view.leases().reverse(address)?, LEASE_TTL))
 }
 
 /// The names and the reverse names of all leases.
@@ -273,7 +269,11 @@ fn leased_names(view: &View) -> impl Iterator<Item = String> {
     view.leases().rows().iter().flat_map(|lease| {
         let names = [&lease.name].into_iter().chain(&lease.node_name);
         let reverse = Address::new(lease.address.into()).reverse_name();
-        names.map(|name| name.as_str().to_owned()).chain([reverse])
+        let ipv6 = view.leases().ipv6_addresses(lease.name.as_str());
+        names
+            .map(|name| name.as_str().to_owned())
+            .chain([reverse])
+            .chain(ipv6.iter().copied().map(Address::reverse_name))
     })
 }
 

@@ -121,6 +121,16 @@ impl Question {
         self
     }
 
+    /// The same query for the type ANY, which dnsmasq never forwards if it has an address of its own for the name.
+    #[must_use]
+    pub fn for_any_type(mut self) -> Self {
+        self.query.set_query_type(RecordType::ANY);
+        if let [.., high, low, _, _] = self.bytes.as_mut_slice() {
+            [*high, *low] = u16::from(RecordType::ANY).to_be_bytes();
+        }
+        self
+    }
+
     /// The message, without the length that precedes it over TCP.
     pub fn bytes(&self) -> &[u8] {
         &self.bytes
@@ -161,7 +171,7 @@ impl Question {
                 answer.alias =
                     Hostname::stored(target.0.to_lowercase().to_ascii().trim_end_matches('.')).ok();
             }
-            if record.record_type() == self.query.query_type() {
+            if [record.record_type(), RecordType::ANY].contains(&self.query.query_type()) {
                 answer.data.extend(data(&record.data));
             }
         }

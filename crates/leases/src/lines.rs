@@ -10,6 +10,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::net::Ipv4Addr;
+use std::sync::Arc;
 
 use hosts::{Address, Hostname, RecordName};
 
@@ -17,8 +18,8 @@ use crate::file::Source;
 use crate::names::Input;
 use crate::notes::Row;
 
-/// The IPv6 addresses that DHCP servers answer for their devices, by the name and the address of the IPv4 lease.
-pub type Ipv6Addresses = BTreeMap<(Hostname, Ipv4Addr), Vec<Address>>;
+/// The IPv6 addresses that DHCP servers answer for their devices, by the node, the name and the address of the IPv4 lease.
+pub type Ipv6Addresses = BTreeMap<(Arc<str>, Hostname, Ipv4Addr), Vec<Address>>;
 
 /// A line of the second file. Its order does not depend on ranks, which change with renewals.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -45,6 +46,10 @@ pub(crate) struct Lines {
     pub(crate) all: BTreeSet<Line>,
     /// The IPv6 addresses in the lines, by full name.
     pub(crate) ipv6: BTreeMap<String, Vec<Address>>,
+    /// The name of each of these addresses.
+    pub(crate) ipv6_names: BTreeMap<Address, Hostname>,
+    /// The names of devices to which hosts give a further address.
+    pub(crate) with_other_address: BTreeSet<Hostname>,
 }
 
 impl Lines {
@@ -83,10 +88,21 @@ impl Lines {
     /// `namesakes` are the devices with the same first label, `row` among them.
     fn add_device(&mut self, input: &Input<'_>, row: &Row, namesakes: &[&Row]) {
         let leased = Address::new(row.address.into());
+        let others = other_addresses(input, &row.name, leased);
+        if !others.is_empty() {
+            self.with_other_address.insert(row.name.clone());
+            // A line would keep an address that failover or a site has withdrawn.
+            let mut with_policy = input.records.policy_hosts();
+            if others.iter().any(|other| other.ip().is_ipv4())
+                || with_policy.any(|host| host.hostname == row.name)
+            {
+                return;
+            }
+        }
         let is_answered = namesakes
             .iter()
             .any(|other| other.name == row.name && input.is_answered_by_resolver(other));
-        if is_answered || !has_no_other_address(input, &row.name, leased) {
+        if is_answered {
             return;
         }
         let short = short_name(input, row, namesakes);
@@ -114,15 +130,26 @@ impl Lines {
 
         // The DHCP server is the source of these addresses, so they would never end there.
         if row.node != *input.own.node()
-            && let Some(addresses) = input.ipv6.get(&(row.name.clone(), row.address))
+            && others.is_empty()
+            && let Some(addresses) =
+                input
+                    .ipv6
+                    .get(&(Arc::clone(&row.node), row.name.clone(), row.address))
         {
             for &address in addresses {
                 let mut names = vec![row.name.clone()];
-                names.extend(short_for(address));
+                // A short name with only IPv6 addresses would hide the missing IPv4 address.
+                names.extend(short_for(leased).and(short_for(address)));
                 self.add(row, address, names);
+                self.ipv6_names
+                    .entry(address)
+                    .or_insert_with(|| row.name.clone());
+                // A kept device can have leases at two servers.
+                let of_name = self.ipv6.entry(row.name.as_str().to_owned()).or_default();
+                if !of_name.contains(&address) {
+                    of_name.push(address);
+                }
             }
-            self.ipv6
-                .insert(row.name.as_str().to_owned(), addresses.clone());
         }
     }
 
@@ -168,11 +195,12 @@ fn short_name(input: &Input<'_>, row: &Row, namesakes: &[&Row]) -> Option<Hostna
     is_free.then_some(short)
 }
 
-fn has_no_other_address(input: &Input<'_>, name: &Hostname, leased: Address) -> bool {
+fn other_addresses(input: &Input<'_>, name: &Hostname, leased: Address) -> Vec<Address> {
     let stored = stored_addresses(input, name).into_iter().flatten();
     stored
         .chain(input.resolver.completed(name))
-        .all(|address| address == leased)
+        .filter(|address| *address != leased)
+        .collect()
 }
 
 /// The address of each enabled row with this name; `None` for a DNS record.

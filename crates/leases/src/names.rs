@@ -4,13 +4,13 @@
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
-use std::net::Ipv4Addr;
+use std::net::{IpAddr, Ipv4Addr};
 
 use hosts::{Address, Hostname, Network, Projection, RecordName, RecordType, Timestamp};
 
 use crate::file::Source;
 use crate::grant::Grant;
-use crate::lines::{Ipv6Addresses, Lines};
+use crate::lines::{Ipv6Addresses, Lines, label};
 use crate::list::{Entry, List};
 use crate::notes::{Row, Unused};
 use crate::resolver::LocalResolver;
@@ -183,6 +183,29 @@ impl Names {
     /// The IPv6 addresses that the DHCP server of another node or of a router answers for a name.
     pub fn ipv6_addresses(&self, name: &str) -> &[Address] {
         self.lines.ipv6.get(name).map_or(&[], Vec::as_slice)
+    }
+
+    /// As [`Self::name`], also for the addresses of [`Self::ipv6_addresses`].
+    pub fn reverse(&self, address: Address) -> Option<&Hostname> {
+        match address.ip() {
+            IpAddr::V4(ip) => self.name(ip),
+            IpAddr::V6(_) => self.lines.ipv6_names.get(&address),
+        }
+    }
+
+    /// Whether hosts give the name of a device a further address, which its DHCP server then answers, too.
+    pub fn has_other_address(&self, name: &Hostname) -> bool {
+        self.lines.with_other_address.contains(name)
+    }
+
+    /// Whether `name` is the short name of a device with this address.
+    pub fn is_short_name_of(&self, name: &Hostname, address: Address) -> bool {
+        self.rows.iter().any(|row| {
+            row.is_named_device()
+                && label(row.name.as_str()) == name.as_str()
+                && (address.ip() == row.address
+                    || self.ipv6_addresses(row.name.as_str()).contains(&address))
+        })
     }
 
     /// What the operator should know about this node's leases.

@@ -411,6 +411,7 @@ impl Keeper<'_> {
         let leases = self.leases.as_ref().map_or(0, RouterLeases::count);
         let now = RouterCopy {
             leases: u32::try_from(leases).unwrap_or(u32::MAX),
+            lease_limits: self.leases.as_ref().and_then(RouterLeases::limits),
             takes_records: matches!(
                 self.comparer.copied_records(),
                 CopiedRecords::At(_) | CopiedRecords::Due

@@ -29,6 +29,7 @@ mod tests;
 mod unmigrated;
 mod unqueried;
 
+pub(crate) use ask::ask_as;
 pub use ask::{NoAnswer, ask, unique_name};
 pub use examine::Conflicts;
 pub use local_data::LocalDataWriter;
@@ -341,7 +342,12 @@ impl Rounds<'_> {
                     && (it.confirms(query.kind, answer) || it.rows.iter().any(is_localised))
             };
             let mismatch = self.check.judge(query, answer);
-            mismatch.filter(|_| !present.iter().any(confirms))
+            let is_stored = |compared: &Compared| compared.name == query.name && compared.exists();
+            let is_leased = || {
+                !present.iter().any(is_stored)
+                    && comparer.is_short_lease(&query.name.hostname, answer)
+            };
+            mismatch.filter(|_| !present.iter().any(confirms) && !is_leased())
         };
         for query in &queries {
             match answer(query.is_in_file).map(|it| (judge(query, &it), it)) {

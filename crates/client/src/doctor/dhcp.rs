@@ -1,9 +1,11 @@
 //! The advice about DHCP settings that weaken a virtual IP.
 
+use super::router_loss::{copy_of, routers};
 use diagnosis::dns::{Bypass, Judgement, Kind, Service};
 use findings::connection::ResolverKind;
 use findings::faults::vip::{dhcp_warning, ipv6_dns_option};
 use findings::listed;
+use proto::cluster::LeaseLimits;
 use reports::doctor::{Advice, Cost, Level, Outcome, Part};
 
 pub(super) fn advice(judgement: &Judgement<'_>) -> Vec<Advice> {
@@ -26,7 +28,58 @@ pub(super) fn advice(judgement: &Judgement<'_>) -> Vec<Advice> {
 pub(super) fn caveat(judgement: &Judgement<'_>, failures: &[Cost]) -> Option<String> {
     let mut sentences = Vec::from_iter(unknown_servers(judgement, failures));
     sentences.extend(short_lease_names(judgement, failures));
+    sentences.extend(lease_limits(judgement));
     (!sentences.is_empty()).then(|| sentences.join(". "))
+}
+
+/// How each dnsmasq answers the devices of other DHCP servers otherwise than those servers.
+fn lease_limits(judgement: &Judgement<'_>) -> Vec<String> {
+    let mut sentences = Vec::new();
+    for machine in judgement.machines.iter() {
+        let kind = diagnosis::wire::machine(machine.node).connection.kind;
+        if let Some(leases) = &machine.node.leases
+            && let Some(limits) = &leases.limits
+            && !matches!(
+                kind,
+                None | Some(ResolverKind::Unbound | ResolverKind::AdGuard)
+            )
+        {
+            sentences.extend(limit_sentences(machine.name(), limits));
+        }
+    }
+    for router in routers(judgement) {
+        if let Some(limits) = copy_of(router).and_then(|copy| copy.lease_limits.as_ref()) {
+            sentences.extend(limit_sentences(&router.name, limits));
+        }
+    }
+    sentences
+}
+
+fn limit_sentences(resolver: &str, limits: &LeaseLimits) -> Vec<String> {
+    let mut sentences = Vec::new();
+    let start = format!("At {resolver}, devices of other DHCP servers");
+    if !limits.long_reverse_name.is_empty() {
+        sentences.push(format!(
+            "{start} have reverse names such as {}, because the DHCP range of {resolver} includes their addresses",
+            limits.long_reverse_name
+        ));
+    }
+    let cause = if !limits.other_domain.is_empty() {
+        format!(
+            "`expand-hosts` would add {} to their short names",
+            limits.other_domain
+        )
+    } else if limits.has_old_receiver {
+        "its receiver is from version 0.6 or earlier; run `router add` for it again".to_owned()
+    } else if limits.has_unread_files {
+        "its settings or hosts files are too large or cannot be read".to_owned()
+    } else {
+        return sentences;
+    };
+    sentences.push(format!(
+        "{start} resolve only with their domain, because {cause}"
+    ));
+    sentences
 }
 
 /// Only dnsmasq and Pi-hole get the short names of the leases of another node.
@@ -50,6 +103,11 @@ fn short_lease_names(judgement: &Judgement<'_>, failures: &[Cost]) -> Option<Str
             .any(|cell| cell.outcome == Outcome::Continues);
         if has_leases && stays {
             servers.push(machine.name());
+        }
+    }
+    for router in routers(judgement) {
+        if copy_of(router).is_some_and(|copy| copy.leases > 0) {
+            servers.push(&router.name);
         }
     }
     if servers.is_empty() || lacking.is_empty() {

@@ -45,7 +45,7 @@ pub fn completing_routers(judgement: &Judgement<'_>) -> Vec<Router> {
     completing.cloned().collect()
 }
 
-fn copy_of(router: &Router) -> Option<&RouterCopy> {
+pub(super) fn copy_of(router: &Router) -> Option<&RouterCopy> {
     router.report.as_ref()?.copy.as_ref()
 }
 
@@ -71,7 +71,7 @@ pub(super) fn steps(judgement: &Judgement<'_>) -> Vec<Advice> {
     steps
 }
 
-fn routers<'a>(judgement: &Judgement<'a>) -> Vec<&'a Router> {
+pub(super) fn routers<'a>(judgement: &Judgement<'a>) -> Vec<&'a Router> {
     let router = |service: &Service<'a>| match service.kind {
         Kind::Router(router) => Some(router),
         Kind::Virtual(_) | Kind::Resolvers => None,

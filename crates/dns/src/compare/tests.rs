@@ -182,6 +182,18 @@ fn a_lease_of_a_dhcp_server_that_was_switched_off_has_that_cause() {
 }
 
 #[test]
+fn both_names_of_a_lease_are_right_as_its_reverse_name() {
+    for (reply, differs) in [
+        ("PTR phone.lan", false),
+        ("PTR phone.attic.lan", false),
+        ("PTR tv.attic.lan", true),
+    ] {
+        let found = compared_in(&with_leases(""), "1.1.0.10.in-addr.arpa", reply, "");
+        assert_eq!(found.rows[0].differs, differs, "{reply}");
+    }
+}
+
+#[test]
 fn a_name_is_asked_for_the_types_that_devices_use() {
     for (name, kinds) in [
         ("nas.lan", "A AAAA HTTPS"),

@@ -88,13 +88,47 @@ fn ipv6_addresses_reach_neither_their_server_nor_a_host_with_other_addresses() {
     let mut house = House::new();
     lease(&mut house, ATTIC, &[(1, "phone")]);
     house.add(record("phone.lan A 10.0.0.1"));
-    let device = ("phone.lan".parse().unwrap(), ip(1));
+    let device = ("attic".into(), "phone.lan".parse().unwrap(), ip(1));
     let addresses = [(device, vec![Address::parse("fd00::1").unwrap()])].into();
     for node in &mut house.nodes {
         node.table.set_ipv6(&addresses);
     }
     assert_eq!(lines(&house, SHED)[1], "fd00::1 phone.lan phone");
     assert!(lines(&house, ATTIC).is_empty());
+
+    let names =
+        |house: &House, at: usize| house.nodes[at].table.names(&house.records, house.now(at));
+    let full = Hostname::parse("phone.lan").unwrap();
+    let short = Hostname::parse("phone").unwrap();
+    let before = names(&house, SHED);
+    assert_eq!(
+        before.reverse(Address::parse("fd00::1").unwrap()),
+        Some(&full)
+    );
+    for (address, is_of_phone) in [("10.0.0.1", true), ("fd00::1", true), ("10.0.0.2", false)] {
+        assert_eq!(
+            before.is_short_name_of(&short, Address::parse(address).unwrap()),
+            is_of_phone
+        );
+    }
+    assert!(!before.has_other_address(&full));
+
     house.add(record("phone.lan AAAA fd00::2"));
+    for at in [ATTIC, SHED] {
+        assert!(names(&house, at).has_other_address(&full));
+    }
+    assert_eq!(lines(&house, SHED), ["10.0.0.1 phone.lan phone"]);
+    house.add(record("phone.lan A 10.0.0.2"));
     assert!(lines(&house, SHED).is_empty());
+}
+
+#[test]
+fn a_former_server_does_not_take_its_own_answer_for_that_of_the_new_server() {
+    let mut house = House::new();
+    house.add(record("phone.lan A 10.0.0.1"));
+    lease(&mut house, CELLAR, &[(1, "phone")]);
+    let device = ("attic".into(), "phone.lan".parse().unwrap(), ip(1));
+    let addresses = [(device, vec![Address::parse("fd00::1").unwrap()])].into();
+    house.nodes[ATTIC].table.set_ipv6(&addresses);
+    assert_eq!(lines(&house, ATTIC), ["10.0.0.1 phone.lan phone"]);
 }

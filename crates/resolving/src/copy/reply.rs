@@ -36,6 +36,8 @@ pub struct Reply {
     pub own_hosts_sum: String,
     /// The names without a dot in those files, as lines of a hosts file.
     pub short_hosts: String,
+    /// Whether `short_hosts` may lack names.
+    pub has_unread_hosts: bool,
     /// The version of its dnsmasq.
     pub version: Option<(u32, u32)>,
     /// Whether its dnsmasq reads the servers file of the cluster.
@@ -141,6 +143,7 @@ impl Reply {
             ("same", "") => self.is_same = true,
             ("set", line) => self.settings.extend(Settings::of_file(line)),
             ("own-hosts", sum) => self.own_hosts_sum = printable(sum),
+            ("short-hosts", "cut") => self.has_unread_hosts = true,
             ("short-host", line) => self.short_hosts.extend([line, "\n"]),
             ("entry", line) => self.entries.extend([line, "\n"]),
             ("version", printed) => self.version = dnsmasq::version(printed),

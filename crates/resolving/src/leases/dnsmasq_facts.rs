@@ -4,7 +4,8 @@ use dns::ShortNames;
 use dns::own_lines::{Claim, of_dnsmasq};
 use dnsmasq::{Key, Line, Settings};
 use hosts::{Address, Hostname, Projection};
-use leases::{DhcpSettings, LocalResolver, SECOND_FILE_HEADER};
+use leases::{DhcpSettings, LocalResolver, Names, SECOND_FILE_HEADER};
+use proto::cluster::LeaseLimits;
 use publish::Work;
 use publish::resolver_settings::{ResolverSettings, dhcp_text, text};
 use raft_store::blocking::run_blocking;
@@ -21,7 +22,7 @@ use tokio::time::Instant;
 pub(super) struct DnsmasqFacts {
     pools: Vec<dnsmasq::Range>,
     completion: ShortNames,
-    /// Each with its address, if its entry has one. `None` if the hosts files are unknown.
+    /// Sorted, each with its address, if its entry has one. `None` if the hosts files are unknown.
     short_names: Option<Vec<(String, Option<IpAddr>)>>,
 }
 
@@ -34,6 +35,18 @@ impl DnsmasqFacts {
             completion: ShortNames::of(settings),
             short_names: hosts.map(|hosts| short_names(settings, &dhcp, hosts)),
         }
+    }
+
+    fn has_in_pool(&self, address: Ipv4Addr) -> bool {
+        self.pools.iter().any(|pool| pool.has_in_pool(address))
+    }
+
+    /// The domain that `expand-hosts` would add to the first label of `name`, unless it is that of `name`.
+    fn other_domain(&self, name: &Hostname, address: Address) -> Option<&Hostname> {
+        let (_, domain) = name.as_str().split_once('.')?;
+        self.completion
+            .domain(address)
+            .filter(|added| added.as_str() != domain)
     }
 
     /// Reads the files of the dnsmasq on this machine. Blocks.
@@ -164,6 +177,7 @@ fn short_names(
             add(name, address);
         }
     }
+    hosts::sort::ascending(&mut names);
     names
 }
 
@@ -189,29 +203,52 @@ impl LocalResolver for ResolverBeside<'_> {
     }
 
     fn has_in_pool(&self, address: Ipv4Addr) -> bool {
-        self.facts
-            .is_none_or(|facts| facts.pools.iter().any(|pool| pool.has_in_pool(address)))
+        self.facts.is_none_or(|facts| facts.has_in_pool(address))
     }
 
     fn accepts_short_name(&self, name: &Hostname, leased: Ipv4Addr, address: Address) -> bool {
-        let Some(DnsmasqFacts {
-            completion,
-            short_names: Some(own),
-            ..
-        }) = self.facts
-        else {
+        let Some(facts) = self.facts else {
             return false;
         };
-        let (label, domain) = name.as_str().split_once('.').unwrap_or_default();
-        // With `expand-hosts`, the device would also get a name in the resolver's domain.
-        let enters_other_domain = completion
-            .domain(address)
-            .is_some_and(|added| added.as_str() != domain);
+        let Some(own) = &facts.short_names else {
+            return false;
+        };
+        let (label, _) = name.as_str().split_once('.').unwrap_or_default();
+        let first = own.partition_point(|(short, _)| short.as_str() < label);
         let is_taken = own
             .iter()
-            .any(|(short, holder)| short == label && *holder != Some(IpAddr::V4(leased)));
-        !enters_other_domain && !is_taken
+            .skip(first)
+            .take_while(|(short, _)| short == label)
+            .any(|(_, holder)| *holder != Some(IpAddr::V4(leased)));
+        !is_taken && facts.other_domain(name, address).is_none()
     }
+}
+
+/// What the dnsmasq of the node or router `machine` lacks of the devices of other DHCP servers; `None` if nothing.
+pub(super) fn limits(
+    facts: Option<&DnsmasqFacts>,
+    names: &Names,
+    machine: &str,
+) -> Option<LeaseLimits> {
+    let mut limits = LeaseLimits::default();
+    for row in names.rows() {
+        if !row.is_named_device() || *row.node == *machine {
+            continue;
+        }
+        limits.has_unread_files = facts.is_none_or(|facts| facts.short_names.is_none());
+        let Some(facts) = facts else {
+            break;
+        };
+        if let Some(name) = &row.node_name
+            && facts.has_in_pool(row.address)
+        {
+            name.as_str().clone_into(&mut limits.long_reverse_name);
+        }
+        if let Some(domain) = facts.other_domain(&row.name, Address::new(row.address.into())) {
+            domain.as_str().clone_into(&mut limits.other_domain);
+        }
+    }
+    (limits != LeaseLimits::default()).then_some(limits)
 }
 
 /// The time between two looks at the files.

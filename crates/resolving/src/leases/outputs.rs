@@ -1,13 +1,13 @@
 //! Derives the names from the table and the records, for the second file, the DNS port, the API and the status.
 
-use super::dnsmasq_facts::{OwnDnsmasq, ResolverBeside};
+use super::dnsmasq_facts::{OwnDnsmasq, ResolverBeside, limits};
 use super::watch::Found;
 use super::{Leases, State, send_if_differs};
 use cluster::tasks::PartResult;
 use dns::ShortNames;
 use hosts::{Hostname, Timestamp};
 use leases::{Counts, Names};
-use proto::cluster::LeaseStatus;
+use proto::cluster::{LeaseLimits, LeaseStatus};
 use publish::Published;
 use publish::lease_file::LeaseFileState;
 use publish::resolver_settings::{ResolverSettings, short_names};
@@ -68,6 +68,7 @@ impl Outputs {
         let (mut file, mut was_known) = (self.file.subscribe(), false);
         let mut short = ShortNames::default();
         let mut dnsmasq = OwnDnsmasq::default();
+        let mut lease_limits = None;
         loop {
             let settings = self.settings.borrow().clone();
             let has_new_facts = dnsmasq.refresh(settings, leases.work).await?;
@@ -126,11 +127,13 @@ impl Outputs {
                     let used =
                         used.map(|row| (row.name.clone(), hosts::Address::new(row.address.into())));
                     send_if_differs(local_names, used.collect());
+                    lease_limits =
+                        limits(dnsmasq.facts.as_deref(), &names, &leases.members.own.name);
                 }
                 self.names.send_replace(names);
             }
             let error = file.borrow_and_update().error.clone();
-            self.report(leases, &state, error);
+            self.report(leases, &state, error, lease_limits.clone());
             drop(state);
             if is_due {
                 sleep(PAUSE).await;
@@ -156,7 +159,13 @@ impl Outputs {
     }
 
     /// Updates what the API and the status show.
-    fn report(&self, leases: &Leases, state: &State, write_error: Option<String>) {
+    fn report(
+        &self,
+        leases: &Leases,
+        state: &State,
+        write_error: Option<String>,
+        limits: Option<LeaseLimits>,
+    ) {
         let names = Arc::clone(&self.names.borrow());
         let Counts { own, used, skipped } = names.counts();
         let count = |number| u32::try_from(number).unwrap_or(u32::MAX);
@@ -179,6 +188,7 @@ impl Outputs {
             warnings: warnings.chain(names.warnings().iter().cloned()).collect(),
             problem,
             is_left_over: self.serves_no_dhcp(leases, state),
+            limits,
         };
         let problem = status.problem.clone();
         let last = self.status.send_replace(Some(status)).unwrap_or_default();

@@ -3,13 +3,14 @@
 //! The router has a [`Table`] of its own here, which exchanges lists with that of the node as another member would. So its
 //! list follows the rules of a node's, also when another node takes over, and its names are those of a node in its place.
 
-use super::dnsmasq_facts::{DnsmasqFacts, ResolverBeside};
+use super::dnsmasq_facts::{DnsmasqFacts, ResolverBeside, limits};
 use super::{Leases, Shown};
 use crate::copy::reply::Reply;
 use dns::ShortNames;
 use hosts::trust::{Router, RouterKind};
 use hosts::{Hostname, Revision, Timestamp};
 use leases::{DhcpSettings, Names, Now, Settings, Table, default_network};
+use proto::cluster::LeaseLimits;
 use raft_store::blocking::run_blocking;
 use std::future::pending;
 use std::net::IpAddr;
@@ -37,6 +38,8 @@ pub(crate) struct RouterLeases {
     /// Why the last file was not used.
     invalid: Option<String>,
     has_read: bool,
+    /// Whether its receiver is too old to report the hosts files.
+    has_old_receiver: bool,
     /// The last names, and the revision of the records beside them.
     names: Option<(Revision, Names)>,
 }
@@ -64,6 +67,7 @@ impl RouterLeases {
             file: None,
             invalid: None,
             has_read: false,
+            has_old_receiver: false,
             names: None,
         }
     }
@@ -80,6 +84,7 @@ impl RouterLeases {
         // Devices complete names with the router's domain. A router with none, or with several, gets that of this node.
         let own_domain = Hostname::parse(&state.domain).ok();
         let names_leases = own_domain.is_some() && DhcpSettings::parse(&state.dhcp, "").serves();
+        self.has_old_receiver = state.own_hosts_sum.is_empty();
         let facts = facts_of(state);
         if names_leases != self.names_leases || facts != self.facts {
             self.names_leases = names_leases;
@@ -197,6 +202,14 @@ impl RouterLeases {
             .or_else(|| self.names.as_ref()?.1.warnings().first())
     }
 
+    /// What the router lacks of the devices of other DHCP servers.
+    pub(crate) fn limits(&self) -> Option<LeaseLimits> {
+        let (_, names) = self.names.as_ref()?;
+        let mut limits = limits(self.facts.as_ref(), names, &self.name)?;
+        limits.has_old_receiver = self.has_old_receiver;
+        Some(limits)
+    }
+
     fn now(&self) -> Now {
         let now = self.leases.now();
         let wall = Timestamp::from_millis(now.wall.as_millis().saturating_add_signed(self.lead));
@@ -208,7 +221,7 @@ fn facts_of(state: &Reply) -> Option<DnsmasqFacts> {
     if state.cut.is_some() {
         return None;
     }
-    let reports_hosts = !state.own_hosts_sum.is_empty();
+    let reports_hosts = !state.own_hosts_sum.is_empty() && !state.has_unread_hosts;
     let hosts = reports_hosts.then_some(state.short_hosts.as_str());
     Some(DnsmasqFacts::new(&state.settings, &state.dhcp, hosts))
 }

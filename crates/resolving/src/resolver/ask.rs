@@ -62,7 +62,7 @@ pub async fn ask(
 }
 
 /// As [`ask`], with a changed query.
-pub(super) async fn ask_as(
+pub(crate) async fn ask_as(
     network: &dyn Network,
     resolver: SocketAddr,
     name: &Hostname,

@@ -120,7 +120,9 @@ impl ResolverCheck {
             self.written.borrow().clone(),
             Arc::clone(&queries.own_lines.lock()),
         );
-        let find = move || written.map(|it| suspects(&lines, &it.names));
+        let second_file = self.comparer.second_file.clone();
+        let find =
+            move || written.map(|file| suspects(&lines, second_file.as_deref(), &file.names));
         let suspects = run_blocking(self.comparer.work, find)
             .await?
             .unwrap_or_default();
@@ -145,9 +147,16 @@ impl ResolverCheck {
     }
 }
 
-/// The first names of the cluster to which a line gives another address.
-fn suspects(lines: &[OwnLine], names: &Names) -> BTreeSet<RecordName> {
-    let suspects = lines.iter().filter_map(|line| {
+/// The first names of the cluster to which a line of the user gives another address.
+fn suspects(
+    lines: &[OwnLine],
+    second_file: Option<&std::path::Path>,
+    names: &Names,
+) -> BTreeSet<RecordName> {
+    let of_user = lines
+        .iter()
+        .filter(|line| second_file != Some(&*line.place.file));
+    let suspects = of_user.filter_map(|line| {
         let Claim::Address(ip) = line.claim else {
             return None;
         };

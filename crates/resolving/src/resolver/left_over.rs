@@ -68,7 +68,7 @@ impl Comparer {
                 .ask(resolver, name, old.kind())
                 .await
                 .unwrap_or_default();
-            if answer.data.is_empty() || answer.is_relayed {
+            if answer.data.is_empty() || answer.is_relayed || self.is_short_lease(name, &answer) {
                 return Ok(None);
             }
             // Only the deleted address can be from before the reload.
@@ -78,6 +78,16 @@ impl Comparer {
             sleep(PAUSE).await;
         };
         Ok(Some(still_answered(compared, old.kind(), answer)))
+    }
+
+    /// Whether `answer` has addresses, and only those of a DHCP device with the short name `name`.
+    pub(super) fn is_short_lease(&self, name: &Hostname, answer: &Answer) -> bool {
+        let leases = self.leases.borrow();
+        let is_leased = |data: &Data| {
+            data.address()
+                .is_some_and(|address| leases.is_short_name_of(name, address))
+        };
+        !answer.data.is_empty() && answer.data.iter().all(is_leased)
     }
 
     /// The difference that one of the resolver's own `lines` will cause when `deleted` is gone.

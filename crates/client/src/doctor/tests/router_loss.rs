@@ -72,3 +72,34 @@ fn a_completed_name_stays_only_if_each_node_completes_it() {
         );
     }
 }
+
+#[test]
+fn the_limits_of_lease_names_at_a_router_are_only_a_note() {
+    let examine = |lease_limits| {
+        let copy = pb::RouterCopy {
+            lease_limits,
+            ..Default::default()
+        };
+        examine_home("192.0.2.53", ["", ""], copy)
+    };
+    let plain = examine(None);
+    assert!(!plain.caveat.unwrap_or_default().contains("other DHCP"));
+    for (domain, has_old_receiver, cause) in [
+        ("home", true, "would add home"),
+        ("", true, "`router add`"),
+        ("", false, "too large"),
+    ] {
+        let found = examine(Some(pb::LeaseLimits {
+            long_reverse_name: "phone.a.lan".into(),
+            other_domain: domain.into(),
+            has_unread_files: true,
+            has_old_receiver,
+        }));
+        let caveat = found.caveat.unwrap();
+        assert!(
+            caveat.contains(cause) && caveat.contains("phone.a.lan"),
+            "{caveat}"
+        );
+        assert_eq!(found.todo, plain.todo);
+    }
+}
