@@ -148,7 +148,8 @@ fn routers_share_leases_outlast_their_node_and_reboot_without_any() {
     }
 
     // A router that hangs delays no other.
-    routers[2].run("kill -STOP $(pidof dropbear)");
+    // The login of `router add` may end between `pidof` and the first `kill`.
+    routers[2].run("kill -STOP $(pidof dropbear) || kill -STOP $(pidof dropbear)");
     first.run("router-hosts host add tv.lan 192.168.1.9");
     // As odhcpd does.
     routers[0].run("echo fd00::120 phone.lan phone >/tmp/hosts/odhcpd; kill -HUP $(pidof dnsmasq)");
