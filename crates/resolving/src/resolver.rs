@@ -341,13 +341,16 @@ impl Rounds<'_> {
                 it.name == query.name
                     && (it.confirms(query.kind, answer) || it.rows.iter().any(is_localised))
             };
-            let mismatch = self.check.judge(query, answer);
+            let mismatch = self.check.judge(query, answer)?;
             let is_stored = |compared: &Compared| compared.name == query.name && compared.exists();
             let is_leased = || {
                 !present.iter().any(is_stored)
                     && comparer.is_short_lease(&query.name.hostname, answer)
             };
-            mismatch.filter(|_| !present.iter().any(confirms) && !is_leased())
+            if present.iter().any(confirms) || is_leased() {
+                return None;
+            }
+            Some(mismatch)
         };
         for query in &queries {
             match answer(query.is_in_file).map(|it| (judge(query, &it), it)) {

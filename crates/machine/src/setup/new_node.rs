@@ -454,9 +454,10 @@ pub(super) async fn start(
             unconnected = Some(Box::pin(Unconnected::ask_here(config.peer_address(), user)).await);
         }
     };
-    let connected = match setup.connect.unwrap_or(is_running) {
-        true => offer(is_ordered, choice.upstream(), config, client, save, user).await,
-        false => Ok(Offered::default()),
+    let connected = if setup.connect.unwrap_or(is_running) {
+        offer(is_ordered, choice.upstream(), config, client, save, user).await
+    } else {
+        Ok(Offered::default())
     };
     let (offered, connected) = match connected {
         Ok(offered) => (offered, Ok(())),
