@@ -437,15 +437,17 @@ fn a_name_that_pi_hole_has_again_gets_no_old_address_back() {
 /// The first of the `present` files after its entries have returned, and how many of them newer ones supersede.
 fn returned(plan: &Plan, present: &[(Syntax, &str)]) -> (String, usize) {
     let newer = NewerEntries::find(&files(present), &plan.edits, &plan.unedited_entries).unwrap();
-    let returned = newer.restored(&plan.edits[0], present[0].1).unwrap();
+    let returned = newer
+        .restored(plan.edits.first().unwrap(), present.first().unwrap().1)
+        .unwrap();
     (returned.text, returned.superseded.len())
 }
 
 /// The first of the `present` files after a removal and a new installation.
 fn reinstalled(plan: &Plan, present: &[(Syntax, &str)]) -> String {
-    let edit = &plan.edits[0];
+    let edit = plan.edits.first().unwrap();
     let newer = NewerEntries::find(&files(present), &plan.edits, &plan.unedited_entries).unwrap();
-    let returned = newer.restored(edit, present[0].1).unwrap();
+    let returned = newer.restored(edit, present.first().unwrap().1).unwrap();
     let text = without_remainders(&edit.file_with(&returned.text), &returned.remainders).unwrap();
     disabled_again(edit, &text).unwrap()
 }
@@ -547,12 +549,12 @@ fn assert_returns_as(syntax: Syntax, old: &str, new: &str, expected: &str) {
     let plan = migrated(&[(syntax, old), (main, &options)], &mut Vec::new());
     let beside_new = |text: &str| returned(&plan, &[(syntax, text), (main, &options), (main, new)]);
 
-    let (text, superseded) = beside_new(&plan.edits[0].after);
+    let (text, superseded) = beside_new(&plan.edits.first().unwrap().after);
     assert_eq!(enabled(&text), expected, "{old} beside {new}");
     assert_eq!(superseded == 0, old == expected, "{old} beside {new}");
     assert_eq!(beside_new(&text).0, text);
     let present = [
-        (syntax, plan.edits[0].after.as_str()),
+        (syntax, plan.edits.first().unwrap().after.as_str()),
         (main, &options),
         (main, new),
     ];
