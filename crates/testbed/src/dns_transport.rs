@@ -3,7 +3,7 @@
 use std::io;
 use std::net::SocketAddr;
 
-pub(crate) use dns_client::{DATAGRAM_BYTES_MAX, read_message, write_message};
+pub(crate) use dns_client::{read_message, write_message};
 use tokio::net::TcpStream;
 
 /// The EDNS option that marks a query of `assert resolves`; from the range for local use (RFC 6891, section 9).

@@ -20,9 +20,7 @@ use tokio::time::{sleep, timeout};
 
 use super::fault::{ActiveFault, DnsFault, DnsFaultKind, Effect, STALE_TYPES, patterns, reply_to};
 use super::queries::{QueryFilter, QueryLog, has_record, is_assertion, name_text, result_of};
-use crate::dns_transport::{
-    DATAGRAM_BYTES_MAX, ask_by_tcp, ask_by_udp, read_message, write_message,
-};
+use crate::dns_transport::{ask_by_tcp, ask_by_udp, read_message, write_message};
 use crate::output::{FaultReport, QueryList};
 
 /// What the tasks of the proxy share.
@@ -204,7 +202,7 @@ impl Proxy {
 
     pub(super) async fn serve_udp(self: Arc<Self>, socket: UdpSocket) {
         let (socket, mut queries) = (Arc::new(socket), JoinSet::new());
-        let mut buffer = vec![0; DATAGRAM_BYTES_MAX];
+        let mut buffer = vec![0; dns_client::DATAGRAM_BYTES_MAX];
         loop {
             tokio::select! {
                 received = socket.recv_from(&mut buffer), if queries.len() < PENDING_MAX => {
