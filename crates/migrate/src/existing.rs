@@ -142,6 +142,9 @@ impl<'a> Existing<'a> {
                 if !taken.insert((&host.data, name)) || records.has(&address, name.as_str()) {
                     continue;
                 }
+                if host.mac.is_some() {
+                    records.device_alias.get_or_insert(*line);
+                }
                 if self.may_change() && aliases.len() < ALIASES_MAX {
                     aliases.push(name.clone());
                 } else {

@@ -46,6 +46,8 @@ pub struct Migrated {
     pub(crate) host_ttl: Option<u32>,
     /// The first lease whose host has no domain.
     pub(crate) short_lease: Option<u32>,
+    /// A line whose CNAME becomes an alias of a host with a reservation.
+    pub(crate) device_alias: Option<u32>,
     /// The first line with escapes that are not UTF-8.
     pub(crate) latin_text: Option<u32>,
     pub(crate) has_aliases: bool,
@@ -132,6 +134,7 @@ pub(crate) struct Records {
     /// As in [`Migrated`].
     pub(crate) host_ttl: Option<u32>,
     pub(crate) short_lease: Option<u32>,
+    pub(crate) device_alias: Option<u32>,
     pub(crate) latin_text: Option<u32>,
     fates: Fates,
     pub(crate) one_family: OneFamily,
@@ -501,6 +504,7 @@ impl Records {
             reservations: self.reservations.counts,
             host_ttl: self.host_ttl,
             short_lease: self.short_lease,
+            device_alias: self.device_alias,
             latin_text: self.latin_text,
             has_aliases,
             changed_aliases,

@@ -124,6 +124,13 @@ impl Records {
                 let indexes = hosts_of.get(&target).cloned().unwrap_or_default();
                 for index in &indexes {
                     self.name(line, *index, name.clone());
+                    if self
+                        .hosts
+                        .get(*index)
+                        .is_some_and(|host| host.mac.is_some())
+                    {
+                        self.device_alias.get_or_insert(line);
+                    }
                 }
                 next.extend(aliases_of.remove(&name).unwrap_or_default());
                 hosts_of.entry(name).or_insert(indexes);

@@ -464,3 +464,23 @@ fn a_mac_among_the_names_of_a_hosts_file_gets_a_warning() {
         assert_eq!(content.warnings.total, warnings, "{names}");
     }
 }
+
+#[test]
+fn the_cname_of_a_reserved_device_warns_of_its_ipv6_addresses() {
+    let hosts = "host-record=nas.lan,10.0.0.5\ndhcp-host=02:00:00:00:00:02,tv.lan,10.0.0.6\n";
+    let cnames = "cname=files.lan,nas.lan\ncname=films.lan,tv.lan\ncname=telly.lan,tv.lan\n";
+    let warned_lines = |cluster: &Cluster, file: &str, take| {
+        let content = cluster.content("-", file.as_bytes(), take, Skip);
+        let warnings = content.warnings.shown.iter();
+        let of_ipv6 = warnings.filter(|note| note.message.contains("IPv6 addresses"));
+        Vec::from_iter(of_ipv6.map(|note| note.place.line))
+    };
+
+    let mut cluster = Cluster::default();
+    let both = format!("{hosts}{cnames}");
+    assert_eq!(warned_lines(&cluster, &both, Take::All), [4]);
+    assert!(warned_lines(&cluster, &both, Take::Records).is_empty());
+
+    cluster.import("-", hosts, Skip);
+    assert_eq!(warned_lines(&cluster, cnames, Take::All), [2]);
+}
