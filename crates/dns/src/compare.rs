@@ -82,6 +82,8 @@ pub enum Cause {
     NoTarget,
     /// A secondary does not follow a CNAME into another zone.
     OtherZone,
+    /// A secondary does not follow a CNAME to a name that only a wildcard covers.
+    WildcardTarget,
     /// A CNAME is at the top of a zone, where the port omits it.
     AliasAtTop,
     /// dnsmasq asks the port for its sample, and has no data for a wildcard.
@@ -372,12 +374,10 @@ impl Compared {
             };
         };
         let end = row.cluster.alias.as_ref().unwrap_or(name);
-        let zone = |name: &Hostname| context.view.zones().find(name.as_str());
-        let reached = row.resolver.as_ref().and_then(|it| it.alias.as_ref());
-        let has_left =
-            row.cluster.alias.is_some() && reached.is_some_and(|it| zone(it) != zone(name));
-        if has_left && further.is_empty() && context.paths.records == Records::Transferred {
-            return Cause::OtherZone;
+        if further.is_empty()
+            && let Some(cause) = context.unfollowed_cname(name, row)
+        {
+            return cause;
         }
         let is_lease = context.view.leases().address(end.as_str()).is_some();
         let is_from_zone = context.paths.hosts == Hosts::Zones || row.cluster.alias.is_some();
@@ -427,6 +427,21 @@ impl Compared {
 }
 
 impl Context<'_> {
+    /// Why a secondary has answered `name` with its CNAME, but without the data of the target.
+    fn unfollowed_cname(&self, name: &Hostname, row: &Row) -> Option<Cause> {
+        if self.paths.records != Records::Transferred || row.cluster.alias.is_none() {
+            return None;
+        }
+        let reached = row.resolver.as_ref()?.alias.as_ref()?.as_str();
+        let zones = self.view.zones();
+        if zones.find(reached) != zones.find(name.as_str()) {
+            return Some(Cause::OtherZone);
+        }
+        let is_leased = self.view.leases().address(reached).is_some();
+        let is_covered = matches!(self.view.lookup(reached), Lookup::Wildcard(_));
+        (is_covered && !is_leased).then_some(Cause::WildcardTarget)
+    }
+
     /// Why the rows of a name cannot reach the resolver, by the node's own settings.
     fn unserved(&self, asked: &Hostname) -> Option<Cause> {
         let ways = Ways {
@@ -549,7 +564,7 @@ impl Cause {
             Self::PublicAnswer | Self::Forwarded => "PUBLIC_ANSWER",
             Self::LoopbackLine => "LOOPBACK_LINE",
             Self::BlockList => "BLOCK_LIST",
-            Self::NoTarget | Self::OtherZone => "NO_TARGET",
+            Self::NoTarget | Self::OtherZone | Self::WildcardTarget => "NO_TARGET",
             Self::AliasAtTop => "ALIAS_AT_TOP",
             Self::Cached | Self::Unexpired => "CACHED",
             Self::NoWildcards | Self::OwnData => "OWN_DATA",
@@ -623,6 +638,10 @@ impl Cause {
             Self::OtherZone => Difference::by_hand(
                 "the target of the CNAME is in another zone, and Unbound does not follow it",
                 "replace the record with an alias of the host, or with its address",
+            ),
+            Self::WildcardTarget => Difference::by_hand(
+                "only a wildcard covers the target of the CNAME, and Unbound does not follow it there",
+                "add the target as a host, or replace the record with its address",
             ),
             Self::AliasAtTop => Difference::by_hand(
                 "a CNAME cannot be at the top of a zone",

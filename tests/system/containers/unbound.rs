@@ -94,6 +94,13 @@ fn unbound_is_migrated_and_the_undo_restores_its_files() {
     let printed = host.in_project("rm unbound/own/typo.conf; router-hosts migrate --yes -f table");
     assert!(printed.contains("no difference"), "{printed}");
 
+    // Unbound follows a CNAME to a host, but not to a wildcard.
+    host.run("router-hosts record add '*.apps.lan' A 10.0.0.9");
+    let printed = host.run("router-hosts record add wiki.lan CNAME wiki.apps.lan -f table 2>&1");
+    assert!(printed.contains("only a wildcard covers"), "{printed}");
+    host.run("router-hosts host add wiki.apps.lan 10.0.0.9");
+    host.until("router-hosts explain wiki.lan");
+
     // Without a checker, the reload is left to the user.
     start(&format!("{managed} -v /dev/null:/bin/unbound-checkconf"));
     host.write("unbound/own/typo.conf", "no-such-option: yes");

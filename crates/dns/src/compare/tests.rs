@@ -5,7 +5,8 @@ use crate::answer::tests::{leases::with_leases, projection};
 const ROWS: &str = "nas.lan A 10.0.0.5; music.example.com A 10.0.0.7; *.apps.lan A 10.0.0.9; \
     backup.lan CNAME nas.lan; docs.lan CNAME www.example.net; gone.lan CNAME none.lan; files CNAME nas.lan; \
     lan TXT top; example.org TXT spf; _smb._tcp.lan SRV 0 0 445 nas.lan; ads.example.com A 0.0.0.0; home CNAME nas.lan; \
-    media A 10.0.0.12; mac.local A 10.0.0.13; example.com A 10.0.0.7; tunes.lan CNAME music.example.com";
+    media A 10.0.0.12; mac.local A 10.0.0.13; example.com A 10.0.0.7; tunes.lan CNAME music.example.com; \
+    wiki.lan CNAME wiki.apps.lan";
 
 /// A node with a servers file, whose resolver answers like the cluster, except for `replies`: `TYPE ANSWER`, separated
 /// by `;`. `state` has the options of dnsmasq, the failing paths, and what the node lacks.
@@ -118,6 +119,7 @@ fn a_difference_has_the_first_cause_that_fits() {
         ("gone.lan", "", "", NoTarget, true),
         ("gone.lan", "A -", "", NoTarget, true),
         ("tunes.lan", "A alias", "secondary", OtherZone, false),
+        ("wiki.lan", "A alias", "secondary", WildcardTarget, false),
         ("backup.lan", "A alias", "secondary", OwnData, false),
         ("home", "", "", AliasAtTop, false),
         ("deleted.lan", "A 10.0.0.6", "", OwnData, false),
