@@ -108,6 +108,17 @@ export async function editStatus({ page, allow }, edit) {
   });
 }
 
+/** Answers the next change of this path with an error. Reads pass: a view may repeat them at any time. */
+export async function refuseNextChange({ page, allow }, path, error) {
+  allow(new RegExp(`status of 409.*${path}`));
+  let isRefused = false;
+  await page.route((url) => url.pathname === `/api/v1${path}`, (route) => {
+    if (isRefused || route.request().method() === 'GET') return route.fallback();
+    isRefused = true;
+    return route.fulfill({ status: 409, json: { error } });
+  });
+}
+
 /** Chooses an item in the menu of a row. */
 export async function act(page, name, item) {
   await button(page, `Actions for ${name}`).click();

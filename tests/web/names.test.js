@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import { act, button, errorAt, field, link, row, scenario, screenshot, sees, signIn, slowScenario, typeNewName } from './browser.js';
+import { act, button, errorAt, field, link, refuseNextChange, row, scenario, screenshot, sees, signIn, slowScenario, typeNewName } from './browser.js';
 import { addHost, api, cli, hostsNamed, until } from './cluster.js';
 
 const search = (page, text) => field(page, 'Search names').fill(text);
@@ -41,7 +41,7 @@ scenario('the place, the words and the link of an error follow from its data, wh
   await button(page, 'CNAME').click();
   await field(page, 'Name').fill('data.errors.lan');
   await field(page, 'Target').fill('a..lan');
-  allow(/status of 40[09].*records/);
+  allow(/status of 400.*records/);
   await page.keyboard.press('Enter');
   assert.doesNotMatch(await errorAt(page, 'Target'), /record/);
   await screenshot(page, 'error in the data of a record');
@@ -50,10 +50,10 @@ scenario('the place, the words and the link of an error follow from its data, wh
   await sees(page.getByRole('alert'), 'The data is empty');
 
   async function refuse(error, text) {
-    await page.route((url) => url.pathname.endsWith('/records'), (route) => route.fulfill({ status: 409, json: { error } }), { times: 1 });
+    await refuseNextChange({ page, allow }, '/records', error);
     await field(page, 'Target').fill('b.lan');
     await page.keyboard.press('Enter');
-    await sees(page.getByRole('alert'), text);
+    await sees(page.getByRole('dialog').getByRole('alert'), text);
   }
   await refuse({ reason: 'DUPLICATE_RECORD', message: 'other words', name: 'c.lan' }, /^c\.lan already has this record\.\s*Show c\.lan$/);
   // A node before 0.6 gives no name.

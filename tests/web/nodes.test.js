@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { domainToASCII } from 'node:url';
-import { act, button, editStatus, errorAt, field, link, open, row, scenario, screenshot, sees, signIn, slowScenario } from './browser.js';
+import { act, button, editStatus, errorAt, field, link, open, refuseNextChange, row, scenario, screenshot, sees, signIn, slowScenario } from './browser.js';
 import { api, cli, failoverTargets, members, untilProbed } from './cluster.js';
 
 async function failOver(page, name, first) {
@@ -196,9 +196,7 @@ scenario('a failover name asks before it weakens the list of another site', asyn
   await isInWindow(button(page, 'Save all the same'));
   assert.equal((await api('GET', '/failover/weak.move.lan')).names[0].autonomous, true);
   // An error appears below the question.
-  allow(/status of 409/);
-  const isSave = (url) => url.pathname.endsWith('/failover/weak.move.lan');
-  await page.route(isSave, (route) => route.fulfill({ status: 409, json: { error: { message: 'the test refuses this' } } }), { times: 1 });
+  await refuseNextChange({ page, allow }, '/failover/weak.move.lan', { message: 'the test refuses this' });
   await page.getByText('This weakens the list of another site').click();
   await button(page, 'Save all the same').click();
   await sees(page, 'The test refuses this');
