@@ -8,6 +8,9 @@ import { addHost, api, cli, fetchText } from './cluster.js';
 
 const PASSWORD = 'correct horse battery';
 
+/** The node refuses a read of a view that is still on its way when the session ends. */
+const READ_AFTER_SIGN_OUT = /status of 401.*\/api\/v1\/(?!login|logout)/;
+
 scenario('a link signs in once, also after a preview has fetched it', async ({ page, allow }) => {
   const { url } = await cli('web');
   assert.equal((await fetchText(url)).status, 200);
@@ -16,6 +19,7 @@ scenario('a link signs in once, also after a preview has fetched it', async ({ p
   assert.doesNotMatch(page.url(), /login/);
 
   await link(page, 'Access').click();
+  allow(READ_AFTER_SIGN_OUT);
   await button(page.getByRole('main'), 'Sign out').click();
   await button(page, 'Sign in').waitFor();
   allow(/status of 401.*login/);
@@ -43,6 +47,7 @@ scenario('a new account chooses a password, signs in, and gets the controls of i
   await field(page, 'Password').fill(PASSWORD);
   await button(page, 'Sign in').click();
   await page.getByRole('button', { name: /^guest/ }).click();
+  allow(READ_AFTER_SIGN_OUT);
   await button(page, 'Sign out').click();
 
   await field(page, 'Name').fill('guest');

@@ -263,6 +263,7 @@ scenario('the end of a host is changed and removed', async ({ page }) => {
   assert.equal(await field(page, 'Delete after').inputValue(), '2 h');
   await field(page, 'Delete after').fill('1 week');
   await button(page, 'Save').click();
+  await sees(page, 'guest.end.lan saved');
   await sees(page, /expires in 7 days/);
   await field(page, 'Delete after').fill('');
   await button(page, 'Save').click();
@@ -409,6 +410,7 @@ scenario('the IPv4 and IPv6 address of a device have one row, in which each is e
   await link(page, 'All names').click();
 
   await act(page, 'tv.pair.lan', 'Disable');
+  await sees(page, 'tv.pair.lan disabled');
   await sees(tv, 'Disabled');
   assert((await hostsNamed('tv.pair.lan')).every((host) => host.disabled));
   // A change leaves a host alone that the search has not found.
