@@ -4,22 +4,33 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { act, button, errorAt, field, link, open, row, scenario, sees, signIn, typeNewName } from './browser.js';
-import { addHost, api, cli, fetchText } from './cluster.js';
+import { addHost, api, cli, fetchText, until } from './cluster.js';
 
 const PASSWORD = 'correct horse battery';
 
-/** The node refuses a read of a view that is still on its way when the session ends. */
-const READ_AFTER_SIGN_OUT = /status of 401.*\/api\/v1\/(?!login|logout)/;
+/** Returns a function that waits until the page has all that it reads. A read that a sign-out overtakes would get a 401. */
+function watchReads(page) {
+  const pending = new Set();
+  page.on('request', (request) => request.resourceType() === 'fetch' && pending.add(request));
+  page.on('response', (response) => pending.delete(response.request()));
+  return async () => {
+    await page.getByRole('link', { name: /^Cluster: (?!Connecting)/ }).waitFor();
+    await page.locator('.loading').first().waitFor({ state: 'detached' });
+    await until('all reads have their answers', () => pending.size === 0);
+  };
+}
 
 scenario('a link signs in once, also after a preview has fetched it', async ({ page, allow }) => {
   const { url } = await cli('web');
   assert.equal((await fetchText(url)).status, 200);
+  const untilLoaded = watchReads(page);
   await page.goto(url);
   await page.getByRole('heading', { name: 'Names', exact: true }).waitFor();
   assert.doesNotMatch(page.url(), /login/);
 
   await link(page, 'Access').click();
-  allow(READ_AFTER_SIGN_OUT);
+  await sees(page, 'Who may see and change names');
+  await untilLoaded();
   await button(page.getByRole('main'), 'Sign out').click();
   await button(page, 'Sign in').waitFor();
   allow(/status of 401.*login/);
@@ -45,9 +56,11 @@ scenario('a new account chooses a password, signs in, and gets the controls of i
   await button(page, 'Sign in').click();
   assert.match(await errorAt(page, 'Password'), /12/);
   await field(page, 'Password').fill(PASSWORD);
+  const untilLoaded = watchReads(page);
   await button(page, 'Sign in').click();
+  await row(page, 'seen.access.lan').waitFor();
+  await untilLoaded();
   await page.getByRole('button', { name: /^guest/ }).click();
-  allow(READ_AFTER_SIGN_OUT);
   await button(page, 'Sign out').click();
 
   await field(page, 'Name').fill('guest');
