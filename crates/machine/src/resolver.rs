@@ -9,6 +9,7 @@
 mod additions;
 mod answers;
 pub(crate) mod container;
+mod editors;
 mod executor;
 mod facts;
 pub(crate) mod files;
@@ -33,9 +34,9 @@ pub(crate) mod upstream;
 mod verify;
 pub(crate) mod withdraw;
 
+pub(crate) use editors::uci as openwrt;
 pub(crate) use files::published;
 pub use kinds::Kind;
-pub(crate) use kinds::openwrt::uci as openwrt;
 pub use park::{park, report::Parked};
 pub use plan::port::DNS_PORT;
 pub use report::Connection;

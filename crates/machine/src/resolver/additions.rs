@@ -13,10 +13,10 @@ pub(super) use writing::Changed;
 
 use super::Kind;
 use super::container::lines as in_container;
+use super::editors::pihole::links::{self, Links};
+use super::editors::unbound::conf as unbound;
+use super::editors::unbound::mounted::MountedSettings;
 use super::files::{read, unusable, write};
-use super::kinds::pihole::links::{self, Links};
-use super::kinds::unbound::conf as unbound;
-use super::kinds::unbound::mounted::MountedSettings;
 use super::line_store::{LineEdit, LineStore, SharedStore};
 use super::report::ConnectionStep;
 use super::settings::PIHOLE_FILES;

@@ -6,8 +6,8 @@
 use super::additions::{Additions, Changed};
 use super::answers::{Answers, Loss};
 use super::container::{Engine, RESTART_CONTAINER, lines::restarts_itself};
+use super::editors::unbound;
 use super::files::published;
-use super::kinds::unbound;
 use super::line_store::{LineEdit, LineStore, SharedStore};
 use super::plan::Plan;
 use super::{Kind, ports, verify};

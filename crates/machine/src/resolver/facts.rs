@@ -7,9 +7,10 @@ pub(super) use access::Access;
 
 use super::additions::{Additions, DROP_IN, SERVERS_FILE, UsualFiles};
 use super::container::{Network, dnsmasq_version};
+use super::editors::pihole::lines::PiHoleLines;
 use super::files::published;
 use super::find::Resolver;
-use super::kinds::{pihole::lines::PiHoleLines, unbound::UnboundFacts};
+use super::kinds::unbound::UnboundFacts;
 use super::{Connect, DNS_PORT, Kind, files, leases, pinning, settings};
 use crate::system::{is_openwrt, own_node::OwnNode, service::missing_park_line};
 use client::client_files::unusable;

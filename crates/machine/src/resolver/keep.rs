@@ -12,9 +12,9 @@ mod zones;
 
 use super::additions::Additions;
 use super::container::{RESTART_CONTAINER, lines::FILE as CONNECT_FILE, lines::restarts_itself};
+use super::editors::unbound::conf as unbound;
 use super::files::{read, unusable, write};
 use super::find::Resolver;
-use super::kinds::unbound::conf as unbound;
 use super::line_store::LineStore;
 use super::local::LocalResolver;
 use super::{Kind, settings};

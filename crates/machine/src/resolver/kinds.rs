@@ -4,9 +4,9 @@
 
 mod adguard;
 mod dnsmasq;
-pub(crate) mod openwrt;
+mod openwrt;
 mod other;
-pub(super) mod pihole;
+mod pihole;
 pub(super) mod unbound;
 
 use super::container::Contained;

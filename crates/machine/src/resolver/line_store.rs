@@ -2,9 +2,9 @@
 
 use super::additions::DNSMASQ_FILE;
 use super::container;
+use super::editors::pihole::lines::{self as pihole, PiHoleLines};
+use super::editors::uci;
 use super::find::Resolver;
-use super::kinds::openwrt::uci;
-use super::kinds::pihole::lines::{self as pihole, PiHoleLines};
 use super::step::Step;
 use publish::container::Container;
 use reports::failure::Failure;

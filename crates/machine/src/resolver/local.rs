@@ -3,10 +3,10 @@
 pub(super) mod user_files;
 
 use super::container::{Contained, Engine, Network, lines::restarts_itself};
+use super::editors::pihole::{lines::REPLY_TIME, rewrite::Reaction, variables::Variables};
+use super::editors::{pihole::rewrite, uci, unbound::checker};
 use super::files::{self, unusable};
 use super::find::Resolver;
-use super::kinds::pihole::{lines::REPLY_TIME, rewrite::Reaction, variables::Variables};
-use super::kinds::{openwrt::uci, pihole::rewrite, unbound::checker};
 use super::{Kind, not_found, reconnect, settings};
 use crate::migration::{Entries, Place};
 use crate::system::{Service, own_node::OwnNode};

@@ -1,7 +1,7 @@
 //! The steps of a plan, and their lines in the report.
 
 use super::additions::{DROP_IN, SERVERS_FILE};
-use super::kinds::{pihole::links::Links, unbound::conf as unbound};
+use super::editors::{pihole::links::Links, unbound::conf as unbound};
 use super::line_store::LineStore;
 use super::report::ConnectionStep;
 use super::settings::PIHOLE_FILES;

@@ -3,8 +3,8 @@
 //! Pi-hole 6 has them in `misc.dnsmasq_lines`, beside those of the user. It watches pihole.toml, and restarts itself when they
 //! change. Other containers get a file in their `conf-dir`, which they read at their next start.
 
+use crate::resolver::editors::pihole::{lines::PiHoleLines, variables::Variables};
 use crate::resolver::files::unusable;
-use crate::resolver::kinds::pihole::{lines::PiHoleLines, variables::Variables};
 use crate::resolver::line_store::LineEdit;
 use crate::resolver::settings::{self, PIHOLE};
 use crate::toml_text::with_key;

@@ -1,6 +1,6 @@
 //! Adds names to the lists in pihole.toml that the web UI of Pi-hole edits.
 
-use crate::resolver::kinds::pihole::variables::Variables;
+use crate::resolver::editors::pihole::variables::Variables;
 use crate::toml_text::with_key;
 use reports::failure::{Failure, reasons};
 use reports::json_line;

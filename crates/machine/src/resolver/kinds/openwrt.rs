@@ -1,9 +1,8 @@
 //! The dnsmasq of OpenWrt, which has its settings in `uci` and runs in a jail.
 
-pub(crate) mod uci;
-
 use super::dnsmasq::{DEFAULTS, binary, hosts_file_obstacle, printed_version};
 use super::{Adapter, DnsmasqProfile, Profile};
+use crate::resolver::editors::uci;
 use crate::resolver::facts::{Facts, Installation};
 use crate::resolver::find::{Resolver, native_process};
 use crate::resolver::line_store::LineStore;

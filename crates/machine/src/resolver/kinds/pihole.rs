@@ -2,14 +2,10 @@
 //!
 //! Both get the same lines, with paths in /etc/pihole/router-hosts, because sync tools copy the lines between Pi-holes.
 
-pub(crate) mod lines;
-pub(crate) mod links;
-pub(crate) mod rewrite;
-pub(crate) mod variables;
-
 use super::dnsmasq::{hosts_file_obstacle, printed_version};
 use super::{Adapter, DnsmasqProfile, Profile};
 use crate::resolver::container::{self, table};
+use crate::resolver::editors::pihole::lines::PiHoleLines;
 use crate::resolver::facts::{Facts, Installation};
 use crate::resolver::find::{Resolver, process_of};
 use crate::resolver::line_store::LineStore;
@@ -22,7 +18,6 @@ use dnsmasq::Settings;
 use findings::connection::ResolverKind;
 use findings::faults::lan::SettingsSyntax;
 use hosts::Hostname;
-use lines::PiHoleLines;
 use migrate::entries::Syntax;
 use publish::container::{Container, process::Process};
 use publish::hooks::reload::PIHOLE;

@@ -1,12 +1,10 @@
 //! Unbound, on the machine or in a container. It gets all names as local data, and transfers the zones of the node.
 
-pub(crate) mod checker;
-pub(crate) mod conf;
-pub(crate) mod mounted;
 mod steps;
 
 use super::{Adapter, Profile};
 use crate::resolver::container::table::lacks_directory;
+use crate::resolver::editors::unbound::{PROGRAM, conf, mounted};
 use crate::resolver::facts::{Facts, Installation};
 use crate::resolver::find::{Resolver, native_process};
 use crate::resolver::local::user_files::EntryFiles;
@@ -44,8 +42,6 @@ pub(crate) struct UnboundFacts {
     /// `None` outside of a container.
     pub(crate) mounted: Option<MountedSettings>,
 }
-
-const PROGRAM: &str = "unbound";
 
 const PROFILE: Profile = Profile {
     name: "Unbound",

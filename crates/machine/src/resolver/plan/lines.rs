@@ -2,7 +2,7 @@
 
 use super::Planner;
 use crate::resolver::additions::UsualFiles;
-use crate::resolver::kinds::pihole::links::{self, Links};
+use crate::resolver::editors::pihole::links::{self, Links};
 use crate::resolver::line_store::LineStore;
 use crate::resolver::settings::PIHOLE_FILES;
 use crate::resolver::step::Step;

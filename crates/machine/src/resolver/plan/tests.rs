@@ -3,8 +3,8 @@
 use super::*;
 use crate::resolver::additions::Additions;
 use crate::resolver::container::{Contained, Network, RESTART_CONTAINER};
+use crate::resolver::editors::pihole::lines::PiHoleLines;
 use crate::resolver::facts::{Access, Remote, System};
-use crate::resolver::kinds::pihole::lines::PiHoleLines;
 use crate::resolver::line_store::LineEdit;
 use crate::resolver::{DNS_PORT, Kind};
 use crate::system::own_node::OwnNode;

@@ -1,8 +1,8 @@
 //! The steps for Unbound: the include, the local data with its control socket, and the zones. All functions are pure.
 
-use super::conf::{self, Control, DIRECTORY, INCLUDE, SOCKET};
-use super::mounted::MountedSettings;
 use crate::resolver::container::table::mounts_value;
+use crate::resolver::editors::unbound::conf::{self, Control, DIRECTORY, INCLUDE, SOCKET};
+use crate::resolver::editors::unbound::mounted::MountedSettings;
 use crate::resolver::facts::Facts;
 use crate::resolver::plan::Planner;
 use crate::resolver::step::Step;

@@ -22,12 +22,12 @@ use std::path::{Path, PathBuf};
 pub(crate) struct MountedSettings {
     pub(crate) container: Container,
     /// The main file; if that is in the image, the pattern that it includes from the mount.
-    pub(super) start: PathBuf,
+    pub(crate) start: PathBuf,
 }
 
 impl MountedSettings {
     /// `None` unless the process reads settings from a mounted directory that it can write.
-    pub(super) fn of_process(process: Process) -> Option<Self> {
+    pub(crate) fn of_process(process: Process) -> Option<Self> {
         let main = main_file(process)?;
         let options = Options::of_files([inside(process, &main).as_path()]);
         let mut includes = options.values("include");
@@ -80,12 +80,12 @@ impl MountedSettings {
     }
 
     /// The user's lines in the mounted files.
-    pub(super) fn read(&self) -> Settings {
+    pub(crate) fn read(&self) -> Settings {
         Settings::read_mounted(&self.start, &self.container.mounts, None)
     }
 
     /// The user's options in the main file and in the mounted files.
-    pub(super) fn options(&self, process: Process) -> Options {
+    pub(crate) fn options(&self, process: Process) -> Options {
         let main = main_file(process).map(|path| inside(process, path.as_path()));
         let settings = self.read();
         let included = settings
@@ -143,7 +143,7 @@ impl MountedSettings {
     }
 
     /// Whether the main file includes [`Self::file`].
-    pub(super) fn includes_file(&self) -> bool {
+    pub(crate) fn includes_file(&self) -> bool {
         is_pattern(&self.start) || self.has_include()
     }
 
@@ -172,7 +172,7 @@ impl MountedSettings {
 }
 
 /// The statements of some files, apart from local names. The `unbound-checkconf` of a container is not run here.
-pub(super) struct Options(Vec<String>);
+pub(crate) struct Options(Vec<String>);
 
 impl Options {
     fn of_files<'a>(paths: impl IntoIterator<Item = &'a Path>) -> Self {
@@ -193,7 +193,7 @@ impl Options {
     }
 
     /// The values of an option, in the order of the files.
-    pub(super) fn values(&self, name: &str) -> Vec<String> {
+    pub(crate) fn values(&self, name: &str) -> Vec<String> {
         let pairs = self.0.iter().filter_map(|option| attribute(option));
         pairs
             .filter(|(key, _)| *key == name)
@@ -203,7 +203,7 @@ impl Options {
 }
 
 /// The main file, as the container sees it.
-pub(super) fn main_file(process: Process) -> Option<PathBuf> {
+pub(crate) fn main_file(process: Process) -> Option<PathBuf> {
     let arguments = process.text("cmdline");
     let is_file_flag = |word: &str| word.starts_with('-') && word.ends_with('c');
     if let Some(path) = arguments

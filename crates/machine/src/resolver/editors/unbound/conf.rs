@@ -17,10 +17,10 @@ pub(crate) use publish::unbound::settings::{CONNECT_FILE as FILE, MAIN_FILE as C
 pub(crate) const DIRECTORY: &str = "/etc/unbound/router-hosts";
 
 /// Unbound does not start if the directory of a pattern is missing, unless that is a pattern, too.
-pub(super) const INCLUDE: &str = "include-toplevel: \"/etc/unbound/router-host[s]/*.conf\"";
+pub(crate) const INCLUDE: &str = "include-toplevel: \"/etc/unbound/router-host[s]/*.conf\"";
 
 /// The control socket that Debian enables.
-pub(super) const SOCKET: &str = "/run/unbound.ctl";
+pub(crate) const SOCKET: &str = "/run/unbound.ctl";
 
 /// How the node can give commands to Unbound.
 #[derive(Default)]
@@ -33,7 +33,7 @@ pub(crate) enum Control {
 }
 
 /// Unbound keeps a copy of each zone there, and answers from it after a boot until the node runs.
-pub(super) const COPIES: &str = "/var/lib/unbound";
+pub(crate) const COPIES: &str = "/var/lib/unbound";
 const COPY_PREFIX: &str = "router-hosts-";
 
 /// The line for a main file that does not include [`FILE`]. It names no other file of that directory, because those could
@@ -42,7 +42,7 @@ const MAIN_INCLUDE: &str =
     "include-toplevel: \"/etc/unbound/unbound.conf.[d]/router-hosts-connect.conf\"";
 
 /// Whether the text of a main file has a line of the user that includes [`FILE`].
-pub(super) fn includes_our_file(main: &str) -> bool {
+pub(crate) fn includes_our_file(main: &str) -> bool {
     let mut includes = main
         .lines()
         .filter(|line| line.trim_start().starts_with("include"));
@@ -68,7 +68,7 @@ pub(crate) fn set_main_include(is_present: bool) -> Result<bool, Failure> {
 }
 
 /// The text with `wanted` as its last line, or without that line.
-pub(super) fn with_line(old: &str, wanted: &str, is_present: bool) -> String {
+pub(crate) fn with_line(old: &str, wanted: &str, is_present: bool) -> String {
     let mut new: String = old
         .split_inclusive('\n')
         .filter(|line| line.trim() != wanted)
@@ -81,7 +81,7 @@ pub(super) fn with_line(old: &str, wanted: &str, is_present: bool) -> String {
 }
 
 /// An address at which Unbound answers its own machine.
-pub(super) fn address(option: impl Fn(&str) -> Vec<String>) -> SocketAddr {
+pub(crate) fn address(option: impl Fn(&str) -> Vec<String>) -> SocketAddr {
     let port = option("port")
         .first()
         .and_then(|port| port.parse().ok())
@@ -117,7 +117,7 @@ pub(super) fn address(option: impl Fn(&str) -> Vec<String>) -> SocketAddr {
 }
 
 /// What the settings say about the control interface.
-pub(super) fn control(option: impl Fn(&str) -> Vec<String>) -> Control {
+pub(crate) fn control(option: impl Fn(&str) -> Vec<String>) -> Control {
     let interfaces = option("control-interface");
     let is_enabled = option("control-enable")
         .last()
@@ -134,13 +134,13 @@ pub(super) fn control(option: impl Fn(&str) -> Vec<String>) -> Control {
 }
 
 /// The group that may use the control socket: the first one of the user of Unbound.
-pub(super) fn group() -> Option<String> {
+pub(crate) fn group() -> Option<String> {
     let user = option("username").pop()?;
     words(Command::new("id").args(["-gn", "--", &user])).pop()
 }
 
 /// The values of an option; none if `unbound-checkconf` prints none.
-pub(super) fn option(name: &str) -> Vec<String> {
+pub(crate) fn option(name: &str) -> Vec<String> {
     words(Command::new(checker()).args(["-o", name]))
 }
 
@@ -153,7 +153,7 @@ fn words(command: &mut Command) -> Vec<String> {
 }
 
 /// Has Unbound check its files.
-pub(super) fn test() -> Result<(), Failure> {
+pub(crate) fn test() -> Result<(), Failure> {
     run(&[checker()])
 }
 
@@ -162,12 +162,12 @@ fn checker() -> &'static str {
 }
 
 /// Whether the text of [`FILE`] has this zone.
-pub(super) fn has_zone(text: &str, zone: &Zone) -> bool {
+pub(crate) fn has_zone(text: &str, zone: &Zone) -> bool {
     text.contains(&format!("name: \"{}.\"", zone.as_str()))
 }
 
 /// The clauses for a zone that the node at `primary` serves to the Unbound at `secondary`.
-pub(super) fn clauses(
+pub(crate) fn clauses(
     zone: &Zone,
     primary: SocketAddr,
     secondary: IpAddr,

@@ -44,7 +44,7 @@ impl Dnsmasq {
     }
 
     /// A note about the instances that `dns connect` leaves as they are.
-    pub(super) fn further_instances(&self) -> Option<String> {
+    pub(crate) fn further_instances(&self) -> Option<String> {
         let further = Vec::from_iter(self.instances().skip(1)).join(", ");
         (!further.is_empty()).then(|| format!(
  "Only the first instance of dnsmasq is connected and checked. The devices of {further} get no records, but all \
@@ -130,7 +130,7 @@ pub(crate) fn is_in_uci(line: &str) -> bool {
 ///
 /// # Errors
 /// The service fails, or dnsmasq has lost a range of DHCP.
-pub(super) fn reload(service: Service) -> Result<(), Failure> {
+pub(crate) fn reload(service: Service) -> Result<(), Failure> {
     let ranges = || {
         Dnsmasq::find()
             .settings()
