@@ -10,6 +10,7 @@ cd "$(dirname "$0")/../.."
 version=$("$binary" --version | awk 'NR == 1 { print $2 }')
 case $version in
 0.6.0) commit=c0ccbefd ;;
+0.7.0) commit=23c39e8d ;;
 *) commit=v$version ;;
 esac
 git cat-file -e "$commit" || {
