@@ -1,0 +1,11 @@
+//! Changes the settings of a resolver: a [`Transaction`] on a [`Target`] (ADR 76).
+//!
+//! This crate knows no cluster, plan, journal or terminal.
+
+#![forbid(unsafe_code)]
+
+mod target;
+mod transaction;
+
+pub use target::Target;
+pub use transaction::{Edit, Transaction};

@@ -1,0 +1,26 @@
+//! The place where a resolver runs: this machine, a container, or a router.
+
+use reports::failure::Failure;
+use std::path::Path;
+
+/// The files and the process of one resolver. The methods may block.
+#[expect(async_fn_in_trait, reason = "a command runs on one thread")]
+pub trait Target {
+    /// The text of one of its files; `None` if there is no such file.
+    async fn read(&self, path: &Path) -> Result<Option<String>, Failure>;
+
+    /// Replaces a file atomically and durably, and keeps its owner and mode. `None` removes the file.
+    async fn write(&self, path: &Path, text: Option<&str>) -> Result<(), Failure>;
+
+    /// Has the resolver validate its files, if it has a command for that. The running process is not affected.
+    async fn check(&self) -> Result<(), Failure>;
+
+    /// Makes it run with its present files, and returns when it is ready for queries and for a further change.
+    async fn restart(&self) -> Result<(), Failure>;
+
+    /// As [`Self::restart`], unless it rejects its files: it would not start again.
+    async fn restart_checked(&self) -> Result<(), Failure> {
+        self.check().await?;
+        self.restart().await
+    }
+}
