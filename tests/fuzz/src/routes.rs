@@ -9,7 +9,7 @@ use leases::default_network;
 /// Finds the network of one address, and the file system of one device.
 pub fn run(bytes: &[u8]) {
     let text = String::from_utf8_lossy(bytes);
-    if node_config::config::is_in_memory(&text, "0:25") {
+    if node_config::config::is_in_memory(&text, "0:25", |_| true) {
         assert!(
             ["tmpfs", "ramfs", "rootfs"]
                 .iter()

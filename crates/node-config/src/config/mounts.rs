@@ -16,20 +16,22 @@ pub fn path_is_in_memory(path: &Path) -> bool {
     };
     let device = format!("{}:{}", major(found.st_dev), minor(found.st_dev));
     let mountinfo = fs::read("/proc/self/mountinfo").unwrap_or_default();
-    is_in_memory(&String::from_utf8_lossy(&mountinfo), &device)
+    is_in_memory(&String::from_utf8_lossy(&mountinfo), &device, Path::is_dir)
 }
 
 /// Whether the file system with this device number, `major:minor`, is in memory, or is an overlay whose changes are, as
 /// on a Raspberry Pi with the overlay of `raspi-config` and on OpenWrt during the first boot.
 ///
-/// A container does not see the mount with the changes of its own overlay. Such an overlay is taken for a disk.
-pub fn is_in_memory(mountinfo: &str, device: &str) -> bool {
+/// An overlay is taken for a disk unless its upper directory `is_visible` to this process. In a container, that is a
+/// path of the host, about which the container's mounts say nothing.
+pub fn is_in_memory(mountinfo: &str, device: &str, is_visible: fn(&Path) -> bool) -> bool {
     let mounts: Vec<_> = mountinfo.lines().filter_map(Mount::parse).collect();
     let Some(mount) = mounts.iter().find(|mount| mount.device == device) else {
         return false;
     };
     let storage = match mount.upper_directory() {
         None => Some(mount),
+        Some(upper) if !is_visible(&upper) => None,
         // The last one of several at the same place hides the others.
         Some(upper) => mounts
             .iter()
@@ -50,6 +52,11 @@ mod tests {
         28 1 0:25 / / rw,relatime shared:1 - overlay overlayroot rw,lowerdir=/media/root-ro,\
         upperdir=/media/root-rw/overlay,workdir=/media/root-rw/overlay-workdir/_\n\
         40 28 8:1 / /mnt/usb rw,relatime shared:20 - ext4 /dev/sda1 rw\n";
+
+    /// For a process that sees every directory.
+    fn is_in_memory(mountinfo: &str, device: &str) -> bool {
+        super::is_in_memory(mountinfo, device, |_| true)
+    }
 
     #[test]
     fn an_overlay_is_in_memory_if_its_changes_are() {
@@ -89,6 +96,15 @@ mod tests {
             );
             assert!(!is_in_memory(&mounts, "0:50"), "{options}");
         }
+    }
+
+    #[test]
+    fn an_upper_directory_of_the_host_is_not_on_a_tmpfs_of_the_container() {
+        let mounts = "51 40 0:50 / / rw - overlay overlay rw,lowerdir=/l,upperdir=/tmp/clone/upper\n\
+                      52 51 0:51 / /tmp rw - tmpfs tmpfs rw\n";
+        let is_visible = |path: &Path| path == Path::new("/tmp");
+        assert!(!super::is_in_memory(mounts, "0:50", is_visible));
+        assert!(super::is_in_memory(mounts, "0:51", is_visible));
     }
 
     #[test]
