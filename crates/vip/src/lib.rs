@@ -5,6 +5,7 @@
 //! see. `diagnosis::dns` judges the reports of all machines. Functions that read files or interfaces block.
 #![forbid(unsafe_code)]
 
+pub mod hand_over;
 mod interfaces;
 pub mod last_error;
 pub mod observations;

@@ -95,6 +95,10 @@ pub struct Ranking {
     ended_claims: u32,
     /// When the rank fell last.
     fell: Option<Instant>,
+    /// The answers that the own resolver must yet give before a handover ends.
+    hand_over_due: u8,
+    /// Until when this machine takes back the address that it has handed over.
+    returns_until: Option<Instant>,
 }
 
 #[derive(Debug, Default)]
@@ -156,10 +160,33 @@ impl Ranking {
     /// priorities, the higher IP address would then keep it, even on the machine with the bad link. So a holder adds a bonus.
     pub fn priority(&self, now: Instant) -> u8 {
         let rank = self.observation(now).rank;
-        if self.held_rounds >= SETTLED_ROUNDS && (ANSWERING..CLAIMED).contains(&rank) {
+        if !(ANSWERING..CLAIMED).contains(&rank) {
+            return rank;
+        }
+        if self.hand_over_due > 0 && rank > HANDING_OVER {
+            return HANDING_OVER;
+        }
+        if self.hand_over_due == 0 && self.is_returning(now) {
+            return rank + RETURN_BONUS;
+        }
+        if self.held_rounds >= SETTLED_ROUNDS {
             return rank + HOLDER_BONUS;
         }
         rank
+    }
+
+    /// Notes that a command restarts the resolver. The handover lasts until the resolver has answered twice after the last
+    /// call. It changes only the priority, so the status reports no fault.
+    pub fn note_hand_over(&mut self, now: Instant) {
+        self.hand_over_due = 2;
+        self.fell = Some(now);
+        if self.holds || self.is_returning(now) {
+            self.returns_until = Some(now + RETURN_TIME);
+        }
+    }
+
+    fn is_returning(&self, now: Instant) -> bool {
+        self.returns_until.is_some_and(|end| now < end)
     }
 
     /// Whether this machine was removed from its cluster, and another one answers at the address.
@@ -260,7 +287,9 @@ impl Ranking {
         }
         self.holds = round.holds;
         self.note_own_address(round);
-        if !round.resolver_answers {
+        if round.resolver_answers {
+            self.hand_over_due = self.hand_over_due.saturating_sub(1);
+        } else {
             self.has_missed = true;
             self.was_unasked = !round.asks_resolver;
         }
@@ -375,6 +404,13 @@ const HOLDER_BONUS: u8 = 2;
 
 /// The rounds after which a holder adds it. The true holder corrects a mistaken takeover within a second.
 const SETTLED_ROUNDS: u8 = 3;
+
+/// The highest priority during a handover: just below each machine that has its upstream server and a running node.
+const HANDING_OVER: u8 = ANSWERING + 64 + 32 - 1;
+
+/// What the earlier holder adds after a handover: more than the present holder, and less than `--prefer`.
+const RETURN_BONUS: u8 = HOLDER_BONUS + 1;
+const RETURN_TIME: Duration = Duration::from_secs(30);
 
 /// The highest rank at the beginning of a claim, which beats an earlier claim. 255 would mean "owner" in VRRP.
 const CLAIMING: u8 = 250;

@@ -59,7 +59,7 @@ pub fn read(path: &Path) -> Result<Vec<Vip>, String> {
 
 /// Whether `vip remove` or `cluster leave` has locked the file at `path`. The lock ends with the command, also after a crash.
 pub fn is_leaving(path: &Path) -> bool {
-    fs::File::open(path).is_ok_and(|it| matches!(it.try_lock(), Err(fs::TryLockError::WouldBlock)))
+    crate::hand_over::is_requested(path)
 }
 
 /// The addresses in the text of a file.

@@ -25,7 +25,7 @@ use vip::observations::{Observation, Observations, uptime_seconds};
 use vip::questions::{Asker, upstream_answers};
 use vip::rank::{NodeHealth, Ranking, Round};
 use vip::reload::ReloadGrace;
-use vip::{Interfaces, RUNTIME_DIRECTORY, Vip};
+use vip::{Interfaces, RUNTIME_DIRECTORY, Vip, hand_over};
 
 /// The state that the parts of the loop share.
 pub(super) struct Rounds<'a> {
@@ -61,6 +61,10 @@ pub(super) fn rank_file(address: Ipv4Addr) -> PathBuf {
 impl<'a> Rounds<'a> {
     /// Writes the lowest rank for each address of the file at `path`.
     pub(super) fn new(all: &'a [Vip], path: &Path, log: fn(&str)) -> Result<Self, Failure> {
+        for vip in all {
+            let lock = hand_over::path(vip.address);
+            hand_over::offer(&lock).map_err(|cause| unusable(&lock, &cause))?;
+        }
         let address = |vip| Address {
             vip,
             ranking: Ranking::new(vip).into(),
@@ -413,6 +417,9 @@ impl<'a> Rounds<'a> {
             ..
         } in &self.all
         {
+            if hand_over::is_requested(&hand_over::path(vip.address)) {
+                ranking.borrow_mut().note_hand_over(now);
+            }
             let present = ranking.borrow().priority(now);
             if priority.replace(present) != present {
                 replace(&rank_file(vip.address), &format!("{}\n", present - 1))?;

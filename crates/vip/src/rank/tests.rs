@@ -111,6 +111,36 @@ impl Lan {
     }
 }
 
+#[test]
+fn a_handover_lasts_until_the_resolver_answers_and_then_the_address_returns() {
+    let mut lan = Lan::of(&[false, false]);
+    let priority = |lan: &Lan, machine: usize| lan.machines[machine].0.priority(lan.now);
+    lan.machines[0].0.note_hand_over(lan.now);
+    assert!(priority(&lan, 0) < priority(&lan, 1));
+    assert_eq!(lan.rank(0), FULL);
+
+    lan.holder = 1;
+    lan.run(1);
+    assert!(priority(&lan, 0) < priority(&lan, 1));
+    lan.faults(0).resolver = true;
+    lan.run(10);
+    assert_eq!(priority(&lan, 0), SILENT);
+
+    lan.faults(0).resolver = false;
+    lan.run(2);
+    assert!(priority(&lan, 0) > priority(&lan, 1));
+    lan.run(30);
+    assert_eq!(priority(&lan, 0), FULL);
+}
+
+#[test]
+fn a_standby_takes_no_address_after_its_restart() {
+    let mut lan = Lan::of(&[false, false]);
+    lan.machines[1].0.note_hand_over(lan.now);
+    lan.run(2);
+    assert_eq!(lan.machines[1].0.priority(lan.now), FULL);
+}
+
 /// A claim would stay for an hour, and keep the address from a machine with newer names.
 #[test]
 fn a_machine_whose_keepalived_starts_slowly_takes_a_free_address_without_a_claim() {
