@@ -2,6 +2,7 @@
 
 mod connecting;
 mod interruptions;
+mod released;
 mod without_history;
 
 use crate::support::namespaces::Machine;
