@@ -7,12 +7,14 @@
 //! | `directive` | one option, with its typed value, file and line |
 //! | `domain`, `record`, `dhcp`, `host_entry` | the values, each with one parser for all crates |
 //! | `settings` | all options of a dnsmasq, from its files or its arguments, and what follows from them |
+//! | `files` | which file comes next |
 //!
 //! The parsers accept any text, and keep what they recognise. They read no file.
 
 mod dhcp;
 mod directive;
 mod domain;
+pub mod files;
 mod host_entry;
 mod ipv6_dns;
 mod key;

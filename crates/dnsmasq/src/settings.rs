@@ -85,6 +85,10 @@ impl Settings {
         self.0.extend(other.0);
     }
 
+    pub(crate) fn push(&mut self, option: Directive) {
+        self.0.push(option);
+    }
+
     /// The wanted options.
     #[must_use]
     pub fn only(&self, is_wanted: impl Fn(&Directive) -> bool) -> Self {

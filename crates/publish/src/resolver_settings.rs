@@ -20,6 +20,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use dns::ShortNames;
 use dns::own_lines::{OwnLine, lines_of_dnsmasq};
 use dns::routes::HEADER;
+use dnsmasq::files::{Step, Walk};
 use dnsmasq::{Directive, PathOption, Settings, Switch, is_block_list, is_included, resolv_conf};
 use raft_store::blocking::run_blocking;
 use tokio::sync::watch;
@@ -65,7 +66,7 @@ pub const PIHOLE_TOML: &str = "/etc/pihole/pihole.toml";
 /// The settings that Pi-hole 6 generates for its dnsmasq.
 pub const PIHOLE: &str = "/etc/pihole/dnsmasq.conf";
 
-/// The directory in which each Pi-hole finds the files of the node: copies in a container, and links outside of one.
+/// The directory with the copies of the node's files in a container of Pi-hole. Outside of one, version 0.7 put links there.
 pub const PIHOLE_FILES: &str = "/etc/pihole/router-hosts";
 
 /// The file that dnsmasq reads unless an argument names another one.
@@ -118,7 +119,7 @@ impl Search {
             let set = reader.set_of(&main);
             let rank = match &self.servers_file {
                 Some(path) if set.has_servers_file(path) => 3,
-                _ if reader.read.is_empty() || set.settings.address().is_none() => 0,
+                _ if !reader.has_file || set.settings.address().is_none() => 0,
                 _ if set.settings.reads(&self.hosts_file) => 2,
                 _ => u8::from(set.problem.is_some()),
             };
@@ -291,8 +292,12 @@ pub fn needs_restart(
             .chain(included)
             .filter(|it| is_later(it) && fs::metadata(it).is_ok_and(is_changed)),
     );
-    let is_untouched =
-        later.is_empty() && !found.settings.directories().any(|(it, _)| is_later(it));
+    // Pi-hole writes in its directory all the time.
+    let has_later_directory = found
+        .settings
+        .directories()
+        .any(|(directory, _)| Path::new(PIHOLE).parent() != Some(directory) && is_later(directory));
+    let is_untouched = later.is_empty() && !has_later_directory;
     running.take_if(|(start, _)| *start != started || is_untouched);
     // The node has started after a change. Only a file in memory may have been generated.
     if running.is_none() && later.iter().any(|it| !it.starts_with("/tmp")) {
@@ -362,8 +367,8 @@ struct Reader<'a> {
     marks: Marks,
     /// The set so far.
     found: ResolverSettings,
-    /// The files of the set, each with whether its includes are still being read.
-    read: Vec<(PathBuf, bool)>,
+    /// Whether a file of the set exists.
+    has_file: bool,
     bytes: usize,
 }
 
@@ -374,14 +379,15 @@ impl<'a> Reader<'a> {
             container: None,
             marks: Marks::new(),
             found: ResolverSettings::default(),
-            read: Vec::new(),
+            has_file: false,
             bytes: 0,
         }
     }
 
     /// The set that begins with these options.
     fn set(&mut self, options: &str) -> ResolverSettings {
-        (self.read, self.bytes) = (Vec::new(), 0);
+        self.has_file = false;
+        self.bytes = 0;
         self.include(Settings::of_file(options));
         mem::take(&mut self.found)
     }
@@ -443,7 +449,10 @@ impl<'a> Reader<'a> {
 
     fn main_files(&mut self) -> Vec<PathBuf> {
         // The service writes `dnsmasq.conf.NAME.tmp`, and renames it.
-        let is_wanted = |name: &str| name.starts_with("dnsmasq.conf.") && !name.ends_with(".tmp");
+        let is_wanted = |file: &Path| {
+            let name = file.file_name().unwrap_or_default().to_string_lossy();
+            name.starts_with("dnsmasq.conf.") && !name.ends_with(".tmp")
+        };
         let of_openwrt = self.list(Path::new(OPENWRT), &is_wanted);
         [
             vec![PIHOLE.into()],
@@ -453,26 +462,37 @@ impl<'a> Reader<'a> {
         .concat()
     }
 
-    /// Adds the options, and those of the files that they include.
-    fn include(&mut self, mut settings: Settings) {
+    /// Adds the arguments, and the options of the files that they include.
+    fn include(&mut self, arguments: Settings) {
+        let mut walk = Walk::only_options(&self.add(arguments));
+        while let Some(step) = walk.next() {
+            match step {
+                Step::Read(path, _) => {
+                    if let Some(options) = self.file(&path) {
+                        walk.include(&path, self.add(options).directives().cloned());
+                    }
+                }
+                Step::List(directory) => {
+                    match self.list(&directory.path, &|file| directory.includes(file)) {
+                        Ok(files) => walk.enter(&directory, files),
+                        Err(cause) if cause.kind() == ErrorKind::NotFound => {}
+                        Err(cause) => self.unreadable(&directory.path, &cause),
+                    }
+                }
+                Step::Cycle(path) => self.report(&path, "includes itself: remove that line"),
+            }
+        }
+    }
+
+    /// Adds the options to the set, and returns them with the paths of this machine.
+    fn add(&mut self, mut settings: Settings) -> Settings {
         if let Some(delivery) = self.container {
             settings = settings.with_paths(|path| delivery.own_path(path));
         } else if settings.paths().any(|path| path.starts_with(PIHOLE_FILES)) {
             settings = settings.with_paths(|path| Some(self.link_target(path)));
         }
         self.found.settings.extend(settings.clone());
-        for option in [PathOption::ConfFile, PathOption::ServersFile] {
-            for path in settings.paths_of(option) {
-                self.file(path);
-            }
-        }
-        for (directory, filters) in settings.directories() {
-            match self.list(directory, &|name| is_included(name, &filters)) {
-                Ok(files) => files.iter().for_each(|path| self.file(path)),
-                Err(cause) if cause.kind() == ErrorKind::NotFound => {}
-                Err(cause) => self.unreadable(directory, &cause),
-            }
-        }
+        settings
     }
 
     /// The file of the node for a link in [`PIHOLE_FILES`]. Any other path stands for itself.
@@ -484,24 +504,20 @@ impl<'a> Reader<'a> {
         fs::read_link(link).unwrap_or_else(|_| path.to_owned())
     }
 
-    fn file(&mut self, path: &Path) {
-        // dnsmasq, too, reads each file once.
-        match self.read.iter().find(|(other, _)| other == path) {
-            Some((_, true)) => return self.report(path, "includes itself: remove that line"),
-            Some((_, false)) => return,
-            None if self.marks.len() >= SETTINGS_FILES_MAX => return self.report(path, TOO_MUCH),
-            None => {}
+    /// The options of a file; `None` if it is missing, the node's own, or beyond a limit.
+    fn file(&mut self, path: &Path) -> Option<Settings> {
+        if self.marks.len() >= SETTINGS_FILES_MAX {
+            self.report(path, TOO_MUCH);
+            return None;
         }
         let text = match beginning(&self.look_at(path)) {
-            Ok(None) => return,
-            Ok(Some(text)) => text,
+            Ok(text) => text?,
             Err(cause) => {
                 self.unreadable(path, &cause);
                 String::new()
             }
         };
-        let index = self.read.len();
-        self.read.push((path.to_owned(), true));
+        self.has_file = true;
         let is_cut = text.len() > SETTINGS_FILE_BYTES_MAX;
         if text.starts_with(HEADER) {
             // The rules of the node say nothing about other servers.
@@ -510,26 +526,23 @@ impl<'a> Reader<'a> {
             self.bytes += text.len();
             let settings = Settings::of_file_at(path, &text);
             self.found.own_lines.extend(lines_of_dnsmasq(&settings));
-            self.include(settings);
+            return Some(settings);
         } else if !is_block_list(&text) {
             self.report(path, TOO_MUCH);
         }
-        if let Some((_, is_open)) = self.read.get_mut(index) {
-            *is_open = false;
-        }
+        None
     }
 
-    /// The wanted files of a directory, in the order in which dnsmasq reads them.
-    fn list(&mut self, path: &Path, is_wanted: &dyn Fn(&str) -> bool) -> io::Result<Vec<PathBuf>> {
+    /// The wanted files of a directory, by their names.
+    fn list(&mut self, path: &Path, is_wanted: &dyn Fn(&Path) -> bool) -> io::Result<Vec<PathBuf>> {
         let mut files = Vec::new();
         if self.marks.len() >= SETTINGS_FILES_MAX {
             self.report(path, TOO_MUCH);
             return Ok(files);
         }
         for entry in fs::read_dir(self.look_at(path))? {
-            let name = entry?.file_name();
-            if files.len() < SETTINGS_FILES_MAX && is_wanted(&name.to_string_lossy()) {
-                let file = path.join(name);
+            let file = path.join(entry?.file_name());
+            if files.len() < SETTINGS_FILES_MAX && is_wanted(&file) {
                 files.insert(files.partition_point(|other| *other < file), file);
             }
         }
