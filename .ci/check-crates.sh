@@ -24,7 +24,8 @@ for other in identity raft-store proto node client testbed router-hosts tokio; d
 for other in migrate proto client tokio; do uses_not resolver-export "$other"; done
 for other in migrate proto client tokio; do uses_not declared "$other"; done
 for other in dns leases findings tokio; do uses_not dnsmasq "$other"; done
-for other in hosts dnsmasq migrate; do uses_not dns-compare "$other"; done # it judges what they read
+for other in hosts migrate tokio; do uses_not pihole "$other"; done
+for other in hosts dnsmasq migrate pihole; do uses_not dns-compare "$other"; done # it judges what they read
 for other in hosts tokio; do uses_not http-reply "$other"; done
 for other in dns identity raft-store proto node client tokio; do uses_not findings "$other"; done
 for other in identity raft-store cluster monitoring reports client; do uses_not diagnosis "$other"; done
@@ -46,6 +47,8 @@ for other in web reports; do uses_not node "$other"; done # without its feature 
 for other in machine testbed router-hosts; do uses_not node "$other" --features web; done
 for other in raft-store cluster monitoring node machine testbed router-hosts; do uses_not web "$other"; done
 for other in identity raft-store cluster node client clap indicatif terminal_size; do uses_not reports "$other"; done
+for other in cluster node-config client machine clap indicatif; do uses_not resolver-control "$other"; done
+for other in proto migrate; do uses_not resolver-control "$other" --depth 1; done # only `reports` may bring them
 for other in raft-store monitoring node web testbed router-hosts openraft sled; do uses_not client "$other"; done
 for other in raft-store node router-hosts openraft sled; do uses_not testbed "$other" --all-features; done
 for other in node probes web testbed router-hosts; do uses_not machine "$other"; done
@@ -86,6 +89,12 @@ only 'append_membership(' crates/membership/src/members.rs
 
 if grep -rnE 'Output|to_stderr|std(in|out|err)\(\)' crates/machine/src; then
     echo "machine must ask and print through its trait \`User\`" >&2
+    exit 1
+fi
+
+if grep -rnE 'crate::(migration|setup|vip)' crates/machine/src/resolver crates/machine/src/resolver.rs ||
+    grep -rnE '(resolver|super)::(kinds|plan|facts|executor|control)' crates/machine/src/resolver/editors; then
+    echo "these imports lead upwards" >&2
     exit 1
 fi
 

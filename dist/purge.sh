@@ -49,7 +49,7 @@ rm -f /etc/systemd/system/timers.target.wants/router-hosts-backup.timer
 # `router-hosts vip add` writes these.
 rm -f /etc/systemd/system/router-hosts-vip.service /etc/systemd/system/multi-user.target.wants/router-hosts-vip.service
 # `router-hosts dns connect` and the node write these. Most are left only if `dns withdraw` has failed.
-rm -f /etc/dnsmasq.d/router-hosts-connect.conf /etc/dnsmasq.router-hosts
+rm -f /etc/dnsmasq.d/router-hosts-connect.conf /etc/dnsmasq.router-hosts /etc/pihole/lines.router-hosts
 rm -f /etc/unbound/unbound.conf.d/router-hosts-connect.conf /var/lib/unbound/router-hosts-*.zone
 rm -rf /tmp/hosts/router-hosts-leases /run/router-hosts-leases /etc/router-hosts-reservations /etc/unbound/router-hosts
 [ ! -L /etc/pihole/router-hosts/servers ] || rm -rf /etc/pihole/router-hosts

@@ -14,7 +14,7 @@ REPOSITORY = Path(__file__).resolve().parents[2]
 DOCUMENTS = "usr/share/doc/router-hosts"
 SOURCES = [
     "crates/*/src/**/*.rs",
-    "crates/cli/receiver/*",
+    "crates/resolver-control/receiver/*",
     "crates/web/page/**/*.js",
     "proto/**/*.proto",
     "deploy/**/*",

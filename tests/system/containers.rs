@@ -167,7 +167,7 @@ fn has_reservation(host: &Host) {
         "grep 02:00:00:00:00:21,192.168.1.20 {PROJECT}/etc-pihole/router-hosts/reservations"
     ));
     host.in_project(
-        "grep -x dhcp-hostsfile=/etc/pihole/router-hosts/reservations etc-pihole/dnsmasq.conf",
+        "grep -x dhcp-hostsfile=/etc/pihole/router-hosts/reservations etc-pihole/lines.router-hosts",
     );
 }
 
@@ -272,6 +272,18 @@ fn the_image_connects_pi_hole_as_the_guide_says() {
     }
     has_reservation(attic);
     is_healthy(attic, IN_IMAGE);
+
+    // No engine restarts Pi-hole for a further line.
+    let before = cellar.in_project("cat etc-pihole/pihole.toml");
+    cellar.run(&format!(
+        "{IN_IMAGE} dns connect --apply --local own.example.com"
+    ));
+    switch.machine.run(&format!(
+        "dig @{} own.example.com | grep NXDOMAIN",
+        cellar.address
+    ));
+    assert_eq!(cellar.in_project("cat etc-pihole/pihole.toml"), before);
+
     let doctor = attic.run(&format!("{IN_IMAGE} doctor -f table || true"));
     assert!(
         !["vip add", "sudo", "backup schedule", "dns connect"]

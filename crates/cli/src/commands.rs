@@ -291,7 +291,7 @@ fn suggest_local_read(failure: Failure) -> Failure {
 
 /// A request with a random id.
 fn new_request() -> Result<RequestKey, Failure> {
-    Ok(RequestKey::new(request_id(None)?, None))
+    RequestKey::random()
 }
 
 /// The id of a request: the one on the command line, else 128 random bits.
@@ -299,12 +299,5 @@ fn request_id(typed: Option<&RequestId>) -> Result<RequestId, Failure> {
     if let Some(typed) = typed {
         return Ok(typed.clone());
     }
-    let mut bits = [0; 16];
-    getrandom::fill(&mut bits).map_err(|cause| {
-        Failure::of(
-            reasons::RANDOM,
-            format!("cannot generate a request id: {cause}"),
-        )
-    })?;
-    RequestId::parse(&format!("{:032x}", u128::from_be_bytes(bits))).map_err(Failure::usage)
+    Ok(RequestKey::random()?.id)
 }

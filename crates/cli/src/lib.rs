@@ -6,9 +6,7 @@
 mod args;
 mod commands;
 mod output;
-mod receiver;
 mod refused_session;
-pub mod shell_reply;
 
 use args::{Cli, errors};
 use clap::{ColorChoice, CommandFactory as _, FromArgMatches as _};

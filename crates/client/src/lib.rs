@@ -25,6 +25,7 @@ mod connect;
 mod discovery;
 pub mod doctor;
 pub mod endpoint;
+pub mod export;
 pub mod flags;
 pub mod health_port;
 pub mod join;
@@ -34,8 +35,10 @@ mod learned;
 mod lookup;
 mod network;
 mod node_client;
+mod observer;
 pub mod output;
 mod retry;
+pub mod router;
 pub mod settings;
 pub mod signals;
 pub mod tls;
@@ -54,6 +57,7 @@ pub use calls::{Method, MethodOf, Service, services};
 pub use commit::{Committed, Request};
 pub use discovery::AddedAuthority;
 pub use node_client::{AttemptError, NodeClient};
+pub use observer::Observer;
 pub use transport::{Transport, failure_of};
 
 use crate::settings::Settings;
@@ -119,6 +123,19 @@ impl RequestKey {
             since,
             seen: Revision::default(),
         }
+    }
+
+    /// The key of a new request, with 128 random bits as its id.
+    pub fn random() -> Result<Self, Failure> {
+        let mut bits = [0; 16];
+        getrandom::fill(&mut bits).map_err(|cause| {
+            Failure::of(
+                reasons::RANDOM,
+                format!("cannot generate a request id: {cause}"),
+            )
+        })?;
+        let id = RequestId::parse(&format!("{:032x}", u128::from_be_bytes(bits)));
+        Ok(Self::new(id.map_err(Failure::usage)?, None))
     }
 
     /// The same key, for a new request that is first sent after the client has seen this revision. The cluster can then
@@ -320,6 +337,12 @@ impl Client {
             }
         })
     }
+}
+
+/// Whether a call has failed because a node is too old for it.
+pub fn is_of_earlier_version(failure: &Failure) -> bool {
+    failure.reason == reasons::OLD_MEMBER.reason()
+        || failure.reason == reasons::UNIMPLEMENTED.reason()
 }
 
 /// Reads the configured TLS files.

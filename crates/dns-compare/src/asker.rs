@@ -34,31 +34,6 @@ pub struct RateLimit {
 pub type Progress<'a> = &'a dyn Fn(usize, usize);
 
 impl RateLimit {
-    /// The default of Pi-hole.
-    pub const PI_HOLE: Self = Self {
-        queries: 1000,
-        interval: Duration::from_secs(60),
-    };
-
-    /// The limit in the text of pihole.toml, or else the default. `None` if the limit is switched off.
-    pub fn of_pi_hole(settings: &str) -> Option<Self> {
-        let Ok(settings) = toml::from_str::<toml::Table>(settings) else {
-            return Some(Self::PI_HOLE);
-        };
-        let number = |key: &str| {
-            let value = settings.get("dns")?.get("rateLimit")?.get(key)?;
-            u32::try_from(value.as_integer()?).ok()
-        };
-        let mut limit = Self::PI_HOLE;
-        if let Some(count) = number("count") {
-            limit.queries = count as usize;
-        }
-        if let Some(seconds) = number("interval") {
-            limit.interval = Duration::from_secs(seconds.into());
-        }
-        (limit.queries > 0 && !limit.interval.is_zero()).then_some(limit)
-    }
-
     /// A part of the allowed queries; at least one.
     pub(crate) fn percent(self, percent: usize) -> usize {
         (self.queries.saturating_mul(percent) / 100).max(1)

@@ -15,11 +15,13 @@ mod claims;
 mod cluster;
 pub(crate) mod give_back;
 mod journal;
+mod local;
 mod place;
 mod report;
 mod restoration;
 mod rewrite;
 mod rollback;
+pub mod router;
 mod saved_rows;
 mod steps;
 mod unconnected;
@@ -30,13 +32,14 @@ pub(crate) use report::NOT_COMPARED;
 pub use unconnected::Unconnected;
 
 use crate::User;
+use crate::resolver::sync_note::SyncNote;
 use crate::resolver::{ONLY_ROOT, local::LocalResolver, short_names::ShortNameCheck};
 use crate::setup::root_access::client_of_node;
 use crate::system::{own_node::OwnNode, require_linux, require_root};
 use client::Client;
 use client::client_files::ClientFiles;
 use client::signals::Interrupt;
-use dns_compare::{Comparison, Connecting, NoReply, Questions, RateLimit, SavedAnswers, Server};
+use dns_compare::{Comparison, Connecting, NoReply, Questions, SavedAnswers};
 use hosts::counted;
 use journal::{Journal, Move, Phase, UserStep};
 use node_config::image::system_directory;
@@ -78,6 +81,7 @@ pub async fn run_here(arguments: &Migrate, user: &impl User) -> Result<(), Failu
     OwnNode::find()?;
     let place = LocalResolver::find()?;
     let mut client = own_client().await?;
+    let _sync_note = SyncNote::watch(user);
     let short_names = ShortNameCheck::begin().await;
     run(&place, &mut client, arguments, None, &own_directory(), user).await?;
     short_names.warn(user).await;
@@ -93,6 +97,7 @@ pub async fn offer_here(unconnected: Option<Unconnected>, user: &impl User) -> R
         return Ok(());
     };
     let mut client = own_client().await?;
+    let _sync_note = SyncNote::watch(user);
     let short_names = ShortNameCheck::begin().await;
     offer(
         &place,
@@ -243,7 +248,7 @@ impl<P: Place, U: User> Migration<'_, P, U> {
         if needs_connection && let Some(name) = entries.own_name() {
             questions.add_machine(&name, None);
         }
-        let answers = SavedAnswers::ask(self.server(&entries), questions, &progress).await;
+        let answers = SavedAnswers::ask(self.place.server(), questions, &progress).await;
         drop(progress);
         let mut answers = answers.or_else(|cause| self.without_answers(cause))?;
         if needs_connection || unconnected.is_some() {
@@ -312,7 +317,7 @@ impl<P: Place, U: User> Migration<'_, P, U> {
     async fn resume(&mut self, mut record: Move) -> Result<(), Failure> {
         // An interrupted restart may have left the resolver stopped.
         if !self.arguments.dry_run
-            && let Err(cause) = self.restart(&mut record).await
+            && let Err(cause) = self.apply(&mut record, Vec::new()).await
         {
             return Err(self.abort(record, cause).await);
         }
@@ -403,16 +408,16 @@ impl<P: Place, U: User> Migration<'_, P, U> {
         record: &mut Move,
         interrupt: &mut Interrupt,
     ) -> Result<(), Failure> {
-        let Some(server) = self.perform(record, interrupt).await? else {
+        self.perform(record, interrupt).await?;
+        if record.user_step.is_some() {
             return Ok(());
-        };
+        }
         if record.answers.is_empty() {
-            self.until_listening().await?;
             self.report.notes.push(NOT_COMPARED.to_owned());
             return Ok(());
         }
         self.report.comparison = tokio::select! {
-            comparison = self.compare(record, server) => comparison,
+            comparison = self.compare(record) => comparison,
             () = interrupt.comes() => return Err(steps::interrupted()),
         };
         if self.report.comparison.is_same() {
@@ -450,33 +455,14 @@ impl<P: Place, U: User> Migration<'_, P, U> {
         cluster::entries_of(self.place, self.client).await
     }
 
-    async fn compare(&self, record: &Move, server: Server) -> Comparison {
+    async fn compare(&self, record: &Move) -> Comparison {
         let progress = self.user.progress("comparing the answers");
-        record.answers.compare(server, &progress).await
-    }
-
-    fn server(&self, entries: &Entries) -> Server {
-        server_of(self.place, entries)
+        record.answers.compare(self.place.server(), &progress).await
     }
 
     fn show(&mut self, outcome: Outcome) -> Result<(), Failure> {
         self.report.state = outcome;
         self.user.report(&self.report)
-    }
-}
-
-fn server_of(place: &impl Place, entries: &Entries) -> Server {
-    let settings = entries
-        .sources
-        .iter()
-        .find(|source| source.file.ends_with("pihole.toml"));
-    let rate_limit = match settings {
-        Some(settings) => RateLimit::of_pi_hole(&settings.text),
-        None => place.is_rate_limited().then_some(RateLimit::PI_HOLE),
-    };
-    Server {
-        address: place.address(),
-        rate_limit,
     }
 }
 

@@ -9,11 +9,13 @@
 mod additions;
 mod answers;
 pub(crate) mod container;
+pub(crate) mod control;
 mod editors;
 mod executor;
 mod facts;
 pub(crate) mod files;
 pub(crate) mod find;
+mod hand_over;
 pub(crate) mod keep;
 mod kinds;
 pub(crate) mod leases;
@@ -30,6 +32,7 @@ mod report;
 mod reverse_name;
 pub(crate) mod short_names;
 mod step;
+pub(crate) mod sync_note;
 pub(crate) mod upstream;
 mod verify;
 pub(crate) mod withdraw;
@@ -60,6 +63,7 @@ use reverse_name::ReverseName;
 use short_names::ShortNameCheck;
 use std::net::{IpAddr, SocketAddr};
 use step::Step;
+use sync_note::SyncNote;
 use withdraw::{reload_resolver, reservations_warning, withdraw_leases};
 
 pub(crate) const ONLY_ROOT: &str =
@@ -98,6 +102,7 @@ pub async fn connect(arguments: &Connect, user: &impl User) -> Result<Connection
     let resolver = chosen_resolver(&node, arguments).ok_or_else(not_found)?;
     let plan = make_plan(&node, resolver, arguments, &[]).await?;
     let mut report = if arguments.apply {
+        let _sync_note = SyncNote::watch(user);
         let short_names = ShortNameCheck::begin().await;
         let applied = apply(&node, &plan, arguments).await?;
         short_names.warn(user).await;
@@ -172,6 +177,7 @@ pub async fn undo(user: &impl User) -> Result<Connection, Failure> {
     let node = OwnNode::find()?;
     let was_read = reads_reservations(&node);
     let warning = reservations_warning(&node.config).filter(|_| was_read);
+    let _sync_note = SyncNote::watch(user);
     let mut undone = remove_additions(&node).await?;
     // The user may have written the table and the setting.
     if let Some(warning) = warning.filter(|_| !reads_reservations(&node)) {
@@ -374,11 +380,7 @@ fn forwarding_note(port: &DnsConfig) -> Option<String> {
 
 /// Takes the lines of [`connect`] out of the settings of the resolver, and keeps them in the configuration.
 pub(crate) async fn withdraw_settings() -> Result<Connection, Failure> {
-    // The files of the service may be gone already.
-    let node = OwnNode {
-        service: Service::find()?,
-        ..OwnNode::find()?
-    };
+    let node = OwnNode::find_during_removal()?;
     let mut withdrawn =
         change_additions(&node, Additions::withdrawn, ConnectionState::Withdrawn).await?;
     // The removal of a package has stopped that service.

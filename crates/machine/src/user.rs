@@ -1,18 +1,18 @@
 //! The user of a command that changes this machine.
 
-use client::Client;
+use client::Observer;
 use client::signals::Interrupt;
 use reports::Report;
 use reports::failure::Failure;
 
 /// Reads notes and answers questions. The command line implements it, and escapes control characters in all texts.
 #[expect(async_fn_in_trait, reason = "a command runs on one thread")]
-pub trait User {
-    /// Shows a line, unless the user wants only errors.
-    fn note(&self, text: &str);
-
+pub trait User: Observer {
     /// Shows complete lines, even if the user wants only errors.
     fn tell(&self, lines: &str);
+
+    /// As [`Self::tell`], for the report of one step of a command.
+    fn tell_report(&self, report: &impl Report);
 
     /// Shows the report of a command that can still warn or fail afterwards.
     fn report(&self, report: &impl Report) -> Result<(), Failure>;
@@ -34,22 +34,6 @@ pub trait User {
 
     /// Asks whether to remove a node although no further one may fail then. Any other `refusal` is returned.
     async fn confirm_removal(&self, refusal: Failure) -> Result<(), Failure>;
-
-    /// Has the cluster remove a router, and shows what remains to be done there.
-    async fn remove_router(
-        &self,
-        client: &mut Client,
-        name: &str,
-        keep_names: bool,
-    ) -> Result<(), Failure>;
-
-    /// Renders all names as the settings of a resolver, and shows what those cannot express.
-    async fn export(
-        &self,
-        client: &mut Client,
-        format: resolver_export::Resolver,
-        own_rules: &dnsmasq::Settings,
-    ) -> Result<String, Failure>;
 
     /// Shows a warning, unless the user wants only errors.
     fn warn(&self, text: &str) {

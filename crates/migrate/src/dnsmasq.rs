@@ -439,6 +439,7 @@ impl Reader {
             Key::Path(
                 PathOption::AddnHosts | PathOption::DhcpHostsFile | PathOption::ServersFile,
             ) if is_of_node(&setting.value) => return,
+            Key::Path(PathOption::ConfDir) if setting.value.ends_with(",*.router-hosts") => return,
             Key::Path(_) | Key::Switch(Switch::ReadEthers) | Key::ConfScript => {
                 WhyLeftOut::OtherFile
             }

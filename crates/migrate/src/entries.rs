@@ -23,6 +23,7 @@ mod uci_sections;
 use std::collections::{BTreeMap, BTreeSet};
 
 use derive_more::Display;
+use dnsmasq::files;
 use hosts::{Address, Comment, Host, HostFields, HostId, Ttl};
 use hosts_formats::FileFormat;
 use serde::{Deserialize, Serialize};
@@ -34,7 +35,6 @@ use crate::{Content, ContentError, ImportFormat, Options, Take};
 pub use counts::Counts;
 use item::{Item, Items};
 pub use newer_entries::{NewerEntries, Returned};
-pub use pihole_lists::restarts_pihole;
 use reading::Reading;
 
 /// The format of a file of a resolver.
@@ -54,6 +54,19 @@ pub enum Syntax {
     Uci,
     /// unbound.conf, or a file that it includes.
     Unbound,
+}
+
+impl Syntax {
+    /// The format of a file of dnsmasq; `None` for a servers file, which has no entries.
+    pub const fn of_dnsmasq(content: files::Content) -> Option<Self> {
+        match content {
+            files::Content::Options => Some(Self::Dnsmasq),
+            files::Content::Servers => None,
+            files::Content::Hosts => Some(Self::Hosts),
+            files::Content::DhcpHosts => Some(Self::DhcpHosts),
+            files::Content::Ethers => Some(Self::Ethers),
+        }
+    }
 }
 
 /// A file that a resolver reads, and that no program generates.
@@ -344,6 +357,7 @@ impl SettingsFile {
     pub fn is_ours(&self) -> bool {
         crate::left_out::is_of_node(&self.path)
             || self.path.ends_with("/router-hosts-connect.conf")
+            || self.path.ends_with("/lines.router-hosts")
             || self.text.starts_with("# Written by router-hosts")
             || hosts_formats::render::header(self.text.as_bytes()).is_some()
     }

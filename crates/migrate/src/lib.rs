@@ -14,7 +14,6 @@ mod archive;
 mod blocky;
 mod changed_aliases;
 mod cleanup;
-mod compose_variable;
 mod config_xml;
 mod content;
 mod corefile;
@@ -42,7 +41,6 @@ mod yaml;
 mod zone_file;
 
 pub use cleanup::{Cleanup, Means, Needed};
-pub use compose_variable::ComposeVariable;
 pub use content::{Content, ContentError, ImportFormat, Note, Notes, Options, Summary, Take};
 pub use existing::Existing;
 use hosts::limits::{FILE_LINE_BYTES_MAX, PARSER_WORDS_CHARS_MAX};

@@ -27,13 +27,6 @@ pub const CONFIG_BYTES_MAX: usize = 4 * 1024 * 1024;
 /// because its hosts may come last. Larger files repeat the same kinds of lines.
 pub const DETECTED_BYTES_MAX: usize = CONFIG_BYTES_MAX;
 
-/// Tokens of a TOML file: values, punctuation, comments, blanks and line ends. A host has four, and each needs some 70
-/// bytes of memory.
-pub const TOML_TOKENS_MAX: usize = 500_000;
-
-/// Keys, tables and arrays among them: twenty times those of Pi-hole. A table needs 1 KiB of memory.
-pub const TOML_KEYS_MAX: usize = 10_000;
-
 /// Bytes of an OpenWrt configuration times its instances of dnsmasq, for each of which it is read.
 pub const INSTANCE_BYTES_MAX: usize = 32 * 1024 * 1024;
 

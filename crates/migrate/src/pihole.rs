@@ -8,16 +8,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use ::dnsmasq::{Key, Switch};
 use hosts::limits::FILE_LINE_BYTES_MAX;
 use hosts_formats::{ParseFault, TomlCharacter};
-use toml::Spanned;
-use toml::de::{DeTable, DeValue};
-use toml_parser::Source;
-use toml_parser::lexer::TokenKind;
+use pihole::{
+    CNAME_RECORDS, ComposeVariable, DHCP_HOSTS, DNSMASQ_LINES, Document, HOST_RECORD, Invalid,
+    Shape,
+};
 
 use crate::archive::Member;
-use crate::compose_variable::ComposeVariable;
 use crate::dnsmasq;
 use crate::known::Known;
-use crate::limits::{TOML_KEYS_MAX, TOML_TOKENS_MAX};
 use crate::lines::Lines;
 use crate::records::{Records, WhyLeftOut, completed};
 use crate::text::check_config_size;
@@ -72,95 +70,65 @@ pub(crate) fn records(text: &str) -> Result<Records, (u32, ParseFault)> {
     Ok(dnsmasq::add(records, lines.filter(is_setting)))
 }
 
-/// Rejects a TOML file whose parsed form would need too much memory.
-pub(crate) fn check_tokens(text: &str, lines: &Lines<'_>) -> Result<(), (u32, ParseFault)> {
-    let mut keys = 0;
-    for (number, token) in Source::new(text).lex().enumerate() {
-        keys += usize::from(matches!(
-            token.kind(),
-            TokenKind::Equals
-                | TokenKind::Dot
-                | TokenKind::LeftSquareBracket
-                | TokenKind::LeftCurlyBracket
-        ));
-        let why = if keys > TOML_KEYS_MAX {
-            format!("it has more than {TOML_KEYS_MAX} keys, tables and arrays")
-        } else if number > TOML_TOKENS_MAX {
-            format!("it has more than {TOML_TOKENS_MAX} values, comments and separators")
-        } else {
-            continue;
+/// Parses a `pihole.toml`. An error names a character that the user may not see.
+fn parse<'a>(text: &'a str, lines: &Lines<'_>) -> Result<Document<'a>, (u32, ParseFault)> {
+    Document::parse(text).map_err(|mut invalid| {
+        let offset = match &mut invalid {
+            Invalid::TooManyKeys { offset } | Invalid::TooManyTokens { offset } => *offset,
+            Invalid::Syntax { offset, message } => {
+                if let Some(character) = TomlCharacter::at(text, *offset) {
+                    *message = character.to_string();
+                }
+                *offset
+            }
         };
-        return Err(unreadable(lines.at(token.span().start()), &why));
-    }
-    Ok(())
+        unreadable(lines.at(offset), &invalid.to_string())
+    })
 }
 
 /// Reads a `pihole.toml`. `archive` has the files beside it, if it is from an archive.
 fn toml_records(text: &str, archive: Option<&[Member]>) -> Result<Records, (u32, ParseFault)> {
     check_config_size(text.len())?;
     let lines = Lines::of(text);
-    check_tokens(text, &lines)?;
-    let config = DeTable::parse(text).map_err(|error| {
-        let at = error.span().map_or(0, |span| span.start);
-        let character = TomlCharacter::at(text, at).map(|found| found.to_string());
-        let cause = character.as_deref().unwrap_or(error.message());
-        unreadable(lines.at(at), &format!("it is not valid TOML: {cause}"))
-    })?;
-    let get = |table, key| {
-        let table = config.get_ref().get(table)?.get_ref().as_table()?;
-        table.get(key).map(Spanned::get_ref)
+    let document = parse(text, &lines)?;
+    let items = |key| {
+        let elements = document.elements(key).into_iter();
+        elements.map(|(offset, item)| (lines.at(offset), item))
     };
-    let is_on = |table, key| get(table, key).and_then(DeValue::as_bool) == Some(true);
-    let items = |table, key| {
-        let items = get(table, key).and_then(DeValue::as_array);
-        let items = items.into_iter().flat_map(|items| items.iter());
-        items.filter_map(|item| Some((lines.at(item.span().start), item.get_ref().as_str()?)))
-    };
-    let one = |table, key| {
-        let item = config.get_ref().get(table)?.get_ref().get(key)?;
-        let text = item.get_ref().as_str().filter(|text| !text.is_empty())?;
-        Some((lines.at(item.span().start), text))
-    };
-    // A string, or a table since version 6.3.
-    let domain = get("dns", "domain");
-    let domain = domain.and_then(|domain| {
-        let name = domain.get("name").map(Spanned::get_ref);
-        name.unwrap_or(domain).as_str()
-    });
+    let domain = document.domain();
 
     let mut records = Records::default();
-    list_unread(&mut records, config.get_ref(), &lines);
-    for (line, host) in items("dns", "hosts") {
-        let domain = domain.filter(|_| is_on("dns", "expandHosts"));
+    list_unread(&mut records, &document, &lines);
+    for (line, host) in items(pihole::HOSTS) {
+        let domain = domain.filter(|_| document.is_on("dns.expandHosts"));
         add_host(&mut records, line, host, domain);
     }
-    for (line, forwarder) in items("dns", "revServers") {
+    for (line, forwarder) in items("dns.revServers") {
         records.leave_out(line, forwarder, WhyLeftOut::Forwarder);
     }
     let setting = |name| move |(line, value)| (line, format!("{name}={value}"));
-    let record = one("dns", "hostRecord").map(setting("host-record"));
-    let aliases = items("dns", "cnameRecords").map(setting("cname"));
-    let mut own: Vec<_> = record.into_iter().chain(aliases).collect();
-    if is_on("dhcp", "active") {
-        own.extend(items("dhcp", "hosts").map(setting("dhcp-host")));
+    let record = items(HOST_RECORD).map(setting("host-record"));
+    let aliases = items(CNAME_RECORDS).map(setting("cname"));
+    let mut own: Vec<_> = record.chain(aliases).collect();
+    if document.is_on("dhcp.active") {
+        own.extend(items(DHCP_HOSTS).map(setting("dhcp-host")));
     } else {
-        for (line, host) in items("dhcp", "hosts") {
+        for (line, host) in items(DHCP_HOSTS) {
             records.leave_out(line, host, WhyLeftOut::Disabled);
         }
     }
     let mut files: Vec<&Member> = Vec::new();
-    if is_on("misc", "etc_dnsmasq_d") {
+    if document.is_on("misc.etc_dnsmasq_d") {
         files.extend(archive.into_iter().flatten());
         files.retain(|file| file.path.starts_with(DNSMASQ_OF_6));
         if archive.is_none() {
-            let misc = config.get_ref().get("misc");
-            let switch = misc.and_then(|misc| misc.get_ref().get("etc_dnsmasq_d"));
-            let line = switch.map_or(1, |switch| lines.at(switch.span().start));
+            let switch = document.offset("misc.etc_dnsmasq_d");
+            let line = switch.map_or(1, |offset| lines.at(offset));
             let record = "etc_dnsmasq_d = true, for /etc/dnsmasq.d";
             records.leave_out(line, record, WhyLeftOut::OtherFile);
         }
     }
-    let others: Vec<_> = items("misc", "dnsmasq_lines").collect();
+    let others: Vec<_> = items(DNSMASQ_LINES).collect();
     let settings = own.iter().map(|(line, text)| (*line, text.as_str()));
     let settings = settings.chain(others.iter().copied());
     let settings = settings.chain(files.iter().flat_map(|file| (1..).zip(file.text.lines())));
@@ -178,37 +146,34 @@ fn toml_records(text: &str, archive: Option<&[Member]>) -> Result<Records, (u32,
 /// The commands that write the lists of a `pihole.toml` without the entries on the `whole` lines. Only the lines of such
 /// entries remain in `whole`.
 pub(crate) fn removal(text: &str, whole: &mut BTreeSet<u32>) -> Vec<String> {
-    let (lines, config) = (Lines::of(text), DeTable::parse(text));
+    let Ok(document) = Document::parse(text) else {
+        whole.clear();
+        return Vec::new();
+    };
+    let lines = Lines::of(text);
     let (mut commands, mut deleted) = (Vec::new(), BTreeSet::new());
     // The forwarders are never imported.
     for path in LISTS.into_iter().filter(|path| *path != "dns.revServers") {
-        let setting = config.as_ref().ok().zip(path.split_once('.'));
-        let setting = setting
-            .and_then(|(config, (table, key))| config.get_ref().get(table)?.get_ref().get(key));
-        let list = setting.and_then(|it| it.get_ref().as_array());
-        let items = list.into_iter().flat_map(|items| items.iter());
-        let items: Option<Vec<_>> = items
-            .map(|item| Some((lines.at(item.span().start), item.get_ref().as_str()?)))
-            .collect();
+        if document.check_list(path).is_err() {
+            continue;
+        }
+        let elements = document.elements(path).into_iter();
+        let items = Vec::from_iter(elements.map(|(offset, item)| (lines.at(offset), item)));
         // A line may have entries and other settings of dnsmasq.
         let mut counts = BTreeMap::<u32, usize>::new();
-        for (line, _) in items
-            .iter()
-            .flatten()
-            .filter(|_| path == "misc.dnsmasq_lines")
-        {
-            *counts.entry(*line).or_default() += 1;
+        if path == DNSMASQ_LINES {
+            for (line, _) in &items {
+                *counts.entry(*line).or_default() += 1;
+            }
         }
         let can_go = |(line, _): &(u32, &str)| {
             whole.contains(line) && counts.get(line).is_none_or(|count| *count == 1)
         };
-        let (gone, kept): (Vec<_>, Vec<_>) = items.into_iter().flatten().partition(can_go);
+        let (gone, kept): (Vec<_>, Vec<_>) = items.into_iter().partition(can_go);
         if !gone.is_empty() {
             deleted.extend(gone.into_iter().map(|(line, _)| line));
             let kept = Vec::from_iter(kept.into_iter().map(|(_, item)| item));
-            let comment = setting.and_then(|it| text.get(it.span().end..)?.lines().next());
-            let is_from_variable = comment.is_some_and(|it| it.contains("### CHANGED (env)"));
-            commands.extend(assignment(path, &kept, is_from_variable));
+            commands.extend(assignment(path, &kept, document.is_from_variable(path)));
         }
     }
     *whole = deleted;
@@ -219,7 +184,7 @@ pub(crate) fn removal(text: &str, whole: &mut BTreeSet<u32>) -> Vec<String> {
 /// sets, so the lines for such a list are comments.
 fn assignment(path: &str, items: &[&str], is_from_variable: bool) -> Vec<String> {
     if !is_from_variable {
-        let list = serde_json::Value::from(items).to_string();
+        let list = pihole::rendered(path, items);
         let list = hosts::shell::word(&list);
         return vec![format!("sudo pihole-FTL --config {path} {list}")];
     }
@@ -234,34 +199,24 @@ fn assignment(path: &str, items: &[&str], is_from_variable: bool) -> Vec<String>
 }
 
 /// Lists unknown keys, and lists of names that have another type.
-fn list_unread(records: &mut Records, config: &DeTable<'_>, lines: &Lines<'_>) {
-    for (table, keys) in config {
-        let (name, line) = (&**table.get_ref(), lines.at(table.span().start));
-        let keys = match (name, keys.get_ref().as_table()) {
+fn list_unread(records: &mut Records, document: &Document<'_>, lines: &Lines<'_>) {
+    for table in document.top_level() {
+        let settings = match (table.name, table.shape) {
             ("database" | "debug" | "files" | "ntp" | "resolver" | "webserver", _) => continue,
-            ("dns" | "dhcp" | "misc", Some(keys)) => keys,
+            ("dns" | "dhcp" | "misc", Shape::Table) => document.settings_in(table.name),
             _ => {
-                records.unknown(line, name);
+                records.unknown(lines.at(table.offset), table.name);
                 continue;
             }
         };
-        for (key, value) in keys {
-            let (path, line) = (
-                format!("{name}.{}", key.get_ref()),
-                lines.at(key.span().start),
-            );
-            let items = value.get_ref().as_array();
-            let is_texts =
-                || items.is_some_and(|items| items.iter().all(|item| item.get_ref().is_str()));
+        for setting in settings {
+            let path = format!("{}.{}", table.name, setting.name);
+            let line = lines.at(setting.offset);
             let is_list = LISTS.contains(&path.as_str());
-            if is_list && !is_texts() {
+            if is_list && setting.shape != Shape::ListOfTexts {
                 records.leave_out(line, &path, WhyLeftOut::Syntax("it is not a list of texts"));
             } else if !is_list && !SETTINGS.has(&path) {
-                let is_text = !matches!(
-                    value.get_ref(),
-                    DeValue::Boolean(_) | DeValue::Integer(_) | DeValue::Float(_)
-                );
-                records.unknown_with(line, &path, is_text);
+                records.unknown_with(line, &path, setting.shape != Shape::NumberOrSwitch);
             }
         }
     }
@@ -269,11 +224,11 @@ fn list_unread(records: &mut Records, config: &DeTable<'_>, lines: &Lines<'_>) {
 
 /// The keys whose lists are read.
 const LISTS: [&str; 5] = [
-    "dhcp.hosts",
-    "dns.cnameRecords",
-    "dns.hosts",
+    DHCP_HOSTS,
+    CNAME_RECORDS,
+    pihole::HOSTS,
     "dns.revServers",
-    "misc.dnsmasq_lines",
+    DNSMASQ_LINES,
 ];
 
 /// Adds a line of a hosts file. Names without a dot also get the `domain`.

@@ -4,6 +4,7 @@
 
 #![forbid(unsafe_code)]
 
+pub mod ssh;
 mod target;
 mod transaction;
 

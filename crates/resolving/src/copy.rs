@@ -1,7 +1,7 @@
 //! Keeps a copy of the hosts and records on a router that has no node, and fetches its leases (ADR 59).
 //!
 //! `session` is the SSH client with the router's receiver behind it, and [`reply`] reads what that sends. The requests are
-//! described in `crates/cli/receiver/receiver.sh`. Each router has its own process and future, so a silent one delays no other.
+//! described in `crates/resolver-control/receiver/receiver.sh`. Each router has its own process and future, so a silent one delays no other.
 
 mod ipv6;
 mod records;

@@ -13,5 +13,6 @@ pub mod lease_files;
 pub mod migrate;
 pub mod node_config;
 pub mod own_files;
+mod pihole_lists;
 pub mod tokens;
 pub mod vip_file;

@@ -1,6 +1,6 @@
 //! The replies of a router's shell: any output arrives unchanged, a cut reply is none, and a cause is one short line.
 
-use router_hosts::shell_reply::{CAUSE_CHARS_MAX, ShellReply, parse};
+use resolver_control::ssh::reply::{CAUSE_CHARS_MAX, ShellReply, parse};
 
 /// Takes the input as all that was received, and then as the output of the login and of a command.
 pub fn run(bytes: &[u8]) {

@@ -74,6 +74,13 @@ fn each_obstacle_of_pi_hole_has_a_remedy_that_works() {
     has_names(&switch, &host);
     answers(&switch, &host.address, "a.home.example.org", "192.168.1.9");
     assert!(host.run(APPLY).contains("No step is missing."));
+
+    // A further line needs no new value of the variable.
+    host.run(&format!("{APPLY} --local own.example.com"));
+    switch.machine.run(&format!(
+        "dig @{} own.example.com | grep NXDOMAIN",
+        host.address
+    ));
     assert_eq!(printed_variable(&host, UNDO), own);
 }
 
@@ -362,7 +369,7 @@ fn the_remedy_gives_a_setup_of_version_0_5_all_names() {
     has_names(&switch, &host);
     follows_changes(&switch, from_ref(&host), IN_IMAGE, 1);
     host.until(&format!(
-        "grep -x addn-hosts=/etc/pihole/router-hosts/leases {PROJECT}/etc-pihole/dnsmasq.conf"
+        "grep -x addn-hosts=/etc/pihole/router-hosts/leases {PROJECT}/etc-pihole/lines.router-hosts"
     ));
     is_healthy(&host, IN_IMAGE);
 }

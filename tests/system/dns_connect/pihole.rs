@@ -15,6 +15,7 @@ const STATUS: &str = "router-hosts cluster status -f table";
 const PID: &str = "/run/pihole-FTL.pid";
 const ANSWERS: &str = "dig @127.0.0.1 +short +time=1 +tries=1 pi.hole | grep -x 127.0.0.1";
 const LINES: &str = "pihole-FTL --config misc.dnsmasq_lines";
+const FILE: &str = "/etc/pihole/lines.router-hosts";
 
 /// The queries that a node may send at once after a quiet time.
 const BURST: u64 = 60;
@@ -63,7 +64,7 @@ fn connected() -> Machine {
 #[test]
 fn a_pi_hole_that_serves_dhcp_gets_the_line_for_reservations() {
     let machine = connected();
-    let has_line = format!("{LINES} | grep dhcp-hostsfile=/etc/pihole/router-hosts/reservations");
+    let has_line = format!("grep dhcp-hostsfile=/etc/router-hosts-reservations {FILE}");
     // The stand-in has no DHCP, and drops this line at its restart.
     machine.run(&format!(
         "! {has_line} || exit 1
@@ -117,8 +118,7 @@ fn pi_hole_restarts_itself_and_keeps_the_lines_of_its_user() {
     has(&machine.run(APPLY), &["No step is missing."]);
     assert_eq!(
         machine.run(LINES),
-        "[ no-negcache, addn-hosts=/etc/pihole/router-hosts/hosts, servers-file=/etc/pihole/router-hosts/servers, \
-         addn-hosts=/etc/pihole/router-hosts/leases ]\n"
+        "[ no-negcache, conf-dir=/etc/pihole,*.router-hosts ]\n"
     );
     machine.run(group);
     serves_leases(&machine, "lan");
@@ -342,4 +342,42 @@ fn synced_lines_of_an_earlier_version_are_converted_or_else_restored() {
     has(&machine.run(APPLY), &["other records resolve at"]);
     assert_eq!(machine.run(LINES), new);
     machine.run(&format!("{UNDO}; test ! -e /etc/pihole/router-hosts"));
+}
+
+#[test]
+fn the_links_of_version_0_7_are_converted_and_a_later_line_is_checked() {
+    let machine = connected();
+    let state = format!("{LINES}; cat {FILE}; find /etc/pihole -type l");
+    let converted = machine.run(&state);
+    machine.run(&format!(
+        r#"rm {FILE}; mkdir /etc/pihole/router-hosts; cd /etc/pihole/router-hosts; touch /run/before
+        ln -s /dev/null hosts; ln -s /etc/dnsmasq.router-hosts servers; ln -s /run/router-hosts-leases/hosts leases
+        set -- addn-hosts=$PWD/hosts servers-file=$PWD/servers addn-hosts=$PWD/leases
+        sed -i '/^# Added to/d' /etc/router-hosts/node.toml
+        for line; do sed -i "/^# END router-hosts dns/i # Added to misc.dnsmasq_lines of Pi-hole: $line" /etc/router-hosts/node.toml; done
+        {LINES} "$(printf '["%s","%s","%s"]' "$@")""#
+    ));
+    machine.until(&format!(
+        "test -s {PID} -a {PID} -nt /run/before; {ANSWERS}"
+    ));
+    serves_wildcards(&machine);
+    has(
+        &machine.run(&format!("{APPLY} 2>&1")),
+        &["other records resolve at", "If you sync Pi-holes"],
+    );
+    assert_eq!(machine.run(&state), converted);
+
+    let local = format!("{APPLY} --local example.org");
+    machine.restarts();
+    machine.run("echo nonsense >/etc/pihole/other.router-hosts");
+    machine.fails(
+        &local,
+        &["dnsmasq-test", "the earlier settings are restored"],
+    );
+    assert_eq!(machine.run(&state), converted);
+    assert_eq!(machine.restarts(), "");
+
+    machine.run(&format!(
+        "rm /etc/pihole/other.router-hosts; {local}; dig @127.0.0.1 example.org | grep NXDOMAIN"
+    ));
 }

@@ -84,7 +84,7 @@ fn ctrl_c_rolls_back_although_it_ends_the_ssh_client() {
         "{TYPING} setsid env --default-signal=INT router-hosts migrate --router 192.168.1.2 --yes -f json >/tmp/said 2>&1 &
         echo $! >/tmp/group"
     ));
-    until(|| router.try_run("test -e /var/run/router-hosts-copy/edited"));
+    until(|| router.try_run("[ $(sed '/^#/d' /etc/hosts /etc/more.conf | wc -l) = 0 ]"));
     node.run("kill -s INT -- -$(cat /tmp/group)");
 
     node.until("cat /tmp/said >&2; grep -q rolled_back /tmp/said");
@@ -140,6 +140,31 @@ fn a_removed_router_keeps_the_names_and_starts_with_its_own_static_lease() {
         "test ! -e {HOME}; grep -x {} /etc/dnsmasq.conf",
         leases[0]
     ));
+}
+
+#[test]
+fn a_failed_restart_leaves_the_router_with_its_copy_although_no_node_reaches_it() {
+    let switch = Switch::boot();
+    let node = first_node(&switch);
+    let router = with_entries(&switch);
+    node.run("router-hosts record add files.lan CNAME nas.lan");
+    router.add(&node);
+    until(|| router.try_run("test -e /var/run/router-hosts-copy/recorded"));
+    router.run(&format!(
+        "sed -i 1d /etc/dropbear/authorized_keys; {END_SESSION}
+        rm /etc/hosts
+        sed -i '/^start()/a ! grep -q files.lan /etc/dnsmasq.conf || return' /etc/init.d/dnsmasq"
+    ));
+    let files = format!("test ! -e /etc/hosts && cat /etc/dnsmasq.conf {HOME}/records");
+    let earlier_files = router.run(&files);
+
+    node.fails(
+        &format!("{TYPING} router-hosts router remove 192.168.1.2 --keep-names"),
+        &["cannot restart dnsmasq"],
+    );
+    assert_eq!(router.run(&files), earlier_files);
+    assert_eq!(dig(&node, 2, "files.lan"), "nas.lan. 192.168.1.8");
+    node.run("router-hosts router list | grep -F 192.168.1.2");
 }
 
 /// The answers of the router. A query without a reply is repeated: late records may restart dnsmasq once more.

@@ -209,6 +209,7 @@ macro_rules! named {
 
 mod changes;
 mod evidence;
+mod hand_over;
 mod outside;
 mod upstream;
 

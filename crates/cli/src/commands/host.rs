@@ -108,14 +108,6 @@ async fn show_list(list: List, client: &mut Client, output: &Output) -> Result<(
     Ok(())
 }
 
-/// All DNS records. Nodes of earlier versions have none.
-async fn all_records(view: View, client: &mut Client) -> Result<Vec<hosts::Host>, Failure> {
-    match client.list_records(None, None, view).await {
-        Err(failure) if is_of_earlier_version(&failure) => Ok(Vec::new()),
-        listed => Ok(listed?.value),
-    }
-}
-
 /// The first `limit` hosts, or all.
 pub(super) async fn all_hosts(
     limit: Option<i32>,
@@ -129,11 +121,6 @@ pub(super) async fn all_hosts(
         view,
     };
     Ok(client.list_hosts(&listing).await?.value)
-}
-
-fn is_of_earlier_version(failure: &Failure) -> bool {
-    failure.reason == reasons::OLD_MEMBER.reason()
-        || failure.reason == reasons::UNIMPLEMENTED.reason()
 }
 
 /// The state to read. The cluster converts a time to a revision.

@@ -1,19 +1,18 @@
 //! Runs `router-hosts router`.
 
 mod existing;
-#[cfg(feature = "node")]
-pub(super) mod migration;
-pub(super) mod removal;
-mod settings;
-mod shell;
 
-use super::new_request;
+#[cfg(feature = "node")]
+use super::own_node::terminal::Terminal;
+use super::{new_request, prompt};
 use crate::args::router::{Add, FRITZBOX, Router};
-use crate::receiver;
 use client::output::{Format, Output};
+use client::router::{destination, kind_of_copy, remove};
 use client::signals::Interrupt;
 use client::{Client, StoredRouter};
 use hosts::trust::RouterKind;
+#[cfg(feature = "node")]
+use machine::migration::router as migration;
 use proto::cluster::AddRouterRequest;
 use proto::convert::router_address;
 use reports::escape_controls;
@@ -21,6 +20,7 @@ use reports::existing::WithChanged;
 use reports::failure::{Failure, reasons};
 use reports::router::setup::step;
 use reports::router::{Routers, add_command, steps_text};
+use resolver_control::ssh::receiver;
 use std::collections::BTreeSet;
 use std::time::Duration;
 use tokio::process::Child;
@@ -42,15 +42,27 @@ pub(super) async fn run(
         Router::Add(arguments) => add(*arguments, client, output).await,
         Router::List => output.report(&Routers(client.status_without_hashes().await?.routers)),
         Router::Remove { name, keep_names } => {
-            let keep_names = keep_names || removal::wants_names_kept(&name, client).await?;
-            output.report(&removal::remove(&name, keep_names, client, output).await?)
+            let keep_names = keep_names || wants_names_kept(&name, client).await?;
+            output.report(&remove(&name, keep_names, client, output).await?)
         }
     }
 }
 
-/// The kind of a router that has a copy of the names.
-fn kind_of_copy(router: &proto::cluster::Router) -> Option<RouterKind> {
-    RouterKind::parse(&router.kind).filter(|kind| kind.is_copy())
+/// Asks in a terminal whether a router with a copy keeps the names.
+async fn wants_names_kept(name: &str, client: &mut Client) -> Result<bool, Failure> {
+    if !prompt::Confirmation::given().has_terminal()
+        || kind_of_copy(&client.router(name).await?).is_none()
+    {
+        return Ok(false);
+    }
+    let question =
+        "Keep the current names as the router's own settings? Your ssh logs in once. [Y/n] ";
+    let answer = prompt::line(question, &mut Interrupt::watch()).await?;
+    match answer.trim().to_ascii_lowercase().as_str() {
+        "" | "y" | "yes" if !answer.is_empty() => Ok(true),
+        "n" | "no" => Ok(false),
+        _ => Err(Failure::of(reasons::DECLINED, "nothing was changed")),
+    }
 }
 
 async fn add(arguments: Add, client: &mut Client, output: &Output) -> Result<(), Failure> {
@@ -147,8 +159,10 @@ async fn add(arguments: Add, client: &mut Client, output: &Output) -> Result<(),
         && super::offer::has_user(output)
     {
         drop(interrupt);
-        let offered = Box::pin(migration::offer(&stored.router.name, login, client, output)).await;
-        super::offer::optional(offered, output)?;
+        let user = Terminal(output);
+        let name = &stored.router.name;
+        let offer = migration::offer(name, login.client, login.unconnected, client, &user);
+        super::offer::optional(Box::pin(offer).await, output)?;
     }
     Ok(())
 }
@@ -211,23 +225,17 @@ async fn install(
         ..
     } = client.add_router(first, &new_request()?).await?;
     let steps = async {
-        let port = Some(request.ssh_port)
-            .filter(|it| *it > 0)
-            .unwrap_or(router.ssh_port);
-        let user = if request.user.is_empty() {
-            &router.user
-        } else {
-            &request.user
-        };
-        let (Some(address), Ok(port)) = (router_address(&router.address), u16::try_from(port))
-        else {
-            return Err(Failure::of(
-                reasons::MALFORMED_ANSWER,
-                "the node has answered no address or port of a router",
-            ));
-        };
-        let (ip, limit) = (address.ip(), client.limit(INSTALL_TIME));
-        let installing = receiver::install(ip, port, user, kind, &public_key);
+        let mut wanted = router.clone();
+        if request.ssh_port > 0 {
+            wanted.ssh_port = request.ssh_port;
+        }
+        if !request.user.is_empty() {
+            wanted.user.clone_from(&request.user);
+        }
+        let destination = destination(&wanted)?;
+        let ip = destination.address.ip();
+        let limit = client.limit(INSTALL_TIME);
+        let installing = receiver::install(&destination, kind, &public_key);
         let installed = timeout(limit, installing).await.map_err(|_| {
             let why = format!("the login and installation on {ip} have not ended in {limit:?}");
             Failure::of(reasons::SSH_FAILED, why)
@@ -237,9 +245,8 @@ async fn install(
         #[cfg(feature = "node")]
         let (installed, unconnected) = if is_new && waits && super::offer::has_user(output) {
             let mut installed = installed;
-            let shell =
-                shell::RouterShell::of_login(&router, address, port, user, installed.client);
-            let unconnected = Box::pin(migration::save_answers(&shell, output)).await;
+            let shell = resolver_control::ssh::RouterShell::of_login(destination, installed.client);
+            let unconnected = Box::pin(migration::save_answers(&shell, &Terminal(output))).await;
             installed.client = shell.into_login();
             (installed, Some(unconnected))
         } else {

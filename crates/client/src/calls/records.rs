@@ -2,7 +2,7 @@
 
 use super::hosts::host;
 use super::{Records, each};
-use crate::{Answer, CHANGE, ChangedHost, Client, RequestKey, STREAM, View};
+use crate::{Answer, CHANGE, ChangedHost, Client, RequestKey, STREAM, View, is_of_earlier_version};
 use hosts::{FormatLevel, Host, HostFields, RecordName, RecordType};
 use proto::records as pb;
 use reports::failure::{Failure, reasons};
@@ -82,6 +82,14 @@ impl Client {
         let answer = self.collect("list records", STREAM, message, Records::list_records, add);
         let answer = answer.await;
         self.naming_members_without_records(answer).await
+    }
+
+    /// All DNS records. Nodes of earlier versions have none.
+    pub async fn all_records(&mut self, view: View) -> Result<Vec<Host>, Failure> {
+        match self.list_records(None, None, view).await {
+            Err(failure) if is_of_earlier_version(&failure) => Ok(Vec::new()),
+            listed => Ok(listed?.value),
+        }
     }
 
     /// Checks that a record, a TTL or an end may be sent in a host or an import, which an earlier node would ignore.

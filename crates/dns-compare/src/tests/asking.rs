@@ -171,11 +171,3 @@ async fn a_rate_limit_gives_a_sample_and_spreads_it_over_intervals() {
         "{summary}"
     );
 }
-
-#[test]
-fn the_rate_limit_of_pi_hole_is_read_from_its_settings() {
-    assert_eq!(RateLimit::of_pi_hole("[dns]"), Some(RateLimit::PI_HOLE));
-    assert_eq!(RateLimit::of_pi_hole("[dns.rateLimit]\ncount = 0"), None);
-    let limit = RateLimit::of_pi_hole("[dns.rateLimit]\ncount = 50\ninterval = 5").unwrap();
-    assert_eq!((limit.queries, limit.interval.as_secs()), (50, 5));
-}

@@ -8,7 +8,7 @@
 //! | TXT and all other types | `dns-rr=NAME,TYPE,HEX`, and an empty `txt-record=` below the name |
 //!
 //! A settings file can run commands, so the lines have only validated names, addresses, numbers and hexadecimal digits.
-//! `crates/cli/receiver/receiver.sh` accepts exactly these forms.
+//! `crates/resolver-control/receiver/receiver.sh` accepts exactly these forms.
 
 use super::{File, HEADER, NAMES_MAX, Rule, enabled_records};
 use crate::short_names::ShortNames;

@@ -4,14 +4,16 @@
 //! outlasts a purge.
 
 use super::journal::{Journal, Move, migrated_routers};
+use super::own_directory;
 use super::restoration::{EditedFiles, present_settings};
-use super::{Place as _, own_directory};
 use crate::User;
 use crate::resolver::local::LocalResolver;
 use client::client_files::unusable;
 use migrate::entries::Edit;
 use node_config::image::{is_image, system_directory};
 use reports::failure::Failure;
+use resolver_control::Transaction;
+use rustix::fs::{Access, access};
 use std::fs::OpenOptions;
 use std::io::Write as _;
 use std::os::unix::fs::OpenOptionsExt as _;
@@ -160,8 +162,8 @@ async fn try_rewrite(
     direction: Direction,
     user: &impl User,
 ) -> Result<Rewritten, Failure> {
-    let place = LocalResolver::find_during_removal()?;
-    let runs = place.runs();
+    let mut place = LocalResolver::find_during_removal()?;
+    place.control.leave_stopped();
     let mut edited = EditedFiles::read(&place, moves).await;
     match direction {
         Direction::Enable => edited.enable(moves, present_settings(&place, user).await, user),
@@ -169,37 +171,23 @@ async fn try_rewrite(
     }
 
     let mut obstacles = Vec::from_iter(edited.obstacles.drain(..).map(|failure| failure.message));
-    let mut earlier = Vec::new();
-    for file in edited.changed() {
-        let path = &file.planned.path;
-        match place.write_file(path, &file.planned.text).await {
-            Ok(()) => earlier.push((path, &file.present_text)),
-            Err(failure) => obstacles.push(failure.message),
+    let mut writable = Vec::new();
+    for edit in edited.edits() {
+        match access(&edit.path, Access::WRITE_OK) {
+            Ok(()) => writable.push(edit),
+            Err(cause) => obstacles.push(format!("cannot change {}: {cause}", edit.path.display())),
         }
     }
-
-    if runs
-        && !earlier.is_empty()
-        && let Err(failure) = restart(&place).await
-    {
-        for (path, text) in &earlier {
-            place.write_file(path, text).await?;
-        }
-        place.restart().await?;
-        return Err(failure);
+    let transaction = Transaction::new(writable);
+    if !transaction.is_empty() {
+        transaction.apply(&place.control).await?;
     }
-    let files = earlier.into_iter().map(|(path, _)| path.clone()).collect();
     Ok(Rewritten {
-        files,
+        files: transaction.paths(),
         obstacles,
         superseded_note: edited.superseded_note(),
         remainders: edited.remainders,
     })
-}
-
-async fn restart(place: &LocalResolver) -> Result<(), Failure> {
-    place.restart().await?;
-    place.until_replying().await
 }
 
 /// Saves the original entries, and returns a note that says where. Pi-hole and `uci` keep no disabled ones.

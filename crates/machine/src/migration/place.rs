@@ -1,27 +1,27 @@
 //! The resolver whose entries a migration moves: that of this machine, or that of a router.
 
-use dns_compare::Source;
+use dns_compare::{Server, Source};
 use hosts::{Address, Host};
 use migrate::entries::{self, Cluster, Plan, SettingsFile};
 use reports::failure::{Failure, reasons};
-use std::net::SocketAddr;
+use resolver_control::Target;
 
-/// Reads, writes and restarts a resolver. The methods may block.
+/// The entries of a resolver, and its connection. The defaults are those of a resolver that is always connected.
 #[expect(async_fn_in_trait, reason = "a command runs on one thread")]
 pub trait Place {
     /// Its name in messages, such as `Pi-hole`.
     fn name(&self) -> String;
 
-    /// Where it answers queries.
-    fn address(&self) -> SocketAddr;
+    /// Its files and its process.
+    fn target(&self) -> &impl Target;
+
+    /// Where and how fast it answers queries.
+    fn server(&self) -> Server;
 
     /// Whether its port is open in a network that this machine may be unable to reach, as with macvlan.
     fn listens_in_separate_network(&self) -> bool {
         false
     }
-
-    /// Whether it limits the queries of a client, as Pi-hole does.
-    fn is_rate_limited(&self) -> bool;
 
     /// Whether it asks the node for wildcards and other records, instead of having a copy (ADR 43).
     fn forwards_records(&self) -> bool;
@@ -44,7 +44,9 @@ pub trait Place {
     }
 
     /// Whether [`Self::connect`] would change anything.
-    async fn needs_connection(&self) -> Result<bool, Failure>;
+    async fn needs_connection(&self) -> Result<bool, Failure> {
+        Ok(false)
+    }
 
     /// The domain that connecting gives the devices of its DHCP server, if they have none.
     fn missing_dhcp_domain(&self) -> Option<String> {
@@ -53,7 +55,9 @@ pub trait Place {
 
     /// Makes it answer the present names of the cluster. Does nothing if it already does.
     /// Returns the step that the user must take before the connection has an effect.
-    async fn connect(&self) -> Result<Option<String>, Failure>;
+    async fn connect(&self) -> Result<Option<String>, Failure> {
+        Ok(None)
+    }
 
     /// Whether the user's step after [`Self::connect`] replaces a setting that can have entries, too.
     fn connects_beside_entries(&self) -> bool {
@@ -61,10 +65,14 @@ pub trait Place {
     }
 
     /// What [`Self::connect`] has set up so far, in any form that [`Self::restore_connection`] reads.
-    fn connection(&self) -> Result<String, Failure>;
+    fn connection(&self) -> Result<String, Failure> {
+        Ok(String::new())
+    }
 
     /// Returns to an earlier result of [`Self::connection`]. This may leave a step to the user, too.
-    async fn restore_connection(&self, earlier: &str) -> Result<Option<String>, Failure>;
+    async fn restore_connection(&self, _earlier: &str) -> Result<Option<String>, Failure> {
+        Ok(None)
+    }
 
     /// Waits until it has the names of this revision, which the reachable nodes have published.
     async fn until_delivered(
@@ -74,15 +82,6 @@ pub trait Place {
     ) -> Result<(), Failure> {
         Ok(())
     }
-
-    /// The present content of one of its files.
-    async fn read_file(&self, path: &str) -> Result<String, Failure>;
-
-    /// Replaces one of its files atomically and durably, and keeps its owner and mode.
-    async fn write_file(&self, path: &str, content: &str) -> Result<(), Failure>;
-
-    /// Has it validate its settings, and restarts it. The earlier process answers no query after that.
-    async fn restart(&self) -> Result<(), Failure>;
 }
 
 /// What the settings of a resolver have to migrate.

@@ -7,6 +7,7 @@ use migrate::entries::{
     NewerEntries, Remark, SettingsFile, Syntax, Unreadable, disabled_again, without_remainders,
 };
 use reports::failure::{Failure, reasons};
+use resolver_control::{Edit, Target as _};
 
 /// The files that some migrations have edited.
 #[derive(Default)]
@@ -20,9 +21,9 @@ pub(super) struct EditedFiles {
     pub(super) remainders: Vec<String>,
 }
 
-pub(super) struct EditedFile {
-    pub(super) present_text: String,
-    pub(super) planned: SettingsFile,
+struct EditedFile {
+    present_text: String,
+    planned: SettingsFile,
 }
 
 impl EditedFiles {
@@ -32,11 +33,18 @@ impl EditedFiles {
         let edits = moves.iter().flat_map(|record| &record.edits);
         let by_path = edits.map(|edit| ((edit.syntax == Syntax::PiHole, &edit.path), edit));
         for edit in hosts::sort::map(by_path).into_values() {
-            match place.read_file(&edit.path).await {
-                Ok(text) => found.files.push(EditedFile {
+            match place.target().read(edit.path.as_ref()).await {
+                Ok(Some(text)) => found.files.push(EditedFile {
                     planned: edit.file_with(&text),
                     present_text: text,
                 }),
+                Ok(None) => {
+                    let message =
+                        format!("cannot change {}: it does not exist any more", edit.path);
+                    found
+                        .obstacles
+                        .push(Failure::of(reasons::RESOLVER_SETUP, message));
+                }
                 Err(failure) => found.obstacles.push(failure),
             }
         }
@@ -105,9 +113,16 @@ impl EditedFiles {
     }
 
     /// The files to write, in that order.
-    pub(super) fn changed(&self) -> impl Iterator<Item = &EditedFile> {
-        let files = self.files.iter();
-        files.filter(|file| file.planned.text != file.present_text)
+    pub(super) fn edits(&self) -> impl Iterator<Item = Edit> {
+        let changed = self
+            .files
+            .iter()
+            .filter(|file| file.planned.text != file.present_text);
+        changed.map(|file| Edit {
+            path: file.planned.path.clone().into(),
+            before: Some(file.present_text.clone()),
+            after: Some(file.planned.text.clone()),
+        })
     }
 
     /// Lists the entries that do not return, if there are any.

@@ -12,16 +12,14 @@ use super::{Migration, Place, claims, cluster};
 use crate::User;
 use dns_compare::Comparison;
 use reports::failure::{Failure, reasons};
+use resolver_control::{Target as _, Transaction};
 
 impl<P: Place, U: User> Migration<'_, P, U> {
     /// Undoes the last migration, or completes its rollback. A conflict is found before anything changes.
     pub(super) async fn undo(&mut self, mut record: Move) -> Result<(), Failure> {
         let is_begun = record.phase == Phase::RollingBack;
         let files = self.restored_files(&record).await?;
-        self.report.files = files
-            .changed()
-            .map(|file| file.planned.path.clone())
-            .collect();
+        self.report.files = Transaction::new(files.edits()).paths();
         self.report.resumed = is_begun;
         if !is_begun {
             self.require_manual_entries(&record).await?;
@@ -98,16 +96,15 @@ impl<P: Place, U: User> Migration<'_, P, U> {
 
         // dnsmasq has read the imported names from /etc/hosts, and without a connection no hook reloads it.
         let is_connected = self.place.needs_connection().await == Ok(false);
-        let entries = self.entries().await?;
         if !record.imports.is_empty() && !is_connected {
-            self.place.restart().await?;
+            self.place.target().restart_checked().await?;
         }
         if has_superseded {
             let note = save_superseded(&self.journal, &[&*record])?;
             self.report.notes.push(note);
         }
         self.journal.forget_last()?;
-        Ok(self.compare(record, self.server(&entries)).await)
+        Ok(self.compare(record).await)
     }
 
     /// Returns the note about the entries that do not return, if there are any.
@@ -116,20 +113,18 @@ impl<P: Place, U: User> Migration<'_, P, U> {
             return Ok(None);
         }
         let files = self.restored_files(record).await?;
-        for file in files.changed() {
-            self.place
-                .write_file(&file.planned.path, &file.planned.text)
-                .await?;
+        let transaction = Transaction::new(files.edits());
+        // A failed transaction of this run has restarted the resolver already, and systemd limits the rate of starts.
+        if !transaction.is_empty() || self.is_later_run() {
+            transaction.apply(self.place.target()).await?;
         }
-        self.place.restart().await?;
         Ok(files.superseded_note())
     }
 
     /// The files that have disabled entries, with their restored texts.
     async fn restored_files(&self, record: &Move) -> Result<EditedFiles, Failure> {
         // The user has made no entries during the run that has begun the migration.
-        let is_later_run = self.arguments.undo || self.report.resumed;
-        let settings = if is_later_run && !record.edits.is_empty() {
+        let settings = if self.is_later_run() && !record.edits.is_empty() {
             present_settings(self.place, self.user).await
         } else {
             Vec::new()
@@ -205,7 +200,7 @@ impl<P: Place, U: User> Migration<'_, P, U> {
 
     /// Fails if the user has removed entries: without the import, their names would be lost.
     async fn require_manual_entries(&mut self, record: &Move) -> Result<(), Failure> {
-        if record.manual.is_empty() || !self.report.resumed && !self.arguments.undo {
+        if record.manual.is_empty() || !self.is_later_run() {
             return Ok(());
         }
         if self.entries().await?.plan.manual.len() >= record.manual.len() {
@@ -270,6 +265,10 @@ impl<P: Place, U: User> Migration<'_, P, U> {
             return Ok(());
         }
         Err(Failure::of(reasons::DECLINED, "nothing was changed"))
+    }
+
+    const fn is_later_run(&self) -> bool {
+        self.arguments.undo || self.report.resumed
     }
 
     fn note_connection(&mut self, reason: &str) {

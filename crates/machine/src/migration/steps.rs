@@ -5,22 +5,22 @@ use super::{Entries, Migration, Place, claims, cluster};
 use crate::User;
 use client::ImportRun;
 use client::signals::Interrupt;
-use dns_compare::{SavedAnswers, Server};
+use dns_compare::SavedAnswers;
 use dnsmasq::SYSTEM_HOSTS;
 use hosts::Address;
 use publish::own_name;
 use reports::failure::{Failure, reasons};
-use std::time::Duration;
-use tokio::time::{Instant, sleep};
+use resolver_control::{Edit, Target as _, Transaction};
+use std::path::Path;
 
 impl<P: Place, U: User> Migration<'_, P, U> {
-    /// Performs all steps, and returns the server to ask. The resolver gets the names of the cluster before it loses its
-    /// own entries, so an interruption leaves no name without a source. `None` if `record` has a step for the user.
+    /// Performs all steps. The resolver gets the names of the cluster before it loses its
+    /// own entries, so an interruption leaves no name without a source. It ends early if `record` has a step for the user.
     pub(super) async fn perform(
         &mut self,
         record: &mut Move,
         interrupt: &Interrupt,
-    ) -> Result<Option<Server>, Failure> {
+    ) -> Result<(), Failure> {
         if record.connection_after.is_none() {
             // The files of an interrupted connection do not tell which services have read them.
             self.restore_entries(record).await?;
@@ -32,7 +32,7 @@ impl<P: Place, U: User> Migration<'_, P, U> {
         stop_at(interrupt)?;
         self.connect(record).await?;
         if record.user_step.is_some() {
-            return Ok(None);
+            return Ok(());
         }
         self.place
             .until_delivered(self.client, record.revision)
@@ -45,14 +45,13 @@ impl<P: Place, U: User> Migration<'_, P, U> {
             entries = self.entries().await?;
         }
         self.disable(record, &entries).await?;
-        self.restart(record).await?;
         stop_at(interrupt)?;
 
         // An old entry may have stood in the way of a route to the records.
         self.connect(record).await?;
         self.report.manual.clone_from(&entries.plan.manual);
         if record.user_step.is_some() {
-            return Ok(None);
+            return Ok(());
         }
         if entries.plan.manual.len() >= record.manual.len() && entries.plan.manual != record.manual
         {
@@ -60,13 +59,7 @@ impl<P: Place, U: User> Migration<'_, P, U> {
             record.manual.clone_from(&entries.plan.manual);
             self.journal.save(record)?;
         }
-        Ok(Some(self.server(&entries)))
-    }
-
-    /// Waits for the port of a resolver that this machine cannot query. Nothing else shows that it has started again.
-    pub(super) async fn until_listening(&self) -> Result<(), Failure> {
-        let is_open = || self.place.listens_in_separate_network();
-        until_port_opens(&self.place.name(), is_open).await
+        Ok(())
     }
 
     async fn import(&mut self, record: &mut Move) -> Result<(), Failure> {
@@ -122,62 +115,51 @@ impl<P: Place, U: User> Migration<'_, P, U> {
         {
             return Ok(false);
         }
-        let text = self.place.read_file(SYSTEM_HOSTS).await?;
+        let path = Path::new(SYSTEM_HOSTS);
+        let text = self.place.target().read(path).await?.unwrap_or_default();
         let Some(moved) = with_saved_reverse_name(&text, &record.answers) else {
             return Ok(false);
         };
         record.needs_restart = true;
         self.journal.save(record)?;
-        self.place.write_file(SYSTEM_HOSTS, &moved).await?;
+        self.place.target().write(path, Some(&moved)).await?;
         Ok(true)
     }
 
     async fn disable(&self, record: &mut Move, entries: &Entries) -> Result<(), Failure> {
         if !entries.plan.rows.is_empty() {
-            return Err(changed_meanwhile("the entries or the names of the cluster"));
+            let message = "the entries or the names of the cluster changed during the migration";
+            return Err(
+                Failure::of(reasons::MIGRATION_CONFLICT, message).hint("run the command again")
+            );
         }
         let edits = &entries.plan.edits;
-        if edits.is_empty() {
-            return Ok(());
+        if !edits.is_empty() {
+            record.edits.extend(edits.iter().cloned());
+            record
+                .unedited_entries
+                .clone_from(&entries.plan.unedited_entries);
+            record.needs_restart = true;
+            self.journal.save(record)?;
         }
-        record.edits.extend(edits.iter().cloned());
-        record
-            .unedited_entries
-            .clone_from(&entries.plan.unedited_entries);
-        record.needs_restart = true;
-        self.journal.save(record)?;
 
-        for edit in edits {
-            if self.place.read_file(&edit.path).await? != edit.before {
-                return Err(changed_meanwhile(&edit.path));
-            }
-            self.place.write_file(&edit.path, &edit.after).await?;
-        }
-        Ok(())
+        let edits = edits.iter().map(|edit| Edit {
+            path: edit.path.clone().into(),
+            before: Some(edit.before.clone()),
+            after: Some(edit.after.clone()),
+        });
+        self.apply(record, edits.collect()).await
     }
 
-    pub(super) async fn restart(&self, record: &mut Move) -> Result<(), Failure> {
+    /// Applies `edits`, which the journal has already, and what an interrupted run has written.
+    pub(super) async fn apply(&self, record: &mut Move, edits: Vec<Edit>) -> Result<(), Failure> {
         if !record.needs_restart {
             return Ok(());
         }
-        self.place.restart().await?;
+        Transaction::new(edits).apply(self.place.target()).await?;
         record.needs_restart = false;
         self.journal.save(record)
     }
-}
-
-async fn until_port_opens(resolver: &str, is_open: impl Fn() -> bool) -> Result<(), Failure> {
-    const START_TIME: Duration = Duration::from_secs(60);
-    const PAUSE: Duration = Duration::from_millis(250);
-    let deadline = Instant::now() + START_TIME;
-    while !is_open() {
-        if Instant::now() >= deadline {
-            let message = format!("{resolver} has not opened its DNS port after the migration");
-            return Err(Failure::of(reasons::RESOLVER_SETUP, message));
-        }
-        sleep(PAUSE).await;
-    }
-    Ok(())
 }
 
 fn with_saved_reverse_name(hosts_text: &str, answers: &SavedAnswers) -> Option<String> {
@@ -195,27 +177,4 @@ fn stop_at(interrupt: &Interrupt) -> Result<(), Failure> {
         return Err(interrupted());
     }
     Ok(())
-}
-
-fn changed_meanwhile(what: &str) -> Failure {
-    Failure::of(
-        reasons::MIGRATION_CONFLICT,
-        format!("{what} changed during the migration"),
-    )
-    .hint("run the command again")
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[tokio::test(start_paused = true)]
-    async fn a_port_may_open_late_but_must_open() {
-        let opens_at = Instant::now() + Duration::from_secs(50);
-        let late = until_port_opens("Pi-hole", || Instant::now() >= opens_at).await;
-        assert_eq!(late, Ok(()));
-
-        let failure = until_port_opens("Pi-hole", || false).await.unwrap_err();
-        assert_eq!(failure.reason, reasons::RESOLVER_SETUP.reason());
-    }
 }

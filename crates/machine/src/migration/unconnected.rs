@@ -1,6 +1,6 @@
 //! The answers of a resolver before `init`, `join` or `router add` connects it, for the migration that they then offer.
 
-use super::{Entries, Place as _, cluster, entries_here, server_of};
+use super::{Entries, Place as _, cluster, entries_here};
 use crate::User;
 use client::Client;
 use dns_compare::{Questions, SavedAnswers, Server};
@@ -55,7 +55,7 @@ impl Unconnected {
         let own_address = address.parse().ok().map(|node: SocketAddr| node.ip());
         Self {
             dhcp_domain: place.missing_dhcp_domain(),
-            ..Self::ask(server_of(&place, &entries), own_address, &entries, user).await
+            ..Self::ask(place.server(), own_address, &entries, user).await
         }
     }
 }

@@ -1,7 +1,7 @@
 //! The places to which `dns connect` adds: a marked block in `node.toml`, a drop-in for systemd, the lines for dnsmasq with
-//! its servers file, links for Pi-hole, a file for Unbound with its include, and the machine's own line in /etc/hosts.
+//! its servers file, a file for Unbound with its include, and the machine's own line in /etc/hosts.
 //!
-//! The lines have a file of their own. OpenWrt, Pi-hole and containers keep them among their other settings instead, and
+//! The lines have a file of their own. For OpenWrt, Pi-hole and containers, which keep some or all among their other settings,
 //! comments in the block record which ones this command has added. Steps only append, also to the lists in `[dns]`, so edited values
 //! stay.
 
@@ -13,6 +13,7 @@ pub(super) use writing::Changed;
 
 use super::Kind;
 use super::container::lines as in_container;
+use super::editors::pihole::file::{INCLUDE, PiHoleFile, is_included};
 use super::editors::pihole::links::{self, Links};
 use super::editors::unbound::conf as unbound;
 use super::editors::unbound::mounted::MountedSettings;
@@ -84,9 +85,13 @@ const OWN_ADDRESS: &str = "# In /etc/hosts instead of 127.0.1.1: ";
 /// The beginning of a comment with a server that `--pin-upstream` can return to.
 const UPSTREAM: &str = "# An upstream server from DHCP: ";
 
-/// The places with other settings beside the lines, each with the beginning of the comment that records a line.
-const RECORDED: [(LineStore, &str); 3] = [
+/// The shared stores in the order of their edits, each with the beginning of the comment that records a line.
+const RECORDED: [(LineStore, &str); 4] = [
     (LineStore::Uci, "# Added to /etc/config/dhcp: "),
+    (
+        LineStore::PiHoleFile,
+        "# Added to lines.router-hosts of Pi-hole: ",
+    ),
     (
         LineStore::PiHole,
         "# Added to misc.dnsmasq_lines of Pi-hole: ",
@@ -189,8 +194,8 @@ impl Additions {
         self.servers.is_some()
     }
 
-    pub(super) const fn links(&self) -> &Links {
-        &self.links
+    pub(super) fn has_links(&self) -> bool {
+        !self.links.is_empty()
     }
 
     pub(super) fn block_has(&self, line: &str) -> bool {
@@ -204,8 +209,15 @@ impl Additions {
 
     /// What the user must do to take the lines of `old` out of its container, if this command cannot.
     pub(super) fn left_in_container(&self, old: &Self) -> Option<String> {
-        let edit = LineEdit::between(&old.recorded(IN_CONTAINER), &self.recorded(IN_CONTAINER));
-        in_container::by_hand(&old.container()?, &edit)
+        let setting = in_container::of_pihole(&old.container()?)?;
+        let wanted = self.recorded(IN_CONTAINER);
+        let mut edit = LineEdit::between(&old.recorded(IN_CONTAINER), &wanted);
+        if !edit.is_empty() && !is_included(&setting.lines) {
+            // The user has not completed a conversion, so the setting still has the lines of the file.
+            edit.removed
+                .extend(LineEdit::between(&old.lines_in(LineStore::PiHoleFile), &wanted).removed);
+        }
+        setting.by_hand(&edit)
     }
 
     /// The lines that the block records for this store.
@@ -216,7 +228,7 @@ impl Additions {
     }
 
     /// The differences from the records of `old`.
-    pub(super) fn line_edits(&self, old: &Self) -> [(LineStore, LineEdit); 3] {
+    pub(super) fn line_edits(&self, old: &Self) -> [(LineStore, LineEdit); 4] {
         RECORDED.map(|(store, _)| {
             (
                 store,
@@ -237,14 +249,13 @@ impl Additions {
                 "it has lines for a container, and its block has no table [container]",
             )
         };
+        let container = self.container().or_else(|| old.container());
         Ok(match store {
             LineStore::File => None,
             LineStore::Uci => Some(SharedStore::Uci),
             LineStore::PiHole => Some(SharedStore::PiHole),
-            LineStore::Container => {
-                let container = self.container().or_else(|| old.container());
-                Some(SharedStore::Container(container.ok_or_else(no_table)?))
-            }
+            LineStore::PiHoleFile => Some(SharedStore::PiHoleFile(PiHoleFile { container })),
+            LineStore::Container => Some(SharedStore::Container(container.ok_or_else(no_table)?)),
         })
     }
 
@@ -276,7 +287,7 @@ impl Additions {
             }
 
             Step::ServersFile => _ = self.servers.get_or_insert_default(),
-            Step::Links(links) => self.links.clone_from(links),
+            Step::RemoveLinks => self.links.clear(),
             Step::UnboundInclude => self.has_unbound_include = true,
             Step::Unbound { text, .. } => self.unbound.get_or_insert_with(head).push_str(text),
             Step::Unit { lines, .. } => {
@@ -284,14 +295,11 @@ impl Additions {
                 lines.iter().for_each(|line| append(text, line));
             }
 
-            Step::Line { line, .. } => match record_prefix(store) {
-                None => append(self.dnsmasq.get_or_insert_with(head), line),
-                Some(prefix) if self.recorded(prefix).contains(&line.as_str()) => {}
-                Some(prefix) => self.add_to_block(&format!("{prefix}{line}\n")),
-            },
-            Step::RemoveLine { line } => {
+            Step::Line { line, .. } | Step::MovedLine { line } => self.add_line(line, store),
+            Step::PiHoleInclude { setting } => self.add_line(INCLUDE, *setting),
+            Step::RemoveLine { setting, line } => {
                 self.edit(|text| {
-                    Some(text.replace(&format!("{}{line}\n", record_prefix(store)?), ""))
+                    Some(text.replace(&format!("{}{line}\n", record_prefix(*setting)?), ""))
                 });
             }
             Step::OwnAddress { address, .. } => {
@@ -299,6 +307,17 @@ impl Additions {
                     self.add_to_block(&format!("{OWN_ADDRESS}{address}\n"));
                 }
             }
+        }
+    }
+
+    fn add_line(&mut self, line: &str, store: LineStore) {
+        match record_prefix(store) {
+            None => append(
+                self.dnsmasq.get_or_insert_with(|| format!("{HEAD}\n")),
+                line,
+            ),
+            Some(prefix) if self.recorded(prefix).contains(&line) => {}
+            Some(prefix) => self.add_to_block(&format!("{prefix}{line}\n")),
         }
     }
 
@@ -333,7 +352,7 @@ impl Additions {
                 &format!("{address} from the line of 127.0.1.1"),
             );
         }
-        if !self.links.is_empty() {
+        if self.has_links() {
             removed(PIHOLE_FILES, "the directory");
         }
         if self.has_unbound_include {
@@ -545,7 +564,7 @@ mod tests {
                 .with(&[table("[a]\n"), line("local=/lan/")], LineStore::PiHole);
             let second = first.with(&[line("local=/lan/"), table("[b]\n")], LineStore::PiHole);
             assert_eq!(second.config.matches(BEGIN).count(), 1);
-            assert_eq!(second.recorded(RECORDED[1].1), ["local=/lan/"]);
+            assert_eq!(second.lines_in(LineStore::PiHole), ["local=/lan/"]);
             assert_eq!(second.without().0, Additions::of_text(left));
         }
     }

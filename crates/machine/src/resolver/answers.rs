@@ -33,15 +33,7 @@ impl Answers {
         let Some(claims) = resolver.kind.adapter().claims(resolver) else {
             return Self::default();
         };
-        let rate_limit = resolver
-            .kind
-            .profile()
-            .is_pihole
-            .then_some(RateLimit::PI_HOLE);
-        let server = Server {
-            address,
-            rate_limit,
-        };
+        let server = resolver.server(address);
         let mut saved = match SavedAnswers::ask(server, questions(claims), &|_, _| ()).await {
             Ok(saved) => saved,
             // A resolver without answers has none to lose.
@@ -53,7 +45,10 @@ impl Answers {
                 Hostname::parse(name).is_ok_and(|name| intended(&name, !answer.is_authoritative));
             answer.has_records() && !is_intended
         });
-        Self { saved, rate_limit }
+        Self {
+            saved,
+            rate_limit: server.rate_limit,
+        }
     }
 
     /// Asks again, and returns the worst loss.

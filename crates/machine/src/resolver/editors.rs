@@ -1,10 +1,10 @@
 //! Reads and edits the settings of each resolver. Planning, in `kinds` and `plan`, lies above these modules.
 
 pub(crate) mod pihole {
+    pub(crate) mod file;
     pub(crate) mod lines;
     pub(crate) mod links;
-    pub(crate) mod rewrite;
-    pub(crate) mod variables;
+    pub(crate) mod running;
 }
 
 pub(crate) mod uci;

@@ -5,10 +5,13 @@
 
 use super::additions::{Additions, Changed};
 use super::answers::{Answers, Loss};
-use super::container::{Engine, RESTART_CONTAINER, lines::restarts_itself};
+use super::container::{RESTART_CONTAINER, lines::of_pihole, lines::restarts_itself};
+use super::control::Control;
 use super::editors::unbound;
 use super::files::published;
-use super::line_store::{LineEdit, LineStore, SharedStore};
+use super::find::Resolver;
+use super::hand_over::HandOver;
+use super::line_store::{LineEdit, LineStore, SharedStore, restart_by_comment};
 use super::plan::Plan;
 use super::{Kind, ports, verify};
 use crate::system::own_node::{OwnNode, load};
@@ -29,8 +32,8 @@ pub(super) struct Executor<'a> {
     edits: Vec<(SharedStore, LineEdit)>,
     /// The services whose restart was attempted, in that order.
     restarted: Vec<Unit>,
-    /// The engine of the resolver's container. It is found first, because a failed start leaves no process.
-    engine: Option<Engine>,
+    /// The resolver in the connected container. It is found first, because a failed start leaves no process.
+    contained: Option<Control>,
     /// What the user must do, because this command cannot.
     left_to_user: Option<String>,
     _interrupt: Interrupt,
@@ -45,6 +48,8 @@ enum Unit {
     Container,
     /// The resolver within a container that must keep running. SIGHUP makes Unbound read all its settings.
     Process,
+    /// A Pi-hole of which only our file has changed. It does not restart itself for that.
+    PiHole,
 }
 
 /// The result of a change that stays.
@@ -80,14 +85,14 @@ impl<'a> Executor<'a> {
         let container = to
             .connected_container()
             .or_else(|| from.connected_container());
-        let process = container.and_then(|container| container.processes().ok()?.first().copied());
+        let contained = container.as_ref().and_then(Resolver::with_table);
         Self {
             node,
             from,
             to,
             edits: Vec::new(),
             restarted: Vec::new(),
-            engine: process.and_then(Engine::of),
+            contained: contained.map(|resolver| Control::new(node, resolver)),
             left_to_user: to.left_in_container(from),
             _interrupt: Interrupt::watch(),
         }
@@ -100,6 +105,9 @@ impl<'a> Executor<'a> {
         earlier: Answers,
     ) -> Result<Executed, Failed> {
         self.prepare(plan.store, LineEdit::of(&plan.steps))?;
+        for store in [LineStore::PiHole, LineStore::Container] {
+            self.prepare(store, LineEdit::of_setting(&plan.steps, store))?;
+        }
         self.start_connected(plan)
             .await
             .map_err(|failure| self.restore(failure))?;
@@ -109,8 +117,12 @@ impl<'a> Executor<'a> {
             left_to_user = self.left_to_user.take();
         }
         if let Some(step) = left_to_user {
+            let state = match self.from.container() {
+                Some(_) => "lacks its new settings",
+                None => "has no names yet",
+            };
             let message = format!(
-                "the node is ready, but {} has no names yet. {step}",
+                "the node is ready, but {} {state}. {step}",
                 plan.resolver.kind
             );
             let hint = "after that step, `router-hosts dns connect --apply` checks the answers";
@@ -175,20 +187,16 @@ impl<'a> Executor<'a> {
 
     /// Writes the settings, and has the node and the resolver run with them.
     async fn start_connected(&mut self, plan: &Plan) -> Result<(), Failure> {
+        let _hand_over = self.hand_over();
         let changed = self.to.replace(self.from, &self.edits)?;
         self.restart(changed).await?;
         ports::until_dns_port_is_open(&self.node.path).await?;
 
-        let engine = plan
-            .resolver
-            .container
-            .as_ref()
-            .and_then(|container| container.engine.as_ref());
-        if self.withdraw_earlier_file()?
-            && let Some(engine) = engine
-        {
+        let container = plan.resolver.container.as_ref();
+        let has_engine = container.is_some_and(|container| container.engine.is_some());
+        if self.withdraw_earlier_file()? && has_engine {
             // The container has a copy of those names.
-            engine.restart()?;
+            Control::new(self.node, plan.resolver.clone()).reload()?;
             self.restarted.retain(|unit| *unit != Unit::Container);
             self.restarted.push(Unit::Container);
         }
@@ -197,6 +205,7 @@ impl<'a> Executor<'a> {
 
     /// Writes the settings. Services that do not run stay stopped.
     async fn restart_running(&mut self) -> Result<(), Failure> {
+        let _hand_over = self.hand_over();
         let mut changed = self.to.replace(self.from, &self.edits)?;
         changed.resolvers.retain(|kind| kind.runs());
         if changed.node
@@ -206,6 +215,12 @@ impl<'a> Executor<'a> {
         }
         changed.node &= ports::is_open(&self.node.config.listen).await;
         self.restart(changed).await
+    }
+
+    /// Keeps devices away from this machine until both the resolver and the node have their new settings.
+    fn hand_over(&self) -> Option<HandOver> {
+        let has_changes = self.from != self.to || !self.edits.is_empty();
+        has_changes.then(HandOver::begin)
     }
 
     /// Takes the names out of a hosts file that the node no longer writes. Returns whether the file had any.
@@ -227,12 +242,9 @@ impl<'a> Executor<'a> {
             kind.adapter().check_settings()?;
         }
         if changed.container
-            && let Some(mounted) = self
-                .to
-                .mounted_unbound()
-                .or_else(|| self.from.mounted_unbound())
+            && let Some(control) = &self.contained
         {
-            unbound::checker::check(&mounted.container)?;
+            control.check_settings()?;
         }
         let Some(service) = self.node.service else {
             return Ok(());
@@ -246,6 +258,10 @@ impl<'a> Executor<'a> {
             units.extend(self.container_unit());
         }
         units.extend(changed.resolvers.into_iter().map(Unit::Resolver));
+        if changed.pihole_file {
+            units.retain(|unit| *unit != Unit::Resolver(Kind::PiHole));
+            units.extend(self.pihole_unit());
+        }
         units.extend(changed.node.then_some(Unit::Node));
         for unit in units {
             self.restarted.push(unit);
@@ -259,30 +275,46 @@ impl<'a> Executor<'a> {
 
     /// What restarts after the lines of the container have changed; `None` if it is stopped, or left to the user.
     fn container_unit(&mut self) -> Option<Unit> {
-        let container = self
-            .to
-            .connected_container()
-            .or_else(|| self.from.connected_container())?;
-        if self.engine.is_none() && container.processes().ok()?.is_empty() {
-            return None;
-        }
-        if restarts_itself(&container) {
+        let control = self.contained.as_ref()?;
+        let container = control.resolver.container_table()?;
+        if restarts_itself(container) {
             return Kind::all()
                 .find(|kind| kind.profile().restarts_itself)
                 .map(Unit::Resolver);
         }
-        if self.engine.is_none()
+        if control.lacks_engine()
             && self.from.mounted_unbound().is_some()
             && !self.from.unbound_text().is_empty()
-            && !unbound::checker::is_missing(&container)
+            && !unbound::checker::is_missing(container)
         {
             return Some(Unit::Process);
         }
-        if self.engine.is_none() {
+        if control.lacks_engine() {
             self.left_to_user = Some(RESTART_CONTAINER.to_owned());
             return None;
         }
         Some(Unit::Container)
+    }
+
+    /// The same after a change of Pi-hole's file.
+    fn pihole_unit(&mut self) -> Option<Unit> {
+        let Some(control) = self.contained_pihole() else {
+            return Kind::PiHole.runs().then_some(Unit::PiHole);
+        };
+        if !control.lacks_engine() {
+            return Some(Unit::Container);
+        }
+        if of_pihole(control.resolver.container_table()?)?.is_locked() {
+            self.left_to_user = Some(RESTART_CONTAINER.to_owned());
+            return None;
+        }
+        Some(Unit::PiHole)
+    }
+
+    fn contained_pihole(&self) -> Option<&Control> {
+        self.contained
+            .as_ref()
+            .filter(|control| control.resolver.kind == Kind::PiHole)
     }
 
     fn restart_unit(&self, service: Service, unit: Unit) -> Result<(), Failure> {
@@ -290,16 +322,24 @@ impl<'a> Executor<'a> {
             Unit::Node => service
                 .reload()
                 .and_then(|()| service.tell("restart", NODE)),
-            Unit::Container => self.engine.as_ref().map_or(Ok(()), Engine::restart),
-            Unit::Process => match self.from.connected_container() {
-                Some(container) => container
-                    .reload()
-                    .map_err(|cause| Failure::of(reasons::RESOLVER_SETUP, cause)),
-                None => Ok(()),
-            },
+            Unit::Container | Unit::Process => {
+                self.contained.as_ref().map_or(Ok(()), Control::reload)
+            }
             Unit::Resolver(kind) if kind.profile().restarts_itself => Ok(()),
-            Unit::Resolver(kind) => kind.adapter().restart(service),
+            Unit::Resolver(kind) => self.restart_native(kind),
+            Unit::PiHole => match self
+                .contained_pihole()
+                .and_then(|control| control.resolver.container_table())
+            {
+                Some(container) => restart_by_comment(container),
+                None => self.restart_native(Kind::PiHole),
+            },
         }
+    }
+
+    fn restart_native(&self, kind: Kind) -> Result<(), Failure> {
+        let resolver = Resolver::native(kind).unwrap_or_else(|| Resolver::stopped(kind));
+        Control::new(self.node, resolver).reload()
     }
 
     /// Returns to the settings that were found, and adds the result to the message of the failure.
@@ -348,6 +388,7 @@ impl<'a> Executor<'a> {
         let name = |unit: &Unit| match unit {
             Unit::Node => NODE.to_owned(),
             Unit::Resolver(kind) => kind.to_string(),
+            Unit::PiHole => Kind::PiHole.to_string(),
             Unit::Process => "the resolver in its container".to_owned(),
             Unit::Container => "the container".to_owned(),
         };

@@ -1,8 +1,10 @@
 //! Finds the resolver that runs on this machine.
 
 use super::container::{Contained, Network};
+use super::editors::pihole::running;
 use super::{Kind, settings};
 use crate::system::has_procd;
+use dns_compare::Server;
 use dnsmasq::Settings;
 use publish::container::{Container, Delivery, Originals, process::Process};
 use publish::hooks::reload::Signalled;
@@ -55,9 +57,30 @@ impl Resolver {
         })
     }
 
+    /// One outside of a container that does not run. Its settings are not read.
+    pub(super) fn stopped(kind: Kind) -> Self {
+        Self {
+            kind,
+            settings: Settings::default(),
+            container: None,
+        }
+    }
+
+    /// The one that runs in the container of this `[container]` table.
+    pub(super) fn with_table(table: &Container) -> Option<Self> {
+        let kind = Kind::all().find(|kind| kind.profile().program == Some(&table.program))?;
+        let process = *table.processes().ok()?.first()?;
+        let container = Contained::of(process, Some(Ok(table.clone())));
+        Some(Self::contained(kind, container))
+    }
+
     fn in_container(kind: Kind) -> Option<Self> {
         let process = processes(kind.profile().program?).find(|process| is_contained(*process))?;
         let container = Contained::of(process, kind.adapter().container_table(process));
+        Some(Self::contained(kind, container))
+    }
+
+    fn contained(kind: Kind, container: Contained) -> Self {
         let mut resolver = Self {
             kind,
             settings: Settings::default(),
@@ -66,7 +89,17 @@ impl Resolver {
         if let Some(delivery) = resolver.delivery(Originals::default()) {
             resolver.settings = settings::of_container(&delivery);
         }
-        Some(resolver)
+        resolver
+    }
+
+    /// Its processes, if it is in a container, and those of the same name in other containers.
+    pub(super) fn processes_by_name(&self) -> Vec<Process> {
+        let (Some(_), Some(program)) = (&self.container, self.kind.profile().program) else {
+            return Vec::new();
+        };
+        processes(program)
+            .filter(|process| is_contained(*process))
+            .collect()
     }
 
     fn is_upstream(&self) -> bool {
@@ -80,6 +113,20 @@ impl Resolver {
         adapter
             .address_in_container(self)
             .or_else(|| adapter.address(&self.settings))
+    }
+
+    /// It as the server of a comparison, with the rate limit of its settings.
+    pub(super) fn server(&self, address: SocketAddr) -> Server {
+        let mut rate_limit = None;
+        if self.kind.profile().is_pihole {
+            let file = self.kind.adapter().settings_files(self).pop();
+            let text = file.and_then(|file| fs::read_to_string(file).ok());
+            rate_limit = running::rate_limit(&text.unwrap_or_default());
+        }
+        Server {
+            address,
+            rate_limit,
+        }
     }
 
     /// The `[container]` table, if it runs in a container that can get files.

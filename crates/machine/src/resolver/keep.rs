@@ -17,23 +17,18 @@ use super::files::{read, unusable, write};
 use super::find::Resolver;
 use super::line_store::LineStore;
 use super::local::LocalResolver;
-use super::{Kind, settings};
+use super::{Kind, not_found, settings};
 use crate::User;
-use crate::migration::Place as _;
-use crate::setup::root_access::client_of_node;
 use crate::system::own_node::{OwnNode, config_path};
-use client::client_files::ClientFiles;
-use dns_compare::{Comparison, Questions, RateLimit, SavedAnswers, Server, Source};
+use client::Client;
+use dns_compare::{Comparison, Questions, SavedAnswers, Source};
 use dnsmasq::{SYSTEM_HOSTS, Settings, Target, Value};
 use node_config::image::system_directory;
-use publish::container::Directory;
 use reports::failure::{Failure, reasons};
+use resolver_control::{Edit, Target as _, Transaction};
 use resolver_export::kept::{DNSMASQ_FILE, DnsmasqNames, appended, content};
 use serde::{Deserialize, Serialize};
-use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
-use std::time::Duration;
-use tokio::time::{Instant, sleep};
 
 /// A resolver that can keep the names.
 pub(crate) struct Keeper {
@@ -60,11 +55,8 @@ pub(crate) struct KeptNames {
 /// The names in the settings of a resolver, which can still be taken back.
 pub(crate) struct Handover {
     keeper: Keeper,
-    earlier: EarlierTexts,
+    transaction: Transaction,
 }
-
-/// Each changed file with its former text; `None` for a new file.
-type EarlierTexts = Vec<(PathBuf, Option<String>)>;
 
 /// Whether the resolver still has the lines of `dns connect`.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -96,61 +88,51 @@ impl Keeper {
         })
     }
 
-    /// Waits for the resolver that the disconnection has restarted with other settings.
-    async fn find_restarted() -> Result<Self, Failure> {
-        let deadline = Instant::now() + START_TIME;
-        while Instant::now() < deadline {
-            if let Some(keeper) = Self::find() {
-                return Ok(keeper);
-            }
-            sleep(POLL_INTERVAL).await;
-        }
-        Err(Failure::of(
-            reasons::NO_RESOLVER,
-            "the resolver has not started again",
-        ))
-    }
-
     pub(crate) const fn kind(&self) -> Kind {
         self.resolver.kind
     }
 
-    /// Saves the names and the answers, and changes nothing else. Without `is_member`, an earlier run must have saved the names.
+    /// Saves the names and the answers, and changes nothing else.
     pub(crate) async fn save(
         self,
-        is_member: bool,
+        mut client: Client,
         user: &impl User,
     ) -> Result<SavedNames, Failure> {
-        if !is_member {
-            return SavedNames::of_earlier_run();
-        }
         let format = match self.destination {
             Destination::Unbound => resolver_export::Resolver::Unbound,
             _ => resolver_export::Resolver::Dnsmasq,
         };
-        let mut client = client_of_node(&ClientFiles::new(system_directory()), None).await?;
         let mut used_leases = client.leases(None).await?.unwrap_or_default();
         used_leases.retain(|lease| lease.used);
-        let mut export = user.export(&mut client, format, &self.own_rules()?).await?;
+        let own_rules = self.own_rules()?;
+        let view = client::View::default();
+        let (rendered, _) = client::export::render(format, &own_rules, view, &mut client).await?;
+        client::export::note_losses(&rendered, user);
+        let mut export = rendered.text;
         export += &leases::container_lines(&used_leases, format);
         export += &self.domain_lines();
         if matches!(self.destination, Destination::Unbound) {
             export = zones::fitted(&export, Path::new(unbound::CONFIG));
         }
         // Settings that only the user can change must stop the command while the cluster still has the names.
-        self.new_texts(&export).await?;
+        self.edits(&export).await?;
 
         let mut sources = vec![Source {
             file: "the names of the cluster".to_owned(),
             text: export.clone(),
         }];
         sources.push(leases::source(&used_leases));
-        sources.extend(self.place.read(&[], &[]).await?.sources);
+        let own_files = self.place.user_settings()?.files.into_iter();
+        sources.extend(own_files.map(|file| Source {
+            file: file.path,
+            text: file.text,
+        }));
         let progress = user.progress("saving the answers");
-        let answers = SavedAnswers::ask(self.server(), Questions::of(&sources), &progress).await;
+        let answers =
+            SavedAnswers::ask(self.place.as_server(), Questions::of(&sources), &progress).await;
         let answers = match answers {
             Ok(answers) => answers,
-            Err(_) if self.place.listens_in_separate_network() => SavedAnswers::default(),
+            Err(_) if self.place.control.listens_in_separate_network() => SavedAnswers::default(),
             Err(cause) => return Err(Failure::of(reasons::RESOLVER_SILENT, cause)),
         };
         let saved = SavedNames { export, answers };
@@ -188,8 +170,8 @@ impl Keeper {
             .collect()
     }
 
-    /// The files that get the names, each with its new text.
-    async fn new_texts(&self, export: &str) -> Result<Vec<(PathBuf, String)>, Failure> {
+    /// The edits that add the names.
+    async fn edits(&self, export: &str) -> Result<Vec<Edit>, Failure> {
         let own = &self.resolver.settings.only(|directive| {
             directive
                 .place()
@@ -213,115 +195,68 @@ impl Keeper {
             }
             Destination::Unbound => unbound_additions(export)?,
             Destination::PiHole(path) => {
-                let text = self.text_of(path).await?.unwrap_or_default();
-                let text = pihole::with_names(&text, names, &self.place.pihole_variables())?;
-                return Ok(vec![(path.clone(), text)]);
+                let before = self.place.control.read(path).await?;
+                let text = pihole::with_names(
+                    before.as_deref().unwrap_or_default(),
+                    names,
+                    &self.place.pihole_variables(),
+                )?;
+                return Ok(vec![Edit {
+                    path: path.clone(),
+                    before,
+                    after: Some(text),
+                }]);
             }
         };
-        let mut texts = Vec::new();
+        let mut edits = Vec::new();
         for (path, lines) in additions {
-            let text = appended(&self.text_of(&path).await?.unwrap_or_default(), &lines);
-            texts.push((path, text));
+            let before = self.place.control.read(&path).await?;
+            let after = Some(appended(before.as_deref().unwrap_or_default(), &lines));
+            edits.push(Edit {
+                path,
+                before,
+                after,
+            });
         }
-        Ok(texts)
+        Ok(edits)
     }
 
-    /// Writes the names, and restarts the resolver. After a failure, it has its earlier settings.
-    /// Returns the files with the names, and what they have replaced.
+    /// Writes the names, and restarts the resolver. Returns the files with the names, and the applied transaction.
     async fn install(
         &self,
         export: &str,
         stage: Stage,
-    ) -> Result<(Vec<PathBuf>, EarlierTexts), Failure> {
-        let texts = self.new_texts(export).await?;
-        let mut changes =
-            Vec::from_iter(texts.iter().map(|(path, text)| (path, Some(text.as_str()))));
+    ) -> Result<(Vec<PathBuf>, Transaction), Failure> {
+        let mut edits = self.edits(export).await?;
+        let files = edits.iter().map(|edit| edit.path.clone()).collect();
         // Unbound exchanges the node's file for the new one in a single restart.
-        let local_data = OwnNode::find()?.config.unbound;
-        if let (Destination::Unbound, Some(places)) = (&self.destination, &local_data) {
-            changes.push((&places.file, None));
+        if let (Destination::Unbound, Some(places)) =
+            (&self.destination, OwnNode::find()?.config.unbound)
+        {
+            edits.push(Edit {
+                before: read(&places.file)?,
+                path: places.file,
+                after: None,
+            });
         }
 
-        let mut earlier = Vec::new();
-        let installed = async {
-            for (path, text) in changes {
-                let old = self.text_of(path).await?;
-                if old.as_deref() != text {
-                    earlier.push((path.clone(), old));
-                    self.replace(path, text).await?;
-                }
-            }
-            // An interrupted run may have written the files without a restart.
-            let has_read_files =
-                stage == Stage::Disconnected || self.kind().profile().restarts_itself;
-            let needs_restart = !earlier.is_empty() || !has_read_files;
-            if needs_restart && !self.place.has_read_additions() {
-                self.place.restart().await?;
-            }
-            self.place.until_replying().await
-        };
-        if let Err(failure) = installed.await {
-            self.restore(earlier).await?;
-            return Err(failure);
+        let transaction = Transaction::new(edits);
+        // An interrupted run may have written the files without a restart.
+        let has_read_files = stage == Stage::Disconnected || self.kind().profile().restarts_itself;
+        if !transaction.is_empty() || !has_read_files {
+            transaction.apply(&self.place.control).await?;
         }
-        Ok((texts.into_iter().map(|(path, _)| path).collect(), earlier))
-    }
-
-    async fn restore(&self, earlier: EarlierTexts) -> Result<(), Failure> {
-        for (path, text) in earlier.into_iter().rev() {
-            self.replace(&path, text.as_deref()).await?;
-        }
-        self.place.restart().await
+        Ok((files, transaction))
     }
 
     fn needs_manual_restart(&self) -> bool {
-        let container = self.resolver.container.as_ref();
-        matches!(self.destination, Destination::Container(_))
-            && container.is_some_and(|container| container.engine.is_none())
-    }
-
-    async fn text_of(&self, path: &Path) -> Result<Option<String>, Failure> {
-        match &self.destination {
-            Destination::PiHole(_) => self
-                .place
-                .read_file(&path.to_string_lossy())
-                .await
-                .map(Some),
-            Destination::Container(directory) => {
-                match Directory::open(directory).and_then(|open| open.read(FILE_NAME)) {
-                    Err(cause) if cause.kind() == ErrorKind::NotFound => Ok(None),
-                    text => text.map(Some).map_err(|cause| unusable(path, cause)),
-                }
-            }
-            _ => read(path),
-        }
-    }
-
-    async fn replace(&self, path: &Path, text: Option<&str>) -> Result<(), Failure> {
-        match (&self.destination, text) {
-            (Destination::PiHole(_), Some(text)) => {
-                self.place.write_file(&path.to_string_lossy(), text).await
-            }
-            (Destination::Container(directory), _) => Directory::open(directory)
-                .and_then(|open| match text {
-                    Some(text) => open.publish(FILE_NAME, text.as_bytes()),
-                    None => open.remove(FILE_NAME),
-                })
-                .map_err(|cause| unusable(path, cause)),
-            _ => write(path, text).map(drop),
-        }
-    }
-
-    fn server(&self) -> Server {
-        Server {
-            address: self.place.address(),
-            rate_limit: self.place.is_rate_limited().then_some(RateLimit::PI_HOLE),
-        }
+        matches!(self.destination, Destination::Container(_)) && self.place.control.lacks_engine()
     }
 }
 
 impl SavedNames {
-    fn of_earlier_run() -> Result<Self, Failure> {
+    /// What an earlier run has saved, for a machine that is no member any more.
+    pub(crate) fn of_earlier_run() -> Result<Self, Failure> {
         let path = saved_path();
         let Some(text) = read(&path)? else {
             let message =
@@ -340,10 +275,13 @@ impl SavedNames {
 
     /// Gives the names to the resolver before it loses those of the node.
     pub(crate) async fn hand_over(&self) -> Result<Handover, Failure> {
-        let keeper = Keeper::find_restarted().await.map_err(with_hint)?;
+        let keeper = Keeper::find().ok_or_else(|| with_hint(not_found()))?;
         let installed = keeper.install(&self.export, Stage::Connected).await;
-        let (_, earlier) = installed.map_err(with_hint)?;
-        Ok(Handover { keeper, earlier })
+        let (_, transaction) = installed.map_err(with_hint)?;
+        Ok(Handover {
+            keeper,
+            transaction,
+        })
     }
 
     /// Lets the machine's line in /etc/hosts outlast the disconnection: devices cannot use 127.0.1.1.
@@ -353,7 +291,7 @@ impl SavedNames {
 
     /// Adds the lines that the resolver lacks after its disconnection, and compares the answers.
     pub(crate) async fn complete(self, user: &impl User) -> Result<KeptNames, Failure> {
-        let keeper = Keeper::find_restarted().await.map_err(with_hint)?;
+        let keeper = Keeper::find().ok_or_else(|| with_hint(not_found()))?;
         let installed = keeper.install(&self.export, Stage::Disconnected).await;
         let (files, _) = installed.map_err(with_hint)?;
         if keeper.needs_manual_restart() {
@@ -361,7 +299,10 @@ impl SavedNames {
         }
 
         let progress = user.progress("comparing the answers");
-        let comparison = self.answers.compare(keeper.server(), &progress).await;
+        let comparison = self
+            .answers
+            .compare(keeper.place.as_server(), &progress)
+            .await;
         Ok(KeptNames { files, comparison })
     }
 }
@@ -369,19 +310,11 @@ impl SavedNames {
 impl Handover {
     /// Gives the resolver its earlier settings, because the node stays. A failure is a warning beside the reason for that.
     pub(crate) async fn take_back(self, user: &impl User) {
-        let Self { keeper, earlier } = self;
-        let files = Vec::from_iter(earlier.iter().map(|(path, _)| path.display().to_string()));
-        if files.is_empty() {
-            return;
-        }
-        let restored = async {
-            keeper.restore(earlier).await?;
-            keeper.place.until_replying().await
-        };
-        if let Err(Failure { message, .. }) = restored.await {
+        let reverted = self.transaction.revert(&self.keeper.place.control).await;
+        if let Err(Failure { message, .. }) = reverted {
             user.warn(&format!(
                 "cannot restore the resolver: {message}. Delete the names of the cluster in {}, and restart it",
-                findings::listed(&files)
+                findings::listed(&self.transaction.paths())
             ));
         }
     }
@@ -404,7 +337,7 @@ impl Destination {
             LineStore::Container if !restarts_itself(resolver.container_table()?) => {
                 Some(Self::Container(resolver.container_table()?.own_directory()))
             }
-            LineStore::PiHole | LineStore::Container => {
+            LineStore::PiHole | LineStore::PiHoleFile | LineStore::Container => {
                 let files = resolver.kind.adapter().settings_files(resolver);
                 files
                     .into_iter()
@@ -443,6 +376,3 @@ const SAVED_FILE: &str = "names-to-keep.json";
 const FILE_NAME: &str = "local-names.conf";
 
 const DOMAIN_OPTIONS: [&str; 4] = ["local=", "rebind-domain-ok=", "domain=", "expand-hosts"];
-
-const START_TIME: Duration = Duration::from_secs(20);
-const POLL_INTERVAL: Duration = Duration::from_millis(200);

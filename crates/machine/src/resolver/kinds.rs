@@ -243,7 +243,7 @@ impl Kind {
     }
 
     /// Whether it is dnsmasq, or contains one.
-    pub(super) fn has_dnsmasq(self) -> bool {
+    pub(crate) fn has_dnsmasq(self) -> bool {
         self.profile().dnsmasq.is_some()
     }
 

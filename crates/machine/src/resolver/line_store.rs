@@ -1,11 +1,14 @@
 //! The places of the lines for dnsmasq, and edits of those that also have the user's settings.
 
 use super::additions::DNSMASQ_FILE;
-use super::container;
+use super::control::Control;
+use super::editors::pihole::file::{INCLUDE, PiHoleFile, refuse_second_servers_file};
 use super::editors::pihole::lines::{self as pihole, PiHoleLines};
 use super::editors::uci;
 use super::find::Resolver;
 use super::step::Step;
+use super::{Kind, container};
+use crate::system::own_node::OwnNode;
 use publish::container::Container;
 use reports::failure::Failure;
 
@@ -15,8 +18,12 @@ pub(crate) enum LineStore {
     /// A file that has only our lines.
     File,
     Uci,
+    /// `misc.dnsmasq_lines` of the Pi-hole on this machine.
     PiHole,
+    /// That setting in a container of Pi-hole 6; a file in other containers.
     Container,
+    /// The file that this setting includes, in a container or not.
+    PiHoleFile,
 }
 
 impl LineStore {
@@ -38,6 +45,7 @@ impl LineStore {
             Self::Uci => "/etc/config/dhcp",
             Self::PiHole => "misc.dnsmasq_lines of Pi-hole",
             Self::Container => "the settings in the container",
+            Self::PiHoleFile => "/etc/pihole/lines.router-hosts",
         }
     }
 
@@ -53,6 +61,7 @@ pub(super) enum SharedStore {
     Uci,
     PiHole,
     Container(Container),
+    PiHoleFile(PiHoleFile),
 }
 
 impl SharedStore {
@@ -62,21 +71,72 @@ impl SharedStore {
             Self::Uci => uci::present_among(edit.added.iter().chain(&edit.removed))?,
             Self::PiHole => PiHoleLines::read()?.unwrap_or_default().lines,
             Self::Container(container) => container::lines::present(container)?,
+            Self::PiHoleFile(file) => file.lines()?,
         };
         edit.added.retain(|line| !present.contains(line));
         edit.removed.retain(|line| present.contains(line));
         Ok(edit)
     }
 
-    /// Returns whether a line has changed.
+    /// Performs the edit unless only the user can. Returns whether a line that the resolver reads has changed.
     pub(super) fn apply(&self, edit: &LineEdit) -> Result<bool, Failure> {
         match self {
             Self::Uci => {
                 Ok(uci::set_lines(&edit.removed, false)? | uci::set_lines(&edit.added, true)?)
             }
-            Self::PiHole => pihole::apply(edit),
-            Self::Container(container) => container::lines::apply(container, edit),
+            Self::PiHole => {
+                // Without the file, Pi-hole was removed.
+                let old = PiHoleLines::read()?;
+                let Some(new) = old.and_then(|old| edit.applied_to(&old.lines)) else {
+                    return Ok(false);
+                };
+                write_to_pihole(Resolver::native(Kind::PiHole), || pihole::write(&new))?;
+                Ok(true)
+            }
+            Self::PiHoleFile(file) => file.apply(edit),
+            Self::Container(table) => {
+                let Some(new) = edit.applied_to(&container::lines::present(table)?) else {
+                    return Ok(false);
+                };
+                if container::lines::by_hand(table, edit).is_some() {
+                    return Ok(false);
+                }
+                let write = || container::lines::write(table, &new);
+                if container::lines::restarts_itself(table) {
+                    // Unlike `pihole-FTL --config`, a write of pihole.toml has no check.
+                    let container = Some(table.clone());
+                    refuse_second_servers_file(&new, &PiHoleFile { container }.lines()?)?;
+                    write_to_pihole(Resolver::with_table(table), write)?;
+                } else {
+                    write()?;
+                }
+                Ok(true)
+            }
         }
+    }
+}
+
+/// Restarts Pi-hole within its container, by a comment that enters its lines and leaves them. No signal restarts it.
+pub(super) fn restart_by_comment(container: &Container) -> Result<(), Failure> {
+    let store = SharedStore::Container(container.clone());
+    let comment = LineEdit::between(&[], &[RESTART_COMMENT]);
+    let added = store.apply(&comment);
+    let removed = store.apply(&comment.reversed());
+    added.and(removed).map(drop)
+}
+
+pub(super) const RESTART_COMMENT: &str = "# router-hosts restarts Pi-hole";
+
+/// Calls `write`, and waits until a `running` Pi-hole has its new lines.
+fn write_to_pihole(
+    running: Option<Resolver>,
+    write: impl FnOnce() -> Result<(), Failure>,
+) -> Result<(), Failure> {
+    match running {
+        Some(resolver) => {
+            Control::new(&OwnNode::find_during_removal()?, resolver).write_pihole_lines(write)
+        }
+        None => write(),
     }
 }
 
@@ -88,12 +148,28 @@ pub(crate) struct LineEdit {
 }
 
 impl LineEdit {
+    /// The edit of the plan's store.
     pub(super) fn of(steps: &[Step]) -> Self {
         let mut edit = Self::default();
         for step in steps {
+            if let Step::Line { line, .. } | Step::MovedLine { line } = step {
+                edit.added.push(line.clone());
+            }
+        }
+        edit
+    }
+
+    /// The edit of `misc.dnsmasq_lines` in this store.
+    pub(super) fn of_setting(steps: &[Step], store: LineStore) -> Self {
+        let mut edit = Self::default();
+        for step in steps {
             match step {
-                Step::Line { line, .. } => edit.added.push(line.clone()),
-                Step::RemoveLine { line } => edit.removed.push(line.clone()),
+                Step::PiHoleInclude { setting } if *setting == store => {
+                    edit.added.push(INCLUDE.to_owned())
+                }
+                Step::RemoveLine { setting, line } if *setting == store => {
+                    edit.removed.push(line.clone())
+                }
                 _ => {}
             }
         }

@@ -2,6 +2,7 @@
 
 use super::find::Resolver;
 use super::short_names::ShortNameCheck;
+use super::sync_note::SyncNote;
 use super::{Connect, apply, make_plan, not_found, pinning};
 use crate::User;
 use crate::system::own_node::OwnNode;
@@ -66,6 +67,7 @@ pub(crate) async fn offer(
     if is_ordered {
         before_change().await;
     }
+    let _sync_note = SyncNote::watch(user);
     // The plan asks the upstream server about the domains, so that server must not be the cluster.
     if is_ordered && pinning::leave_loop(&node, inherited, user).await {
         resolver = Resolver::find(None).ok_or_else(not_found)?;

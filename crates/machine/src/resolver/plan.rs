@@ -96,13 +96,17 @@ impl Plan {
             Some((server, installation)) => (server, installation),
             None => (&facts.resolver, &facts.installation),
         };
+        let store = match target_installation.pihole_lines {
+            Some(_) => LineStore::PiHoleFile,
+            None => LineStore::of(target),
+        };
         let plan = Self {
             resolver: facts.resolver.clone(),
             obstacle: node::obstacle(facts)
                 .or_else(|| adapter.obstacle(facts))
                 .or_else(|| container::obstacle(facts)),
             steps: Vec::new(),
-            store: LineStore::of(target),
+            store,
             kept_local: Vec::new(),
             address: facts.access.address,
             is_unreachable: facts.is_apart() && facts.access.is_open == Some(false),
@@ -132,6 +136,19 @@ impl Plan {
         adapter.plan(&mut planner)?;
         planner.plan.left_to_user = container::left_to_user(facts, &planner.plan.steps);
         Ok(planner.plan)
+    }
+
+    /// Whether a step is missing, apart from the conversion of lines with which a Pi-hole works.
+    pub(super) fn lacks_connection(&self) -> bool {
+        let converts = self
+            .steps
+            .iter()
+            .any(|step| matches!(step, Step::MovedLine { .. }));
+        self.steps.iter().any(|step| match step {
+            Step::MovedLine { .. } | Step::RemoveLine { .. } | Step::RemoveLinks => false,
+            Step::PiHoleInclude { .. } => !converts,
+            _ => true,
+        })
     }
 
     /// The report of a plan that was not performed.

@@ -2,20 +2,17 @@
 
 use super::additions::Additions;
 use super::executor::Executor;
-use super::find::Resolver;
 use super::plan::Plan;
 use super::{Connect, chosen_resolver, make_plan, not_found};
 use crate::system::own_node::{OwnNode, config_path};
 use reports::failure::{Failure, reasons};
-use std::time::Duration;
-use tokio::time::{Instant, sleep};
 
 /// Whether a step is missing.
 ///
 /// # Errors
 /// Also if no steps could connect the resolver.
 pub(crate) async fn is_needed() -> Result<bool, Failure> {
-    Ok(!plan(&OwnNode::find()?).await?.steps.is_empty())
+    Ok(plan(&OwnNode::find()?).await?.lacks_connection())
 }
 
 /// Performs the missing steps. It compares no earlier answers: the migration does that at its end.
@@ -58,7 +55,7 @@ async fn plan(node: &OwnNode) -> Result<Plan, Failure> {
         no_local: true,
         ..Connect::default()
     };
-    let resolver = started_resolver(node, &arguments).await?;
+    let resolver = chosen_resolver(node, &arguments).ok_or_else(not_found)?;
     let plan = make_plan(node, resolver, &arguments, &[]).await?;
     match &plan.obstacle {
         Some(obstacle) => Err(Failure::of(reasons::RESOLVER_MANUAL, obstacle)),
@@ -66,24 +63,7 @@ async fn plan(node: &OwnNode) -> Result<Plan, Failure> {
     }
 }
 
-/// Waits for the process of the resolver: the restart of Pi-hole returns before that process runs.
-async fn started_resolver(node: &OwnNode, arguments: &Connect) -> Result<Resolver, Failure> {
-    let deadline = Instant::now() + START_TIME;
-    loop {
-        if let Some(resolver) = chosen_resolver(node, arguments) {
-            return Ok(resolver);
-        }
-        if Instant::now() >= deadline {
-            return Err(not_found());
-        }
-        sleep(START_PAUSE).await;
-    }
-}
-
 fn unusable(cause: serde_json::Error) -> Failure {
     let message = format!("the journal cannot hold the settings of `dns connect`: {cause}");
     Failure::of(reasons::MIGRATION_JOURNAL, message)
 }
-
-const START_TIME: Duration = Duration::from_secs(10);
-const START_PAUSE: Duration = Duration::from_millis(200);

@@ -1,7 +1,7 @@
 //! The steps of a plan, and their lines in the report.
 
 use super::additions::{DROP_IN, SERVERS_FILE};
-use super::editors::{pihole::links::Links, unbound::conf as unbound};
+use super::editors::{pihole::file::INCLUDE, unbound::conf as unbound};
 use super::line_store::LineStore;
 use super::report::ConnectionStep;
 use super::settings::PIHOLE_FILES;
@@ -32,14 +32,18 @@ pub(super) enum Step {
     Unbound { text: String, what: String },
     /// The line with which an own unbound.conf includes those clauses.
     UnboundInclude,
-    /// The links to the node's files, for a Pi-hole outside of a container.
-    Links(Links),
+    /// The constant line in `misc.dnsmasq_lines`, which is the store `setting`.
+    PiHoleInclude { setting: LineStore },
+    /// Removes the links that version 0.7 gave a Pi-hole.
+    RemoveLinks,
     /// Settings of the service.
     Unit { lines: Vec<String>, what: String },
     /// A line for dnsmasq.
     Line { line: String, why: &'static str },
     /// Takes a line of an earlier version out of the settings of Pi-hole.
-    RemoveLine { line: String },
+    RemoveLine { setting: LineStore, line: String },
+    /// The line in Pi-hole's file that has the effect of a removed one.
+    MovedLine { line: String },
     /// The address for the line of /etc/hosts with the name of the machine.
     OwnAddress { name: String, address: IpAddr },
     /// Replaces the command of a hook that can stop the resolver, wherever it is. `new` is a TOML value. This step is
@@ -74,13 +78,18 @@ impl Step {
                 unbound::CONFIG.into(),
                 format!("a line that includes {}", unbound::FILE),
             ),
-            Self::Links(_) => (
-                PIHOLE_FILES.into(),
-                "links to the files of the node, so each Pi-hole has the same lines".into(),
+            Self::PiHoleInclude { setting } => (
+                setting.place().into(),
+                format!("{INCLUDE}, the same line in each Pi-hole"),
             ),
-            Self::RemoveLine { line } => (
+            Self::RemoveLinks => (
+                PIHOLE_FILES.into(),
+                "no links, which no line needs any more".into(),
+            ),
+            Self::RemoveLine { setting, line } => (setting.place().into(), format!("no {line}")),
+            Self::MovedLine { line } => (
                 store.place().into(),
-                format!("no {line}, which does not work in each Pi-hole"),
+                format!("{line}, instead of a line in misc.dnsmasq_lines"),
             ),
             Self::Unit { what, .. } => (DROP_IN.into(), what.clone()),
             Self::Line { line, why } => (store.place().into(), format!("{line}, {why}")),

@@ -30,13 +30,7 @@ pub(super) async fn until_answered(config: &Path, plan: &Plan) -> Result<String,
 
     let hosts = &load(config)?.hosts_path;
     let address = plan.address;
-    // No service manager has waited for the start of the resolver in a container.
-    let time = if plan.resolver.container.is_some() {
-        CONTAINER_TIME
-    } else {
-        ANSWER_TIME
-    };
-    let deadline = Instant::now() + time;
+    let deadline = Instant::now() + ANSWER_TIME;
     loop {
         match ask_for_host(hosts, plan).await? {
             Ok(answer) => return Ok(format!("{address} {answer}.")),
@@ -144,9 +138,6 @@ async fn ask(address: SocketAddr, expected: Option<(&Hostname, &Data)>) -> Resul
 
 /// How long the resolver may take to answer a name after its restart.
 const ANSWER_TIME: Duration = Duration::from_secs(10);
-
-/// The same for a resolver in a container.
-const CONTAINER_TIME: Duration = Duration::from_secs(30);
 
 /// Pause between two queries: Pi-hole limits their rate.
 const QUERY_PAUSE: Duration = Duration::from_millis(200);

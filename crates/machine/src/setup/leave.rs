@@ -12,6 +12,7 @@ use super::running::{STOP_TIME, until_stopped};
 use super::{Options, machine::refused};
 use crate::migration::give_back;
 use crate::resolver::keep::{Keeper, SavedNames};
+use crate::resolver::sync_note::SyncNote;
 use crate::resolver::withdraw::{
     reload_resolver, reservations_warning, withdraw_leases, withdraw_local_data,
     withdraw_reservations,
@@ -110,6 +111,7 @@ pub async fn leave(arguments: &Options, force: bool, user: &impl User) -> Result
         )
         .await?;
     }
+    let _sync_note = has_resolver.then(|| SyncNote::watch(user));
     let saved_names = keepers.save(is_member, user).await?;
 
     // Another machine may have left during the question.
@@ -119,12 +121,10 @@ pub async fn leave(arguments: &Options, force: bool, user: &impl User) -> Result
     };
     // Only this node has the keys of the routers.
     for router in routers {
-        user.remove_router(
-            &mut client_of_node(&files, None).await?,
-            &router.name,
-            keepers.routers.contains(&router.name),
-        )
-        .await?;
+        let mut client = client_of_node(&files, None).await?;
+        let keeps_names = keepers.routers.contains(&router.name);
+        let removal = client::router::remove(&router.name, keeps_names, &mut client, user).await?;
+        user.tell_report(&removal);
     }
     if matches!(place, Place::Alone(None)) {
         user.note("if a router has a copy of the names, run `sh /etc/router-hosts-copy/setup remove` there");

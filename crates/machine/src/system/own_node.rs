@@ -32,6 +32,14 @@ impl OwnNode {
         })
     }
 
+    /// As [`Self::find`], when the files of the node's service may be gone already.
+    pub(crate) fn find_during_removal() -> Result<Self, Failure> {
+        Ok(Self {
+            service: Service::find()?,
+            ..Self::find()?
+        })
+    }
+
     /// The IP address at which other nodes reach it; `None` for a name, and on loopback.
     pub(crate) fn lan_address(&self) -> Option<IpAddr> {
         let ip = self.config.peer_address().parse::<SocketAddr>().ok()?.ip();

@@ -2,8 +2,8 @@
 
 use hosts::{Address, Host, Revision, Timestamp};
 use migrate::entries::{
-    Cluster, NewerEntries, Plan, SettingsFile, Syntax, disabled_again, plan, restarts_pihole,
-    restored, without_remainders,
+    Cluster, NewerEntries, Plan, SettingsFile, Syntax, disabled_again, plan, restored,
+    without_remainders,
 };
 
 const MARK: &str = "# moved to router-hosts: ";
@@ -255,10 +255,10 @@ fn all_lists_of_pihole_change_in_one_edit_and_return_beside_later_entries() {
         panic!("{plan:?}")
     };
     assert!(edit.after.contains(r#"dnsmasq_lines = ["no-negcache"]"#));
-    assert!(restarts_pihole(&edit.before, &edit.after));
+    assert!(pihole::restarts(&edit.before, &edit.after));
 
     let later = |text: &str| text.replace("ads.example\"", "ads.example\",\"10.0.0.8 tv\"");
-    assert!(!restarts_pihole(PIHOLE, &later(PIHOLE)));
+    assert!(!pihole::restarts(PIHOLE, &later(PIHOLE)));
     assert_eq!(
         disabled_again(edit, &later(PIHOLE)).unwrap(),
         later(&edit.after)

@@ -2,8 +2,8 @@
 
 use migrate::Program;
 use migrate::limits::{
-    ARCHIVE_FILES_MAX, CONFIG_BYTES_MAX, INVALID_MAX, TOML_KEYS_MAX, TOML_TOKENS_MAX,
-    UNPACKED_BYTES_MAX, XML_ATTRIBUTES_MAX, XML_NAMESPACES_MAX, XML_NODES_MAX,
+    ARCHIVE_FILES_MAX, CONFIG_BYTES_MAX, INVALID_MAX, UNPACKED_BYTES_MAX, XML_ATTRIBUTES_MAX,
+    XML_NAMESPACES_MAX, XML_NODES_MAX,
 };
 
 use crate::archives::{tar_gz, zip};
@@ -103,10 +103,10 @@ fn a_backup_with_too_many_invalid_hosts_is_rejected() {
 #[test]
 fn toml_is_limited_before_it_is_parsed() {
     let toml = |rest: String| format!("[dns]\nhosts = []\n{rest}");
-    let tables = (0..TOML_KEYS_MAX / 2).map(|n| format!("a{n}.b=1\n"));
+    let tables = (0..pihole::KEYS_MAX / 2).map(|n| format!("a{n}.b=1\n"));
     let (_, message) = rejected(Program::PiHole, toml(tables.collect()));
     assert!(message.ends_with("tables and arrays"), "{message}");
-    let values = format!("a = [{}]", "1,".repeat(TOML_TOKENS_MAX / 2));
+    let values = format!("a = [{}]", "1,".repeat(pihole::TOKENS_MAX / 2));
     let (_, message) = rejected(Program::PiHole, toml(values));
     assert!(message.ends_with("separators"), "{message}");
     let hosts = "  \"10.0.0.5 nas.lan\",\n".repeat(50_000);

@@ -18,6 +18,7 @@ pub fn run(bytes: &[u8]) {
     assert!(!dns_compare::Questions::of(&[source]).is_empty());
 
     super::entries::run(bytes);
+    super::pihole_lists::run(bytes);
     if let Some(program) = migrate::detect(bytes) {
         assert_eq!(program.as_str().parse(), Ok(program));
     }

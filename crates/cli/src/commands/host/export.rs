@@ -1,13 +1,14 @@
 //! Runs `export` and `host export`: writes a file atomically, and reports what it leaves out.
 
-pub(in crate::commands) mod resolver;
 mod yaml;
 
-use super::{all_hosts, all_records};
+use super::all_hosts;
 use crate::args::host::{Export, ExportKind};
 use client::atomic_file::replace;
+use client::export::{note_losses, render};
 use client::output::{Output, to_stderr};
 use client::{Answer, Client, View};
+use dnsmasq::Settings;
 use hosts::limits::{CHANGE_BYTES_MAX, FILE_BYTES_MAX, IMPORT_ROWS_MAX};
 use hosts::{Host, HostFields, counted};
 use hosts_formats::{FileFormat, Invalid, ParseFault, parse};
@@ -34,7 +35,12 @@ pub(in crate::commands) async fn all(
         ExportKind::Pihole => Resolver::PiHole,
         ExportKind::Unbound => Resolver::Unbound,
     };
-    resolver::run(reader, file, view, client, output).await
+    let (export, revision) = render(reader, &Settings::default(), view, client).await?;
+    write(file, export.text.as_bytes(), revision, output)?;
+    note_losses(&export, output);
+    output
+        .note("settings have no tags and comments: `router-hosts export` without --to saves them");
+    Ok(())
 }
 
 async fn all_as_json(
@@ -169,7 +175,7 @@ async fn left_out(
     client: &mut Client,
     output: &Output,
 ) -> Result<(), Failure> {
-    let records = all_records(view, client).await?.len();
+    let records = client.all_records(view).await?.len();
     if records > 0 {
         let records = counted(records, "DNS record");
         output.note(&format!(

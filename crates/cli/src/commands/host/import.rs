@@ -10,13 +10,16 @@ mod hosts_file;
 mod input;
 mod unserved;
 
-use super::{all_hosts, all_records, is_of_earlier_version};
+use super::all_hosts;
 use crate::args::host::Import as Arguments;
 use crate::commands::prompt::{Confirmation, Decision, affirms};
 use crate::commands::{request_id, wait};
 use client::output::{Format, Output, shell_word, to_stderr};
 use client::signals::Interrupt;
-use client::{Answer, Client, Import, ImportFile, ImportRun, RequestKey, View, required};
+use client::{
+    Answer, Client, Import, ImportFile, ImportRun, RequestKey, View, is_of_earlier_version,
+    required,
+};
 use hosts::limits::{IMPORT_ROWS_MAX, TEXT_BYTES_MAX};
 use hosts::memory::ImportRoom;
 use hosts::trust::RouterKind;
@@ -290,7 +293,7 @@ async fn existing_for(
     if !content.needs_records(mode) {
         return Ok(Vec::new());
     }
-    let mut existing = all_records(View::default(), client).await?;
+    let mut existing = client.all_records(View::default()).await?;
     if content.needs_hosts(mode) {
         existing.extend(all_hosts(None, View::default(), client).await?);
     }

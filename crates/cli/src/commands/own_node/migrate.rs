@@ -2,7 +2,7 @@
 
 use super::terminal::Terminal;
 use crate::args::own_node::migrate::Migrate as Arguments;
-use crate::commands::{router, set_up, with_client};
+use crate::commands::{set_up, with_client};
 use client::flags::Global;
 use machine::migration::{self, Migrate};
 use std::process::ExitCode;
@@ -17,7 +17,7 @@ pub(in crate::commands) fn run(arguments: Arguments, global: &Global) -> ExitCod
     };
     if let Some(name) = arguments.router {
         return with_client(global, false, async |client, output| {
-            router::migration::run(&name, wanted, client, output).await
+            migration::router::run(&name, wanted, client, &Terminal(output)).await
         });
     }
     set_up(global, async |output| {

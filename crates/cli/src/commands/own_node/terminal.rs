@@ -1,24 +1,32 @@
 //! Shows the notes and asks the questions of [`machine`].
 
 use crate::commands::cluster::confirm_removal;
-use crate::commands::host::export::resolver;
 use crate::commands::prompt::{self, Confirmation};
-use crate::commands::router::removal;
 use client::output::{Output, to_stderr};
-use client::{Client, signals::Interrupt};
+use client::{Observer, signals::Interrupt};
 use reports::user_command;
 use reports::{Report, escape_controls, failure::Failure};
 
 /// The user at the standard streams of this process.
 pub(in crate::commands) struct Terminal<'a>(pub(in crate::commands) &'a Output);
 
-impl machine::User for Terminal<'_> {
+impl Observer for Terminal<'_> {
     fn note(&self, text: &str) {
-        self.0.note(&escape_controls(text));
+        Observer::note(self.0, text);
     }
 
+    fn spinner(&self, label: &'static str) -> Box<dyn Fn(&str)> {
+        self.0.spinner(label)
+    }
+}
+
+impl machine::User for Terminal<'_> {
     fn tell(&self, lines: &str) {
         to_stderr(&user_command::in_message(escape_controls(lines)));
+    }
+
+    fn tell_report(&self, report: &impl Report) {
+        self.tell(&self.0.text(report));
     }
 
     fn report(&self, report: &impl Report) -> Result<(), Failure> {
@@ -55,28 +63,5 @@ impl machine::User for Terminal<'_> {
 
     async fn confirm_removal(&self, refusal: Failure) -> Result<(), Failure> {
         confirm_removal(refusal).await
-    }
-
-    async fn export(
-        &self,
-        client: &mut Client,
-        format: resolver_export::Resolver,
-        own_rules: &dnsmasq::Settings,
-    ) -> Result<String, Failure> {
-        let (export, _) =
-            resolver::render(format, own_rules, client::View::default(), client).await?;
-        resolver::note_losses(&export, self.0);
-        Ok(export.text)
-    }
-
-    async fn remove_router(
-        &self,
-        client: &mut Client,
-        name: &str,
-        keep_names: bool,
-    ) -> Result<(), Failure> {
-        let removed = removal::remove(name, keep_names, client, self.0).await?;
-        self.tell(&self.0.text(&removed));
-        Ok(())
     }
 }

@@ -21,6 +21,8 @@ pub(in crate::resolver) struct Changed {
     pub(in crate::resolver) resolvers: Vec<Kind>,
     /// Whether the resolver in a container has other lines.
     pub(in crate::resolver) container: bool,
+    /// Whether Pi-hole has yet to read its changed file.
+    pub(in crate::resolver) pihole_file: bool,
     pub(in crate::resolver) node: bool,
 }
 
@@ -31,6 +33,11 @@ impl Changed {
             SharedStore::Uci => self.note(Kind::with_store(LineStore::Uci), is_changed),
             SharedStore::PiHole => self.note(Kind::with_store(LineStore::PiHole), is_changed),
             SharedStore::Container(_) => self.container |= is_changed,
+            SharedStore::PiHoleFile(_) => self.pihole_file = is_changed,
+        }
+        if matches!(store, SharedStore::PiHole | SharedStore::Container(_)) {
+            // Pi-hole has restarted for this edit, or will when the user makes it.
+            self.pihole_file = false;
         }
         Ok(())
     }
@@ -49,6 +56,8 @@ impl Changed {
 
 impl Additions {
     /// Writes these texts in place of `old`, and performs the `edits` among the settings of the resolvers.
+    ///
+    /// Pi-hole's file must precede its setting in `edits`. Because removals are first, no line is then active in both.
     pub(in crate::resolver) fn replace(
         &self,
         old: &Self,
@@ -61,6 +70,9 @@ impl Additions {
         self.write_files(old, &mut changed)?;
         for (store, edit) in edits.iter().filter(|(_, edit)| !edit.added.is_empty()) {
             changed.edit_lines(store, edit)?;
+        }
+        if !self.has_links() {
+            links::write(&self.links)?;
         }
 
         if self.own_address().or(old.own_address()).is_some() {
@@ -90,8 +102,9 @@ impl Additions {
                 changed.note(jailed, true);
             }
         }
-        // The hook of the restarted node makes Pi-hole follow new links.
-        changed.node |= links::write(&self.links)?;
+        if self.has_links() {
+            links::write(&self.links)?;
+        }
 
         self.write_unbound(old, changed)?;
         changed.node |= write(&self.path, Some(&self.config))?;

@@ -1,30 +1,23 @@
 //! Adds lines for dnsmasq to the settings in a container, and removes them.
 //!
-//! Pi-hole 6 has them in `misc.dnsmasq_lines`, beside those of the user. It watches pihole.toml, and restarts itself when they
+//! Pi-hole 6 has one in `misc.dnsmasq_lines`, beside those of the user. It watches pihole.toml, and restarts itself when they
 //! change. Other containers get a file in their `conf-dir`, which they read at their next start.
 
-use crate::resolver::editors::pihole::{lines::PiHoleLines, variables::Variables};
+use crate::resolver::editors::pihole::lines::{PiHoleLines, with_lines};
+use crate::resolver::editors::pihole::running;
 use crate::resolver::files::unusable;
 use crate::resolver::line_store::LineEdit;
-use crate::resolver::settings::{self, PIHOLE};
-use crate::toml_text::with_key;
+use crate::resolver::settings::PIHOLE;
 use publish::container::{COPIES, Container, Delivery, Directory, Originals};
-use reports::failure::{Failure, reasons};
-use reports::json_line;
+use reports::failure::Failure;
 use std::io::{self, ErrorKind};
-use std::path::Path;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 use std::{fs, thread};
 
 /// The file in a `conf-dir`.
 pub(in crate::resolver) const FILE: &str = "router-hosts-connect.conf";
 
 const TOML: &str = "pihole.toml";
-
-/// How long Pi-hole may take to restart itself.
-const RESTART_TIME: Duration = Duration::from_secs(30);
-
-const PAUSE: Duration = Duration::from_millis(100);
 
 /// How long a resolver has to read empty files before they are removed.
 const RELOAD_TIME: Duration = Duration::from_millis(500);
@@ -56,23 +49,7 @@ pub(in crate::resolver) fn of_pihole(container: &Container) -> Option<PiHoleLine
         return None;
     }
     let directory = Directory::open(&container.own_directory()).ok()?;
-    let lines = PiHoleLines::parse(&directory.read(TOML).ok()?).ok()?;
-    Some(lines.with_variables(&Variables::of(container)))
-}
-
-/// Performs the edit unless only the user can, and returns whether a line has changed.
-pub(in crate::resolver) fn apply(container: &Container, edit: &LineEdit) -> Result<bool, Failure> {
-    let Some(new) = edit.applied_to(&present(container)?) else {
-        return Ok(false);
-    };
-    if by_hand(container, edit).is_some() {
-        return Ok(false);
-    }
-    write(container, &new).map_err(|cause| unusable(&container.own_directory(), cause))?;
-    if restarts_itself(container) {
-        until_generated(container, edit)?;
-    }
-    Ok(true)
+    PiHoleLines::with_variables(&directory.read(TOML).ok()?, &running::variables(container)).ok()
 }
 
 /// What the user must do for this edit, if only the user can change the lines of Pi-hole.
@@ -97,19 +74,15 @@ pub(in crate::resolver) fn remove_copies(container: &Container) -> Result<(), Fa
     fs::remove_dir_all(&copies).map_err(|cause| unusable(&copies, cause))
 }
 
-fn write(container: &Container, lines: &[String]) -> io::Result<()> {
+/// Gives the place that gets our lines these lines.
+pub(in crate::resolver) fn write(container: &Container, lines: &[String]) -> Result<(), Failure> {
+    try_write(container, lines).map_err(|cause| unusable(&container.own_directory(), cause))
+}
+
+fn try_write(container: &Container, lines: &[String]) -> io::Result<()> {
     let directory = Directory::open(&container.own_directory())?;
     if restarts_itself(container) {
-        let text = with_key(
-            &directory.read(TOML)?,
-            "misc",
-            "dnsmasq_lines",
-            json_line(&lines).trim_end(),
-        );
-        directory.edit(
-            TOML,
-            &text.ok_or_else(|| io::Error::other(format!("{TOML} has no [misc] table")))?,
-        )
+        directory.edit(TOML, &with_lines(&directory.read(TOML)?, lines)?)
     } else if lines.is_empty() {
         directory.remove(FILE)
     } else {
@@ -117,37 +90,15 @@ fn write(container: &Container, lines: &[String]) -> io::Result<()> {
     }
 }
 
-/// Waits until a running Pi-hole has generated the settings of its dnsmasq after this edit.
-fn until_generated(container: &Container, edit: &LineEdit) -> Result<(), Failure> {
-    let generated = container.own_path(Path::new(PIHOLE)).unwrap_or_default();
-    let runs = container.processes().is_ok_and(|all| !all.is_empty());
-    let deadline = Instant::now() + RESTART_TIME;
-    loop {
-        let text = settings::text(&generated);
-        let has = |line: &String| text.lines().any(|other| other == line);
-        // Pi-hole has some lines by itself, so only one with our files shows a removal.
-        let has_old = edit
-            .removed
-            .iter()
-            .any(|line| line.contains(COPIES) && has(line));
-        if !runs || (edit.added.iter().all(has) && !has_old) {
-            return Ok(());
-        }
-        if Instant::now() >= deadline {
-            let message = format!(
-                "Pi-hole has not applied its changed {TOML} within {RESTART_TIME:?} (see the log of its container; if its \
-                 compose file has an empty `FTLCONF_misc_dnsmasq_lines`, delete that line, and run `docker compose up -d`)"
-            );
-            return Err(Failure::of(reasons::RESOLVER_SETUP, message));
-        }
-        thread::sleep(PAUSE);
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::resolver::editors::pihole::file::{INCLUDE, PiHoleFile};
     use crate::resolver::line_store::SharedStore;
+
+    fn apply(container: &Container, edit: &LineEdit) -> Result<bool, Failure> {
+        SharedStore::Container(container.clone()).apply(edit)
+    }
 
     fn addition() -> LineEdit {
         LineEdit::between(&[], &["local=/lan/"])
@@ -167,6 +118,27 @@ mod tests {
         assert_eq!(present(&container).unwrap()[1..], ["kept", "new"]);
         store.apply(&edit.reversed()).unwrap();
         assert_eq!(present(&container).unwrap(), found);
+    }
+
+    #[test]
+    fn an_earlier_servers_file_and_that_of_our_file_are_never_active_together() {
+        const SERVERS: &str = "servers-file=/etc/pihole/router-hosts/servers";
+        let (_dir, container, _) = pihole("");
+        let file = PiHoleFile {
+            container: Some(container.clone()),
+        };
+        let servers = LineEdit::between(&[], &[SERVERS]);
+        let include = LineEdit::between(&[], &[INCLUDE]);
+        apply(&container, &servers).unwrap();
+        apply(&container, &include).unwrap();
+        assert!(file.apply(&servers).unwrap_err().message.contains(SERVERS));
+        assert!(file.lines().unwrap().is_empty());
+
+        apply(&container, &include.reversed()).unwrap();
+        assert_eq!(file.apply(&servers), Ok(false));
+        apply(&container, &include).unwrap_err();
+        apply(&container, &LineEdit::between(&[SERVERS], &[INCLUDE])).unwrap();
+        assert_eq!(file.apply(&addition()), Ok(true));
     }
 
     fn pihole(comment: &str) -> (tempfile::TempDir, Container, String) {

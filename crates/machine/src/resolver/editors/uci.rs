@@ -246,7 +246,7 @@ mod tests {
     fn the_hook_is_that_of_the_example() {
         let hook = &enabled("").hook();
         assert!(hook.contains("kill -HUP"));
-        assert!(include_str!("../../../../../../deploy/openwrt/node.toml").contains(hook));
+        assert!(include_str!("../../../../../deploy/openwrt/node.toml").contains(hook));
     }
 
     #[test]

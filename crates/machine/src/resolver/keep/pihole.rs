@@ -1,12 +1,9 @@
 //! Adds names to the lists in pihole.toml that the web UI of Pi-hole edits.
 
-use crate::resolver::editors::pihole::variables::Variables;
-use crate::toml_text::with_key;
+use pihole::{CNAME_RECORDS, DHCP_HOSTS, DNSMASQ_LINES, Document, HOSTS, Lock, Variables};
 use reports::failure::{Failure, reasons};
-use reports::json_line;
 use resolver_export::kept::DnsmasqNames;
 use std::collections::BTreeSet;
-use toml_edit::{Document, Item};
 
 /// The text of pihole.toml with the names. All other text stays.
 pub(super) fn with_names(
@@ -26,17 +23,17 @@ pub(super) fn with_names(
     }
 
     let mut text = text.to_owned();
-    for (table, key, items) in [
-        ("dns", "hosts", names.hosts),
-        ("dns", "cnameRecords", cnames),
-        ("dhcp", "hosts", leases),
-        ("misc", "dnsmasq_lines", others),
+    for (key, items) in [
+        (HOSTS, names.hosts),
+        (CNAME_RECORDS, cnames),
+        (DHCP_HOSTS, leases),
+        (DNSMASQ_LINES, others),
     ] {
         if items.is_empty() {
             continue;
         }
-        text = with_items(&text, table, key, &items, variables).map_err(|why| {
-            let message = format!("cannot add the names to {table}.{key} of Pi-hole: {why}");
+        text = with_items(&text, key, &items, variables).map_err(|why| {
+            let message = format!("cannot add the names to {key} of Pi-hole: {why}");
             Failure::of(reasons::RESOLVER_MANUAL, message)
                 .hint("enter the lists of `router-hosts export --to pihole` yourself, and leave without keeping the names")
         })?;
@@ -46,42 +43,28 @@ pub(super) fn with_names(
 
 fn with_items(
     text: &str,
-    table: &str,
     key: &str,
     items: &[String],
     variables: &Variables,
-) -> Result<String, &'static str> {
-    let document = Document::parse(text).map_err(|_| "pihole.toml is invalid")?;
-    let setting = |table: &str, key: &str| document.get(table)?.get(key);
-    if setting("misc", "readOnly").and_then(Item::as_bool) == Some(true) {
-        return Err("its settings are read-only");
-    }
-    let list = setting(table, key).and_then(Item::as_array);
-    let comment = list.and_then(|list| text.get(list.span()?.end..)?.lines().next());
-    if variables.fix(&format!("{table}.{key}"))
-        || comment.is_some_and(|comment| comment.contains("### CHANGED (env)"))
-    {
-        return Err("a variable of its container fixes that list");
+) -> Result<String, String> {
+    let document = Document::parse(text).map_err(|cause| format!("pihole.toml: {cause}"))?;
+    match document.lock(key, variables) {
+        Some(Lock::ReadOnly) => return Err("its settings are read-only".into()),
+        Some(Lock::Variable) => return Err("a variable of its container fixes that list".into()),
+        None => {}
     }
 
-    let mut all: Vec<_> = list
-        .into_iter()
-        .flatten()
-        .filter_map(|item| item.as_str())
-        .collect();
+    let mut all = document.list(key);
     let mut present: BTreeSet<_> = all.iter().copied().collect();
-    let earlier_count = all.len();
     all.extend(
         items
             .iter()
             .map(String::as_str)
             .filter(|item| present.insert(*item)),
     );
-    // Pi-hole does not react to a list that only has another layout, so the caller would wait in vain.
-    if all.len() == earlier_count {
-        return Ok(text.to_owned());
-    }
-    with_key(text, table, key, json_line(&all).trim_end()).ok_or("pihole.toml lacks that table")
+    document
+        .with_lists(&[(key, all)])
+        .map_err(|cause| format!("pihole.toml: {cause}"))
 }
 
 #[cfg(test)]

@@ -1,6 +1,6 @@
 //! Pi-hole, on the machine or in a container.
 //!
-//! Both get the same lines, with paths in /etc/pihole/router-hosts, because sync tools copy the lines between Pi-holes.
+//! Both get one constant line, which includes a file of ours, because sync tools copy the lines between Pi-holes (ADR 77).
 
 use super::dnsmasq::{hosts_file_obstacle, printed_version};
 use super::{Adapter, DnsmasqProfile, Profile};
@@ -122,7 +122,7 @@ impl Adapter for PiHole {
         dns::compare::own_names(&resolver.settings, machine.trim())
     }
 
-    /// `pihole-FTL --config` validates each value before it stores it.
+    /// `pihole-FTL --config` validates each value before it stores it, and our file is checked when it is written.
     fn check_settings(&self) -> Result<(), Failure> {
         Ok(())
     }

@@ -1,12 +1,13 @@
 //! Reads the files in which the user has entries for a resolver.
 
-use crate::resolver::{additions::DNSMASQ_FILE, files, find::Resolver};
-use dnsmasq::{PathOption, SYSTEM_HOSTS, Settings, Switch, is_included};
+use crate::resolver::{container, editors::pihole, files, find::Resolver};
+use dnsmasq::Settings;
+use dnsmasq::files::{Step, Walk};
 use migrate::entries::{Remark, SettingsFile, Syntax};
 use publish::container::{COPIES, Originals};
 use reports::failure::{Failure, reasons};
 use rustix::fs::{Access, access};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
 use std::io::{self, Read as _};
 use std::path::{Path, PathBuf};
@@ -79,10 +80,10 @@ pub(super) fn read(
 
 /// The options that complete short names in the file of `dns connect`, which [`read`] leaves out.
 pub(super) fn our_naming_options(resolver: &Resolver) -> Result<Option<SettingsFile>, Failure> {
-    let own_name = Path::new(DNSMASQ_FILE).file_name();
+    let is_ours =
+        |path: &Path| path.ends_with(container::lines::FILE) || path.ends_with(pihole::file::NAME);
     let mut paths = of_dnsmasq(&resolver.settings).into_iter();
-    let Some((path, _)) = paths.find(|(path, _)| path.file_name() == own_name && path.is_file())
-    else {
+    let Some((path, _)) = paths.find(|(path, _)| is_ours(path) && path.is_file()) else {
         return Ok(None);
     };
     let file = read_file(&path, Syntax::Dnsmasq, FILE_BYTES_MAX)
@@ -92,38 +93,33 @@ pub(super) fn our_naming_options(resolver: &Resolver) -> Result<Option<SettingsF
 
 /// The files that a dnsmasq with these settings reads.
 pub(crate) fn of_dnsmasq(settings: &Settings) -> EntryFiles {
-    let mut options: Vec<_> = settings
-        .paths_of(PathOption::ConfFile)
-        .map(Path::to_owned)
-        .collect();
-    for (directory, filters) in settings.directories() {
-        options.extend(files_in(directory, &filters));
+    let mut by_file = BTreeMap::<&Path, Vec<_>>::new();
+    for option in settings.directives() {
+        if let Some(place) = option.place() {
+            by_file.entry(&place.file).or_default().push(option.clone());
+        }
     }
 
-    // The first name of an address is its reverse name. dnsmasq reads the last `addn-hosts` first, and directories after files.
-    let mut hosts: Vec<_> = settings
-        .paths_of(PathOption::AddnHosts)
-        .map(Path::to_owned)
-        .collect();
-    if !settings.is_on(Switch::NoHosts) {
-        hosts.push(SYSTEM_HOSTS.into());
-    }
-    hosts.reverse();
-    hosts.extend(settings.hosts_paths().flat_map(|path| files_in(path, &[])));
-
-    let mut files: EntryFiles = options
-        .into_iter()
-        .map(|path| (path, Syntax::Dnsmasq))
-        .collect();
-    files.extend(hosts.into_iter().map(|path| (path, Syntax::Hosts)));
-    for path in settings.reservation_paths() {
-        let syntax = if path == Path::new(ETHERS) {
-            Syntax::Ethers
-        } else {
-            Syntax::DhcpHosts
-        };
-        files.push((path.to_owned(), syntax));
-        files.extend(files_in(path, &[]).into_iter().map(|path| (path, syntax)));
+    let mut files = EntryFiles::new();
+    let mut walk = Walk::new(&settings.only(|option| option.place().is_none()));
+    while let Some(step) = walk.next() {
+        match step {
+            Step::Read(path, content) => {
+                walk.include(&path, by_file.remove(path.as_path()).unwrap_or_default());
+                files.extend(Syntax::of_dnsmasq(content).map(|syntax| (path, syntax)));
+            }
+            Step::List(directory) => {
+                let entries = fs::read_dir(&directory.path)
+                    .into_iter()
+                    .flatten()
+                    .flatten();
+                let included = entries
+                    .map(|entry| entry.path())
+                    .filter(|file| directory.includes(file));
+                walk.enter(&directory, included.take(DIRECTORY_FILES_MAX));
+            }
+            Step::Cycle(_) => {}
+        }
     }
     files
 }
@@ -161,17 +157,6 @@ fn read_file(path: &Path, syntax: Syntax, bytes_max: usize) -> io::Result<Option
     }))
 }
 
-/// The files that dnsmasq reads in a directory; none if `path` is no directory.
-fn files_in(path: &Path, filters: &[&str]) -> BTreeSet<PathBuf> {
-    let entries = fs::read_dir(path).into_iter().flatten().flatten();
-    let included =
-        entries.filter(|entry| is_included(&entry.file_name().to_string_lossy(), filters));
-    included
-        .take(DIRECTORY_FILES_MAX)
-        .map(|entry| entry.path())
-        .collect()
-}
-
 fn remark(path: &Path, why: &str) -> Remark {
     Remark {
         path: path.display().to_string(),
@@ -181,11 +166,33 @@ fn remark(path: &Path, why: &str) -> Remark {
     }
 }
 
-const ETHERS: &str = "/etc/ethers";
-
 /// 50,000 entries fit.
 const FILE_BYTES_MAX: usize = 4 * 1024 * 1024;
 const BYTES_MAX: usize = 4 * FILE_BYTES_MAX;
 
 /// Some tools write one file for each host.
 const DIRECTORY_FILES_MAX: usize = 10_000;
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_addn_hosts_after_an_include_gives_the_reverse_name() {
+        let mut settings = Settings::of_file("conf-file=/main\nno-hosts");
+        for (path, text) in [
+            ("/main", "conf-file=/more\naddn-hosts=/late"),
+            ("/more", "addn-hosts=/early"),
+        ] {
+            settings.extend(Settings::of_file_at(Path::new(path), text));
+        }
+        let paths: Vec<_> = of_dnsmasq(&settings)
+            .into_iter()
+            .map(|(path, _)| path)
+            .collect();
+        assert_eq!(
+            paths,
+            ["/main", "/more", "/late", "/early"].map(PathBuf::from)
+        );
+    }
+}

@@ -3,7 +3,7 @@
 use super::Planner;
 use crate::resolver::container::{Network, PUBLISH, RESTART_CONTAINER, lines, table};
 use crate::resolver::facts::Facts;
-use crate::resolver::line_store::LineEdit;
+use crate::resolver::line_store::{LineEdit, LineStore};
 use crate::resolver::step::Step;
 use crate::system::service::escaped;
 use crate::toml_text::quoted;
@@ -94,7 +94,11 @@ fn on_no_bridge(ip: Ipv4Addr) -> String {
 pub(super) fn left_to_user(facts: &Facts<'_>, steps: &[Step]) -> Option<String> {
     let edit = LineEdit::of(steps);
     if lines::restarts_itself(facts.resolver.container_table()?) {
-        return facts.installation.pihole_lines.as_ref()?.by_hand(&edit);
+        let setting = facts.installation.pihole_lines.as_ref()?;
+        let by_hand = setting.by_hand(&LineEdit::of_setting(steps, LineStore::Container));
+        if by_hand.is_some() || !setting.is_locked() {
+            return by_hand;
+        }
     }
     let can_restart = facts.resolver.container.as_ref()?.engine.is_some();
     // Unbound opens its control socket only at its start. A signal makes it read all later clauses.

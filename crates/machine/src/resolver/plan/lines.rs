@@ -2,12 +2,12 @@
 
 use super::Planner;
 use crate::resolver::additions::UsualFiles;
-use crate::resolver::editors::pihole::links::{self, Links};
-use crate::resolver::line_store::LineStore;
+use crate::resolver::editors::pihole::{file::INCLUDE, links};
+use crate::resolver::line_store::{LineStore, RESTART_COMMENT};
 use crate::resolver::settings::PIHOLE_FILES;
 use crate::resolver::step::Step;
 use dnsmasq::{SYSTEM_HOSTS, Settings};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 impl Planner<'_> {
     /// A line for dnsmasq; only a note if the command cannot write it.
@@ -41,16 +41,11 @@ impl Planner<'_> {
             .and_then(|delivery| delivery.own_path(&delivery.copy_of(hosts)?));
         let is_read =
             self.settings.reads(hosts) || copy.is_some_and(|copy| self.settings.reads(&copy));
-        if is_read && self.uses_links() {
-            self.file_line(
-                "addn-hosts",
-                hosts,
-                false,
-                "so a sync tool can copy the lines to a Pi-hole in a container",
-            );
-        } else {
-            self.file_line("addn-hosts", hosts, is_read, "so it reads the hosts file");
+        // The link of version 0.7 led to /dev/null then, and needs no successor.
+        if is_read && self.facts.shares_files() && hosts == Path::new(SYSTEM_HOSTS) {
+            return;
         }
+        self.file_line("addn-hosts", hosts, is_read, "so it reads the hosts file");
     }
 
     /// The line with which dnsmasq reads a `file` of the node, unless that `is_read` by a line that stays.
@@ -61,112 +56,97 @@ impl Planner<'_> {
         is_read: bool,
         why: &'static str,
     ) {
-        let line = path_line(option, &self.path_for_resolver(file));
-        let is_needed = if self.pihole_has(&line) {
-            // A sync tool has brought the line. The step records it for `--undo`.
-            !self.is_recorded(&line)
-        } else {
-            !is_read || self.is_removed(&path_line(option, file))
-        };
-        if is_needed {
-            self.line(line, why);
-        }
-    }
-
-    /// Gives a Pi-hole the paths that all Pi-holes have, and removes the lines that earlier versions wrote outside of containers.
-    pub(super) fn pihole_layout(&mut self) {
-        if self.target_installation.pihole_lines.is_none() {
-            return;
-        }
-        if self.uses_links() {
-            let mut links = self.files_by_name();
-            if self.facts.node.config.hosts_path == Path::new(SYSTEM_HOSTS) {
-                // Pi-hole reads that file anyway.
-                links.insert("hosts", "/dev/null".into());
-            }
-            if links != *self.facts.additions.links() {
-                self.step(Step::Links(links));
-            }
+        let copy = self
+            .facts
+            .delivery()
+            .and_then(|delivery| delivery.copy_of(file));
+        let line = path_line(option, copy.as_deref().unwrap_or(file));
+        if !is_read {
+            return self.line(line, why);
         }
 
-        // Lines with the usual paths are ours even without a record: a sync tool has copied them from another node.
-        let usual = UsualFiles::of(false);
         let files = self.facts.planned_files();
-        for (option, own, usual) in [
-            ("addn-hosts", files.hosts, None),
-            ("servers-file", files.servers, Some(usual.servers)),
-            ("addn-hosts", files.leases, Some(usual.leases)),
-            (
-                "dhcp-hostsfile",
-                files.reservations,
-                Some(usual.reservations),
-            ),
-        ] {
-            let recorded = own
-                .map(|file| path_line(option, &file))
-                .filter(|line| self.is_recorded(line));
-            let copied = usual
-                .map(|file| format!("{option}={file}"))
-                .filter(|line| self.pihole_has(line));
-            for line in recorded.into_iter().chain(copied) {
-                if !self.is_removed(&line) {
-                    self.step(Step::RemoveLine { line });
-                }
-            }
-        }
-    }
-
-    /// The link to a file, its copy in a container, or else the file itself.
-    fn path_for_resolver(&self, file: &Path) -> PathBuf {
-        let other = if self.uses_links() {
-            let link = self
-                .files_by_name()
-                .into_iter()
-                .find(|(_, target)| target == file);
-            link.map(|(name, _)| Path::new(PIHOLE_FILES).join(name))
-        } else {
-            self.facts
-                .delivery()
-                .and_then(|delivery| delivery.copy_of(file))
-        };
-        other.unwrap_or_else(|| file.to_owned())
-    }
-
-    fn files_by_name(&self) -> Links {
-        let files = self.facts.planned_files();
-        let named = links::NAMES.into_iter().zip([
+        let mut earlier = lines_of_version_0_7().zip([
             files.hosts,
             files.leases,
             files.servers,
             files.reservations,
         ]);
-        named
-            .filter_map(|(name, file)| Some((name, file?)))
-            .collect()
+        if self.is_removed(&path_line(option, file))
+            || earlier.any(|(old, target)| target.as_deref() == Some(file) && self.is_removed(&old))
+        {
+            self.step(Step::MovedLine { line });
+        }
     }
 
-    fn uses_links(&self) -> bool {
-        self.plan.store == LineStore::PiHole && self.target_installation.pihole_lines.is_some()
-    }
+    /// Leaves only the constant line of ours in `misc.dnsmasq_lines`. [`Self::file_line`] replaces the lines with paths.
+    pub(super) fn pihole_layout(&mut self) {
+        let Some(present) = &self.target_installation.pihole_lines else {
+            return;
+        };
+        let additions = &self.facts.additions;
+        let setting = LineStore::of(self.target);
+        let has = |line: &str| present.lines.iter().any(|other| other == line);
 
-    fn pihole_has(&self, line: &str) -> bool {
-        let setting = self.target_installation.pihole_lines.as_ref();
-        setting.is_some_and(|setting| setting.lines.iter().any(|other| other == line))
-    }
+        // If a sync tool has brought the line, the step records it for `--undo`.
+        let mut ours = additions.lines_in(setting);
+        if !has(INCLUDE) || !ours.contains(&INCLUDE) {
+            self.step(Step::PiHoleInclude { setting });
+        }
+        ours.retain(|line| *line != INCLUDE);
+        if !has(INCLUDE) {
+            // A conversion was interrupted, or waits for the user.
+            let moved = additions.lines_in(LineStore::PiHoleFile);
+            ours.extend(moved.into_iter().filter(|line| has(line)));
+        }
 
-    fn is_recorded(&self, line: &str) -> bool {
-        self.facts
-            .additions
-            .lines_in(self.plan.store)
-            .contains(&line)
+        // These are ours even without a record: a sync tool has copied them from another node.
+        let usual = UsualFiles::of(false);
+        let known = lines_of_version_0_7().chain([
+            format!("servers-file={}", usual.servers),
+            format!("addn-hosts={}", usual.leases),
+            format!("dhcp-hostsfile={}", usual.reservations),
+            RESTART_COMMENT.to_owned(),
+        ]);
+        for line in ours
+            .iter()
+            .map(ToString::to_string)
+            .chain(known.filter(|line| has(line)))
+        {
+            if !self.is_removed(&line) {
+                self.step(Step::RemoveLine { setting, line });
+            }
+        }
+        if additions.has_links() {
+            self.step(Step::RemoveLinks);
+        }
+
+        ours.retain(|line| !FILE_OPTIONS.iter().any(|option| line.starts_with(option)));
+        for line in ours.into_iter().map(str::to_owned) {
+            if has(&line) {
+                self.step(Step::MovedLine { line });
+            } else if has(INCLUDE) {
+                // A sync from a converted Pi-hole has removed it.
+                self.rule(line, "which misc.dnsmasq_lines has lost");
+            }
+        }
     }
 
     fn is_removed(&self, wanted: &str) -> bool {
         self.plan
             .steps
             .iter()
-            .any(|step| matches!(step, Step::RemoveLine { line } if line == wanted))
+            .any(|step| matches!(step, Step::RemoveLine { line, .. } if line == wanted))
     }
+}
+
+/// The options for the files in [`links::NAMES`].
+const FILE_OPTIONS: [&str; 4] = ["addn-hosts", "addn-hosts", "servers-file", "dhcp-hostsfile"];
+
+/// The lines for those files that version 0.7 wrote into `misc.dnsmasq_lines`.
+fn lines_of_version_0_7() -> impl Iterator<Item = String> {
+    let files = FILE_OPTIONS.into_iter().zip(links::NAMES);
+    files.map(|(option, name)| format!("{option}={PIHOLE_FILES}/{name}"))
 }
 
 fn path_line(option: &str, path: &Path) -> String {

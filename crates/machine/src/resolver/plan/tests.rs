@@ -3,7 +3,7 @@
 use super::*;
 use crate::resolver::additions::Additions;
 use crate::resolver::container::{Contained, Network, RESTART_CONTAINER};
-use crate::resolver::editors::pihole::lines::PiHoleLines;
+use crate::resolver::editors::pihole::{file::INCLUDE, lines::PiHoleLines};
 use crate::resolver::facts::{Access, Remote, System};
 use crate::resolver::line_store::LineEdit;
 use crate::resolver::{DNS_PORT, Kind};
@@ -211,51 +211,102 @@ fn a_port_that_is_taken_gets_no_rules() {
     assert_eq!(added(&plan(&facts)), DEBIAN_LINES[1..]);
 }
 
+const NATIVE_LINES: [&str; 3] = [
+    DEBIAN_LINES[0],
+    DEBIAN_LINES[2],
+    "dhcp-hostsfile=/etc/router-hosts-reservations",
+];
+
+/// The files of the two [`Home::piholes`].
+const FILES: [&[&str]; 2] = [&NATIVE_LINES, &PIHOLE_LINES];
+
+fn setting_edit(plan: &Plan) -> LineEdit {
+    LineEdit::of_setting(&plan.steps, LineStore::of(&plan.resolver))
+}
+
 #[test]
-fn each_pi_hole_gets_the_same_lines() {
-    for facts in Home::new().piholes(&[]) {
-        assert_eq!(added(&plan(&facts)), PIHOLE_LINES);
+fn each_pi_hole_gets_the_same_line_instead_of_those_of_earlier_versions() {
+    for earlier in [&[][..], &NATIVE_LINES, &PIHOLE_LINES] {
+        let lines = [&["no-negcache"], earlier].concat();
+        for (facts, file) in Home::new().piholes(&lines).iter().zip(FILES) {
+            let plan = plan(facts);
+            let present = &facts.installation.pihole_lines.as_ref().unwrap().lines;
+            assert_eq!(
+                setting_edit(&plan).applied_to(present).unwrap(),
+                ["no-negcache", INCLUDE]
+            );
+            assert_eq!(added(&plan), file);
+        }
     }
 }
 
 #[test]
-fn lines_with_the_paths_of_an_earlier_version_are_replaced_and_those_of_the_user_stay() {
-    let lines = [
-        "no-negcache",
-        DEBIAN_LINES[0],
-        DEBIAN_LINES[2],
-        "dhcp-hostsfile=/etc/router-hosts-reservations",
-    ];
-    for facts in Home::new().piholes(&lines) {
-        let edit = LineEdit::of(&plan(&facts).steps);
-        assert_eq!(edit.removed, lines[1..]);
-        assert_eq!(edit.added, PIHOLE_LINES);
-    }
-}
-
-#[test]
-fn lines_that_a_sync_tool_has_brought_are_recorded_and_get_their_links() {
+fn a_line_that_a_sync_tool_has_brought_is_recorded_and_gets_its_file() {
     let home = Home::new();
-    let [native, _] = home.piholes(&PIHOLE_LINES);
+    let [native, _] = home.piholes(&[INCLUDE]);
     let home = home.after(&plan(&native));
-    assert_eq!(home.additions.lines_in(LineStore::PiHole), PIHOLE_LINES);
-    assert_eq!(
-        home.additions.links()["servers"],
-        PathBuf::from("/etc/dnsmasq.router-hosts")
-    );
+    assert_eq!(home.additions.lines_in(LineStore::PiHole), [INCLUDE]);
 
-    let [native, _] = home.piholes(&PIHOLE_LINES);
+    let [mut native, _] = home.piholes(&[INCLUDE]);
+    let file = home.additions.lines_in(LineStore::PiHoleFile).join("\n");
+    native.resolver.settings.extend(Settings::of_file(&file));
     assert_eq!(plan(&native).report().steps, []);
 }
 
 #[test]
-fn the_servers_file_of_another_program_gets_no_second_one_even_outside_the_mounts() {
-    for facts in Home::new().piholes(&["servers-file=/etc/adblock"]) {
-        assert_eq!(
-            added(&plan(&facts)),
-            [PIHOLE_LINES[0], PIHOLE_LINES[2], PIHOLE_LINES[3]]
-        );
+fn a_conversion_keeps_typed_domains_and_no_migration_needs_it() {
+    let home = Home::new();
+    let [_, contained] = home.piholes(&[]);
+    let mut earlier = plan(&contained);
+    earlier.store = LineStore::Container;
+    earlier
+        .steps
+        .retain(|step| !matches!(step, Step::PiHoleInclude { .. }));
+    earlier.steps.push(Step::Line {
+        line: "local=/example.org/".into(),
+        why: "",
+    });
+    let home = home.after(&earlier);
+    let old = home.additions.lines_in(LineStore::Container);
+    let file = [&["local=/example.org/"][..], &PIHOLE_LINES].concat();
+
+    let conversion = plan(&home.piholes(&old)[1]);
+    let interrupted = plan(&home.after(&conversion).piholes(&old)[1]);
+    for plan in [conversion, interrupted] {
+        assert_eq!(added(&plan), file);
+        assert_eq!(setting_edit(&plan).removed.len(), old.len());
+        assert!(!plan.lacks_connection());
     }
+
+    let after_sync = plan(&home.piholes(&[INCLUDE])[1]);
+    assert_eq!(added(&after_sync), file);
+    assert!(after_sync.lacks_connection());
+}
+
+#[test]
+fn without_an_engine_only_locked_settings_leave_the_restart_of_pi_hole_to_the_user() {
+    let home = Home::new();
+    let [_, mut contained] = home.piholes(&[INCLUDE]);
+    assert_eq!(plan(&contained).left_to_user, None);
+
+    let locked = format!("[misc]\nreadOnly = true\ndnsmasq_lines = [{INCLUDE:?}]");
+    contained.installation.pihole_lines = Some(PiHoleLines::parse(&locked).unwrap());
+    assert_eq!(
+        plan(&contained).left_to_user.as_deref(),
+        Some(RESTART_CONTAINER)
+    );
+}
+
+#[test]
+fn the_servers_file_of_another_program_gets_no_second_one_even_outside_the_mounts() {
+    let [native, contained] = Home::new()
+        .piholes(&["servers-file=/etc/adblock"])
+        .map(|facts| added(&plan(&facts)));
+    assert_eq!(native, NATIVE_LINES[1..]);
+    assert_eq!(
+        contained,
+        [PIHOLE_LINES[0], PIHOLE_LINES[2], PIHOLE_LINES[3]]
+    );
 }
 
 #[test]

@@ -2,7 +2,10 @@
 
 use crate::User;
 use crate::resolver::keep::{Keeper, SavedNames};
+use crate::setup::root_access::client_of_node;
+use client::client_files::ClientFiles;
 use client::signals::Interrupt;
+use node_config::image::system_directory;
 use reports::failure::{Failure, reasons};
 
 /// Who could keep the names.
@@ -46,10 +49,14 @@ impl Candidates {
         is_member: bool,
         user: &impl User,
     ) -> Result<Option<SavedNames>, Failure> {
-        match self.resolver.take() {
-            Some(keeper) => keeper.save(is_member, user).await.map(Some),
-            None => Ok(None),
+        let Some(keeper) = self.resolver.take() else {
+            return Ok(None);
+        };
+        if !is_member {
+            return SavedNames::of_earlier_run().map(Some);
         }
+        let client = client_of_node(&ClientFiles::new(system_directory()), None).await?;
+        keeper.save(client, user).await.map(Some)
     }
 }
 

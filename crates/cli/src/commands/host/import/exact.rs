@@ -1,6 +1,6 @@
 //! What `import --exact` adds to its report: the rows that it has deleted, and what `--check` has not compared.
 
-use crate::commands::host::{all_hosts, all_records};
+use crate::commands::host::all_hosts;
 use client::output::Output;
 use client::{Client, View};
 use hosts::{Absent, ConflictMode, Host, sort};
@@ -59,7 +59,7 @@ impl Report for ImportReport<'_> {
 /// All hosts and records. They are read before the import, because the history does not keep the rows of a large change.
 pub(super) async fn rows(client: &mut Client) -> Result<Vec<Host>, Failure> {
     let mut rows = all_hosts(None, View::default(), client).await?;
-    rows.extend(all_records(View::default(), client).await?);
+    rows.extend(client.all_records(View::default()).await?);
     Ok(rows)
 }
 

@@ -1,4 +1,5 @@
-//! The links with which a Pi-hole outside of a container finds the node's files where one in a container has their copies.
+//! The links to the node's files that version 0.7 gave a Pi-hole outside of a container. Only a conversion that is taken back
+//! creates them again.
 
 use crate::resolver::files::unusable;
 use crate::resolver::settings::PIHOLE_FILES;
@@ -24,10 +25,10 @@ pub(crate) fn read() -> Links {
     NAMES.into_iter().filter_map(with_target).collect()
 }
 
-/// Creates these links, or removes the directory if there are none. Returns whether that has changed anything.
-pub(crate) fn write(links: &Links) -> Result<bool, Failure> {
+/// Creates these links, or removes the directory if there are none.
+pub(crate) fn write(links: &Links) -> Result<(), Failure> {
     if read() == *links {
-        return Ok(false);
+        return Ok(());
     }
     let path = Path::new(PIHOLE_FILES);
     let written = if links.is_empty() {
@@ -35,9 +36,7 @@ pub(crate) fn write(links: &Links) -> Result<bool, Failure> {
     } else {
         create(links)
     };
-    written
-        .map(|()| true)
-        .map_err(|cause| unusable(path, cause))
+    written.map_err(|cause| unusable(path, cause))
 }
 
 /// The user of Pi-hole owns the directory, so no link in it is followed.

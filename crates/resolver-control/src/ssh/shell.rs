@@ -1,49 +1,36 @@
 //! A shell of root on a router with a copy, through one login of the user's own SSH client.
 
-use crate::receiver::{listen, log_in, login_failure, variable};
-use crate::shell_reply::{self, ShellReply};
-use proto::cluster::Router;
-use proto::convert::router_address;
+use super::reply::{self, ShellReply};
+use super::{Destination, variable};
+use crate::Target;
 use reports::failure::{Failure, reasons};
-use std::net::SocketAddr;
+use std::path::Path;
 use std::time::Duration;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::process::Child;
 use tokio::sync::Mutex;
 use tokio::time::timeout;
 
-/// Runs the functions of `crates/cli/receiver/edit.sh`. The login ends with this value.
-pub(super) struct RouterShell {
-    pub(super) name: String,
-    /// Where the router answers DNS queries.
-    pub(super) address: SocketAddr,
-    pub(super) is_openwrt: bool,
-    port: u16,
-    user: String,
+/// Runs the functions of `crates/resolver-control/receiver/edit.sh`. The login ends with this value.
+pub struct RouterShell {
+    pub router: Destination,
     client: Mutex<Child>,
 }
 
 impl RouterShell {
-    /// Logs in with the port and the user of `router add`. The SSH client asks its questions on the terminal.
+    /// Logs in. The SSH client asks its questions on the terminal.
     /// An `earlier_login` that is still open is used instead.
-    pub(super) async fn open(
-        router: &Router,
+    pub async fn open(
+        router: Destination,
         mut earlier_login: Option<Child>,
     ) -> Result<Self, Failure> {
-        let (Some(address), Ok(port)) = (
-            router_address(&router.address),
-            u16::try_from(router.ssh_port),
-        ) else {
-            let message = "the node has answered no address or port of a router";
-            return Err(Failure::of(reasons::MALFORMED_ANSWER, message));
-        };
         let client = match earlier_login.take_if(is_open) {
             Some(client) => client,
-            None => log_in(address.ip(), port, &router.user).map_err(|failure| {
+            None => router.log_in().map_err(|failure| {
                 failure.hint("install an SSH client, and run the command again")
             })?,
         };
-        let shell = Self::of_login(router, address, port, &router.user, client);
+        let shell = Self::of_login(router, client);
         shell.send_functions().await?;
         shell
             .run("change the settings", &["require_receiver"])
@@ -52,53 +39,26 @@ impl RouterShell {
     }
 
     /// Uses a login that is open. Commands need [`Self::send_functions`] first.
-    pub(super) fn of_login(
-        router: &Router,
-        address: SocketAddr,
-        port: u16,
-        user: &str,
-        client: Child,
-    ) -> Self {
+    pub fn of_login(router: Destination, client: Child) -> Self {
         Self {
-            name: router.name.clone(),
-            address,
-            is_openwrt: super::kind_of_copy(router) == Some(hosts::trust::RouterKind::OpenWrt),
-            port,
-            user: user.to_owned(),
+            router,
             client: Mutex::new(client),
         }
     }
 
     /// Gives the login back without ending it.
-    #[cfg(feature = "node")]
-    pub(super) fn into_login(self) -> Child {
+    pub fn into_login(self) -> Child {
         self.client.into_inner()
     }
 
-    /// The content of a text file; empty if there is no such file.
-    pub(super) async fn read(&self, path: &str) -> Result<String, Failure> {
-        self.run(&format!("read {path}"), &["show_files", path])
-            .await
-    }
-
-    /// Replaces a file completely or not at all, and keeps its owner and mode.
-    pub(super) async fn write(&self, path: &str, text: &str) -> Result<(), Failure> {
-        self.run(&format!("write {path}"), &["replace_file", path, text])
-            .await
-            .map(drop)
-    }
-
     /// Runs one command, and returns its output. `action` follows "cannot" in a failure.
-    pub(super) async fn run(&self, action: &str, words: &[&str]) -> Result<String, Failure> {
+    pub async fn run(&self, action: &str, words: &[&str]) -> Result<String, Failure> {
         let printed = self.run_for_bytes(action, words).await?;
         String::from_utf8(printed).map_err(|_| self.failure(action, "the text is not in UTF-8"))
     }
 
-    pub(super) async fn run_for_bytes(
-        &self,
-        action: &str,
-        words: &[&str],
-    ) -> Result<Vec<u8>, Failure> {
+    /// As [`Self::run`], for output in any encoding.
+    pub async fn run_for_bytes(&self, action: &str, words: &[&str]) -> Result<Vec<u8>, Failure> {
         let quoted: Vec<_> = words
             .iter()
             .map(|word| format!("'{}'", word.replace('\'', r"'\''")))
@@ -111,17 +71,19 @@ impl RouterShell {
         }
     }
 
-    pub(super) fn failure(&self, action: &str, why: &str) -> Failure {
-        let message = format!("cannot {action} on the router {}: {why}", self.name);
+    /// The failure of `action` on this router.
+    pub fn failure(&self, action: &str, why: &str) -> Failure {
+        let message = format!("cannot {action} on the router {}: {why}", self.router.name);
         Failure::of(reasons::ROUTER_UNSUITABLE, message)
             .hint("correct that, then run the command again")
     }
 
-    pub(super) async fn send_functions(&self) -> Result<(), Failure> {
+    /// Defines the functions, and waits for the last command of an interrupted login.
+    pub async fn send_functions(&self) -> Result<(), Failure> {
         let functions = format!(
             "{}{}eval \"$setup\"; eval \"$edit\"; until_unlocked",
-            variable("setup", include_str!("../../../receiver/setup.sh")),
-            variable("edit", include_str!("../../../receiver/edit.sh")),
+            variable("setup", include_str!("../../receiver/setup.sh")),
+            variable("edit", include_str!("../../receiver/edit.sh")),
         );
         self.exchange(&functions, LOGIN_TIME).await.map(drop)
     }
@@ -132,7 +94,7 @@ impl RouterShell {
         if is_open(&mut client) {
             return Ok(());
         }
-        *client = log_in(self.address.ip(), self.port, &self.user)?;
+        *client = self.router.log_in()?;
         drop(client);
         self.send_functions().await
     }
@@ -158,7 +120,7 @@ impl RouterShell {
             let mut output = stdout.as_mut()?.take(REPLY_BYTES_MAX);
             let mut received = Vec::new();
             while output.read_buf(&mut received).await.ok()? > 0 {
-                if let Some(reply) = shell_reply::parse(&received, mark) {
+                if let Some(reply) = reply::parse(&received, mark) {
                     return Some(reply);
                 }
             }
@@ -167,33 +129,65 @@ impl RouterShell {
         let mut said = Vec::new();
         let ended = tokio::select! {
             ended = timeout(limit, talk) => ended,
-            () = async { listen(stderr.as_mut(), &mut said).await; std::future::pending().await } => Ok(None),
+            () = async { self.router.listen(stderr.as_mut(), &mut said).await; std::future::pending().await } => Ok(None),
         };
 
         match ended {
             Ok(Some(reply)) => Ok(reply),
             Ok(None) => {
                 drop(stdin.take());
-                _ = timeout(END_TIME, listen(stderr.as_mut(), &mut said)).await;
+                _ = timeout(END_TIME, self.router.listen(stderr.as_mut(), &mut said)).await;
                 let said = String::from_utf8_lossy(&said);
-                let ip = self.address.ip();
-                Err(
-                    login_failure(&said, ip, self.port, &self.user).hint(format!(
-                        "make `ssh -p {} {}@{ip}` work for this user, then run the command again",
-                        self.port, self.user
-                    )),
-                )
+                let Destination { port, user, .. } = &self.router;
+                let ip = self.router.address.ip();
+                Err(self.router.login_failure(&said).hint(format!(
+"make `ssh -p {port} {user}@{ip}` work for this user, then run the command again"
+)))
             }
             Err(_) => {
                 // The shell may have a part of this request, so the next one needs a new login.
                 drop(stdin.take());
                 let message = format!(
                     "the router {} has not replied over SSH within {limit:?}",
-                    self.name
+                    self.router.name
                 );
                 Err(Failure::of(reasons::SSH_FAILED, message))
             }
         }
+    }
+}
+
+impl Target for RouterShell {
+    async fn read(&self, path: &Path) -> Result<Option<String>, Failure> {
+        let path = path.to_string_lossy();
+        let printed = self
+            .run(&format!("read {path}"), &["read_file", &path])
+            .await?;
+        Ok(printed.strip_prefix("exists\n").map(str::to_owned))
+    }
+
+    /// The copy loses the aliases that `text` has, because dnsmasq does not start with an alias twice.
+    async fn write(&self, path: &Path, text: Option<&str>) -> Result<(), Failure> {
+        let path = path.to_string_lossy();
+        let words: &[&str] = match text {
+            Some(text) => &["replace_file", &path, text],
+            None => &["remove_file", &path],
+        };
+        self.run(&format!("write {path}"), words).await.map(drop)
+    }
+
+    /// On OpenWrt, this sees /etc/config/dhcp as it was at the last start.
+    async fn check(&self) -> Result<(), Failure> {
+        self.run("restart dnsmasq", &["check_settings"])
+            .await
+            .map(drop)
+    }
+
+    /// Also waits for the copy that fits the new settings, which can cause a further restart.
+    async fn restart(&self) -> Result<(), Failure> {
+        self.run("restart dnsmasq", &["restart_with_copy"])
+            .await
+            .map(drop)
     }
 }
 

@@ -464,6 +464,7 @@ is_before() {
 }
 
 # A listing shows the changes that the times do not: those of a deleted file, and those after the clock was set back.
+# A migration deletes the stamp `seen` to learn of the next request.
 # shellcheck disable=SC2012,SC2086 # nothing parses it; a list of paths
 look() {
     date '+time %s'

@@ -22,7 +22,7 @@ impl ComposeVariable {
     }
 
     /// The name of the variable for `setting`.
-    pub fn name_of(setting: &str) -> String {
+    pub(crate) fn name_of(setting: &str) -> String {
         format!("FTLCONF_{}", setting.replace('.', "_"))
     }
 

@@ -1,49 +1,30 @@
 //! Runs `router remove`, which can turn the router's copy into settings of its own.
 
-use super::kind_of_copy;
 use super::settings::{MAIN_FILE, RouterSettings};
-use super::shell::RouterShell;
-use crate::commands::{new_request, prompt};
-use client::Client;
-use client::output::Output;
-use client::signals::Interrupt;
+use super::{destination, kind_of_copy};
+use crate::{Client, Observer, RequestKey};
 use dns_compare::{Comparison, Questions, SavedAnswers, Server, Source};
 use dnsmasq::{PathOption, SYSTEM_HOSTS};
 use migrate::entries::Syntax;
 use reports::failure::{Failure, reasons};
 use reports::router::RouterRemoved;
 use reports::{Csv, Page, Report, escape_controls};
+use resolver_control::ssh::RouterShell;
+use resolver_control::{Edit, Target as _, Transaction};
 use resolver_export::kept::{self, DnsmasqNames};
 use serde::Serialize;
 use std::path::Path;
 
-/// Asks in a terminal whether a router with a copy keeps the names.
-pub(super) async fn wants_names_kept(name: &str, client: &mut Client) -> Result<bool, Failure> {
-    if !prompt::Confirmation::given().has_terminal()
-        || kind_of_copy(&client.router(name).await?).is_none()
-    {
-        return Ok(false);
-    }
-    let question =
-        "Keep the current names as the router's own settings? Your ssh logs in once. [Y/n] ";
-    let answer = prompt::line(question, &mut Interrupt::watch()).await?;
-    match answer.trim().to_ascii_lowercase().as_str() {
-        "" | "y" | "yes" if !answer.is_empty() => Ok(true),
-        "n" | "no" => Ok(false),
-        _ => Err(Failure::of(reasons::DECLINED, "nothing was changed")),
-    }
-}
-
 /// Removes the router with this name or address.
-pub(in crate::commands) async fn remove(
+pub async fn remove(
     name: &str,
     keep_names: bool,
     client: &mut Client,
-    output: &Output,
+    observer: &impl Observer,
 ) -> Result<Removal, Failure> {
     if !keep_names {
-        let _bar = output.waiting("removing the router");
-        let router = client.remove_router(name, &new_request()?).await?;
+        let _spinner = observer.spinner("removing the router");
+        let router = client.remove_router(name, &RequestKey::random()?).await?;
         return Ok(Removal { router, kept: None });
     }
     let router = client.router(name).await?;
@@ -55,17 +36,17 @@ pub(in crate::commands) async fn remove(
         return Err(Failure::of(reasons::ROUTER_UNSUITABLE, message)
             .hint("enter the names of `router-hosts host list` there, and omit --keep-names"));
     }
-    let shell = RouterShell::open(&router, None).await?;
-    remove_and_keep_names(&shell, client, output).await
+    let shell = RouterShell::open(destination(&router)?, None).await?;
+    remove_and_keep_names(&shell, client, observer).await
 }
 
-/// Writes the settings before the copy goes, so that the router has the names after a failure at any step.
+/// Restarts dnsmasq with the new settings before the copy goes, so that the router has the names after a failure at any step.
 async fn remove_and_keep_names(
     shell: &RouterShell,
     client: &mut Client,
-    output: &Output,
+    observer: &impl Observer,
 ) -> Result<Removal, Failure> {
-    let settings = RouterSettings::read(shell, output).await?;
+    let settings = RouterSettings::read(shell, &|text| observer.note(text)).await?;
     let hosts = shell.run("read the copy", &["copied_hosts"]).await?;
     let directives = shell.run("read the copy", &["copied_directives"]).await?;
     if hosts.is_empty() {
@@ -74,17 +55,17 @@ async fn remove_and_keep_names(
             "it has no copy of them; see `router-hosts router list`",
         ));
     }
-    shell.run("restart dnsmasq", &["check_settings"]).await?;
+    shell.check().await?;
     let additions = additions(
         DnsmasqNames::of_files(&hosts, &directives),
         &settings,
-        shell.is_openwrt,
+        shell.router.is_openwrt,
     );
 
-    let bar = output.waiting("keeping the names");
-    let progress = |done, total| bar.set_message(format!("asking the router: {done} of {total}"));
+    let spinner = observer.spinner("keeping the names");
+    let progress = |done, total| spinner(&format!("asking the router: {done} of {total}"));
     let server = Server {
-        address: shell.address,
+        address: shell.router.address,
         rate_limit: None,
     };
     let copy = [
@@ -104,17 +85,21 @@ async fn remove_and_keep_names(
         .await
         .map_err(|cause| Failure::of(reasons::RESOLVER_SILENT, cause))?;
 
-    bar.set_message("removing the router");
-    let files = append(shell, additions).await?;
-    let removed = client.remove_router(&shell.name, &new_request()?).await;
-    if removed.is_ok() {
-        // No node may have reached the receiver.
-        shell.run("remove the receiver", &["remove"]).await?;
-    }
-    shell.run("restart dnsmasq", &["restart_checked"]).await?;
+    spinner("keeping the names");
+    append(shell, &additions).await?;
+    let files = additions.into_iter().map(|(path, _)| path).collect();
+
+    // The settings stay after a failure from here on: the copy may be gone.
+    spinner("removing the router");
+    let removed = client
+        .remove_router(&shell.router.name, &RequestKey::random()?)
+        .await;
     let mut router = removed.map_err(|failure| {
         failure.hint("the router has the names in its own settings now: correct the cause, then run the command again")
     })?;
+    // No node may have reached the receiver, or its removal may have left dnsmasq stopped.
+    shell.run("remove the receiver", &["remove"]).await?;
+    shell.restart().await?;
     router.steps.clear();
 
     let comparison = earlier.compare(server, &progress).await;
@@ -151,32 +136,49 @@ fn additions(
     })
 }
 
-/// Appends the lines, and returns the paths of their files. After a failure, the files have their earlier texts.
-async fn append(
-    shell: &RouterShell,
-    additions: Vec<(&'static str, Vec<String>)>,
-) -> Result<Vec<&'static str>, Failure> {
-    let mut earlier = Vec::new();
-    let written = async {
-        for (path, lines) in &additions {
-            let text = shell.read(path).await?;
-            shell.write(path, &kept::appended(&text, lines)).await?;
-            earlier.push((path, text));
-        }
-        shell.run("keep the names", &["check_settings"]).await
-    };
-    if let Err(failure) = written.await {
-        for (path, text) in earlier.iter().rev() {
-            shell.write(path, text).await?;
-        }
-        return Err(failure);
+/// Appends the lines, and restarts dnsmasq. After a failure, the router has its earlier files and its earlier copy.
+async fn append(shell: &RouterShell, additions: &[(&str, Vec<String>)]) -> Result<(), Failure> {
+    let mut edits = Vec::new();
+    for (path, lines) in additions {
+        let before = shell.read(Path::new(path)).await?;
+        let after = kept::appended(before.as_deref().unwrap_or_default(), lines);
+        edits.push(Edit {
+            path: path.into(),
+            before,
+            after: Some(after),
+        });
     }
-    Ok(additions.into_iter().map(|(path, _)| path).collect())
+    let records = shell.run("read the copy", &["copied_records"]).await?;
+
+    let Err(mut failure) = Transaction::new(edits.clone()).apply(shell).await else {
+        return Ok(());
+    };
+    if let Err(further) = restore_records(shell, &edits, &records).await {
+        failure.message = format!("{}; {}", failure.message, further.message);
+    }
+    Err(failure)
+}
+
+/// Gives the copy the aliases back that it has yielded to the edits. No node may be there to send them again.
+async fn restore_records(
+    shell: &RouterShell,
+    edits: &[Edit],
+    records: &str,
+) -> Result<(), Failure> {
+    // The last file has the aliases. If it could not be restored, dnsmasq would have them twice.
+    if let Some(edit) = edits.last()
+        && shell.read(&edit.path).await? == edit.before
+    {
+        shell
+            .run("restore the copy", &["restore_records", records])
+            .await?;
+    }
+    Ok(())
 }
 
 /// Report of `router remove`.
 #[derive(Serialize)]
-pub(in crate::commands) struct Removal {
+pub struct Removal {
     #[serde(flatten)]
     router: RouterRemoved,
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -1,30 +1,27 @@
 //! Runs `migrate --router`: gives the migration the settings of a router with a copy.
 
-use super::settings::RouterSettings;
-use super::shell::RouterShell;
-use super::{Login, kind_of_copy};
-use crate::commands::own_node::terminal::Terminal;
-use client::Client;
-use client::output::Output;
+use super::{Entries, Migrate, Place, Unconnected};
+use crate::User;
+use client::router::{RouterSettings, destination, kind_of_copy};
+use client::{Client, Observer};
 use dns_compare::Server;
 use hosts::{Address, Host};
-use machine::User as _;
-use machine::migration::{self, Entries, Migrate, Place, Unconnected};
 use migrate::entries::{Cluster, SettingsFile};
 use proto::cluster::{Router, RouterCopy};
 use reports::failure::{Failure, reasons};
-use std::net::SocketAddr;
-use std::path::PathBuf;
+use resolver_control::Target;
+use resolver_control::ssh::RouterShell;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 use tokio::process::Child;
 use tokio::time::{Instant, sleep, timeout};
 
 /// Migrates the entries of the router with this name or address, or undoes that.
-pub(in crate::commands) async fn run(
+pub async fn run(
     name: &str,
     arguments: Migrate,
     client: &mut Client,
-    output: &Output,
+    user: &impl User,
 ) -> Result<(), Failure> {
     let router = client.router(name).await?;
     if kind_of_copy(&router).is_none() {
@@ -35,30 +32,30 @@ pub(in crate::commands) async fn run(
         return Err(Failure::of(reasons::ROUTER_UNSUITABLE, message)
             .hint("export its settings, and run `router-hosts import FILE`"));
     }
-    let place = RemoteResolver::open(&router, None, client, output).await?;
+    let place = RemoteResolver::open(&router, None, client, user).await?;
     let arguments = Migrate {
         router: Some(router.name),
         ..arguments
     };
-    migration::run(
+    super::run(
         &place,
         client,
         &arguments,
         None,
         &journal_directory()?,
-        &Terminal(output),
+        user,
     )
     .await
 }
 
 /// Offers the migration in a terminal, if the router has a copy and entries of its own. `login` is that of `router add`.
-pub(super) async fn offer(
+pub async fn offer(
     name: &str,
-    login: Login,
+    login: Child,
+    unconnected: Option<Unconnected>,
     client: &mut Client,
-    output: &Output,
+    user: &impl User,
 ) -> Result<(), Failure> {
-    let user = Terminal(output);
     if !user.is_present() {
         return Ok(());
     }
@@ -66,20 +63,20 @@ pub(super) async fn offer(
     if kind_of_copy(&router).is_none() {
         return Ok(());
     }
-    let place = RemoteResolver::open(&router, Some(login.client), client, output).await?;
-    migration::offer(
+    let place = RemoteResolver::open(&router, Some(login), client, user).await?;
+    super::offer(
         &place,
         client,
         Some(router.name),
-        login.unconnected,
+        unconnected,
         &journal_directory()?,
-        &user,
+        user,
     )
     .await
 }
 
 /// Saves the answers of a router that has not got the names of the cluster yet.
-pub(super) async fn save_answers(shell: &RouterShell, output: &Output) -> Unconnected {
+pub async fn save_answers(shell: &RouterShell, user: &impl User) -> Unconnected {
     let empty = Cluster {
         rows: &[],
         node_addresses: &[],
@@ -88,24 +85,20 @@ pub(super) async fn save_answers(shell: &RouterShell, output: &Output) -> Unconn
     };
     let entries = async {
         shell.send_functions().await?;
-        Entries::of(&read_files(shell, output).await?, empty)
+        Entries::of(&read_files(shell, user).await?, empty)
     };
     // The offer reads the settings again, and reports a failure. The shell's own time limit would end the login, and
     // with it the installation.
     let Ok(Ok(entries)) = timeout(READING_TIME, entries).await else {
         return Unconnected::default();
     };
-    let server = Server {
-        address: shell.address,
-        rate_limit: None,
-    };
-    Unconnected::ask(server, None, &entries, &Terminal(output)).await
+    Unconnected::ask(server_of(shell), None, &entries, user).await
 }
 
 /// Any administrator can migrate a router, so the journal is beside the settings of this user.
 fn journal_directory() -> Result<PathBuf, Failure> {
     if rustix::process::geteuid().is_root() {
-        return Ok(migration::own_directory());
+        return Ok(super::own_directory());
     }
     let settings = client::settings::usual_directory(&|name| std::env::var(name).ok());
     let settings = settings.ok_or_else(|| {
@@ -118,7 +111,7 @@ struct RemoteResolver<'a> {
     shell: RouterShell,
     /// What a node has reported; `None` if no node looks after the router.
     copy: Option<RouterCopy>,
-    output: &'a Output,
+    user: &'a dyn Observer,
 }
 
 impl<'a> RemoteResolver<'a> {
@@ -126,17 +119,17 @@ impl<'a> RemoteResolver<'a> {
         router: &Router,
         earlier_login: Option<Child>,
         client: &mut Client,
-        output: &'a Output,
+        user: &'a dyn Observer,
     ) -> Result<Self, Failure> {
         Ok(Self {
-            shell: RouterShell::open(router, earlier_login).await?,
+            shell: RouterShell::open(destination(router)?, earlier_login).await?,
             copy: reported_copy(&router.name, client).await?,
-            output,
+            user,
         })
     }
 
     fn without_delivery(&self, what: &str) -> Failure {
-        let message = format!("the router {} {what}", self.shell.name);
+        let message = format!("the router {} {what}", self.shell.router.name);
         Failure::of(reasons::ROUTER_UNCHECKED, message).hint(
             "correct the cause that `router-hosts router list` shows, then run the command again",
         )
@@ -146,15 +139,15 @@ impl<'a> RemoteResolver<'a> {
 /// `router add` has connected the router, so a migration neither makes nor restores a connection.
 impl Place for RemoteResolver<'_> {
     fn name(&self) -> String {
-        format!("dnsmasq on {}", self.shell.name)
+        format!("dnsmasq on {}", self.shell.router.name)
     }
 
-    fn address(&self) -> SocketAddr {
-        self.shell.address
+    fn target(&self) -> &impl Target {
+        self
     }
 
-    fn is_rate_limited(&self) -> bool {
-        false
+    fn server(&self) -> Server {
+        server_of(&self.shell)
     }
 
     fn forwards_records(&self) -> bool {
@@ -175,30 +168,14 @@ impl Place for RemoteResolver<'_> {
     }
 
     async fn settings_files(&self) -> Result<Vec<SettingsFile>, Failure> {
-        read_files(&self.shell, self.output).await
-    }
-
-    async fn needs_connection(&self) -> Result<bool, Failure> {
-        Ok(false)
-    }
-
-    async fn connect(&self) -> Result<Option<String>, Failure> {
-        Ok(None)
-    }
-
-    fn connection(&self) -> Result<String, Failure> {
-        Ok(String::new())
-    }
-
-    async fn restore_connection(&self, _: &str) -> Result<Option<String>, Failure> {
-        Ok(None)
+        read_files(&self.shell, self.user).await
     }
 
     async fn until_delivered(&self, client: &mut Client, revision: u64) -> Result<(), Failure> {
-        let _bar = self.output.waiting("waiting for the router's copy");
+        let _spinner = self.user.spinner("waiting for the router's copy");
         let deadline = Instant::now() + DELIVERY_TIME;
         while Instant::now() < deadline {
-            let report = client.router(&self.shell.name).await?.report;
+            let report = client.router(&self.shell.router.name).await?.report;
             if report
                 .and_then(|report| report.copy)
                 .is_some_and(|copy| copy.revision >= revision)
@@ -215,26 +192,41 @@ impl Place for RemoteResolver<'_> {
             "has not got revision {revision} within {DELIVERY_TIME:?}"
         )))
     }
+}
 
-    async fn read_file(&self, path: &str) -> Result<String, Failure> {
+impl Target for RemoteResolver<'_> {
+    async fn read(&self, path: &Path) -> Result<Option<String>, Failure> {
         self.shell.read(path).await
     }
 
-    async fn write_file(&self, path: &str, content: &str) -> Result<(), Failure> {
-        self.shell.write(path, content).await
+    async fn write(&self, path: &Path, text: Option<&str>) -> Result<(), Failure> {
+        self.shell.write(path, text).await
+    }
+
+    /// The restart checks what can be checked. On OpenWrt, a migration edits /etc/config/dhcp, and the settings that a
+    /// failed start has generated from it must not prevent the rollback.
+    async fn check(&self) -> Result<(), Failure> {
+        Ok(())
     }
 
     async fn restart(&self) -> Result<(), Failure> {
-        let _bar = self.output.waiting("restarting the router's dnsmasq");
-        self.shell
-            .run("restart dnsmasq", &["restart_with_copy"])
-            .await
-            .map(drop)
+        let _spinner = self.user.spinner("restarting the router's dnsmasq");
+        self.shell.restart().await
     }
 }
 
-async fn read_files(shell: &RouterShell, output: &Output) -> Result<Vec<SettingsFile>, Failure> {
-    let settings = RouterSettings::read(shell, output).await?;
+const fn server_of(shell: &RouterShell) -> Server {
+    Server {
+        address: shell.router.address,
+        rate_limit: None,
+    }
+}
+
+async fn read_files(
+    shell: &RouterShell,
+    user: &dyn Observer,
+) -> Result<Vec<SettingsFile>, Failure> {
+    let settings = RouterSettings::read(shell, &|text| user.note(text)).await?;
     let mut files = Vec::from_iter(SettingsFile::of_naming_options(&settings.options));
     files.extend(settings.files);
     Ok(files)

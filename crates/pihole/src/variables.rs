@@ -2,24 +2,15 @@
 //!
 //! pihole.toml marks such a setting only if it differs from the default, so only the process shows an empty variable.
 
-use migrate::ComposeVariable;
-use publish::container::Container;
+use crate::ComposeVariable;
 
 /// The names of the variables of Pi-hole's process.
 #[derive(Default)]
-pub(crate) struct Variables(Vec<String>);
+pub struct Variables(Vec<String>);
 
 impl Variables {
-    /// None are known if Pi-hole is stopped, or if this process lacks `CAP_SYS_PTRACE`, as in the node's image.
-    pub(crate) fn of(container: &Container) -> Self {
-        let process = container.processes().into_iter().flatten().next();
-        process.map_or_else(Self::default, |process| {
-            Self::parse(&process.text("environ"))
-        })
-    }
-
     /// Reads the format of /proc/PID/environ.
-    pub(crate) fn parse(environment: &str) -> Self {
+    pub fn parse(environment: &str) -> Self {
         let variables = environment
             .split('\0')
             .filter_map(|variable| variable.split_once('='));

@@ -1,32 +1,14 @@
-//! Runs `export --to` for a resolver.
+//! Exports all names as the settings of a resolver.
 
-use crate::commands::host::{all_hosts, all_records};
-use client::output::Output;
-use client::{Client, View};
+use crate::{Client, Listing, Observer, View};
 use dnsmasq::Settings;
 use hosts::Revision;
 use hosts_formats::{FileFormat, Invalid, parse};
 use reports::failure::{Failure, reasons};
 use resolver_export::{Export, Resolver};
-use std::path::Path;
-
-pub(super) async fn run(
-    resolver: Resolver,
-    file: Option<&Path>,
-    view: View,
-    client: &mut Client,
-    output: &Output,
-) -> Result<(), Failure> {
-    let (export, revision) = render(resolver, &Settings::default(), view, client).await?;
-    super::write(file, export.text.as_bytes(), revision, output)?;
-    note_losses(&export, output);
-    output
-        .note("settings have no tags and comments: `router-hosts export` without --to saves them");
-    Ok(())
-}
 
 /// The settings with all names, and their revision.
-pub(in crate::commands) async fn render(
+pub async fn render(
     resolver: Resolver,
     own_rules: &Settings,
     mut view: View,
@@ -37,8 +19,12 @@ pub(in crate::commands) async fn render(
     if client.session().is_none() {
         view.at = view.at.or(hosts_file.revision);
     }
-    let mut rows = all_hosts(None, view, client).await?;
-    rows.extend(all_records(view, client).await?);
+    let listing = Listing {
+        view,
+        ..Listing::default()
+    };
+    let mut rows = client.list_hosts(&listing).await?.value;
+    rows.extend(client.all_records(view).await?);
 
     let parsed = parse(FileFormat::Hosts, &hosts_file.value, Invalid::Skip).map_err(unusable)?;
     let lines: Vec<_> = parsed.rows.into_iter().map(|row| row.host).collect();
@@ -47,7 +33,7 @@ pub(in crate::commands) async fn render(
 }
 
 /// Names the rows that the settings cannot express.
-pub(in crate::commands) fn note_losses(export: &Export, output: &Output) {
+pub fn note_losses(export: &Export, observer: &impl Observer) {
     for (loss, rows) in export.losses.iter() {
         let shown: Vec<_> = rows.iter().take(SHOWN_MAX).map(String::as_str).collect();
         let mut line = format!("{loss}: {}", shown.join(", "));
@@ -57,7 +43,7 @@ pub(in crate::commands) fn note_losses(export: &Export, output: &Output) {
                 rows.len() - SHOWN_MAX
             );
         }
-        output.note(&line);
+        observer.note(&line);
     }
 }
 

@@ -35,6 +35,10 @@ list_files() {
 # show_files FILE...: the contents of those that exist.
 show_files() { for file; do [ ! -e "$file" ] || cat "$file" || return; done; }
 
+read_file() { [ ! -e "$1" ] || { echo exists && cat "$1"; }; }
+
+copied_records() { show_files "$records"; }
+
 copied_hosts() { show_files "$dir/$name"; }
 
 copied_directives() { show_files "$records" "$servers" && show_files "$reserved/router-hosts" | sed -n 's/^[0-9a-f]/dhcp-host=&/p'; }
@@ -52,14 +56,18 @@ yield_aliases() {
     done
 }
 
-# The write or restart of an interrupted login may still run. A lock that lasts longer than this has lost its owner.
-until_unlocked() {
-    for _ in $(seq 30); do
-        [ -d "$run-lock" ] || return 0
+# within SECONDS COMMAND...: repeats the command until it succeeds. The `sleep` of a small router takes only whole seconds.
+within() {
+    seconds_left=$1
+    shift
+    until "$@"; do
+        [ $((seconds_left -= 1)) -ge 0 ] || return
         sleep 1
     done
-    rmdir "$run-lock"
 }
+
+# The write or restart of an interrupted login may still run. A lock that lasts longer than this has lost its owner.
+until_unlocked() { within 30 test ! -d "$run-lock" || rmdir "$run-lock"; }
 
 # Until the end of this command, a lost connection does not interrupt it, and other logins wait.
 take_lock() {
@@ -78,13 +86,49 @@ replace_file() {
     yield_aliases "$2" && printf %s "$2" | put "$1" && yield_aliases "$2" && sync "${1%/*}"
 }
 
-check_settings() { fault=$(test_dnsmasq) || fail "$(echo "$fault" | sed -n '$p')"; }
+remove_file() {
+    take_lock
+    rm -f "$1" && sync "${1%/*}"
+}
 
-# A node offers changed records every 3 s. The receiver need not keep its usual distance between two restarts.
-until_records_arrive() {
-    rm -f "$run/restarted"
-    sleep 4
+# restore_records TEXT: returns to an earlier result of copied_records. A node replaces it if it is outdated.
+restore_records() {
+    [ "$(copied_records)" != "$(printf %s "$1")" ] || return 0
+    (
+        take_lock
+        until_receiver_rests
+        for copy in "$records" "$run/records" "$home/records"; do
+            [ ! -e "$copy" ] || printf %s "$1" | put "$copy" || exit
+        done
+    ) && check_settings && restart_checked
+}
+
+# The receiver may be testing records that it then rejects.
+check_settings() {
     until_receiver_rests
+    fault=$(test_dnsmasq) || fail "$(echo "$fault" | sed -n '$p')"
+}
+
+# A node works in rounds: it sends `look`, and then each file that differs. So a whole round lies between the next two of these
+# requests. The receiver shows each by writing its missing stamp. Without a node, the comparison of the answers shows what is missing.
+until_records_arrive() {
+    for _ in 1 2; do
+        rm -f "$run"/seen-*
+        until_receiver_rests
+        # The receiver need not keep its usual distance between two restarts.
+        rm -f "$run/restarted"
+        within 10 has_node_looked || break
+    done
+    until_receiver_rests
+}
+
+has_node_looked() { set -- "$run"/seen-* && [ -e "$1" ]; }
+
+# Whether a dnsmasq has a UDP socket. It opens them after it has read its settings, and queries wait there.
+is_listening() {
+    for pid in $(pidof dnsmasq); do
+        for file in "/proc/$pid/fd"/*; do readlink "$file"; done
+    done | awk 'FILENAME !~ /udp/ { open[$0] = 1; next } ("socket:[" $10 "]") in open { found = 1 } END { exit !found }' - /proc/net/udp*
 }
 
 restart_checked() {
@@ -102,21 +146,15 @@ restart_checked() {
     fi
     # shellcheck disable=SC2034 # with it, restart_dnsmasq starts a new process on OpenWrt, too
     had_records=1 earlier_ranges=$(ranges)
-    restart_dnsmasq || fail_without_dns
+    { restart_dnsmasq && within 20 is_listening; } ||
+        fail "it has not started with these settings, and DNS and DHCP are down while it has them: see its log there"
     [ "$(ranges)" -ge "$earlier_ranges" ] || fail "its dnsmasq has switched DHCP off in a network, as it does beside another DHCP server"
 }
 
-# The copy leaves out what the router's own settings have. So this waits until a node has read them, and has had the time to
-# send other files. Without a node, the comparison of the answers shows what is missing.
-# shellcheck disable=SC3013 # ash and dash have -nt
+# The copy leaves out what the router's own settings have, so a node may send other files after it has read them.
 restart_with_copy() {
-    [ -d "$run" ] || { restart_checked; return; }
-    : >"$run/edited"
     restart_checked || return
-    rm -rf "$run/restarting" "$run/restarted"
-    for _ in $(seq 10); do
-        for stamp in "$run"/read-*; do [ ! "$stamp" -nt "$run/edited" ] || break 2; done
-        sleep 1
-    done
+    [ -d "$run" ] || return 0
+    rm -rf "$run/restarting"
     until_records_arrive
 }

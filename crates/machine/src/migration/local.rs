@@ -1,0 +1,98 @@
+//! The resolver of this machine as the place of a migration.
+
+use super::{Entries, Place};
+use crate::resolver::{local::LocalResolver, openwrt, reconnect};
+use dns_compare::Server;
+use hosts::{Address, Host};
+use migrate::entries::{Cluster, SettingsFile, Syntax};
+use reports::failure::Failure;
+use resolver_control::Target;
+
+impl Place for LocalResolver {
+    fn name(&self) -> String {
+        self.kind().to_string()
+    }
+
+    fn target(&self) -> &impl Target {
+        &self.control
+    }
+
+    fn server(&self) -> Server {
+        self.as_server()
+    }
+
+    fn listens_in_separate_network(&self) -> bool {
+        self.control.listens_in_separate_network()
+    }
+
+    fn forwards_records(&self) -> bool {
+        self.kind().has_dnsmasq()
+    }
+
+    async fn read(&self, existing: &[Host], nodes: &[Address]) -> Result<Entries, Failure> {
+        let mut settings = self.user_settings()?;
+        let cluster = Cluster {
+            rows: existing,
+            node_addresses: nodes,
+            keeps_leases: settings.lacks_leases(existing).await?,
+            keeps_records: settings.is_apart(),
+        };
+        let mut entries = Entries::of(&settings.files, cluster)?;
+        // New hosts get the domain that `dns connect` has set. A migration that connects after its import must not find
+        // further rows because of that domain.
+        if !entries.plan.rows.is_empty()
+            && let Some(naming) = settings.our_naming_options()?
+        {
+            settings.files.push(naming);
+            entries = Entries::of(&settings.files, cluster)?;
+        }
+        entries.plan.kept.extend(settings.unread);
+
+        let mut edits = entries.plan.edits.iter();
+        if edits.any(|edit| edit.syntax == Syntax::Uci) {
+            openwrt::refuse_staged_changes()?;
+        }
+        Ok(entries)
+    }
+
+    async fn settings_files(&self) -> Result<Vec<SettingsFile>, Failure> {
+        let mut settings = self.stored_settings()?;
+        settings.files.extend(settings.our_naming_options()?);
+        Ok(settings.files)
+    }
+
+    fn check_container(&self) -> Result<(), Failure> {
+        if !self.is_contained() {
+            return Ok(());
+        }
+        self.control.check_settings()
+    }
+
+    fn container_start(&self) -> Option<u64> {
+        self.control.container_start()
+    }
+
+    async fn needs_connection(&self) -> Result<bool, Failure> {
+        reconnect::is_needed().await
+    }
+
+    fn missing_dhcp_domain(&self) -> Option<String> {
+        self.future_dhcp_domain()
+    }
+
+    async fn connect(&self) -> Result<Option<String>, Failure> {
+        reconnect::connect().await
+    }
+
+    fn connects_beside_entries(&self) -> bool {
+        self.is_contained_pihole()
+    }
+
+    fn connection(&self) -> Result<String, Failure> {
+        reconnect::state()
+    }
+
+    async fn restore_connection(&self, earlier: &str) -> Result<Option<String>, Failure> {
+        reconnect::restore(earlier).await
+    }
+}
