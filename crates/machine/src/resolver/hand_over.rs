@@ -40,11 +40,12 @@ impl HandOver {
             if observation.rank >= CLAIMED || !hand_over::path(address).exists() {
                 continue;
             }
-            if is_here(address) {
-                held.push(address);
-            } else {
+            if !is_here(address) {
                 // The address must not arrive during the restart.
                 guard.request(address);
+            } else if observation.rank >= FULL {
+                // From a lower rank, a ready standby would have taken the address already.
+                held.push(address);
             }
         }
 
