@@ -41,7 +41,7 @@ fn note(before: &[String], after: &[String]) -> Option<String> {
     }
     let step = match (is_included(before), is_included(after)) {
         (false, true) => {
-            format!("connect the others, too, or add `{INCLUDE}` to those without a node")
+            format!("do the same on the others; one without a node needs `{INCLUDE}`, too")
         }
         (true, false) => format!("while another one is connected, add `{INCLUDE}` here again"),
         _ => "make the same change on the others, or exclude that setting".to_owned(),
@@ -60,11 +60,7 @@ mod tests {
     fn each_change_of_the_lines_has_its_step() {
         let both = [INCLUDE, "address=/apps.lan/10.0.0.9"].map(String::from);
         assert_eq!(note(&both, &both), None);
-        assert!(
-            note(&both[1..], &both)
-                .unwrap()
-                .contains("connect the others")
-        );
+        assert!(note(&both[1..], &both).unwrap().contains("without a node"));
         assert!(note(&both, &both[1..]).unwrap().contains("here again"));
         assert!(note(&both, &both[..1]).unwrap().contains("the same change"));
     }

@@ -50,20 +50,25 @@ impl PiHoleFile {
             return self.write(&[]).map(|()| false);
         };
         // A fault in Pi-hole's other settings must not prevent a removal.
-        if edit.added.is_empty() || !is_included(&setting) {
-            self.write(&new)?;
-        } else {
-            refuse_second_servers_file(&setting, &new)?;
-            self.write(&new)?;
-            self.check()?;
+        if edit.added.is_empty() {
+            return self.write(&new).map(|()| is_included(&setting));
+        }
+
+        refuse_second_servers_file(&setting, &new)?;
+        self.write(&new)?;
+        if is_included(&setting) {
+            self.check(&["dnsmasq-test"])?;
+        } else if self.container.is_some() {
+            // Outside of a container, `pihole-FTL --config` tests the file when it adds the constant line.
+            self.check(&["dnsmasq-test-file", &format!("/etc/pihole/{NAME}")])?;
         }
         Ok(is_included(&setting))
     }
 
-    /// Has Pi-hole test its settings, unless it is in a container that this command cannot enter.
-    fn check(&self) -> Result<(), Failure> {
+    /// Runs a test of `pihole-FTL`, unless it is in a container that this command cannot enter.
+    fn check(&self, test: &[&str]) -> Result<(), Failure> {
         let Some(container) = &self.container else {
-            return run(&[PIHOLE.program, "dnsmasq-test"]);
+            return run(&[&[PIHOLE.program], test].concat());
         };
         let mut processes = container.processes().into_iter().flatten();
         let Some((engine, id)) = processes.find_map(|process| process.container()) else {
@@ -74,7 +79,7 @@ impl PiHoleFile {
             tracing::debug!(error = failure.message, "Pi-hole cannot test its settings");
             return Ok(());
         }
-        run(&[engine, "exec", &id, PIHOLE.program, "dnsmasq-test"])
+        run(&[&[engine, "exec", &id, PIHOLE.program], test].concat())
     }
 
     fn read(&self, name: &str) -> Result<Option<String>, Failure> {
