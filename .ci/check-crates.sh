@@ -25,6 +25,7 @@ for other in migrate proto client tokio; do uses_not resolver-export "$other"; d
 for other in migrate proto client tokio; do uses_not declared "$other"; done
 for other in dns leases findings tokio; do uses_not dnsmasq "$other"; done
 for other in hosts migrate tokio; do uses_not pihole "$other"; done
+for other in pihole proto tokio; do uses_not shared-list "$other"; done
 for other in hosts dnsmasq migrate pihole; do uses_not dns-compare "$other"; done # it judges what they read
 for other in hosts tokio; do uses_not http-reply "$other"; done
 for other in dns identity raft-store proto node client tokio; do uses_not findings "$other"; done

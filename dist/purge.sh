@@ -14,8 +14,8 @@ if [ -e /etc/router-hosts/node.toml ]; then
     done | sed 1q)
     # A directory of the user may have other files.
     if [ -e "$data/MEMBER" ] || [ -e "$data/raft/IDENTITY" ]; then
-        for entry in REPLACED MEMBER raft pki VOTE_FOLDER WEB_KEY TOLD ALARMS OBSERVED ALONE SITE REACHED ADDRESS ssh STARTING \
-            FORMER FORMED RESTORING REVOKED REMOVED; do
+        for entry in REPLACED MEMBER raft pki VOTE_FOLDER WEB_KEY TOLD ALARMS OBSERVED ALONE SITE REACHED ADDRESS SHARED_LIST ssh \
+            STARTING FORMER FORMED RESTORING REVOKED REMOVED; do
             rm -rf "${data:?}/$entry" "$data/$entry.tmp"
         done
         rmdir "$data" 2>/dev/null || left="$data stays, without the log and the keys of the node."
@@ -35,6 +35,7 @@ for journal in /etc/router-hosts/migration/*.json; do
         echo "The settings from before \`router-hosts migrate\` are saved in $saved."
     fi
 done
+[ ! -x /etc/init.d/router-hosts-names ] || /etc/init.d/router-hosts-names remove
 rm -rf /etc/router-hosts /var/lib/router-hosts
 # `router-hosts cluster init` and `join` write these.
 rm -rf /etc/systemd/system/router-hosts.service /etc/systemd/system/router-hosts.service.d
@@ -48,8 +49,12 @@ rm -f /etc/systemd/system/timers.target.wants/router-hosts-backup.timer
 [ ! -e /etc/crontabs/root ] || sed -i '/# router-hosts backup schedule$/d' /etc/crontabs/root
 # `router-hosts vip add` writes these.
 rm -f /etc/systemd/system/router-hosts-vip.service /etc/systemd/system/multi-user.target.wants/router-hosts-vip.service
+# Without its fixed upstream servers, dnsmasq may resolve no Internet name.
+if pinned=$(grep -sxE 'no-resolv|server=[0-9a-f.:]+' /etc/dnsmasq.d/router-hosts-connect.conf); then
+    echo "$pinned" >>/etc/dnsmasq.d/upstream-servers.conf
+fi
 # `router-hosts dns connect` and the node write these. Most are left only if `dns withdraw` has failed.
-rm -f /etc/dnsmasq.d/router-hosts-connect.conf /etc/dnsmasq.router-hosts /etc/pihole/lines.router-hosts
+rm -f /etc/dnsmasq.d/router-hosts-connect.conf /etc/dnsmasq.router-hosts /etc/hosts.router-hosts /etc/pihole/lines.router-hosts
 rm -f /etc/unbound/unbound.conf.d/router-hosts-connect.conf /var/lib/unbound/router-hosts-*.zone
 rm -rf /tmp/hosts/router-hosts-leases /run/router-hosts-leases /etc/router-hosts-reservations /etc/unbound/router-hosts
 [ ! -L /etc/pihole/router-hosts/servers ] || rm -rf /etc/pihole/router-hosts

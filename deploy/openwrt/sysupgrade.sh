@@ -1,25 +1,39 @@
 # shellcheck shell=sh
 # What an upgrade of OpenWrt and a backup keep of a node. Install it as /lib/upgrade/router-hosts.sh, which sysupgrade reads.
 #
-# An upgrade keeps everything except the program. A backup omits the data: a node must never start on an older copy of them.
+# An upgrade keeps everything except the program. A backup omits the Raft state: a node must never start on an older copy of it.
 
-# router_hosts_conffiles LIST: corrects the list of files to keep.
+# router_hosts_conffiles LIST: corrects the list of files to keep. Standard output may be the archive.
 router_hosts_conffiles() {
     [ -d /etc/router-hosts ] || return 0
-    sed -i '\,^/etc/router-hosts/,d' "$1"
-    # The settings of dnsmasq name this file, and the directory of the second one.
-    [ ! -e /etc/dnsmasq.router-hosts ] || echo /etc/dnsmasq.router-hosts >>"$1"
-    [ ! -e /etc/router-hosts-reservations/router-hosts ] || echo /etc/router-hosts-reservations/router-hosts >>"$1"
+    sed -i '\,^/etc/router-hosts/,d; \,^/etc/.*router-hosts-names$,d' "$1"
+    [ "$CONF_BACKUP_LIST" = 1 ] || router_hosts_save_names >&2
+    # The settings of dnsmasq name the first file, and the directory of the second one. Each may be missing.
+    find /etc/dnsmasq.router-hosts /etc/router-hosts-reservations/router-hosts \
+        /etc/init.d/router-hosts-names /etc/rc.d/[SK]??router-hosts-names 2>/dev/null >>"$1" || true
     if [ -n "$CONF_BACKUP" ] || [ "$CONF_BACKUP_LIST" = 1 ]; then
-        # With these, the node can join its cluster again.
-        find /etc/router-hosts \( -type f -o -type l \) |
-            grep -E '^/etc/router-hosts/([^/]*|data/MEMBER|data/VOTE_FOLDER|data/pki/.*)$' >>"$1"
+        find /etc/router-hosts \( -type f -o -type l \) | grep -v /raft/ >>"$1"
     else
         # The copy is complete only after the node has stopped.
         [ ! -e /etc/init.d/router-hosts ] || /etc/init.d/router-hosts stop
         find /etc/router-hosts \( -type f -o -type l \) >>"$1"
-        router_hosts_keep_script "$1"
     fi
+    router_hosts_keep_script "$1"
+}
+
+# Saves the hosts for dnsmasq, and a backup for `cluster init --restore`.
+router_hosts_save_names() {
+    [ -x /etc/init.d/router-hosts-names ] || return 0
+    /etc/init.d/router-hosts-names save || echo "warning: the archive lacks the newest hosts of router-hosts: free some flash"
+    [ -x /usr/bin/router-hosts ] && [ -d /etc/router-hosts/data/raft ] || return 0
+
+    set -- /etc/router-hosts/names
+    rm -f "$1/new.backup"
+    router_hosts_said=$(/usr/bin/router-hosts backup create "$1/new.backup" --consistency local --format table 2>&1) &&
+        mv "$1/new.backup" "$1/cluster.backup" && return
+    echo "warning: the archive has the hosts of router-hosts, but no current backup of its cluster: $router_hosts_said"
+    # shellcheck disable=SC3013 # ash has -nt
+    [ ! "$1/hosts" -nt "$1/cluster.backup" ] || rm -f "$1/cluster.backup"
 }
 
 # router_hosts_keep_script LIST: keeps this script, for another upgrade before the package is installed again. The copy has
@@ -31,5 +45,5 @@ router_hosts_keep_script() {
     [ ! -e "$3" ] || grep -qxF "$3" "$1" || echo "$3" >>"$1"
 }
 
-# shellcheck disable=SC2034 # sysupgrade calls these functions
-sysupgrade_init_conffiles="$sysupgrade_init_conffiles router_hosts_conffiles"
+# sysupgrade calls these functions. It may have read the kept copy of this script already.
+sysupgrade_init_conffiles="${sysupgrade_init_conffiles% router_hosts_conffiles} router_hosts_conffiles"

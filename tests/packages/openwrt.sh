@@ -34,6 +34,7 @@ END
 # procd ends the process of a deleted service, and kills it after 5 s.
 cat >"$root/bin/ubus" <<'END'
 #!/bin/sh
+[ "$3" = delete ] || exit 0
 if [ "$*" != 'call service delete {"name":"router-hosts"}' ] || [ ! -e /tmp/node ]; then exit 4; fi
 node=$(cat /tmp/node)
 rm /tmp/node
@@ -143,13 +144,15 @@ upgrade_firmware() {
         for script in /lib/upgrade/*.sh; do [ ! -e "$script" ] || . "$script"; done
         for hook in $sysupgrade_init_conffiles; do $hook /tmp/kept; done'
     sed 's,^/,,' "$root/tmp/kept" | tar -C "$root" -cf "$work/kept.tar" -T -
-    (cd "$root" && rm -rf etc/router-hosts lib/upgrade etc/init.d/router-hosts etc/rc.d/*router-hosts usr/bin/router-hosts tmp/control)
+    (cd "$root" && rm -rf etc/router-hosts lib/upgrade etc/init.d/router-hosts* etc/rc.d/*router-hosts* usr/bin/router-hosts tmp/control tmp/hosts)
     tar -C "$root" -xf "$work/kept.tar"
 }
 
 upgrade_firmware
 upgrade_firmware
 [ -e "$root/etc/router-hosts/data/MEMBER" ] || fail "the second upgrade of the firmware deleted the node"
+on /etc/rc.d/S18router-hosts-names boot
+grep -q nas.lan "$root/tmp/hosts/router-hosts" || fail "dnsmasq lacks the hosts without the package"
 # opkg would refuse to replace them.
 ! grep -xFf "$root/usr/lib/opkg/info/router-hosts.list" "$root/tmp/kept" || fail "these files of the package are kept"
 install_version 1.1.0
@@ -159,7 +162,7 @@ wait_for on router-hosts host get nas.lan
 grep -q "backup create" "$crontab" || fail "an upgrade removed the daily backup"
 on /tmp/control/prerm remove
 grep -q "backup create" "$crontab" || fail "the removal deleted the daily backup"
-is_gone /tmp/node /tmp/hosts/router-hosts /etc/rc.d/S95router-hosts /etc/rc.d/K10router-hosts
+is_gone /tmp/node /tmp/hosts/router-hosts /etc/rc.d/S95router-hosts /etc/rc.d/K10router-hosts /etc/init.d/router-hosts-names
 [ -e "$root/etc/router-hosts/data/MEMBER" ] || fail "the removal deleted the data"
 
 # The archive for other systems replaces the old hook, too.

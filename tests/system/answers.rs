@@ -220,10 +220,13 @@ fn in_each_state(machine: &Machine, rows: &[Row], pid_file: &str) {
             check_causes(machine, rows);
         }
         if runs {
-            // No resolver follows the CNAME docs.lan to its public target. That fails no path, and no health check.
-            machine.until(
-                "router-hosts status -f table | tee /dev/stderr | grep -E '  differs( |$)' && router-hosts health",
-            );
+            // A name fails no path, and no health check. These two causes concern no data of the cluster.
+            let mut causes = rows.iter().filter_map(|row| row.cause);
+            let is_right = causes.all(|cause| ["NO_TARGET", "PUBLIC_ANSWER"].contains(&cause));
+            let cell = if is_right { "right" } else { "differs" };
+            machine.until(&format!(
+                "router-hosts status -f table | tee /dev/stderr | grep -E '  {cell}( |$)' && router-hosts health"
+            ));
             until_differences_match(machine, rows);
         }
     }

@@ -11,6 +11,7 @@ mod openwrt_migration;
 pub(crate) mod pihole;
 mod records;
 mod removal;
+mod shared_list;
 mod warnings;
 
 use crate::support::namespaces::Machine;
@@ -196,15 +197,20 @@ fn a_failed_step_leaves_the_earlier_settings_running() {
     }
 }
 
+/// Starts a dnsmasq that does not read /etc/dnsmasq.d, so that it takes no lines.
+pub(crate) const WITHOUT_DIRECTORY: &str =
+    "systemctl stop dnsmasq; dnsmasq -x /run/dnsmasq/dnsmasq.pid -u nobody";
+
 #[test]
 fn a_resolver_that_does_not_answer_the_name_is_not_connected() {
     let machine = with_dnsmasq("no-hosts", "");
+    machine.run(WITHOUT_DIRECTORY);
     let before = machine.run(FILES);
     machine.fails(
         APPLY,
         &["does not read /etc/hosts, because it has no-hosts"],
     );
-    machine.run(": >/etc/dnsmasq.conf; chmod 600 /etc/hosts");
+    machine.run(": >/etc/dnsmasq.conf; systemctl restart dnsmasq; chmod 600 /etc/hosts");
     machine.fails(
         APPLY,
         &[
@@ -402,13 +408,24 @@ fn other_resolvers_are_found_by_their_processes() {
 }
 
 /// Makes the machine an OpenWrt system. /sbin/procd is on an overlay, because /usr is that of the real machine.
-pub(crate) const OPENWRT: &str = r#"
+pub(crate) const OPENWRT: &str = concat!(
+    "cat >/run/sections.awk <<'END'\n",
+    include_str!("support/openwrt-sections.awk"),
+    r#"END
 sbin=$(readlink -f /sbin)
 mkdir /run/layer
 touch /run/layer/procd /etc/openwrt_release
 mount -t overlay overlay -o "lowerdir=/run/layer:$sbin" "$sbin"
 rmdir /run/systemd/system
-mkdir -p /etc/init.d /tmp/hosts /run/upgrade
+mkdir -p /etc/config /etc/init.d /etc/rc.d /tmp/hosts /run/upgrade
+touch /etc/config/dhcp
+cat >/etc/rc.common <<'END'
+script=$1
+enable() { ln -s "$script" "/etc/rc.d/S$START${script##*/}"; }
+. "$script"
+"$2"
+END
+printf '%s\n' '#!/bin/sh' 'case $* in *delete*dnsmasq*) exec systemctl stop dnsmasq ;; esac' >/run/tools/ubus
 touch /run/upgrade/router-hosts.sh /run/server /run/rebind_domain /run/serversfile /run/dhcphostsfile /run/options
 echo 0 >/run/noresolv
 mkdir /run/var-layer /run/var-layer/etc /run/lib
@@ -429,9 +446,15 @@ exec systemctl "$1" router-hosts
 END
 cat >/etc/init.d/dnsmasq <<'END'
 #!/bin/sh
-[ "$1" = restart ] || [ "$1" = reload ] || exit 0
-echo "$1" >>/run/verbs
+case $1 in start | restart | reload) echo "$1" >>/run/verbs ;; *) exit 0 ;; esac
+sections() { awk -v output="$1" -f /run/sections.awk /etc/config/dhcp; }
 {
+    sections hosts
+    # The router's own name gets each of its addresses.
+    ip -o address show scope global | awk -F '[ /]+' -v name="$(hostname)" '{ print $4, name }'
+} >/tmp/hosts/dhcp.cfg01411c
+{
+    sections options
     printf '%s\n' conf-file=/etc/dnsmasq.conf domain=home local=/lan/ stop-dns-rebind
     grep -q ignore_hosts_dir /run/options || echo addn-hosts=/tmp/hosts
     sed s/^/server=/ /run/server
@@ -460,13 +483,14 @@ case $* in
 "set $section.noresolv="*) echo "${2#*=}" >/run/noresolv ;;
 "delete $section.noresolv") : >/run/noresolv ;;
 "changes dhcp") [ ! -e /run/staged ] || cat /run/staged ;;
-"commit dhcp") cat /run/server /run/rebind_domain /run/serversfile >/run/committed ;;
+"commit dhcp") sed -i '/^[[:space:]]*#/d' /etc/config/dhcp; cat /run/server /run/rebind_domain /run/serversfile >/run/committed ;;
 *) exit 1 ;;
 esac
 END
-chmod +x /etc/init.d/router-hosts /etc/init.d/dnsmasq /run/tools/uci
+chmod +x /etc/init.d/router-hosts /etc/init.d/dnsmasq /run/tools/uci /run/tools/ubus
 echo /corp/127.0.0.9 >/run/server
-/etc/init.d/dnsmasq restart"#;
+/etc/init.d/dnsmasq restart"#
+);
 
 /// An upstream server that has no data for any name.
 const UPSTREAM: &str = r#"python3 -c '
@@ -530,9 +554,12 @@ fn openwrt_gets_options_and_the_safe_hook() {
     machine.until("dig @127.0.0.2 +tries=1 +time=1 a.example.com | grep NOERROR");
     machine.run(&format!("{APPLY} --upstream 127.0.0.2"));
     machine.run("grep -x 127.0.0.2 /run/committed; grep -x 1 /run/noresolv");
-    machine.run(&format!("{UNDO}; test ! -s /run/noresolv"));
+    machine.run(&format!("{UNDO}; grep -x 1 /run/noresolv"));
     machine.until("dig @127.0.0.1 +short laptop.home >/run/answer; test ! -s /run/answer");
-    assert_eq!(machine.run("cat /run/committed"), "/corp/127.0.0.9\n");
+    assert_eq!(
+        machine.run("cat /run/committed"),
+        "/corp/127.0.0.9\n127.0.0.2\n"
+    );
     assert_eq!(machine.run(config), before);
 }
 

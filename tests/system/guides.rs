@@ -142,17 +142,7 @@ fn two_routers_with_openwrt_share_names() {
         printf '%s\\n' 'config domain' \"option name 'nas.lan'\" \"option ip '192.168.1.8'\" >/etc/config/dhcp
         echo '0 02:00:00:00:00:01 192.168.1.120 phone *' >/tmp/dhcp.leases",
     );
-    // The real service turns each section `domain` into a line of a hosts file.
-    hall.run(
-        r#"sed -i '2a if grep -q "^config domain" /etc/config/dhcp; then echo 192.168.1.8 nas.lan; fi >/tmp/hosts/dhcp.cfg01411c' /etc/init.d/dnsmasq
-        /etc/init.d/dnsmasq restart"#,
-    );
-    // A migration has procd stop dnsmasq, and then starts the service.
-    hall.run(
-        r#"printf '%s\n' '#!/bin/sh' 'case $* in *delete*dnsmasq*) exec systemctl stop dnsmasq ;; *) exit 1 ;; esac' >/run/tools/ubus
-        chmod +x /run/tools/ubus
-        sed -i '2s/^/[ "$1" = start ] || /' /etc/init.d/dnsmasq"#,
-    );
+    hall.run("/etc/init.d/dnsmasq restart");
     let mut guide = Guide::open("guides/openwrt.md");
     guide.follow("## Set it up", &[("hall", &hall), ("attic", &attic)]);
     guide.end();

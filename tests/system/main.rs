@@ -37,6 +37,7 @@ mod overload;
 mod own_address;
 mod paths;
 mod pi_hole_container;
+mod pihole_settings;
 mod power_cut;
 mod python;
 mod recovery;

@@ -147,9 +147,54 @@ fn an_apply_takes_no_migrated_name_away_in_either_order() {
 }
 
 #[test]
+fn an_entry_that_would_rename_a_lease_stays_and_the_others_move_despite_no_hosts() {
+    let machine = home();
+    machine.run(
+        r"echo '0 02:00:00:00:00:21 192.168.1.21 box *' >/tmp/leases; echo 192.168.1.66 hidden.lan >>/etc/hosts
+        printf '%s\n' no-hosts domain=lan dhcp-range=192.168.1.100,192.168.1.199 dhcp-leasefile=/tmp/leases \
+            address=/storage.lan/192.168.1.21 >>/etc/dnsmasq.conf
+        systemctl restart dnsmasq",
+    );
+    let before = machine.run(STATE);
+    let ask = "dig @127.0.0.1 +short box.lan A hidden.lan A";
+    let moved = report(&machine, MIGRATE, 0);
+    assert!(
+        moved["first_try_differences"]
+            .to_string()
+            .contains(r#""name":"box.lan""#),
+        "{moved}"
+    );
+    assert_eq!(
+        moved["held"][0]["text"],
+        "address=/storage.lan/192.168.1.21"
+    );
+    assert_migrated(&machine);
+    assert_eq!(machine.run(ask), "192.168.1.21\n");
+
+    assert_eq!(report(&machine, MIGRATE, 0)["state"], "nothing_to_do");
+    let forced = report(
+        &machine,
+        "router-hosts migrate --accept-differences --dry-run",
+        0,
+    );
+    assert_eq!(forced["state"], "planned");
+
+    // A lease that has ended is no difference.
+    machine.run("rm /tmp/leases; systemctl restart dnsmasq");
+    let undone = report(&machine, UNDO, 0);
+    assert!(
+        !undone["differences"].to_string().contains("DHCP leases"),
+        "{undone}"
+    );
+    assert_as_before(&machine, &before);
+    machine.run("[ ! -e /etc/hosts.router-hosts ]");
+}
+
+#[test]
 fn a_difference_is_rolled_back_unless_it_is_accepted() {
     let machine = home();
-    machine.run(DIFFERENCE);
+    // The cause is the entry of another name, so the second try differs, too.
+    machine.run(&DIFFERENCE.replace("dnsmasq.d/more.conf", "dnsmasq.conf"));
     let before = machine.run(STATE);
     let refused = report(&machine, MIGRATE, 3);
     assert_eq!(refused["state"], "rolled_back");
@@ -162,6 +207,29 @@ fn a_difference_is_rolled_back_unless_it_is_accepted() {
     let accepted = report(&machine, &format!("{MIGRATE} --accept-differences"), 0);
     assert_eq!(accepted["state"], "migrated");
     machine.run("dig @127.0.0.1 +short tv.lan | grep -x 192.168.1.99");
+}
+
+#[test]
+fn a_terminal_can_keep_a_difference_that_allows_no_second_try() {
+    let machine = home();
+    // The abbreviated argument counts as no entry, so nothing is a suspect.
+    machine.run(&DIFFERENCE.replace("--host-record=tv.lan", "--host-rec=example.com"));
+    let said = machine.run("echo y | script -qec 'router-hosts migrate --yes -f table' /dev/null");
+    assert!(said.contains("with these differences?"), "{said}");
+}
+
+#[test]
+fn a_migration_without_edits_is_compared_after_a_restart() {
+    let machine = home();
+    machine.run(
+        "rm /etc/dnsmasq.d/more.conf; sed -i /-record/d /etc/dnsmasq.conf
+        echo address=/apps.lan/192.168.1.9 >>/etc/dnsmasq.conf; router-hosts dns connect --apply",
+    );
+    machine.restarts();
+    let moved = report(&machine, MIGRATE, 0);
+    assert!(machine.restarts().contains("dnsmasq"));
+    let changes = &moved["harmless_changes"];
+    assert!(changes["reverse_name_added"].is_array(), "{moved}");
 }
 
 #[test]
@@ -259,14 +327,19 @@ fn the_records_that_will_need_the_node_are_named_before_the_question() {
     let (shown, has_succeeded) = machine.type_in("router-hosts migrate");
     let (before_question, _) = shown.split_once("Move them").unwrap();
     assert!(
-        has_succeeded && before_question.contains("only while it runs: *.apps.lan, note.lan."),
+        has_succeeded && before_question.contains("only while it runs: note.lan."),
         "{shown}"
     );
+    assert!(
+        before_question.contains("/etc/dnsmasq.conf:5: address=/apps.lan/"),
+        "{shown}"
+    );
+    assert_eq!(report(&machine, MIGRATE, 0)["state"], "nothing_to_do");
 
     machine.run("systemctl stop router-hosts; systemctl restart dnsmasq");
     assert_eq!(
         machine.run("dig @127.0.0.1 +short nas.lan A apps.lan A x.apps.lan A note.lan TXT"),
-        "192.168.1.8\n192.168.1.9\n"
+        "192.168.1.8\n192.168.1.9\n192.168.1.9\n"
     );
 }
 
@@ -274,7 +347,8 @@ fn the_records_that_will_need_the_node_are_named_before_the_question() {
 fn a_resolver_that_cannot_be_connected_is_refused_before_any_change() {
     let machine = Machine::boot();
     machine.run(SETTINGS);
-    machine.run("echo no-hosts >>/etc/dnsmasq.conf; systemctl restart dnsmasq");
+    machine.run("echo no-hosts >>/etc/dnsmasq.conf");
+    machine.run(crate::dns_connect::WITHOUT_DIRECTORY);
     let is_refused = |command: &str| {
         let shown = machine.run(&format!("if {command} -f table 2>&1; then false; fi"));
         assert_eq!(shown.matches("no-hosts").count(), 1, "{shown}");

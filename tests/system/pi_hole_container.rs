@@ -107,7 +107,7 @@ fn the_remedy_for_a_public_answer_works_in_a_container() {
     let explain = format!("{NODE} explain mail.example.com -f json");
     machine.until(&format!("{explain} | grep PUBLIC_ANSWER"));
     let advice = machine.run(&format!("{explain} || true"));
-    assert!(advice.contains("`local=/NAME/`"), "{advice}");
+    assert!(advice.contains("`local=/mail.example.com/`"), "{advice}");
     assert!(!advice.contains("dns connect"), "{advice}");
 
     machine.run("kill -KILL $(cat /run/pihole-container)");

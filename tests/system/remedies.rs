@@ -468,6 +468,47 @@ fn the_status_names_an_entry_that_only_one_resolver_of_a_virtual_ip_has() {
 }
 
 #[test]
+fn the_status_names_a_killed_migration_and_both_ways_out_of_a_contradiction() {
+    let switch = Switch::boot();
+    let only = node(&switch, 11, None, "--connect");
+    only.run(
+        "echo '192.168.1.30 tv.lan' >>/etc/hosts; systemctl restart dnsmasq
+        router-hosts migrate --yes &
+        until [ -e /etc/router-hosts/.unfinished-migration ]; do kill -0 $!; done
+        kill -KILL $!; wait; rm -f /etc/router-hosts/migration/*.tmp",
+    );
+    Printed::of("MigrationUnfinished", "is unfinished", &[&only]).ends_it();
+
+    only.run("echo '192.168.1.31 tv.lan' >>/etc/hosts; systemctl restart dnsmasq");
+    let update = "router-hosts host update tv.lan --ip 192.168.1.31";
+    for command in ["status", "migrate --dry-run"] {
+        only.until(&format!(
+            "router-hosts {command} | grep -F '{update}`; otherwise delete that'"
+        ));
+    }
+    only.run(update);
+    only.until(r#"router-hosts status | grep '"verdict": "healthy"'"#);
+}
+
+#[test]
+fn the_status_names_the_line_that_answers_a_deleted_wildcard() {
+    let switch = Switch::boot();
+    let machine = new_box(&switch, 11);
+    machine.run(
+        "echo address=/example.com/10.0.0.9 >/etc/dnsmasq.d/own.conf; systemctl restart dnsmasq
+        router-hosts init --connect; router-hosts migrate --yes",
+    );
+    let warned = machine.run("router-hosts record delete '*.example.com' A -f table 2>&1");
+    assert!(warned.contains("/etc/dnsmasq.d/own.conf:1"), "{warned}");
+
+    Printed::of("DeletedNameAnswered", "own.conf:1: address=", &[&machine])
+        .confirmed()
+        .ends_it();
+    let answers = machine.run("dig @127.0.0.1 +short example.com x.example.com");
+    assert_eq!(answers, "10.0.0.9\n");
+}
+
+#[test]
 fn all_resolvers_of_a_virtual_ip_know_the_names_of_its_machines() {
     let switch = Switch::boot();
     let first = new_box(&switch, 11);

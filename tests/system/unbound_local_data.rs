@@ -1,14 +1,14 @@
 //! The writer of local data with a real Unbound: the running process must answer as one that has just read the files.
 
 use crate::support::{Daemon, wait_for, wire};
-use dns::local_data::{LocalData, Source};
+use dns::local_data::{LocalData, Source, Wildcard};
 use dns::name_set::NameSet;
 use hickory_proto::op::Message;
 use hickory_proto::rr::RecordType;
 use publish::RealFiles;
 use publish::unbound::{Places, Writer};
 use std::cell::Cell;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::{SocketAddr, UdpSocket};
 use std::process::Command;
 use std::sync::atomic::{AtomicU8, Ordering};
@@ -55,6 +55,7 @@ fn the_running_unbound_equals_its_files_after_random_changes_of_nested_names() {
     let mut writer = home.writer();
     let is_old = is_old_unbound();
     let mut data = LocalData::default();
+    let mut wildcards = BTreeSet::new();
 
     for step in 0..size(60, 500) {
         // The writer gets several states before a delivery, as it does while Unbound is busy.
@@ -62,12 +63,20 @@ fn the_running_unbound_equals_its_files_after_random_changes_of_nested_names() {
         for _ in 0..rng.within(1, 6) {
             let name = format!("{}.{domain}", rng.pick(&HOSTS));
             let records = random_records(&name, &mut rng);
-            if records.is_empty() {
+            if rng.percent(15) {
+                wildcards.insert(name);
+            } else if rng.percent(15) {
+                wildcards.pop_first();
+            } else if records.is_empty() {
                 data.0.remove(&name);
             } else {
                 data.0.insert(name, records);
             }
-            writer.set(data.clone(), &BTreeSet::new());
+            let source = WithWildcards {
+                data: data.clone(),
+                domains: wildcards.clone(),
+            };
+            writer.set(source, &BTreeSet::new());
         }
         if rng.percent(10) {
             writer.send_all_again();
@@ -75,9 +84,19 @@ fn the_running_unbound_equals_its_files_after_random_changes_of_nested_names() {
         writer.deliver(&RealFiles::new()).unwrap();
 
         let file = fs::read_to_string(home.dir.path().join("node.conf")).unwrap();
-        assert_eq!(LocalData::parse(&file), (data.clone(), BTreeSet::new()));
+        let mut expected = data.clone();
+        for domain in &wildcards {
+            let records = wildcard_records(&data, domain);
+            // The user has an address at this name.
+            if domain != "b.a.plain.com" || records[0].ends_with(DATA[0]) {
+                assert!(file.contains(&format!("override: \"{domain}.")), "{file}");
+                expected.0.insert(domain.clone(), records);
+            }
+        }
+        assert_eq!(LocalData::parse(&file), (expected, BTreeSet::new()));
 
         let fresh = home.start_resolver("fresh");
+        assert!(fresh.answers("own.a.plain.com")[0].contains("10.9.0.2"));
         for name in all_names() {
             // In a built-in zone, an old Unbound has no zone for a new host until its next start. Only the unknown names
             // above and below that host show the difference.
@@ -97,7 +116,7 @@ fn the_running_unbound_equals_its_files_after_random_changes_of_nested_names() {
                     return Ok(());
                 }
                 Err(format!(
-                    "step {step}, {name}: {found:?} instead of {expected:?}: {data:?}"
+                    "step {step}, {name}: {found:?} instead of {expected:?}:\n{file}"
                 ))
             });
         }
@@ -105,6 +124,42 @@ fn the_running_unbound_equals_its_files_after_random_changes_of_nested_names() {
             writer = home.writer();
         }
     }
+}
+
+/// Local data with a wildcard for each of the `domains`.
+struct WithWildcards {
+    data: LocalData,
+    domains: BTreeSet<String>,
+}
+
+impl Source for WithWildcards {
+    fn records(&self, name: &str) -> Vec<String> {
+        self.data.records(name)
+    }
+
+    fn names_within(&self, domain: &str) -> NameSet {
+        self.data.names_within(domain)
+    }
+
+    fn changed_since(&self, before: &Self) -> NameSet {
+        self.data.changed_since(&before.data)
+    }
+
+    fn wildcards(&self) -> BTreeMap<String, Wildcard> {
+        let entry = |domain: &String| {
+            let wildcard = Wildcard {
+                records: wildcard_records(&self.data, domain),
+                exceptions: [format!("d.{domain}")].into(),
+            };
+            (domain.clone(), wildcard)
+        };
+        self.domains.iter().map(entry).collect()
+    }
+}
+
+fn wildcard_records(data: &LocalData, domain: &str) -> Vec<String> {
+    let own = data.0.get(domain).cloned();
+    own.unwrap_or_else(|| vec![format!("{domain}. 60 IN A 10.0.0.9")])
 }
 
 /// The names that the cluster or the user can have, and some that nobody has.
@@ -321,7 +376,7 @@ impl Home {
     }
 
     /// A writer for the resolver with the name `running`.
-    fn writer(&self) -> Writer {
+    fn writer<S: Source>(&self) -> Writer<S> {
         Writer::open(&RealFiles::new(), &places_in(&self.dir)).unwrap()
     }
 }

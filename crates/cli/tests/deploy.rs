@@ -202,11 +202,13 @@ fn a_backup_of_openwrt_omits_the_data_and_an_upgrade_keeps_them() {
     let node = dir.path().join("node");
     fs::create_dir_all(node.join("data/pki")).unwrap();
     fs::create_dir_all(node.join("data/raft")).unwrap();
+    fs::create_dir_all(node.join("names")).unwrap();
     for file in [
         "node.toml",
         "data/MEMBER",
         "data/pki/key.pem",
         "data/raft/log",
+        "names/hosts",
     ] {
         fs::write(node.join(file), "").unwrap();
     }
@@ -243,6 +245,7 @@ fn a_backup_of_openwrt_omits_the_data_and_an_upgrade_keeps_them() {
             "/data/MEMBER",
             "/data/pki/key.pem",
             "/etc/passwd",
+            "/names/hosts",
             "/node.toml"
         ]
     );
@@ -256,9 +259,28 @@ fn a_backup_of_openwrt_omits_the_data_and_an_upgrade_keeps_them() {
             "/data/pki/key.pem",
             "/data/raft/log",
             "/etc/passwd",
+            "/names/hosts",
             "/node.toml"
         ]
     );
+}
+
+/// Each round of `follow` stands for 30 s.
+#[test]
+fn openwrt_limits_its_writes_of_hosts_to_flash() {
+    let writes_in_two_hours = |rounds_per_change: u32| {
+        let printed = shell(&format!(
+            r#". ./openwrt/router-hosts-names.init
+            round=0 in_flash=none
+            sleep() {{ [ $((round += 1)) -le 240 ]; }}
+            present_sum() {{ echo $((round / {rounds_per_change})); }}
+            is_unsaved() {{ [ "$1" != $in_flash ]; }}
+            save() {{ in_flash=$(present_sum); echo write; }}
+            follow"#
+        ));
+        printed.lines().count()
+    };
+    assert_eq!([1000, 1, 6].map(writes_in_two_hours), [1, 2, 10]);
 }
 
 /// procd restarts a service whatever its exit status is.

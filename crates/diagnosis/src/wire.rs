@@ -3,7 +3,7 @@
 use findings::connection::{ConnectObstacle, Connection, ResolverKind};
 use findings::faults::lan::{LanAddress, LanFailure};
 use findings::faults::resolver::{Difference, Symptom};
-use findings::{Code, Machine, NodeFault, Obstacle, Remedy, Subject};
+use findings::{Code, ListFault, Machine, NodeFault, Obstacle, Remedy, Subject};
 use hosts::shell::Shell;
 use proto::cluster::lan_test::Outcome;
 use proto::cluster::resolver_check::Symptom as WireSymptom;
@@ -57,6 +57,18 @@ pub fn set_node_faults(
         .iter()
         .map(|it| fault(it.code(), it.values()))
         .collect();
+}
+
+/// The faults of a shared list, without those of a later version.
+pub fn list_faults(list: &pb::SharedList) -> Vec<ListFault> {
+    let known =
+        |fault: &pb::Fault| ListFault::from_values(Code::parse(&fault.code)?, &fault.values);
+    list.faults.iter().filter_map(known).collect()
+}
+
+/// The message for a fault of a shared list.
+pub fn list_fault_to_wire(found: &ListFault) -> pb::Fault {
+    fault(found.code(), found.values())
 }
 
 pub(crate) fn fault(code: Code, values: Vec<String>) -> pb::Fault {

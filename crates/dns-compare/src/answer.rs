@@ -65,7 +65,8 @@ impl Answer {
         self.has_data() && !self.is_relayed
     }
 
-    pub(crate) fn addresses(&self) -> impl Iterator<Item = IpAddr> {
+    /// The addresses among its data.
+    pub fn addresses(&self) -> impl Iterator<Item = IpAddr> {
         self.data.iter().filter_map(|text| text.parse().ok())
     }
 }

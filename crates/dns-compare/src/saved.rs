@@ -11,7 +11,7 @@ use crate::asker::{Asker, SECOND_WAIT};
 use crate::connecting::{Connecting, is_domain_added, is_shortened_to};
 use crate::effect::{HarmlessChange, Outcome, judge};
 use crate::leases::StaticLeases;
-use crate::questions::{ADDRESS_TYPES, PUBLIC_NAME, Question, is_reverse};
+use crate::questions::{ADDRESS_TYPES, LEASES, PUBLIC_NAME, Question, is_reverse};
 use crate::words::is_nowhere;
 use crate::{
     Answer, Comparison, Difference, Effect, Origin, Progress, Questions, RecordType, Sample, Server,
@@ -144,6 +144,21 @@ impl SavedAnswers {
         Ok(saved)
     }
 
+    /// Forgets the names for which `is_meant` holds, and that had `address`: the change is to end those answers.
+    pub fn forget(&mut self, address: IpAddr, is_meant: impl Fn(&str) -> bool) {
+        let mut names = BTreeSet::new();
+        for SavedAnswer {
+            question, answer, ..
+        } in &self.answers
+        {
+            if is_meant(&question.name) && answer.addresses().any(|answered| answered == address) {
+                names.insert(question.name.clone());
+            }
+        }
+        self.answers
+            .retain(|saved| !names.contains(&saved.question.name));
+    }
+
     /// Makes the intended changes of a connection harmless.
     pub fn allow(&mut self, connecting: Connecting) {
         for saved in &mut self.answers {
@@ -236,6 +251,14 @@ impl SavedAnswers {
         let names = BTreeSet::from_iter(mattering.map(|saved| saved.question.name.clone()));
         self.answers
             .retain(|saved| names.contains(&saved.question.name) && !saved.answer.is_failure());
+    }
+
+    /// Drops the answers from [`Questions::add_lease`], except for the leases with these names.
+    pub fn retain_leases(&mut self, names: &BTreeSet<String>) {
+        self.answers.retain(|saved| {
+            let origin = saved.origin.and_then(|index| self.origins.get(index));
+            origin.is_none_or(|origin| origin.file != LEASES || names.contains(&origin.text))
+        });
     }
 
     async fn until_replying(&self, asker: &Asker) {

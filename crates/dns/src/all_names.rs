@@ -2,8 +2,11 @@
 
 use crate::check::asked;
 use crate::compare::{Compared, Row, is_blocked};
+use crate::local_data::is_flattened;
 use crate::local_domain::domain_of;
 use crate::query::Answer;
+use crate::routes::is_top_of_public_domain;
+use crate::samples::Hosts;
 use crate::ways::Ways;
 use crate::zone::View;
 use hosts::{Address, Data, Hostname, RecordName, RecordType};
@@ -19,8 +22,8 @@ pub struct Question {
     data: BTreeSet<Data>,
     /// Whether it is the reverse name of a host. A resolver may know the address by another name, too.
     is_derived: bool,
-    /// Whether it is a CNAME whose target has no address in the cluster.
-    lacks_target: bool,
+    /// What a right answer does not rule out.
+    doubt: Option<Deviation>,
 }
 
 /// How an answer deviates from the data of the cluster, the worse one first.
@@ -32,6 +35,8 @@ pub enum Deviation {
     Adds,
     /// It has the CNAME, and only a query for the addresses can show whether the resolver follows it.
     MayLackAddress,
+    /// It has the address of a public domain. No other name in that domain shows what the other types get.
+    MayGetPublicAnswer,
 }
 
 /// The most names that are asked at a time. Above that, the names are a sample.
@@ -43,7 +48,7 @@ pub fn questions(view: &View, ways: &Ways<'_>, turn: usize) -> Vec<Question> {
     let mut groups = BTreeMap::<_, Vec<Candidate<'_>>>::new();
     for (name, row) in view.visible().zone_rows("") {
         let (kind, wildcard) = (row.data.kind(), row.data.is_wildcard());
-        if kind == RecordType::DHCID || ways.obstacle(name, row).is_some() {
+        if kind == RecordType::DHCID || ways.obstacle(view, name, row).is_some() {
             continue;
         }
         // A block list has thousands of domains, and all take one path.
@@ -69,7 +74,7 @@ pub fn questions(view: &View, ways: &Ways<'_>, turn: usize) -> Vec<Question> {
         }
     }
     let question = |candidate: Candidate<'_>| {
-        let (name, kind, is_derived) = match candidate {
+        let (name, mut kind, is_derived) = match candidate {
             Candidate::Stored {
                 name,
                 kind,
@@ -87,15 +92,29 @@ pub fn questions(view: &View, ways: &Ways<'_>, turn: usize) -> Vec<Question> {
         let has_address = |row: &Row| {
             matches!(row.kind, RecordType::A | RecordType::AAAA) && !row.cluster.data.is_empty()
         };
+        if ways.paths.hosts == Hosts::LocalData && is_flattened(view, &asked(&name)?) {
+            kind = rows.iter().find(|row| has_address(row))?.kind;
+        }
         let lacks_target = kind == RecordType::CNAME && !rows.iter().any(has_address);
         let data = rows.into_iter().find(|row| row.kind == kind)?.cluster.data;
+        let text = name.hostname.as_str();
+        let is_public_domain =
+            !name.wildcard && text.contains('.') && is_top_of_public_domain(text);
+        let is_of_device = |data: &Data| data.address().is_some() && !is_blocked(data);
+        let doubt = if lacks_target {
+            Some(Deviation::MayLackAddress)
+        } else if is_public_domain && data.iter().any(is_of_device) {
+            Some(Deviation::MayGetPublicAnswer)
+        } else {
+            None
+        };
         Some(Question {
             asked: asked(&name)?,
             name,
             kind,
             data,
             is_derived,
-            lacks_target,
+            doubt,
         })
     };
     let sample = sample(groups.into_values().collect(), turn);
@@ -143,7 +162,7 @@ impl Question {
         if self.data != answer.data {
             return Some(Deviation::Adds);
         }
-        self.lacks_target.then_some(Deviation::MayLackAddress)
+        self.doubt
     }
 }
 
@@ -151,7 +170,7 @@ impl Question {
 mod tests {
     use super::*;
     use crate::answer::tests::projection;
-    use crate::samples::{Hosts, Paths, Records};
+    use crate::samples::{Paths, Records};
     use crate::zone::Zones;
 
     #[test]

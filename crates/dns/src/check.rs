@@ -293,6 +293,12 @@ impl Check {
         self.round.as_ref().map(|round| round.revision)
     }
 
+    /// Whether the open round has `name` because it has changed.
+    pub fn has_changed(&self, name: &RecordName) -> bool {
+        let mut names = self.round.iter().flat_map(|round| &round.names);
+        names.any(|one| one.name == *name && !one.is_sample)
+    }
+
     /// The newest revision whose round has ended.
     pub const fn answered(&self) -> Option<Revision> {
         self.answered

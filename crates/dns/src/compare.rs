@@ -10,6 +10,7 @@ mod leased;
 use crate::answer::{Asker, Transport, answer};
 use crate::check::{Path, asked};
 use crate::codes::rcode;
+use crate::local_data;
 use crate::local_domain::{domain_of, is_local, is_private};
 use crate::query::{Answer, Question};
 use crate::routes::is_top_of_public_domain;
@@ -156,10 +157,15 @@ pub fn own_names(settings: &Settings, machine: &str) -> Vec<Hostname> {
 }
 
 impl Row {
-    /// Whether the resolver has IPv6 addresses for a name that has none in the cluster.
-    fn only_adds_ipv6(&self) -> bool {
-        let has_data = self.resolver.iter().any(|answer| !answer.data.is_empty());
-        self.kind == RecordType::AAAA && self.cluster.data.is_empty() && has_data
+    /// Whether the resolver has all data of the cluster, and further data that all pass `test`.
+    fn only_adds(&self, test: impl Fn(&Data) -> bool) -> bool {
+        !self.lacks_data() && self.further().next().is_some() && self.further().all(test)
+    }
+
+    /// The data that only the resolver has.
+    pub fn further(&self) -> impl Iterator<Item = &Data> {
+        let answers = self.resolver.iter();
+        answers.flat_map(|answer| answer.data.difference(&self.cluster.data))
     }
 
     /// Whether the resolver was asked, and lacks data of the cluster.
@@ -213,21 +219,48 @@ impl Compared {
         lacks_data && !self.is_final()
     }
 
-    /// Whether the name differs, but no device is known to get wrong data or to miss any.
+    /// Whether the name differs, but no data of the cluster is missing or contradicted (ADR 68).
     pub fn is_harmless(&self) -> bool {
         let mut differing = self.rows.iter().filter(|row| row.differs);
         match self.cause {
-            // The target does not exist in the cluster, either.
-            Some(Cause::NoTarget) => differing.all(|row| row.cluster.code == Some(rcode::NXDOMAIN)),
-            // The upstream server has given no data.
-            Some(Cause::PublicAnswer | Cause::Forwarded) => differing
-                .flat_map(|row| &row.resolver)
-                .all(|answer| answer.data.is_empty()),
-            // A router also learns the IPv6 addresses of devices whose leases no node knows.
-            Some(Cause::OwnData) if !self.name.wildcard && is_internal(&self.name.hostname) => {
-                differing.all(Row::only_adds_ipv6)
-            }
+            // These concern only data that the cluster does not have.
+            Some(Cause::NoTarget | Cause::PublicAnswer | Cause::Forwarded) => true,
+            Some(Cause::OwnData | Cause::LoopbackLine) if self.exists() => differing
+                .all(|row| row.only_adds(|data| row.cluster.data.is_empty() || is_loopback(data))),
             _ => false,
+        }
+    }
+
+    /// Accepts all addresses of a `machine` for its own name, as OpenWrt answers it. `addresses` is called only for that name.
+    pub fn accept_own_addresses(&mut self, machine: &str, addresses: impl FnOnce() -> Vec<IpAddr>) {
+        let alias = self.rows.iter().find_map(|row| row.cluster.alias.as_ref());
+        let label = alias.unwrap_or(&self.name.hostname).first_label();
+        let is_own_name = label.eq_ignore_ascii_case(machine.split('.').next().unwrap_or_default());
+        let may_add = matches!(
+            self.cause,
+            Some(Cause::OwnData | Cause::PublicAnswer | Cause::Forwarded)
+        );
+        if !is_own_name || !may_add {
+            return;
+        }
+
+        let own = addresses();
+        let is_own = |data: &Data| ip(data).is_some_and(|ip| own.contains(&ip));
+        // Two routers can have the same host name.
+        let means_machine = self
+            .rows
+            .iter()
+            .flat_map(|row| &row.cluster.data)
+            .any(is_own);
+        if means_machine
+            && self
+                .rows
+                .iter()
+                .all(|row| !row.differs || row.only_adds(is_own))
+        {
+            self.rows.iter_mut().for_each(|row| row.differs = false);
+            self.cause = None;
+            self.is_answered = true;
         }
     }
 
@@ -259,6 +292,9 @@ impl Compared {
         let Some(name) = asked(&self.name) else {
             return;
         };
+        if context.is_flattened(&name) {
+            self.rows.retain(|row| row.kind != RecordType::CNAME);
+        }
         let alias = self.rows.iter().find_map(|row| row.cluster.alias.clone());
         let leaves = alias
             .as_ref()
@@ -380,7 +416,8 @@ impl Compared {
             return cause;
         }
         let is_lease = context.view.leases().address(end.as_str()).is_some();
-        let is_from_zone = context.paths.hosts == Hosts::Zones || row.cluster.alias.is_some();
+        let is_from_zone = context.paths.hosts == Hosts::Zones
+            || (row.cluster.alias.is_some() && !context.is_flattened(name));
         if is_lease && is_from_zone && context.paths.records == Records::Transferred {
             return Cause::NoLeases;
         }
@@ -427,9 +464,17 @@ impl Compared {
 }
 
 impl Context<'_> {
+    /// Whether the resolver gets the records of the target in place of the CNAME record of `name`.
+    fn is_flattened(&self, name: &Hostname) -> bool {
+        self.paths.hosts == Hosts::LocalData && local_data::is_flattened(self.view, name)
+    }
+
     /// Why a secondary has answered `name` with its CNAME, but without the data of the target.
     fn unfollowed_cname(&self, name: &Hostname, row: &Row) -> Option<Cause> {
-        if self.paths.records != Records::Transferred || row.cluster.alias.is_none() {
+        if self.paths.records != Records::Transferred
+            || row.cluster.alias.is_none()
+            || self.is_flattened(name)
+        {
             return None;
         }
         let reached = row.resolver.as_ref()?.alias.as_ref()?.as_str();
@@ -453,10 +498,12 @@ impl Context<'_> {
                 .filter(|_| !self.failing.contains(&Path::Port)),
         };
         match self.view.lookup(asked.as_str()) {
-            Lookup::Rows(rows) => rows.iter().find_map(|row| ways.obstacle(asked, row)),
+            Lookup::Rows(rows) => rows
+                .iter()
+                .find_map(|row| ways.obstacle(self.view, asked, row)),
             Lookup::Wildcard(rows) => rows
                 .iter()
-                .find_map(|row| ways.obstacle(&row.hostname, row)),
+                .find_map(|row| ways.obstacle(self.view, &row.hostname, row)),
             Lookup::Empty | Lookup::Absent => None,
         }
     }
@@ -614,14 +661,9 @@ impl Cause {
             ),
             Self::PublicAnswer => Difference::until_connected(FORWARDS, ""),
             Self::Forwarded => {
-                let domain = match domain_of(&name.hostname) {
-                    Some(parent) if !is_top_of_public_domain(name.hostname.as_str()) => parent,
-                    _ => name.hostname.clone(),
-                };
-                let remedy = format!(
-                    "add such an address or record to the name, or hide its public domain from dnsmasq with `{CONNECT} --local {domain}`"
-                );
-                Difference::by_hand(FORWARDS, remedy)
+                let keep_local =
+                    |domain: &Hostname| format!("run `{CONNECT} --local {domain}` there");
+                Difference::by_hand(FORWARDS, forwarding_remedy(&name.hostname, keep_local))
             }
             Self::LoopbackLine => Difference::by_hand(
                 "the resolver adds a loopback address",
@@ -665,6 +707,21 @@ impl Cause {
             ),
         }
     }
+}
+
+/// What ends the public answers for the types that `name` lacks, without hiding a public domain. `keep_local` gives the
+/// order that makes a domain local.
+pub fn forwarding_remedy(name: &Hostname, keep_local: impl FnOnce(&Hostname) -> String) -> String {
+    let addition = "add such an address or record to the name";
+    if is_top_of_public_domain(name.as_str()) {
+        return format!("if devices must not get that answer, {addition}");
+    }
+    let private = domain_of(name).filter(|domain| is_private(domain.as_str()));
+    let domain = private.as_ref().unwrap_or(name);
+    format!(
+        "{addition}, or {}, which also hides the upstream server's names below {domain}",
+        keep_local(domain)
+    )
 }
 
 /// What gives `name` a zone at the resolver of a node.

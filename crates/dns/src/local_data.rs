@@ -1,15 +1,18 @@
 //! The local data with which Unbound answers the names of the cluster (`unbound.conf(5)`, ADR 62).
 //!
-//! Local data of a name hide all other types of that name, so a name gets all its records or none. Wildcards and CNAME
-//! records need a zone, and so does the top of a zone, whose SOA record must stay visible.
+//! Local data of a name hide all other types of that name, so a name gets all its records or none. The top of a zone
+//! gets none, because its SOA record must stay visible.
 //!
 //! A name is a transparent zone of its own in the file, unless it is in a static zone. Without that, a `redirect` zone of
 //! the user above the name would keep Unbound from starting. The text has only validated names, addresses and hexadecimal digits.
+
+mod derived;
 
 use crate::name_set::NameSet;
 use crate::response::{GENERATED_TTL, LEASE_TTL};
 use crate::reverse;
 use crate::zone::{View, Zones, is_within};
+pub use derived::{Wildcard, is_derived, is_flattened, public_challenge};
 use hosts::{Address, Data, Host, Hostname, Lookup, RecordType};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
@@ -26,6 +29,12 @@ pub const HEADER: &str =
 /// The beginning of the comment for a name of which the running Unbound may still have old data.
 const OUTDATED: &str = "# outdated: ";
 
+/// The same for a domain that the running Unbound may still redirect.
+const ENDED: &str = "# ended wildcard: ";
+
+/// The end of the line for a zone without records.
+const EXCEPTION: &str = ".\" transparent # not in the wildcard";
+
 /// The most bytes of data in a record. Unbound ends a control connection after a line of about 2,000 characters.
 const DATA_BYTES_MAX: usize = 800;
 
@@ -34,14 +43,17 @@ pub fn is_own_file(first_line: &[u8]) -> bool {
     first_line.ends_with(b".\n") && HEADER.as_bytes().starts_with(first_line)
 }
 
-/// Whether local data can have `row` at `name`, apart from the other rows of that name.
+/// Whether local data can have `row` itself at `name`, apart from the other rows of that name.
 pub fn can_hold(zones: &Zones, name: &Hostname, row: &Host) -> bool {
     !row.data.is_wildcard()
         && row.data.kind() != RecordType::CNAME
-        && row
-            .record()
-            .is_none_or(|record| record.rdata().len() <= DATA_BYTES_MAX)
+        && fits(row)
         && zones.exactly(name.as_str()).is_none()
+}
+
+fn fits(row: &Host) -> bool {
+    row.record()
+        .is_none_or(|record| record.rdata().len() <= DATA_BYTES_MAX)
 }
 
 /// Local data that are read name by name, so that no copy of all records is needed.
@@ -54,6 +66,16 @@ pub trait Source {
 
     /// At least the names whose records differ from those in `before`.
     fn changed_since(&self, before: &Self) -> NameSet;
+
+    /// The wildcards, by their domain. The other methods leave them out.
+    fn wildcards(&self) -> BTreeMap<String, Wildcard> {
+        BTreeMap::new()
+    }
+
+    /// Whether Unbound transfers a zone with this name.
+    fn is_transferred(&self, _name: &str) -> bool {
+        false
+    }
 }
 
 /// The hosts, the records, the leases, and the reverse names of hosts and leases.
@@ -67,22 +89,14 @@ impl Source for View {
             Lookup::Rows(rows) => rows,
             _ => Vec::new(),
         };
-        let has_row =
-            |kinds: &[RecordType]| rows.iter().any(|row| kinds.contains(&row.data.kind()));
+        if let Some(cname) = derived::cname_among(&rows) {
+            return derived::flattened(self, cname).unwrap_or_default();
+        }
 
         let mut records = stored_records(self, name, &rows);
-        if let Some(address) = self.leases().address(name)
-            && !has_row(&[RecordType::A, RecordType::AAAA, RecordType::CNAME])
-        {
-            records.push(format!("{name}. {LEASE_TTL} IN A {address}"));
-        }
-        if !has_row(&[RecordType::AAAA, RecordType::CNAME]) {
-            for address in self.leases().ipv6_addresses(name) {
-                records.push(format!("{name}. {LEASE_TTL} IN AAAA {address}"));
-            }
-        }
+        records.extend(leased_records(self, name, name, &rows));
         if let Some((target, ttl)) = reverse_target(self, name)
-            && !has_row(&[RecordType::PTR, RecordType::CNAME])
+            && rows.iter().all(|row| row.data.kind() != RecordType::PTR)
         {
             records.push(format!("{name}. {ttl} IN PTR {}.", target.as_str()));
         }
@@ -108,7 +122,20 @@ impl Source for View {
         if !Arc::ptr_eq(self.leases(), before.leases()) {
             names.extend(leased_names(before).chain(leased_names(self)));
         }
+        let records = self.visible().records();
+        let cnames = records
+            .filter(|row| row.data.kind() == RecordType::CNAME)
+            .map(|row| row.hostname.as_str());
+        names.extend(cnames.filter(|name| self.records(name) != before.records(name)));
         names
+    }
+
+    fn wildcards(&self) -> BTreeMap<String, Wildcard> {
+        derived::wildcards(self)
+    }
+
+    fn is_transferred(&self, name: &str) -> bool {
+        self.zones().exactly(name).is_some()
     }
 }
 
@@ -133,7 +160,7 @@ impl Source for LocalData {
 }
 
 impl LocalData {
-    /// A copy of all local data of a view.
+    /// A copy of the local data of a view, without its wildcards.
     pub fn of(view: &View) -> Self {
         let mut data = Self::default();
         for name in view.names_within("").iter() {
@@ -162,7 +189,7 @@ impl LocalData {
         for line in text.lines().filter_map(Line::parse) {
             match line {
                 Line::Outdated(name) => _ = outdated.insert(name.to_owned()),
-                Line::Zone(_) => {}
+                Line::Zone(_) | Line::Redirect(_) | Line::Exception(_) => {}
                 Line::Record { name, record } => {
                     data.0
                         .entry(name.to_owned())
@@ -182,6 +209,10 @@ pub enum Line<'a> {
     Outdated(&'a str),
     /// The zone of this name.
     Zone(&'a str),
+    /// The running Unbound may redirect the names below this one to it.
+    Redirect(&'a str),
+    /// A zone without records, which keeps a wildcard from covering this name.
+    Exception(&'a str),
     /// A record, as a line of a zone file.
     Record { name: &'a str, record: &'a str },
 }
@@ -192,7 +223,14 @@ impl<'a> Line<'a> {
         let line = if let Some(name) = text.strip_prefix(OUTDATED) {
             Self::Outdated(name)
         } else if let Some(rest) = text.strip_prefix("local-zone: \"") {
-            Self::Zone(rest.strip_suffix(".\" transparent")?)
+            match rest.strip_suffix(EXCEPTION) {
+                Some(name) => Self::Exception(name),
+                None => Self::Zone(rest.strip_suffix(".\" transparent")?),
+            }
+        } else if let Some(rest) = text.strip_prefix("local-zone-override: \"") {
+            Self::Redirect(rest.split_once(".\" ")?.0)
+        } else if let Some(name) = text.strip_prefix(ENDED) {
+            Self::Redirect(name)
         } else {
             let record = text.strip_prefix("local-data: \"")?.strip_suffix('"')?;
             let (name, _) = record.split_once(". ")?;
@@ -203,7 +241,11 @@ impl<'a> Line<'a> {
 
     /// The name that the line is about.
     pub const fn name(self) -> &'a str {
-        let (Self::Outdated(name) | Self::Zone(name) | Self::Record { name, .. }) = self;
+        let (Self::Outdated(name)
+        | Self::Zone(name)
+        | Self::Redirect(name)
+        | Self::Exception(name)
+        | Self::Record { name, .. }) = self;
         name
     }
 }
@@ -211,6 +253,24 @@ impl<'a> Line<'a> {
 /// The text of a [`Line::Outdated`].
 pub fn outdated_line(name: &str) -> String {
     format!("{OUTDATED}{name}\n")
+}
+
+/// The lines that redirect the zone `domain` for all clients. With the zone type `redirect` instead, any later data of the
+/// user below the domain would keep Unbound from starting.
+pub fn redirect_lines(domain: &str) -> String {
+    ["0.0.0.0/0", "::/0"]
+        .map(|clients| format!("local-zone-override: \"{domain}.\" {clients} redirect\n"))
+        .concat()
+}
+
+/// The text of a [`Line::Redirect`] for a wildcard that the file no longer has.
+pub fn ended_line(domain: &str) -> String {
+    format!("{ENDED}{domain}\n")
+}
+
+/// The text of a [`Line::Exception`].
+pub fn exception_line(name: &str) -> String {
+    format!("local-zone: \"{name}{EXCEPTION}\n")
 }
 
 /// The lines of the file for one name; none without records.
@@ -240,17 +300,40 @@ fn stored_records(view: &View, name: &str, rows: &[&Arc<Host>]) -> Vec<String> {
     if !others.is_empty() && view.zones().find(name).is_some() {
         return Vec::new();
     }
+    rendered(view, name, &held, u32::MAX)
+}
 
+/// The `rows` as records of `name`.
+fn rendered(view: &View, name: &str, rows: &[&Host], ttl_max: u32) -> Vec<String> {
     let mut records = Vec::new();
-    for row in &held {
-        let set = held
+    for row in rows {
+        let set = rows
             .iter()
             .copied()
             .filter(|other| other.data.kind() == row.data.kind());
-        let record = format!("{name}. {} IN {}", view.ttl(set), notation(&row.data));
+        let ttl = view.ttl(set).min(ttl_max);
+        let record = format!("{name}. {ttl} IN {}", notation(&row.data));
         if !records.contains(&record) {
             records.push(record);
         }
+    }
+    records
+}
+
+/// The addresses of the lease `device` that its stored `rows` do not hide, as records of `name`.
+fn leased_records(view: &View, name: &str, device: &str, rows: &[&Arc<Host>]) -> Vec<String> {
+    let has_row = |kind| rows.iter().any(|row| row.data.kind() == kind);
+    let mut records = Vec::new();
+    if has_row(RecordType::AAAA) {
+        return records;
+    }
+    if let Some(address) = view.leases().address(device)
+        && !has_row(RecordType::A)
+    {
+        records.push(format!("{name}. {LEASE_TTL} IN A {address}"));
+    }
+    for address in view.leases().ipv6_addresses(device) {
+        records.push(format!("{name}. {LEASE_TTL} IN AAAA {address}"));
     }
     records
 }
@@ -277,11 +360,14 @@ fn leased_names(view: &View) -> impl Iterator<Item = String> {
     })
 }
 
-/// The type and the data. A record has the generic form of RFC 3597, which needs no quotes in any version of Unbound.
+/// The type and the data. All but addresses have the generic form of RFC 3597, which needs no quotes in any version of Unbound.
 fn notation(data: &Data) -> String {
     match data {
         Data::Address(address) => format!("{} {address}", data.kind()),
         Data::Record(record) => {
+            if let Some(ip) = record.ip() {
+                return format!("{} {ip}", data.kind());
+            }
             let mut text = format!(
                 r"TYPE{} \# {} ",
                 record.kind().number(),
@@ -308,7 +394,7 @@ mod tests {
     #[test]
     fn a_name_gets_all_its_records_and_an_address_its_reverse_name() {
         let data = data(
-            "nas.example.com A 10.0.0.5; nas.example.com TXT a; *.apps.lan A 10.0.0.9; www.lan CNAME nas.example.com; lan TXT top",
+            "nas.example.com A 10.0.0.5; nas.example.com TXT a; *.apps.lan A 10.0.0.9; www.lan CNAME example.net; lan TXT top",
         );
         let text = data.text(
             |name| name != "nas.example.com",

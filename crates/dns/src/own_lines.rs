@@ -100,6 +100,7 @@ pub fn cause<'a>(
     let explains = |line: &&OwnLine| match line.claim {
         Claim::Address(ip) if wrong().any(|row| has_further(row, ip)) => true,
         Claim::Record(kind) if wrong().any(|row| Some(row.kind) == kind) => true,
+        Claim::Record(Some(RecordType::CNAME)) if wrong().any(has_other_target) => true,
         // Such a line hides the other types of its name, unless a hosts file has them.
         Claim::Address(_) | Claim::Record(_) => is_lacking && ours.is_some(),
         Claim::Domain => false,
@@ -117,14 +118,16 @@ pub fn cause<'a>(
     covering.max_by_key(|line| line.name.len())
 }
 
+/// Whether the resolver has followed a CNAME that the cluster lacks.
+fn has_other_target(row: &Row) -> bool {
+    let mut answers = row.resolver.iter();
+    answers.any(|answer| answer.alias.is_some() && answer.alias != row.cluster.alias)
+}
+
 /// Whether only the resolver has this address.
 fn has_further(row: &Row, ip: IpAddr) -> bool {
     let data = Data::from(Address::new(ip));
-    let is_answered = row
-        .resolver
-        .iter()
-        .any(|answer| answer.data.contains(&data));
-    is_answered && !row.cluster.data.contains(&data)
+    row.further().any(|further| *further == data)
 }
 
 impl OwnLine {

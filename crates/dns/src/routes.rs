@@ -5,6 +5,7 @@
 //! | Name | Lines |
 //! |---|---|
 //! | with an enabled record | `server=/NAME/PORT` |
+//! | of a wildcard that `address=/DOMAIN/` answers alike | the same, with a mark: parking removes it (ADR 79) |
 //! | of a host or a lease, if dnsmasq would forward its other types | `server=/NAME/` |
 //! | below one of these, without a wildcard | `server=/*.NAME/BEFORE`: what applies without the line above |
 //! | `_acme-challenge` directly below the public domain of a wildcard, or below a host in it | `server=/NAME/BEFORE` |
@@ -20,9 +21,11 @@ pub mod directives;
 
 use crate::local_domain::is_private;
 use crate::short_names::ShortNames;
-use dnsmasq::{Settings, Target};
-use hosts::{Address, Host, Hostname, Lookup, Projection, RecordType};
-use std::collections::BTreeSet;
+use crate::zone::is_within;
+use dnsmasq::fallback::{self, AddressLine};
+use dnsmasq::{Settings, Switch, Target};
+use hosts::{Address, Host, Hostname, Lookup, Projection, RecordName, RecordType};
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 
 /// The input of a servers file.
@@ -95,13 +98,17 @@ impl Routes<'_> {
             file.line("", self.sample.as_str(), &port, "");
         }
         records.dedup_by_key(|row| (&row.hostname, row.data.is_wildcard()));
+        let with_fallback = self.domains_with_fallback();
         let mut wildcards = Vec::new();
         for row in records.iter().filter(|row| row.data.is_wildcard()) {
             let domain = row.hostname.as_str();
-            if !file.leads_elsewhere(domain, true) {
-                file.line("*.", domain, &port, "");
-                wildcards.push(Rule::new(domain, true, Some(&port)));
+            let has_fallback = with_fallback.contains(&row.hostname);
+            if file.leads_elsewhere(domain, true) || (has_fallback && self.drops_answers(domain)) {
+                continue;
             }
+            let mark = if has_fallback { FALLBACK_MARK } else { "" };
+            file.line("*.", domain, &port, mark);
+            wildcards.push(Rule::new(domain, true, Some(&port)));
         }
         let domains = Vec::from_iter(wildcards.iter().map(|rule| rule.domain.as_str()));
         let challenges = file.challenges(self.hosts, &domains);
@@ -128,6 +135,31 @@ impl Routes<'_> {
             file.add_hosts(self.hosts, &short, self.local_hosts, aliases.chain(leases));
         }
         file.text
+    }
+
+    /// The domains whose wildcards the user's `address=` lines answer alike.
+    fn domains_with_fallback(&self) -> BTreeSet<Hostname> {
+        let rules = self.settings.into_iter().flat_map(Settings::domain_rules);
+        let mut addresses = BTreeMap::<RecordName, BTreeSet<_>>::new();
+        for line in rules.filter_map(AddressLine::of_rule) {
+            for name in line.names().filter(|name| name.wildcard) {
+                addresses.entry(name).or_default().insert(line.ip);
+            }
+        }
+        addresses.retain(|name, of_lines| {
+            let rows = self.hosts.stored_at(name);
+            fallback::is_current(of_lines, rows.into_iter().map(|row| &row.fields))
+        });
+        addresses.into_keys().map(|name| name.hostname).collect()
+    }
+
+    /// Whether rebind protection would drop the node's addresses in `domain`, as it does until the next `dns connect`.
+    fn drops_answers(&self, domain: &str) -> bool {
+        self.settings.is_some_and(|settings| {
+            let mut permitted = settings.rebind_domains();
+            settings.is_on(Switch::StopDnsRebind)
+                && !permitted.any(|above| is_within(domain, above.as_str()))
+        })
     }
 }
 
@@ -166,9 +198,11 @@ pub fn aliases<'a>(hosts: &'a Projection, short: &ShortNames) -> Vec<Alias<'a>> 
 
 /// The servers file while `port` is not open. Lines to the port get port 0, for which dnsmasq answers REFUSED at once,
 /// and names with addresses in a hosts file are local. Without the lines, a device would get NXDOMAIN, which is final.
+/// Only a line that covers a current `address=` line of the user is removed.
 pub fn parked(text: &str, port: SocketAddr) -> String {
     let (open, closed) = (server(port), server(SocketAddr::new(port.ip(), 0)));
     let park = |line: &str| match line.rsplit_once('/') {
+        Some((_, server)) if server.ends_with(FALLBACK_MARK) => String::new(),
         Some((rule, server)) if server == open => format!("{rule}/{closed}\n"),
         Some((rule, server)) if server.ends_with(MARK) => format!("{rule}/\n"),
         _ => format!("{line}\n"),
@@ -369,6 +403,10 @@ fn server(address: SocketAddr) -> String {
 
 /// The comment on a line to the port whose name has addresses in a hosts file.
 const MARK: &str = " # in a hosts file";
+
+/// The comment on a line to the port without which dnsmasq gives the same addresses. The service files in `deploy` know
+/// both marks.
+const FALLBACK_MARK: &str = " # covers an address line";
 
 /// The most hosts with lines, and the number of aliases after which no further name gets one. dnsmasq reads the lines of
 /// so many hosts in 40 ms.

@@ -25,8 +25,8 @@ const UNREACHED_MAX: usize = 8;
 
 impl Ways<'_> {
     /// Why `row` cannot reach the resolver under this name.
-    pub fn obstacle(&self, name: &Hostname, row: &Host) -> Option<Cause> {
-        if !self.needs_port(name, row) {
+    pub fn obstacle(&self, view: &View, name: &Hostname, row: &Host) -> Option<Cause> {
+        if !self.needs_port(view, name, row) {
             return None;
         }
         let is_alias = row.data.kind() == RecordType::CNAME && !row.data.is_wildcard();
@@ -40,10 +40,12 @@ impl Ways<'_> {
     }
 
     /// Whether the resolver can get `row` only from the DNS port.
-    pub fn needs_port(&self, name: &Hostname, row: &Host) -> bool {
+    fn needs_port(&self, view: &View, name: &Hostname, row: &Host) -> bool {
         match self.paths.hosts {
             Hosts::File => row.is_record() && self.paths.records != Records::Copied,
-            Hosts::LocalData => !local_data::can_hold(self.zones, name, row),
+            Hosts::LocalData => {
+                !local_data::can_hold(self.zones, name, row) && !local_data::is_derived(view, row)
+            }
             Hosts::Zones => true,
         }
     }
@@ -72,7 +74,7 @@ impl Ways<'_> {
             let is_short_alias = *name != row.hostname && !name.as_str().contains('.');
             let is_asked =
                 !is_short_alias && !is_blocked(&row.data) && row.data.kind() != RecordType::DHCID;
-            if !is_asked || self.obstacle(name, row).is_none() {
+            if !is_asked || self.obstacle(view, name, row).is_none() {
                 continue;
             }
             let name = RecordName {
@@ -115,11 +117,7 @@ mod tests {
                 Records::None,
                 "*.apps.lan www.example.net example.org *.home.example.org",
             ),
-            (
-                Hosts::LocalData,
-                Records::Transferred,
-                "www.example.net *.home.example.org",
-            ),
+            (Hosts::LocalData, Records::Transferred, ""),
             (
                 Hosts::Zones,
                 Records::Transferred,

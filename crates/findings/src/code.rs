@@ -134,7 +134,7 @@ codes! {
             "A node cannot open an address of its built-in DNS server."
             "Devices that ask this machine get hosts, but no wildcards and records."
         NamesDiffer "NAMES_DIFFER" Other
-            "A resolver or a router has further data for single names, or has no way to get these names. This is only a warning if no device is known to get a wrong answer."
+            "A resolver or a router has further data for single names, or has no way to get these names. This is only a warning unless data of the cluster is missing or contradicted."
             "Devices may get other answers for these names than the cluster has."
         NamesMissing "NAMES_MISSING" Other
             "A resolver or a router lacks a name that it should get."
@@ -142,9 +142,15 @@ codes! {
         DnsImpaired "DNS_IMPAIRED" Other
             "DNS fails or works in part at an address, and no other problem explains that yet, as in the first 10 s of a fault at a virtual IP."
             "Devices that ask this address get wrong answers, or none."
+        DeletedNameAnswered "DELETED_NAME_ANSWERED" Other
+            "A wildcard or host was deleted in the cluster, and the resolver still has the `address=` line for it."
+            "Devices that ask this resolver still get the address."
         NamesUnshared "NAMES_UNSHARED" Other
-            "The resolver of one machine of a virtual IP has names in its own files that the cluster and another machine lack."
-            "Devices can lose these names when the virtual IP moves."
+            "A resolver has names in its own files that the cluster lacks, as does another resolver of its site or its virtual IP."
+            "Devices can lose these names when they ask another machine, or when the virtual IP moves."
+        MigrationUnfinished "MIGRATION_UNFINISHED" Other
+            "A migration of a node's resolver, or its rollback, was interrupted or waits for you."
+            "Devices that ask this machine may get changed answers that nobody has accepted."
         MachineNameUnshared "MACHINE_NAME_UNSHARED" Other
             "Only its own resolver answers the name of a machine of a virtual IP correctly, as after an upgrade from version 0.6 or a rollback."
             "Devices can lose that name when the virtual IP moves."
@@ -161,11 +167,34 @@ codes! {
             "`/etc/hosts` gives a machine another address than its node has."
             "Devices that ask this machine get a wrong answer for some name."
         ResolverUnchecked "RESOLVER_UNCHECKED" Other
-            "Some nodes check a resolver, and another node with a hosts file does not; or a node cannot reach its resolver."
+            "Some nodes check a resolver, and another node with a hosts file does not, although its machine may have one; or a node cannot reach its resolver."
             "It is not known whether devices that ask this machine get the names."
         SecondaryWrong "SECONDARY_WRONG" Other
             "A secondary on another machine has been silent for 5 s, or has had another serial for 10 s."
             "Devices that ask this secondary get old names, or none."
+    }
+    "Shared lists" {
+        ListEditRefused "LIST_EDIT_REFUSED" Other
+            "An edit of a shared list needs the `admin` role, breaks a rule, or is about a name that the list cannot change."
+            "An added row works only on this resolver, and a deleted one still works everywhere."
+        ListEditsWaiting "LIST_EDITS_WAITING" Other
+            "The cluster cannot take the edits of a shared list now. The node has stored them."
+            "An added row works only on this resolver, and a deleted one still works everywhere."
+        ListDeletionRefused "LIST_DELETION_REFUSED" Other
+            "More than 5 names, and more than half of all, were deleted from a shared list at once. The warning ends with the next edit, or after a day."
+            "Devices notice nothing."
+        ListRowsReplaced "LIST_ROWS_REPLACED" Other
+            "A restored, synced or newly shared list had rows that contradict the cluster or its history."
+            "Devices get the answers of the cluster for these names."
+        ListLocked "LIST_LOCKED" Other
+            "An environment variable or read-only settings keep the node from writing a shared list."
+            "Devices get the names of the cluster, and from this resolver also the rows of its list."
+        ListTooLarge "LIST_TOO_LARGE" Other
+            "A shared list would have more than 1,000 rows."
+            "Devices get the names of the cluster, but a new row works only on this resolver."
+        ListUnusable "LIST_UNUSABLE" Other
+            "A node cannot read or write a shared list, or the resolver does not load it."
+            "Devices that ask this machine may still get deleted names and old addresses."
     }
     "Machines, clocks and data" {
         CertificateEnds "CERTIFICATE_ENDS" Other

@@ -12,6 +12,7 @@ pub mod reservations;
 pub mod resolver;
 pub mod routers;
 pub mod settings;
+pub mod shared_list;
 pub mod sites;
 pub mod third_vote;
 pub mod vip;
@@ -49,6 +50,7 @@ topics! {
     ThirdVote third_vote::VoteFault,
     File files::FileFault,
     Resolver resolver::ResolverFault,
+    SharedList shared_list::SharedListFault,
     Lan lan::LanFault,
     Outage outage::OutageFault,
     Machine machine::MachineFault,

@@ -10,6 +10,7 @@
 mod alarm;
 mod code;
 pub mod connection;
+pub mod contradiction;
 mod description;
 mod doubt;
 pub mod faults;
@@ -24,7 +25,7 @@ pub use description::{Description, Severity};
 pub use doubt::Doubt;
 pub use faults::Fault;
 pub use remedy::{Machine, Remedy};
-pub use reported::{NodeFault, Obstacle};
+pub use reported::{ListFault, NodeFault, Obstacle};
 pub use subject::{Subject, SubjectKind};
 
 /// Something that an operator should know.

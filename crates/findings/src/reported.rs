@@ -41,6 +41,7 @@ macro_rules! reported {
         }
 
         impl fmt::Display for $name {
+            #[allow(unused_variables, reason = "a value may be only for the remedy")]
             fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
                 match self {
                     $(Self::$variant $({ $($value),* })? => write!(out, $fact),)*
@@ -103,4 +104,26 @@ reported! {
     MemoryShort { shortage } MemoryShort "{shortage}: it will not take part after its next start"
     Suspended { shortage, file } Suspended "it does not take part: {shortage}; {file}"
     Other { words } NodeFault "{words}"
+}
+
+reported! {
+    /// Why a shared list differs from the cluster, or from what its user has typed. The subject of each fact is the list.
+    ListFault:
+    EditRefused { edit, why, command } ListEditRefused "cannot {edit}: {why}"
+    EditsWaiting { why } ListEditsWaiting "has edits that wait for the cluster: {why}"
+    DeletionRefused { names } ListDeletionRefused "lost {names} names at once, so the node has put them back"
+    RowsReplaced { path } ListRowsReplaced "had rows that the cluster has replaced; they are saved in {path}"
+    Locked { setting } ListLocked "is not shared, because {setting} locks it"
+    TooLarge { limit } ListTooLarge "is not shared, because it would have more than {limit} rows"
+    Unusable { why } ListUnusable "is not shared: {why}"
+}
+
+impl ListFault {
+    /// Whether the list no longer follows the cluster.
+    pub const fn stops_sharing(&self) -> bool {
+        matches!(
+            self,
+            Self::Locked { .. } | Self::TooLarge { .. } | Self::Unusable { .. }
+        )
+    }
 }

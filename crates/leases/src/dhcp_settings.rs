@@ -26,6 +26,8 @@ pub struct DhcpSettings<'a> {
     by_name: BTreeMap<String, &'a str>,
     /// The first options that may defeat a reservation. They are only named.
     uninterpreted: Vec<&'a str>,
+    /// Whether its `dhcp-host` options stay after a migration.
+    pub(crate) keeps_options: bool,
     /// With `port=0`, dnsmasq reads no hosts file.
     lacks_dns: bool,
     /// The places of the wildcards in the patterns, the fewest first.
@@ -68,6 +70,14 @@ impl<'a> DhcpSettings<'a> {
             }
         }
         all
+    }
+
+    /// Beside the DHCPv6 of odhcpd, the options stay after a migration. The reservations then repeat none of them,
+    /// because dnsmasq logs an error for each repetition at each reload.
+    #[must_use]
+    pub const fn beside_odhcpd(mut self, serves_dhcpv6: bool) -> Self {
+        self.keeps_options = serves_dhcpv6;
+        self
     }
 
     fn add(&mut self, entry: &'a str) {

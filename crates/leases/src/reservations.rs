@@ -4,8 +4,9 @@
 
 use std::net::Ipv4Addr;
 
+use dnsmasq::HostEntry;
 use hosts::failover::Site;
-use hosts::{Host, Hostname, Mac, Projection, sort};
+use hosts::{Address, Host, Hostname, Mac, Projection, sort};
 
 use crate::dhcp_settings::{DhcpSettings, may_be_repeated, quoted};
 use crate::grant::Grant;
@@ -116,9 +117,12 @@ impl<'a> Server<'a> {
         for (mac, address, host) in hosts.reservations(self.site) {
             let name = &host.hostname;
             let outcome = self.outcome(mac, address, host);
-            let label = name.as_str().split('.').next().unwrap_or_default();
+            // A line of ours gives the device the first name of its address.
+            let first_name = hosts.reverse(Address::new(address.into())).unwrap_or(name);
+            let label = first_name.as_str().split('.').next().unwrap_or_default();
             // A repeated entry takes over at the moment at which the user deletes the first.
             let loses_nothing = match self.settings.same_entry(mac, address) {
+                Some(entry) if self.settings.keeps_options && HostEntry(entry).is_option() => false,
                 Some(entry) => may_be_repeated(entry, label),
                 None => (self
                     .settings

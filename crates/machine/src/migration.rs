@@ -5,6 +5,8 @@
 //!                     └──────────┴── failure or difference ──────────┴──► roll back
 //! ```
 //!
+//! After a difference, the steps run once more without the entries that may have caused it.
+//!
 //! The journal records each change before it is made. Every step starts from the present state, so the run after an
 //! interruption performs all steps again, and compares with the answers that the first run has saved.
 //!
@@ -13,9 +15,12 @@
 
 mod claims;
 mod cluster;
+mod first_read;
 pub(crate) mod give_back;
 mod journal;
+mod leases;
 mod local;
+mod marker;
 mod place;
 mod report;
 mod restoration;
@@ -23,15 +28,19 @@ mod rewrite;
 mod rollback;
 pub mod router;
 mod saved_rows;
+mod second_try;
+mod sharing;
 mod steps;
 mod unconnected;
 
 pub(crate) use journal::discard_journals;
 pub use place::{Entries, Place};
 pub(crate) use report::NOT_COMPARED;
+pub use sharing::can_offer_sharing;
 pub use unconnected::Unconnected;
 
 use crate::User;
+use crate::resolver::shared_list::rows::{drop_marker, spare_list};
 use crate::resolver::sync_note::SyncNote;
 use crate::resolver::{ONLY_ROOT, local::LocalResolver, short_names::ShortNameCheck};
 use crate::setup::root_access::client_of_node;
@@ -42,6 +51,7 @@ use client::signals::Interrupt;
 use dns_compare::{Comparison, Connecting, NoReply, Questions, SavedAnswers};
 use hosts::counted;
 use journal::{Journal, Move, Phase, UserStep};
+use migrate::entries::Cluster;
 use node_config::image::system_directory;
 use report::{MigrationReport, Outcome};
 use reports::failure::{Failure, reasons};
@@ -61,6 +71,10 @@ pub struct Migrate {
     pub yes: bool,
     /// Whether the migration stays although answers differ.
     pub accept_differences: bool,
+    /// Whether to share Pi-hole's list of hosts.
+    pub share: bool,
+    /// Whether only to end that sharing.
+    pub unshare: bool,
 }
 
 impl Migrate {
@@ -79,6 +93,9 @@ pub async fn run_here(arguments: &Migrate, user: &impl User) -> Result<(), Failu
     require_linux("migrating a resolver")?;
     require_root(ONLY_ROOT)?;
     OwnNode::find()?;
+    if arguments.unshare {
+        return sharing::unshare(arguments, user).await;
+    }
     let place = LocalResolver::find()?;
     let mut client = own_client().await?;
     let _sync_note = SyncNote::watch(user);
@@ -124,7 +141,11 @@ async fn entries_here(address: &str) -> Option<(LocalResolver, Entries)> {
     let place = LocalResolver::find().ok()?;
     let own = address.parse::<std::net::SocketAddr>().ok();
     let own = own.map(|address| hosts::Address::new(address.ip()));
-    match place.read(&[], own.as_slice()).await {
+    let empty = Cluster {
+        node_addresses: own.as_slice(),
+        ..Cluster::default()
+    };
+    match place.read(empty).await {
         Ok(entries) => Some((place, entries)),
         Err(failure) => {
             tracing::info!(
@@ -136,7 +157,7 @@ async fn entries_here(address: &str) -> Option<(LocalResolver, Entries)> {
     }
 }
 
-/// Offers a migration if there are entries and a terminal. The answer no is no failure.
+/// Offers a migration in a terminal, if there are entries or a list to share. The answer no is no failure.
 pub async fn offer(
     place: &impl Place,
     client: &mut Client,
@@ -145,7 +166,11 @@ pub async fn offer(
     journal_directory: &Path,
     user: &impl User,
 ) -> Result<(), Failure> {
-    if !user.is_present() || !cluster::entries_of(place, client).await?.are_movable() {
+    if !user.is_present() {
+        return Ok(());
+    }
+    let can_share = router.is_none() && can_offer_sharing();
+    if !can_share && !cluster::entries_of(place, client, &[]).await?.are_movable() {
         return Ok(());
     }
     if router.is_some() {
@@ -198,6 +223,7 @@ pub async fn run(
         arguments,
         user,
         journal,
+        held: last.iter().flat_map(|last| last.held.clone()).collect(),
     };
 
     match last {
@@ -208,6 +234,9 @@ pub async fn run(
         Some(last) if last.phase != Phase::Done => migration.resume(last).await,
         done => {
             migration.journal.keep(done);
+            if arguments.accept_differences {
+                migration.held.clear();
+            }
             migration.begin(unconnected).await
         }
     }
@@ -220,15 +249,24 @@ struct Migration<'a, P, U> {
     arguments: &'a Migrate,
     user: &'a U,
     journal: Journal,
+    /// As [`Move::held`].
+    held: Vec<String>,
     report: MigrationReport,
+}
+
+/// What follows from the steps of one try.
+enum Verdict {
+    Keep,
+    TryAgain,
 }
 
 impl<P: Place, U: User> Migration<'_, P, U> {
     async fn begin(&mut self, unconnected: Option<Unconnected>) -> Result<(), Failure> {
+        self.choose_sharing().await?;
         let entries = self.entries().await?;
         self.report
             .describe(&entries.plan, self.place.forwards_records());
-        if !entries.are_movable() {
+        if !entries.are_movable() && !self.report.starts_sharing {
             return self.show(Outcome::NothingToDo);
         }
         self.place.check_container()?;
@@ -241,12 +279,20 @@ impl<P: Place, U: User> Migration<'_, P, U> {
             }
             return self.show(Outcome::Planned);
         }
-        self.confirm(needs_connection).await?;
+        if entries.are_movable() {
+            self.confirm(needs_connection).await?;
+        } else {
+            self.user.tell(&self.report.inventory());
+        }
 
         let progress = self.user.progress("saving the answers");
         let mut questions = Questions::of(&entries.sources);
         if needs_connection && let Some(name) = entries.own_name() {
             questions.add_machine(&name, None);
+        }
+        let leases = self.save_leases().await?;
+        for name in leases.iter().flat_map(|saved| saved.names.names()) {
+            questions.add_lease(&name);
         }
         let answers = SavedAnswers::ask(self.place.server(), questions, &progress).await;
         drop(progress);
@@ -263,17 +309,32 @@ impl<P: Place, U: User> Migration<'_, P, U> {
             }
             answers.allow(connecting);
         }
+        for deleted in &entries.plan.deleted_names {
+            answers.forget(deleted.address, |name| deleted.matches(name));
+        }
 
-        let (_, revision) = cluster::rows(self.client).await?;
-        let claim = claims::new_claim(self.arguments.router.as_deref(), revision);
-        let record = Move::new(
-            answers,
-            entries.plan.manual,
-            self.place.connection()?,
-            claim,
-        );
+        let record = Move {
+            leases,
+            ..self.new_move(answers, &entries).await?
+        };
         self.journal.save(&record)?;
         self.complete(record).await
+    }
+
+    async fn new_move(
+        &mut self,
+        answers: SavedAnswers,
+        entries: &Entries,
+    ) -> Result<Move, Failure> {
+        self.refuse_held_rows(&entries.plan)?;
+        let (_, revision) = cluster::rows(self.client).await?;
+        let claim = claims::new_claim(self.arguments.router.as_deref(), revision);
+        let manual = entries.plan.manual.clone();
+        Ok(Move {
+            held: self.held.clone(),
+            starts_sharing: self.report.starts_sharing,
+            ..Move::new(answers, manual, self.place.connection()?, claim)
+        })
     }
 
     /// Allows a migration without a comparison only if none is possible, and the user accepts any answers.
@@ -305,6 +366,10 @@ impl<P: Place, U: User> Migration<'_, P, U> {
         let verb = self.report.verb();
         let question = if needs_connection {
             format!("{verb} {pronoun} to the cluster? {name} is connected to it, and restarts.")
+        } else if self.report.only_shares() {
+            format!("{verb} {pronoun} to the cluster?")
+        } else if self.report.is_only_outdated() {
+            format!("Disable the outdated lines? {name} restarts.")
         } else {
             format!("{verb} {pronoun} to the cluster? {name} restarts.")
         };
@@ -315,6 +380,7 @@ impl<P: Place, U: User> Migration<'_, P, U> {
     }
 
     async fn resume(&mut self, mut record: Move) -> Result<(), Failure> {
+        self.resume_sharing(&mut record)?;
         // An interrupted restart may have left the resolver stopped.
         if !self.arguments.dry_run
             && let Err(cause) = self.apply(&mut record, Vec::new()).await
@@ -345,9 +411,13 @@ impl<P: Place, U: User> Migration<'_, P, U> {
     /// Performs the steps, and then keeps the result or rolls it back.
     async fn complete(&mut self, mut record: Move) -> Result<(), Failure> {
         let mut interrupt = Interrupt::watch();
-        if let Err(cause) = self.perform_and_judge(&mut record, &mut interrupt).await {
-            // The rollback keeps `interrupt`: Ctrl-C may end a child process, and so a step, before this process sees it.
-            return Err(self.abort(record, cause).await);
+        loop {
+            match self.perform_and_judge(&mut record, &mut interrupt).await {
+                Ok(Verdict::Keep) => break,
+                Ok(Verdict::TryAgain) => record = self.begin_second_try(record, &interrupt).await?,
+                // The rollback keeps `interrupt`: Ctrl-C may end a child process, and so a step, before this process sees it.
+                Err(cause) => return Err(self.abort(record, cause).await),
+            }
         }
 
         if let Some(step) = &record.user_step {
@@ -407,21 +477,22 @@ impl<P: Place, U: User> Migration<'_, P, U> {
         &mut self,
         record: &mut Move,
         interrupt: &mut Interrupt,
-    ) -> Result<(), Failure> {
+    ) -> Result<Verdict, Failure> {
         self.perform(record, interrupt).await?;
         if record.user_step.is_some() {
-            return Ok(());
+            return Ok(Verdict::Keep);
         }
+        self.share(record, interrupt).await?;
         if record.answers.is_empty() {
             self.report.notes.push(NOT_COMPARED.to_owned());
-            return Ok(());
+            return Ok(Verdict::Keep);
         }
         self.report.comparison = tokio::select! {
             comparison = self.compare(record) => comparison,
             () = interrupt.comes() => return Err(steps::interrupted()),
         };
         if self.report.comparison.is_same() {
-            return Ok(());
+            return Ok(Verdict::Keep);
         }
 
         // Nobody can mean to accept a resolver that is down.
@@ -431,7 +502,14 @@ impl<P: Place, U: User> Migration<'_, P, U> {
             return Err(Failure::of(reasons::RESOLVER_SETUP, message));
         }
         if self.arguments.accept_differences {
-            return Ok(());
+            return Ok(Verdict::Keep);
+        }
+        if !record.is_second_try
+            && !self.report.may_replace_rows()
+            && self.require_manual_entries(record).await.is_ok()
+            && (!self.user.is_present() || self.expects_second_try(record).await?)
+        {
+            return Ok(Verdict::TryAgain);
         }
         if self.user.is_present() {
             self.user.tell(&self.report.differences());
@@ -441,23 +519,32 @@ impl<P: Place, U: User> Migration<'_, P, U> {
                 .affirms("Keep the migration with these differences?", interrupt)
                 .await?
             {
-                return Ok(());
+                return Ok(Verdict::Keep);
             }
         }
+        Err(self.answers_differ())
+    }
+
+    fn answers_differ(&self) -> Failure {
         let count = counted(self.report.comparison.differences.len(), "answer");
-        Err(Failure::of(
-            reasons::ANSWERS_DIFFER,
-            format!("the migration changes {count} of {name}"),
-        ))
+        let message = format!("the migration changes {count} of {}", self.place.name());
+        Failure::of(reasons::ANSWERS_DIFFER, message)
     }
 
     async fn entries(&mut self) -> Result<Entries, Failure> {
-        cluster::entries_of(self.place, self.client).await
+        let mut entries = cluster::entries_of(self.place, self.client, &self.held).await?;
+        if self.report.starts_sharing {
+            spare_list(&mut entries.plan, None)?;
+        } else {
+            drop_marker(&mut entries.plan)?;
+        }
+        Ok(entries)
     }
 
     async fn compare(&self, record: &Move) -> Comparison {
         let progress = self.user.progress("comparing the answers");
-        record.answers.compare(self.place.server(), &progress).await
+        let answers = self.lasting_answers(record).await;
+        answers.compare(self.place.server(), &progress).await
     }
 
     fn show(&mut self, outcome: Outcome) -> Result<(), Failure> {

@@ -30,6 +30,7 @@ mod reach;
 pub(crate) mod reconnect;
 mod report;
 mod reverse_name;
+pub(crate) mod shared_list;
 pub(crate) mod short_names;
 mod step;
 pub(crate) mod sync_note;
@@ -171,13 +172,15 @@ pub(crate) async fn move_own_name(address: IpAddr, user: &impl User) -> Result<(
     reload_resolver(&node.config, &node.config.name, user).await
 }
 
-/// Removes everything that [`connect`] has added. The node keeps running.
+/// Removes everything that [`connect`] has added, apart from upstream servers. The node keeps running.
 pub async fn undo(user: &impl User) -> Result<Connection, Failure> {
     require_root(ONLY_ROOT)?;
     let node = OwnNode::find()?;
     let was_read = reads_reservations(&node);
     let warning = reservations_warning(&node.config).filter(|_| was_read);
     let _sync_note = SyncNote::watch(user);
+    shared_list::stop_sharing(&node).await?;
+    shared_list::release(&node.config, user).await;
     let mut undone = remove_additions(&node).await?;
     // The user may have written the table and the setting.
     if let Some(warning) = warning.filter(|_| !reads_reservations(&node)) {
@@ -406,16 +409,21 @@ async fn change_additions(
     change: fn(&Additions) -> (Additions, Vec<report::ConnectionStep>),
     state: ConnectionState,
 ) -> Result<Connection, Failure> {
+    let mut notes = Vec::new();
+    if !matches!(state, ConnectionState::Restored) {
+        notes = Additions::read(&node.path)?.release_upstream()?;
+    }
     let before = Additions::read(&node.path)?;
     let (after, steps) = change(&before);
     let (restarted, left_to_user) = Executor::new(node, &before, &after)
         .follow_records()
         .await?;
+    notes.extend(left_to_user);
     Ok(Connection {
         state,
         resolver: None,
         steps,
-        notes: Vec::from_iter(left_to_user),
+        notes,
         restarted,
         is_confirmed: false,
         answer: None,

@@ -1,5 +1,6 @@
 //! The operating system: which one it is, its service manager, and its programs.
 
+pub mod flash_copy;
 pub(crate) mod own_node;
 pub mod procd;
 pub(crate) mod readers;

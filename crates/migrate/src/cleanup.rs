@@ -20,6 +20,8 @@ pub(crate) struct Fates {
     pub(crate) recorded: Vec<u32>,
     /// Those that a reservation needs, with its address.
     pub(crate) reserved: Vec<(u32, Address)>,
+    /// Those that can answer their wildcards while the node is stopped.
+    fallbacks: BTreeSet<u32>,
 }
 
 /// What must stay although the file is imported.
@@ -41,6 +43,8 @@ pub struct Cleanup {
     pub means: Means,
     /// The lines that stay for [`Needed::addresses`].
     pub for_nodes: Vec<u32>,
+    /// Whether `address=` lines stay, because they answer while the node is stopped.
+    pub has_fallbacks: bool,
 }
 
 /// How the user deletes entries.
@@ -67,6 +71,12 @@ impl Fates {
         }
     }
 
+    pub(crate) fn fallback(&mut self, line: u32) {
+        if self.fallbacks.len() < NAMES_MAX {
+            self.fallbacks.insert(line);
+        }
+    }
+
     pub(crate) fn leave_out(&mut self, line: u32) {
         if self.left_out.len() <= NAMES_MAX {
             self.left_out.push(line);
@@ -86,7 +96,9 @@ impl Fates {
             .filter(|(_, address)| needed.addresses.contains(address));
         let for_nodes = sort::set(of_nodes.map(|(line, _)| *line));
         let mut lines = self.lines(needed);
-        lines.whole.retain(|line| !for_nodes.contains(line));
+        lines
+            .whole
+            .retain(|line| !for_nodes.contains(line) && !self.fallbacks.contains(line));
         let text = text::decode(file)
             .ok()
             .filter(|_| !archive::is_archive(file));
@@ -123,6 +135,7 @@ impl Fates {
             lines: lines.whole.into_iter().collect(),
             means,
             for_nodes: for_nodes.into_iter().collect(),
+            has_fallbacks: !self.fallbacks.is_empty(),
         })
     }
 

@@ -364,6 +364,8 @@ impl Content {
             None if adguard::leases::is_file(&file) => {
                 (ImportFormat::Program(Program::AdGuardHome), None)
             }
+            // As a hosts file, it would make a host of the marker.
+            None if pihole::is_shared_list(&file) => (ImportFormat::Program(Program::PiHole), None),
             // Any other file that fits its suffix is never taken for another.
             None => match parse_within(by_suffix, &file, Invalid::Reject, room) {
                 // A file with only comments fits every format.

@@ -15,6 +15,7 @@ use std::collections::{BTreeSet, HashMap, HashSet};
 use std::iter::successors;
 use std::net::IpAddr;
 
+use ::dnsmasq::fallback::AddressLine;
 pub(crate) use dnsmasq::is_lease_time;
 use dnsmasq::{
     Cname, DomainRule, HostRecord, Key, Line, PathOption, Settings, Switch, Target, Word,
@@ -320,6 +321,9 @@ impl Reader {
         let Target::Address(address) = rule.target else {
             return self.local_domains(setting.line, names);
         };
+        if AddressLine::of_rule(rule).is_some() {
+            self.records.fates.fallback(setting.line);
+        }
         let addresses: &[&str] = match address {
             "#" => &["0.0.0.0", "::"],
             _ if address.parse::<IpAddr>().is_ok() => &[address],

@@ -11,6 +11,8 @@ mod below_hosts;
 mod commenting;
 mod counts;
 mod definition;
+mod device_names;
+mod fallbacks;
 mod holding;
 mod item;
 mod local_rules;
@@ -18,11 +20,14 @@ mod newer_entries;
 mod pihole_lists;
 mod reading;
 mod rows;
+mod suspects;
+mod uci_return;
 mod uci_sections;
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use derive_more::Display;
+use dnsmasq::fallback::RemovedAddresses;
 use dnsmasq::files;
 use hosts::{Address, Comment, Host, HostFields, HostId, Ttl};
 use hosts_formats::FileFormat;
@@ -33,9 +38,12 @@ use crate::content::json_object;
 use crate::limits::RECORD_CHARS_MAX;
 use crate::{Content, ContentError, ImportFormat, Options, Take};
 pub use counts::Counts;
+pub use fallbacks::DeletedName;
 use item::{Item, Items};
 pub use newer_entries::{NewerEntries, Returned};
 use reading::Reading;
+pub use suspects::{ChangedAnswer, suspects};
+pub use uci_return::{UCI_FILE, move_to_uci};
 
 /// The format of a file of a resolver.
 #[derive(Copy, Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -90,6 +98,12 @@ pub struct Cluster<'a> {
     pub keeps_leases: bool,
     /// The same for wildcards and other records.
     pub keeps_records: bool,
+    /// Whether the routes of a node win over `address=` lines, so that those can stay as fallbacks.
+    pub covers_address_lines: bool,
+    /// The addresses that its names have lost.
+    pub removed: Option<&'a RemovedAddresses>,
+    /// The [`suspects`] of an earlier try, which are neither imported nor disabled.
+    pub held: &'a [String],
 }
 
 /// What a migration changes.
@@ -103,8 +117,14 @@ pub struct Plan {
     pub counts: Counts,
     /// How many entries stay, although their names are imported.
     pub copied: usize,
-    /// The names of the replaced wildcards and other records that no hosts file can hold.
+    /// The names of the replaced wildcards and other records that neither a hosts file nor a fallback answers.
     pub record_names: BTreeSet<String>,
+    /// The `address=` lines that the cluster replaces, and that stay.
+    pub fallbacks: Vec<Remark>,
+    /// The `address=` lines that are disabled without an import, because their names have changed in the cluster.
+    pub outdated: Vec<Remark>,
+    /// The names whose answers end with those lines.
+    pub deleted_names: Vec<DeletedName>,
     /// The names of the records that repeat a wildcard below a host.
     pub repeated_wildcards: Vec<String>,
     /// One edit for each file. That of pihole.toml is the last, because Pi-hole restarts when it is written.
@@ -115,6 +135,8 @@ pub struct Plan {
     pub manual: Vec<String>,
     /// The entries that contradict the cluster. They are neither imported nor disabled.
     pub conflicts: Vec<Remark>,
+    /// The entries that stay because of [`Cluster::held`].
+    pub held: Vec<Remark>,
     /// The other entries that stay, apart from block lists and lines about the machine itself.
     pub kept: Vec<Remark>,
 }
@@ -153,9 +175,13 @@ pub struct Unreadable {
 pub fn plan(files: &[SettingsFile], cluster: Cluster<'_>) -> Result<Plan, Unreadable> {
     let items = Items::of(files)?;
     let mut plan = Plan::default();
+    let held = holding::suspected(&items, cluster.held);
+    plan.held = remarks(&items, &held);
 
     // Leaving an entry out changes what others mean, such as an alias of its name. So the rest is read again.
-    let mut excluded = BTreeSet::new();
+    let mut excluded = BTreeSet::from_iter(held.into_keys());
+    let outdated = plan.add_outdated(&items, &excluded, cluster);
+    excluded.extend(&outdated);
     let mut rounds = 0;
     let (reading, missing) = loop {
         let reading = Reading::of(&items, &excluded, cluster)?;
@@ -178,14 +204,18 @@ pub fn plan(files: &[SettingsFile], cluster: Cluster<'_>) -> Result<Plan, Unread
         plan.conflicts.extend(conflicts);
     };
 
-    plan.counts = Counts::of(&items, &reading);
     plan.copied = missing.sources.difference(&reading.whole).count();
-    plan.record_names = reading.record_names(cluster);
+    plan.record_names.extend(reading.record_names());
     plan.repeated_wildcards = reading.repeated_wildcards.iter().cloned().collect();
     plan.rows = missing.rows;
     plan.shared = missing.shared;
     plan.kept = remarks(&items, &reading.kept);
-    let mut replaced = reading.whole.clone();
+    let fallbacks = plan.add_fallbacks(&items, &reading, cluster);
+    let imported_earlier = &fallbacks - &missing.sources;
+    plan.counts = Counts::of(&items, &reading, &imported_earlier);
+
+    let mut replaced = &reading.whole - &fallbacks;
+    replaced.extend(outdated);
     replaced.extend(local_rules::of_moved_records(&items, &reading));
     for file in files {
         let whole = replaced.iter().filter_map(|number| items.get(*number));

@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use ::dnsmasq::{Key, Switch};
 use hosts::limits::FILE_LINE_BYTES_MAX;
 use hosts_formats::{ParseFault, TomlCharacter};
+use pihole::rows::{MARKER_NAME, is_marker};
 use pihole::{
     CNAME_RECORDS, ComposeVariable, DHCP_HOSTS, DNSMASQ_LINES, Document, HOST_RECORD, Invalid,
     Shape,
@@ -33,6 +34,16 @@ const KEYS: [(&str, &str); 9] = [
     ("misc", "dnsmasq_lines"),
     ("misc", "etc_dnsmasq_d"),
 ];
+
+/// Whether a file is the `custom.list` of a shared list.
+pub(crate) fn is_shared_list(file: &[u8]) -> bool {
+    str::from_utf8(file).is_ok_and(|text| {
+        text.contains(MARKER_NAME)
+            && text
+                .lines()
+                .any(|line| line.starts_with("0.0.0.0") && is_marker(line))
+    })
+}
 
 /// Whether a text is a `pihole.toml`. The files of version 5 are a hosts file and a configuration of dnsmasq.
 pub(crate) fn recognises(text: &str) -> bool {
@@ -233,7 +244,7 @@ const LISTS: [&str; 5] = [
 
 /// Adds a line of a hosts file. Names without a dot also get the `domain`.
 fn add_host(records: &mut Records, line: u32, host: &str, domain: Option<&str>) {
-    if records.is_rejected() {
+    if records.is_rejected() || is_marker(host) {
         return;
     }
     if host.len() > FILE_LINE_BYTES_MAX {

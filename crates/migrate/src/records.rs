@@ -136,7 +136,7 @@ pub(crate) struct Records {
     pub(crate) short_lease: Option<u32>,
     pub(crate) device_alias: Option<u32>,
     pub(crate) latin_text: Option<u32>,
-    fates: Fates,
+    pub(crate) fates: Fates,
     pub(crate) one_family: OneFamily,
     kinds: Kinds,
     /// The number of invalid records among those left out.

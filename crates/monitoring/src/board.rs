@@ -72,6 +72,8 @@ pub struct StatusBoard {
     pub leases: watch::Receiver<Option<LeaseStatus>>,
     /// Reservations: the state of their file; `None` without `[reservations]`.
     pub reservations: watch::Receiver<Option<ReservationFile>>,
+    /// Sharing: the state of the resolver's own list; `None` without `[shared_list]`.
+    pub shared_list: watch::Receiver<Option<proto::cluster::SharedList>>,
     /// Page: whether it and the JSON API are served.
     pub web: watch::Receiver<WebState>,
     /// Port for health checks and metrics: why it is not open; empty if it is open or off.

@@ -50,6 +50,8 @@ pub struct ResolverState {
     pub machine_names: Vec<String>,
     /// Whether these two lists are still unknown.
     pub has_unread_names: bool,
+    /// The first `address=` lines that answer a name that was deleted in the cluster.
+    pub lines_of_deleted_names: Vec<String>,
     /// The IP addresses to which dnsmasq forwards.
     pub upstream_servers: Vec<String>,
     /// Whether dnsmasq serves no DHCP, and takes upstream servers from resolv.conf.
@@ -110,6 +112,7 @@ impl ResolverState {
             unmigrated_names: Vec::new(),
             machine_names: Vec::new(),
             has_unread_names: true,
+            lines_of_deleted_names: Vec::new(),
             upstream_servers: Vec::new(),
             follows_resolv_conf: false,
             lacks_upstream: false,
@@ -185,6 +188,7 @@ impl ResolverState {
             unmigrated_names: self.unmigrated_names.clone(),
             machine_names: self.machine_names.clone(),
             has_unread_names: self.has_unread_names,
+            lines_of_deleted_names: self.lines_of_deleted_names.clone(),
             upstream_servers: self.upstream_servers.clone(),
             follows_resolv_conf: self.follows_resolv_conf,
             lacks_upstream: self.lacks_upstream,

@@ -34,6 +34,7 @@ mod leases;
 mod member_file;
 mod mounts;
 mod resolver;
+mod shared_list;
 mod validate;
 pub mod vote_folder;
 mod web;
@@ -46,6 +47,7 @@ pub use leases::{ContainersConfig, LeasesConfig, usual_lease_files};
 pub use member_file::{MemberFile, MemberFileError, Stage, member_tls, more_cas};
 pub use mounts::{is_in_memory, path_is_in_memory};
 pub use resolver::resolver_address;
+pub use shared_list::SharedList;
 use validate::Check;
 pub use validate::{is_loopback, is_peer_address};
 pub use web::WebConfig;
@@ -93,6 +95,8 @@ pub struct Config {
     pub leases: Option<LeasesConfig>,
     /// The directory from which dnsmasq reads reservations; `None`: the node writes none.
     pub reservations: Option<PathBuf>,
+    /// The resolver's own list of names; `None`: the node does not share it.
+    pub shared_list: Option<SharedList>,
     /// The cluster this node belongs to.
     pub cluster: ClusterId,
     /// The initial members, in the order of the file. The first one initializes the cluster. For a node with a

@@ -21,6 +21,8 @@
 //! | `SITE` | the site whose answers the secondaries of the DNS port have | `probes::alone` |
 //! | `REACHED` | the targets of checks that the node has once found up | `probes::reached` |
 //! | `ADDRESS` | the node's IP address, once the machine has had it; whether the node has moved | `server::own_address` |
+//! | `SHARED_LIST` | the resolver's list as last read and written, and its edits that wait | `resolving::sharing` |
+//! | `replaced-rows.hosts` | the rows of that list that the cluster has replaced | `resolving::sharing` |
 //! | `ssh/` | the key and the host key for each router that the node looks after | `resolving::copy` |
 //! | `raft/` | identity, log, snapshots and state store | `raft_store` |
 //!
@@ -110,11 +112,17 @@ pub const SAVED_HOSTS: &str = "saved-hosts-";
 /// The prefix of a marker file, which says that a former node has saved its hosts. The name of that node follows.
 pub const SAVED_ON: &str = "saved-hosts-on-";
 
+/// Name of the file with the state of the shared list.
+pub const SHARED_LIST: &str = "SHARED_LIST";
+
+/// Name of the file with the rows of the shared list that the cluster has replaced. Only the user deletes it.
+pub const REPLACED_ROWS: &str = "replaced-rows.hosts";
+
 /// Name of the directory with the files of the SSH client.
 pub const SSH: &str = "ssh";
 
 /// What a node deletes when it leaves its cluster. Saved hosts stay, and the directory may have files of others, too.
-pub const ENTRIES: [&str; 20] = [
+pub const ENTRIES: [&str; 21] = [
     REPLACED,
     MEMBER,
     "raft",
@@ -128,6 +136,7 @@ pub const ENTRIES: [&str; 20] = [
     SITE,
     REACHED,
     ADDRESS,
+    SHARED_LIST,
     SSH,
     STARTING,
     FORMER,

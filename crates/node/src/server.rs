@@ -31,6 +31,7 @@ mod replication;
 mod resolver;
 mod schedule;
 mod services;
+mod sharing;
 mod shutdown;
 mod start;
 mod start_files;

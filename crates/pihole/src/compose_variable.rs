@@ -22,7 +22,7 @@ impl ComposeVariable {
     }
 
     /// The name of the variable for `setting`.
-    pub(crate) fn name_of(setting: &str) -> String {
+    pub fn name_of(setting: &str) -> String {
         format!("FTLCONF_{}", setting.replace('.', "_"))
     }
 

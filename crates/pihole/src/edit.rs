@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-use crate::{CNAME_RECORDS, DHCP_HOSTS, DNSMASQ_LINES, Document, HOST_RECORD, UnusableList};
+use crate::{CNAME_RECORDS, DHCP_HOSTS, DNSMASQ_LINES, Document, HOST_RECORD, HOSTS, UnusableList};
 
 impl Document<'_> {
     /// The text in which each key has these items. The caller checks the [`lock`](Self::lock).
@@ -16,7 +16,7 @@ impl Document<'_> {
         let mut changes = BTreeMap::new();
         for (key, items) in lists {
             if *items != self.list(key) {
-                let (span, new) = self.replacement(key, items)?;
+                let (span, new) = self.replacement(key, rendered(key, items))?;
                 changes.insert((span.start, key), (span, new));
             }
         }
@@ -29,13 +29,27 @@ impl Document<'_> {
         Ok(text)
     }
 
+    /// The text with these rows in `dns.hosts`, in Pi-hole's own layout. Pi-hole replaces a file with another layout,
+    /// without a flush, and uses up one of its 15 backups for that.
+    ///
+    /// # Errors
+    /// As [`Self::with_lists`].
+    pub fn with_rows(&self, rows: &[String]) -> Result<String, UnusableList> {
+        let line = |row: &String| format!("\n    {}", toml_of(&row.as_str().into()));
+        let lines = Vec::from_iter(rows.iter().map(line)).join(",");
+        let end = if rows.is_empty() { "" } else { "\n  " };
+        let (span, new) = self.replacement(HOSTS, format!("[{lines}{end}]"))?;
+        let mut text = self.text.to_owned();
+        text.replace_range(span, &new);
+        Ok(text)
+    }
+
     fn replacement(
         &self,
         key: &str,
-        items: &[&str],
+        value: String,
     ) -> Result<(Range<usize>, String), UnusableList> {
         self.check_list(key)?;
-        let value = rendered(key, items);
         if let Some(old) = self.get(key) {
             return Ok((old.span(), value));
         }
@@ -56,14 +70,18 @@ impl Document<'_> {
     }
 }
 
-/// The value of a list, for the file and for `pihole-FTL --config`. TOML reads the strings of JSON, but needs an escape
-/// for DEL.
+/// The value of a list, for the file and for `pihole-FTL --config`.
 pub fn rendered(key: &str, items: &[&str]) -> String {
     let value = if key == HOST_RECORD {
         serde_json::Value::from(items.concat())
     } else {
         serde_json::Value::from(items)
     };
+    toml_of(&value)
+}
+
+/// TOML reads the strings of JSON, but needs an escape for DEL.
+fn toml_of(value: &serde_json::Value) -> String {
     value.to_string().replace('\u{7f}', "\\u007f")
 }
 

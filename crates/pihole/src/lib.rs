@@ -5,6 +5,7 @@
 //! | `document` | the values, their places in the text, and what fixes them |
 //! | `edit` | new items for lists, and whether they restart Pi-hole |
 //! | `rate_limit` | the number of queries that a client may send |
+//! | `rows` | the items of `dns.hosts`, and the marker of a shared list |
 //! | `variables`, `compose_variable` | the environment variables that override the file |
 //!
 //! Keys are written with dots, as in `dns.hosts`.
@@ -13,6 +14,7 @@ mod compose_variable;
 mod document;
 mod edit;
 mod rate_limit;
+pub mod rows;
 mod variables;
 
 pub use compose_variable::ComposeVariable;

@@ -320,15 +320,7 @@ impl Runner {
             let Some(hook) = self.options.hooks.get(place) else {
                 continue;
             };
-            let run = run_once(
-                &self.stop,
-                &*self.shell,
-                hook,
-                &facts,
-                what.revision,
-                what.coalesced,
-            )
-            .await;
+            let run = self.run_across_restart(hook, &facts, what).await;
             let result = run.result.clone();
             self.reports.send_modify(|reports| {
                 if let Some(report) = reports.get_mut(place) {
@@ -347,6 +339,33 @@ impl Runner {
             self.unsaved = Some(file.clone());
         }
         ControlFlow::Continue(failed)
+    }
+
+    /// Runs a hook, and again while it finds no Pi-hole, which restarts itself after each sync and many changes of settings.
+    async fn run_across_restart(&self, hook: &Hook, facts: &Facts, what: &Due) -> HookRun {
+        let deadline = Instant::now() + limits::PIHOLE_RESTART;
+        loop {
+            let shell = &*self.shell;
+            let run = run_once(
+                &self.stop,
+                shell,
+                hook,
+                facts,
+                what.revision,
+                what.coalesced,
+            )
+            .await;
+            let lacks_pihole = run.has_failed()
+                && findings::legacy::read_hook_finds_no_resolver(&run.last_line)
+                && run.last_line.contains(reload::PIHOLE.program);
+            if !lacks_pihole || Instant::now() >= deadline {
+                return run;
+            }
+            let pause = tokio::time::sleep(limits::HOOK_REST);
+            if self.stop.run_until_cancelled(pause).await.is_none() {
+                return run;
+            }
+        }
     }
 
     fn facts(&self, now: &Published, what: &Due) -> Facts {

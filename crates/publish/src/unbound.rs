@@ -13,21 +13,24 @@ mod coverage;
 mod data_file;
 mod inherited;
 mod pending;
+mod redirects;
 pub mod settings;
 
 use crate::Files;
 use batch::{Batch, Update};
 use control::Version;
 use data_file::DataFile;
-use dns::local_data::{LocalData, Source, lines_of};
+use dns::local_data::{LocalData, Source, Wildcard};
+use dns::local_domain::is_private;
 use dns::name_set::NameSet;
 use dns::own_lines::OwnLine;
 use findings::faults::resolver::Difference;
 use hosts::Hostname;
 use inherited::Inherited;
 use pending::Pending;
+use redirects::{REDIRECT, Redirects, declared_type};
 use settings::{MountedPaths, Settings, domains_of};
-use std::collections::{BTreeSet, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::io::BufReader;
 use std::mem;
 use std::path::PathBuf;
@@ -56,6 +59,7 @@ pub struct Writer<S = LocalData> {
     file: DataFile,
     /// The user's lines about the names in the other fields.
     settings: Settings,
+    redirects: Redirects,
     /// The names for which Unbound may differ from the file.
     pending: Pending,
     /// Whether a new name among those has the right answers only with its zone.
@@ -93,6 +97,7 @@ impl<S: Source> Writer<S> {
             inherited,
             file: DataFile::default(),
             settings: Settings::default(),
+            redirects: Redirects::default(),
             pending: Pending::default(),
             lacks_zone: false,
             deleted: BTreeSet::new(),
@@ -101,13 +106,20 @@ impl<S: Source> Writer<S> {
 
     /// Takes the present `data`, and finds the user's lines about these names and about the `others` of the cluster.
     pub fn set(&mut self, data: S, others: &BTreeSet<Hostname>) {
+        let wildcards = data.wildcards();
+        let mut wanted = NameSet::from_iter(others.iter().map(Hostname::as_str));
+        wanted.extend(wildcards.keys().chain(self.redirects.names()));
+        wanted.extend(wildcards.values().flat_map(|wildcard| &wildcard.exceptions));
+
         let removed = match self.data.take() {
-            Some(before) => self.schedule_changes(&before, &data, others),
-            None => self.schedule_all(&data, others),
+            Some(before) => self.schedule_changes(&before, &data, wildcards, &wanted),
+            None => self.schedule_all(&data, wildcards, &wanted),
         };
         self.schedule_below(&removed, &data);
+        // A repair would remove the local zone that lets queries through to a transferred zone.
+        let deleted = removed.iter().filter(|name| !data.is_transferred(name));
         self.deleted
-            .extend(removed.iter().take(DELETED_MAX).map(str::to_owned));
+            .extend(deleted.take(DELETED_MAX).map(str::to_owned));
         while self.deleted.len() > DELETED_MAX {
             self.deleted.pop_first();
         }
@@ -115,14 +127,21 @@ impl<S: Source> Writer<S> {
     }
 
     /// Compares the first data with the inherited file. Returns the removed names.
-    fn schedule_all(&mut self, data: &S, others: &BTreeSet<Hostname>) -> NameSet {
+    fn schedule_all(
+        &mut self,
+        data: &S,
+        wildcards: BTreeMap<String, Wildcard>,
+        others: &NameSet,
+    ) -> NameSet {
         let inherited = mem::take(&mut self.inherited);
         let mut names = data.names_within("");
         names.extend(inherited.names.iter());
+        names.extend(inherited.redirects.names());
         self.settings = self.read_settings(&names, others);
+        self.redirects = Redirects::new(wildcards, &self.settings);
 
         self.pending.schedule(&names, |name| {
-            let records = records_of(data, &self.settings, name);
+            let records = self.redirects.records(name, data, &self.settings);
             if inherited.has_exactly(name, &records) {
                 return Some(Update::Add);
             }
@@ -130,37 +149,59 @@ impl<S: Source> Writer<S> {
                 return Some(Update::Replace);
             }
             if records.is_empty() {
-                return None;
+                return self
+                    .redirects
+                    .exceptions
+                    .contains(name)
+                    .then_some(Update::Add);
             }
-            self.lacks_zone |= self.settings.depends_on_zone(name);
+            self.lacks_zone |=
+                self.settings.depends_on_zone(name) || self.redirects.covers(name, &self.settings);
             Some(Update::Add)
         });
+        self.schedule_redirects(&inherited.redirects, data);
+
         let replaced = self.pending.replaced.iter();
         replaced
-            .filter(|name| records_of(data, &self.settings, name).is_empty())
+            .filter(|name| {
+                self.redirects
+                    .records(name, data, &self.settings)
+                    .is_empty()
+            })
             .collect()
     }
 
     /// Compares the names that may have changed. Returns the removed names.
-    fn schedule_changes(&mut self, before: &S, data: &S, others: &BTreeSet<Hostname>) -> NameSet {
+    fn schedule_changes(
+        &mut self,
+        before: &S,
+        data: &S,
+        wildcards: BTreeMap<String, Wildcard>,
+        others: &NameSet,
+    ) -> NameSet {
         let mut names = data.changed_since(before);
         let replaced_settings = self.refresh_settings(data, &mut names, others);
         let settings = &self.settings;
         let old_settings = replaced_settings.as_ref().unwrap_or(settings);
+        let old_redirects = mem::replace(&mut self.redirects, Redirects::new(wildcards, settings));
+        let redirects = &self.redirects;
+        names.extend(old_redirects.domains.keys().chain(redirects.domains.keys()));
 
         let mut is_changed = Vec::with_capacity(names.len());
         self.pending.schedule(&names, |name| {
-            let old = records_of(before, old_settings, name);
-            let new = records_of(data, settings, name);
+            let old = old_redirects.records(name, before, old_settings);
+            let new = redirects.records(name, data, settings);
             // Unbound may have read the new settings together with the old file.
-            let has_other_zone =
-                !old.is_empty() && settings.needs_zone(name) != old_settings.needs_zone(name);
+            let has_other_zone = !old.is_empty()
+                && redirects.needs_zone(name, settings)
+                    != old_redirects.needs_zone(name, old_settings);
             is_changed.push(old != new || has_other_zone);
             if old == new && !has_other_zone {
                 return None;
             }
             if old.is_empty() {
-                self.lacks_zone |= settings.depends_on_zone(name);
+                self.lacks_zone |=
+                    settings.depends_on_zone(name) || redirects.covers(name, settings);
                 self.deleted.remove(name);
                 return Some(Update::Add);
             }
@@ -179,9 +220,51 @@ impl<S: Source> Writer<S> {
             .filter_map(|(name, is_changed)| is_changed.then_some(name));
         self.file.changed.extend(changed.clone());
         let replaced = changed.filter(|name| self.pending.replaced.contains(name));
-        replaced
-            .filter(|name| records_of(data, settings, name).is_empty())
-            .collect()
+        let removed = replaced
+            .filter(|name| redirects.records(name, data, settings).is_empty())
+            .collect();
+        self.schedule_redirects(&old_redirects, data);
+        removed
+    }
+
+    /// Schedules the names whose zone changes because a wildcard or an exception begins or ends.
+    fn schedule_redirects(&mut self, old: &Redirects, data: &S) {
+        let settings = &self.settings;
+        let new = &self.redirects;
+        let earlier = old.domains.keys().chain(&old.ended);
+        let ended: BTreeSet<_> = earlier.filter(|domain| !new.has(domain)).cloned().collect();
+        let is_new = |domain: &&String| !old.has(domain) || old.begun.contains(*domain);
+        let begun: BTreeSet<_> = new.domains.keys().filter(is_new).cloned().collect();
+
+        let keeps_zone = |domain: &String| match declared_type(domain, data, settings) {
+            Some(kind) => kind != REDIRECT,
+            None if new.records(domain, data, settings).is_empty() => false,
+            None => settings.depends_on_zone(domain) || new.covers(domain, settings),
+        };
+        self.lacks_zone |= !begun.is_empty()
+            || !new.exceptions.is_subset(&old.exceptions)
+            || ended.iter().any(keeps_zone);
+
+        let mut names = NameSet::from_iter(new.exceptions.symmetric_difference(&old.exceptions));
+        for domain in ended
+            .difference(&old.ended)
+            .chain(begun.difference(&old.begun))
+        {
+            let below = data.names_within(domain);
+            let in_file = below
+                .iter()
+                .filter(|name| !new.records(name, data, settings).is_empty());
+            // A removed zone can uncover old records.
+            let deleted = self
+                .deleted
+                .iter()
+                .filter(|name| dns::is_within(name, domain));
+            names.extend(in_file.chain(deleted.chain([domain]).map(String::as_str)));
+        }
+        self.pending.replaced.extend(names.iter());
+        self.file.changed.extend(names.iter());
+        self.redirects.begun = begun;
+        self.redirects.ended = ended;
     }
 
     /// Reads the user's settings if they have changed, or may have lines about a new name. It then returns the old
@@ -190,11 +273,11 @@ impl<S: Source> Writer<S> {
         &mut self,
         data: &S,
         changed: &mut NameSet,
-        others: &BTreeSet<Hostname>,
+        others: &NameSet,
     ) -> Option<Settings> {
         let is_covered = changed
             .iter()
-            .chain(others.iter().map(Hostname::as_str))
+            .chain(others.iter())
             .all(|name| self.settings.covers(name));
         if is_covered && self.settings.problem.is_none() && !self.settings.is_changed() {
             return None;
@@ -207,18 +290,15 @@ impl<S: Source> Writer<S> {
         let old = &self.settings;
         if !new.has_same_effect(old) {
             changed.extend(names.iter().filter(|name| {
-                new.needs_zone(name) != old.needs_zone(name)
+                self.redirects.needs_zone(name, &new) != self.redirects.needs_zone(name, old)
                     || new.has_alias(name) != old.has_alias(name)
             }));
         }
         Some(mem::replace(&mut self.settings, new))
     }
 
-    fn read_settings(&self, names: &NameSet, others: &BTreeSet<Hostname>) -> Settings {
-        let wanted: HashSet<_> = names
-            .iter()
-            .chain(others.iter().map(Hostname::as_str))
-            .collect();
+    fn read_settings(&self, names: &NameSet, others: &NameSet) -> Settings {
+        let wanted: HashSet<_> = names.iter().chain(others.iter()).collect();
         Settings::read_mounted(&self.places.settings, &self.places.mounts, Some(&wanted))
     }
 
@@ -245,7 +325,12 @@ impl<S: Source> Writer<S> {
                 .iter()
                 .filter(|name| is_below(name) && self.pending.get(name).is_none());
             let kept: NameSet = unscheduled
-                .filter(|name| !records_of(data, &self.settings, name).is_empty())
+                .filter(|name| {
+                    !self
+                        .redirects
+                        .records(name, data, &self.settings)
+                        .is_empty()
+                })
                 .collect();
             self.pending
                 .schedule(&kept, |_| Some(Update::Amend(Vec::new())));
@@ -259,7 +344,7 @@ impl<S: Source> Writer<S> {
 
     fn records(&self, name: &str) -> Vec<String> {
         match &self.data {
-            Some(data) => records_of(data, &self.settings, name),
+            Some(data) => self.redirects.records(name, data, &self.settings),
             None => Vec::new(),
         }
     }
@@ -278,9 +363,13 @@ impl<S: Source> Writer<S> {
             return;
         };
         let names = data.names_within("");
-        let in_file = names
-            .iter()
-            .filter(|name| !records_of(data, &self.settings, name).is_empty());
+        self.pending.replaced.extend(self.redirects.names());
+        let in_file = names.iter().filter(|name| {
+            !self
+                .redirects
+                .records(name, data, &self.settings)
+                .is_empty()
+        });
         self.pending
             .replaced
             .extend(in_file.chain(self.deleted.iter().map(String::as_str)));
@@ -295,6 +384,14 @@ impl<S: Source> Writer<S> {
         self.write(files)?;
         let result = self.send_pending();
         // The delivered names are no longer outdated.
+        self.redirects
+            .begun
+            .retain(|domain| self.pending.removes(domain));
+        let ended = mem::take(&mut self.redirects.ended).into_iter();
+        let (unsent, sent): (BTreeSet<_>, _) =
+            ended.partition(|domain| self.pending.removes(domain));
+        self.redirects.ended = unsent;
+        self.file.changed.extend(sent);
         self.write(files)?;
         result.map_err(|error| error.difference(&self.places.control))
     }
@@ -323,21 +420,14 @@ impl<S: Source> Writer<S> {
         let Some(data) = &self.data else {
             return Ok(());
         };
-        let settings = &self.settings;
-        let lines = |name: &str| {
-            lines_of(
-                name,
-                &records_of(data, settings, name),
-                settings.needs_zone(name),
-            )
+        let lines = |name: &str| self.redirects.lines(name, data, &self.settings);
+        let all_names = || {
+            let mut names = data.names_within("");
+            names.extend(self.redirects.names());
+            names
         };
-        self.file.write(
-            files,
-            &self.places,
-            &self.pending,
-            &|| data.names_within(""),
-            &lines,
-        )
+        self.file
+            .write(files, &self.places, &self.pending, &all_names, &lines)
     }
 
     fn send_pending(&mut self) -> Result<(), control::Error> {
@@ -374,10 +464,33 @@ impl<S: Source> Writer<S> {
             }
         }
 
+        if needs_reload && result.is_ok() {
+            result = self.relink_wildcards(&names, version);
+        }
+
         let mut rest = Pending::default();
         rest.schedule(&NameSet::from_iter(unsent), |name| self.pending.get(name));
         self.pending = rest;
         result
+    }
+
+    /// Makes the wildcard above each of the `names` again, which links an old Unbound's new zones to it. That would cut
+    /// other links below another zone, and a private domain may have a built-in one.
+    fn relink_wildcards(&self, names: &[&str], version: Version) -> Result<(), control::Error> {
+        let mut outermost = BTreeSet::new();
+        for name in names {
+            let above = domains_of(name).skip(1);
+            let zones = above.filter(|domain| self.has(domain) || self.settings.has_zone(domain));
+            outermost.extend(zones.last());
+        }
+        for domain in outermost {
+            if self.redirects.has(domain) && !is_private(domain) {
+                let mut batch = self.batch(&[(domain, Update::Replace)], version);
+                batch.end_redirect(domain, None);
+                batch.send(&self.places.control)?;
+            }
+        }
+        Ok(())
     }
 
     fn send(&self, names: &[&str], version: Version) -> Result<(), control::Error> {
@@ -402,16 +515,20 @@ impl<S: Source> Writer<S> {
     fn batch(&self, updates: &[(&str, Update)], version: Version) -> Batch {
         let mut batch = Batch::default();
         for (name, update) in updates {
-            batch.add(name, update, &self.records(name), &self.settings, version);
+            batch.add(
+                name,
+                update,
+                &self.records(name),
+                &self.settings,
+                &self.redirects,
+                version,
+            );
+            if let Some(data) = &self.data
+                && self.redirects.ended.contains(*name)
+            {
+                batch.end_redirect(name, declared_type(name, data, &self.settings));
+            }
         }
         batch
     }
-}
-
-/// The records of `name` in the file. Beside a CNAME record in a `redirect` zone, other data would keep Unbound from starting.
-fn records_of(data: &impl Source, settings: &Settings, name: &str) -> Vec<String> {
-    if settings.has_alias(name) {
-        return Vec::new();
-    }
-    data.records(name)
 }

@@ -51,6 +51,11 @@ impl Losses {
         self.0.iter()
     }
 
+    /// Removes a loss that does not apply to the place of the export.
+    pub fn remove(&mut self, loss: Loss) {
+        self.0.retain(|(known, _)| *known != loss);
+    }
+
     pub(crate) fn add(&mut self, loss: Loss, row: &Host) {
         let label = match row.address() {
             Some(address) => format!("{} {address}", row.hostname),

@@ -3,7 +3,7 @@
 //! A wildcard is a `redirect` zone. Each other name is a `transparent` zone, so that no redirect zone above covers it.
 
 use crate::{Loss, Losses};
-use dns::local_data::{LocalData, can_hold};
+use dns::local_data::{LocalData, can_hold, public_challenge};
 use dns::local_domain::is_private;
 use dns::{View, Zones};
 use hosts::limits::CNAMES_MAX;
@@ -97,13 +97,8 @@ impl<'a> LocalZones<'a> {
 
     fn redirect(&mut self, domain: &'a str) {
         self.redirects.insert(domain);
-        // The renewal of a certificate reads this name in the public zone.
-        if !is_private(domain)
-            && let Ok(challenge) = Hostname::stored(&format!("_acme-challenge.{domain}"))
-        {
-            self.records
-                .entry(challenge.as_str().to_owned())
-                .or_default();
+        if let Some(challenge) = public_challenge(domain) {
+            self.records.entry(challenge).or_default();
         }
     }
 

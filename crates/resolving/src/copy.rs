@@ -3,7 +3,7 @@
 //! `session` is the SSH client with the router's receiver behind it, and [`reply`] reads what that sends. The requests are
 //! described in `crates/resolver-control/receiver/receiver.sh`. Each router has its own process and future, so a silent one delays no other.
 
-mod ipv6;
+pub(crate) mod ipv6;
 mod records;
 pub mod reply;
 mod session;
@@ -24,7 +24,6 @@ use identity::ssh::Client;
 use identity::uri_name::ClusterId;
 use leases::{DhcpSettings, Server};
 use monitoring::routers::CopiedRecords;
-use proto::cluster::DhcpOptions;
 use proto::cluster::RouterCopy;
 use proto::cluster::router_copy::Fault;
 use raft_store::Applied;
@@ -314,11 +313,12 @@ impl Keeper<'_> {
             let (handles, site) = (&self.copier.handles, self.router.site.clone());
             let lineage = handles.peers.lineage().unwrap_or(handles.cluster);
             let revision = hosts.revision();
+            let serves_dhcpv6 = state.ipv6.odhcpd_serves_dhcpv6();
             let find = move || {
                 let server = Server {
                     name: &name,
                     site: site.as_ref(),
-                    settings: DhcpSettings::parse(&text, &routes),
+                    settings: DhcpSettings::parse(&text, &routes).beside_odhcpd(serves_dhcpv6),
                     leases: &leases,
                 };
                 let all = server.reservations(&hosts);
@@ -338,14 +338,10 @@ impl Keeper<'_> {
         }
         self.report
             .send_if_modified(|it| replace(&mut it.reservations, now.clone()) != now);
-        let servers = state
-            .settings
-            .dhcp_dns_servers()
-            .filter(|_| state.cut.is_none());
-        let options = servers.map(|all| DhcpOptions {
-            dns_servers: all.iter().map(ToString::to_string).collect(),
-            ..state.ipv6.options(&state.settings)
-        });
+        let options = match state.cut {
+            None => state.ipv6.dhcp_options(&state.settings),
+            Some(_) => None,
+        };
         self.report
             .send_if_modified(|it| replace(&mut it.dhcp_options, options.clone()) != options);
         let has_all = state.cut.is_none() && state.settings.is_on(Switch::NoResolv);

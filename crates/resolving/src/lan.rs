@@ -103,8 +103,7 @@ impl LanProbe<'_> {
     }
 
     async fn ask(&self, server: SocketAddr) -> Result<(), LanFailure> {
-        let localhost =
-            Hostname::stored("localhost").expect("one label of letters is a valid name");
+        let localhost = localhost();
         let (name, expected) = match &self.host {
             Some((name, addresses)) => (name, addresses.as_slice()),
             None => (&localhost, &[][..]),
@@ -136,6 +135,11 @@ impl LanProbe<'_> {
         }
         Err(LanFailure::Differs)
     }
+}
+
+/// A name that a resolver answers without the cluster.
+pub(crate) fn localhost() -> Hostname {
+    Hostname::stored("localhost").expect("one label of letters is a valid name")
 }
 
 /// An IP address of an interface of this machine.

@@ -2,8 +2,8 @@
 //!
 //! [`dns`] is the DNS port, [`leases`] adds the names of DHCP clients and containers, and [`resolver`] checks what the
 //! resolver answers. [`parking`] stops it from asking a closed port. [`routers`] looks after resolvers outside the
-//! cluster, and [`reservations`] gives dnsmasq the fixed addresses. The crates `dns` and `leases` have the rules;
-//! this crate has the sockets, files and tasks.
+//! cluster, and [`reservations`] gives dnsmasq the fixed addresses. [`sharing`] keeps Pi-hole's own list equal to the hosts.
+//! The crates `dns`, `leases` and `shared-list` have the rules; this crate has the sockets, files and tasks.
 #![forbid(unsafe_code)]
 
 pub mod copy;
@@ -14,3 +14,4 @@ pub mod parking;
 pub mod reservations;
 pub mod resolver;
 pub mod routers;
+pub mod sharing;

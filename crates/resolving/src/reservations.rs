@@ -1,6 +1,7 @@
 //! Keeps the reservations of this node's site in the directory that its dnsmasq reads (ADR 60). It also reports a
 //! dnsmasq that serves DHCP without them.
 
+use crate::copy::ipv6::Ipv6Facts;
 use crate::leases::routes;
 use cluster::tasks::PartResult;
 use hosts::failover::Site;
@@ -121,10 +122,13 @@ impl ReservationWriter {
             text.unwrap_or_default(),
             routes(self.kernel_files.as_deref()),
         );
+        let root = self.kernel_files.as_deref();
+        let ipv6 = root.map(Ipv6Facts::of_machine).unwrap_or_default();
         let server = Server {
             name: &self.name,
             site: self.site.as_ref(),
-            settings: DhcpSettings::parse(&text, &routes),
+            settings: DhcpSettings::parse(&text, &routes)
+                .beside_odhcpd(ipv6.odhcpd_serves_dhcpv6()),
             leases,
         };
         let all = server.reservations(hosts);
@@ -136,6 +140,7 @@ impl ReservationWriter {
         let state = ReservationFile {
             is_unread: !directory.is_some_and(is_read),
             needs_restart: found.is_some_and(|it| needs_restart(it, running)),
+            dhcp_options: known.and_then(|found| ipv6.dhcp_options(&found.settings)),
             ..report(&server, all, applied)
         };
         Some((is_written, with_result(state, revision, written.err())))

@@ -9,6 +9,7 @@
 mod all_names;
 mod ask;
 pub mod compare;
+mod deleted_names;
 mod delivery;
 mod differences;
 mod examine;
@@ -26,6 +27,7 @@ mod report;
 mod router;
 #[cfg(test)]
 mod tests;
+mod unbound_answers;
 mod unmigrated;
 mod unqueried;
 
@@ -311,16 +313,25 @@ impl Rounds<'_> {
             settings.clone(),
         );
         let (mut check, avoided) = (mem::take(&mut self.check), self.task.avoided());
+        let shared = Arc::clone(comparer);
         let job = move || {
             check.choose_sample(Vec::new(), &avoided);
             let revision = check.begin();
             let names = sort::set(check.queries().into_iter().map(|it| it.name));
+            let flattened = shared.flattened(&view, &names);
             let present = names.into_iter().map(|name| Compared::new(&view, name));
             let samples = paths.map(|it| it.samples(&view, options(found.as_ref()), &failed));
             let samples = samples.unwrap_or_default();
-            (check, revision, present.collect::<Vec<_>>(), samples)
+            (
+                check,
+                revision,
+                present.collect::<Vec<_>>(),
+                flattened,
+                samples,
+            )
         };
-        let (check, revision, present, samples) = run_blocking(comparer.work, job).await?;
+        let (check, revision, present, flattened, samples) =
+            run_blocking(comparer.work, job).await?;
         self.check = check;
         let samples = self.due_samples(samples);
         let (queries, replies) = self.ask(&samples).await?;
@@ -347,7 +358,8 @@ impl Rounds<'_> {
                 !present.iter().any(is_stored)
                     && comparer.is_short_lease(&query.name.hostname, answer)
             };
-            if present.iter().any(confirms) || is_leased() {
+            let is_replaced = query.kind == RecordType::CNAME && flattened.contains(&query.name);
+            if present.iter().any(confirms) || is_leased() || is_replaced {
                 return None;
             }
             Some(mismatch)
@@ -409,6 +421,13 @@ impl Rounds<'_> {
             self.confirmed = None;
         }
         let follows = !wrong.contains_key(&Path::Resolver) && !wrong.contains_key(&Path::HostsFile);
+        for one in &present {
+            if follows && single.is_none() && self.check.has_changed(&one.name) {
+                single = comparer
+                    .unbound_mismatch(one, flattened.contains(&one.name))
+                    .await;
+            }
+        }
         let attempt = Some((
             began,
             wrong.values().next().map(|(answer, _)| answer.clone()),

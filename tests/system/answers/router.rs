@@ -47,14 +47,16 @@ fn a_router_gives_the_table_with_and_without_its_node() {
     add_linux(&node, &router);
     until_right(&router);
 
-    // The status names exactly the records that devices miss.
+    // The status names exactly the records that devices miss, and the name that also has a public answer.
     wait_for("the status has the differences", || {
         let listed = node.json("router-hosts router list -f json");
         let differences = listed[0]["differences"].as_array().into_iter().flatten();
         let found =
             Vec::from_iter(differences.map(|one| format!("{} {}", one["name"], one["cause"])));
         let found = found.join(", ").replace('"', "");
-        if found == "*.dev.lan NOT_SERVED, *.notes.lan NOT_SERVED, docs.lan NO_TARGET" {
+        if found
+            == "*.dev.lan NOT_SERVED, *.notes.lan NOT_SERVED, docs.lan NO_TARGET, example.com PUBLIC_ANSWER"
+        {
             return Ok(());
         }
         Err(listed.to_string())

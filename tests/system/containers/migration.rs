@@ -1,7 +1,7 @@
 //! `migrate` with a Pi-hole in a container.
 
 use super::host::Host;
-use super::{OWN_LINE, answers, lan};
+use super::{IN_IMAGE, NODE_COMPOSE, OWN_LINE, answers, lan, with_pihole};
 
 const MIGRATE: &str = "router-hosts migrate --yes -f table";
 const VARIABLE: &str = "FTLCONF_misc_dnsmasq_lines";
@@ -25,13 +25,18 @@ fn the_printed_values_of_a_variable_keep_all_names() {
         host.up(&compose(line));
         answers(&switch, &host.address, "a.home.example.org", "192.168.1.9");
     };
-    recreate(&format!("- {VARIABLE}={OWN_LINE}"));
+    recreate(&format!(
+        "- {VARIABLE}={OWN_LINE};host-record=tv.lan,192.168.1.7"
+    ));
     let connecting = only_printed_line(&host);
     assert_eq!(only_printed_line(&host), connecting);
     recreate(&connecting);
 
     let removing = only_printed_line(&host);
-    assert!(!removing.contains(OWN_LINE), "{removing}");
+    assert!(
+        removing.contains(OWN_LINE) && !removing.contains("tv.lan"),
+        "{removing}"
+    );
     recreate(&removing);
     let printed = host.run(MIGRATE);
     assert!(printed.contains("no difference"), "{printed}");
@@ -53,6 +58,29 @@ fn a_migration_waits_for_the_container_that_it_has_restarted() {
     let printed = host.run(MIGRATE);
     assert!(printed.contains("no difference"), "{printed}");
     answers(&switch, &host.address, "old.lan", "192.168.1.5");
+}
+
+#[test]
+fn the_image_shares_the_list_and_leaves_each_name_once() {
+    let switch = lan();
+    let host = with_pihole(&switch, 11, "attic", &[OWN_LINE]);
+    host.write("router-hosts/compose.yaml", NODE_COMPOSE);
+    host.in_project(&format!(
+        r#"(cd router-hosts; docker compose up -d)
+        {IN_IMAGE} cluster init --connect
+        {IN_IMAGE} host add tv.lan 192.168.1.7 --alias set.lan --wait=answering
+        {IN_IMAGE} migrate --share --yes
+        sed -i 's/ hosts = \[/&"192.168.1.6 xbox.lan",/' etc-pihole/pihole.toml"#
+    ));
+    host.until(&format!("{IN_IMAGE} host list | grep xbox.lan"));
+
+    let printed = host.run(&format!("{IN_IMAGE} cluster leave --keep-names --yes"));
+    assert!(!printed.contains("shared-by"), "{printed}");
+    answers(&switch, &host.address, "-x 192.168.1.7", "tv.lan.");
+    assert_eq!(
+        host.in_project("sort etc-pihole/hosts/custom.list"),
+        "192.168.1.5 old.lan\n192.168.1.6 xbox.lan\n192.168.1.7 set.lan\n192.168.1.7 tv.lan\n192.168.1.9 home.example.org\n"
+    );
 }
 
 fn without_hosts(lines: &str) -> String {

@@ -21,7 +21,9 @@ forward-zone:
     forward-addr: 192.168.1.1"#;
 
 const ENTRIES: &str = r#"local-data: "nas.lan. A 192.168.1.5"
-local-data-ptr: "192.168.1.5 nas.lan""#;
+local-data-ptr: "192.168.1.5 nas.lan"
+local-zone: "apps.example.org." redirect
+local-data: "apps.example.org. A 10.0.0.8""#;
 
 const FILES: &str = "find unbound | sort; cat unbound/unbound.conf unbound/own/names.conf";
 
@@ -58,16 +60,17 @@ fn unbound_is_migrated_and_the_undo_restores_its_files() {
         start(volume);
         let printed = host.run("router-hosts migrate --yes -f table");
         assert!(printed.contains("no difference"), "{printed}");
-        host.in_project(&script::lacks("cat unbound/own/names.conf", "^local-data"));
+        host.in_project(&script::lacks("cat unbound/own/names.conf", "^local-"));
         resolves("-x 192.168.1.5", "nas.lan.");
 
-        // A name outside the zones needs the control socket, and a wildcard needs a transfer.
-        host.run("router-hosts host add tv.example.org 192.168.1.7; router-hosts record add '*.apps.lan' A 10.0.0.9");
-        resolves("tv.example.org", "192.168.1.7");
+        // A name outside the zones needs the control socket, and a wildcard in them a transfer.
+        host.run("router-hosts host add tv.apps.example.org 192.168.1.7; router-hosts record add '*.apps.lan' A 10.0.0.9");
+        resolves("tv.apps.example.org", "192.168.1.7");
+        resolves("wiki.apps.example.org", "10.0.0.8");
         resolves("wiki.apps.lan", "10.0.0.9");
         is_healthy(&host, "router-hosts");
         host.run(
-            "router-hosts host delete tv.example.org; router-hosts record delete '*.apps.lan' A",
+            "router-hosts host delete tv.apps.example.org; router-hosts record delete '*.apps.lan' A",
         );
 
         host.run("router-hosts migrate --undo --yes");
@@ -94,11 +97,11 @@ fn unbound_is_migrated_and_the_undo_restores_its_files() {
     let printed = host.in_project("rm unbound/own/typo.conf; router-hosts migrate --yes -f table");
     assert!(printed.contains("no difference"), "{printed}");
 
-    // Unbound follows a CNAME to a host, but not to a wildcard.
+    // A CNAME to a wildcard is in the local data, and one to a host in the zone.
     host.run("router-hosts record add '*.apps.lan' A 10.0.0.9");
-    let printed = host.run("router-hosts record add wiki.lan CNAME wiki.apps.lan -f table 2>&1");
-    assert!(printed.contains("only a wildcard covers"), "{printed}");
-    host.run("router-hosts host add wiki.apps.lan 10.0.0.9");
+    host.run("router-hosts record add wiki.lan CNAME wiki.apps.lan --wait=answering");
+    resolves("wiki.lan", "10.0.0.9");
+    host.run("router-hosts host add wiki.apps.lan 10.0.0.10");
     host.until("router-hosts explain wiki.lan");
 
     // Without a checker, the reload is left to the user.

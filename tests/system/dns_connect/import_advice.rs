@@ -31,12 +31,12 @@ fn a_second_import_keeps_a_host_outside_the_zones() {
 }
 
 #[test]
-fn a_second_import_keeps_a_wildcard_without_a_zone() {
+fn each_import_replaces_a_redirect_zone() {
     let machine = with_unbound(
         "local-zone: \"apps.example.com.\" redirect\nlocal-data: \"apps.example.com. A 10.0.0.9\"",
     );
     machine.run(&format!("{INIT} --connect"));
-    each_import_names(&machine, OWN, &[3]);
+    each_import_names(&machine, OWN, &[2, 3]);
 }
 
 #[test]

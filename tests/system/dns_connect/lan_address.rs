@@ -116,9 +116,11 @@ fn a_view_that_hides_the_hosts_from_devices_is_reported() {
     let view =
         "access-control-view: 10.1.0.0/24 home\nview:\nname: home\nlocal-zone: ads.com. refuse";
     let machine = unbound_in_lan(&format!("interface: 0.0.0.0\n{ALLOW}\n{view}"));
-    machine.run(&format!(
-        "{INIT}; router-hosts host add nas.example.com 10.1.0.8"
-    ));
+    machine.run(INIT);
+    machine.fails(
+        "router-hosts host add nas.example.com 10.1.0.8 --wait=answering",
+        &["198.18.0.1 instead of 10.1.0.8", "where devices ask"],
+    );
     let lines = printed_lines(&machine, "RESOLVER_LAN_UNCONFIRMED");
     device_gets(&machine, "nas.example.com", "198.18.0.1");
 

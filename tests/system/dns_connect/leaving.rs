@@ -8,7 +8,7 @@ fn dnsmasq_keeps_the_names_beside_its_own_static_lease() {
     let machine = with_dnsmasq("domain=lan expand-hosts dhcp-host=00:00:5e:00:53:01,192.168.1.7");
     add_names(&machine);
     machine.run(&format!(
-        "{RESERVE}; router-hosts host add nas 192.168.1.8 --wait=answering"
+        "{RESERVE}; router-hosts record add memo.lan TXT x; router-hosts host add nas 192.168.1.8 --wait=answering"
     ));
 
     start_asking(&machine);
@@ -22,6 +22,7 @@ fn dnsmasq_keeps_the_names_beside_its_own_static_lease() {
             "no difference",
         ],
     );
+    assert!(!said.contains("short name"), "{said}");
     was_never_denied(&machine);
     has_names_after_restart(&machine, "dnsmasq");
     machine.run("dig @127.0.0.1 +short nas.lan | grep -x 192.168.1.8");
@@ -194,3 +195,30 @@ fn has_names_after_restart(machine: &Machine, service: &str) {
 }
 
 const LEAVE: &str = "router-hosts cluster leave --yes --keep-names";
+
+#[test]
+fn unbound_warns_of_what_a_public_domain_loses_and_keeps_own_data_below_its_wildcard() {
+    let machine = with_unbound("local-data: \"own.example.com. A 10.0.0.1\"");
+    machine.run(&format!(
+        "{INIT} --connect; router-hosts host add nas.home.com 10.0.0.9"
+    ));
+    for (domain, is_hidden) in [
+        ("example.com", true),
+        ("nas.home.com", false),
+        ("apps.lan", false),
+    ] {
+        let said = machine.run(&format!("router-hosts record add '*.{domain}' A 10.0.0.9"));
+        assert_eq!(said.contains("itself from"), is_hidden, "{said}");
+    }
+
+    // The sample of the domain is one of the two records that Unbound answers.
+    let imported = machine.json(
+        r"printf '%s.home.com. 60 IN CNAME %s.com.\n' a nas.home b elsewhere c nas.home >/run/home.zone
+        router-hosts import /run/home.zone -f json --wait",
+    );
+    has(&imported["resolver_warnings"].to_string(), &["b.home.com"]);
+
+    machine.run(&format!("{LEAVE}; systemctl restart unbound"));
+    answers(&machine, "own.example.com", "10.0.0.1");
+    answers(&machine, "any.example.com", "10.0.0.9");
+}

@@ -206,15 +206,17 @@ fn the_printed_commands_take_the_wildcard_of_an_address_line_along() {
     let machine = with_dnsmasq("address=/nas.lan/10.0.0.5");
     machine.run(&format!("{INIT} --connect"));
     move_in(&machine, "/etc/dnsmasq.conf", "dnsmasq");
-    for (change, expected) in [
-        ("update nas.lan --ip 10.0.0.7", "10.0.0.7"),
-        ("delete nas.lan", "NXDOMAIN"),
-    ] {
+    let change_host = |change: &str| {
         machine.run(&format!(
             "router-hosts host {change} -f table 2>&1 | grep -o 'router-hosts record [^`]*' | sh -e"
         ));
-        answers(&machine, "x.nas.lan", expected);
-    }
+    };
+    change_host("update nas.lan --ip 10.0.0.7");
+    answers(&machine, "x.nas.lan", "10.0.0.7");
+    change_host("delete nas.lan");
+    status_with(&machine, "dnsmasq.conf:3: address=/nas.lan/10.0.0.5");
+    machine.run("router-hosts migrate --yes");
+    answers(&machine, "x.nas.lan", "NXDOMAIN");
 }
 
 #[test]
@@ -278,31 +280,35 @@ local-data: "alias.example.com. CNAME www.example.com.""#,
 }
 
 #[test]
-fn a_wildcard_without_a_zone_is_reported_although_its_old_entry_answers() {
+fn a_public_wildcard_of_unbound_migrates_and_needs_a_zone_only_beside_another_address() {
     let machine = with_unbound(
         "local-zone: \"apps.example.com.\" redirect\nlocal-data: \"apps.example.com. A 10.0.0.9\"",
     );
     machine.run(&format!("{INIT} --connect"));
+    machine.run(&format!(
+        "router-hosts migrate --yes; test $(grep -c ^local- {OWN}) = 0
+        router-hosts host add git.apps.example.com 10.0.0.5 --wait=answering
+        router-hosts record add code.example.com CNAME git.apps.example.com --wait=answering
+        router-hosts host update git.apps.example.com --ip 10.0.0.6 --wait=answering"
+    ));
+    has_no_problem(&machine);
+
+    // Unbound would not start with such a line in a zone of the type `redirect`.
+    machine.run(&format!(
+        "systemctl stop router-hosts; echo 'local-data: \"own.apps.example.com. A 10.0.0.7\"' >>{OWN}; systemctl restart unbound"
+    ));
+    answers(&machine, "wiki.apps.example.com", "10.0.0.9");
+    answers(&machine, "code.example.com", "10.0.0.6");
+    answers(&machine, "_acme-challenge.apps.example.com", "198.18.0.1");
+    machine.run("systemctl restart router-hosts");
+    answers(&machine, "own.apps.example.com", "10.0.0.7");
+
     let remedy = "dns connect --apply --zone apps.example.com";
-    let imported = machine.run(&format!("router-hosts import {OWN} -f table"));
-    has(
-        &imported,
-        &[
-            "*.apps.example.com is not served",
-            remedy,
-            "Keep the wildcards",
-            "delete line 3 of",
-        ],
-    );
+    let updated = machine.run("router-hosts host update apps.example.com --ip 10.0.0.8");
+    has(&updated, &["give both the same addresses", remedy]);
     status_with(&machine, remedy);
-    // The user's zone is read later, and wins.
-    machine.run(&format!("router-hosts {remedy} || true"));
-    let status = status_with(&machine, &format!("{OWN}:2"));
-    assert!(
-        !status["problems"].to_string().contains("dns connect"),
-        "{status}"
-    );
-    machine.run(&format!("sed -i 2,3d {OWN}; systemctl restart unbound"));
+    machine.run(&format!("router-hosts {remedy}"));
+    answers(&machine, "apps.example.com", "10.0.0.8");
     answers(&machine, "wiki.apps.example.com", "10.0.0.9");
     answers(&machine, "www.example.com", "198.18.0.1");
     has_no_problem(&machine);
@@ -342,7 +348,7 @@ fn connecting_keeps_the_empty_answer_of_an_address_line() {
         &machine.run(&format!("{INIT} --connect")),
         &[
             "Unknown names in lan still go",
-            "Import that line",
+            "import that line",
             "nuc.lan",
         ],
     );
@@ -356,7 +362,8 @@ fn connecting_keeps_the_empty_answer_of_an_address_line() {
         ],
     );
     answers(&machine, "nuc.lan AAAA", "NOERROR");
-    assert_eq!(move_in(&machine, "/etc/dnsmasq.conf", "dnsmasq"), "3d;");
+    assert_eq!(move_in(&machine, "/etc/dnsmasq.conf", "dnsmasq"), "");
+    machine.run("sed -i /^address=/d /etc/dnsmasq.conf; systemctl restart dnsmasq");
     has(&machine.run(APPLY), &["local=/lan/"]);
     answers(&machine, "nuc.lan AAAA", "NOERROR");
     answers(&machine, "below.nuc.lan", "192.168.1.29");

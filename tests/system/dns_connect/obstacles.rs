@@ -124,6 +124,7 @@ fn a_right_sample_ends_no_wait_while_unbound_lacks_other_names() {
 #[test]
 fn an_init_that_cannot_connect_gives_the_reason_once() {
     let machine = with_dnsmasq("no-hosts");
+    machine.run(super::WITHOUT_DIRECTORY);
     let printed = machine.run(&format!("{INIT} --connect -f table 2>&1 || echo status $?"));
     assert_eq!(printed.matches("it has no-hosts").count(), 1, "{printed}");
     assert!(printed.contains("status 1"), "{printed}");

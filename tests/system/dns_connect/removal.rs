@@ -185,7 +185,7 @@ fn a_removed_ipk_changes_no_answer_and_an_upgrade_keeps_all() {
     assert_eq!(machine.run(ASK).trim(), PUBLIC);
     assert_eq!(
         machine.run("cat /run/committed; ls /tmp/hosts"),
-        "/corp/127.0.0.9\n"
+        "/corp/127.0.0.9\ndhcp.cfg01411c\n"
     );
     run_script(&machine, &postinst, "PKG_UPGRADE=0 sh $script configure");
     answers(&machine, OWN);

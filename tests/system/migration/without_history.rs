@@ -50,7 +50,8 @@ fn an_import_too_large_for_the_history_is_rolled_back() {
         "for n in $(seq 5000); do echo host-record=host-$n.lan,10.0.$((n / 250)).$((n % 250 + 1)); done >>/etc/dnsmasq.d/more.conf
         systemctl restart dnsmasq",
     );
-    machine.run(DIFFERENCE);
+    // No entry has this name, so there is no second try.
+    machine.run(&DIFFERENCE.replace("tv.lan", "example.com"));
     let before = machine.run(STATE);
     let refused = report(&machine, MIGRATE, 3);
     assert_eq!(refused["state"], "rolled_back");

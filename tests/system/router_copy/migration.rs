@@ -74,6 +74,20 @@ fn the_offered_migration_completes_short_names_as_the_generated_settings_do() {
 }
 
 #[test]
+fn a_second_try_leaves_a_lease_of_the_router_its_name() {
+    let switch = Switch::boot();
+    let node = first_node(&switch);
+    let router = with_entries(&switch);
+    router.run("echo address=/cam.lan/192.168.1.120 >>/etc/more.conf; /etc/init.d/dnsmasq restart");
+    router.add(&node);
+    node.run(&format!(
+        "{TYPING} router-hosts migrate --router 192.168.1.2 --yes -f table >&2"
+    ));
+    router.run("grep ^address=/cam /etc/more.conf; grep '^# moved.*proxmox' /etc/hosts");
+    assert_eq!(first_reply(&node, "phone.lan"), "192.168.1.120");
+}
+
+#[test]
 fn ctrl_c_rolls_back_although_it_ends_the_ssh_client() {
     let switch = Switch::boot();
     let node = first_node(&switch);
@@ -137,7 +151,7 @@ fn a_removed_router_keeps_the_names_and_starts_with_its_own_static_lease() {
     router.reboot();
     assert_eq!(dig(&node, 2, names), answers);
     router.run(&format!(
-        "test ! -e {HOME}; grep -x {} /etc/dnsmasq.conf",
+        "test ! -e {HOME}; grep -x {} /var/etc/dnsmasq.conf.main",
         leases[0]
     ));
 }
@@ -153,9 +167,10 @@ fn a_failed_restart_leaves_the_router_with_its_copy_although_no_node_reaches_it(
     router.run(&format!(
         "sed -i 1d /etc/dropbear/authorized_keys; {END_SESSION}
         rm /etc/hosts
-        sed -i '/^start()/a ! grep -q files.lan /etc/dnsmasq.conf || return' /etc/init.d/dnsmasq"
+        sed -i '/^start()/a ! grep -q files.lan /etc/config/dhcp || return' /etc/init.d/dnsmasq"
     ));
-    let files = format!("test ! -e /etc/hosts && cat /etc/dnsmasq.conf {HOME}/records");
+    let files =
+        format!("test ! -e /etc/hosts && cat /etc/config/dhcp /etc/dnsmasq.conf {HOME}/records");
     let earlier_files = router.run(&files);
 
     node.fails(

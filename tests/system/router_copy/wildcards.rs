@@ -26,7 +26,7 @@ fn imported_records_are_right_before_and_after_their_lines_are_deleted() {
     ));
     assert_eq!(
         imported["cleanup"]["delete_lines"],
-        serde_json::json!([1, 2]),
+        serde_json::json!([2]),
         "{imported}"
     );
     let questions = "cloud.example.com AAAA a.cloud.example.com A _acme-challenge.cloud.example.com TXT files.lan CNAME";

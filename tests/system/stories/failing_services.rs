@@ -1,14 +1,16 @@
-//! Services that systemd restarts without end: the commands and the status show their last error.
+//! Services that fail: the commands and the status show their last error, and the resolver keeps its earlier answers.
 
 use super::lan::{Lan, PUBLIC_ADDRESS};
 use crate::support::Debian;
 
 #[test]
-fn the_owner_sees_the_last_error_of_a_service_that_keeps_failing() {
+fn a_failing_service_shows_its_last_error_and_takes_no_earlier_name_away() {
     let lan = Lan::boot();
     let _router = lan.add_upstream(1);
-    let attic = lan.add_debian("attic", 11);
+    let mut attic = lan.add_debian("attic", 11);
+    attic.write("/etc/dnsmasq.d/home.conf", ENTRIES);
     attic.install("dnsmasq keepalived");
+    until_earlier_answers(&lan);
     attic.install_router_hosts();
 
     // The node may open no port.
@@ -48,6 +50,62 @@ fn the_owner_sees_the_last_error_of_a_service_that_keeps_failing() {
     restrict(&attic, "router-hosts-vip", "");
     lan.until_answer(&["192.168.1.53"], "example.com", PUBLIC_ADDRESS);
     attic.until("test ! -e /run/router-hosts-vip/last-error");
+
+    let report = attic.json("sudo router-hosts migrate --yes -f json");
+    assert_eq!(report["state"], "migrated", "{report}");
+    assert_eq!(report["need_node"], serde_json::json!([]), "{report}");
+    lose_the_node(&lan, &mut attic);
+}
+
+/// Stops the node, deletes its binary, and damages its data. The device has its answers each time, and after a boot.
+fn lose_the_node(lan: &Lan, attic: &mut Debian<'_>) {
+    attic.until(ASKS_NODE);
+    attic.run("sudo systemctl disable --now router-hosts");
+    until_earlier_answers(lan);
+    attic.reboot();
+    until_earlier_answers(lan);
+    attic.run("sudo systemctl enable --now router-hosts");
+
+    for (damage, repair) in [
+        (
+            "sudo mv /usr/bin/router-hosts /root/",
+            "sudo mv /root/router-hosts /usr/bin/",
+        ),
+        (
+            "sudo cp /var/lib/router-hosts/raft/IDENTITY /root/; echo damaged | sudo tee /var/lib/router-hosts/raft/IDENTITY",
+            "sudo cp /root/IDENTITY /var/lib/router-hosts/raft/",
+        ),
+    ] {
+        // In both cases, the node has no time to park its routes.
+        for is_power_cut in [false, true] {
+            attic.until(ASKS_NODE);
+            attic.run(damage);
+            if is_power_cut {
+                attic.cut_power();
+                attic.power_on();
+            } else {
+                attic.run("sudo systemctl kill --kill-whom=main --signal=KILL router-hosts");
+            }
+            // 64: the node refuses its data. 203: systemd finds no binary.
+            attic
+                .until("systemctl show --value -p ExecMainStatus router-hosts | grep -Ex '64|203'");
+            until_earlier_answers(lan);
+            attic.run(&format!("{repair}; sudo systemctl restart router-hosts"));
+        }
+    }
+}
+
+#[track_caller]
+fn until_earlier_answers(lan: &Lan) {
+    for (name, address) in [
+        ("printer.lan", "192.168.1.4"),
+        ("apps.lan", "192.168.1.9"),
+        ("wiki.apps.lan", "192.168.1.9"),
+        ("photos.home.example.com", "192.168.1.9"),
+        ("www.example.com", PUBLIC_ADDRESS),
+    ] {
+        lan.until_answer(&["192.168.1.11"], name, address);
+    }
 }
 
 /// Replaces the owner's own setting of a unit. The next automatic restart uses it.
@@ -56,3 +114,9 @@ fn restrict(machine: &Debian<'_>, unit: &str, setting: &str) {
     machine.write(&drop_in, &format!("[Service]\n{setting}\n"));
     machine.run("sudo systemctl daemon-reload");
 }
+
+const ENTRIES: &str =
+    "host-record=printer.lan,192.168.1.4\naddress=/apps.lan/home.example.com/192.168.1.9\n";
+
+/// Succeeds while dnsmasq has a route to the node for the wildcard.
+const ASKS_NODE: &str = "grep -F '/*.apps.lan/127.0.0.1#5300' /etc/dnsmasq.router-hosts";

@@ -1,4 +1,4 @@
-//! The steps that `init`, `join` and `router add` offer in a terminal after their own work has succeeded.
+//! The steps that `init`, `join`, `dns connect` and `router add` offer in a terminal after their own work has succeeded.
 //!
 //! No packet goes to the gateway unless the user types its kind: Enter skips that offer.
 
@@ -36,6 +36,15 @@ pub(super) async fn after_join(
         Some(next) => migrate_here(&next, unconnected, output).await,
         None => Ok(()),
     }
+}
+
+/// Offers to share the list of a Pi-hole whose connection has just changed.
+pub(super) async fn after_connect(output: &Output) -> Result<(), Failure> {
+    if !has_user(output) || !migration::can_offer_sharing() {
+        return Ok(());
+    }
+    let offered = Box::pin(migration::offer_here(None, &Terminal(output))).await;
+    optional(offered, output)
 }
 
 /// Turns the failure of an offered step into a warning, because the command itself has succeeded. Ctrl-C stays a failure.

@@ -197,7 +197,11 @@ pub(super) fn dns(command: Dns, global: &Global) -> ExitCode {
             };
             let report = resolver::connect(&wanted, &Terminal(output)).await?;
             let changed = report.has_changed();
-            output.report(&WithChanged { report, changed })
+            output.report(&WithChanged { report, changed })?;
+            if changed {
+                offer::after_connect(output).await?;
+            }
+            Ok(())
         }),
         Dns::Withdraw { undo } => set_up(global, async |output| {
             if undo {

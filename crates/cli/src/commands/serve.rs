@@ -12,7 +12,7 @@ use client::command::in_one_thread;
 use client::output::Output;
 use hosts::error_chain::chain;
 use machine::setup::{self, IN_MEMORY, own_node::foreign_address};
-use machine::system::{procd, supervisor};
+use machine::system::{flash_copy, procd, supervisor};
 use membership::setup::ticket;
 use node::NodeError;
 use node_config::config::Config;
@@ -102,6 +102,9 @@ fn serve(path: &Path, output: &Output) -> u8 {
     if config.data_is_in_memory() && !config.has_ticket {
         let data_dir = config.data_dir.display();
         tracing::warn!(%data_dir, "{IN_MEMORY}");
+    }
+    if let Err(Failure { message, .. }) = flash_copy::start(path, &config) {
+        tracing::warn!("after a boot, dnsmasq may lack the hosts until the node runs: {message}");
     }
     if let Some(warning) = foreign_address(&config, path) {
         tracing::warn!("{warning}");

@@ -236,8 +236,15 @@ fn resolvers(machines: &[Machine<'_>], services: &[Service<'_>]) -> Option<Advic
             .iter()
             .any(|file| !file.path.is_empty())
     };
+    let only_votes = |machine: &Machine<'_>| {
+        let mut reported = machine.node.services.iter();
+        reported.any(|services| services.lacks_resolver)
+            && machines
+                .iter()
+                .any(|other| other.has_resolver && other.site == machine.site)
+    };
     let lacks = |machine: &&Machine<'_>| {
-        has_file(machine) && !machine.has_resolver && !has_obstacle(machine)
+        has_file(machine) && !machine.has_resolver && !has_obstacle(machine) && !only_votes(machine)
     };
     let lacking: Vec<_> = machines.iter().filter(lacks).collect();
     let command = as_root(&["dns", "connect", "--apply"], lacking.iter().copied());

@@ -5,7 +5,7 @@ use super::{destination, kind_of_copy};
 use crate::{Client, Observer, RequestKey};
 use dns_compare::{Comparison, Questions, SavedAnswers, Server, Source};
 use dnsmasq::{PathOption, SYSTEM_HOSTS};
-use migrate::entries::Syntax;
+use migrate::entries::{Syntax, UCI_FILE, move_to_uci};
 use reports::failure::{Failure, reasons};
 use reports::router::RouterRemoved;
 use reports::{Csv, Page, Report, escape_controls};
@@ -56,11 +56,8 @@ async fn remove_and_keep_names(
         ));
     }
     shell.check().await?;
-    let additions = additions(
-        DnsmasqNames::of_files(&hosts, &directives),
-        &settings,
-        shell.router.is_openwrt,
-    );
+    let names = DnsmasqNames::of_files(&hosts, &directives);
+    let edits = edits(names, &settings, shell).await?;
 
     let spinner = observer.spinner("keeping the names");
     let progress = |done, total| spinner(&format!("asking the router: {done} of {total}"));
@@ -86,8 +83,9 @@ async fn remove_and_keep_names(
         .map_err(|cause| Failure::of(reasons::RESOLVER_SILENT, cause))?;
 
     spinner("keeping the names");
-    append(shell, &additions).await?;
-    let files = additions.into_iter().map(|(path, _)| path).collect();
+    apply(shell, &edits).await?;
+    let paths = edits.iter().map(|edit| edit.path.display().to_string());
+    let files = paths.collect();
 
     // The settings stay after a failure from here on: the copy may be gone.
     spinner("removing the router");
@@ -109,12 +107,12 @@ async fn remove_and_keep_names(
     })
 }
 
-/// The lines for each file. OpenWrt gets no new file, which its jail and a firmware upgrade would leave out.
-fn additions(
+/// The edits that add the names. OpenWrt gets no new file, which its jail and a firmware upgrade would leave out.
+async fn edits(
     mut names: DnsmasqNames,
     settings: &RouterSettings,
-    is_openwrt: bool,
-) -> Vec<(&'static str, Vec<String>)> {
+    shell: &RouterShell,
+) -> Result<Vec<Edit>, Failure> {
     let options = &settings.options;
     let reservations = settings
         .files
@@ -123,37 +121,47 @@ fn additions(
     let reservations: Vec<_> = reservations.map(|file| file.text.as_str()).collect();
     names.leave_out_present(options, &reservations.join("\n"));
 
-    if is_openwrt {
-        return names.in_system_files(options.reads(Path::new(SYSTEM_HOSTS)));
-    }
-    let has_directory = options
+    let mut uci_edit = None;
+    let additions = if shell.router.is_openwrt {
+        if let Some(text) = shell.read(Path::new(UCI_FILE)).await? {
+            uci_edit = Some(Edit {
+                path: UCI_FILE.into(),
+                after: Some(move_to_uci(&text, &mut names.hosts, &mut names.directives)),
+                before: Some(text),
+            });
+        }
+        names.in_system_files(options.reads(Path::new(SYSTEM_HOSTS)))
+    } else if options
         .paths_of(PathOption::ConfDir)
-        .any(|path| Some(path) == Path::new(kept::DNSMASQ_FILE).parent());
-    names.in_own_files(if has_directory {
-        kept::DNSMASQ_FILE
+        .any(|path| Some(path) == Path::new(kept::DNSMASQ_FILE).parent())
+    {
+        names.in_own_files(kept::DNSMASQ_FILE)
     } else {
-        MAIN_FILE
-    })
-}
+        names.in_own_files(MAIN_FILE)
+    };
 
-/// Appends the lines, and restarts dnsmasq. After a failure, the router has its earlier files and its earlier copy.
-async fn append(shell: &RouterShell, additions: &[(&str, Vec<String>)]) -> Result<(), Failure> {
     let mut edits = Vec::new();
     for (path, lines) in additions {
         let before = shell.read(Path::new(path)).await?;
-        let after = kept::appended(before.as_deref().unwrap_or_default(), lines);
+        let after = kept::appended(before.as_deref().unwrap_or_default(), &lines);
         edits.push(Edit {
             path: path.into(),
             before,
             after: Some(after),
         });
     }
+    edits.extend(uci_edit);
+    Ok(edits)
+}
+
+/// Writes the files, and restarts dnsmasq. After a failure, the router has its earlier files and its earlier copy.
+async fn apply(shell: &RouterShell, edits: &[Edit]) -> Result<(), Failure> {
     let records = shell.run("read the copy", &["copied_records"]).await?;
 
-    let Err(mut failure) = Transaction::new(edits.clone()).apply(shell).await else {
+    let Err(mut failure) = Transaction::new(edits.to_vec()).apply(shell).await else {
         return Ok(());
     };
-    if let Err(further) = restore_records(shell, &edits, &records).await {
+    if let Err(further) = restore_records(shell, edits, &records).await {
         failure.message = format!("{}; {}", failure.message, further.message);
     }
     Err(failure)
@@ -187,7 +195,7 @@ pub struct Removal {
 
 #[derive(Serialize)]
 struct Kept {
-    files: Vec<&'static str>,
+    files: Vec<String>,
     #[serde(flatten)]
     comparison: Comparison,
 }

@@ -72,7 +72,13 @@ impl Service<'_> {
     }
 }
 
-impl Unshared<'_> {
+impl<'a> Unshared<'a> {
+    /// All names that the resolver of `machine` has, and that the cluster lacks.
+    pub fn of(machine: &'a Machine<'a>) -> Self {
+        let names = unmigrated(machine).iter().map(String::as_str).collect();
+        Self { machine, names }
+    }
+
     /// Whether the report of `other` shows that its resolver lacks `name`.
     ///
     /// An earlier version reports no names, a full list may be cut, and no list has the name of its own machine.

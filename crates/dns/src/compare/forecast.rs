@@ -41,6 +41,10 @@ pub fn sample(hosts: &Projection, changed: &[&Host]) -> Vec<Host> {
                     // The resolver may add the domain to a short name.
                     open.extend(target.as_str().split('.').next().map(str::to_owned));
                 }
+                // The rows of the domain decide whether Unbound gets its wildcard.
+                if row.data.is_wildcard() {
+                    open.push_back(row.hostname.to_string());
+                }
                 if ids.insert(row.id) {
                     sample.push(Host::clone(row));
                 }
@@ -70,7 +74,7 @@ fn answer(context: &Context<'_>, lines: &[OwnLine], name: &Hostname, row: &Row) 
     let is_record = matches!(context.view.lookup(name.as_str()), Lookup::Rows(rows) | Lookup::Wildcard(rows)
         if rows.iter().any(|own| own.is_record() && [row.kind, RecordType::CNAME].contains(&own.data.kind())));
     if context.failing_path(name, row.kind, false).is_some()
-        || (is_record && loses_record(context, name, row))
+        || (is_record && !context.is_flattened(name) && loses_record(context, name, row))
     {
         answer.data.clear();
     }

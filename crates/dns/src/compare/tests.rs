@@ -256,13 +256,14 @@ fn a_lease_excuses_only_the_addresses_of_its_own_device() {
         ("tv.lan", "A 10.0.0.26,10.0.1.2", false),
     ] {
         let found = compared_in(&view, name, replies, "");
-        assert!(found.exists() && !found.is_harmless(), "{found:?}");
+        assert!(found.exists(), "{found:?}");
+        assert_eq!(found.is_harmless(), replies == "AAAA ::1", "{found:?}");
         assert_eq!(found.cause.is_none(), is_right, "{found:?}");
     }
 }
 
 #[test]
-fn a_difference_is_harmless_unless_devices_get_wrong_data_or_miss_some() {
+fn a_difference_is_harmless_unless_data_of_the_cluster_is_missing_or_contradicted() {
     for (name, replies, cause, is_harmless) in [
         ("media", "AAAA 2001:2::1", Cause::OwnData, true),
         ("nas.lan", "AAAA fd00::5", Cause::OwnData, true),
@@ -277,13 +278,51 @@ fn a_difference_is_harmless_unless_devices_get_wrong_data_or_miss_some() {
             "music.example.com",
             "AAAA 2001:2::1",
             Cause::PublicAnswer,
-            false,
+            true,
         ),
         ("gone.lan", "", Cause::NoTarget, true),
-        ("docs.lan", "", Cause::NoTarget, false),
+        ("docs.lan", "", Cause::NoTarget, true),
+        ("example.com", "AAAA 2001:2::1", Cause::Forwarded, true),
+        ("example.com", "A 198.18.0.1", Cause::OwnData, false),
+        ("nas.lan", "A 10.0.0.5,127.0.0.1", Cause::LoopbackLine, true),
+        ("nas.lan", "A 127.0.0.1", Cause::LoopbackLine, false),
+        ("nas.lan", "AAAA NXDOMAIN", Cause::OwnData, false),
+        ("deleted.lan", "A 10.0.0.6", Cause::OwnData, false),
     ] {
         let found = compared(name, replies, "");
         assert_eq!(found.cause, Some(cause), "{found:?}");
         assert_eq!(found.is_harmless(), is_harmless, "{found:?}");
     }
+}
+
+#[test]
+fn the_name_of_a_machine_may_have_all_its_addresses() {
+    let all = "10.0.0.5 10.0.9.1 fd00::5";
+    let both = "A 10.0.0.5,10.0.9.1;AAAA fd00::5";
+    for (name, replies, machine, own, is_right) in [
+        ("nas.lan", both, "NAS", all, true),
+        ("backup.lan", both, "nas", all, true),
+        ("nas.lan", both, "hall", all, false),
+        ("nas.lan", both, "nas", "10.0.9.1 fd00::5", false),
+        ("nas.lan", "A 10.0.0.5,10.0.0.6", "nas", all, false),
+        ("nas.lan", "A 10.0.9.1", "nas", all, false),
+    ] {
+        let mut found = compared(name, replies, "");
+        found.accept_own_addresses(machine, || {
+            own.split(' ').map(|ip| ip.parse().unwrap()).collect()
+        });
+        assert_eq!(
+            found.cause.is_none(),
+            is_right,
+            "{machine} {own}: {found:?}"
+        );
+    }
+}
+
+#[test]
+fn no_remedy_for_a_public_answer_hides_a_public_domain() {
+    let remedy = |name: &str| Cause::Forwarded.difference(&name.parse().unwrap()).by_hand;
+    assert!(!remedy("example.com").contains("--local"));
+    assert!(remedy("music.example.com").contains("--local music.example.com`"));
+    assert!(remedy("nas.lan").contains("--local lan`"));
 }

@@ -169,7 +169,7 @@ impl<'h, 's> Writer<'h, 's> {
             .is_ok_and(|name| super::rows(self.hosts, &name).any(|row| !row.is_record()));
         if !has_host
             && forms.iter().all(|form| matches!(form, Form::Generic(_)))
-            && let Ok(below) = Hostname::stored(&format!("_exists.{name}"))
+            && let Ok(below) = Hostname::stored(&format!("{HELPER_LABEL}.{name}"))
         {
             text.extend(["txt-record=", below.as_str(), "\n"]);
         }
@@ -318,6 +318,13 @@ fn own_aliases(settings: &Settings) -> BTreeSet<String> {
     }
     aliases
 }
+
+/// Whether this line only makes the name above its own exist. No device asks for its name.
+pub fn is_helper(line: &str) -> bool {
+    line.starts_with(&format!("txt-record={HELPER_LABEL}."))
+}
+
+const HELPER_LABEL: &str = "_exists";
 
 #[cfg(test)]
 mod tests {

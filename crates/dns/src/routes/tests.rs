@@ -248,3 +248,53 @@ fn an_acme_challenge_below_a_public_wildcard_keeps_its_way() {
         assert_eq!(Vec::from_iter(challenges).join(" "), expected, "{settings}");
     }
 }
+
+#[test]
+fn parking_uncovers_an_address_line_only_while_it_answers_as_the_wildcard() {
+    let line = "address=/other.lan/.Apps.lan/10.0.0.9";
+    let both = "address=/apps.lan/10.0.0.9\naddress=/apps.lan/fd00::9";
+    for (data, settings, is_uncovered) in [
+        ("A 10.0.0.9", line, true),
+        ("A 10.0.0.9; off *.apps.lan A 10.0.0.8", line, true),
+        ("A 10.0.0.9; *.apps.lan AAAA fd00::9", both, true),
+        ("A 10.0.0.8", line, false),
+        ("A 10.0.0.9", both, false),
+        ("A 10.0.0.9; *.apps.lan AAAA fd00::9", line, false),
+        ("A 10.0.0.9; *.apps.lan TXT a", line, false),
+        ("CNAME nas.lan", line, false),
+        ("A 10.0.0.9", "address=/lan/10.0.0.9", false),
+        ("A 10.0.0.9", "address=/*.apps.lan/10.0.0.9", false),
+    ] {
+        let hosts = projection(&format!("*.apps.lan {data}"));
+        let open = file(&hosts, Some(settings), true);
+        assert!(short(&open).starts_with("/*.apps.lan/P"), "{open}");
+        let closed = short(&parked(&open, PORT.parse().unwrap()));
+        let expected = if is_uncovered {
+            ""
+        } else {
+            "/*.apps.lan/127.0.0.1#0"
+        };
+        assert_eq!(closed, expected, "{data} beside {settings}");
+    }
+}
+
+#[test]
+fn an_address_line_answers_until_the_rebind_protection_permits_its_domain() {
+    let rows = "*.apps.lan A 10.0.0.9";
+    let settings = "stop-dns-rebind\naddress=/apps.lan/10.0.0.9";
+    assert_eq!(lines(rows, settings), "");
+    assert_eq!(
+        lines(rows, &format!("{settings}\nrebind-domain-ok=/lan/")),
+        format!("/*.apps.lan/P{FALLBACK_MARK}")
+    );
+}
+
+#[test]
+fn the_service_files_know_the_marks() {
+    for text in [
+        include_str!("../../../../deploy/systemd/router-hosts.service"),
+        include_str!("../../../../deploy/openwrt/router-hosts-names.init"),
+    ] {
+        assert!(text.contains(MARK) && text.contains(FALLBACK_MARK));
+    }
+}

@@ -107,8 +107,11 @@ impl FileFault {
                 let begins = format!("The hook `{hook}` of {node} failed: {detail}; {remedy}.");
                 let ends = format!("The hook `{hook}` of {node} no longer fails.");
                 let silent = (*cause == HookCause::ResolverSilent).then_some(node);
+                // A hook that runs during a restart finds no process, but the new process reads all files.
+                let has_names = matches!(cause, HookCause::NoProcess { is_back: true, .. });
                 Code::HookFails
-                    .degrades(fact, remedy)
+                    .remarks(fact, remedy)
+                    .degrading_if(!has_names)
                     .raises((AlarmKind::HookFails, node, Reporter::Node), begins, ends)
                     .about(hook)
                     .following(AlarmKind::ResolverWrong, silent)

@@ -40,12 +40,20 @@ pub enum ResolverFault {
         difference: Difference,
         machine: Machine,
     },
-    /// The resolver has `names` by its own files, and another machine of the virtual `address` lacks them.
-    NamesUnshared {
-        names: Vec<String>,
-        address: String,
+    /// These `address=` lines of the resolver answer names that were deleted in the cluster.
+    DeletedNameAnswered {
+        lines: Vec<String>,
         machine: Machine,
     },
+    /// The resolver has `names` by its own files, and another resolver lacks them.
+    NamesUnshared {
+        names: Vec<String>,
+        /// The virtual address that the two machines share.
+        address: Option<String>,
+        machine: Machine,
+    },
+    /// A migration or its rollback has begun, and no command continues it.
+    MigrationUnfinished(Machine),
     /// Only this resolver has the `names` of its own machine, which shares the virtual `address` with `options`.
     MachineNameUnshared {
         names: Vec<String>,
@@ -188,11 +196,23 @@ impl ResolverFault {
                     answers_again(node),
                 )
                 .capitalized(),
+            Self::DeletedNameAnswered { lines, machine } => deleted_name_answered(lines, machine),
             Self::NamesUnshared {
                 names,
                 address,
                 machine,
-            } => unshared(names, address, machine),
+            } => unshared(names, address.as_deref(), machine),
+            Self::MigrationUnfinished(machine) => {
+                let fact = format!(
+                    "a migration on {node} is unfinished, so its resolver may give changed answers"
+                );
+                let remedy = machine
+                    .run(Task::RunAsRoot(&["migrate"]), "finish the migration")
+                    .noting("to go back instead, add --undo");
+                Code::MigrationUnfinished
+                    .remarks(fact, remedy)
+                    .advised(": ")
+            }
             Self::MachineNameUnshared {
                 names,
                 address,
@@ -248,14 +268,33 @@ fn stopped(node: &str, resolver: &Resolver, address: &str) -> Description {
     }
 }
 
-fn unshared(names: &[String], address: &str, machine: &Machine) -> Description {
+fn deleted_name_answered(lines: &[String], machine: &Machine) -> Description {
+    let fact = format!(
+        "the resolver of {} still has a deleted name in its own settings ({})",
+        machine.name,
+        lines.join(", ")
+    );
+    let remedy = machine.run(
+        Task::RunAsRoot(&["migrate"]),
+        "delete that entry, and restart the resolver",
+    );
+    Code::DeletedNameAnswered
+        .remarks(fact, remedy)
+        .advised(": ")
+}
+
+fn unshared(names: &[String], address: Option<&str>, machine: &Machine) -> Description {
     const SHOWN_MAX: usize = 5;
     let mut shown = Vec::from_iter(names.iter().map(String::as_str).take(SHOWN_MAX));
     if names.len() > SHOWN_MAX {
         shown.push("more");
     }
+    let condition = match address {
+        Some(address) => format!("while another machine holds {address}"),
+        None => "when they ask another machine".to_owned(),
+    };
     let fact = format!(
-        "the resolver of {} has names that the cluster lacks ({}), so devices can lose them while another machine holds {address}",
+        "the resolver of {} has names that the cluster lacks ({}), so devices can lose them {condition}",
         machine.name,
         crate::listed(&shown)
     );

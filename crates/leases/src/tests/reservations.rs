@@ -218,3 +218,30 @@ fn the_networks_come_from_the_ranges_and_the_routes_and_survive_the_report() {
         }
     }
 }
+
+#[test]
+fn an_entry_is_not_repeated_if_its_address_has_another_first_name() {
+    let mut house = House::new();
+    house.add(record("cloud.lan A 10.0.0.20"));
+    house.add(HostFields {
+        mac: Some(NAS),
+        ..record("nas.lan A 10.0.0.20")
+    });
+    assert_at(&house, ATTIC, "2:0:0:0:0:1,nas,10.0.0.20", ("Own", false));
+}
+
+#[test]
+fn an_option_that_stays_for_odhcpd_is_not_repeated() {
+    let house = house();
+    for (prefix, is_repeated) in [("dhcp-host=", false), ("", true)] {
+        let text = format!("{RANGE}{prefix}{LINE}");
+        let server = Server {
+            name: "attic",
+            site: None,
+            settings: DhcpSettings::parse(&text, "").beside_odhcpd(true),
+            leases: &house.names(ATTIC),
+        };
+        let file = server.reservations(&house.records).text;
+        assert_eq!(file.ends_with(LINE), is_repeated);
+    }
+}

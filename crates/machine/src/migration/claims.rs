@@ -2,10 +2,11 @@
 //!
 //! The journals of two resolvers are on different machines, so only the cluster can tell an undo which rows must stay.
 
-use super::cluster::{self, REQUEST_PREFIX};
+use super::cluster;
 use super::journal::Move;
 use super::rewrite::{Rewrites, key_of, rewrite};
 use client::Client;
+use dnsmasq::fallback::MIGRATION_REQUEST_PREFIX;
 use hosts::{Host, HostId, Revision};
 use reports::failure::Failure;
 use std::collections::BTreeSet;
@@ -69,7 +70,7 @@ async fn safe_rows(client: &mut Client, record: &Move) -> Result<BTreeSet<HostId
     for change in client.list_changes(&cluster::ALL_CHANGES).await?.value {
         let request = change.request.to_string();
         let is_own = record.imports.iter().any(|import| import.id == request);
-        let is_other_migration = request.starts_with(REQUEST_PREFIX) && !is_own;
+        let is_other_migration = request.starts_with(MIGRATION_REQUEST_PREFIX) && !is_own;
         if is_other_migration && change.differences.is_empty() {
             // The change is too large for the history, and may have extended any host.
             return Ok(BTreeSet::new());

@@ -5,8 +5,9 @@ use super::saved_rows::{Reversal, SavedRow};
 use super::{Entries, Place};
 use client::choices::Wait;
 use client::{Client, ImportFile, ImportRun, Listing, Request, RequestKey, View, required};
+use dnsmasq::fallback::{MIGRATION_REQUEST_PREFIX, RemovedAddresses};
 use hosts::{Address, ConflictMode, Difference, Host, RequestId, Revision};
-use migrate::entries::Plan;
+use migrate::entries::{Cluster, Plan};
 use proto::convert::{Consistency, ListChanges};
 use reports::failure::{Failure, reasons};
 use reports::import::not_imported;
@@ -15,6 +16,7 @@ use reports::import::not_imported;
 pub(super) async fn entries_of(
     place: &impl Place,
     client: &mut Client,
+    held: &[String],
 ) -> Result<Entries, Failure> {
     let (rows, _) = rows(client).await?;
     let mut nodes = Vec::new();
@@ -30,7 +32,25 @@ pub(super) async fn entries_of(
             })?;
         nodes.extend(resolved.map(|address| Address::new(address.ip())));
     }
-    place.read(&rows, &nodes).await
+    let removed = removed_addresses(client).await?;
+    let cluster = Cluster {
+        rows: &rows,
+        node_addresses: &nodes,
+        held,
+        removed: Some(&removed),
+        ..Cluster::default()
+    };
+    place.read(cluster).await
+}
+
+async fn removed_addresses(client: &mut Client) -> Result<RemovedAddresses, Failure> {
+    let mut changes = client.list_changes(&ALL_CHANGES).await?.value;
+    hosts::sort::by_key(&mut changes, |change| change.revision);
+    let mut removed = RemovedAddresses::default();
+    for change in &changes {
+        removed.add_change(&change.action, &change.request, &change.differences);
+    }
+    Ok(removed)
 }
 
 /// All hosts and records, and the revision of the cluster.
@@ -174,14 +194,11 @@ pub(super) fn new_key() -> Result<RequestKey, Failure> {
         )
     })?;
     let id = RequestId::parse(&format!(
-        "{REQUEST_PREFIX}{:032x}",
+        "{MIGRATION_REQUEST_PREFIX}{:032x}",
         u128::from_be_bytes(bits)
     ));
     Ok(RequestKey::new(id.map_err(Failure::usage)?, None))
 }
-
-/// The start of the request ids of all migrations.
-pub(super) const REQUEST_PREFIX: &str = "migrate-";
 
 pub(super) const ALL_CHANGES: ListChanges = ListChanges {
     after: None,

@@ -1,9 +1,13 @@
 //! The journal of a resolver's migrations: one private JSON file, which each write replaces and flushes.
 
+use super::first_read::FirstRead;
+use super::marker::Marker;
 use super::saved_rows::SavedRow;
+use crate::resolver::shared_list::rows::ListStart;
 use crate::system::remove_file;
 use dns_compare::SavedAnswers;
 use identity::new_file::NewFile;
+use migrate::LeaseNames;
 use migrate::entries::Edit;
 use reports::failure::{Failure, reasons};
 use serde::{Deserialize, Serialize};
@@ -17,6 +21,8 @@ use std::path::{Path, PathBuf};
 pub(super) struct Journal {
     path: PathBuf,
     earlier: Vec<Move>,
+    /// `None` for a router.
+    marker: Option<Marker>,
     _lock: Option<File>,
 }
 
@@ -26,6 +32,14 @@ pub(super) struct Move {
     pub(super) phase: Phase,
     /// The answers before the first change.
     pub(super) answers: SavedAnswers,
+    /// The DHCP leases at that time.
+    #[serde(default)]
+    pub(super) leases: Option<SavedLeases>,
+    /// The entries that stay because of a difference in a first try, also that of an earlier migration.
+    #[serde(default)]
+    pub(super) held: Vec<String>,
+    #[serde(default)]
+    pub(super) is_second_try: bool,
     /// The entries that the user has to remove.
     pub(super) manual: Vec<String>,
     /// The tag for the rows that the resolver shares with an earlier migration.
@@ -54,6 +68,22 @@ pub(super) struct Move {
     /// The entries that this removal has written for those that have returned only in part.
     #[serde(default)]
     pub(super) remainders: Vec<String>,
+    /// Whether the user has chosen to share Pi-hole's list.
+    #[serde(default)]
+    pub(super) starts_sharing: bool,
+    /// Present once the node may share it.
+    #[serde(default)]
+    pub(super) list_start: Option<ListStart>,
+    /// Present from then on, also after `--unshare`.
+    #[serde(default)]
+    pub(super) first_read: Option<FirstRead>,
+}
+
+/// The lease file of a dnsmasq.
+#[derive(Serialize, Deserialize)]
+pub(super) struct SavedLeases {
+    pub(super) path: PathBuf,
+    pub(super) names: LeaseNames,
 }
 
 /// A step that ends with a restart of the resolver's container.
@@ -99,6 +129,9 @@ impl Move {
         Self {
             phase: Phase::Moving,
             answers,
+            leases: None,
+            held: Vec::new(),
+            is_second_try: false,
             manual,
             claim,
             imports: Vec::new(),
@@ -111,6 +144,9 @@ impl Move {
             user_step: None,
             is_given_back: false,
             remainders: Vec::new(),
+            starts_sharing: false,
+            list_start: None,
+            first_read: None,
         }
     }
 }
@@ -140,6 +176,9 @@ impl Journal {
             }
         }
         let (journal, last) = Self::read(directory, router)?;
+        journal
+            .mark(last.as_ref())
+            .map_err(|cause| unusable("lock", directory, cause))?;
         Ok((
             Self {
                 _lock: Some(lock),
@@ -167,6 +206,7 @@ impl Journal {
             Self {
                 path,
                 earlier,
+                marker: router.is_none().then(|| Marker::beside(directory)),
                 _lock: None,
             },
             last,
@@ -193,13 +233,32 @@ impl Journal {
     /// Stores the present state of the last migration.
     pub(super) fn save(&self, last: &Move) -> Result<(), Failure> {
         self.write(Some(last))
+            .and_then(|()| self.mark(Some(last)))
             .map_err(|cause| unusable("write", &self.path, cause))
+    }
+
+    /// Notes that the sharing has ended: no later run resumes it, or restores the rows from before it.
+    pub(super) fn forget_sharing(&mut self, mut last: Move) -> Result<(), Failure> {
+        for record in self.earlier.iter_mut().chain([&mut last]) {
+            record.starts_sharing = false;
+            record.list_start = None;
+        }
+        self.save(&last)
     }
 
     /// Removes the last migration, which is taken back.
     pub(super) fn forget_last(&self) -> Result<(), Failure> {
         self.write(None)
+            .and_then(|()| self.mark(None))
             .map_err(|cause| unusable("write", &self.path, cause))
+    }
+
+    /// Tells the node whether the `last` migration is unfinished.
+    fn mark(&self, last: Option<&Move>) -> io::Result<()> {
+        match &self.marker {
+            Some(marker) => marker.set(last.is_some_and(|last| last.phase != Phase::Done)),
+            None => Ok(()),
+        }
     }
 
     fn write(&self, last: Option<&Move>) -> io::Result<()> {
@@ -246,7 +305,8 @@ pub(super) fn migrated_routers(directory: &Path) -> Result<Vec<String>, Failure>
 /// Deletes root's journals, because this machine leaves the cluster that they describe.
 pub(crate) fn discard_journals() -> Result<(), Failure> {
     let directory = super::own_directory();
-    match std::fs::remove_dir_all(&directory) {
+    let unmarked = Marker::beside(&directory).set(false);
+    match unmarked.and_then(|()| std::fs::remove_dir_all(&directory)) {
         Err(cause) if cause.kind() != ErrorKind::NotFound => {
             Err(unusable("delete", &directory, cause))
         }

@@ -1,12 +1,15 @@
 //! The resolver of this machine as the place of a migration.
 
+use super::leases::native_lease_file;
 use super::{Entries, Place};
+use crate::resolver::shared_list::rows::{hide_shared, spare_list};
 use crate::resolver::{local::LocalResolver, openwrt, reconnect};
+use crate::system::own_node::OwnNode;
 use dns_compare::Server;
-use hosts::{Address, Host};
 use migrate::entries::{Cluster, SettingsFile, Syntax};
 use reports::failure::Failure;
 use resolver_control::Target;
+use std::path::{Path, PathBuf};
 
 impl Place for LocalResolver {
     fn name(&self) -> String {
@@ -29,13 +32,17 @@ impl Place for LocalResolver {
         self.kind().has_dnsmasq()
     }
 
-    async fn read(&self, existing: &[Host], nodes: &[Address]) -> Result<Entries, Failure> {
+    async fn read(&self, cluster: Cluster<'_>) -> Result<Entries, Failure> {
         let mut settings = self.user_settings()?;
+        let mut unhidden = None;
+        if self.shares_list() {
+            unhidden = settings.files.iter_mut().find_map(hide_shared);
+        }
         let cluster = Cluster {
-            rows: existing,
-            node_addresses: nodes,
-            keeps_leases: settings.lacks_leases(existing).await?,
+            keeps_leases: settings.lacks_leases(cluster.rows).await?,
             keeps_records: settings.is_apart(),
+            covers_address_lines: settings.takes_routes()?,
+            ..cluster
         };
         let mut entries = Entries::of(&settings.files, cluster)?;
         // New hosts get the domain that `dns connect` has set. A migration that connects after its import must not find
@@ -45,6 +52,9 @@ impl Place for LocalResolver {
         {
             settings.files.push(naming);
             entries = Entries::of(&settings.files, cluster)?;
+        }
+        if self.shares_list() {
+            spare_list(&mut entries.plan, unhidden)?;
         }
         entries.plan.kept.extend(settings.unread);
 
@@ -59,6 +69,19 @@ impl Place for LocalResolver {
         let mut settings = self.stored_settings()?;
         settings.files.extend(settings.our_naming_options()?);
         Ok(settings.files)
+    }
+
+    async fn lease_file(&self) -> Result<Option<PathBuf>, Failure> {
+        let found = self.user_settings()?;
+        let options = found.options();
+        if self.is_contained() && options.has_dhcp() {
+            return Ok(options.lease_file().map(Path::to_owned));
+        }
+        Ok(native_lease_file(options))
+    }
+
+    fn can_restart(&self) -> bool {
+        !self.control.lacks_engine()
     }
 
     fn check_container(&self) -> Result<(), Failure> {
@@ -82,6 +105,18 @@ impl Place for LocalResolver {
 
     async fn connect(&self) -> Result<Option<String>, Failure> {
         reconnect::connect().await
+    }
+
+    async fn until_delivered(
+        &self,
+        client: &mut client::Client,
+        revision: u64,
+    ) -> Result<(), Failure> {
+        // The node and this command must not write pihole.toml together. The status reports a list that the node has given up.
+        if OwnNode::find()?.config.shared_list.is_some() {
+            super::sharing::until_at_rest(client, revision).await?;
+        }
+        Ok(())
     }
 
     fn connects_beside_entries(&self) -> bool {

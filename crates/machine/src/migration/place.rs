@@ -1,10 +1,10 @@
 //! The resolver whose entries a migration moves: that of this machine, or that of a router.
 
 use dns_compare::{Server, Source};
-use hosts::{Address, Host};
 use migrate::entries::{self, Cluster, Plan, SettingsFile};
 use reports::failure::{Failure, reasons};
 use resolver_control::Target;
+use std::path::PathBuf;
 
 /// The entries of a resolver, and its connection. The defaults are those of a resolver that is always connected.
 #[expect(async_fn_in_trait, reason = "a command runs on one thread")]
@@ -26,12 +26,19 @@ pub trait Place {
     /// Whether it asks the node for wildcards and other records, instead of having a copy (ADR 43).
     fn forwards_records(&self) -> bool;
 
-    /// Reads its settings as they are now. `existing` has the hosts and records of the cluster. The static leases for
-    /// the addresses of `nodes` stay where they are.
-    async fn read(&self, existing: &[Host], nodes: &[Address]) -> Result<Entries, Failure>;
+    /// Reads its settings as they are now. It adds to `cluster` what it can take from there.
+    async fn read(&self, cluster: Cluster<'_>) -> Result<Entries, Failure>;
 
     /// The files in which the user can have entries for it.
     async fn settings_files(&self) -> Result<Vec<SettingsFile>, Failure>;
+
+    /// The file of its DHCP leases, if [`Self::target`] has one.
+    async fn lease_file(&self) -> Result<Option<PathBuf>, Failure>;
+
+    /// Whether a restart through [`Self::target`] replaces its process, instead of sending a signal.
+    fn can_restart(&self) -> bool {
+        true
+    }
 
     /// Fails if its container finds a mistake in the settings.
     fn check_container(&self) -> Result<(), Failure> {
@@ -99,7 +106,8 @@ impl Entries {
             .map_err(|cause| Failure::of(reasons::RESOLVER_SETUP, cause))?;
         let sources = files.iter().map(|file| Source {
             file: file.path.clone(),
-            text: file.text.clone(),
+            // The marker of a shared list comes and goes with the sharing.
+            text: file.text.replace(pihole::rows::MARKER_NAME, ""),
         });
         Ok(Self {
             plan,

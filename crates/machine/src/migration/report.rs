@@ -1,7 +1,8 @@
 //! The report of `migrate`.
 
 use super::Migrate;
-use dns_compare::{Comparison, Effect};
+use crate::resolver::shared_list::rows::removes_rows;
+use dns_compare::{Comparison, Difference, Effect};
 use migrate::entries::{Counts, Plan, Remark};
 use reports::{Csv, Page, Report, escape_controls};
 use serde::Serialize;
@@ -15,12 +16,22 @@ pub(super) struct MigrationReport {
     dry_run: bool,
     /// Whether an earlier run has begun this work.
     pub(super) resumed: bool,
+    /// Whether this migration begins to share Pi-hole's list.
+    pub(super) starts_sharing: bool,
+    #[serde(skip)]
+    empties_list: bool,
+    #[serde(skip)]
+    pub(super) has_ended_sharing: bool,
     /// The entries to disable, at the start of this run.
     entries: Counts,
     /// How many entries stay, although their names are imported.
     copied: usize,
     /// The names with records that resolve only while the node runs, once they are migrated.
     need_node: Vec<String>,
+    /// The `address=` lines that stay, and answer while the node is stopped.
+    fallbacks: Vec<Remark>,
+    /// The `address=` lines that are disabled without an import.
+    outdated: Vec<Remark>,
     /// The names of the records that repeat a wildcard below a host.
     repeated_wildcards: Vec<String>,
     /// How many hosts and records the cluster lacked then.
@@ -33,6 +44,10 @@ pub(super) struct MigrationReport {
     pub(super) manual: Vec<String>,
     /// The entries that contradict the cluster.
     conflicts: Vec<Remark>,
+    /// The entries that stay because of a difference in a first try.
+    held: Vec<Remark>,
+    /// The differences for which this run has made a second try.
+    pub(super) first_try_differences: Vec<Difference>,
     /// The other entries that stay.
     kept: Vec<Remark>,
     #[serde(flatten)]
@@ -63,6 +78,8 @@ pub(super) enum Outcome {
     NothingToUndo,
     UndoPlanned,
     Undone,
+    NotShared,
+    Unshared,
 }
 
 impl MigrationReport {
@@ -85,12 +102,16 @@ impl MigrationReport {
             self.need_node = plan.record_names.iter().cloned().collect();
         }
         self.repeated_wildcards.clone_from(&plan.repeated_wildcards);
+        self.empties_list = removes_rows(plan);
+        self.fallbacks.clone_from(&plan.fallbacks);
+        self.outdated.clone_from(&plan.outdated);
         self.copied = plan.copied;
         self.entries.clone_from(&plan.counts);
         self.new_rows = plan.rows.len();
         self.files = plan.edits.iter().map(|edit| edit.path.clone()).collect();
         self.manual.clone_from(&plan.manual);
         self.conflicts.clone_from(&plan.conflicts);
+        self.held.clone_from(&plan.held);
         self.kept.clone_from(&plan.kept);
     }
 
@@ -106,11 +127,30 @@ impl MigrationReport {
     /// The lines that the user reads before anything changes.
     pub(super) fn inventory(&self) -> String {
         let mut text = self.staying();
+        text += &list(
+            "These lines are outdated, and are not imported again:",
+            &self.outdated,
+            usize::MAX,
+        );
+        if self.is_only_outdated() {
+            return text + &self.without_node();
+        }
+        if self.may_replace_rows() {
+            text +=
+                "In the shared list, the cluster's hosts replace the rows that contradict them.\n";
+        }
+        if self.only_shares() && self.entries.total() + self.new_rows == 0 {
+            return text;
+        }
         if self.entries.total() == 0 {
-            return text + &format!("{} has names that the cluster lacks.\n", self.resolver);
+            text += &format!("{} has names that the cluster lacks.\n", self.resolver);
+            return text + &self.without_node();
         }
         text += &format!("{} has {}.\n", self.resolver, self.entries);
-        if self.new_rows == 0 {
+        if self.empties_list {
+            text += WITHOUT_SHARING;
+        }
+        if self.new_rows == 0 && !self.starts_sharing {
             text += if self.entries.total() == 1 {
                 "The cluster has it, so it is only disabled.\n"
             } else {
@@ -124,6 +164,16 @@ impl MigrationReport {
                 first_names(&self.repeated_wildcards)
             );
         }
+        text + &self.without_node()
+    }
+
+    /// Which migrated names resolve while the node is stopped.
+    fn without_node(&self) -> String {
+        let mut text = list(
+            "These lines stay. Change their names only with router-hosts:",
+            &self.fallbacks,
+            KEPT_SHOWN_MAX,
+        );
         if !self.need_node.is_empty() {
             text += &format!(
                 "Hosts resolve even while the router-hosts service is stopped. These records will resolve only while it runs: {}.\n",
@@ -133,9 +183,25 @@ impl MigrationReport {
         text
     }
 
+    /// Whether the list is shared, and no entry is disabled.
+    pub(super) const fn only_shares(&self) -> bool {
+        self.starts_sharing && self.files.is_empty() && self.manual.is_empty()
+    }
+
+    /// Whether the node may replace contradicting rows, which a second try cannot prevent.
+    pub(super) fn may_replace_rows(&self) -> bool {
+        let mut conflicts = self.conflicts.iter();
+        self.starts_sharing && conflicts.any(|entry| entry.path.ends_with("pihole.toml"))
+    }
+
+    /// Whether the run only disables outdated lines.
+    pub(super) const fn is_only_outdated(&self) -> bool {
+        !self.outdated.is_empty() && self.entries.total() == 0 && self.new_rows == 0
+    }
+
     /// The verb of the question: if all entries stay, their names are only copied.
     pub(super) const fn verb(&self) -> &'static str {
-        if self.entries.total() == 0 {
+        if self.entries.total() == 0 || self.only_shares() {
             "Copy"
         } else {
             "Move"
@@ -209,11 +275,32 @@ impl MigrationReport {
             ),
         };
         list(&heading, &self.kept, KEPT_SHOWN_MAX)
+            + &self.held_entries()
             + &list(
                 "These entries contradict the cluster, and are not moved:",
                 &self.conflicts,
                 usize::MAX,
             )
+    }
+
+    fn held_entries(&self) -> String {
+        let heading = format!(
+            "These entries stay, so that no answer changes. `{} --accept-differences` moves them, too:",
+            self.command
+        );
+        let places = self
+            .held
+            .iter()
+            .map(|entry| format!("{}:{}: {}", entry.path, entry.line, entry.text));
+        list(&heading, &Vec::from_iter(places), DIFFERENCES_SHOWN_MAX)
+    }
+
+    /// The lines that the user reads before a second try.
+    pub(super) fn second_try(&self) -> String {
+        let heading = "The first try is rolled back, because it changed these answers:";
+        list(heading, &self.first_try_differences, KEPT_SHOWN_MAX)
+            + &self.held_entries()
+            + "Trying again with the other entries."
     }
 
     fn manual_steps(&self) -> String {
@@ -249,6 +336,12 @@ impl Report for MigrationReport {
         } = self;
         let files = |heading| list(heading, &self.files, usize::MAX);
         let mut text = match self.state {
+            Outcome::NothingToDo if !self.conflicts.is_empty() => {
+                format!(
+                    "{}{resolver} has no other entries to move.\n",
+                    self.staying()
+                )
+            }
             Outcome::NothingToDo => {
                 format!("{}{resolver} has no entries to move.\n", self.staying())
             }
@@ -261,6 +354,12 @@ impl Report for MigrationReport {
             Outcome::Planned => {
                 self.inventory() + &files("Entries would be disabled in:") + &self.manual_steps()
             }
+            Outcome::NotShared => "This machine shares no list: nothing was changed.\n".to_owned(),
+            Outcome::Unshared => String::new(),
+            Outcome::Migrated if self.starts_sharing => format!(
+                "{}Pi-hole's Local DNS Records are shared, and list the cluster's hosts.\nTo go back: {command} --undo\n",
+                self.differences()
+            ),
             Outcome::Migrated => format!("{}To go back: {command} --undo\n", self.differences()),
             Outcome::Waiting => self.differences() + &self.manual_steps(),
             Outcome::RolledBack | Outcome::Unfinished => self.differences() + &self.rollback(),
@@ -270,6 +369,10 @@ impl Report for MigrationReport {
             Outcome::UndoPlanned => format!(
                 "The migration can be undone.\n{}",
                 files("Entries would be restored in:")
+            ),
+            Outcome::Undone if self.has_ended_sharing => format!(
+                "{resolver} no longer shares its list. It has the entries from before the sharing, with the later edits.\n{}",
+                self.differences()
             ),
             Outcome::Undone => format!(
                 "{resolver} has its own entries again.\n{}",
@@ -318,6 +421,11 @@ fn items(all: &[impl Display], shown_max: usize) -> String {
 }
 
 pub(crate) const NOT_COMPARED: &str = "The answers are not compared, because this machine cannot query the resolver. Test a name from another device.";
+
+const WITHOUT_SHARING: &str = "\
+Without --share, the names leave Pi-hole's Local DNS Records, and so its Teleporter backups.
+If you sync Pi-holes, a replica without a node loses them (docs/guides/sync-tools.md).
+";
 
 const KEPT_SHOWN_MAX: usize = 5;
 const DIFFERENCES_SHOWN_MAX: usize = 40;

@@ -3,6 +3,7 @@
 use super::Place;
 use super::journal::Move;
 use crate::User;
+use crate::resolver::shared_list::rows::{hide_shared, without_old_marker};
 use migrate::entries::{
     NewerEntries, Remark, SettingsFile, Syntax, Unreadable, disabled_again, without_remainders,
 };
@@ -17,6 +18,8 @@ pub(super) struct EditedFiles {
     pub(super) obstacles: Vec<Failure>,
     /// The entries that do not return because of newer ones.
     superseded: Vec<Remark>,
+    /// Whether the newer ones may be rows that the node has written into Pi-hole's list.
+    is_pihole: bool,
     /// Identifies the parts of them that do return.
     pub(super) remainders: Vec<String>,
 }
@@ -64,6 +67,10 @@ impl EditedFiles {
                 settings.retain(|other| other.path != file.planned.path);
                 settings.push(file.planned.clone());
             }
+            for file in &mut settings {
+                self.is_pihole |= file.syntax == Syntax::PiHole;
+                hide_shared(file);
+            }
             match NewerEntries::find(&settings, &record.edits, &record.unedited_entries) {
                 Ok(newer) => {
                     for Unreadable { path, why } in &newer.skipped {
@@ -82,7 +89,8 @@ impl EditedFiles {
             for edit in edits.rev() {
                 match newer.restored(edit, &planned.text) {
                     Ok(returned) => {
-                        planned.text = returned.text;
+                        planned.text =
+                            without_old_marker(planned, &returned.text).unwrap_or(returned.text);
                         self.superseded.extend(returned.superseded);
                         self.remainders.extend(returned.remainders);
                     }
@@ -131,7 +139,13 @@ impl EditedFiles {
         if self.superseded.is_empty() {
             return None;
         }
-        let mut note = "Entries that you have made since the migration win over these:".to_owned();
+        let shared = if self.is_pihole {
+            ", or rows that a shared list has left,"
+        } else {
+            ""
+        };
+        let mut note =
+            format!("Entries that you have made since the migration{shared} win over these:");
         for Remark {
             path, text, why, ..
         } in self.superseded.iter().take(SHOWN_MAX)

@@ -8,7 +8,7 @@ use super::journal::{Move, Phase};
 use super::report::Outcome;
 use super::restoration::{EditedFiles, present_settings};
 use super::rewrite::rewrite;
-use super::{Migration, Place, claims, cluster};
+use super::{Migration, Place, claims, cluster, first_read};
 use crate::User;
 use dns_compare::Comparison;
 use reports::failure::{Failure, reasons};
@@ -51,8 +51,18 @@ impl<P: Place, U: User> Migration<'_, P, U> {
     }
 
     /// Rolls back because of `cause`, and adds the result to that failure.
-    pub(super) async fn abort(&mut self, mut record: Move, mut cause: Failure) -> Failure {
-        let outcome = match self.try_abort(&mut record).await {
+    pub(super) async fn abort(&mut self, mut record: Move, cause: Failure) -> Failure {
+        let rolled_back = self.try_abort(&mut record).await;
+        self.report_abort(rolled_back, cause)
+    }
+
+    /// Shows the result of [`Self::try_abort`], and adds it to `cause`.
+    pub(super) fn report_abort(
+        &mut self,
+        rolled_back: Result<Comparison, Failure>,
+        mut cause: Failure,
+    ) -> Failure {
+        let outcome = match rolled_back {
             Ok(comparison) => {
                 cause.message.push_str("; the migration is rolled back");
                 if matches!(cause.data.row, Some(reasons::NOT_PUBLISHED)) {
@@ -75,7 +85,7 @@ impl<P: Place, U: User> Migration<'_, P, U> {
         cause
     }
 
-    async fn try_abort(&mut self, record: &mut Move) -> Result<Comparison, Failure> {
+    pub(super) async fn try_abort(&mut self, record: &mut Move) -> Result<Comparison, Failure> {
         self.require_manual_entries(record).await?;
         record.phase = Phase::RollingBack;
         // A full disk must not prevent the rollback. Without this write, the next run completes the migration instead.
@@ -88,6 +98,7 @@ impl<P: Place, U: User> Migration<'_, P, U> {
 
     /// Returns how the answers compare with the saved ones afterwards.
     async fn roll_back(&mut self, record: &mut Move) -> Result<Comparison, Failure> {
+        self.restore_list(record).await?;
         let superseded_note = self.restore_entries(record).await?;
         let has_superseded = superseded_note.is_some();
         self.report.notes.extend(superseded_note);
@@ -96,7 +107,9 @@ impl<P: Place, U: User> Migration<'_, P, U> {
 
         // dnsmasq has read the imported names from /etc/hosts, and without a connection no hook reloads it.
         let is_connected = self.place.needs_connection().await == Ok(false);
-        if !record.imports.is_empty() && !is_connected {
+        let has_stale_names = !record.imports.is_empty() && !is_connected;
+        let has_stale_leases = self.restore_lease_names(record).await?;
+        if has_stale_names || has_stale_leases {
             self.place.target().restart_checked().await?;
         }
         if has_superseded {
@@ -114,7 +127,7 @@ impl<P: Place, U: User> Migration<'_, P, U> {
         }
         let files = self.restored_files(record).await?;
         let transaction = Transaction::new(files.edits());
-        // A failed transaction of this run has restarted the resolver already, and systemd limits the rate of starts.
+        // A failed transaction of this run has restarted the resolver already.
         if !transaction.is_empty() || self.is_later_run() {
             transaction.apply(self.place.target()).await?;
         }
@@ -166,6 +179,10 @@ impl<P: Place, U: User> Migration<'_, P, U> {
 
     async fn undo_imports(&mut self, record: &Move) -> Result<(), Failure> {
         let mut has_changed = false;
+        if let Some(revision) = first_read::revision(self.client, record).await? {
+            cluster::undo(self.client, revision).await?;
+            has_changed = true;
+        }
         for request in record.imports.iter().rev() {
             match cluster::way_back(self.client, request, &record.claim).await? {
                 WayBack::Needless => {}
@@ -199,7 +216,7 @@ impl<P: Place, U: User> Migration<'_, P, U> {
     }
 
     /// Fails if the user has removed entries: without the import, their names would be lost.
-    async fn require_manual_entries(&mut self, record: &Move) -> Result<(), Failure> {
+    pub(super) async fn require_manual_entries(&mut self, record: &Move) -> Result<(), Failure> {
         if record.manual.is_empty() || !self.is_later_run() {
             return Ok(());
         }
@@ -245,7 +262,11 @@ impl<P: Place, U: User> Migration<'_, P, U> {
             return Ok(());
         }
         let (rows, _) = cluster::rows(self.client).await?;
-        if rows.iter().any(|row| row.version.get() > record.revision) {
+        let first_read = first_read::revision(self.client, record).await?;
+        if rows
+            .iter()
+            .any(|row| row.version.get() > record.revision && Some(row.version) != first_read)
+        {
             record.connection_after = Some(record.connection_before.clone());
             self.note_connection("names have changed since");
         }
@@ -257,6 +278,9 @@ impl<P: Place, U: User> Migration<'_, P, U> {
             return Ok(());
         }
         let mut question = format!("Give {} its entries back?", self.place.name());
+        if record.starts_sharing {
+            question.push_str(" That ends the sharing of its list.");
+        }
         if !record.imports.is_empty() {
             question
                 .push_str(" The cluster loses the imported names that no other migration needs.");

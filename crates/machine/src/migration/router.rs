@@ -1,11 +1,11 @@
 //! Runs `migrate --router`: gives the migration the settings of a router with a copy.
 
+use super::leases::native_lease_file;
 use super::{Entries, Migrate, Place, Unconnected};
 use crate::User;
 use client::router::{RouterSettings, destination, kind_of_copy};
 use client::{Client, Observer};
 use dns_compare::Server;
-use hosts::{Address, Host};
 use migrate::entries::{Cluster, SettingsFile};
 use proto::cluster::{Router, RouterCopy};
 use reports::failure::{Failure, reasons};
@@ -77,15 +77,9 @@ pub async fn offer(
 
 /// Saves the answers of a router that has not got the names of the cluster yet.
 pub async fn save_answers(shell: &RouterShell, user: &impl User) -> Unconnected {
-    let empty = Cluster {
-        rows: &[],
-        node_addresses: &[],
-        keeps_leases: false,
-        keeps_records: false,
-    };
     let entries = async {
         shell.send_functions().await?;
-        Entries::of(&read_files(shell, user).await?, empty)
+        Entries::of(&read_files(shell, user).await?, Cluster::default())
     };
     // The offer reads the settings again, and reports a failure. The shell's own time limit would end the login, and
     // with it the installation.
@@ -154,21 +148,26 @@ impl Place for RemoteResolver<'_> {
         false
     }
 
-    async fn read(&self, existing: &[Host], nodes: &[Address]) -> Result<Entries, Failure> {
+    async fn read(&self, cluster: Cluster<'_>) -> Result<Entries, Failure> {
         let Some(copy) = self.copy.as_ref().filter(|copy| copy.revision > 0) else {
             return Err(self.without_delivery("gets no names from a node"));
         };
         let cluster = Cluster {
-            rows: existing,
-            node_addresses: nodes,
             keeps_leases: copy.reservations.as_ref().is_none_or(|file| file.is_unread),
             keeps_records: !copy.takes_records,
+            ..cluster
         };
         Entries::of(&self.settings_files().await?, cluster)
     }
 
     async fn settings_files(&self) -> Result<Vec<SettingsFile>, Failure> {
         read_files(&self.shell, self.user).await
+    }
+
+    async fn lease_file(&self) -> Result<Option<PathBuf>, Failure> {
+        // Reading the entries has shown the notes.
+        let settings = RouterSettings::read(&self.shell, &|_| ()).await?;
+        Ok(native_lease_file(&settings.options))
     }
 
     async fn until_delivered(&self, client: &mut Client, revision: u64) -> Result<(), Failure> {

@@ -142,6 +142,8 @@ impl<P: Place, U: User> Migration<'_, P, U> {
             record.needs_restart = true;
             self.journal.save(record)?;
         }
+        // Without edits, the comparison would otherwise precede the hook that loads the imported names.
+        record.needs_restart |= !record.imports.is_empty() && !self.report.only_shares();
 
         let edits = edits.iter().map(|edit| Edit {
             path: edit.path.clone().into(),

@@ -5,6 +5,7 @@
 //! comments in the block record which ones this command has added. Steps only append, also to the lists in `[dns]`, so edited values
 //! stay.
 
+mod pinned;
 mod saved;
 mod withdrawn;
 mod writing;
@@ -39,6 +40,9 @@ pub(super) const DNSMASQ_FILE: &str = "/etc/dnsmasq.d/router-hosts-connect.conf"
 /// dnsmasq reads it without privileges, so it is not in /etc/router-hosts. It must not be read as a part of
 /// /etc/dnsmasq.d, and must exist at a boot, when OpenWrt mounts it into the jail of dnsmasq.
 pub(super) const SERVERS_FILE: &str = "/etc/dnsmasq.router-hosts";
+
+/// The hosts file for a dnsmasq with `no-hosts`. A service that may replace /etc/hosts may write it, too.
+pub(super) const HOSTS_FILE: &str = "/etc/hosts.router-hosts";
 
 /// The directory for `dhcp-hostsfile`, for the same reasons. OpenWrt drops that option unless the directory exists.
 pub(super) const RESERVATIONS: &str = "/etc/router-hosts-reservations";
@@ -461,7 +465,7 @@ pub(super) fn in_block(table: &str) -> String {
 }
 
 /// The text without the table that has `line`. Comments stay, because they record other additions.
-fn without_table(config: &str, line: &str) -> String {
+pub(super) fn without_table(config: &str, line: &str) -> String {
     let lines = Vec::from_iter(config.split_inclusive('\n'));
     let tables = lines.chunk_by(|_, next| !next.starts_with('['));
     let kept = tables.flat_map(|table| {

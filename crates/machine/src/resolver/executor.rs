@@ -3,12 +3,12 @@
 //! After a failure of any of these, the files and the lines of the resolver are as the executor found them, and the
 //! services that were restarted are restarted once more. Ctrl-C waits for the end.
 
-use super::additions::{Additions, Changed};
+use super::additions::{Additions, Changed, HOSTS_FILE};
 use super::answers::{Answers, Loss};
 use super::container::{RESTART_CONTAINER, lines::of_pihole, lines::restarts_itself};
 use super::control::Control;
 use super::editors::unbound;
-use super::files::published;
+use super::files::{published, write};
 use super::find::Resolver;
 use super::hand_over::HandOver;
 use super::line_store::{LineEdit, LineStore, SharedStore, restart_by_comment};
@@ -232,6 +232,9 @@ impl<'a> Executor<'a> {
         let had_names = !published(file)?.is_empty();
         publish::withdraw(&RealFiles::new(), file)
             .map_err(|error| Failure::of(reasons::RESOLVER_SETUP, error))?;
+        if file.as_os_str() == HOSTS_FILE {
+            write(file, None)?;
+        }
         Ok(had_names)
     }
 

@@ -21,8 +21,10 @@ use super::{Kind, not_found, settings};
 use crate::User;
 use crate::system::own_node::{OwnNode, config_path};
 use client::Client;
+use dns::routes::directives::is_helper;
 use dns_compare::{Comparison, Questions, SavedAnswers, Source};
 use dnsmasq::{SYSTEM_HOSTS, Settings, Target, Value};
+use migrate::entries::{UCI_FILE, move_to_uci};
 use node_config::image::system_directory;
 use reports::failure::{Failure, reasons};
 use resolver_control::{Edit, Target as _, Transaction};
@@ -68,7 +70,7 @@ enum Stage {
 enum Destination {
     /// The settings file of a dnsmasq, which also gets a hosts file.
     Dnsmasq(&'static str),
-    /// The files that the jail of OpenWrt has.
+    /// The sections of OpenWrt, and for the other lines the files that its jail has.
     SystemFiles,
     /// The `conf-dir` of a container.
     Container(PathBuf),
@@ -106,7 +108,10 @@ impl Keeper {
         used_leases.retain(|lease| lease.used);
         let own_rules = self.own_rules()?;
         let view = client::View::default();
-        let (rendered, _) = client::export::render(format, &own_rules, view, &mut client).await?;
+        let (mut rendered, _) =
+            client::export::render(format, &own_rules, view, &mut client).await?;
+        // A hosts file completes short names as before, and the comparison shows any exception.
+        rendered.losses.remove(resolver_export::Loss::ShortName);
         client::export::note_losses(&rendered, user);
         let mut export = rendered.text;
         export += &leases::container_lines(&used_leases, format);
@@ -119,13 +124,17 @@ impl Keeper {
 
         let mut sources = vec![Source {
             file: "the names of the cluster".to_owned(),
-            text: export.clone(),
+            text: export
+                .split_inclusive('\n')
+                .filter(|line| !is_helper(line))
+                .collect(),
         }];
         sources.push(leases::source(&used_leases));
         let own_files = self.place.user_settings()?.files.into_iter();
         sources.extend(own_files.map(|file| Source {
             file: file.path,
-            text: file.text,
+            // The marker of a shared list leaves with the node.
+            text: file.text.replace(::pihole::rows::MARKER_NAME, ""),
         }));
         let progress = user.progress("saving the answers");
         let answers =
@@ -180,6 +189,7 @@ impl Keeper {
         let mut names = DnsmasqNames::of_export(export);
         names.leave_out_present(own, &settings::dhcp_text(&self.resolver.settings, None));
         let with_path = |(path, lines): (&str, Vec<String>)| (PathBuf::from(path), lines);
+        let mut edits = Vec::new();
         let additions = match &self.destination {
             Destination::Dnsmasq(file) => names
                 .in_own_files(file)
@@ -187,6 +197,13 @@ impl Keeper {
                 .map(with_path)
                 .collect(),
             Destination::SystemFiles => {
+                if let Some(text) = self.place.control.read(Path::new(UCI_FILE)).await? {
+                    edits.push(Edit {
+                        path: UCI_FILE.into(),
+                        after: Some(move_to_uci(&text, &mut names.hosts, &mut names.directives)),
+                        before: Some(text),
+                    });
+                }
                 let files = names.in_system_files(own.reads(Path::new(SYSTEM_HOSTS)));
                 files.into_iter().map(with_path).collect()
             }
@@ -208,7 +225,6 @@ impl Keeper {
                 }]);
             }
         };
-        let mut edits = Vec::new();
         for (path, lines) in additions {
             let before = self.place.control.read(&path).await?;
             let after = Some(appended(before.as_deref().unwrap_or_default(), &lines));

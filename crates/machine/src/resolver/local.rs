@@ -103,6 +103,11 @@ impl LocalResolver {
         Some(domain.to_owned())
     }
 
+    /// Whether the node shared Pi-hole's list when this command began.
+    pub(crate) const fn shares_list(&self) -> bool {
+        self.node.config.shared_list.is_some()
+    }
+
     pub(crate) const fn is_contained(&self) -> bool {
         self.control.resolver.container.is_some()
     }
@@ -138,6 +143,11 @@ impl UserSettings {
         })
     }
 
+    /// The options of a dnsmasq, with the paths of this machine.
+    pub(crate) const fn options(&self) -> &dnsmasq::Settings {
+        &self.resolver.settings
+    }
+
     /// The options of `dns connect` that complete short names.
     pub(crate) fn our_naming_options(&self) -> Result<Option<SettingsFile>, Failure> {
         user_files::our_naming_options(&self.resolver)
@@ -146,6 +156,14 @@ impl UserSettings {
     /// Whether the resolver may have no way to the node, which has the records.
     pub(crate) fn is_apart(&self) -> bool {
         matches!(self.resolver.network(), Network::Apart(_))
+    }
+
+    /// Whether the node has, or can get, the one servers file of a dnsmasq.
+    pub(crate) fn takes_routes(&self) -> Result<bool, Failure> {
+        let ours = OwnNode::find()?.config.originals().servers;
+        let ours = ours.unwrap_or_else(|| super::additions::SERVERS_FILE.into());
+        Ok(self.resolver.kind.has_dnsmasq()
+            && !self.resolver.settings.has_other_servers_file(&ours))
     }
 
     /// Whether the DHCP server would lose the static leases that are disabled. No DNS query would show that.

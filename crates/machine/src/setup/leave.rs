@@ -17,7 +17,7 @@ use crate::resolver::withdraw::{
     reload_resolver, reservations_warning, withdraw_leases, withdraw_local_data,
     withdraw_reservations,
 };
-use crate::system::{Service, require_root};
+use crate::system::{Service, flash_copy, require_root};
 use crate::{User, resolver, vip};
 use client::Client;
 use client::client_files::{ClientFiles, absolute, set_aside, unusable};
@@ -178,7 +178,10 @@ pub async fn leave(arguments: &Options, force: bool, user: &impl User) -> Result
         service.remove()?;
     }
     wait_for_end(&node, STOP_TIME).await?;
-    if writes_local_data && let Some(names) = &saved_names {
+    let was_shared = has_resolver && resolver::shared_list::release(&node.config, user).await;
+    if (writes_local_data || was_shared)
+        && let Some(names) = &saved_names
+    {
         names.hand_over().await?;
     }
     if saved_names.is_some() {
@@ -418,6 +421,9 @@ pub(super) async fn withdraw_names(
     }
     let file = &config.hosts_path;
     let file = path::absolute(file).map_err(|cause| unusable(file, &cause))?;
+    if file == path::Path::new(resolver::openwrt::HOSTS) {
+        flash_copy::remove()?;
+    }
     let withdrawn = publish::withdraw(&RealFiles::new(), &file);
     let had_hosts = withdrawn.map_err(|error| Failure::of(reasons::SETUP, error))?;
     let servers = config.dns.as_ref().and_then(|it| it.servers_file.as_ref());

@@ -11,7 +11,7 @@ use crate::resolver::offer::{Offered, offer};
 use crate::resolver::ports::is_open;
 use crate::resolver::{find::Resolver, leases::permit_reading, pinning::gateways};
 use crate::system::service::last_error::check_start;
-use crate::system::{Service, is_openwrt, own_node::config_path, readers};
+use crate::system::{Service, flash_copy, is_openwrt, own_node::config_path, readers};
 use client::client_files::{ClientFiles, unusable};
 use client::join::{self, Applicant, Enrolled, Greeted, JoinTarget, Known, enrol, greet};
 use client::joined::{Joined, Restored, nodes_usual};
@@ -128,6 +128,9 @@ pub async fn rejoin(setup: &Options, user: &impl User) -> Result<(), Failure> {
         .await
         .map(drop);
     }
+    if target.addresses.is_empty() && !NewNode::has_data(&config).map_err(refused)? {
+        return Err(no_other_node(&config));
+    }
     let joined = join_again(&machine, config, target, user).await;
     let (config, taken) = joined.map_err(|failure| match failure.exit {
         Exit::Unavailable => failure.hint(NO_MAJORITY),
@@ -144,6 +147,17 @@ pub async fn rejoin(setup: &Options, user: &impl User) -> Result<(), Failure> {
     )
     .await
     .map(drop)
+}
+
+/// The failure for the only node of a cluster, which has lost its data.
+fn no_other_node(config: &Config) -> Failure {
+    let command = flash_copy::restore_command(config);
+    let command = command
+        .as_deref()
+        .unwrap_or("router-hosts cluster init --restore FILE");
+    let message = "cannot join: this node has lost its data, and knows no other node";
+    Failure::of(reasons::JOIN_UNREACHABLE, message)
+        .hint(format!("create a cluster from a backup: `{command}`"))
 }
 
 /// The hint if the cluster does not admit a node again.

@@ -26,7 +26,7 @@ pub(super) fn find(typed: Option<&Endpoint>, used: Option<IpAddr>) -> Result<Str
     Ok(SocketAddr::new(chosen, PORT).to_string())
 }
 
-/// Takes `used`, else the only private IPv4 address, because a router also has a public one, else the only IPv4 address.
+/// Takes `used`, else the IPv4 address of OpenWrt's LAN, else the only private one, else the only one.
 /// Other machines do not reach a bridge for containers or virtual machines.
 fn choose(mut all: Vec<Local>, used: Option<IpAddr>) -> Result<IpAddr, String> {
     let is_on_bridge = |used: &IpAddr| {
@@ -42,6 +42,12 @@ fn choose(mut all: Vec<Local>, used: Option<IpAddr>) -> Result<IpAddr, String> {
     });
     hosts::sort::ascending(&mut all);
     all.dedup_by_key(|(ip, _)| *ip);
+    let in_lan = all
+        .iter()
+        .filter(|(ip, name)| ip.is_ipv4() && name == "br-lan");
+    if let [(only, _)] = Vec::from_iter(in_lan).as_slice() {
+        return Ok(*only);
+    }
     let usable = all.iter().filter_map(|(ip, name)| match ip {
         IpAddr::V4(ip) if !is_for_guests(name) => Some(*ip),
         _ => None,
@@ -90,6 +96,11 @@ mod tests {
     fn no_bridge_for_containers_is_taken() {
         let docker = "127.0.0.1@lo 203.0.113.7@eth0 172.17.0.1@docker0";
         for (all, used, expected) in [
+            (
+                "10.0.0.2@wan 10.0.1.1@br-lan 10.0.2.1@br-guest",
+                None,
+                "10.0.1.1",
+            ),
             (docker, None, "203.0.113.7"),
             (docker, Some("172.17.0.1"), "203.0.113.7"),
             (docker, Some("127.0.0.1"), "127.0.0.1"),

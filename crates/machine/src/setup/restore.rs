@@ -11,22 +11,50 @@ use hosts::{FormatLevel, Projection, Role};
 use identity::clock::SystemClock;
 use membership::join::is_administrator;
 use membership::recovery::backup::Backup;
-use membership::setup::Restore;
+use membership::setup::{LeavingNode, Restore};
 use monitoring::cluster_status::machines::hosts_by_site;
 use node_config::Environment;
-use node_config::config::InitialMember;
+use node_config::config::{InitialMember, Stage};
 use proto::convert::router_to_wire;
 use reports::failure::{Failure, reasons};
 use reports::router::add_command;
 
 /// Restores the backup that `open` loads: with the recovery key in a typed line, or else with a configured key.
-/// Every refusal comes before the first write.
+/// A refusal changes nothing.
 pub async fn restore(
     setup: &Options,
     open: impl Fn(Option<&str>) -> Result<Backup, Failure>,
     user: &impl User,
 ) -> Result<Started, Failure> {
     let machine = Machine::of(setup)?;
+    let lost = LeavingNode::find(&machine.config).ok().filter(is_lost);
+    if let Some(node) = &lost {
+        node.set_aside().map_err(refused)?;
+    }
+    let started = restore_on(&machine, setup, open, user).await;
+    if let Some(node) = &lost {
+        node.settle().map_err(refused)?;
+    }
+    started
+}
+
+/// Whether this was the only node of its cluster, and has no data, as after the restore of a backup of OpenWrt.
+fn is_lost(node: &LeavingNode) -> bool {
+    let Some(member) = &node.member else {
+        return false;
+    };
+    member.stage == Stage::Belongs
+        && member.members.len() == 1
+        && node.has_place()
+        && !node.config.data_dir.join("raft").exists()
+}
+
+async fn restore_on(
+    machine: &Machine,
+    setup: &Options,
+    open: impl Fn(Option<&str>) -> Result<Backup, Failure>,
+    user: &impl User,
+) -> Result<Started, Failure> {
     let address = own_address::find(setup.address.as_ref(), None)?;
     let mut backup = open(None)?;
     let new = machine.plan(setup, &address, false)?;
@@ -86,11 +114,11 @@ pub async fn restore(
         &machine.client.key()?,
         |founded| {
             let (certificate, ca) = (&founded.administrator_certificate, &founded.authorities);
-            write_client(&machine, [address], certificate, ca, user)
+            write_client(machine, [address], certificate, ca, user)
         },
         refused,
     )?;
-    start_first(&machine, setup, config, Some(restored), choice, user).await
+    start_first(machine, setup, config, Some(restored), choice, user).await
 }
 
 const QUESTION: &str = "With the recovery key, clients keep their access, and the old nodes are stopped. Without it, \

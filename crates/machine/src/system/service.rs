@@ -143,7 +143,16 @@ impl Service {
     /// Applies a verb that all managers know, such as `restart`, to the service `name`.
     pub(crate) fn tell(self, verb: &str, name: &str) -> Result<(), Failure> {
         match self {
-            Self::Systemd => run(&["systemctl", verb, name]),
+            Self::Systemd => {
+                // A migration can exceed the start limit of a resolver's unit, which would leave it stopped.
+                if verb == "restart"
+                    && name != NODE
+                    && let Err(failure) = run(&["systemctl", "reset-failed", name])
+                {
+                    tracing::info!(error = failure.message, "cannot reset the start limit");
+                }
+                run(&["systemctl", verb, name])
+            }
             Self::Procd => run(&[&format!("/etc/init.d/{name}"), verb]),
             Self::Image if name == NODE => supervisor::tell(verb),
             Self::Image => Err(Failure::of(
@@ -219,7 +228,7 @@ pub(crate) fn may_write_hosts(directory: &Path) -> String {
 
 /// The line of a unit that permits the service to write in this directory. The `-` makes systemd ignore a directory
 /// that is missing at the start. Without it, the node would not start.
-fn may_write(directory: &Path) -> String {
+pub(crate) fn may_write(directory: &Path) -> String {
     format!("ReadWritePaths=\"-{}\"\n", escaped(directory))
 }
 

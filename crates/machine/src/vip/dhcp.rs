@@ -60,25 +60,13 @@ pub(super) fn advice(vip: &Vip, resolver: Option<&Resolver>, routers: &[RouterSt
             )
         }
         (None, _, Some(router)) if RouterKind::parse(&router.kind) == Some(RouterKind::OpenWrt) => {
-            // No node knows its sections, and `lan` is the usual one.
-            let dhcp = "dhcp.lan.interface='lan'\ndhcp.lan.ra='server'";
-            let steps = of_openwrt(
-                &Vip {
-                    interface: "br-lan".into(),
-                    ..vip.clone()
-                },
-                "",
-                dhcp,
-                true,
+            let place = format!(
+                "on the router {}, if its network is `lan` and it serves DHCP",
+                router.name
             );
-            (
-                format!(
-                    "on the router {}, if its network is `lan` and it serves DHCP",
-                    router.name
-                ),
-                steps.unwrap_or_default(),
-            )
+            (place, of_other_openwrt(vip))
         }
+        (None, _, None) if is_openwrt() => (OTHER_OPENWRT.to_owned(), of_other_openwrt(vip)),
         // A further line would have no effect beside one with a tag.
         (None, _, Some(router)) if names_dns_servers(router) => (
             format!(
@@ -117,6 +105,9 @@ fn names_dns_servers(router: &RouterState) -> bool {
 
 const GENERAL: &str = "in the settings of the DHCP server";
 
+const OTHER_OPENWRT: &str =
+    "as option 6 on the router that serves DHCP; for OpenWrt with the network `lan`";
+
 /// `pihole-FTL --config` would replace the list.
 const PIHOLE: &str = "as a further line of misc.dnsmasq_lines in Pi-hole (All settings > Miscellaneous), below the lines that are there";
 
@@ -124,6 +115,16 @@ const PIHOLE: &str = "as a further line of misc.dnsmasq_lines in Pi-hole (All se
 fn uci_show(package: &str) -> String {
     let shown = Command::new("uci").args(["-X", "show", package]).output();
     String::from_utf8_lossy(&shown.map(|it| it.stdout).unwrap_or_default()).into_owned()
+}
+
+/// The advice for another router. No node knows its sections, and `lan` is the usual one.
+fn of_other_openwrt(vip: &Vip) -> (String, Vec<String>) {
+    let in_lan = Vip {
+        interface: "br-lan".into(),
+        ..vip.clone()
+    };
+    let dhcp = "dhcp.lan.interface='lan'\ndhcp.lan.ra='server'";
+    of_openwrt(&in_lan, "", dhcp, true).unwrap_or_default()
 }
 
 /// The advice from the output of `uci show`; `None` if this router serves no DHCP on the interface.

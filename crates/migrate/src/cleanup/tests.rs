@@ -13,7 +13,7 @@ fn cleanup(text: &str, take: Take, needed: Needed<'_>) -> Cleanup {
 const DNSMASQ: &str = "domain=lan
 server=1.1.1.1
 host-record=nas.lan,10.0.0.5
-address=/apps.lan/10.0.0.9
+address=/*.apps.lan/10.0.0.9
 cname=www.lan,nas.lan
 dhcp-host=02:00:00:00:00:01,attic,10.0.0.11
 dhcp-host=02:00:00:00:00:02,tv,10.0.0.12
@@ -21,6 +21,7 @@ dhcp-host=02:00:00:00:00:03,02:00:00:00:00:04,laptop,10.0.0.13
 dhcp-host=02:00:00:00:00:05,10.1.0.31,desk
 dhcp-host=02:00:00:00:00:05,10.2.0.31,desk
 host-record=a.lan,b!c.lan,10.0.0.6
+address=/fallback.lan/10.0.0.9
 ";
 
 #[test]
@@ -59,7 +60,8 @@ fn a_line_of_unbound_with_more_than_its_entry_stays() {
 fn openwrt_gets_commands_that_delete_nothing_else_when_they_run_again() {
     let text = "config dnsmasq
     option readethers 1
-    list address '/apps.lan/10.0.0.9'
+    list address '/*.apps.lan/10.0.0.9'
+    list address '/fallback.lan/10.0.0.9'
     list address '/ads.example/'
 config domain
     option name nas
@@ -79,7 +81,7 @@ config cname 'www'
     let commands = [
         r#"[ "$(uci -q get dhcp.www.cname)" = www ] && [ "$(uci -q get dhcp.www.target)" = nas ] && uci delete dhcp.www"#,
         r#"[ "$(uci -q get 'dhcp.@domain[0].name')" = nas ] && [ "$(uci -q get 'dhcp.@domain[0].ip')" = 10.0.0.5 ] && uci delete 'dhcp.@domain[0]'"#,
-        "uci del_list 'dhcp.@dnsmasq[0].address=/apps.lan/10.0.0.9'",
+        "uci del_list 'dhcp.@dnsmasq[0].address=/*.apps.lan/10.0.0.9'",
         "uci commit dhcp && /etc/init.d/dnsmasq reload",
     ];
     let found = cleanup(text, Take::All, Needed::default());
@@ -100,12 +102,13 @@ cnameRecords = []
 [misc]
 dnsmasq_lines = [
     "servers-file=/etc/dnsmasq.router-hosts",
-    "address=/apps.lan/10.0.0.9",
+    "address=/*.apps.lan/10.0.0.9",
+    "address=/fallback.lan/10.0.0.9",
 ]
 "#;
     let commands = [
         r#"sudo pihole-FTL --config dns.hosts '["10.0.0.6 it'\''s.lan"]'"#,
-        r#"sudo pihole-FTL --config misc.dnsmasq_lines '["servers-file=/etc/dnsmasq.router-hosts"]'"#,
+        r#"sudo pihole-FTL --config misc.dnsmasq_lines '["servers-file=/etc/dnsmasq.router-hosts","address=/fallback.lan/10.0.0.9"]'"#,
     ];
     let found = cleanup(text, Take::All, Needed::default());
     assert_eq!(
@@ -192,7 +195,7 @@ hosts = []
 [misc]
 dnsmasq_lines = [
     "server=/consul/10.0.0.1#8600",
-    "address=/apps.lan/10.0.0.9",
+    "address=/*.apps.lan/10.0.0.9",
     "local=/$lan/",
 ] ### CHANGED (env), default = []
 "#;

@@ -1,5 +1,6 @@
 //! The numbers of the entries that a migration moves, by kind.
 
+use std::collections::BTreeSet;
 use std::fmt;
 
 use hosts::{counted, sort};
@@ -26,11 +27,11 @@ impl Counts {
         self.hosts + self.cnames + self.wildcards + self.records + self.reverse_names + self.leases
     }
 
-    pub(super) fn of(items: &Items<'_>, reading: &Reading) -> Self {
+    pub(super) fn of(items: &Items<'_>, reading: &Reading, left_out: &BTreeSet<u32>) -> Self {
         let with_host = sort::set(reading.hosts.iter().map(|row| row.place.line));
         let with_record = sort::set(reading.records.iter().map(|(number, _)| *number));
         let mut counts = Self::default();
-        for number in &reading.whole {
+        for number in reading.whole.difference(left_out) {
             let Some(kind) = items.get(*number).and_then(|item| item.kind) else {
                 continue;
             };

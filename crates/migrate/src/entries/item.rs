@@ -68,7 +68,6 @@ impl<'a> Items<'a> {
                 Syntax::Uci => uci_sections::items(file),
                 _ => line_items(file),
             };
-            holding::mixed_addresses(&mut found);
             holding::remove_block_lists(&mut found);
             items.append(&mut found);
             if items.len() > NAMES_MAX {

@@ -182,6 +182,12 @@ impl NewerEntries {
     }
 
     fn superseded<'a>(&self, item: &'a Item<'a>) -> Option<Superseded<'a>> {
+        if local_zone(item).is_some_and(|zone| self.prevents_redirect(&zone)) {
+            return Some(Superseded {
+                item,
+                remainders: Vec::new(),
+            });
+        }
         let all = definitions(item);
         let lost = Vec::from_iter(all.iter().filter(|old| self.wins_over(item, old)));
         if lost.is_empty() {
@@ -249,6 +255,24 @@ impl NewerEntries {
             rest = parent;
         }
         false
+    }
+
+    /// Whether the user has another zone at `domain`, or newer data that a `redirect` zone there cannot have.
+    fn prevents_redirect(&self, domain: &str) -> bool {
+        let is_below = |name: &str| {
+            let mut rest = name;
+            while rest != domain
+                && !self.zones.contains_key(rest)
+                && let Some((_, parent)) = rest.split_once('.')
+            {
+                rest = parent;
+            }
+            rest == domain && name != domain
+        };
+        let is_data = |meaning: &Meaning| !matches!(meaning, Meaning::ReverseOf(_));
+        let mut newer = self.meanings.iter();
+        self.zones.contains_key(domain)
+            || newer.any(|(name, meanings)| is_below(name) && meanings.iter().any(is_data))
     }
 
     /// The further name that dnsmasq makes of a short `name` in `item`.

@@ -67,24 +67,12 @@ impl Reading {
         Ok(reading)
     }
 
-    /// The names of the records that replace entries. A CNAME of a host is left out: it is a line of a hosts file, too.
-    pub(super) fn record_names(&self, cluster: Cluster<'_>) -> BTreeSet<String> {
-        let hosts = cluster
-            .rows
+    /// The names of the records that replace entries. A CNAME of a host counts: a reboot deletes the second hosts file.
+    pub(super) fn record_names(&self) -> impl Iterator<Item = String> {
+        self.records
             .iter()
-            .filter(|row| row.enabled && !row.is_record());
-        let host_names = sort::set(hosts.flat_map(|host| host.names()));
-        let mut names = BTreeSet::new();
-        for (number, row) in &self.records {
-            let target = row.record().and_then(|record| record.target());
-            let is_alias = row.data.kind() == RecordType::CNAME
-                && !row.data.is_wildcard()
-                && target.is_some_and(|target| host_names.contains(&target));
-            if self.whole.contains(number) && !is_alias {
-                names.insert(row.name().to_string());
-            }
-        }
-        names
+            .filter(|(number, _)| self.whole.contains(number))
+            .map(|(_, row)| row.name().to_string())
     }
 
     fn once(
@@ -250,6 +238,12 @@ impl Reading {
             } else if item.kind == Some(EntryKind::Lease) && item.addresses().any(is_of_node) {
                 self.keep(number, OF_NODE);
             }
+        }
+        for number in super::device_names::renamed(items, reserved, &self.hosts, cluster.rows) {
+            self.keep(
+                number,
+                "without it, DHCP would give its device another name",
+            );
         }
 
         // The nodes refuse names such as `localhost`.

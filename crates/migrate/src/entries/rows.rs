@@ -4,8 +4,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use findings::contradiction::Contradiction;
 use hosts::{
-    Address, Aliases, Host, HostFields, HostId, Hostname, Mac, RecordName, RecordType, sort,
+    Address, Aliases, Data, Host, HostFields, HostId, Hostname, Mac, RecordName, RecordType, sort,
 };
 
 use super::Cluster;
@@ -32,10 +33,14 @@ pub(super) fn missing(reading: &Reading, items: &Items<'_>, cluster: Cluster<'_>
     let index = RowIndex::of(cluster.rows);
     let mut missing = Missing::default();
     for number in &reading.retargeted {
-        missing.conflicts.insert(
-            *number,
-            "the name has another target in the cluster".to_owned(),
-        );
+        let mut why = "the name has another target in the cluster".to_owned();
+        let alias = items
+            .get(*number)
+            .and_then(|item| item.words().nth(1)?.parse::<RecordName>().ok());
+        if let Some(alias) = alias {
+            why += &format!("; {}", index.ways_out(&alias, None));
+        }
+        missing.conflicts.insert(*number, why);
     }
 
     // An alias has become a name of its target's host, and has an entry of its own.
@@ -194,10 +199,21 @@ impl<'a> RowIndex<'a> {
             .iter()
             .find(|row| row.enabled && competes(row.data.kind()))?;
         Some(format!(
-            "the cluster has {name} {} {}",
+            "the cluster has {name} {} {}; {}",
             other.data.kind(),
-            other.data
+            other.data,
+            self.ways_out(name, Some(&new.data))
         ))
+    }
+
+    /// The remedy for an entry that gives `name` other `data` than the cluster.
+    fn ways_out(&self, name: &RecordName, data: Option<&Data>) -> String {
+        let rows = self
+            .by_name
+            .get(name)
+            .map(Vec::as_slice)
+            .unwrap_or_default();
+        Contradiction { name, data, rows }.remedy("delete that entry")
     }
 
     /// What `new` adds to a declared host, if no separate host can have it: a MAC, or a name that follows a policy.

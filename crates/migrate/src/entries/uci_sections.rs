@@ -45,6 +45,8 @@ pub(super) fn items(file: &SettingsFile) -> Vec<Item<'_>> {
         items.push(Item::new(file, 1, Form::Option, "dhcp-range"));
     }
 
+    let has_odhcpd = of_kind("odhcpd").any(|(server, _)| server.is("maindhcp", false))
+        || of_kind("dhcp").any(|(pool, _)| matches!(pool.get("dhcpv6"), Some("server" | "hybrid")));
     let has_several_instances = of_kind("dnsmasq").count() > 1;
     for (section, span) in &sections {
         let bound_to = section.get("instance");
@@ -62,6 +64,8 @@ pub(super) fn items(file: &SettingsFile) -> Vec<Item<'_>> {
             .and_then(one_line);
         if has_several_instances && bound_to.is_none() {
             item.pinned = Some("other instances of dnsmasq read it, too");
+        } else if has_odhcpd && section.kind == "host" {
+            item.pinned = Some("odhcpd reads it, too, for the IPv6 address and name of the device");
         } else if section
             .keys()
             .any(|key| !NAME_OPTIONS.has(key) || key.starts_with("dhcp_option"))
@@ -215,7 +219,7 @@ fn address(line: &str) -> Option<String> {
 }
 
 /// The line that OpenWrt generates from a section with names.
-fn entry(section: &Section) -> Option<(Form, String)> {
+pub(super) fn entry(section: &Section) -> Option<(Form, String)> {
     match section.kind.as_str() {
         "dnsmasq" | "dhcp" => None,
         "domain" => {

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use ::dnsmasq::fallback::AddressLine;
 use hosts::shell::word;
 
 use super::uci::{self, Section};
@@ -31,7 +32,7 @@ pub(crate) fn commands(text: &str, lines: &mut Lines, takes_addresses: bool) -> 
         if section.kind == "dnsmasq" {
             let addresses = section
                 .all("address")
-                .filter(|value| takes_addresses && is_whole(value));
+                .filter(|value| takes_addresses && can_go(value));
             commands.extend(
                 addresses.map(|value| {
                     format!("uci del_list {}", word(&format!("{path}.address={value}")))
@@ -73,9 +74,12 @@ fn deletion(section: &Section, path: &str) -> String {
     format!("{}uci delete {}", String::from_iter(guards), word(path))
 }
 
-/// Whether an import takes all of this value of `address`. The values of a section share one line.
-fn is_whole(value: &str) -> bool {
+/// Whether an import takes all of this value of `address`, and it is no fallback. The values of a section share one line.
+fn can_go(value: &str) -> bool {
     let line = format!("address={value}");
+    if AddressLine::parse(&line).is_some() {
+        return false;
+    }
     let records = dnsmasq::add(Records::default(), [(1, line.as_str())].into_iter());
     records
         .finish(Existing::default(), Take::All)

@@ -1,9 +1,10 @@
 //! Plans for the whole settings of a resolver.
 
-use hosts::{Address, Host, Revision, Timestamp};
+use dnsmasq::fallback::RemovedAddresses;
+use hosts::{Address, Difference, Host, RequestId, Revision, Timestamp};
 use migrate::entries::{
-    Cluster, NewerEntries, Plan, SettingsFile, Syntax, disabled_again, plan, restored,
-    without_remainders,
+    ChangedAnswer, Cluster, NewerEntries, Plan, SettingsFile, Syntax, disabled_again, plan,
+    restored, suspects, without_remainders,
 };
 
 const MARK: &str = "# moved to router-hosts: ";
@@ -196,8 +197,40 @@ fn a_second_resolver_disables_equal_entries_and_lists_contradictions() {
     let conflicts: Vec<_> = plan.conflicts.iter().map(ToString::to_string).collect();
     assert_eq!(
         conflicts,
-        ["/etc/0:2: host-record=tv.lan,10.0.0.80: the cluster has tv.lan A 10.0.0.8"]
+        [
+            "/etc/0:2: host-record=tv.lan,10.0.0.80: the cluster has tv.lan A 10.0.0.8; if the entry is right, run \
+             `router-hosts host update tv.lan --ip 10.0.0.80`; otherwise delete that entry"
+        ]
     );
+}
+
+#[test]
+fn the_command_for_a_contradiction_changes_only_the_name_of_the_entry() {
+    let first = "host-record=nas.lan,10.0.0.7\nhost-record=tv.lan,10.0.0.8,fd00::8\nhost-record=pc.lan,10.0.0.9\n\
+                 cname=files.lan,nas.lan\n";
+    let mut cluster = Vec::new();
+    migrated(&[(Syntax::Dnsmasq, first)], &mut cluster);
+    for (entry, command) in [
+        (
+            "host-record=tv.lan,fd00::9\n",
+            "tv.lan@fd00::8 --ip fd00::9`",
+        ),
+        (
+            "host-record=files.lan,10.0.0.6\n",
+            "nas.lan --remove-alias files.lan`",
+        ),
+        (
+            "cname=files.lan,pc.lan\n",
+            "nas.lan --remove-alias files.lan`",
+        ),
+    ] {
+        let plan = migrated(&[(Syntax::Dnsmasq, entry)], &mut cluster);
+        assert!(
+            plan.conflicts[0].why.contains(command),
+            "{:?}",
+            plan.conflicts
+        );
+    }
 }
 
 #[test]
@@ -314,7 +347,7 @@ fn sections_of_openwrt_return_after_uci_has_dropped_the_comments() {
 }
 
 #[test]
-fn unbound_keeps_its_views_its_cname_records_and_its_redirect_zones_with_their_data() {
+fn unbound_keeps_its_views_and_its_cname_records_and_a_redirect_zone_becomes_a_wildcard() {
     let main = "server:\nlocal-zone: \"app.lan\" redirect\nlocal-zone: \"ads.example\" redirect\nview:\nname: kids\ninclude: /etc/2\n";
     let data = "local-data: \"app.lan A 10.0.0.9\"\nlocal-data: \"nas.lan A 10.0.0.7\" # attic\n\
                 local-data: \"www.lan CNAME example.org\"\nlocal-data: \"ads.example A 0.0.0.0\"\nlocal-data-ptr: \"10.0.0.7 nas.lan\"\n";
@@ -323,23 +356,102 @@ fn unbound_keeps_its_views_its_cname_records_and_its_redirect_zones_with_their_d
         &[main, data, view].map(|text| (Syntax::Unbound, text)),
         &mut Vec::new(),
     );
-    assert_eq!(rows(&plan), ["10.0.0.7 nas.lan # attic"]);
-    assert_eq!(disabled(&plan).len(), 2);
-    assert_eq!(plan.kept.len(), 3);
+    assert_eq!(
+        rows(&plan),
+        [
+            "10.0.0.9 app.lan",
+            "10.0.0.7 nas.lan # attic",
+            "10.0.0.9 *.app.lan"
+        ]
+    );
+    assert_eq!(disabled(&plan).len(), 4);
+    assert_eq!(plan.kept.len(), 1);
 }
 
 #[test]
 fn entries_whose_host_would_give_new_answers_are_not_imported() {
     let text = "dhcp-host=02:00:00:00:00:04,10.0.0.4,old\ndhcp-host=02:00:00:00:00:04,10.0.0.5,pc\n\
-                dhcp-host=02:00:00:00:00:06,10.0.0.6,10.0.0.7,two\naddress=/app.lan/127.0.0.1\naddress=/app.lan/10.0.0.9\n\
-                address=/example.org/2001:db8::1\n";
+                dhcp-host=02:00:00:00:00:06,10.0.0.6,10.0.0.7,two\naddress=/app.lan/127.0.0.1\n";
     let plan = migrated(
         &[(Syntax::Dnsmasq, DHCP), (Syntax::Dnsmasq, text)],
         &mut Vec::new(),
     );
     assert_eq!(rows(&plan), ["10.0.0.5 pc.lan pc 02:00:00:00:00:04"]);
     assert_eq!(plan.edits, []);
-    assert_eq!(plan.kept.len(), 6);
+    assert_eq!(plan.kept.len(), 4);
+}
+
+#[test]
+fn a_static_lease_stays_if_its_address_has_another_first_name() {
+    for lease in ["10.0.0.8,nas", "nas"] {
+        for (names, kept) in [
+            ("cloud.lan nas", 1),
+            ("nas.example.net nas", 1),
+            ("NAS.lan nas", 0),
+            ("nas cloud", 0),
+        ] {
+            let options = format!("{DHCP}dhcp-host=02:00:00:00:00:08,{lease}\n");
+            let hosts = format!("10.0.0.8 {names}\n");
+            let plan = migrated(
+                &[(Syntax::Dnsmasq, &options), (Syntax::Hosts, &hosts)],
+                &mut Vec::new(),
+            );
+            assert_eq!(plan.kept.len(), kept, "{lease} beside {names}");
+            assert_eq!(disabled(&plan).len(), 2 - kept, "{lease} beside {names}");
+        }
+    }
+}
+
+#[test]
+fn a_changed_answer_holds_the_entries_of_its_name_or_address() {
+    let text = "domain=lan\nhost-record=nas,10.0.0.7\nhost-record=cloud.lan,10.0.0.7\ncname=files.lan,nas.lan\n\
+                address=/app.lan/10.0.0.8\nhost-record=proxy.lan,10.0.0.8\ntxt-record=a.example.org,nas\n";
+    let files = files(&[(Syntax::Dnsmasq, text)]);
+    for (name, address, lines) in [
+        ("nas.lan", "", &[2, 3, 4][..]),
+        ("files.lan", "10.0.0.7", &[4]),
+        ("x.app.lan", "10.0.0.8", &[5]),
+        ("8.0.0.10.in-addr.arpa", "", &[5, 6]),
+        ("box.lan", "10.0.0.8", &[5, 6]),
+        ("x.a.example.org", "", &[7]),
+        ("example.org", "", &[7]),
+        ("example.com", "", &[]),
+    ] {
+        let change = ChangedAnswer {
+            name: name.to_owned(),
+            addresses: address.parse().into_iter().collect(),
+        };
+        let held = &Vec::from_iter(suspects(&files, &[change]).unwrap());
+        let plan = plan(
+            &files,
+            Cluster {
+                held,
+                ..Cluster::default()
+            },
+        )
+        .unwrap();
+        assert_eq!(
+            Vec::from_iter(plan.held.iter().map(|entry| entry.line)),
+            lines,
+            "{name}"
+        );
+        for entry in &plan.held {
+            assert!(!disabled(&plan).contains(&entry.text.as_str()), "{name}");
+        }
+    }
+}
+
+#[test]
+fn a_lease_gets_its_name_back_only_while_its_device_has_it() {
+    let saved =
+        migrate::LeaseNames::parse("1 a 10.0.0.1 box *\n1 b 10.0.0.2 * *\n1 c 10.0.0.3 tv *\n");
+    let present = "2 a 10.0.0.1 one *\n1 b 10.0.0.2 two *\n1 d 10.0.0.3 pc *\nduid 00\n";
+    let restored = |with_renewed| saved.lasting(present, with_renewed).restored(present);
+    assert_eq!(
+        restored(true),
+        present.replace("one", "box").replace("two", "*")
+    );
+    assert_eq!(restored(false), present.replace("two", "*"));
 }
 
 #[test]
@@ -671,8 +783,21 @@ fn a_host_that_is_back_verbatim_wins_only_in_its_file() {
 }
 
 #[test]
-fn a_redirect_zone_never_has_to_return() {
-    for data in ["", "local-data: 'x.lan A 10.0.0.7'\n"] {
+fn a_redirect_zone_returns_unless_newer_data_would_keep_unbound_from_starting() {
+    let data = "local-data: 'x.lan A 10.0.0.7'";
+    let old = format!("local-zone: 'x.lan' redirect\n{data}");
+    let below = "local-data: 'a.x.lan A 10.0.0.8'";
+    assert_returns_as(Syntax::Unbound, &old, below, data);
+    let with_zone = format!("local-zone: a.x.lan static\n{below}");
+    assert_returns_as(Syntax::Unbound, &old, &with_zone, &old);
+}
+
+#[test]
+fn a_redirect_zone_stays_unless_it_has_only_addresses() {
+    for data in [
+        "",
+        "local-data: 'x.lan A 10.0.0.7'\nlocal-data: 'x.lan TXT a'\n",
+    ] {
         let text = format!("server:\nlocal-zone: 'x.lan' redirect\n{data}");
         assert_eq!(planned(&files(&[(Syntax::Unbound, &text)]), &[]).edits, []);
     }
@@ -682,4 +807,115 @@ fn a_redirect_zone_never_has_to_return() {
 fn a_static_lease_with_both_ip_versions_never_has_to_return() {
     let text = format!("{DHCP}dhcp-host=02:00:00:00:00:08,10.0.0.8,[fd00::8],tv\n");
     assert_eq!(planned(&files(&[(Syntax::Dnsmasq, &text)]), &[]).edits, []);
+}
+
+#[test]
+fn a_static_lease_that_odhcpd_reads_is_copied_and_stays() {
+    for (dhcpv6, stays) in [("server", true), ("disabled", false)] {
+        let text = format!(
+            "config dnsmasq\noption domain lan\nconfig dhcp lan\noption dhcpv6 {dhcpv6}\n\
+             config host\noption name tv\noption mac 02:00:00:00:00:07\noption ip 10.0.0.7\n"
+        );
+        let plan = migrated(&[(Syntax::Uci, &text)], &mut Vec::new());
+        assert!(plan.rows[0].1.mac.is_some());
+        assert_eq!(plan.edits.is_empty(), stays);
+    }
+}
+
+#[test]
+fn kept_names_become_sections_of_openwrt_once() {
+    let moved = |text: &str| {
+        let mut hosts = vec!["10.0.0.7\ttv.lan tv # Ann's".to_owned()];
+        let lines = "dhcp-host=02:00:00:00:00:07,10.0.0.7 cname=films.lan,tv.lan mx-host=lan,tv.lan,5 \
+            srv-host=_a._tcp.lan,tv.lan,80,1,2 address=/*.apps.lan/10.0.0.9 expand-hosts txt-record=lan,a";
+        let mut directives = lines.split(' ').map(str::to_owned).collect();
+        let text = migrate::entries::move_to_uci(text, &mut hosts, &mut directives);
+        assert!(hosts.is_empty());
+        assert_eq!(directives, ["expand-hosts", "txt-record=lan,a"]);
+        text
+    };
+    let text = moved("config dnsmasq");
+    for part in [
+        "config dnsmasq\n\tlist address '/*.apps.lan/10.0.0.9'\n",
+        "config domain\n\toption name 'tv.lan tv'\n\toption ip '10.0.0.7'\n",
+        "config host\n\toption mac '02:00:00:00:00:07'\n\toption ip '10.0.0.7'\n",
+    ] {
+        assert!(text.contains(part), "{text}");
+    }
+    assert_eq!(moved(&text), text);
+}
+
+/// Plans for the dnsmasq of a node.
+fn beside_node(texts: &[(Syntax, &str)], rows: &[Host], removed: &RemovedAddresses) -> Plan {
+    let cluster = Cluster {
+        rows,
+        covers_address_lines: true,
+        removed: Some(removed),
+        ..Cluster::default()
+    };
+    plan(&files(texts), cluster).unwrap()
+}
+
+#[test]
+fn an_address_line_is_imported_once_and_stays() {
+    let removed = RemovedAddresses::default();
+    for file in [
+        (Syntax::Dnsmasq, "address=/apps.lan/10.0.0.9\n"),
+        (
+            Syntax::PiHole,
+            "[dns]\nhosts = []\n[misc]\ndnsmasq_lines = [\"address=/apps.lan/10.0.0.9\"]\n",
+        ),
+        (
+            Syntax::Uci,
+            "config dnsmasq\n\tlist address '/apps.lan/10.0.0.9'\n",
+        ),
+    ] {
+        let first = beside_node(&[file], &[], &removed);
+        assert_eq!(rows(&first), ["10.0.0.9 apps.lan", "10.0.0.9 *.apps.lan"]);
+        assert_eq!((first.edits.len(), first.fallbacks.len()), (0, 1));
+        assert!(first.record_names.is_empty());
+
+        let mut cluster = Vec::new();
+        migrated(&[file], &mut cluster);
+        let second = beside_node(&[file], &cluster, &removed);
+        assert!(
+            second.is_empty() && second.counts.total() == 0,
+            "{second:#?}"
+        );
+    }
+}
+
+#[test]
+fn a_wildcard_that_no_line_can_answer_alike_needs_the_node() {
+    let text = "address=/*.a.lan/10.0.0.9\naddress=/b.lan/10.0.0.9\naddress=/*.b.lan/10.0.0.8\n";
+    let plan = beside_node(
+        &[(Syntax::Dnsmasq, text)],
+        &[],
+        &RemovedAddresses::default(),
+    );
+    assert_eq!(plan.fallbacks, []);
+    assert_eq!(Vec::from_iter(plan.record_names), ["*.a.lan", "*.b.lan"]);
+}
+
+#[test]
+fn the_line_of_a_deleted_wildcard_is_disabled_unless_its_import_was_taken_back() {
+    let line = "address=/apps.lan/10.0.0.9";
+    let mut cluster = Vec::new();
+    migrated(&[(Syntax::Dnsmasq, line)], &mut cluster);
+    let deletion = [Difference {
+        before: cluster.pop().map(Into::into),
+        after: None,
+    }];
+    for (text, action, request, is_disabled) in [
+        (line, "delete", "1", true),
+        (line, "undo", "1", false),
+        (line, "import", "migrate-1", false),
+        ("address=/apps.lan/new.lan/10.0.0.9", "delete", "1", false),
+    ] {
+        let mut removed = RemovedAddresses::default();
+        removed.add_change(action, &RequestId::parse(request).unwrap(), &deletion);
+        let plan = beside_node(&[(Syntax::Dnsmasq, text)], &cluster, &removed);
+        assert_eq!(disabled(&plan) == [text], is_disabled, "{text} {action}");
+        assert_eq!(plan.rows.is_empty(), is_disabled, "{text} {action}");
+    }
 }

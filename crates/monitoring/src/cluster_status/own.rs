@@ -177,6 +177,7 @@ impl StatusCollector {
                 .collect(),
             dns: self.board.dns_port.borrow().clone(),
             leases: self.board.leases.borrow().clone(),
+            shared_list: self.board.shared_list.borrow().clone(),
             reservations: self.board.reservations.borrow().clone(),
         };
         let faults = Vec::from_iter(faults.into_iter().flatten());

@@ -5,6 +5,7 @@ use crate::cluster_status::hooks;
 use cluster::members::is_suspended;
 use diagnosis::wire::machine;
 use findings::faults::files::{FileFault, HookCause};
+use findings::faults::shared_list::SharedListFault;
 use findings::{Finding, Subject};
 use proto::cluster::{Hook, NodeStatus, resolver_check};
 
@@ -86,3 +87,15 @@ pub(super) fn outdated_hook(node: &NodeStatus) -> Option<Finding> {
 
 /// How long a hosts file may be outdated before the status reports it: a large import takes time to reach every node.
 const STALE_TOLERATED_MS: u64 = 30_000;
+
+pub(super) fn shared_list(node: &NodeStatus) -> Vec<Finding> {
+    let Some(list) = &node.shared_list else {
+        return Vec::new();
+    };
+    let finding = |fault| {
+        let program = list.program.clone();
+        Subject::node(&node.name).has(SharedListFault { program, fault })
+    };
+    let faults = diagnosis::wire::list_faults(list);
+    faults.into_iter().map(finding).collect()
+}

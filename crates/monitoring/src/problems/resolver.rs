@@ -2,7 +2,7 @@
 
 use crate::resolver::closed_port;
 use cluster::members::is_suspended;
-use diagnosis::dns::{Evidence, Judgement, is_wrong};
+use diagnosis::dns::{Evidence, Judgement, Unshared, is_wrong};
 use diagnosis::wire::{difference, lan_failure, machine, symptom};
 use findings::connection::ResolverKind;
 use findings::faults::lan::{LanFault, SettingsSyntax};
@@ -24,6 +24,13 @@ pub(super) fn findings(node: &NodeStatus) -> impl Iterator<Item = Finding> {
             faults.push(failing_path(node, check));
         }
         faults.extend(settings(node, check));
+    }
+    if node
+        .services
+        .iter()
+        .any(|services| services.has_unfinished_migration)
+    {
+        faults.push(ResolverFault::MigrationUnfinished(machine(node)));
     }
     faults
         .into_iter()
@@ -63,6 +70,12 @@ fn settings(node: &NodeStatus, check: &ResolverCheck) -> Vec<ResolverFault> {
     for fault in check.missing_steps.iter().cloned() {
         let machine = machine(node);
         faults.push(ResolverFault::StepMissing { fault, machine });
+    }
+    if !check.lines_of_deleted_names.is_empty() {
+        faults.push(ResolverFault::DeletedNameAnswered {
+            lines: check.lines_of_deleted_names.clone(),
+            machine: machine(node),
+        });
     }
     // A resolver that forwards to its virtual address has a problem of its own.
     let mut shared = node.vips.iter().flat_map(|it| [&it.address, &it.ipv6]);
@@ -201,37 +214,51 @@ pub(super) fn differences(nodes: &[NodeStatus]) -> Vec<Finding> {
     all
 }
 
-/// The names that come and go as a virtual IP moves. The nodes that are `starting` may not have read their files yet.
+/// The names that depend on which resolver of a site or a virtual IP a device asks. The nodes that are `starting` may not
+/// have read their files yet.
 pub(super) fn unshared(judgement: &Judgement<'_>, starting: &[u64]) -> Vec<Finding> {
-    let mut by_node = BTreeMap::new();
-    for service in &judgement.services {
-        let Some(address) = service.virtual_address() else {
-            continue;
-        };
-        let machines = service.members.iter().map(|member| &member.machine);
-        let started = Vec::from_iter(machines.filter(|other| !starting.contains(&other.node.id)));
-        for unshared in service.unshared_names() {
-            let missing = unshared.names.iter().copied().filter(|name| {
-                started
-                    .iter()
-                    .any(|other| unshared.is_missing_on(other, name))
-            });
-            let names = Vec::from_iter(missing.map(str::to_owned));
-            if names.is_empty() {
+    let mut all = Vec::new();
+    for own in &judgement.machines {
+        let unshared = Unshared::of(own);
+        let mut names = BTreeSet::new();
+        let mut address = None;
+        for other in &judgement.machines {
+            let shared = shared_address(judgement, [own.node.id, other.node.id]);
+            let has_same_devices = shared.is_some() || own.site == other.site;
+            if !has_same_devices || starting.contains(&other.node.id) {
                 continue;
             }
-            let node = unshared.machine.node;
-            // One migration ends the problem at all addresses of the machine.
-            by_node.entry(node.id).or_insert_with(|| {
-                Subject::node(&node.name).has(ResolverFault::NamesUnshared {
-                    names,
-                    address: address.to_owned(),
-                    machine: machine(node),
-                })
-            });
+            for name in &unshared.names {
+                if unshared.is_missing_on(other, name) {
+                    names.insert(*name);
+                    address = address.or(shared);
+                }
+            }
+        }
+
+        if !names.is_empty() {
+            all.push(Subject::node(own.name()).has(ResolverFault::NamesUnshared {
+                names: names.into_iter().map(str::to_owned).collect(),
+                address: address.map(str::to_owned),
+                machine: machine(own.node),
+            }));
         }
     }
-    by_node.into_values().collect()
+    all
+}
+
+/// The first virtual address that moves between the nodes with these ids.
+fn shared_address<'a>(judgement: &'a Judgement<'_>, ids: [u64; 2]) -> Option<&'a str> {
+    let mut common = judgement.services.iter().filter(|service| {
+        let is_member = |id| {
+            service
+                .members
+                .iter()
+                .any(|member| member.machine.node.id == id)
+        };
+        ids.into_iter().all(is_member)
+    });
+    common.find_map(|service| service.virtual_address())
 }
 
 /// The machines whose own names come and go as a virtual IP moves.
@@ -270,11 +297,13 @@ fn has_unread_file(node: &NodeStatus) -> bool {
 }
 
 /// The nodes that write a hosts file and check no resolver, although another node does. A witness has no path, and a
-/// silent or suspended node reports no check.
+/// silent or suspended node reports no check. An access point may have no resolver.
 pub(super) fn unchecked(nodes: &[NodeStatus]) -> impl Iterator<Item = Finding> {
     let is_used = nodes.iter().any(|node| node.resolver.is_some());
     let unchecked = nodes.iter().filter(move |node| {
-        let is_expected = is_used || machine(node).connection.obstacle.is_some();
+        let lacks_resolver = node.services.iter().any(|services| services.lacks_resolver);
+        let is_expected =
+            (is_used && !lacks_resolver) || machine(node).connection.obstacle.is_some();
         is_expected && has_file(node) && node.resolver.is_none() && !is_suspended(node)
     });
     unchecked.map(|node| Subject::node(&node.name).has(ResolverFault::Unchecked(machine(node))))

@@ -96,6 +96,7 @@ impl Survey {
         all.extend(resolver::unshared(&self.judgement(), &self.starting));
         all.extend(resolver::unshared_machine_names(&self.judgement()));
         all.extend(resolver::unchecked(&self.nodes));
+        all.extend(each().flat_map(files::shared_list));
         all.extend(each().filter_map(files::outdated_hook));
         all.extend(each().filter_map(resolver::wrong_secondary));
         all.extend(each().filter_map(|node| certificates::ending(node, self.tls_time)));

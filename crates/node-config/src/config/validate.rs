@@ -74,6 +74,7 @@ impl Check<'_> {
             dns,
             leases,
             reservations,
+            shared_list,
             sessions,
             snapshots,
             history,
@@ -135,6 +136,9 @@ impl Check<'_> {
             dns: dns.map(|table| self.dns(table, is_witness)).transpose()?,
             leases: None,
             reservations: (reservations.map(|it| self.reservations(it, is_witness))).transpose()?,
+            shared_list: shared_list
+                .map(|table| self.shared_list(table, is_witness))
+                .transpose()?,
             cluster,
             initial: members,
             forms,

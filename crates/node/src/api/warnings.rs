@@ -6,6 +6,7 @@
 
 mod imported;
 mod short_names;
+mod wildcard_domains;
 mod zones;
 
 use super::call::Call;
@@ -189,6 +190,7 @@ impl HostsApi {
             let names = leases.as_deref().unwrap_or(&none);
             reservations::warn(&mut found, &hosts, &changed, names, &servers);
             short_names::warn(&mut found, &hosts, &changed, &status);
+            wildcard_domains::warn(&mut found, &hosts, &changed, || status.polled());
             let limited = status.limited_to_zones();
             if let Some(OfFile { import, add }) = file {
                 zones::warn(

@@ -23,6 +23,7 @@ pub(super) struct Channels {
     pub(super) resolver: ResolverChannels,
     pub(super) leases: LeaseChannels,
     pub(super) port: PortChannels,
+    pub(super) sharing: resolving::sharing::Outputs,
     pub(super) saved_hosts: watch::Sender<Vec<String>>,
 }
 
@@ -71,6 +72,7 @@ impl Channels {
             resolver,
             leases,
             port,
+            sharing: resolving::sharing::Outputs::default(),
             saved_hosts: watch::Sender::default(),
         }
     }
@@ -84,6 +86,8 @@ impl Channels {
         environment: &Environment,
     ) {
         let written = self.file.published.subscribe();
+        let written =
+            super::sharing::spawn(tasks, core, config, environment, self.sharing, written);
         self.file
             .spawn(tasks, core, config, environment, self.port.stop);
         self.alarms.spawn(tasks, config, environment);

@@ -92,6 +92,7 @@ pub(super) fn build(
         dns_port: senders.dns_port.subscribe(),
         leases: senders.leases.subscribe(),
         reservations: senders.reservations.subscribe(),
+        shared_list: channels.sharing.report.subscribe(),
         routers: senders.routers.subscribe(),
         web: senders.web.subscribe(),
         health_port_problem: senders.health_port_problem.subscribe(),

@@ -121,6 +121,7 @@ pub(super) fn build(
         .filter(|_| hosts == Hosts::File)
         .filter_map(|(path, file)| Some((path, file?)));
     let machine = environment.kernel_files.is_some().then(|| Machine {
+        shared_list: channels.sharing.report.subscribe(),
         files: files.collect(),
         container: config
             .container()

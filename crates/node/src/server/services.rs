@@ -1,10 +1,11 @@
 //! Reports the services that would not start at the next boot, and what the daily backup lacks: its schedule or its directory.
-//! The same report says whether the machine has kept its address.
+//! The same report says whether the machine has kept its address, has no resolver, or has an unfinished migration.
 
 use super::own_address::OwnAddress;
 use cluster::tasks::Tasks;
 use monitoring::cluster_status::StatusCollector;
 use node_config::Environment;
+use node_config::image::{UNFINISHED_MIGRATION, is_image, system_directory};
 use proto::cluster::Services;
 use raft_store::Applied;
 use raft_store::blocking::run_blocking;
@@ -85,9 +86,36 @@ fn look(has_procd: bool, has_resolver: bool, backups: Option<String>) -> (Servic
         missing_directory: backups
             .filter(|it| is_missing(Path::new(it)))
             .unwrap_or_default(),
+        lacks_resolver: !has_resolver && is_dns_port_unused(),
+        has_unfinished_migration: is_abandoned(&system_directory().join(UNFINISHED_MIGRATION)),
         ..Services::default()
     };
     (services, has_enabled_timer)
+}
+
+/// Whether the file exists, and no process has its lock.
+fn is_abandoned(marker: &Path) -> bool {
+    fs::File::open(marker).is_ok_and(|file| file.try_lock_shared().is_ok())
+}
+
+/// Whether the machine is known to have no resolver at port 53. A container may not see the sockets of its machine.
+fn is_dns_port_unused() -> bool {
+    let Ok(ipv4) = fs::read_to_string("/proc/self/net/udp") else {
+        return false;
+    };
+    // A machine without IPv6 lacks that table.
+    let ipv6 = fs::read_to_string("/proc/self/net/udp6").unwrap_or_default();
+    !is_image() && !ipv4.lines().chain(ipv6.lines()).any(is_resolver_socket)
+}
+
+/// `line` is from a table of sockets (`proc_net(5)`). The stubs of systemd-resolved serve no device.
+fn is_resolver_socket(line: &str) -> bool {
+    let local = line.split_whitespace().nth(1).unwrap_or_default();
+    let Some(address) = local.strip_suffix(":0035") else {
+        return false;
+    };
+    let octets = u32::from_str_radix(address, 16).map(u32::to_ne_bytes);
+    !matches!(octets, Ok([127, 0, 0, 53 | 54]))
 }
 
 /// systemd has no file that shows a running timer. A `systemctl` that fails is no evidence.
@@ -181,6 +209,23 @@ const UNITS: [&str; 3] = [
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_migration_is_abandoned_only_without_the_lock_of_its_command() {
+        let marker = tempfile::NamedTempFile::new().unwrap();
+        marker.as_file().lock().unwrap();
+        assert!(!is_abandoned(marker.path()));
+        marker.as_file().unlock().unwrap();
+        assert!(is_abandoned(marker.path()));
+    }
+
+    #[test]
+    fn the_stub_of_systemd_resolved_is_no_resolver() {
+        let line = |ip, port: u16| format!(" 7: {:08X}:{port:04X} 0:0035", u32::from_ne_bytes(ip));
+        assert!(is_resolver_socket(&line([0, 0, 0, 0], 53)));
+        assert!(!is_resolver_socket(&line([0, 0, 0, 0], 5353)));
+        assert!(!is_resolver_socket(&line([127, 0, 0, 53], 53)));
+    }
 
     #[tokio::test]
     async fn a_systemctl_that_fails_finds_the_timer_neither_running_nor_stopped() {

@@ -2,6 +2,8 @@
 //!
 //! No symbolic link in it is followed: the container could otherwise make the node write any file of the machine.
 
+mod exchange;
+
 use std::fs::{File, Metadata, Permissions};
 use std::io::{self, Read as _};
 use std::os::fd::OwnedFd;
@@ -141,7 +143,20 @@ impl Directory {
         }
     }
 
-    fn file(&self, name: &str) -> io::Result<(File, Metadata)> {
+    /// Opens a directory in this one, without creating it.
+    ///
+    /// # Errors
+    /// It is missing, a link or a file.
+    pub fn existing(&self, name: &str) -> io::Result<Self> {
+        let flags = DIRECTORY | OFlags::NOFOLLOW;
+        Ok(Self(openat(&self.0, name, flags, Mode::empty())?))
+    }
+
+    /// Opens a file for reading.
+    ///
+    /// # Errors
+    /// It is missing, or no regular file.
+    pub fn file(&self, name: &str) -> io::Result<(File, Metadata)> {
         let file = File::from(openat(&self.0, name, FILE, Mode::empty())?);
         let found = file.metadata()?;
         match found.is_file() {
@@ -159,20 +174,23 @@ impl Directory {
     ) -> io::Result<()> {
         // The dot hides it from `conf-dir`. An earlier process may have left it.
         let temporary = format!(".{name}.new");
-        self.remove(&temporary)?;
+        self.create(&temporary, content, like)?;
+        renameat(&self.0, &temporary, &self.0, name)?;
+        self.flush()
+    }
+
+    fn create(&self, name: &str, content: Content<'_>, like: Option<&Metadata>) -> io::Result<()> {
+        self.remove(name)?;
         let flags = FILE | OFlags::WRONLY | OFlags::CREATE | OFlags::EXCL;
-        let file = File::from(openat(
-            &self.0,
-            &temporary,
-            flags,
-            Mode::from_raw_mode(0o600),
-        )?);
+        let file = File::from(openat(&self.0, name, flags, Mode::from_raw_mode(0o600))?);
         file.set_permissions(like.map_or(Permissions::from_mode(0o644), Metadata::permissions))?;
         if let Some(like) = like {
             fchown(&file, Some(like.uid()), Some(like.gid()))?;
         }
-        write_durably(&file, content)?;
-        renameat(&self.0, &temporary, &self.0, name)?;
+        write_durably(&file, content)
+    }
+
+    fn flush(&self) -> io::Result<()> {
         match fsync(&self.0) {
             // Some file systems do not support this flush.
             Err(Errno::INVAL) => Ok(()),

@@ -89,7 +89,7 @@ impl HookReport {
 }
 
 impl HookRun {
-    fn has_failed(&self) -> bool {
+    pub(super) fn has_failed(&self) -> bool {
         !matches!(self.result, HookResult::Succeeded | HookResult::Stopped)
     }
 }

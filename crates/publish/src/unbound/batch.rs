@@ -4,7 +4,8 @@
 //! removed zone takes its records along. So the user's records are sent again with each zone.
 
 use super::control::{self, Error, Version};
-use super::settings::Settings;
+use super::redirects::{REDIRECT, Redirects};
+use super::settings::{Settings, domains_of};
 use hosts_formats::unbound::ZoneType;
 use std::path::Path;
 
@@ -53,6 +54,8 @@ fn without_ttl(record: &str) -> Option<&str> {
 /// The lines of each command, in the order of sending.
 #[derive(Debug, Default)]
 pub(super) struct Batch {
+    moved_names: Vec<String>,
+    ended_redirects: Vec<String>,
     zones: Vec<String>,
     old_zones: Vec<String>,
     emptied_names: Vec<String>,
@@ -69,6 +72,7 @@ impl Batch {
         update: &Update,
         records: &[String],
         settings: &Settings,
+        redirects: &Redirects,
         version: Version,
     ) {
         let update = if update.removes() && !version.removes_single_records() {
@@ -84,10 +88,20 @@ impl Batch {
         }
         self.records.extend(settings.records_within(name).cloned());
 
+        // These records would stay in the static zone, and answer again when the wildcard ends.
+        if settings.closest_zone(name) == Some(ZoneType::Static)
+            && domains_of(name).any(|domain| redirects.begun.contains(domain))
+        {
+            self.moved_names.push(format!("{name}."));
+        }
+        if redirects.has(name) {
+            return self.set_zone(name, REDIRECT, *update == Update::Replace);
+        }
         if settings.has_zone(name) {
             return;
         }
-        if records.is_empty() || !settings.needs_zone(name) {
+        let is_unused = records.is_empty() && !redirects.exceptions.contains(name);
+        if is_unused || !redirects.needs_zone(name, settings) {
             self.old_zones.push(format!("{name}."));
             return;
         }
@@ -95,27 +109,48 @@ impl Batch {
             settings.closest_zone(name),
             None | Some(ZoneType::Transparent | ZoneType::TypeTransparent)
         );
-        if is_visible_without_zone && !version.adds_zones_safely() {
+        let is_covered = redirects.covers(name, settings);
+        if is_visible_without_zone && !is_covered && !version.adds_zones_safely() {
             return;
         }
 
         let has_gap = match update {
-            Update::Add => settings.answers_within(name),
+            Update::Add => is_covered || settings.answers_within(name),
             Update::Amend(_) => false,
             Update::Replace => true,
         };
+        self.set_zone(name, "transparent", has_gap);
+    }
+
+    /// After [`Self::add`], ends the wildcard of `domain`. Only the removal of a zone ends its override from the file, so a
+    /// zone that another file has `declared` is made again.
+    pub(super) fn end_redirect(&mut self, domain: &str, declared: Option<&str>) {
+        let zone = format!("{domain}.");
+        if let Some(kind) = declared {
+            self.old_zones.retain(|other| *other != zone);
+            self.set_zone(domain, kind, true);
+        }
+        if declared != Some(REDIRECT) {
+            self.ended_redirects.push(zone);
+        }
+    }
+
+    /// Names arrive from the top. The zones are sent from the bottom, because an old Unbound links a new zone only to those below it.
+    fn set_zone(&mut self, name: &str, kind: &str, has_gap: bool) {
         if has_gap {
             // A device repeats a dropped query, but would keep a public answer until its TTL ends.
-            self.zones.push(format!("{name}. deny"));
-            self.reopened_zones.push(format!("{name}. transparent"));
+            self.zones.insert(0, format!("{name}. deny"));
+            self.reopened_zones.push(format!("{name}. {kind}"));
         } else {
-            self.zones.push(format!("{name}. transparent"));
+            self.zones.insert(0, format!("{name}. {kind}"));
         }
     }
 
     /// Sends all commands, also after a rejected line: no zone may stay closed.
     pub(super) fn send(&self, socket: &Path) -> Result<(), Error> {
         let commands = [
+            ("local_datas_remove", &self.moved_names),
+            ("local_zones_remove", &self.ended_redirects),
             ("local_zones", &self.zones),
             ("local_zones_remove", &self.old_zones),
             ("local_datas_remove", &self.emptied_names),

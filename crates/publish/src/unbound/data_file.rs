@@ -146,7 +146,7 @@ fn splice(
 fn owner(line: &[u8]) -> Option<&str> {
     match Line::parse(str::from_utf8(line).ok()?.trim_end())? {
         Line::Outdated(_) => None,
-        Line::Zone(name) | Line::Record { name, .. } => Some(name),
+        other => Some(other.name()),
     }
 }
 

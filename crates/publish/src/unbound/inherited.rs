@@ -1,5 +1,6 @@
 //! Reads the file of an earlier process, and keeps only its names and a hash of the records of each.
 
+use super::redirects::Redirects;
 use dns::local_data::Line;
 use dns::name_set::NameSet;
 use std::hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher};
@@ -11,6 +12,8 @@ use std::mem;
 pub(super) struct Inherited {
     /// The names with records, and the outdated ones.
     pub(super) names: NameSet,
+    /// The wildcards, without their records.
+    pub(super) redirects: Redirects,
     /// The sorted hashes of the records of each name, and of each outdated name.
     hashes: Vec<u64>,
 }
@@ -18,10 +21,19 @@ pub(super) struct Inherited {
 impl Inherited {
     pub(super) fn read(input: impl BufRead) -> io::Result<Self> {
         let mut hashes = Vec::new();
+        let mut redirects = Redirects::default();
         let mut last_name = String::new();
         let mut records = Vec::new();
         let mut new_name = |bytes: Vec<u8>| match Line::parse(str::from_utf8(&bytes).ok()?)? {
             Line::Zone(_) => None,
+            Line::Redirect(domain) => {
+                redirects.domains.insert(domain.to_owned(), Vec::new());
+                Some(domain.to_owned())
+            }
+            Line::Exception(name) => {
+                redirects.exceptions.insert(name.to_owned());
+                None
+            }
             Line::Outdated(name) => {
                 hashes.push(hash(name));
                 Some(name.to_owned())
@@ -43,7 +55,11 @@ impl Inherited {
 
         hashes.push(hash(records));
         hashes.sort_unstable();
-        Ok(Self { names, hashes })
+        Ok(Self {
+            names,
+            redirects,
+            hashes,
+        })
     }
 
     /// Whether the running Unbound can have no other records for `name` than these.

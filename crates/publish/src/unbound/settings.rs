@@ -8,7 +8,7 @@ use crate::mounts::moved;
 use crate::resolver_settings::{Marks, mark};
 use dns::compare::is_blocked;
 use dns::own_lines::{Claim, OwnLine, Place, canonical};
-use hosts::{Address, RecordType};
+use hosts::{Address, Hostname, RecordType};
 use hosts_formats::unbound::{self, Clause, Directive, LocalRecord, ReversePair, ZoneType};
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::fs::File;
@@ -152,6 +152,27 @@ impl Settings {
 
     pub(super) fn has_records_at(&self, name: &str) -> bool {
         self.records.contains_key(&reversed(name))
+    }
+
+    /// Whether the user blocks `domain`, or gives it another address than the `records` of its wildcard do.
+    pub(super) fn contradicts_wildcard(&self, domain: &str, records: &[String]) -> bool {
+        use ZoneType::{Redirect, Static, Transparent, TypeTransparent};
+        let address = |record: &String| Address::parse(LocalRecord::parse(record).data).ok();
+        let ours = Vec::from_iter(records.iter().filter_map(address));
+        let theirs = self.records.get(&reversed(domain)).into_iter().flatten();
+        let has_other_address = theirs.filter_map(address).any(|own| !ours.contains(&own));
+        let takes_data = matches!(
+            self.zones.get(domain),
+            None | Some(Redirect | Static | Transparent | TypeTransparent)
+        );
+        has_other_address || !takes_data || self.has_alias(domain)
+    }
+
+    /// The valid names with local data at and below `name`, apart from those in deeper zones.
+    pub fn owners_within(&self, name: &str) -> impl Iterator<Item = String> {
+        self.records_within(name)
+            .map(|record| canonical(LocalRecord::parse(record).name))
+            .filter(|owner| Hostname::stored(owner).is_ok())
     }
 
     /// Whether an empty zone at `name` would hide an answer of the user's lines.

@@ -194,3 +194,10 @@ async fn the_end_of_the_output_is_kept_on_one_line() {
         assert_eq!(ended.output, output, "{command}");
     }
 }
+
+#[tokio::test]
+async fn a_pihole_that_restarts_is_no_failure() {
+    let hook = "[ -e $D/back ] || { touch $D/back; echo 'pihole-FTL is stopped'; exit 1; }";
+    let mut lab = Lab::of(hook, TIMEOUT);
+    assert_eq!(lab.run().await.result, HookResult::Succeeded);
+}

@@ -22,6 +22,8 @@ pub struct Cleanup {
 const CHECK_FIRST: &str = "The old entries would hide later changes from devices. Before you delete them, check that `router-hosts \
     status`\nlists their resolver or router; if not, run `router-hosts dns connect --apply` or `router-hosts router add`.";
 
+const KEEP_FALLBACKS: &str = "Keep each `address=/DOMAIN/IP` until you delete its names: it answers while router-hosts is stopped.";
+
 const NOT_COMPARED: &str = "The resolver's earlier answers are not compared. For a node's resolver or a router with a copy,\n\
     `router-hosts migrate` compares the answers, and does the following steps for you.";
 
@@ -121,6 +123,8 @@ impl Cleanup {
                 "Keep the wildcards and other records for now. Follow the warnings about them, and import the file again."
                     .to_owned(),
             );
+        } else if found.has_fallbacks {
+            steps.push(KEEP_FALLBACKS.to_owned());
         }
         if !found.lines.is_empty() {
             steps.push(NOT_COMPARED.to_owned());
@@ -138,6 +142,7 @@ impl Cleanup {
                      They delete only the imported entries, unless the settings have changed since this file was saved:"
                 )
             }
+            Means::Lines | Means::Commands(_) if found.has_fallbacks => format!("Keep all of {name}."),
             Means::Lines | Means::Commands(_) => format!("Keep all of {name}: the cluster replaces no whole entry."),
             Means::Settings => format!(
                 "{CHECK_FIRST}\nThen delete the imported names in its settings. Keep the entries that the import has left out{}.",

@@ -3,11 +3,13 @@
 use dnsmasq::Settings;
 use proto::cluster::DhcpOptions;
 use std::collections::{BTreeMap, BTreeSet};
+use std::fs;
 use std::net::Ipv6Addr;
+use std::path::Path;
 
 /// What the receiver reports about IPv6, beside the settings of dnsmasq.
 #[derive(Clone, Default, PartialEq, Eq, Debug)]
-pub(super) struct Ipv6Facts {
+pub(crate) struct Ipv6Facts {
     /// `None` from a receiver of version 0.6 or earlier.
     is_routed: Option<bool>,
     has_radvd: bool,
@@ -20,6 +22,7 @@ pub(super) struct Ipv6Facts {
 #[derive(Clone, Default, PartialEq, Eq, Debug)]
 struct OdhcpdSection {
     announces: bool,
+    serves_dhcpv6: bool,
     /// Whether it may pass on the announcements of another router.
     relays: bool,
     servers: Vec<Ipv6Addr>,
@@ -27,6 +30,35 @@ struct OdhcpdSection {
 }
 
 impl Ipv6Facts {
+    /// The same facts, without the addresses, for the machine whose files are below `root`. Blocks.
+    pub(crate) fn of_machine(root: &Path) -> Self {
+        let read = |path| fs::read_to_string(root.join(path)).ok();
+        let forwarding = read("proc/sys/net/ipv6/conf/all/forwarding");
+        let mut facts = Self {
+            is_routed: forwarding.map(|value| value.trim() != "0"),
+            has_radvd: root.join("etc/radvd.conf").exists(),
+            ..Self::default()
+        };
+        if root.join("etc/init.d/odhcpd").exists() {
+            facts.odhcpd = read("etc/config/dhcp").as_deref().map(odhcpd_sections);
+        }
+        facts
+    }
+
+    pub(crate) fn odhcpd_serves_dhcpv6(&self) -> bool {
+        let mut sections = self.odhcpd.iter().flat_map(BTreeMap::values);
+        sections.any(|section| section.serves_dhcpv6)
+    }
+
+    /// The DNS servers of both families that devices get; `None` if dnsmasq serves no DHCP, or they are unknown.
+    pub(crate) fn dhcp_options(&self, settings: &Settings) -> Option<DhcpOptions> {
+        let servers = settings.dhcp_dns_servers()?;
+        Some(DhcpOptions {
+            dns_servers: servers.iter().map(ToString::to_string).collect(),
+            ..self.options(settings)
+        })
+    }
+
     /// Adds the rest of a reply's line with the tag `ipv6`.
     pub(super) fn add(&mut self, line: &str) {
         match line.split_once(' ').unwrap_or((line, "")) {
@@ -63,7 +95,7 @@ impl Ipv6Facts {
     }
 
     /// The fields for IPv6 of a router whose dnsmasq has `settings`.
-    pub(super) fn options(&self, settings: &Settings) -> DhcpOptions {
+    fn options(&self, settings: &Settings) -> DhcpOptions {
         let sections = || self.odhcpd.iter().flat_map(BTreeMap::values);
         let mut servers = BTreeSet::from_iter(settings.ipv6_dns_servers());
         servers.extend(sections().flat_map(OdhcpdSection::announced));
@@ -89,18 +121,39 @@ impl Ipv6Facts {
     }
 }
 
+/// The sections of /etc/config/dhcp, by their numbers.
+fn odhcpd_sections(text: &str) -> BTreeMap<String, OdhcpdSection> {
+    let mut sections = BTreeMap::<String, OdhcpdSection>::new();
+    let mut number = 0_usize;
+    for line in text.replace('"', "'").lines() {
+        let words = line
+            .split_whitespace()
+            .take_while(|word| !word.starts_with('#'));
+        match Vec::from_iter(words).as_slice() {
+            ["config", ..] => number += 1,
+            ["option" | "list", option, values @ ..] => {
+                let section = sections.entry(number.to_string()).or_default();
+                section.set(option.trim_matches('\''), &values.join(" "));
+            }
+            _ => {}
+        }
+    }
+    sections
+}
+
 impl OdhcpdSection {
     /// `value` is quoted as by `uci show`.
     fn set(&mut self, option: &str, value: &str) {
-        match (option, value.trim_matches('\'')) {
+        let value = value.trim_matches('\'');
+        self.serves_dhcpv6 |= matches!((option, value), ("dhcpv6", "server" | "hybrid"));
+        match (option, value) {
             ("ra" | "dhcpv6", "server") => self.announces = true,
             ("ra" | "dhcpv6", "relay" | "hybrid") => self.relays = true,
             ("dns_service", "0" | "false") => self.omits_itself = true,
             ("dns", list) => {
-                self.servers = list
-                    .split(['\'', ' '])
-                    .filter_map(|word| word.parse().ok())
-                    .collect();
+                let words = list.split(['\'', ' ']);
+                self.servers
+                    .extend(words.filter_map(|word| word.parse::<Ipv6Addr>().ok()));
             }
             _ => {}
         }
@@ -148,6 +201,19 @@ mod tests {
             assert_eq!(options.ipv6_dns_servers.join(" "), expected, "{settings}");
             assert!(options.is_ipv6_known);
         }
+    }
+
+    #[test]
+    fn a_node_reads_the_sections_from_the_file() {
+        let text = "config dhcp lan\n\toption dhcpv6 'server' # on\n\tlist dns fd00::1\n\tlist dns \"fd00::2\"\n\
+            config dhcp wan\n\tlist dns fd00::3\n";
+        let facts = Ipv6Facts {
+            odhcpd: Some(odhcpd_sections(text)),
+            ..Ipv6Facts::default()
+        };
+        assert!(facts.odhcpd_serves_dhcpv6());
+        let options = facts.options(&Settings::default());
+        assert_eq!(options.ipv6_dns_servers, ["fd00::1", "fd00::2"]);
     }
 
     #[test]

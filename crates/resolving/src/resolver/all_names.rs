@@ -3,9 +3,11 @@
 //! The user's old entries answer like the cluster until the user deletes them, so only a later question finds that a name
 //! does not arrive. Each name gets one query for each of its types. `differences` then compares those that deviate.
 
+use super::compare::NEXT_RESTART_TIME;
 use super::{LIVENESS, ResolverCheck};
 use dns::all_names::questions;
 use dns::check::Path;
+use dns::compare::NAMES_MAX;
 use raft_store::blocking::run_blocking;
 use std::sync::Arc;
 use std::time::Duration;
@@ -30,6 +32,8 @@ impl ResolverCheck {
                 .send_modify(|state| state.is_asking_all = has_changed);
             // An editor and a restart of the resolver cause several signals.
             sleep(LIVENESS).await;
+            // Names that are on their way to a router would displace those that really differ.
+            self.comparer.until_records_copied(NEXT_RESTART_TIME).await;
             while self.is_silent() {
                 sleep(LIVENESS).await;
             }
@@ -74,9 +78,9 @@ impl ResolverCheck {
         hosts::sort::ascending(&mut deviating);
         let needs_comparison = !deviating.is_empty();
         let (done, compared) = oneshot::channel();
-        let names = deviating.into_iter().map(|(_, name)| name).collect();
+        let names = deviating.into_iter().map(|(_, name)| name);
         comparer.queries.wanted.send_modify(|wanted| {
-            wanted.add(names);
+            wanted.changed.extend(names.take(NAMES_MAX));
             wanted.listed = true;
             wanted.done = Some(done);
         });

@@ -151,7 +151,7 @@ const LAST_TURN: Duration = Duration::from_millis(300);
 const RESTART_TIME: Duration = Duration::from_secs(2);
 
 /// How long the check waits for that restart: the last one may have just happened.
-const NEXT_RESTART_TIME: Duration = Duration::from_secs(20);
+pub(super) const NEXT_RESTART_TIME: Duration = Duration::from_secs(20);
 
 const RESTART_IS_DUE: &str = "it takes new records at most once in 10 s, and these are still due";
 
@@ -203,6 +203,10 @@ impl Comparer {
             return Ok(Vec::new());
         }
         let mut names = self.select(Some(revision)).await?;
+        names.extend(self.displaceable_wildcards(&applied.projection, &names));
+        let unreached = self.unreached_beside(&names, revision).await?;
+        names.truncate(NAMES_MAX - unreached.len());
+        names.extend(unreached);
         let completed = move || {
             let change = applied
                 .projection
@@ -411,6 +415,7 @@ impl Comparer {
             failing,
             is_apart: self.is_apart(),
         });
+        compared.accept_own_addresses(&self.machine, super::machine::own_addresses);
         self.note_blocked_port(&mut compared, view);
         self.note_alias_in_file(&mut compared, view);
         self.note_localised(&mut compared);

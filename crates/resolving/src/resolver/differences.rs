@@ -18,7 +18,7 @@ use tokio::time::{Instant, sleep, timeout};
 /// The names that wait for a comparison.
 #[derive(Debug, Default)]
 pub(super) struct Wanted {
-    /// At most [`NAMES_MAX`].
+    /// At most [`NAMES_MAX`], and as many from the pass over all names.
     pub(super) changed: BTreeSet<RecordName>,
     /// Also all names of the list.
     pub(super) listed: bool,
@@ -32,7 +32,7 @@ pub(super) struct Wanted {
 
 impl Wanted {
     pub(super) fn add(&mut self, names: Vec<RecordName>) {
-        let room = NAMES_MAX - self.changed.len();
+        let room = NAMES_MAX.saturating_sub(self.changed.len());
         self.changed.extend(names.into_iter().take(room));
     }
 }

@@ -28,6 +28,7 @@ impl ResolverCheck {
     ) -> Result<(), JoinError> {
         let (queries, mut entries) = (&self.comparer.queries, Entries::default());
         let mut last_start = None;
+        let mut last_shared = None;
         loop {
             sleep(LIVENESS).await;
             let (found, own) = (
@@ -35,9 +36,19 @@ impl ResolverCheck {
                 machine.files.clone(),
             );
             let short_names = short_names(found.as_deref());
+            // The rows of a shared list are the cluster's, and its own report has those that are not.
+            let shared = crate::sharing::generated_file(machine.shared_list.borrow().as_ref());
+            if mem::replace(&mut last_shared, shared) != shared {
+                entries = Entries::default();
+            }
             let look = move || {
                 let start = found.as_ref().and_then(|it| start_time(&it.settings));
                 let is_changed = entries.update(found, own.values().cloned());
+                if let Some(shared) = shared {
+                    entries
+                        .all
+                        .retain(|line| !line.place.file.ends_with(shared));
+                }
                 let modes = own.into_iter().filter_map(|(path, file)| {
                     let mode = fs::metadata(&file).ok()?.mode();
                     (mode & 0o004 == 0).then(|| ((path, file.display().to_string()), mode))
@@ -50,7 +61,12 @@ impl ResolverCheck {
             let has_new_lines = is_changed
                 && self.comparer.paths.hosts == Hosts::File
                 && self.set_own_lines(&entries.all);
-            if mem::replace(&mut last_start, start) != start || has_new_lines {
+            let has_restarted = mem::replace(&mut last_start, start) != start;
+            // A restart can be too short for the check, and long enough to fail a hook.
+            if has_restarted && self.has_failed_hook() {
+                self.run_hooks.notify_one();
+            }
+            if has_restarted || has_new_lines {
                 self.state.send_modify(|state| state.settings_changes += 1);
                 queries.ask_all();
             }

@@ -1,4 +1,4 @@
-//! Finds the hosts that a change has deleted, and that a resolver goes on answering from entries of its own.
+//! Finds the hosts and wildcards that a change has deleted, and that a resolver goes on answering from entries of its own.
 
 use super::compare::{Comparer, REPEAT_TIME, SLOW_RELOAD_TIME};
 use dns::compare::{Cause, Compared, Row};
@@ -28,22 +28,42 @@ impl Comparer {
         let Some(address) = self.state.as_ref().map(|state| state.borrow().address) else {
             return Ok(Vec::new());
         };
-        let deleted = {
+        let (wildcards, deleted) = {
             let applied = self.applied.borrow();
             let change = applied.projection.change_at(revision);
             let differences = change
                 .and_then(|it| it.differences.as_deref())
                 .unwrap_or_default();
             let deleted = differences.iter().filter(|it| it.after.is_none());
-            let hosts = deleted
-                .filter_map(|it| it.before.clone())
-                .filter(|it| !it.is_record());
-            Vec::from_iter(hosts.take(HOSTS_MAX))
+            let rows = deleted.filter_map(|difference| difference.before.clone());
+            let wildcards = rows.clone().filter(|row| row.data.is_wildcard());
+            let hosts = rows.filter(|row| !row.is_record());
+            (
+                Vec::from_iter(wildcards.take(HOSTS_MAX)),
+                Vec::from_iter(hosts.take(HOSTS_MAX)),
+            )
         };
         let asked = deleted
             .iter()
             .map(|host| self.ask_until_gone(address, &host.hostname, &host.data, revision));
-        Ok(try_join_all(asked).await?.into_iter().flatten().collect())
+        let mut found = Vec::from_iter(try_join_all(asked).await?.into_iter().flatten());
+        if !wildcards.is_empty() {
+            let (_applied, view) = self.view().await?;
+            found.extend(
+                wildcards
+                    .iter()
+                    .filter_map(|row| self.uncovered(&view, row)),
+            );
+            found.dedup_by(|one, other| one.name == other.name);
+        }
+        Ok(found)
+    }
+
+    /// The difference that an `address=` line causes when the wildcard `deleted` is gone.
+    fn uncovered(&self, view: &View, deleted: &Host) -> Option<Compared> {
+        let (_, ip) = self.address_line(&deleted.hostname)?;
+        let compared = Compared::new(view, deleted.name());
+        (!compared.exists()).then(|| answered_with(compared, Address::new(ip).into()))
     }
 
     async fn ask_until_gone(
@@ -98,7 +118,7 @@ impl Comparer {
         deleted: &Host,
     ) -> Option<Compared> {
         if deleted.data.is_wildcard() {
-            return None;
+            return self.uncovered(view, deleted);
         }
         let mut at_name = lines
             .iter()
@@ -110,17 +130,7 @@ impl Comparer {
             };
             (deleted.is_record() || data.kind() == deleted.data.kind()).then_some(data)
         })?;
-        let kind = data.kind();
-        let answer = Answer {
-            code: Some(rcode::NOERROR),
-            data: [data].into(),
-            ..Answer::default()
-        };
-        Some(still_answered(
-            self.vanished(view, &deleted.hostname)?,
-            kind,
-            answer,
-        ))
+        Some(answered_with(self.vanished(view, &deleted.hostname)?, data))
     }
 
     /// The cluster's answers for a deleted name, unless the resolver is right to have an address for it.
@@ -138,6 +148,16 @@ impl Comparer {
         }
         Some(compared)
     }
+}
+
+fn answered_with(compared: Compared, data: Data) -> Compared {
+    let kind = data.kind();
+    let answer = Answer {
+        code: Some(rcode::NOERROR),
+        data: [data].into(),
+        ..Answer::default()
+    };
+    still_answered(compared, kind, answer)
 }
 
 fn still_answered(mut compared: Compared, kind: RecordType, answer: Answer) -> Compared {

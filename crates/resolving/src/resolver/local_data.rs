@@ -216,13 +216,12 @@ impl WrongAnswers {
     fn of(state: &ResolverState, writer: &Writer<View>) -> Self {
         let mut names = BTreeSet::new();
         for differing in &state.differences {
+            // The domain has the records of its wildcard.
+            let name = differing.name.trim_start_matches("*.");
             // Further data from a line of the user are what the files say.
-            let has_line = writer
-                .own_lines()
-                .iter()
-                .any(|line| line.name == differing.name);
-            if writer.has(&differing.name) && (differing.is_missing || !has_line) {
-                names.insert(differing.name.clone());
+            let has_line = writer.own_lines().iter().any(|line| line.name == name);
+            if writer.has(name) && (differing.is_missing || !has_line) {
+                names.insert(name.to_owned());
             }
         }
         Self {

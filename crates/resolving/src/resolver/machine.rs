@@ -43,6 +43,8 @@ pub struct Machine {
     pub container: Option<publish::container::Container>,
     /// The files of an Unbound that gets local data from the node.
     pub unbound: Option<publish::unbound::Places>,
+    /// The state of the resolver's own list, if the node shares it.
+    pub shared_list: tokio::sync::watch::Receiver<Option<proto::cluster::SharedList>>,
 }
 
 impl ResolverCheck {
@@ -271,7 +273,7 @@ fn localised_names(names: &Names) -> BTreeMap<String, String> {
 }
 
 /// The addresses of the interfaces, which dnsmasq ignores as upstream servers. Unknown ones cause no warning.
-fn own_addresses() -> Vec<IpAddr> {
+pub(super) fn own_addresses() -> Vec<IpAddr> {
     let all = getifaddrs()
         .into_iter()
         .flatten()

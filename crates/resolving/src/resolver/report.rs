@@ -3,17 +3,16 @@
 use super::compare::Comparer;
 use diagnosis::wire::set_difference;
 use dns::Zone;
-use dns::compare::{Cause, Compared, host_zone_remedy};
+use dns::compare::{Cause, Compared, Row, forwarding_remedy, host_zone_remedy, zone_remedy};
 use dns::own_lines::{self, Claim, OwnLine};
 use dns::query::Answer;
 use dns::samples::Hosts;
 use findings::connection::ResolverKind;
+use findings::contradiction::Contradiction;
 use findings::faults::resolver::Difference;
-use hosts::{RecordName, RecordType};
+use hosts::{Address, Data, Lookup, RecordName, RecordType};
 use proto::cluster::{ComparedAnswer, ComparedName};
-
-const FORWARDED_BY_HAND: &str = "add the line `local=/NAME/` to its dnsmasq, for Pi-hole in a container to \
-    FTLCONF_misc_dnsmasq_lines; that also hides the public names below NAME";
+use std::sync::Arc;
 
 const DELETE_IN_PIHOLE: &str =
     "delete that entry under Local DNS Records in Pi-hole's web UI (the `dns.hosts` setting)";
@@ -67,6 +66,18 @@ impl Comparer {
                 usual_fact(),
                 "start the cluster again with `router-hosts dev --dns 127.0.0.1:0`",
             )),
+            Cause::NoPort | Cause::NoZone
+                if self.paths.hosts == Hosts::LocalData && self.shares_domain(&compared.name) =>
+            {
+                let domain = &compared.name.hostname;
+                Some(Difference::by_hand(
+                    format!("without a zone, Unbound has one answer for {domain} and its wildcard"),
+                    format!(
+                        "give both the same addresses, or {}",
+                        zone_remedy(&compared.name)
+                    ),
+                ))
+            }
             // That command adds no zone in which the user's Unbound has names of its own.
             Cause::NoPort if self.paths.hosts == Hosts::LocalData => {
                 Some(Cause::NoZone.difference(&compared.name))
@@ -76,7 +87,12 @@ impl Comparer {
             }
             // That command cannot change settings that the node does not see, as in a container.
             Cause::Forwarded if self.settings.borrow().is_none() => {
-                for_kind.or_else(|| Some(Difference::by_hand(usual_fact(), FORWARDED_BY_HAND)))
+                let remedy = forwarding_remedy(&compared.name.hostname, |domain| {
+                    format!(
+                        "add `local=/{domain}/` to its dnsmasq (for Pi-hole in a container, to FTLCONF_misc_dnsmasq_lines)"
+                    )
+                });
+                for_kind.or_else(|| Some(Difference::by_hand(usual_fact(), remedy)))
             }
             Cause::NoZone if self.router.is_none() && !needs_zone(compared) => Some(
                 Difference::by_hand(usual_fact(), host_zone_remedy(&compared.name)),
@@ -96,8 +112,24 @@ impl Comparer {
         }
     }
 
+    /// Whether `name` is a wildcard whose domain has rows of its own.
+    fn shares_domain(&self, name: &RecordName) -> bool {
+        let applied = self.applied.borrow();
+        name.wildcard
+            && matches!(
+                applied.projection.lookup(name.hostname.as_str()),
+                Lookup::Rows(_)
+            )
+    }
+
     /// The line that makes the resolver answer `compared` wrongly.
     fn own_line(&self, compared: &Compared) -> Option<Difference> {
+        if !compared.exists()
+            && let Some((line, _)) = self.address_line(&compared.name.hostname)
+        {
+            return Some(line.difference());
+        }
+
         let name = compared.name.hostname.as_str();
         let is_address = |kind| [RecordType::A, RecordType::AAAA].contains(&kind);
         let is_host = !needs_zone(compared)
@@ -107,18 +139,65 @@ impl Comparer {
                 .any(|row| row.differs && is_address(row.kind) && !row.cluster.data.is_empty());
         let ours = match self.paths.hosts {
             Hosts::File if is_host => None,
-            Hosts::LocalData if needs_zone(compared) => self.zones.find(name).map(Zone::as_str),
+            Hosts::LocalData if needs_zone(compared) => {
+                Some(self.zones.find(name).map_or(name, Zone::as_str))
+            }
             _ => Some(name),
         };
         let lines = self.queries.own_lines.lock();
-        let line = own_lines::cause(&lines, compared, ours)?;
+        // Other data at its domain keep a wildcard out of the local data.
+        let displaces_wildcard = |line: &&OwnLine| {
+            self.paths.hosts == Hosts::LocalData
+                && compared.name.wildcard
+                && self.zones.find(name).is_none()
+                && line.name == name
+                && matches!(
+                    line.claim,
+                    Claim::Address(_) | Claim::Record(Some(RecordType::CNAME))
+                )
+        };
+        let displacing = lines.iter().find(displaces_wildcard);
+        let line = displacing.or_else(|| own_lines::cause(&lines, compared, ours))?;
         if self.second_file.as_deref() == Some(&line.place.file) {
             return Some(Difference::by_hand(
                 "a file of the node lacks changes",
                 "see `router-hosts status`",
             ));
         }
-        Some(self.difference_of_line(line))
+
+        let mut difference = self.difference_of_line(line);
+        let data = match line.claim {
+            Claim::Address(ip) => Some(Data::from(Address::new(ip))),
+            Claim::Record(kind) => {
+                let mut further = compared.rows.iter().flat_map(Row::further);
+                further.find(|data| Some(data.kind()) == kind).cloned()
+            }
+            Claim::Domain => return Some(difference),
+        };
+        difference.by_hand = self.ways_out(compared, data.as_ref(), &difference.by_hand);
+        Some(difference)
+    }
+
+    /// The remedy for an entry that gives the name `data`. A deleted name needs only the `removal` of that entry.
+    pub(super) fn ways_out(
+        &self,
+        compared: &Compared,
+        data: Option<&Data>,
+        removal: &str,
+    ) -> String {
+        if !compared.exists() {
+            return removal.to_owned();
+        }
+        let applied = Arc::clone(&self.applied.borrow());
+        let name = &compared.name;
+        let stored = applied.projection.stored_at(name);
+        let rows = &Vec::from_iter(stored.into_iter().map(Arc::as_ref));
+
+        // No command updates an answer that comes from a plan, a wildcard or a lease.
+        let mut answered = compared.rows.iter().flat_map(|row| &row.cluster.data);
+        let is_stored = answered.any(|data| rows.iter().any(|row| row.data == *data));
+        let data = if is_stored { data } else { None };
+        Contradiction { name, data, rows }.remedy(removal)
     }
 
     /// A line of the user as a cause, with the remedy for this kind of resolver.
@@ -159,7 +238,7 @@ const fn remedy_for_kind(cause: Cause, kind: ResolverKind) -> Option<&'static st
     }
 }
 
-/// Whether the name is a wildcard or a CNAME record, which neither a hosts file nor local data can have.
+/// Whether the name is a wildcard or a CNAME record, which Unbound gets from a zone if it has one.
 fn needs_zone(compared: &Compared) -> bool {
     compared.name.wildcard || compared.rows.iter().any(|row| row.cluster.alias.is_some())
 }

@@ -3,7 +3,7 @@
 use super::compare::{Comparer, Queries};
 use diagnosis::wire::set_difference;
 use dns::check::{Scope, asked};
-use dns::compare::{Cause, Compared, Row};
+use dns::compare::{Cause, Compared, Row, forwarding_remedy};
 use dns::routes::directives;
 use dns::samples::{Hosts, Paths, Records};
 use dns::ways::zone_for;
@@ -267,16 +267,17 @@ impl Comparer {
         };
         let (not_copied, get_copied) = self.not_copied(router);
         let (fact, remedy) = match cause {
-            Some(Cause::NoPort) => (not_copied, &*get_copied),
-            Some(Cause::NoZone) => ("it is in no domain that the router gets", &*add_domain),
+            Some(Cause::NoPort) => (not_copied, get_copied),
+            Some(Cause::NoZone) => ("it is in no domain that the router gets", add_domain),
             Some(Cause::PathMissing(_)) => (
                 "the router does not follow the cluster",
-                "see `router-hosts status`",
+                "see `router-hosts status`".to_owned(),
             ),
             Some(Cause::Forwarded) => (
                 "the router forwards the other types, such as AAAA and HTTPS, so devices may get the public answer",
-                "add such an address or record to the name, or add `local=/NAME/` to its dnsmasq, which also hides the public names \
-                 below it",
+                forwarding_remedy(&compared.name.hostname, |domain| {
+                    format!("add `local=/{domain}/` to its dnsmasq")
+                }),
             ),
             Some(Cause::OwnData) => {
                 let has_ours = |row: &Row| {
@@ -285,10 +286,11 @@ impl Comparer {
                         .all(|it| row.cluster.data.is_subset(&it.data))
                 };
                 name.is_answered |= compared.rows.iter().all(has_ours);
+                let further = compared.rows.iter().flat_map(Row::further).next();
                 (
                     "the router has an entry of its own, as in its /etc/hosts or its host overrides, or an old answer in its \
                  cache",
-                    "delete that entry, or empty the cache",
+                    self.ways_out(compared, further, "delete that entry, or empty the cache"),
                 )
             }
             _ => return,

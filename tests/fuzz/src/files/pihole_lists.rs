@@ -1,13 +1,18 @@
 //! pihole.toml: an edited list is read back, and the other lists stay.
 
-use pihole::{CNAME_RECORDS, DHCP_HOSTS, DNSMASQ_LINES, Document, HOSTS, RateLimit};
+use pihole::{CNAME_RECORDS, DHCP_HOSTS, DNSMASQ_LINES, Document, HOSTS, RateLimit, rows};
+use std::collections::BTreeSet;
 
 /// Gives each list the first lines of the text as its items.
 pub(crate) fn run(bytes: &[u8]) {
     let text = String::from_utf8_lossy(bytes);
+    respell(&Vec::from_iter(text.lines().take(100).map(str::to_owned)));
     let Ok(before) = Document::parse(&text) else {
         return;
     };
+    respell(&Vec::from_iter(
+        before.list(HOSTS).into_iter().take(100).map(str::to_owned),
+    ));
     let keys = [HOSTS, CNAME_RECORDS, DHCP_HOSTS, DNSMASQ_LINES];
     let items: Vec<_> = text.lines().take(3).collect();
     for key in keys {
@@ -26,4 +31,22 @@ pub(crate) fn run(bytes: &[u8]) {
         }
         assert_eq!(RateLimit::of(&edited), RateLimit::of(&text));
     }
+}
+
+/// Keeps every second pair of these rows. The written list has exactly those, and no marker.
+fn respell(present: &[String]) {
+    let pairs = present.iter().flat_map(|row| rows::pairs(row));
+    let wanted = BTreeSet::from_iter(pairs.step_by(2).take(100));
+    let spelled = rows::spelled(present, &wanted);
+    assert!(rows::are_loaded(&spelled, &spelled.join("\n")));
+
+    let empty = Document::parse("[dns]\n").expect("it is valid");
+    let text = empty.with_rows(&spelled).expect("it has the table");
+    let written = Document::parse(&text).expect("each row is escaped");
+    let listed = written.list(HOSTS);
+    assert!(!rows::is_shared(&listed));
+    assert_eq!(
+        BTreeSet::from_iter(listed.into_iter().flat_map(rows::pairs)),
+        wanted
+    );
 }

@@ -5,6 +5,7 @@ use super::*;
 const PIN: &str = "router-hosts dns connect --apply --pin-upstream";
 const PINNED: &str =
     "grep -sE '^(server=|no-resolv)' /etc/dnsmasq.d/router-hosts-connect.conf | xargs";
+const KEPT: &str = "grep -rhE '^(server=|no-resolv)' /etc/dnsmasq.d | xargs";
 const LINES: &str = "server=192.168.1.99 no-resolv\n";
 
 #[test]
@@ -12,7 +13,7 @@ fn dhcp_makes_no_lasting_loop() {
     side_by_side(named![
         a_script_is_warned_and_the_remedy_returns_to_the_earlier_server,
         a_resolver_without_an_upstream_server_gets_the_gateway,
-        a_terminal_is_asked_and_the_step_is_undone,
+        a_terminal_is_asked_and_the_servers_outlast_the_undo,
         two_members_without_a_virtual_address_find_the_gateway,
     ]);
 }
@@ -75,9 +76,16 @@ fn a_resolver_without_an_upstream_server_gets_the_gateway() {
     )
     .ends_it();
     assert_eq!(lan.run(A, PINNED), LINES);
+
+    lan.run(A, "router-hosts cluster leave --keep-names --yes");
+    assert_eq!(lan.run(A, KEPT), LINES);
+    until(
+        &lan.device,
+        "dig @192.168.1.11 a.example.com | grep NXDOMAIN",
+    );
 }
 
-fn a_terminal_is_asked_and_the_step_is_undone() {
+fn a_terminal_is_asked_and_the_servers_outlast_the_undo() {
     let lan = Lan::of_one_with_lease();
     let printed = lan.run(A, &format!("echo | script -qec '{ADD}' /dev/null"));
     assert!(
@@ -86,7 +94,7 @@ fn a_terminal_is_asked_and_the_step_is_undone() {
     );
     assert_eq!(lan.run(A, PINNED), LINES);
     lan.run(A, "router-hosts dns connect --undo");
-    assert_eq!(lan.run(A, PINNED), "\n");
+    assert_eq!(lan.run(A, KEPT), LINES);
 }
 
 fn two_members_without_a_virtual_address_find_the_gateway() {

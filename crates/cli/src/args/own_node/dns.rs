@@ -38,7 +38,7 @@ pub(crate) struct Connect {
     /// Perform the steps; without this flag they are only shown
     #[arg(long)]
     pub(crate) apply: bool,
-    /// Remove everything that --apply has added
+    /// Remove what --apply has added, except upstream servers
     #[arg(long, conflicts_with_all = ["apply", "address", "local", "no_local", "zone", "listen", "pin_upstream", "upstream"])]
     pub(crate) undo: bool,
     /// Where the node asks the resolver [default: from its settings, else 127.0.0.1:53]

@@ -20,6 +20,12 @@ pub(crate) struct Migrate {
     /// Keep the migration even if answers differ
     #[arg(long, conflicts_with = "undo")]
     pub(crate) accept_differences: bool,
+    /// Share Pi-hole's Local DNS Records: its users can then change the cluster's hosts
+    #[arg(long, conflicts_with_all = ["undo", "router"])]
+    pub(crate) share: bool,
+    /// Only stop sharing that list; its rows stay
+    #[arg(long, conflicts_with_all = ["undo", "router", "share", "dry_run", "accept_differences"])]
+    pub(crate) unshare: bool,
 }
 
 pub(crate) const HELP: &str = "\
@@ -33,5 +39,6 @@ unless you accept the differences. After an interruption, run it again.
 Examples:
   router-hosts migrate --dry-run
   router-hosts migrate
+  router-hosts migrate --share --yes
   router-hosts migrate --router 192.168.1.2
   router-hosts migrate --undo";

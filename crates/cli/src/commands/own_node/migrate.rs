@@ -14,6 +14,8 @@ pub(in crate::commands) fn run(arguments: Arguments, global: &Global) -> ExitCod
         dry_run: arguments.dry_run,
         yes: arguments.yes,
         accept_differences: arguments.accept_differences,
+        share: arguments.share,
+        unshare: arguments.unshare,
     };
     if let Some(name) = arguments.router {
         return with_client(global, false, async |client, output| {

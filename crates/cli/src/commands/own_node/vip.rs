@@ -4,6 +4,7 @@ use super::terminal::Terminal;
 use crate::args::own_node::vip::{Change, Keepalived, Place};
 use client::command::{ended, log, output_without_settings};
 use client::flags::Global;
+use machine::system::procd;
 use machine::vip::{self, Add, Settings};
 use node_config::config::LogConfig;
 use node_config::logging::{self, Stream, Streams};
@@ -65,9 +66,16 @@ pub(in crate::commands) fn keepalived(command: Keepalived, global: &Global) -> E
 
 /// Runs the service. A log that is blocked or closed is no reason to give up the addresses, so lines go through the queue.
 fn serve(config: &Path, clean_up: bool) -> Result<(), Failure> {
-    logging::start(&LogConfig::default(), Streams::StandardError)
+    logging::start(&LogConfig::default(), procd::log_streams())
         .map_err(|error| Failure::usage(error.to_string()))?;
-    let result = vip::run(config, clean_up, |line| logging::print(Stream::Error, line));
+    let result = vip::run(config, clean_up, |line| {
+        // The lines of keepalived have no levels. If it fails, the error of the command quotes them.
+        let stream = match procd::log_streams() {
+            Streams::ByLevel => Stream::Output,
+            Streams::StandardError => Stream::Error,
+        };
+        logging::print(stream, line);
+    });
     logging::flush();
     result
 }

@@ -355,3 +355,20 @@ fn only_a_machine_that_gets_its_upstream_server_by_dhcp_is_told_to_pin_it() {
         ["dns connect --apply --pin-upstream [b]"]
     );
 }
+
+#[test]
+fn a_node_that_serves_dhcp_tells_which_servers_devices_get() {
+    let caveat = |servers: &[&str]| {
+        let mut second = node("b", "", Some(State::Standby));
+        second.reservations.get_or_insert_default().dhcp_options = Some(pb::DhcpOptions {
+            dns_servers: servers.iter().map(ToString::to_string).collect(),
+            ipv6_dns_servers: Vec::new(),
+            is_ipv6_known: true,
+            uses_odhcpd: true,
+        });
+        doctor(&status(1, vec![holder(|_| {}), second], None)).caveat
+    };
+    assert_eq!(caveat(&[VIP]), None);
+    let text = caveat(&[]).unwrap();
+    assert!(text.starts_with("b announces itself for DNS"), "{text}");
+}

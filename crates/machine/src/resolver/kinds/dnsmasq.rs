@@ -110,14 +110,14 @@ pub(super) fn hosts_file_obstacle(facts: &Facts<'_>) -> Option<String> {
     let hosts = facts.unread_hosts_file()?;
     let kind = facts.resolver.kind;
     let path = hosts.display().to_string();
+    if facts.installation.takes_lines && !path.contains(char::is_control) {
+        return None;
+    }
     if hosts == Path::new(SYSTEM_HOSTS) {
         return Some(format!(
             "{kind} does not read {path}, because it has no-hosts: remove that setting, or add `addn-hosts={path}`, and \
              restart it"
         ));
-    }
-    if facts.installation.takes_lines && !path.contains(char::is_control) {
-        return None;
     }
     Some(format!(
         "{kind} does not read {path}: add that file as `addn-hosts` to its settings, and restart it"

@@ -1,6 +1,6 @@
 //! The dnsmasq of OpenWrt, which has its settings in `uci` and runs in a jail.
 
-use super::dnsmasq::{DEFAULTS, binary, hosts_file_obstacle, printed_version};
+use super::dnsmasq::{DEFAULTS, binary, printed_version};
 use super::{Adapter, DnsmasqProfile, Profile};
 use crate::resolver::editors::uci;
 use crate::resolver::facts::{Facts, Installation};
@@ -8,9 +8,9 @@ use crate::resolver::find::{Resolver, native_process};
 use crate::resolver::line_store::LineStore;
 use crate::resolver::local::user_files::{self, EntryFiles};
 use crate::resolver::plan::Planner;
-use crate::system::{Service, is_openwrt, run};
+use crate::system::{Service, flash_copy, is_openwrt, run};
 use dns::own_lines::{Claim, of_dnsmasq};
-use dnsmasq::{OPENWRT_HOSTS, SYSTEM_HOSTS, Settings};
+use dnsmasq::{OPENWRT_HOSTS, Settings};
 use findings::connection::ResolverKind;
 use findings::faults::lan::SettingsSyntax;
 use migrate::entries::Syntax;
@@ -85,9 +85,6 @@ impl Adapter for OpenWrt {
 
     fn obstacle(&self, facts: &Facts<'_>) -> Option<String> {
         let hosts = facts.unread_hosts_file()?;
-        if hosts == Path::new(SYSTEM_HOSTS) {
-            return hosts_file_obstacle(facts);
-        }
         let path = hosts.display();
         if hosts.parent() == Some(Path::new(OPENWRT_HOSTS)) {
             return Some(format!(
@@ -121,6 +118,8 @@ impl Adapter for OpenWrt {
 
     /// `reload` notices no change of an included file, and `restart` gives way to another DHCP server. So procd stops it.
     fn replace_process(&self, service: Service) -> Result<(), Failure> {
+        // A migration has just disabled the entries that were in flash.
+        flash_copy::save();
         let runs = || native_process(reload::DNSMASQ.program).is_some();
         if runs() {
             run(&["ubus", "call", "service", "delete", r#"{"name":"dnsmasq"}"#])?;

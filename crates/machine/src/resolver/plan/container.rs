@@ -6,7 +6,6 @@ use crate::resolver::facts::Facts;
 use crate::resolver::line_store::{LineEdit, LineStore};
 use crate::resolver::step::Step;
 use crate::system::service::escaped;
-use crate::toml_text::quoted;
 use dnsmasq::{SYSTEM_HOSTS, Switch};
 use publish::container::{COPIES, Container};
 use std::net::Ipv4Addr;
@@ -131,13 +130,10 @@ impl Planner<'_> {
             return;
         }
         let file = facts.node.config.data_dir.join("hosts");
-        self.step(Step::Table {
-            text: format!("[hosts.instead]\npath = {}\n\n", quoted(file.display())),
-            what: format!(
-                "[hosts.instead], so the node writes {}: the container would keep old names in its copy of {SYSTEM_HOSTS}",
-                file.display()
-            ),
-        });
+        self.hosts_instead(
+            &file,
+            &format!("the container would keep old names in its copy of {SYSTEM_HOSTS}"),
+        );
         if container.engine.is_none() && !facts.names.is_empty() {
             self.note(format!("After these steps, restart the container, so that it drops the names in its copy of {SYSTEM_HOSTS}."));
         }

@@ -109,8 +109,8 @@ impl Planner<'_> {
                     "Unknown names in {domain} still go to the upstream server, because {safety}."
                 )),
                 Safety::Addressed(_) => self.plan.details.push(format!(
-                    "Unknown names in {domain} still go to the upstream server, because {safety}. Import that line, delete it, \
-                     and run `router-hosts dns connect --apply`."
+                    "Unknown names in {domain} still go to the upstream server, because {safety}. To change that, import that \
+                     line, delete it, and run `router-hosts dns connect --apply`. Its wildcard then needs the running node."
                 )),
                 _ => self.plan.details.push(format!(
                     "Unknown names in {domain} still go to the upstream server, because {safety}. While that server is off, such \

@@ -1,7 +1,7 @@
 //! The lines for dnsmasq, and the paths at which it finds the files of the node.
 
 use super::Planner;
-use crate::resolver::additions::UsualFiles;
+use crate::resolver::additions::{HOSTS_FILE, UsualFiles};
 use crate::resolver::editors::pihole::{file::INCLUDE, links};
 use crate::resolver::line_store::{LineStore, RESTART_COMMENT};
 use crate::resolver::settings::PIHOLE_FILES;
@@ -34,7 +34,14 @@ impl Planner<'_> {
 
     /// The line for the hosts file.
     pub(super) fn hosts_line(&mut self) {
-        let hosts = &self.facts.node.config.hosts_path;
+        let mut hosts = self.facts.node.config.hosts_path.as_path();
+        if self.facts.unread_hosts_file() == Some(Path::new(SYSTEM_HOSTS)) {
+            hosts = Path::new(HOSTS_FILE);
+            self.hosts_instead(
+                hosts,
+                &format!("with no-hosts, the resolver ignores {SYSTEM_HOSTS}"),
+            );
+        }
         let copy = self
             .facts
             .delivery()

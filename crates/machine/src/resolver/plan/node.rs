@@ -186,6 +186,15 @@ impl Planner<'_> {
         self.avoid_system_hosts();
     }
 
+    /// Makes the node write its hosts into `file`.
+    pub(super) fn hosts_instead(&mut self, file: &Path, why: &str) {
+        let path = file.display();
+        self.step(Step::Table {
+            text: format!("[hosts.instead]\npath = {}\n\n", quoted(&path)),
+            what: format!("[hosts.instead], so the node writes {path}: {why}"),
+        });
+    }
+
     /// The hook that makes dnsmasq read its files, and the permission for its signal. Replaces outdated hooks.
     pub(super) fn reload_hook(&mut self) {
         let facts = self.facts;

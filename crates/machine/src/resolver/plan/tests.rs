@@ -197,8 +197,22 @@ fn a_domain_stays_public_if_it_is_forwarded_or_spared() {
 }
 
 #[test]
+fn a_dnsmasq_with_no_hosts_gets_a_file_of_ours() {
+    let home = Home::new();
+    let plan = plan(&home.native(Kind::Dnsmasq, "no-hosts"));
+    assert_eq!(added(&plan)[0], "addn-hosts=/etc/hosts.router-hosts");
+    assert_eq!(
+        home.after(&plan).node.config.hosts_path.as_os_str(),
+        "/etc/hosts.router-hosts"
+    );
+}
+
+#[test]
 fn an_obstacle_leaves_no_steps() {
-    let plan = plan(&Home::new().native(Kind::Dnsmasq, "no-hosts"));
+    let home = Home::new();
+    let mut facts = home.native(Kind::Dnsmasq, "no-hosts");
+    facts.installation.takes_lines = false;
+    let plan = plan(&facts);
     assert!(plan.steps.is_empty());
     assert!(plan.obstacle.unwrap().contains("because it has no-hosts"));
 }

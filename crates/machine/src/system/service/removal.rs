@@ -9,10 +9,11 @@ use std::path::Path;
 const INIT_SCRIPT: &str = "/etc/init.d/router-hosts";
 
 /// The files that a setup adds to the unit. Those of the user stay.
-const DROP_INS: [&str; 4] = [
+const DROP_INS: [&str; 5] = [
     "hosts-file.conf",
     "in-memory.conf",
     "resolver.conf",
+    "shared-list.conf",
     "vote-folder.conf",
 ];
 

@@ -3,7 +3,7 @@
 use super::*;
 use findings::faults::machine::MachineFault;
 use findings::faults::vip_machine::{Blocked, Standing, VipMachineFault};
-use findings::{Finding, Subject};
+use findings::{Finding, ListFault, Subject};
 
 /// A finding for each code that a node reports about its own machine.
 pub(super) fn reported() -> impl Iterator<Item = Finding> {
@@ -11,6 +11,16 @@ pub(super) fn reported() -> impl Iterator<Item = Finding> {
         let values = example_values(*code).map(str::to_owned);
         if let Some(fault) = NodeFault::from_values(*code, &values) {
             return Some(Subject::node("n2").has(MachineFault::Reported(fault)));
+        }
+        if let Some(fault) = ListFault::from_values(*code, &list_values(*code).map(str::to_owned)) {
+            let list = proto::cluster::SharedList {
+                program: "Pi-hole".into(),
+                faults: vec![diagnosis::wire::list_fault_to_wire(&fault)],
+                ..Default::default()
+            };
+            return survey(|s| node(s, 2).shared_list = Some(list))
+                .findings()
+                .pop();
         }
         let blocked = Blocked {
             machine: findings::Machine::default(),
@@ -54,6 +64,24 @@ fn example_values(code: Code) -> [&'static str; 2] {
         _ => "…",
     };
     [first, "…"]
+}
+
+/// As [`example_values`], for a shared list.
+fn list_values(code: Code) -> [&'static str; 3] {
+    let first = match code {
+        Code::ListEditRefused => "delete 10.0.0.7 nas.lan and add 10.0.0.8 nas.lan",
+        Code::ListEditsWaiting => "no leader",
+        Code::ListDeletionRefused => "40",
+        Code::ListRowsReplaced => "/var/lib/router-hosts/replaced-rows.hosts",
+        Code::ListLocked => "FTLCONF_dns_hosts",
+        Code::ListTooLarge => "1000",
+        _ => "cannot write /etc/pihole/pihole.toml: its disk is nearly full",
+    };
+    [
+        first,
+        "this changes the DHCP reservation of nas.lan, which needs the admin role",
+        "router-hosts host update nas.lan@10.0.0.7 --ip 10.0.0.8",
+    ]
 }
 
 #[test]

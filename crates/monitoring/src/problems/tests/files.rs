@@ -18,14 +18,16 @@ fn a_closed_resolver_beside_the_machines_of_a_virtual_ip_is_reported() {
 }
 
 #[test]
-fn an_own_entry_is_no_problem_unless_another_machine_of_the_address_is_known_to_lack_it() {
-    let changes: [fn(&mut Survey); 9] = [
+fn an_own_entry_is_no_problem_unless_another_resolver_of_its_devices_is_known_to_lack_it() {
+    let changes: [fn(&mut Survey); 8] = [
         |s| node(s, 2).resolver.get_or_insert_default().has_unread_names = true,
         |s| own_entries(s, 2, &["tv.lan"]),
         |s| own_entries(s, 2, &["tv.lan"; diagnosis::dns::UNMIGRATED_NAMES_MAX]),
         |s| own_entries(s, 1, &["n2.lan"]),
-        |s| node(s, 2).vips.clear(),
-        |s| node(s, 1).vips.clear(),
+        |s| {
+            node(s, 2).vips.clear();
+            node(s, 2).site = "berlin".into();
+        },
         |s| node(s, 2).version = "0.5.0".into(),
         |s| s.starting = vec![2],
         |s| silence(s, 2),
@@ -37,6 +39,38 @@ fn an_own_entry_is_no_problem_unless_another_machine_of_the_address_is_known_to_
         problems.retain(|problem| problem.code == Code::NamesUnshared);
         assert_eq!(problems, [], "case {index}");
     }
+}
+
+#[test]
+fn a_machine_without_a_resolver_has_none_to_check() {
+    let survey = survey(|survey| {
+        own_entries(survey, 1, &[]);
+        node(survey, 2).published.get_or_insert_default().path = "/etc/hosts".into();
+        node(survey, 2)
+            .services
+            .get_or_insert_default()
+            .lacks_resolver = true;
+    });
+    assert_eq!(survey.problems(), []);
+}
+
+#[test]
+fn a_hook_that_has_missed_a_restarting_resolver_is_a_warning() {
+    let survey = survey(|survey| {
+        test_unbound(survey, 2, Outcome::Answered);
+        node(survey, 2).hooks.push(Hook {
+            result: hook::Result::Failed.into(),
+            finds_no_resolver: true,
+            ..Hook::default()
+        });
+    });
+    let found = Vec::from_iter(
+        survey
+            .problems()
+            .into_iter()
+            .map(|problem| (problem.code, problem.severity)),
+    );
+    assert_eq!(found, [(Code::HookFails, findings::Severity::Remark)]);
 }
 
 /// n1 and n2 share an address, and only the resolver of n1 has tv.lan.
@@ -223,11 +257,47 @@ pub(super) const ROWS: &[Row] = &[
         alarms: &["RESOLVER_WRONG n2 by Node"],
     },
     Row {
+        code: Code::DeletedNameAnswered,
+        cause: |s| {
+            let check = node(s, 1).resolver.get_or_insert_default();
+            check.lines_of_deleted_names =
+                vec!["/etc/dnsmasq.conf:6: address=/apps.lan/10.0.0.9".into()];
+        },
+        verdict: "healthy",
+        explanation: "all 3 nodes answer; the resolver of n1 still has a deleted name in its own settings \
+                      (/etc/dnsmasq.conf:6: address=/apps.lan/10.0.0.9): run `router-hosts migrate` on n1",
+        alarms: &[],
+    },
+    Row {
         code: Code::NamesUnshared,
         cause: unshared_entry,
         verdict: "healthy",
         explanation: "all 3 nodes answer; the resolver of n1 has names that the cluster lacks (tv.lan), so devices can lose them \
                       while another machine holds 10.0.0.53: run `router-hosts migrate` on n1",
+        alarms: &[],
+    },
+    Row {
+        code: Code::NamesUnshared,
+        cause: |s| {
+            own_entries(s, 1, &["tv.lan"]);
+            own_entries(s, 2, &[]);
+        },
+        verdict: "healthy",
+        explanation: "all 3 nodes answer; the resolver of n1 has names that the cluster lacks (tv.lan), so devices can lose them \
+                      when they ask another machine: run `router-hosts migrate` on n1",
+        alarms: &[],
+    },
+    Row {
+        code: Code::MigrationUnfinished,
+        cause: |s| {
+            node(s, 1)
+                .services
+                .get_or_insert_default()
+                .has_unfinished_migration = true
+        },
+        verdict: "healthy",
+        explanation: "all 3 nodes answer; a migration on n1 is unfinished, so its resolver may give changed answers: run \
+                      `router-hosts migrate` on n1",
         alarms: &[],
     },
     Row {

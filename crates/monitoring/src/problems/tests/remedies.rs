@@ -82,9 +82,11 @@ fn each_command_is_spelled_for_its_machine() {
     let expected = "\
 AddressLost n2: sudo router-hosts config set address 10.0.0.200
 BackupMissing n3: sudo router-hosts backup schedule '/mnt/nas/dns backups'
+DeletedNameAnswered n1: sudo router-hosts migrate
 DestinationFails : router-hosts alarm test phone
 HookOutdated n2: sudo router-hosts dns connect --apply
 MachineNameUnshared n1: sudo router-hosts vip add 10.0.0.53 --prefer
+MigrationUnfinished n1: sudo router-hosts migrate
 NameMoved : router-hosts failover return db.lan
 NamesDiffer n1: sudo router-hosts dns connect --apply
 NamesDiffer n2: sudo router-hosts dns connect --apply

@@ -157,6 +157,7 @@ async fn compare_one(
             // The change itself warns of these.
             compared.retain(|it| !matches!(it.cause, Some(Cause::NoZone | Cause::OtherZone)));
         }
+        compared.retain(|one| left_over.iter().all(|left| left.name != one.name));
         compared.extend(left_over);
         Ok(Ok((compared, why)))
     };

@@ -68,7 +68,7 @@ pub(super) fn warn<'a>(
     }
 }
 
-fn zones(names: &[String]) -> Zones {
+pub(super) fn zones(names: &[String]) -> Zones {
     Zones::new(
         names.iter().filter_map(|it| it.parse().ok()).collect(),
         false,

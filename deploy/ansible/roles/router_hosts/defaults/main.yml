@@ -23,7 +23,9 @@ router_hosts_resolver_packages: "{{ [router_hosts_resolver] | intersect(['dnsmas
 router_hosts_connect_options: []
 
 # Whether `migrate` moves the resolver's own entries to the cluster. Otherwise they come and go as a virtual IP moves.
-router_hosts_migrate: "{{ router_hosts_vip | length > 0 }}"
+router_hosts_migrate: "{{ router_hosts_vip | length > 0 or router_hosts_share | bool }}"
+# Whether that migration shares Pi-hole's Local DNS Records. Pi-hole's users can then change the cluster's hosts.
+router_hosts_share: false
 
 # Whether a dnsmasq that gets its upstream servers by DHCP keeps the present ones. DHCP will soon name the virtual IP.
 router_hosts_pin_upstream: "{{ router_hosts_vip | length > 0 }}"

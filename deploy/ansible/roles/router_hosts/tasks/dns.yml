@@ -36,7 +36,7 @@
   when: router_hosts_resolver | length > 0
 
 - name: Migrate the entries of the resolver
-  ansible.builtin.command: router-hosts migrate --yes --format=json
+  ansible.builtin.command: router-hosts migrate --yes --format=json {{ '--share' if router_hosts_share | bool else '' }}
   throttle: 1
   register: router_hosts_migration
   changed_when: router_hosts_migration.rc == 0 and (router_hosts_migration.stdout | from_json).state != 'nothing_to_do'

@@ -1,0 +1,143 @@
+//! The `address=` lines that stay beside the wildcards of the cluster, and answer while the node is stopped (ADR 79).
+
+use crate::{Directive, DomainRule, Key, Line, Target, Value};
+use hosts::{Difference, Host, HostFields, Hostname, RecordName, RequestId};
+use std::collections::BTreeSet;
+use std::net::IpAddr;
+
+/// An `address=/DOMAIN/…/IP` that blocks nothing and has no `*`, so that a rule for `*.DOMAIN` is a longer match.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct AddressLine {
+    pub domains: Vec<Hostname>,
+    pub ip: IpAddr,
+}
+
+/// The addresses that users have taken from names of the cluster, as far as its history reaches.
+#[derive(Clone, Debug, Default)]
+pub struct RemovedAddresses(BTreeSet<(RecordName, IpAddr)>);
+
+/// The start of the request ids of all migrations.
+pub const MIGRATION_REQUEST_PREFIX: &str = "migrate-";
+
+impl AddressLine {
+    /// `None` for any other line.
+    pub fn parse(text: &str) -> Option<Self> {
+        let line = Line::parse(text)?;
+        Self::of_rule(DomainRule::parse(Key::of(&line.name), &line.value)?)
+    }
+
+    /// `None` for any other option.
+    pub fn of(directive: &Directive) -> Option<Self> {
+        let Value::Rule(rule) = directive.value() else {
+            return None;
+        };
+        Self::of_rule(rule)
+    }
+
+    /// `None` for any other rule.
+    pub fn of_rule(rule: DomainRule<'_>) -> Option<Self> {
+        let Target::Address(address) = rule.target else {
+            return None;
+        };
+        let ip: IpAddr = address.parse().ok()?;
+        if ip.is_unspecified() || ip.is_loopback() {
+            return None;
+        }
+        let domains = rule
+            .patterns()
+            .map(|pattern| Hostname::parse(pattern.trim_matches('.')).ok())
+            .collect::<Option<_>>()?;
+        Some(Self { domains, ip })
+    }
+
+    /// The host and the wildcard of each domain.
+    pub fn names(&self) -> impl Iterator<Item = RecordName> {
+        self.domains.iter().flat_map(|domain| {
+            [false, true].map(|wildcard| RecordName {
+                hostname: domain.clone(),
+                wildcard,
+            })
+        })
+    }
+
+    /// `Some` if the cluster has had all names of the line, and one of them has lost its address there. It then has
+    /// the deleted names, which the line answers again. `rows_of` gives the present rows of a name.
+    pub fn outdated<'a>(
+        &self,
+        removed: &RemovedAddresses,
+        rows_of: &dyn Fn(&RecordName) -> Vec<&'a Host>,
+    ) -> Option<Vec<RecordName>> {
+        if !self.names().any(|name| removed.has(&name, self.ip)) {
+            return None;
+        }
+        let mut is_outdated = false;
+        let mut deleted = Vec::new();
+        for name in self.names() {
+            let mut rows = rows_of(&name);
+            rows.retain(|row| covers(row));
+            if rows.iter().any(|row| address_of(row) == Some(self.ip)) {
+                continue;
+            }
+            if removed.has(&name, self.ip) {
+                is_outdated = true;
+                if rows.is_empty() {
+                    deleted.push(name);
+                }
+            } else if rows.is_empty() {
+                return None;
+            }
+        }
+        is_outdated.then_some(deleted)
+    }
+}
+
+impl RemovedAddresses {
+    /// Adds the next change of the history. One that takes an import back leaves the line as it was before the import.
+    pub fn add_change(&mut self, action: &str, request: &RequestId, differences: &[Difference]) {
+        let is_reversal = matches!(action, "undo" | "rollback")
+            || request.as_str().starts_with(MIGRATION_REQUEST_PREFIX);
+        if !is_reversal {
+            let replaced = differences.iter().filter_map(|one| one.before.as_deref());
+            self.0.extend(replaced.flat_map(addressed_names));
+        }
+        let written = differences.iter().filter_map(|one| one.after.as_deref());
+        for pair in written.flat_map(addressed_names) {
+            self.0.remove(&pair);
+        }
+    }
+
+    fn has(&self, name: &RecordName, ip: IpAddr) -> bool {
+        self.0.contains(&(name.clone(), ip))
+    }
+}
+
+/// Whether dnsmasq prefers `row` to an [`AddressLine`] for its name.
+pub fn covers(row: &HostFields) -> bool {
+    row.enabled && (row.data.is_wildcard() || row.data.kind().gives_address())
+}
+
+/// Whether lines with these `addresses` answer exactly as the `rows` of a wildcard do.
+pub fn is_current<'a>(
+    addresses: &BTreeSet<IpAddr>,
+    rows: impl Iterator<Item = &'a HostFields>,
+) -> bool {
+    let of_rows: Option<BTreeSet<_>> = rows.filter(|row| row.enabled).map(address_of).collect();
+    of_rows.as_ref() == Some(addresses)
+}
+
+fn addressed_names(row: &Host) -> Vec<(RecordName, IpAddr)> {
+    match address_of(row) {
+        Some(ip) if row.enabled => {
+            let aliases = row.aliases.iter().cloned().map(RecordName::from);
+            aliases.chain([row.name()]).map(|name| (name, ip)).collect()
+        }
+        _ => Vec::new(),
+    }
+}
+
+fn address_of(row: &HostFields) -> Option<IpAddr> {
+    match row.address() {
+        Some(address) => Some(address.ip()),
+        None => row.record()?.ip(),
+    }
+}

@@ -1,0 +1,315 @@
+//! The steps of a round, between the calls to the cluster. They block on files, and get the time from the caller.
+//!
+//! The state is flushed before each commit and each write, so the node can end between any two steps.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use diagnosis::wire::list_fault_to_wire;
+use findings::ListFault;
+use hosts::{Actor, Command, Outcome, Projection, RequestId, Revision, shorten_to};
+use proto::cluster::SharedList as Report;
+use shared_list::{ENTRIES_MAX, Entries, List, Marker, Reading, Refusal, Verb};
+use tokio::time::Instant;
+
+use super::pihole_list::PiholeList;
+use super::store::{State, Store};
+
+/// One list with its state.
+pub(super) struct Keeper {
+    list: PiholeList,
+    store: Store,
+    author: Actor,
+    state: State,
+    reading: Reading,
+    /// The entries of the cluster at `revision`; one more than the limit at most.
+    listed: Entries,
+    revision: Revision,
+    /// Whether the list needed no write at the last look, and nothing has changed since.
+    is_at_rest: bool,
+    /// The revision of the last plan. A later one may permit a refused edit.
+    planned: Option<Revision>,
+    refusals: Vec<ListFault>,
+    /// What has stopped the last round.
+    failure: Option<Lasting>,
+    /// Why the cluster has not answered.
+    no_contact: Option<Lasting>,
+    mass_deletion: Option<Lasting>,
+}
+
+/// A fault, and when the node tries again or forgets it.
+struct Lasting {
+    fault: ListFault,
+    until: Instant,
+}
+
+impl Keeper {
+    pub(super) fn new(list: PiholeList, store: Store, cluster: String, author: Actor) -> Self {
+        Self {
+            list,
+            store,
+            author,
+            state: State {
+                cluster,
+                ..State::default()
+            },
+            reading: Reading::default(),
+            listed: Entries::new(),
+            revision: Revision::default(),
+            is_at_rest: false,
+            planned: None,
+            refusals: Vec::new(),
+            failure: None,
+            no_contact: None,
+            mass_deletion: None,
+        }
+    }
+
+    /// Queues the new edits of the list. Returns whether [`Self::next_request`] is due.
+    pub(super) fn read(&mut self, hosts: &Projection, now: Instant) -> bool {
+        self.failure.take_if(|failure| now >= failure.until);
+        self.follow(hosts);
+        self.attempt(now, |keeper| keeper.read_list(now));
+
+        let merge = &self.state.merge;
+        let has_refusals = !merge.queue().is_empty() || !self.refusals.is_empty();
+        let has_work = merge.is_waiting()
+            || (has_refusals && self.planned != Some(self.revision))
+            || !self.has_caught_up();
+        let may_call = self.no_contact.iter().all(|last| now >= last.until);
+        let is_complete = self.list.is_quiet(now) || self.is_queue_full();
+        has_work && may_call && is_complete && self.failure.is_none()
+    }
+
+    /// While the queue is full, further edits wait in the list itself.
+    fn is_queue_full(&self) -> bool {
+        self.state.merge.queue().len() > QUEUE_MAX
+    }
+
+    fn read_list(&mut self, now: Instant) -> Result<(), ListFault> {
+        self.store.load(&mut self.state)?;
+        if self.is_queue_full() {
+            return Ok(());
+        }
+        let Some(reading) = self.list.read(now)? else {
+            return Ok(());
+        };
+        self.is_at_rest = false;
+        let List { entries, markers } = &reading.list;
+        let is_unshared = markers.is_empty() && entries.len().max(self.listed.len()) > ENTRIES_MAX;
+        if is_unshared || entries.len() > READ_ENTRIES_MAX {
+            return Err(too_large());
+        }
+
+        let State { cluster, merge, .. } = &mut self.state;
+        if !merge.read(&reading, cluster, &self.listed).is_empty() {
+            self.mass_deletion = None;
+        }
+        if merge.queue().is_empty() {
+            self.refusals.clear();
+        }
+        self.reading = reading;
+        self.store.save(&self.state)
+    }
+
+    /// What to send to the leader, given the `newest` hosts of the cluster; `None` if all edits are taken or refused.
+    pub(super) fn next_request(
+        &mut self,
+        newest: &Projection,
+        random: u128,
+        now: Instant,
+    ) -> Option<(RequestId, Command)> {
+        self.is_at_rest = false;
+        let merge = &mut self.state.merge;
+        if let Some(Ok(request)) = merge.request().map(RequestId::parse) {
+            match newest.answered(&self.author, &request) {
+                // It may still be on its way.
+                None => return Some((request, Command::Withdraw)),
+                Some((_, answer)) if answer.outcome == Outcome::Withdrawn => merge.abort_commit(),
+                Some(_) => merge.finish_commit(),
+            }
+        }
+        let request = RequestId::parse(&format!("list-{random:x}")).expect("it is short and plain");
+        let command = self.attempt(now, |keeper| keeper.plan(newest, &request, now))??;
+        Some((request, command))
+    }
+
+    fn plan(
+        &mut self,
+        hosts: &Projection,
+        request: &RequestId,
+        now: Instant,
+    ) -> Result<Option<Command>, ListFault> {
+        let merge = &mut self.state.merge;
+        let plan = shared_list::plan(hosts, merge.queue(), &self.reading.first_names);
+        self.store.save_replaced(&plan.declined)?;
+        merge.discard(&plan.declined);
+        merge.discard(&plan.restored);
+        merge.begin_commit(request.as_str().to_owned(), &plan.refused());
+        if plan.edits.is_empty() {
+            merge.finish_commit();
+        }
+
+        if !plan.restored.is_empty() {
+            let names = BTreeSet::from_iter(plan.restored.iter().map(|entry| &entry.name));
+            let names = names.len().to_string();
+            self.mass_deletion = Some(Lasting {
+                fault: ListFault::DeletionRefused { names },
+                until: now + MASS_DELETION_SHOWN,
+            });
+        }
+        self.refusals = plan
+            .refusals
+            .into_iter()
+            .take(REFUSALS_SHOWN)
+            .map(refused)
+            .collect();
+        self.planned = Some(hosts.revision());
+        self.store.save(&self.state)?;
+        Ok((!plan.edits.is_empty()).then_some(Command::Edits(plan.edits)))
+    }
+
+    /// Notes that the last request has certainly changed nothing.
+    pub(super) fn abort_commit(&mut self) {
+        self.state.merge.abort_commit();
+    }
+
+    /// Notes how the calls to the cluster have ended.
+    pub(super) fn note_contact(&mut self, outcome: Result<(), String>, now: Instant) {
+        self.no_contact = outcome.err().map(|why| Lasting {
+            fault: ListFault::EditsWaiting { why },
+            until: now + RETRY,
+        });
+    }
+
+    /// Writes the list if it is due, and ends the round.
+    pub(super) fn write(&mut self, hosts: &Projection, random: u128, now: Instant) -> Report {
+        self.follow(hosts);
+        if !self.is_at_rest && self.has_caught_up() && self.list.is_quiet(now) {
+            self.attempt(now, |keeper| keeper.write_list(hosts, random));
+        }
+        self.mass_deletion.take_if(|shown| now >= shown.until);
+        self.report()
+    }
+
+    fn write_list(&mut self, hosts: &Projection, random: u128) -> Result<(), ListFault> {
+        let State {
+            cluster,
+            merge,
+            revision,
+        } = &mut self.state;
+        // The commit comes first, so that one write is enough.
+        if merge.is_waiting() && self.no_contact.is_none() {
+            return Ok(());
+        }
+        let wanted = merge.wanted(&self.listed);
+        self.store.save_replaced(&merge.replaced_by(&wanted))?;
+        if self.listed.len() > ENTRIES_MAX {
+            // Rows that follow no change would keep old answers alive. The hosts file has all names.
+            let entries = merge.wanted(&Entries::new());
+            let markers = BTreeSet::new();
+            self.list.write(&List { entries, markers }, hosts)?;
+            return Err(too_large());
+        }
+
+        let fresh = Marker {
+            cluster: cluster.clone(),
+            token: format!("{:016x}", random & u128::from(u64::MAX)),
+        };
+        let Some(list) = merge.next(wanted, fresh) else {
+            self.is_at_rest = true;
+            return Ok(());
+        };
+        *revision = Some(self.revision.get());
+        self.store.save(&self.state)?;
+        self.list.write(&list, hosts)
+    }
+
+    fn report(&self) -> Report {
+        let is_waiting = self.state.merge.is_waiting();
+        let mut lasting = vec![&self.failure, &self.mass_deletion];
+        if is_waiting {
+            lasting.push(&self.no_contact);
+        }
+        let replaced = self.store.replaced();
+        let faults = lasting.into_iter().flatten().map(|lasting| &lasting.fault);
+        let faults = faults.chain(&self.refusals).chain(&replaced);
+        Report {
+            program: PiholeList::PROGRAM.to_owned(),
+            is_current: self.is_at_rest && !is_waiting,
+            revision: self.revision.get(),
+            rows: u32::try_from(self.reading.list.entries.len()).unwrap_or(u32::MAX),
+            faults: faults.map(list_fault_to_wire).collect(),
+        }
+    }
+
+    /// Runs a step, unless one has just failed.
+    fn attempt<T>(
+        &mut self,
+        now: Instant,
+        step: impl FnOnce(&mut Self) -> Result<T, ListFault>,
+    ) -> Option<T> {
+        if self.failure.is_some() {
+            return None;
+        }
+        match step(self) {
+            Ok(result) => Some(result),
+            Err(fault) => {
+                let until = now + RETRY;
+                self.failure = Some(Lasting { fault, until });
+                self.is_at_rest = false;
+                self.list.forget();
+                None
+            }
+        }
+    }
+
+    fn follow(&mut self, hosts: &Projection) {
+        if hosts.revision() != self.revision {
+            let listed = shared_list::listed(hosts).filter(PiholeList::can_list);
+            self.listed = listed.take(ENTRIES_MAX + 1).collect();
+            self.revision = hosts.revision();
+            self.is_at_rest = false;
+        }
+    }
+
+    /// Whether this node has all hosts that its list may show. A node that has just joined has none.
+    fn has_caught_up(&self) -> bool {
+        let needed = self.planned.or(self.state.revision.map(Revision::new));
+        needed.is_some_and(|needed| self.revision >= needed)
+    }
+}
+
+fn too_large() -> ListFault {
+    let limit = ENTRIES_MAX.to_string();
+    ListFault::TooLarge { limit }
+}
+
+fn refused(
+    Refusal {
+        edits,
+        why,
+        mut command,
+    }: Refusal,
+) -> ListFault {
+    let edits = Vec::from_iter(edits.iter().map(|edit| match edit.verb {
+        Verb::Delete => format!("delete {}", edit.entry),
+        Verb::Add | Verb::Offer => format!("add {}", edit.entry),
+    }));
+    if command.len() > REFUSAL_CHARS_MAX {
+        command.clear();
+    }
+    let edit = shorten_to(&findings::listed(&edits), REFUSAL_CHARS_MAX);
+    ListFault::EditRefused { edit, why, command }
+}
+
+/// A shared list may exceed its limit, so that the rows which end the sharing still reach the cluster.
+const READ_ENTRIES_MAX: usize = 2 * ENTRIES_MAX;
+
+/// More than the refused edits of one list, which stay in the queue.
+const QUEUE_MAX: usize = 2 * READ_ENTRIES_MAX;
+
+const RETRY: Duration = Duration::from_secs(2);
+const MASS_DELETION_SHOWN: Duration = Duration::from_secs(24 * 60 * 60);
+const REFUSALS_SHOWN: usize = 10;
+const REFUSAL_CHARS_MAX: usize = 1000;

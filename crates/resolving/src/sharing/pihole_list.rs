@@ -1,0 +1,282 @@
+//! Reads and writes `dns.hosts` in the pihole.toml of a running Pi-hole. All calls block, and follow no link.
+//!
+//! Pi-hole looks at the file once a second, and an edit in that second overwrites it. So a list counts only when the
+//! hosts file that Pi-hole generates from its memory has the same rows.
+
+use std::fs::{File, Metadata};
+use std::io::{self, ErrorKind, Read as _};
+use std::os::unix::fs::MetadataExt as _;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use findings::ListFault;
+use hosts::{Actor, ActorName, Address, Projection, Role};
+use pihole::{ComposeVariable, Document, HOSTS, Lock, Variables, rows};
+use publish::container::Directory;
+use shared_list::{Entry, List, Marker, Reading};
+use tokio::time::Instant;
+
+use super::store::unusable;
+
+/// The list of one Pi-hole.
+pub(super) struct PiholeList {
+    directory: PathBuf,
+    cluster: String,
+    settings: WatchedFile,
+    generated: WatchedFile,
+    /// The rows in `settings`.
+    rows: Vec<String>,
+    /// Whether `generated` has these rows, too.
+    is_loaded: bool,
+    /// The rows of the last write, until Pi-hole has loaded or overwritten them.
+    written: Option<Vec<String>>,
+    /// When another program has last changed the settings.
+    edited_at: Option<Instant>,
+    /// Since when the list is not loaded, and how often it was written again.
+    unloaded: Option<(Instant, u32)>,
+    /// The writes since Pi-hole last had a row. An empty variable reverts each, and leaves no note in the file.
+    futile_writes: u32,
+}
+
+impl PiholeList {
+    pub(super) const PROGRAM: &str = "Pi-hole";
+
+    pub(super) fn new(directory: PathBuf, cluster: String) -> Self {
+        Self {
+            directory,
+            cluster,
+            settings: WatchedFile::default(),
+            generated: WatchedFile::default(),
+            rows: Vec::new(),
+            is_loaded: false,
+            written: None,
+            edited_at: None,
+            unloaded: None,
+            futile_writes: 0,
+        }
+    }
+
+    /// The caller of the changes that come from the list on `node`.
+    pub(super) fn author(node: &str) -> Actor {
+        let name =
+            ActorName::parse(&format!("pihole-{node}")).or_else(|_| ActorName::parse("pihole"));
+        Actor {
+            role: Role::Editor,
+            name: name.expect("the second name has only letters"),
+        }
+    }
+
+    pub(super) fn can_list(entry: &Entry) -> bool {
+        let address = entry.value.parse();
+        address.is_ok_and(|address| rows::can_list(address, &entry.name))
+    }
+
+    /// The loaded list; `None` if there is nothing new.
+    pub(super) fn read(&mut self, now: Instant) -> Result<Option<Reading>, ListFault> {
+        let is_changed = self.refresh(now).inspect_err(|_| self.forget())?;
+        if !self.is_loaded {
+            self.write_again(now)?;
+            return Ok(None);
+        }
+        self.written = None;
+        self.unloaded = None;
+        if !self.rows.is_empty() {
+            self.futile_writes = 0;
+        }
+        Ok(is_changed.then(|| self.reading()))
+    }
+
+    /// Makes the next [`Self::read`] return the list, even if it is unchanged.
+    pub(super) const fn forget(&mut self) {
+        self.settings.version = None;
+        self.is_loaded = false;
+    }
+
+    /// Whether the last reading is still valid, and no user or tool seems to be at work.
+    pub(super) fn is_quiet(&self, now: Instant) -> bool {
+        self.is_loaded && self.edited_at.is_none_or(|edited| now >= edited + QUIET)
+    }
+
+    /// Replaces the list, unless the settings have changed since the last reading.
+    pub(super) fn write(&mut self, list: &List, hosts: &Projection) -> Result<(), ListFault> {
+        if self.futile_writes == FUTILE_WRITES_MAX {
+            return Err(locked(Lock::Variable));
+        }
+        let pair = |entry: &Entry| Some((entry.value.parse().ok()?, entry.name.clone()));
+        let mut new = rows::spelled(&self.rows, &list.entries.iter().filter_map(pair).collect());
+        // Without the node's hosts file, as after a restore, the first row of an address gives its reverse name.
+        new.sort_by_cached_key(|row| has_other_reverse_name(row, hosts));
+        for Marker { cluster, token } in &list.markers {
+            new.push(rows::marker_row(cluster, token));
+        }
+        let text = self.document()?.with_rows(&new);
+        let text = text.map_err(|cause| self.failed("write", cause))?;
+        if self.replace(&text)? {
+            self.written = Some(new);
+            self.futile_writes += 1;
+        }
+        Ok(())
+    }
+
+    /// Reads the files that have changed, and returns whether there was one.
+    fn refresh(&mut self, now: Instant) -> Result<bool, ListFault> {
+        let directory =
+            Directory::open(&self.directory).map_err(|cause| self.failed("read", cause))?;
+        // Pi-hole writes this file last.
+        let generated = directory
+            .existing("hosts")
+            .and_then(|hosts| hosts.file("custom.list"));
+        let is_generated = match generated.and_then(|file| self.generated.update(file)) {
+            Ok(former) => former.is_some(),
+            Err(cause) if cause.kind() == ErrorKind::NotFound => false,
+            Err(cause) => return Err(unusable("read", &self.directory.join(GENERATED), cause)),
+        };
+        let former = directory
+            .file(SETTINGS)
+            .and_then(|file| self.settings.update(file));
+        let former = former.map_err(|cause| self.failed("read", cause))?;
+        if former.is_none() && !is_generated {
+            return Ok(false);
+        }
+
+        self.rows = self.unlocked_rows()?;
+        self.is_loaded = rows::are_loaded(&self.rows, &self.generated.text);
+        let is_own = self.written.as_ref() == Some(&self.rows);
+        if !is_own && former.is_some_and(|text| text != self.settings.text) {
+            self.edited_at = Some(now);
+            self.unloaded = None;
+        }
+        Ok(true)
+    }
+
+    fn unlocked_rows(&self) -> Result<Vec<String>, ListFault> {
+        let document = self.document()?;
+        document
+            .check_list(HOSTS)
+            .map_err(|cause| self.failed("read", cause))?;
+        if let Some(lock) = document.lock(HOSTS, &Variables::default()) {
+            return Err(locked(lock));
+        }
+        Ok(document
+            .list(HOSTS)
+            .into_iter()
+            .map(str::to_owned)
+            .collect())
+    }
+
+    fn reading(&self) -> Reading {
+        let mut reading = Reading::default();
+        for row in &self.rows {
+            if let Some((cluster, token)) = rows::marker(row) {
+                // Pi-hole appends, so a node has already seen the rows above its marker.
+                if cluster == self.cluster {
+                    reading.maybe_new.clear();
+                }
+                reading.list.markers.insert(Marker {
+                    cluster: cluster.to_owned(),
+                    token: token.to_owned(),
+                });
+            }
+            let mut first_name = None;
+            for (address, name) in rows::pairs(row) {
+                let first = first_name.get_or_insert_with(|| name.clone());
+                let value = address.to_string();
+                let entry = Entry { name, value };
+                if *first != entry.name {
+                    reading.first_names.insert(entry.clone(), first.clone());
+                }
+                reading.maybe_new.insert(entry.clone());
+                reading.list.entries.insert(entry);
+            }
+        }
+        reading
+    }
+
+    /// A starting Pi-hole misses a write after it has read the file and before it watches it.
+    fn write_again(&mut self, now: Instant) -> Result<(), ListFault> {
+        let (since, repeats) = *self.unloaded.get_or_insert((now, 0));
+        if now < since + QUIET * (1 << repeats) {
+            return Ok(());
+        }
+        if repeats == REPEATS_MAX {
+            let why = format!("Pi-hole has not loaded its {SETTINGS}, and may be stopped");
+            return Err(ListFault::Unusable { why });
+        }
+        // Pi-hole ignores a file with the checksum that it has noted last.
+        self.replace(&format!("{}\n", self.settings.text))?;
+        self.written = Some(self.rows.clone());
+        self.unloaded = Some((since, repeats + 1));
+        Ok(())
+    }
+
+    fn replace(&mut self, text: &str) -> Result<bool, ListFault> {
+        self.forget();
+        Directory::open(&self.directory)
+            .and_then(|directory| directory.edit_if(SETTINGS, &self.settings.text, text))
+            .map_err(|cause| self.failed("write", cause))
+    }
+
+    fn document(&self) -> Result<Document<'_>, ListFault> {
+        Document::parse(&self.settings.text).map_err(|cause| self.failed("read", cause))
+    }
+
+    fn failed(&self, verb: &str, cause: impl std::fmt::Display) -> ListFault {
+        unusable(verb, &self.directory.join(SETTINGS), cause)
+    }
+}
+
+fn has_other_reverse_name(row: &str, hosts: &Projection) -> bool {
+    let Some((ip, name)) = rows::pairs(row).into_iter().next() else {
+        return false;
+    };
+    let reverse = hosts.reverse(Address::new(ip));
+    reverse.is_some_and(|reverse| reverse.as_str() != name)
+}
+
+fn locked(lock: Lock) -> ListFault {
+    let setting = match lock {
+        Lock::Variable => ComposeVariable::name_of(HOSTS),
+        Lock::ReadOnly => "misc.readOnly".to_owned(),
+    };
+    ListFault::Locked { setting }
+}
+
+/// A file that is read again when its metadata changes.
+#[derive(Default)]
+struct WatchedFile {
+    /// Inode, size and time of modification.
+    version: Option<(u64, u64, i64, i64)>,
+    text: String,
+}
+
+impl WatchedFile {
+    /// Returns the former text if it has read the file.
+    fn update(&mut self, (file, found): (File, Metadata)) -> io::Result<Option<String>> {
+        let version = Some((found.ino(), found.len(), found.mtime(), found.mtime_nsec()));
+        if version == self.version {
+            return Ok(None);
+        }
+        if found.len() > BYTES_MAX {
+            return Err(io::Error::other(format!(
+                "it has more than {BYTES_MAX} bytes"
+            )));
+        }
+        let text = io::read_to_string(file.take(BYTES_MAX))?;
+        self.version = version;
+        Ok(Some(std::mem::replace(&mut self.text, text)))
+    }
+}
+
+const SETTINGS: &str = "pihole.toml";
+pub(super) const GENERATED: &str = "hosts/custom.list";
+
+/// Pi-hole can drop an edit that arrives while it loads our write, and tools send their edits in bursts.
+const QUIET: Duration = Duration::from_secs(2);
+
+/// After 2, 4, 8 and 16 s. A Pi-hole that starts later reads the file anyway.
+const REPEATS_MAX: u32 = 4;
+
+const FUTILE_WRITES_MAX: u32 = 3;
+
+/// pihole.toml has 70 KB without rows.
+const BYTES_MAX: u64 = 1 << 20;

@@ -1,0 +1,122 @@
+//! The node's own files for a shared list: its state, and the rows that the cluster has replaced. All calls block.
+
+use std::collections::BTreeSet;
+use std::io;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use findings::ListFault;
+use node_config::data_dir::{REPLACED_ROWS, SHARED_LIST};
+use raft_store::disk::{Disk, read_to_end, replace};
+use serde::{Deserialize, Serialize};
+use shared_list::{Entries, Merge};
+
+/// The content of the file [`SHARED_LIST`], as JSON.
+#[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct State {
+    pub(super) cluster: String,
+    /// The revision of the last write. A node that is behind it would take names out of the list.
+    pub(super) revision: Option<u64>,
+    pub(super) merge: Merge,
+}
+
+pub(super) struct Store {
+    disk: Arc<dyn Disk>,
+    directory: PathBuf,
+    /// What the file has; `None` until it is read.
+    stored: Option<State>,
+}
+
+impl Store {
+    pub(super) fn new(disk: Arc<dyn Disk>, directory: PathBuf) -> Self {
+        Self {
+            disk,
+            directory,
+            stored: None,
+        }
+    }
+
+    /// Replaces `state` with the stored one of the same cluster, at the first call.
+    pub(super) fn load(&mut self, state: &mut State) -> Result<(), ListFault> {
+        if self.stored.is_some() {
+            return Ok(());
+        }
+        if let Some(bytes) = self.read(SHARED_LIST)? {
+            match serde_json::from_slice::<State>(&bytes) {
+                Ok(stored) if stored.cluster == state.cluster => *state = stored,
+                Ok(_) => {}
+                Err(error) => {
+                    tracing::warn!(%error, "the state of the shared list is damaged, so the list counts as a copy");
+                }
+            }
+        }
+        self.stored = Some(state.clone());
+        Ok(())
+    }
+
+    /// Writes and flushes the state, unless the file has it.
+    pub(super) fn save(&mut self, state: &State) -> Result<(), ListFault> {
+        if self.stored.as_ref() != Some(state) {
+            let bytes = serde_json::to_vec(state).expect("the state has no map");
+            self.write(SHARED_LIST, &bytes)?;
+            self.stored = Some(state.clone());
+        }
+        Ok(())
+    }
+
+    /// Adds to the file [`REPLACED_ROWS`] the entries that it lacks.
+    pub(super) fn save_replaced(&self, entries: &Entries) -> Result<(), ListFault> {
+        if entries.is_empty() {
+            return Ok(());
+        }
+        let bytes = self.read(REPLACED_ROWS)?.unwrap_or_default();
+        let saved = String::from_utf8_lossy(&bytes);
+        let mut lines = BTreeSet::from_iter(saved.lines().map(|line| format!("{line}\n")));
+        let before = lines.len();
+        lines.extend(entries.iter().map(|entry| format!("{entry}\n")));
+        if lines.len() == before {
+            return Ok(());
+        }
+        self.write(REPLACED_ROWS, String::from_iter(lines).as_bytes())
+    }
+
+    /// The report of that file, until the user deletes it.
+    pub(super) fn replaced(&self) -> Option<ListFault> {
+        let path = self.directory.join(REPLACED_ROWS);
+        match self.disk.len(&path) {
+            Ok(length) => length.map(|_| ListFault::RowsReplaced {
+                path: path.display().to_string(),
+            }),
+            Err(cause) => Some(unusable("read", &path, cause)),
+        }
+    }
+
+    fn read(&self, name: &str) -> Result<Option<Vec<u8>>, ListFault> {
+        let path = self.directory.join(name);
+        let failed = |cause: io::Error| unusable("read", &path, cause);
+        if self.disk.len(&path).map_err(failed)?.is_none() {
+            return Ok(None);
+        }
+        read_to_end(&*self.disk, &path, BYTES_MAX)
+            .map(Some)
+            .map_err(failed)
+    }
+
+    fn write(&self, name: &str, bytes: &[u8]) -> Result<(), ListFault> {
+        let path = self.directory.join(name);
+        let written = replace(&*self.disk, &path, bytes);
+        written
+            .map(drop)
+            .map_err(|cause| unusable("write", &path, cause))
+    }
+}
+
+/// The fault for a file that the node cannot read or write.
+pub(super) fn unusable(verb: &str, path: &Path, cause: impl std::fmt::Display) -> ListFault {
+    ListFault::Unusable {
+        why: format!("cannot {verb} {}: {cause}", path.display()),
+    }
+}
+
+/// More than the longest lists and the longest queue need, with names of 255 bytes.
+const BYTES_MAX: usize = 16 << 20;

@@ -1,0 +1,109 @@
+//! The commands that start and end the sharing of Pi-hole's list.
+
+use super::pihole::install;
+use super::{INIT, Machine, UNDO, has};
+
+const LIST: &str = "pihole-FTL --config dns.hosts";
+const SHARE: &str = "router-hosts migrate --share --yes -f table";
+const SETTINGS: &str =
+    "cat /etc/router-hosts/node.toml /etc/systemd/system/router-hosts.service.d/*";
+
+#[test]
+fn a_shared_list_follows_both_sides_and_ends_as_an_ordinary_one() {
+    let machine = Machine::boot();
+    install(
+        &machine,
+        &format!(r#"{LIST} '["10.0.0.8 nas.lan box.lan"]'"#),
+    );
+    machine.run(&format!("{INIT}; router-hosts dns connect --apply"));
+    let settings = machine.run(SETTINGS);
+
+    machine.run("sed -i 's/readOnly = false/readOnly = true/' /etc/pihole/pihole.toml");
+    machine.fails(SHARE, &["cannot be shared", "read-only"]);
+    machine.run("sed -i 's/readOnly = true/readOnly = false/' /etc/pihole/pihole.toml");
+    has(
+        &machine.run("router-hosts migrate --dry-run -f table"),
+        &["replica without a node"],
+    );
+
+    has(&machine.run(SHARE), &["whole LAN", "no difference"]);
+    machine.run("grep shared-by /etc/pihole/hosts/custom.list");
+    has(&machine.run(SHARE), &["no entries to move"]);
+    for file in ["pihole.toml", "hosts/custom.list"] {
+        let import = format!("router-hosts import /etc/pihole/{file} --dry-run -f table");
+        has(&machine.run(&import), &[" 0 would be created"]);
+    }
+    machine.run("pihole-FTL add-in-page '10.0.0.9 xbox.lan'");
+    machine.until("router-hosts host list | grep xbox.lan");
+    machine.run("router-hosts host add tv.lan 10.0.0.7");
+    machine.until("grep tv.lan /etc/pihole/hosts/custom.list");
+
+    machine.run("router-hosts migrate --undo --yes");
+    assert_eq!(machine.run(SETTINGS), settings);
+    let rows = "sort /etc/pihole/hosts/custom.list";
+    assert_eq!(
+        machine.run(rows),
+        "10.0.0.7 tv.lan\n10.0.0.8 nas.lan box.lan\n10.0.0.9 xbox.lan\n"
+    );
+
+    machine.run(&format!("{SHARE}; {UNDO}"));
+    let left = machine.run(rows);
+    has(&left, &["nas.lan", "box.lan", "tv.lan", "xbox.lan"]);
+    assert!(!left.contains("shared-by"), "{left}");
+    assert!(!machine.run(SETTINGS).contains("CAP_CHOWN"));
+    machine.run("! grep -v nas.lan /var/lib/pihole/lists");
+}
+
+#[test]
+fn a_rollback_and_an_undo_leave_nothing_of_the_sharing() {
+    let machine = Machine::boot();
+    install(
+        &machine,
+        &format!(r#"{LIST} '["10.0.0.5 nas.lan files.lan"]'"#),
+    );
+    machine.run(&format!(
+        "{INIT}; router-hosts host add nas.lan 10.0.0.8; router-hosts dns connect --apply"
+    ));
+    machine.fails(SHARE, &["is rolled back"]);
+    has(&machine.run("router-hosts log"), &["files.lan"]);
+    assert!(!machine.run("router-hosts host list").contains("files.lan"));
+
+    // After `--unshare`, the list is the user's.
+    machine.run(&format!(
+        r#"{SHARE} --accept-differences; router-hosts migrate --unshare; {LIST} '["10.0.0.7 tv.lan"]'
+        router-hosts migrate --undo --yes; ! grep nas.lan /etc/pihole/pihole.toml"#
+    ));
+
+    // A sync has brought this marker.
+    machine.run(&format!(
+        r#"{LIST} '["10.0.0.7 tv.lan", "0.0.0.0 shared-by.router-hosts.invalid # 1 2"]'"#
+    ));
+    machine.until("grep shared-by /etc/pihole/hosts/custom.list");
+    machine.run(
+        "router-hosts migrate --yes; router-hosts migrate --undo --yes
+        grep tv.lan /etc/pihole/pihole.toml; ! grep shared-by /etc/pihole/pihole.toml",
+    );
+}
+
+#[test]
+fn a_second_try_shares_the_row_that_has_the_address_of_a_held_line() {
+    let machine = Machine::boot();
+    // Without its line, odd.lan gets a further address.
+    install(
+        &machine,
+        &format!(
+            r#"{LIST} '["10.0.0.8 nas.lan"]'
+            pihole-FTL --config misc.dnsmasq_lines '["cname=files.lan,nas.lan", "host-record=odd.lan,10.0.0.8"]'
+            sed -i 's/+ lines$/& + ("" if "odd" in lines else "host-record=odd.lan,10.0.0.99")/' /run/tools/pihole-FTL"#
+        ),
+    );
+    machine.run(&format!("{INIT}; router-hosts dns connect --apply"));
+    has(&machine.run(SHARE), &["Trying again", "no difference"]);
+    machine.run("router-hosts host list | grep nas.lan");
+
+    let removal = "systemctl stop router-hosts; router-hosts dns withdraw -f table";
+    has(
+        &machine.run(removal),
+        &["a shared list has left", "files.lan"],
+    );
+}
