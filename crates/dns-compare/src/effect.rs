@@ -47,6 +47,8 @@ pub enum HarmlessChange {
     DhcpDomainAdded,
     /// The line that had 127.0.1.1 now gives the machine's address its reverse name, without a domain.
     OwnReverseNameShortened,
+    /// `_acme-challenge` had no data, and has its public TXT record, which no wildcard of the cluster hides.
+    ChallengeForwarded,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -134,6 +136,13 @@ pub(crate) fn judge(
     harmless_if(!has_lost_alias, HarmlessChange::EmptyAnswer, Effect::Lost)
 }
 
+/// Whether this effect only lets the renewal of a certificate see its own public record.
+pub(crate) fn is_forwarded_challenge(name: &str, record_type: RecordType, effect: Effect) -> bool {
+    effect == Effect::Leaked
+        && record_type == RecordType::TXT
+        && name.starts_with("_acme-challenge.")
+}
+
 const fn harmless_if(is_harmless: bool, change: HarmlessChange, otherwise: Effect) -> Outcome {
     if is_harmless {
         Outcome::Harmless(change)
@@ -155,6 +164,7 @@ impl fmt::Display for HarmlessChange {
             Self::PublicIpv6Hidden => "Local names no longer get their public IPv6 address",
             Self::ReverseNameAdded => "Addresses now have a reverse name",
             Self::LoopbackReplaced => "The name of the machine no longer gets 127.0.1.1",
+            Self::ChallengeForwarded => "ACME challenges now get their public TXT record",
             Self::EmptyAnswer => "Empty answers have another response code or CNAME",
             Self::ClusterNameAdded => "Connecting has added the existing names of the cluster",
             Self::DhcpDomainAdded => "Connecting has added a domain to the names of DHCP devices",

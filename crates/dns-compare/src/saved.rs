@@ -9,7 +9,7 @@ use tokio::time::{Instant, sleep};
 
 use crate::asker::{Asker, SECOND_WAIT};
 use crate::connecting::{Connecting, is_domain_added, is_shortened_to};
-use crate::effect::{HarmlessChange, Outcome, judge};
+use crate::effect::{HarmlessChange, Outcome, is_forwarded_challenge, judge};
 use crate::leases::StaticLeases;
 use crate::questions::{ADDRESS_TYPES, LEASES, PUBLIC_NAME, Question, is_reverse};
 use crate::words::is_nowhere;
@@ -398,6 +398,9 @@ impl SavedAnswers {
             return outcome;
         };
 
+        if is_forwarded_challenge(&question.name, question.record_type, effect) {
+            return Outcome::Harmless(HarmlessChange::ChallengeForwarded);
+        }
         if effect == Effect::Added && self.leases.explains(&question.name, after) {
             return Outcome::OfflineLease;
         }

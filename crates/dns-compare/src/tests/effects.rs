@@ -115,3 +115,12 @@ fn a_static_lease_explains_only_its_own_names_and_address() {
         }
     }
 }
+
+#[test]
+fn only_an_acme_challenge_may_become_public() {
+    let is_harmless =
+        |name, effect| crate::effect::is_forwarded_challenge(name, RecordType::TXT, effect);
+    assert!(is_harmless("_acme-challenge.apps.a.net", Effect::Leaked));
+    assert!(!is_harmless("_acme-challenge.apps.a.net", Effect::Lost));
+    assert!(!is_harmless("x.apps.a.net", Effect::Leaked));
+}
