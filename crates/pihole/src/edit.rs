@@ -1,6 +1,6 @@
 //! Gives lists new items. Every other byte of the text stays.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use crate::{CNAME_RECORDS, DHCP_HOSTS, DNSMASQ_LINES, Document, HOST_RECORD, HOSTS, UnusableList};
@@ -27,6 +27,37 @@ impl Document<'_> {
             text.replace_range(span, &new);
         }
         Ok(text)
+    }
+
+    /// This text with the changes of the lists from `before` to `after`. What others have changed since `before` stays.
+    ///
+    /// # Errors
+    /// As [`Self::with_lists`].
+    pub fn with_changes(
+        &self,
+        before: &Document<'_>,
+        after: &Document<'_>,
+    ) -> Result<String, UnusableList> {
+        let keys = [HOSTS, HOST_RECORD, DHCP_HOSTS, CNAME_RECORDS, DNSMASQ_LINES];
+        self.with_lists(&keys.map(|key| {
+            let mut items = self.list(key);
+            if items == before.list(key) {
+                return (key, after.list(key));
+            }
+            if key != HOST_RECORD {
+                let old = BTreeSet::from_iter(before.list(key));
+                let removed = &old - &BTreeSet::from_iter(after.list(key));
+                let known = &old | &BTreeSet::from_iter(self.list(key));
+                items.retain(|item| !removed.contains(item));
+                items.extend(
+                    after
+                        .list(key)
+                        .into_iter()
+                        .filter(|item| !known.contains(item)),
+                );
+            }
+            (key, items)
+        }))
     }
 
     /// The text with these rows in `dns.hosts`, in Pi-hole's own layout. Pi-hole replaces a file with another layout,

@@ -28,12 +28,14 @@ pub fn can_list(address: IpAddr, name: &str) -> bool {
     let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || b"-_".contains(&byte);
     let is_label = |label: &str| (1..=63).contains(&label.len()) && label.bytes().all(is_allowed);
     let last = name.rsplit('.').next().unwrap_or_default();
+    let address = address.to_canonical();
+    let is_blocking = address.is_unspecified() || address.is_loopback() || address.is_multicast();
     name.len() <= 255
         && name.split('.').all(is_label)
         && !last.starts_with('-')
         && !last.ends_with('-')
         && name != MARKER_NAME
-        && !address.to_canonical().is_unspecified()
+        && !is_blocking
 }
 
 /// The row that marks one version of a shared list. Tools delete rows by address and name, so the comment protects it.
@@ -115,6 +117,13 @@ mod tests {
             spelled(&present.map(str::to_owned), &wanted),
             ["FD00::01 NAS.lan. nas # mine", "what?", "10.0.0.2 b"]
         );
+    }
+
+    #[test]
+    fn a_row_that_blocks_a_name_is_not_shared() {
+        for address in ["0.0.0.0", "::", "127.0.0.1", "::1", "ff02::1"] {
+            assert_eq!(pairs(&format!("{address} ads.example.com")), []);
+        }
     }
 
     #[test]

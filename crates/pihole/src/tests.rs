@@ -105,3 +105,17 @@ fn the_rate_limit_is_that_of_the_user_or_the_default() {
         Some((5000, 5))
     );
 }
+
+#[test]
+fn a_planned_change_keeps_what_the_user_has_saved_meanwhile() {
+    let [before, after, present] = [
+        "[dns]\nport = 53\nhosts = ['moved', 'deleted']\ncnameRecords = ['a,b']\n",
+        "[dns]\nport = 53\nhosts = ['deleted', 'ours']\ncnameRecords = []\n",
+        "[dns]\nport = 54\nhosts = ['moved', 'typed']\ncnameRecords = ['a,b']\n",
+    ]
+    .map(|text| Document::parse(text).unwrap());
+    assert_eq!(
+        present.with_changes(&before, &after).unwrap(),
+        "[dns]\nport = 54\nhosts = [\"typed\",\"ours\"]\ncnameRecords = []\n"
+    );
+}

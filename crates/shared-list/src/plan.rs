@@ -24,6 +24,8 @@ pub struct Plan {
     pub refusals: Vec<Refusal>,
     /// Offers of names that the cluster has or had. The caller saves and discards them.
     pub declined: Entries,
+    /// Aliases that end with their host, although their rows were not deleted. The caller saves them.
+    pub suspended: Entries,
     /// The entries of a mass deletion. The caller discards their edits, so that the rows return.
     pub restored: Entries,
 }
@@ -103,7 +105,19 @@ pub fn plan(hosts: &Projection, queue: &[Edit], first_names: &BTreeMap<Entry, St
         .iter()
         .filter_map(host_edits::combined)
         .collect();
+    if !differences.is_empty() {
+        plan.suspended = suspended(hosts, &after, queue);
+    }
     plan
+}
+
+/// The entries whose names leave the list without an edit of their own.
+fn suspended(before: &Projection, after: &Projection, queue: &[Edit]) -> Entries {
+    let edited = entries_of(queue);
+    let staying = BTreeSet::from_iter(listed(after).map(|entry| entry.name));
+    listed(before)
+        .filter(|entry| !staying.contains(&entry.name) && !edited.contains(entry))
+        .collect()
 }
 
 /// The deleted entries of the names that would disappear, if these are too many.

@@ -42,6 +42,18 @@ fn a_row_with_several_names_is_one_host() {
 }
 
 #[test]
+fn the_aliases_that_end_with_their_host_are_saved() {
+    let mut hosts = cluster([host("1 nas files photos")]);
+    assert!(
+        commit(&mut hosts, &["-1 nas", "+2 nas"])
+            .suspended
+            .is_empty()
+    );
+    let plan = commit(&mut hosts, &["-2 nas", "-2 photos"]);
+    assert_eq!(plan.suspended, [entry("2 files")].into());
+}
+
+#[test]
 fn a_typed_alias_does_not_revive_its_deleted_host() {
     let mut hosts = cluster([host("1 nas files")]);
     commit(&mut hosts, &["-1 nas"]);

@@ -143,6 +143,7 @@ impl Keeper {
         let merge = &mut self.state.merge;
         let plan = shared_list::plan(hosts, merge.queue(), &self.reading.first_names);
         self.store.save_replaced(&plan.declined)?;
+        self.store.save_replaced(&plan.suspended)?;
         merge.discard(&plan.declined);
         merge.discard(&plan.restored);
         merge.begin_commit(request.as_str().to_owned(), &plan.refused());

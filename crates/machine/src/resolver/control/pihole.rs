@@ -5,7 +5,9 @@
 
 use super::readiness::PAUSE;
 use super::{Control, Loaded};
+use crate::resolver::files::unusable;
 use crate::resolver::hand_over::HandOver;
+use ::pihole::Document;
 use reports::failure::{Failure, reasons};
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -55,7 +57,12 @@ impl Control {
     pub(super) fn write_pihole_settings(&self, path: &Path, new: &str) -> Result<(), Failure> {
         let old = self.read_file(path)?.unwrap_or_default();
         let lacks_other_files = self.loaded.replace(Loaded::Earlier) == Loaded::Earlier;
-        let write = || self.write_file(path, Some(new));
+        // Seconds may pass before this runs, in which a user or the node can write the file.
+        let write = || {
+            let present = self.read_file(path)?.unwrap_or_default();
+            let text = rebased(&old, new, &present).map_err(|cause| unusable(path, cause))?;
+            self.write_file(path, Some(&text))
+        };
         let is_loaded = if ::pihole::restarts(&old, new) {
             self.restart_pihole_by(write)?
         } else {
@@ -86,6 +93,17 @@ impl Control {
         write()?;
         Ok(is_ready && happens(|| hosts() != earlier) && hosts().is_superset(&earlier))
     }
+}
+
+/// The text `new` with the changes from `old` to `present`.
+fn rebased(old: &str, new: &str, present: &str) -> Result<String, String> {
+    if present == old {
+        return Ok(new.to_owned());
+    }
+    let [old, new, present] =
+        [old, new, present].map(|text| Document::parse(text).map_err(|cause| cause.to_string()));
+    let text = present?.with_changes(&old?, &new?);
+    text.map_err(|cause| cause.to_string())
 }
 
 /// Whether the condition holds within [`REACTION_TIME`].
