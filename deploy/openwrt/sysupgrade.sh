@@ -30,10 +30,8 @@ router_hosts_save_names() {
     set -- /etc/router-hosts/names
     rm -f "$1/new.backup"
     router_hosts_said=$(/usr/bin/router-hosts backup create "$1/new.backup" --consistency local --format table 2>&1) &&
-        mv "$1/new.backup" "$1/cluster.backup" && return
+        mv "$1/new.backup" "$1/cluster.backup" && rm -f "$1/outdated.backup" && return
     echo "warning: the archive has the hosts of router-hosts, but no current backup of its cluster: $router_hosts_said"
-    # shellcheck disable=SC3013 # ash has -nt
-    [ ! "$1/hosts" -nt "$1/cluster.backup" ] || rm -f "$1/cluster.backup"
 }
 
 # router_hosts_keep_script LIST: keeps this script, for another upgrade before the package is installed again. The copy has

@@ -3,7 +3,7 @@
 //! `session` is the SSH client with the router's receiver behind it, and [`reply`] reads what that sends. The requests are
 //! described in `crates/resolver-control/receiver/receiver.sh`. Each router has its own process and future, so a silent one delays no other.
 
-pub(crate) mod ipv6;
+pub mod ipv6;
 mod records;
 pub mod reply;
 mod session;

@@ -1,11 +1,17 @@
 //! The replies of a router's receiver: each takes whole lines, its texts are safe to show, and its leases and routes can be
-//! parsed.
+//! parsed. A node on OpenWrt reads the settings of odhcpd itself.
 
 use futures::FutureExt as _;
+use resolving::copy::ipv6::Ipv6Facts;
 use resolving::copy::reply::{BYTES_MAX, End, read};
 
 /// Reads replies until the input ends.
 pub fn run(mut bytes: &[u8]) {
+    let text = String::from_utf8_lossy(bytes);
+    if Ipv6Facts::of_odhcpd(&text).odhcpd_serves_dhcpv6() {
+        assert!(text.contains("dhcpv6"));
+    }
+
     loop {
         let before = bytes;
         let Ok(reply) = read(&mut bytes).now_or_never().unwrap() else {

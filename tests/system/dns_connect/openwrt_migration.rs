@@ -76,6 +76,10 @@ fn the_names_outlast_a_restore_of_openwrt_and_return_to_its_sections() {
     let restore = "--restore /etc/router-hosts/names/cluster.backup";
     machine.fails("router-hosts cluster rejoin", &[restore]);
     machine.run(&format!("{INIT} {restore}"));
+    machine.run(
+        "router-hosts host add newer.lan 192.168.1.10 --wait; /etc/init.d/router-hosts-names save
+        test ! -e /etc/router-hosts/names/cluster.backup",
+    );
 
     machine.run("router-hosts cluster leave --yes --keep-names");
     assert_eq!(machine.run(answers), expected);

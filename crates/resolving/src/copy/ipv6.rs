@@ -9,7 +9,7 @@ use std::path::Path;
 
 /// What the receiver reports about IPv6, beside the settings of dnsmasq.
 #[derive(Clone, Default, PartialEq, Eq, Debug)]
-pub(crate) struct Ipv6Facts {
+pub struct Ipv6Facts {
     /// `None` from a receiver of version 0.6 or earlier.
     is_routed: Option<bool>,
     has_radvd: bool,
@@ -34,18 +34,29 @@ impl Ipv6Facts {
     pub(crate) fn of_machine(root: &Path) -> Self {
         let read = |path| fs::read_to_string(root.join(path)).ok();
         let forwarding = read("proc/sys/net/ipv6/conf/all/forwarding");
-        let mut facts = Self {
+        let mut facts = Self::default();
+        if root.join("etc/init.d/odhcpd").exists()
+            && let Some(text) = read("etc/config/dhcp")
+        {
+            facts = Self::of_odhcpd(&text);
+        }
+        Self {
             is_routed: forwarding.map(|value| value.trim() != "0"),
             has_radvd: root.join("etc/radvd.conf").exists(),
-            ..Self::default()
-        };
-        if root.join("etc/init.d/odhcpd").exists() {
-            facts.odhcpd = read("etc/config/dhcp").as_deref().map(odhcpd_sections);
+            ..facts
         }
-        facts
     }
 
-    pub(crate) fn odhcpd_serves_dhcpv6(&self) -> bool {
+    /// The facts in the text of /etc/config/dhcp.
+    pub fn of_odhcpd(text: &str) -> Self {
+        Self {
+            odhcpd: Some(odhcpd_sections(text)),
+            ..Self::default()
+        }
+    }
+
+    /// Whether odhcpd is the DHCPv6 server of any network.
+    pub fn odhcpd_serves_dhcpv6(&self) -> bool {
         let mut sections = self.odhcpd.iter().flat_map(BTreeMap::values);
         sections.any(|section| section.serves_dhcpv6)
     }
@@ -207,10 +218,7 @@ mod tests {
     fn a_node_reads_the_sections_from_the_file() {
         let text = "config dhcp lan\n\toption dhcpv6 'server' # on\n\tlist dns fd00::1\n\tlist dns \"fd00::2\"\n\
             config dhcp wan\n\tlist dns fd00::3\n";
-        let facts = Ipv6Facts {
-            odhcpd: Some(odhcpd_sections(text)),
-            ..Ipv6Facts::default()
-        };
+        let facts = Ipv6Facts::of_odhcpd(text);
         assert!(facts.odhcpd_serves_dhcpv6());
         let options = facts.options(&Settings::default());
         assert_eq!(options.ipv6_dns_servers, ["fd00::1", "fd00::2"]);
