@@ -96,13 +96,15 @@ duid 00:03:00:01:02:00:00:00:00:09
     ));
     attic.init();
     // As an alias, the CNAME would lose the IPv6 address of its device.
-    let refusal = attic
+    let said = attic
         .machine
-        .run("if router-hosts migrate --yes -f table 2>&1; then exit 1; fi");
+        .run("router-hosts migrate --yes -f table 2>&1");
     assert!(
-        refusal.contains("telly.lan") && refusal.contains("fd00::102"),
-        "{refusal}"
+        said.contains("telly.lan") && said.contains("fd00::102"),
+        "{said}"
     );
+    assert_eq!(attic.dig("telly.lan AAAA"), "tv.lan. fd00::102");
+    attic.machine.run("router-hosts migrate --undo --yes");
     attic.machine.until("router-hosts lease keep tv");
     attic
         .machine

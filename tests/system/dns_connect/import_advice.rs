@@ -58,7 +58,11 @@ fn an_old_entry_in_a_public_domain_causes_no_warning() {
     assert!(!said.contains("warning"), "{said}");
 
     let said = machine.run("echo 10.0.0.9 example.com | router-hosts import - -f table");
-    has(&said, &["--local example.com`"]);
+    has(
+        &said,
+        &["example.com has another answer", "add such an address"],
+    );
+    assert!(!said.contains("--local"), "{said}");
 }
 
 #[test]
