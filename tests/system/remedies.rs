@@ -192,7 +192,8 @@ fn foreign_entries(switch: &Switch) {
     }
     for command in ["status", "explain nas.lan"] {
         let table = only.run(&format!("router-hosts {command} -f table"));
-        assert!(!table.contains("right"), "{table}");
+        let claims = table.replace("if the entry is right", "");
+        assert!(!claims.contains("right"), "{table}");
     }
 }
 
