@@ -128,8 +128,11 @@ pub async fn rejoin(setup: &Options, user: &impl User) -> Result<(), Failure> {
         .await
         .map(drop);
     }
-    if target.addresses.is_empty() && !NewNode::has_data(&config).map_err(refused)? {
-        return Err(no_other_node(&config));
+    if target.addresses.is_empty()
+        && let Some(command) = flash_copy::restore_command(&config)
+        && !NewNode::has_data(&config).map_err(refused)?
+    {
+        return Err(no_other_node(&command));
     }
     let joined = join_again(&machine, config, target, user).await;
     let (config, taken) = joined.map_err(|failure| match failure.exit {
@@ -150,11 +153,7 @@ pub async fn rejoin(setup: &Options, user: &impl User) -> Result<(), Failure> {
 }
 
 /// The failure for the only node of a cluster, which has lost its data.
-fn no_other_node(config: &Config) -> Failure {
-    let command = flash_copy::restore_command(config);
-    let command = command
-        .as_deref()
-        .unwrap_or("router-hosts cluster init --restore FILE");
+fn no_other_node(command: &str) -> Failure {
     let message = "cannot join: this node has lost its data, and knows no other node";
     Failure::of(reasons::JOIN_UNREACHABLE, message)
         .hint(format!("create a cluster from a backup: `{command}`"))
