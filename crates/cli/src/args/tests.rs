@@ -174,7 +174,7 @@ fn texts_below(directory: &Path) -> String {
     let entries = std::fs::read_dir(directory).unwrap();
     let texts = entries.map(|entry| match entry.unwrap().path() {
         directory if directory.is_dir() => texts_below(&directory),
-        file => std::fs::read_to_string(file).unwrap(),
+        file => String::from_utf8_lossy(&std::fs::read(file).unwrap()).into_owned(),
     });
     texts.collect()
 }
