@@ -96,12 +96,12 @@ fn the_receiver_of_version_0_6_gets_only_hosts_until_the_printed_command_replace
 }
 
 #[test]
-fn a_cname_is_a_wrong_answer_only_until_its_target_exists() {
+fn a_cname_is_a_warning_only_until_its_target_exists() {
     let switch = Switch::boot();
     let (node, router) = (first_node(&switch), Router::boot(&switch, 2));
     router.add(&node);
     node.run("router-hosts record add wiki.lan CNAME tv.lan");
-    node.until(&format!("{STATUS} | grep -F 'wrong answers for wiki.lan'"));
+    node.until(&format!("{STATUS} | grep '^warning.*wiki.lan'"));
     node.run("router-hosts host add tv.lan 192.168.1.7");
     until_answers(&node, 2, "wiki.lan", "tv.lan. 192.168.1.7");
     node.until(&format!(
