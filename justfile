@@ -3,7 +3,7 @@
 # The seed of a campaign: ROUTER_HOSTS_SEED, or a new one. Without that variable, tests have a fixed seed.
 seed := env_var_or_default("ROUTER_HOSTS_SEED", `date +%s`)
 
-# What every change must pass, from a clean clone: formatting, clippy, crate dependencies, all tests, some simulated seeds.
+# What every change must pass, from a clean clone: formatting, clippy, crate dependencies, tests, some simulated seeds.
 check:
     bash .ci/run
 

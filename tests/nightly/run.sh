@@ -16,7 +16,7 @@
 set -u
 cd "$(dirname "$0")/../.." || exit
 
-all=(planted seeds seeds-failover seeds-recovery seeds-clocks seeds-alarms seeds-two-boxes trials store-cuts cluster-cuts failpoints kills
+all=(variants planted seeds seeds-failover seeds-recovery seeds-clocks seeds-alarms seeds-two-boxes trials store-cuts cluster-cuts failpoints kills
     two-boxes copies household debian-12 debian-testing debian-upgrade nas sshfs model full-size dns-clients patroni upgrade
     packages arm64 armhf install fuzz page schemathesis soak)
 
@@ -76,9 +76,22 @@ stories() {
     tests/setup/debian-root.sh "$1"
     ROUTER_HOSTS_DEBIAN=$1 tests --test system -- --nocapture "stories::${2:-}"
 }
+# Provides the programs of the system tests that are not installed from a package.
+system_tools() {
+    tests/setup/debian-root.sh trixie
+    tests/setup/newest-dnsmasq.sh "$work/dnsmasq"
+    tests/setup/container-engine.sh "$work/engine"
+    export PATH=$work/dnsmasq:$work/engine:$PATH
+}
 
 campaign() {
     case $1 in
+    variants)
+        system_tools
+        names=$(tests --test system -- --list | tests/system/select.sh nightly)
+        mapfile -t variants <<<"$names"
+        tests --test system -- --test-threads 5 "${skipped[@]}" "${variants[@]}"
+        ;;
     planted) tests/sim/planted.sh ;;
     seeds) seeds 5 ;;
     seeds-failover) seeds 20 --failover ;;
@@ -108,9 +121,8 @@ campaign() {
     # Some minutes and up to 2 GB of memory each.
     model) for bounds in 3,4,4 3,3,6; do ROUTER_HOSTS_MODEL=$bounds tests --test model -- --nocapture; done ;;
     full-size)
-        tests/setup/debian-root.sh trixie
-        tests/setup/newest-dnsmasq.sh "$work/dnsmasq"
-        export PATH=$work/dnsmasq:$PATH ROUTER_HOSTS_FULL_SIZE=1
+        system_tools
+        export ROUTER_HOSTS_FULL_SIZE=1
         tests --no-fail-fast
         tests --test system -- "${skipped[@]}"
         ;;
