@@ -1,4 +1,5 @@
 //! pihole.toml stays whole, with its owner and mode, after `kill -9`, a power cut or a full disk during a node's write.
+//! FTL then starts with it: the stand-in, or the program that `ROUTER_HOSTS_FTL` names.
 
 use std::io::{self, ErrorKind};
 use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _, chown};
@@ -9,7 +10,8 @@ use std::{env, fs, thread};
 
 use publish::container::Directory;
 use test_support::namespaces::in_mount_namespace;
-use test_support::{LIMIT, Machine, fill_disk};
+use test_support::process::{output_within, run};
+use test_support::{LIMIT, Machine, fill_disk, needs};
 
 #[test]
 fn a_killed_writer_leaves_whole_settings() {
@@ -29,7 +31,8 @@ fn a_killed_writer_leaves_whole_settings() {
         until_writing(directory);
         writer.kill().unwrap();
         writer.wait().unwrap();
-        assert_whole_and_editable(directory);
+        assert_pihole_starts(directory);
+        assert!(edit(directory).unwrap());
     }
 }
 
@@ -47,7 +50,8 @@ fn a_power_cut_leaves_whole_settings() {
                 machine.cut();
             });
             machine.restart();
-            assert_whole_and_editable(directory);
+            assert_pihole_starts(directory);
+            assert!(edit(directory).unwrap());
         }
     });
 }
@@ -58,14 +62,22 @@ fn nothing_is_written_unless_pihole_has_room_for_its_own_write() {
         let machine = Machine::new(place, "machine");
         let directory = &machine.path("");
         create(directory);
+        // Otherwise ext4 would reserve the freed room for root.
+        let options = format!("remount,resuid={OWNER}");
+        run(&["mount", "-o", &options, directory.to_str().unwrap()]);
         fs::write(machine.path("room"), text(0).repeat(2)).unwrap();
         fill_disk(&machine.path("filler"));
-        for freed in ["room", "filler"] {
-            assert_eq!(edit(directory).unwrap_err().kind(), ErrorKind::StorageFull);
-            fs::remove_file(machine.path(freed)).unwrap();
-            machine.sync();
-        }
-        assert_whole_and_editable(directory);
+        assert_eq!(edit(directory).unwrap_err().kind(), ErrorKind::StorageFull);
+
+        fs::remove_file(machine.path("room")).unwrap();
+        machine.sync();
+        assert_eq!(edit(directory).unwrap_err().kind(), ErrorKind::StorageFull);
+        assert_pihole_starts(directory);
+
+        fs::remove_file(machine.path("filler")).unwrap();
+        machine.sync();
+        assert!(edit(directory).unwrap());
+        assert_pihole_starts(directory);
     });
 }
 
@@ -74,11 +86,16 @@ fn create(directory: &Path) {
     fs::write(&path, text(0)).unwrap();
     fs::set_permissions(&path, fs::Permissions::from_mode(0o640)).unwrap();
     chown(path, Some(OWNER), Some(OWNER)).unwrap();
+    chown(directory, Some(OWNER), Some(OWNER)).unwrap();
 }
 
 /// Two versions with different lengths, which differ in each block.
 fn text(version: usize) -> String {
-    format!("# version {version}\n").repeat(6000 + 1000 * version)
+    let comments = format!("# version {version}\n").repeat(6000 + 1000 * version);
+    let address = ADDRESSES[version];
+    format!(
+        "{comments}[misc]\ndnsmasq_lines = []\n[dns]\ndnssec = false\nhosts = [\"{address} nas.lan\"]\n"
+    )
 }
 
 fn edit(directory: &Path) -> io::Result<bool> {
@@ -100,16 +117,44 @@ fn until_writing(directory: &Path) {
     }
 }
 
-fn assert_whole_and_editable(directory: &Path) {
+fn assert_pihole_starts(directory: &Path) {
     let path = directory.join(NAME);
-    assert!([text(0), text(1)].contains(&fs::read_to_string(&path).unwrap()));
+    let stored = fs::read_to_string(&path).unwrap();
+    let version = (0..2).find(|version| text(*version) == stored).unwrap();
     let found = path.metadata().unwrap();
     assert_eq!(
         (found.uid(), found.gid(), found.mode() & 0o777),
         (OWNER, OWNER, 0o640)
     );
-    assert!(edit(directory).unwrap());
+    assert_ftl_answers(directory, ADDRESSES[version]);
 }
+
+/// FTL has only loopback, and ends with its namespaces.
+fn assert_ftl_answers(directory: &Path, address: &str) {
+    let namespaces = ["--mount-proc", "--net", "--pid", "--kill-child"];
+    needs::namespaces(&namespaces);
+    needs::programs(&["dig", "ip", "python3", "setpriv"]);
+    let stand_in = tempfile::NamedTempFile::new().unwrap();
+    fs::write(&stand_in, include_str!("dns_connect/pihole-FTL")).unwrap();
+
+    let mut start = Command::new("unshare");
+    start
+        .args(namespaces)
+        .args(["sh", "-c", include_str!("pihole_settings.sh"), "sh"])
+        .arg(directory)
+        .arg(env::var_os("ROUTER_HOSTS_FTL").unwrap_or_else(|| stand_in.path().into()))
+        .arg(needs::path_of("dnsmasq-newest"));
+    let output = output_within(&mut start, LIMIT);
+    let log = String::from_utf8_lossy(&output.stderr);
+    assert_eq!(
+        String::from_utf8_lossy(&output.stdout).trim(),
+        address,
+        "{log}"
+    );
+}
+
+/// The address of nas.lan in each version.
+const ADDRESSES: [&str; 2] = ["10.0.0.7", "10.0.0.8"];
 
 const NAME: &str = "pihole.toml";
 const OWNER: u32 = 999;
