@@ -36,7 +36,7 @@ mod unconnected;
 pub(crate) use journal::discard_journals;
 pub use place::{Entries, Place};
 pub(crate) use report::NOT_COMPARED;
-pub use sharing::can_offer_sharing;
+pub use sharing::{can_offer_sharing, note_end_of_sharing};
 pub use unconnected::Unconnected;
 
 use crate::User;
@@ -286,6 +286,8 @@ impl<P: Place, U: User> Migration<'_, P, U> {
         }
 
         let progress = self.user.progress("saving the answers");
+        // An earlier change that arrives after these answers would count as a difference.
+        cluster::until_loaded(self.client).await?;
         let mut questions = Questions::of(&entries.sources);
         if needs_connection && let Some(name) = entries.own_name() {
             questions.add_machine(&name, None);

@@ -52,6 +52,13 @@ fn a_shared_list_follows_both_sides_and_ends_as_an_ordinary_one() {
     assert!(!left.contains("shared-by"), "{left}");
     assert!(!machine.run(SETTINGS).contains("CAP_CHOWN"));
     machine.run("! grep -v nas.lan /var/lib/pihole/lists");
+
+    // The list is the user's now, so a deleted row does not return.
+    machine.run(&format!(
+        r#"{LIST} '["10.0.0.7 tv.lan"]'
+        router-hosts migrate --undo --yes"#
+    ));
+    assert_eq!(machine.run(LIST), "[ 10.0.0.7 tv.lan ]\n");
 }
 
 #[test]

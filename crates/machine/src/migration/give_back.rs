@@ -118,7 +118,7 @@ pub(crate) fn save_entries_of_routers(kept: &[String], user: &impl User) -> Resu
     Ok(())
 }
 
-fn open_journal() -> Result<Option<(Journal, Move)>, Failure> {
+pub(super) fn open_journal() -> Result<Option<(Journal, Move)>, Failure> {
     let directory = own_directory();
     if !directory.exists() {
         return Ok(None);

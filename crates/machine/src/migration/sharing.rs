@@ -3,6 +3,7 @@
 //! The step comes before the comparison, which thus judges the list that the node writes. Sharing alone is a migration, too.
 
 use super::first_read::FirstRead;
+use super::give_back::open_journal;
 use super::journal::{Journal, Move};
 use super::report::{MigrationReport, Outcome};
 use super::{Migrate, Migration, Place, own_directory, steps};
@@ -147,6 +148,26 @@ pub(super) async fn unshare(arguments: &Migrate, user: &impl User) -> Result<(),
         ));
     }
     user.report(&report)
+}
+
+/// Tells the journal that `dns connect --undo` has ended the sharing. A failure is a warning, because that command has done its work.
+pub fn note_end_of_sharing(user: &impl User) {
+    if let Err(failure) = forget_sharing() {
+        user.warn(&format!(
+            "{}: if Pi-hole's list was shared, correct that, then run `router-hosts migrate --unshare`",
+            failure.message
+        ));
+    }
+}
+
+fn forget_sharing() -> Result<(), Failure> {
+    let Some((mut journal, last)) = open_journal()? else {
+        return Ok(());
+    };
+    if last.starts_sharing || journal.earlier().iter().any(|record| record.starts_sharing) {
+        journal.forget_sharing(last)?;
+    }
+    Ok(())
 }
 
 /// Whether this machine has a list that it could share, and does not.
