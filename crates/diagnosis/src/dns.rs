@@ -23,7 +23,7 @@ pub use machines::Machine;
 pub use outages::Outage;
 pub use service::{Kind, Member, Service, router_now};
 pub use settings::{forwarding_loop, narrowness};
-pub use unshared::{UNMIGRATED_NAMES_MAX, Unshared};
+pub use unshared::{OwnNames, UNMIGRATED_NAMES_MAX, Unshared};
 pub use upstream::UpstreamLoss;
 
 use findings::{Code, Doubt};

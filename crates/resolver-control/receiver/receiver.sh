@@ -440,6 +440,26 @@ short_hosts() {
     echo short-hosts cut
 }
 
+# The router's own name, and all names in the user's hosts files that are not blocked. The node reports those that the cluster lacks.
+named() {
+    read -r machine </proc/sys/kernel/hostname && echo "named machine $machine"
+    set --
+    for file in $own_hosts $more_hosts; do
+        if [ "$file" != /etc/hosts ] || ! options | grep -qx no-hosts; then set -- "$@" "$file"; fi
+    done
+    awk '
+        FNR == 1 { size = 0 }
+        (size += length($0) + 1) > 262144 { exit 1 }
+        $1 !~ /^(0[.]0[.]0[.]0|127[.].*|::1?)$/ {
+            sub(/#.*/, "")
+            for (i = 2; i <= NF; i++) {
+                if ((bytes += length($1 $i) + 8) > 65536) exit 1
+                print "named", $1, $i
+            }
+        }' "$@" /dev/null 2>/dev/null && [ -z "$has_odd_path" ] && return
+    echo named cut
+}
+
 # The other programs that announce DNS servers for IPv6.
 announcers() {
     [ ! -s /etc/radvd.conf ] || echo ipv6 radvd
@@ -489,6 +509,7 @@ look() {
             announcers
             echo "own-hosts $(own_hosts_sum)"
             short_hosts
+            named
             printf '%s\n' "$settings" "$entries" |
                 awk '(bytes += length($0) + 1) > 524288 { print "cut", "with the last settings"; exit } NF'
         )

@@ -4,6 +4,7 @@
 //! described in `crates/resolver-control/receiver/receiver.sh`. Each router has its own process and future, so a silent one delays no other.
 
 pub mod ipv6;
+mod own_entries;
 mod records;
 pub mod reply;
 mod session;
@@ -18,7 +19,7 @@ use dns::ShortNames;
 use dnsmasq::Switch;
 use findings::faults::routers::add_command;
 use hosts::failover::{Own, Site};
-use hosts::trust::Router;
+use hosts::trust::{Router, RouterKind};
 use hosts::{Projection, RenderOptions, Revision, hex, sha256};
 use identity::ssh::Client;
 use identity::uri_name::ClusterId;
@@ -313,12 +314,15 @@ impl Keeper<'_> {
             let (handles, site) = (&self.copier.handles, self.router.site.clone());
             let lineage = handles.peers.lineage().unwrap_or(handles.cluster);
             let revision = hosts.revision();
+            let is_openwrt = self.router.kind == RouterKind::OpenWrt;
             let serves_dhcpv6 = state.ipv6.odhcpd_serves_dhcpv6();
             let find = move || {
                 let server = Server {
                     name: &name,
                     site: site.as_ref(),
-                    settings: DhcpSettings::parse(&text, &routes).beside_odhcpd(serves_dhcpv6),
+                    settings: DhcpSettings::parse(&text, &routes)
+                        .on_openwrt(is_openwrt)
+                        .beside_odhcpd(serves_dhcpv6),
                     leases: &leases,
                 };
                 let all = server.reservations(&hosts);

@@ -28,7 +28,7 @@ mod router;
 #[cfg(test)]
 mod tests;
 mod unbound_answers;
-mod unmigrated;
+pub(crate) mod unmigrated;
 mod unqueried;
 
 pub(crate) use ask::ask_as;

@@ -24,6 +24,9 @@ fn the_entries_of_a_router_move_and_return_without_new_rights_for_the_key() {
         report["state"].clone()
     };
 
+    node.until(
+        "router-hosts status -f table | grep 'the router .* lacks.*apps.lan, mobile.lan, proxmox'",
+    );
     assert_eq!(migrate("--dry-run"), "planned");
     assert_eq!(router.run(OWN_FILES), earlier_files);
     assert_eq!(migrate("--yes"), "migrated");
@@ -33,6 +36,13 @@ fn the_entries_of_a_router_move_and_return_without_new_rights_for_the_key() {
     );
     until_answers(&node, 11, "proxmox.lan", "192.168.1.5");
     assert_eq!(migrate("--yes"), "nothing_to_do");
+    wait_for("the router has no names of its own", || {
+        let status = node.run("router-hosts status -f json");
+        if status.contains("NAMES_UNSHARED") {
+            return Err(status);
+        }
+        Ok(())
+    });
 
     // The copy has the CNAME now, and dnsmasq would not start with both.
     assert_eq!(migrate("--undo --yes"), "undone");

@@ -1,6 +1,8 @@
 //! Finds the names that depend on which machine a device asks, because they are in the files of only some resolvers.
 
 use super::{Kind, Machine, Service};
+use proto::cluster::Router;
+use proto::cluster::router_copy::Fault;
 
 /// The most names that a node reports as `unmigrated_names`.
 pub const UNMIGRATED_NAMES_MAX: usize = 100;
@@ -72,26 +74,64 @@ impl Service<'_> {
     }
 }
 
-impl<'a> Unshared<'a> {
-    /// All names that the resolver of `machine` has, and that the cluster lacks.
-    pub fn of(machine: &'a Machine<'a>) -> Self {
-        let names = unmigrated(machine).iter().map(String::as_str).collect();
-        Self { machine, names }
+/// The report of one resolver about the names that it has, and that the cluster lacks.
+#[derive(Debug)]
+pub struct OwnNames<'a> {
+    pub site: Option<&'a str>,
+    names: &'a [String],
+    host_name: &'a str,
+    /// The version of the node that reports.
+    version: &'a str,
+    has_read_all: bool,
+}
+
+impl<'a> OwnNames<'a> {
+    /// The report about the resolver beside a node.
+    pub fn of_machine(machine: &Machine<'a>) -> Self {
+        let node = machine.node;
+        Self {
+            site: machine.site,
+            names: unmigrated(machine),
+            host_name: &node.name,
+            version: &node.version,
+            has_read_all: node.reachable && node.resolver.is_some() && !has_unread_names(machine),
+        }
     }
 
-    /// Whether the report of `other` shows that its resolver lacks `name`.
+    /// The report about a router; `None` unless one of the `machines` reads its files now.
+    pub fn of_router(router: &'a Router, machines: &[Machine<'a>]) -> Option<Self> {
+        let copy = router.report.as_ref()?.copy.as_ref()?;
+        if copy.fault() != Fault::None {
+            return None;
+        }
+        let entries = copy.own_entries.as_ref()?;
+        let reporter = machines
+            .iter()
+            .find(|machine| machine.node.id == router.node_id)?;
+        Some(Self {
+            site: Some(router.site.as_str()).filter(|site| !site.is_empty()),
+            names: &entries.unmigrated_names,
+            host_name: &entries.host_name,
+            version: &reporter.node.version,
+            has_read_all: !entries.has_unread_names,
+        })
+    }
+
+    /// The names that the `other` resolver is known to lack.
     ///
     /// An earlier version reports no names, a full list may be cut, and no list has the name of its own machine.
-    pub fn is_missing_on(&self, other: &Machine<'_>, name: &str) -> bool {
-        let reported = unmigrated(other);
-        let is_complete = other.node.reachable
-            && other.node.resolver.is_some()
-            && !has_unread_names(other)
-            && other.node.version == self.machine.node.version
-            && reported.len() < UNMIGRATED_NAMES_MAX;
-        is_complete
-            && !first_label(name).eq_ignore_ascii_case(first_label(other.name()))
-            && reported.iter().all(|own| own != name)
+    pub fn missing_on(&self, other: &Self) -> Vec<String> {
+        let is_complete = other.has_read_all
+            && other.version == self.version
+            && other.names.len() < UNMIGRATED_NAMES_MAX;
+        if !is_complete {
+            return Vec::new();
+        }
+        let is_missing = |name: &&String| {
+            !first_label(name).eq_ignore_ascii_case(first_label(other.host_name))
+                && !other.names.contains(name)
+        };
+        self.names.iter().filter(is_missing).cloned().collect()
     }
 }
 

@@ -283,7 +283,8 @@ fn deleted_name_answered(lines: &[String], machine: &Machine) -> Description {
         .advised(": ")
 }
 
-fn unshared(names: &[String], address: Option<&str>, machine: &Machine) -> Description {
+/// The sentence about the `names` that only `resolver` has. `address` is its virtual IP.
+pub(super) fn unshared_fact(resolver: &str, names: &[String], address: Option<&str>) -> String {
     const SHOWN_MAX: usize = 5;
     let mut shown = Vec::from_iter(names.iter().map(String::as_str).take(SHOWN_MAX));
     if names.len() > SHOWN_MAX {
@@ -293,11 +294,14 @@ fn unshared(names: &[String], address: Option<&str>, machine: &Machine) -> Descr
         Some(address) => format!("while another machine holds {address}"),
         None => "when they ask another machine".to_owned(),
     };
-    let fact = format!(
-        "the resolver of {} has names that the cluster lacks ({}), so devices can lose them {condition}",
-        machine.name,
+    format!(
+        "{resolver} has names that the cluster lacks ({}), so devices can lose them {condition}",
         crate::listed(&shown)
-    );
+    )
+}
+
+fn unshared(names: &[String], address: Option<&str>, machine: &Machine) -> Description {
+    let fact = unshared_fact(&format!("the resolver of {}", machine.name), names, address);
     let remedy = machine.run(
         Task::RunAsRoot(&["migrate"]),
         "import the entries of the resolver",

@@ -2,7 +2,7 @@
 //!
 //! No remedy is a command alone: `router add` asks for a password, or prints settings that the user must enter.
 
-use super::resolver::Difference;
+use super::resolver::{Difference, unshared_fact};
 use crate::remedy::command;
 use crate::{AlarmKind, Code, Description, Remedy, Reporter};
 use hosts::trust::Router;
@@ -32,6 +32,8 @@ pub enum RouterFault {
         names: Vec<String>,
         difference: Difference,
     },
+    /// The router has `names` in its own files that the cluster and another resolver of its site lack.
+    NamesUnshared { names: Vec<String> },
     /// The router lacks data of `names`, although it gets those names.
     NamesMissing {
         names: Vec<String>,
@@ -145,6 +147,13 @@ impl RouterFault {
                         .remarks(fact, Remedy::ByHand(remedy))
                         .advised("; ")
                 }
+            }
+            Self::NamesUnshared { names } => {
+                let fact = unshared_fact(&format!("the router {router}"), names, None);
+                let remedy = format!("run `{}`", command(&["migrate", "--router", router]));
+                Code::NamesUnshared
+                    .remarks(fact, Remedy::ByHand(remedy))
+                    .advised(": ")
             }
             Self::NamesMissing { names, difference } => {
                 let ends = format!("{router} answers like the cluster again.");

@@ -2,13 +2,14 @@
 
 use crate::resolver::closed_port;
 use cluster::members::is_suspended;
-use diagnosis::dns::{Evidence, Judgement, Unshared, is_wrong};
+use diagnosis::dns::{Evidence, Judgement, OwnNames, is_wrong};
 use diagnosis::wire::{difference, lan_failure, machine, symptom};
 use findings::connection::ResolverKind;
 use findings::faults::lan::{LanFault, SettingsSyntax};
 use findings::faults::resolver::{Difference, Resolver, ResolverFault, Symptom, WrongAnswer};
-use findings::{Doubt, Finding, Subject};
-use proto::cluster::{NodeStatus, ResolverCheck, resolver_check};
+use findings::faults::routers::RouterFault;
+use findings::{Doubt, Finding, Subject, SubjectKind};
+use proto::cluster::{NodeStatus, ResolverCheck, Router, resolver_check};
 use proto::{CheckPath, DifferenceCause};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -216,35 +217,60 @@ pub(super) fn differences(nodes: &[NodeStatus]) -> Vec<Finding> {
 
 /// The names that depend on which resolver of a site or a virtual IP a device asks. The nodes that are `starting` may not
 /// have read their files yet.
-pub(super) fn unshared(judgement: &Judgement<'_>, starting: &[u64]) -> Vec<Finding> {
+pub(super) fn unshared(
+    judgement: &Judgement<'_>,
+    routers: &[Router],
+    starting: &[u64],
+) -> Vec<Finding> {
+    let machines = &judgement.machines;
+    let started = machines
+        .iter()
+        .filter(|other| !starting.contains(&other.node.id));
+    let of_routers = routers
+        .iter()
+        .filter_map(|router| OwnNames::of_router(router, machines));
+    let reports = Vec::from_iter(started.clone().map(OwnNames::of_machine).chain(of_routers));
+
     let mut all = Vec::new();
-    for own in &judgement.machines {
-        let unshared = Unshared::of(own);
-        let mut names = BTreeSet::new();
+    for own in machines {
+        let report = OwnNames::of_machine(own);
+        let mut names = missing_in_site(&report, &reports);
         let mut address = None;
-        for other in &judgement.machines {
+        for other in started.clone() {
             let shared = shared_address(judgement, [own.node.id, other.node.id]);
-            let has_same_devices = shared.is_some() || own.site == other.site;
-            if !has_same_devices || starting.contains(&other.node.id) {
-                continue;
-            }
-            for name in &unshared.names {
-                if unshared.is_missing_on(other, name) {
-                    names.insert(*name);
-                    address = address.or(shared);
-                }
+            let missing = report.missing_on(&OwnNames::of_machine(other));
+            if shared.is_some() && !missing.is_empty() {
+                names.extend(missing);
+                address = address.or(shared);
             }
         }
 
         if !names.is_empty() {
             all.push(Subject::node(own.name()).has(ResolverFault::NamesUnshared {
-                names: names.into_iter().map(str::to_owned).collect(),
+                names: names.into_iter().collect(),
                 address: address.map(str::to_owned),
                 machine: machine(own.node),
             }));
         }
     }
+
+    for router in routers {
+        let Some(report) = OwnNames::of_router(router, machines) else {
+            continue;
+        };
+        let names = Vec::from_iter(missing_in_site(&report, &reports));
+        if !names.is_empty() {
+            let subject = SubjectKind::Router.named(&router.name);
+            all.push(subject.has(RouterFault::NamesUnshared { names }));
+        }
+    }
     all
+}
+
+/// The names of `own` that another resolver of its site is known to lack.
+fn missing_in_site<'a>(own: &OwnNames<'a>, reports: &[OwnNames<'a>]) -> BTreeSet<String> {
+    let of_site = reports.iter().filter(|other| other.site == own.site);
+    of_site.flat_map(|other| own.missing_on(other)).collect()
 }
 
 /// The first virtual address that moves between the nodes with these ids.

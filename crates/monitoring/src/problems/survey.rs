@@ -93,7 +93,11 @@ impl Survey {
         all.extend(each().flat_map(resolver::findings));
         all.extend(resolver::closed_to_devices(&self.judgement()));
         all.extend(resolver::differences(&self.nodes));
-        all.extend(resolver::unshared(&self.judgement(), &self.starting));
+        all.extend(resolver::unshared(
+            &self.judgement(),
+            &self.routers,
+            &self.starting,
+        ));
         all.extend(resolver::unshared_machine_names(&self.judgement()));
         all.extend(resolver::unchecked(&self.nodes));
         all.extend(each().flat_map(files::shared_list));

@@ -1,13 +1,15 @@
 //! The records and the servers file of a copy. Both depend on the router's own settings.
 
+use super::own_entries::OwnHosts;
 use super::reply::{End, Reply};
 use super::session::{Failure, Session};
 use super::{Keeper, Offer};
 use dns::ShortNames;
 use dns::routes::{directives, local_names};
 use dnsmasq::{Settings, Switch};
-use hosts::Revision;
+use hosts::{Names, Revision};
 use monitoring::routers::{CopiedRecords, RecordsObstacle};
+use proto::cluster::RouterEntries;
 use proto::cluster::router_copy::Fault;
 use raft_store::blocking::run_blocking;
 use std::mem::replace;
@@ -23,6 +25,7 @@ pub(super) struct Rendered {
     has_records: bool,
     /// The first names that the router has only by `expand-hosts`.
     completed_names: Vec<String>,
+    own_entries: Option<RouterEntries>,
 }
 
 #[derive(PartialEq)]
@@ -31,6 +34,7 @@ struct Source {
     hosts_sum: String,
     settings: Settings,
     own_hosts_sum: String,
+    own_hosts: OwnHosts,
     reads_servers: bool,
     obstacle: Option<RecordsObstacle>,
 }
@@ -48,6 +52,7 @@ impl Keeper<'_> {
             hosts_sum: hosts.sum.clone(),
             settings: state.settings.clone(),
             own_hosts_sum: state.own_hosts_sum.clone(),
+            own_hosts: OwnHosts::of(state),
             // An earlier dnsmasq would hide all names below a host, and a rule in a file that is cut would be passed over.
             reads_servers: state.reads_servers
                 && state.version >= Some(WILDCARDS_SINCE)
@@ -77,6 +82,7 @@ impl Keeper<'_> {
         let order = format!("{lineage} {revision}");
         let site = self.router.site.clone();
         let hosts_order = hosts.order.clone();
+        let (_, view) = self.comparer.view().await?;
         let render = move || {
             let visible = served.visible(site.as_ref());
             let (servers, records) = match source.obstacle {
@@ -97,6 +103,9 @@ impl Keeper<'_> {
                 }),
                 completed_names: ShortNames::of(&source.settings)
                     .added_names(&visible, COMPLETED_NAMES_MAX),
+                own_entries: source
+                    .own_hosts
+                    .report(&source.settings, &Names::of(&visible), &view),
                 source,
             })
         };
@@ -108,6 +117,9 @@ impl Keeper<'_> {
         let names = &rendered.completed_names;
         self.report
             .send_if_modified(|copy| replace(&mut copy.completed_names, names.clone()) != *names);
+        let entries = &rendered.own_entries;
+        self.report
+            .send_if_modified(|copy| replace(&mut copy.own_entries, entries.clone()) != *entries);
         self.rendered = Some(Arc::clone(&rendered));
         Ok(rendered)
     }

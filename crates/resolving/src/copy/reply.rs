@@ -3,6 +3,7 @@
 //! Unknown lines are skipped, because the profile of a shell may print some, and so may a later receiver.
 
 use super::ipv6::Ipv6Facts;
+use super::own_entries::OwnHosts;
 use dnsmasq::{Settings, Switch};
 use std::io::{self, ErrorKind};
 use tokio::io::{AsyncBufRead, AsyncBufReadExt as _, AsyncReadExt as _};
@@ -51,6 +52,7 @@ pub struct Reply {
     /// The lines of its own files with reservations.
     entries: String,
     pub(super) ipv6: Ipv6Facts,
+    pub(super) own_hosts: OwnHosts,
     pub end: End,
 }
 
@@ -145,6 +147,7 @@ impl Reply {
             ("own-hosts", sum) => self.own_hosts_sum = printable(sum),
             ("short-hosts", "cut") => self.has_unread_hosts = true,
             ("short-host", line) => self.short_hosts.extend([line, "\n"]),
+            ("named", fact) => self.own_hosts.add(fact),
             ("entry", line) => self.entries.extend([line, "\n"]),
             ("version", printed) => self.version = dnsmasq::version(printed),
             ("servers", "") => self.reads_servers = true,
@@ -164,8 +167,8 @@ pub fn printable(text: &str) -> String {
     text.trim().chars().take(200).map(shown).collect()
 }
 
-/// The largest reply. A receiver sends 2,048 leases and 256 routes at most, of some 100 bytes each, and 512 KiB of
-/// settings.
+/// The largest reply. A receiver sends 2,048 leases and 256 routes at most, of some 100 bytes each, 512 KiB of
+/// settings, and 128 KiB of hosts.
 pub const BYTES_MAX: u64 = 1 << 20;
 
 #[cfg(test)]

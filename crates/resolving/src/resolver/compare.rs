@@ -478,7 +478,7 @@ impl Comparer {
     }
 
     /// The answers of the newest state, also outside the zones. Drop the state last: it frees many hosts on a thread.
-    pub(super) async fn view(&self) -> Result<(Arc<Applied>, View), JoinError> {
+    pub(crate) async fn view(&self) -> Result<(Arc<Applied>, View), JoinError> {
         let applied = Arc::clone(&self.applied.borrow());
         let (leases, site) = (Arc::clone(&self.leases.borrow()), self.site.clone());
         let (zones, own) = (self.zones.clone(), self.own.borrow().clone());

@@ -67,7 +67,10 @@ impl ResolverCheck {
                 let mut machine_names = missing(unclaimed, &written.names, &view);
                 machine_names.extend(outdated);
 
-                let mut entries = Vec::from_iter(of_user.filter_map(|line| entry(line, &own_name)));
+                let mut entries: Vec<_> = of_user
+                    .filter(|line| !is_of_lease(line))
+                    .filter_map(|line| entry(&line.name, line.claim, &own_name))
+                    .collect();
                 if let Some(found) = found {
                     entries.extend(wildcards(&found.settings));
                 }
@@ -105,25 +108,29 @@ impl UnboundLines {
 }
 
 /// A name, with its address if it has one.
-type Entry = (RecordName, Option<IpAddr>);
+pub(crate) type Entry = (RecordName, Option<IpAddr>);
 
-/// `None` for a line that blocks a name, or that the system writes about the machine itself or about a lease.
-fn entry(line: &OwnLine, machine: &str) -> Option<Entry> {
-    let label = first_label(&line.name);
+fn is_of_lease(line: &OwnLine) -> bool {
+    let file = line.place.file.file_name().unwrap_or_default();
+    file.to_string_lossy().starts_with("odhcpd")
+}
+
+/// `None` for a line that blocks a name, or that the system writes about the machine itself.
+pub(crate) fn entry(name: &str, claim: Claim, machine: &str) -> Option<Entry> {
+    let label = first_label(name);
     let is_about_machine = label.eq_ignore_ascii_case(first_label(machine))
         || label == "localhost"
         || label.starts_with("ip6-")
-        || line.name == "pi.hole";
-    let file = line.place.file.file_name().unwrap_or_default();
-    if is_about_machine || file.to_string_lossy().starts_with("odhcpd") {
+        || name == "pi.hole";
+    if is_about_machine {
         return None;
     }
-    let address = match line.claim {
+    let address = match claim {
         Claim::Address(ip) if is_of_device(ip) => Some(ip),
         Claim::Record(Some(kind)) if kind != RecordType::PTR => None,
         Claim::Address(_) | Claim::Record(_) | Claim::Domain => return None,
     };
-    Some((line.name.parse().ok()?, address))
+    Some((name.parse().ok()?, address))
 }
 
 /// `None` unless the line gives a name of the machine the `address` of its node.
@@ -187,7 +194,7 @@ fn unclaimed(
 }
 
 /// The `address=` rules of dnsmasq that block nothing.
-fn wildcards(settings: &Settings) -> Vec<Entry> {
+pub(crate) fn wildcards(settings: &Settings) -> Vec<Entry> {
     let mut entries = Vec::new();
     for directive in settings.directives() {
         if let Value::Rule(rule) = directive.value()
@@ -205,7 +212,7 @@ fn wildcards(settings: &Settings) -> Vec<Entry> {
 }
 
 /// The first names that the cluster neither has, nor answers alike through a wildcard, a lease or a short name.
-fn missing(entries: Vec<Entry>, names: &Names, view: &View) -> Vec<String> {
+pub(crate) fn missing(entries: Vec<Entry>, names: &Names, view: &View) -> Vec<String> {
     let mut missing = BTreeSet::new();
     for (name, address) in entries {
         if !names.data(&name).is_empty() {

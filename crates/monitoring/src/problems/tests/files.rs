@@ -80,7 +80,7 @@ fn unshared_entry(survey: &mut Survey) {
     own_entries(survey, 2, &[]);
 }
 
-fn own_entries(survey: &mut Survey, id: u64, names: &[&str]) {
+pub(super) fn own_entries(survey: &mut Survey, id: u64, names: &[&str]) {
     let check = node(survey, id).resolver.get_or_insert_default();
     check.unmigrated_names = names.iter().copied().map(str::to_owned).collect();
 }

@@ -1,11 +1,12 @@
 //! The rows about routers.
 
+use super::files::own_entries;
 use super::*;
 use crate::routers::to_wire;
 use hosts::trust::{Router, RouterKind};
 use proto::cluster::router_copy::Fault;
 use proto::cluster::router_report::State;
-use proto::cluster::{ReservationFile, ReservationLag, RouterCopy, RouterReport};
+use proto::cluster::{ReservationFile, ReservationLag, RouterCopy, RouterEntries, RouterReport};
 
 pub(super) const ROWS: &[Row] = &[
     Row {
@@ -55,6 +56,14 @@ pub(super) const ROWS: &[Row] = &[
         explanation: "the router hall has no node that looks after it: no node without a site answers: start such a node, or \
             remove the router and add it with the site of a node",
         alarms: &["ROUTER by Leader"],
+    },
+    Row {
+        code: Code::NamesUnshared,
+        cause: entry_of_router,
+        verdict: "healthy",
+        explanation: "all 3 nodes answer; the router hall has names that the cluster lacks (tv.lan), so devices can lose them \
+            when they ask another machine: run `router-hosts migrate --router hall`",
+        alarms: &[],
     },
     Row {
         code: Code::ReservationsUnwritten,
@@ -187,6 +196,47 @@ fn found(survey: &mut Survey, state: State, detail: &str) {
         ..RouterReport::default()
     }];
     survey_router(survey);
+}
+
+/// The router has tv.lan, and the resolver of n1 has no entry.
+fn entry_of_router(survey: &mut Survey) {
+    found(survey, State::Right, "");
+    own_entries(survey, 1, &[]);
+    copy(survey).own_entries = Some(RouterEntries {
+        unmigrated_names: vec!["tv.lan".into()],
+        has_unread_names: false,
+        host_name: "OpenWrt".into(),
+    });
+}
+
+fn copy(survey: &mut Survey) -> &mut RouterCopy {
+    let report = survey.routers[0].report.as_mut().unwrap();
+    report.copy.get_or_insert_default()
+}
+
+#[test]
+fn the_entries_of_a_router_and_a_node_are_compared_as_far_as_they_are_known() {
+    let warned = |change: fn(&mut Survey)| {
+        let mut survey = survey(entry_of_router);
+        own_entries(&mut survey, 1, &["nas.lan"]);
+        change(&mut survey);
+        let mut problems = survey.problems();
+        problems.retain(|problem| problem.code == Code::NamesUnshared);
+        Vec::from_iter(problems.into_iter().map(|problem| problem.subject.name)).join(" ")
+    };
+    assert_eq!(warned(|_| {}), "n1 hall");
+    assert_eq!(
+        warned(|s| own_entries(s, 1, &["tv.lan", "openwrt.lan"])),
+        ""
+    );
+    assert_eq!(warned(|s| s.routers[0].site = "berlin".into()), "");
+    assert_eq!(warned(|s| node(s, 1).resolver = None), "");
+    assert_eq!(warned(|s| copy(s).own_entries = None), "");
+    assert_eq!(warned(|s| copy(s).set_fault(Fault::Unreachable)), "");
+    assert_eq!(
+        warned(|s| copy(s).own_entries.as_mut().unwrap().has_unread_names = true),
+        "hall"
+    );
 }
 
 fn survey_router(survey: &mut Survey) {
