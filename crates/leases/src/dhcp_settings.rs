@@ -26,8 +26,8 @@ pub struct DhcpSettings<'a> {
     by_name: BTreeMap<String, &'a str>,
     /// The first options that may defeat a reservation. They are only named.
     uninterpreted: Vec<&'a str>,
-    /// Whether its `dhcp-host` options stay after a migration.
-    pub(crate) keeps_options: bool,
+    is_openwrt: bool,
+    odhcpd_serves_dhcpv6: bool,
     /// With `port=0`, dnsmasq reads no hosts file.
     lacks_dns: bool,
     /// The places of the wildcards in the patterns, the fewest first.
@@ -72,12 +72,30 @@ impl<'a> DhcpSettings<'a> {
         all
     }
 
-    /// Beside the DHCPv6 of odhcpd, the options stay after a migration. The reservations then repeat none of them,
-    /// because dnsmasq logs an error for each repetition at each reload.
+    /// On OpenWrt, the reservations repeat no option that stays after a migration, because dnsmasq logs an error for
+    /// each repetition at each reload.
+    #[must_use]
+    pub const fn on_openwrt(mut self, is_openwrt: bool) -> Self {
+        self.is_openwrt = is_openwrt;
+        self
+    }
+
+    /// Beside the DHCPv6 of odhcpd, all options stay after a migration.
     #[must_use]
     pub const fn beside_odhcpd(mut self, serves_dhcpv6: bool) -> Self {
-        self.keeps_options = serves_dhcpv6;
+        self.odhcpd_serves_dhcpv6 = serves_dhcpv6;
         self
+    }
+
+    /// Whether `entry` is an option that a migration leaves on OpenWrt. A reservation replaces only one MAC, one address
+    /// and the short `name`.
+    pub(crate) fn stays_on_openwrt(&self, entry: &str, name: &str) -> bool {
+        let entry = HostEntry(entry);
+        let others = entry
+            .fields()
+            .filter(|field| !label(field).eq_ignore_ascii_case(name));
+        let has_more = others.count() > 2 || entry.has_wildcard() || entry.has_client_id();
+        entry.is_option() && (self.odhcpd_serves_dhcpv6 || (self.is_openwrt && has_more))
     }
 
     fn add(&mut self, entry: &'a str) {

@@ -4,7 +4,6 @@
 
 use std::net::Ipv4Addr;
 
-use dnsmasq::HostEntry;
 use hosts::failover::Site;
 use hosts::{Address, Host, Hostname, Mac, Projection, sort};
 
@@ -122,7 +121,7 @@ impl<'a> Server<'a> {
             let label = first_name.as_str().split('.').next().unwrap_or_default();
             // A repeated entry takes over at the moment at which the user deletes the first.
             let loses_nothing = match self.settings.same_entry(mac, address) {
-                Some(entry) if self.settings.keeps_options && HostEntry(entry).is_option() => false,
+                Some(entry) if self.settings.stays_on_openwrt(entry, label) => false,
                 Some(entry) => may_be_repeated(entry, label),
                 None => (self
                     .settings

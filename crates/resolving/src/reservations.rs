@@ -128,6 +128,7 @@ impl ReservationWriter {
             name: &self.name,
             site: self.site.as_ref(),
             settings: DhcpSettings::parse(&text, &routes)
+                .on_openwrt(root.is_some_and(|root| root.join("etc/openwrt_release").exists()))
                 .beside_odhcpd(ipv6.odhcpd_serves_dhcpv6()),
             leases,
         };

@@ -245,3 +245,26 @@ fn an_option_that_stays_for_odhcpd_is_not_repeated() {
         assert_eq!(file.ends_with(LINE), is_repeated);
     }
 }
+
+#[test]
+fn openwrt_without_dhcpv6_repeats_only_the_options_that_a_migration_moves() {
+    let house = house();
+    for (rest, is_repeated) in [
+        ("", true),
+        (",NAS", true),
+        (",nas.lan", true),
+        (",nas,12h", false),
+        (",nas,set:kids", false),
+        (",storage", false),
+    ] {
+        let text = format!("{RANGE}dhcp-host={}{rest}", LINE.trim_end());
+        let server = Server {
+            name: "attic",
+            site: None,
+            settings: DhcpSettings::parse(&text, "").on_openwrt(true),
+            leases: &house.names(ATTIC),
+        };
+        let file = server.reservations(&house.records).text;
+        assert_eq!(file.ends_with(LINE), is_repeated, "{rest}");
+    }
+}
