@@ -177,7 +177,7 @@ codes! {
         ListEditRefused "LIST_EDIT_REFUSED" Other
             "An edit of a shared list needs the `admin` role, breaks a rule, or is about a name that the list cannot change."
             "An added row works only on this resolver, and a deleted one still works everywhere."
-        ListEditsWaiting "LIST_EDITS_WAITING" Other
+        ListEditsWaiting "LIST_EDITS_WAITING" Majority
             "The cluster cannot take the edits of a shared list now. The node has stored them."
             "An added row works only on this resolver, and a deleted one still works everywhere."
         ListDeletionRefused "LIST_DELETION_REFUSED" Other

@@ -101,6 +101,19 @@ fn each_code_has_a_sentence_an_effect_and_a_remedy() {
 }
 
 #[test]
+fn the_waiting_edits_of_a_list_are_shown_without_a_majority() {
+    let why = "no leader".to_owned();
+    let fault = ListFault::EditsWaiting { why };
+    let (verdict, explanation) = status(&survey(|survey| {
+        let list = node(survey, 2).shared_list.get_or_insert_default();
+        list.faults = vec![diagnosis::wire::list_fault_to_wire(&fault)];
+        survey.confirmed.clear();
+    }));
+    assert_eq!(verdict, "no quorum");
+    assert!(explanation.contains("has edits that wait"), "{explanation}");
+}
+
+#[test]
 fn each_listed_problem_has_its_code_and_its_subject() {
     let problems = survey(|s| silence(s, 3)).problems();
     let listed = listed(&problems, ClusterId::from_u128(7)).remove(0);
