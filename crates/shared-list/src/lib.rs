@@ -20,7 +20,7 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 
 pub use merge::{Edit, Merge, Verb};
-pub use plan::{Plan, Refusal, listed, plan};
+pub use plan::{Plan, Refusal, listed, plan, resumed};
 
 /// The most entries of a shared list. Pi-hole's API takes 64 KB of settings, so a longer list would break sync tools.
 pub const ENTRIES_MAX: usize = 1000;

@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use hosts::error_chain::chain;
 use hosts::{
     Actor, ActorName, Address, Command, Host, HostEdit, Hostname, Projection, Rejection, RequestId,
-    Role, Stamp, decide, preview,
+    Revision, Role, Stamp, decide, preview,
 };
 
 use crate::merge::entries_of;
@@ -118,6 +118,30 @@ fn suspended(before: &Projection, after: &Projection, queue: &[Edit]) -> Entries
     listed(before)
         .filter(|entry| !staying.contains(&entry.name) && !edited.contains(entry))
         .collect()
+}
+
+/// The former entries of the aliases that have returned with their host after `since`, at any address.
+pub fn resumed(hosts: &Projection, since: Revision) -> Entries {
+    let newest_first = hosts.history().rev();
+    let changes = newest_first
+        .take_while(|change| change.revision > since)
+        .filter_map(|change| change.differences.as_deref());
+
+    let mut entries = Entries::new();
+    for difference in changes.flatten() {
+        if let Some(former) = &difference.before
+            && !former.enabled
+            && let Some(address) = former.address()
+            && let Some(host) = hosts.host(former.id)
+            && host.enabled
+        {
+            entries.extend(host.aliases.iter().map(|alias| Entry {
+                name: alias.to_string(),
+                value: address.to_string(),
+            }));
+        }
+    }
+    entries
 }
 
 /// The deleted entries of the names that would disappear, if these are too many.

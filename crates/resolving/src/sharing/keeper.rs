@@ -203,6 +203,10 @@ impl Keeper {
         if merge.is_waiting() && self.no_contact.is_none() {
             return Ok(());
         }
+        if let Some(written) = *revision {
+            let resumed = shared_list::resumed(hosts, Revision::new(written));
+            self.store.forget_replaced(&resumed)?;
+        }
         let wanted = merge.wanted(&self.listed);
         self.store.save_replaced(&merge.replaced_by(&wanted))?;
         if self.listed.len() > ENTRIES_MAX {

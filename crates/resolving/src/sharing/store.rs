@@ -69,13 +69,35 @@ impl Store {
         if entries.is_empty() {
             return Ok(());
         }
+        self.edit_replaced(|lines| lines.extend(entries.iter().map(|entry| format!("{entry}\n"))))
+    }
+
+    /// Takes these entries out of that file, and deletes it with its last row.
+    pub(super) fn forget_replaced(&self, entries: &Entries) -> Result<(), ListFault> {
+        if entries.is_empty() {
+            return Ok(());
+        }
+        self.edit_replaced(|lines| {
+            for entry in entries {
+                lines.remove(&format!("{entry}\n"));
+            }
+        })
+    }
+
+    /// `edit` either adds or removes lines.
+    fn edit_replaced(&self, edit: impl FnOnce(&mut BTreeSet<String>)) -> Result<(), ListFault> {
         let bytes = self.read(REPLACED_ROWS)?.unwrap_or_default();
         let saved = String::from_utf8_lossy(&bytes);
         let mut lines = BTreeSet::from_iter(saved.lines().map(|line| format!("{line}\n")));
         let before = lines.len();
-        lines.extend(entries.iter().map(|entry| format!("{entry}\n")));
+        edit(&mut lines);
         if lines.len() == before {
             return Ok(());
+        }
+        if lines.is_empty() {
+            let path = self.directory.join(REPLACED_ROWS);
+            let removed = self.disk.remove(&path);
+            return removed.map_err(|cause| unusable("delete", &path, cause));
         }
         self.write(REPLACED_ROWS, String::from_iter(lines).as_bytes())
     }

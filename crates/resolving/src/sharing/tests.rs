@@ -96,6 +96,25 @@ fn the_replaced_rows_of_a_copy_are_saved() {
 }
 
 #[test]
+fn an_alias_is_reported_only_until_its_host_returns() {
+    let mut home = Home::with(&["10.0.0.1 nas files", "10.0.0.2 tv films"]);
+    home.edit(|rows| rows[0] = "10.0.0.1 files".into());
+    home.settle();
+    home.edit(|rows| rows[0] = "10.0.0.2 films".into());
+    home.settle();
+    assert_eq!(home.text(REPLACED_ROWS), "10.0.0.1 files\n10.0.0.2 films\n");
+
+    home.undo();
+    home.restart();
+    assert_eq!(home.settle(), [Code::ListRowsReplaced]);
+    assert_eq!(home.text(REPLACED_ROWS), "10.0.0.1 files\n");
+
+    home.edit(|rows| rows.push("10.0.0.9 nas".into()));
+    assert_eq!(home.settle(), []);
+    assert!(home.shown().contains(&"10.0.0.9 files".to_owned()));
+}
+
+#[test]
 fn a_deletion_just_after_a_sync_counts() {
     let mut home = Home::with(&[NAS, TV]);
     home.edit(|rows| rows[2] = rows::marker_row("C", "primary"));
