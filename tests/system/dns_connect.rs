@@ -563,6 +563,18 @@ fn openwrt_gets_options_and_the_safe_hook() {
     assert_eq!(machine.run(config), before);
 }
 
+#[test]
+fn an_access_point_has_nothing_to_connect() {
+    let machine = Machine::boot();
+    machine.run(OPENWRT);
+    machine.run("systemctl stop dnsmasq; rm /etc/init.d/dnsmasq");
+    has(
+        &machine.run(&format!("{INIT} --connect 2>&1")),
+        &["dnsmasq is disabled"],
+    );
+    machine.run(&format!("{INIT} --connect --if-not-exists"));
+}
+
 const RESERVE: &str = "router-hosts host update tv.lan --mac 00:00:5e:00:53:01";
 const IS_RESERVED: &str = "grep -x 00:00:5e:00:53:01,192.168.1.7 /etc/router-hosts-reservations/*";
 

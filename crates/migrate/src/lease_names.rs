@@ -41,6 +41,14 @@ impl LeaseNames {
         named.map(|lease| lease.name.to_ascii_lowercase()).collect()
     }
 
+    /// Whether a lease with a name lasts beyond this Unix time. The expiry 0 stands for no end.
+    pub fn has_name_at(&self, seconds: u64) -> bool {
+        let named = self.0.values().filter(|lease| lease.name != "*");
+        named
+            .filter_map(|lease| lease.expiry.parse::<u64>().ok())
+            .any(|expiry| expiry == 0 || expiry > seconds)
+    }
+
     /// Those of the leases that their device still has in the `present` text; renewed ones only `with_renewed`.
     #[must_use]
     pub fn lasting(&self, present: &str, with_renewed: bool) -> Self {

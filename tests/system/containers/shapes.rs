@@ -82,6 +82,18 @@ fn each_obstacle_of_pi_hole_has_a_remedy_that_works() {
         host.address
     ));
     assert_eq!(printed_variable(&host, UNDO), own);
+
+    // A fixed upstream server needs the present value.
+    switch.machine.run("ip address add 192.168.1.2/24 dev eth0");
+    host.run(&format!("{APPLY} --upstream 192.168.1.2"));
+    let undone = host.run(&format!("{UNDO} 2>&1"));
+    assert!(!undone.contains(VARIABLE), "{undone}");
+    assert_eq!(
+        host.run(&format!(
+            "grep -h ^server {PROJECT}/etc-pihole/*.router-hosts"
+        )),
+        "server=192.168.1.2\n"
+    );
 }
 
 #[test]

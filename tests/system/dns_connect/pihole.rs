@@ -6,8 +6,8 @@ use std::{env, fs};
 use test_support::needs;
 
 use super::{
-    ADD, APPLY, FILES, INIT, IS_RESERVED, LEASE, Machine, RESERVE, UNDO, follows_changes, has,
-    serves_leases, serves_wildcards,
+    ADD, APPLY, FILES, INIT, IS_RESERVED, LEASE, Machine, RESERVE, UNDO, UPSTREAM, follows_changes,
+    has, serves_leases, serves_wildcards,
 };
 use crate::remedies::Printed;
 
@@ -131,6 +131,22 @@ fn pi_hole_restarts_itself_and_keeps_the_lines_of_its_user() {
     assert_eq!(machine.restarts(), "router-hosts");
     assert_eq!(machine.run(LINES), "[ no-negcache ]\n");
     has(&machine.run("dig @127.0.0.1 wiki.apps.lan"), &["NXDOMAIN"]);
+}
+
+#[test]
+fn a_read_only_pi_hole_keeps_its_fixed_upstream_server() {
+    let machine = connected();
+    machine.run(UPSTREAM);
+    machine.until("dig @127.0.0.2 +tries=1 +time=1 a.example.com | grep NOERROR");
+    machine.run(&format!(
+        "{APPLY} --upstream 127.0.0.2; pihole-FTL --config misc.readOnly true"
+    ));
+    for commands in [UNDO.to_owned(), format!("{APPLY}; {UNDO}")] {
+        has(&machine.run(&commands), &["keeps server=127.0.0.2"]);
+        machine.run(&format!(
+            "test ! -e {FILE}; dig @127.0.0.1 a.example.com | grep NOERROR"
+        ));
+    }
 }
 
 #[test]

@@ -1,6 +1,6 @@
 //! Commands that connect and then migrate compare with the answers from before connecting.
 
-use super::{MIGRATE, UNDO, home, report};
+use super::{MIGRATE, UNDO, assert_migrated, home, report};
 use crate::support::namespaces::Machine;
 
 #[test]
@@ -58,4 +58,30 @@ fn init_names_the_shortened_reverse_name_of_the_machine_as_intended() {
         shown.contains("no difference") && shown.contains("the machine its reverse name"),
         "{shown}"
     );
+}
+
+#[test]
+fn a_change_that_the_resolver_has_yet_to_load_is_no_difference() {
+    let machine = home();
+    // The first hook delays the reload of dnsmasq.
+    machine.run(
+        r#"printf '%s\n' '[[hooks.on_success]]' 'name = "slow"' 'command = "! rm /run/slow || sleep 3"' >>/etc/router-hosts/node.toml
+        router-hosts dns connect --apply; router-hosts host add pc.lan 192.168.1.6 --wait=answering"#,
+    );
+    machine.run(&format!(
+        "touch /run/slow; router-hosts host add nas 192.168.1.9; {MIGRATE}"
+    ));
+    assert_migrated(&machine);
+}
+
+#[test]
+fn connecting_names_the_current_leases_of_a_disabled_dhcp_server() {
+    let machine = home();
+    for (expiry, is_named) in [("0", true), ("1", false), ("9999999999", true)] {
+        let shown = machine.run(&format!(
+            "mkdir -p /var/lib/misc; echo '{expiry} 02:00:00:00:00:21 192.168.1.8 pi *' >/var/lib/misc/dnsmasq.leases
+            router-hosts dns connect"
+        ));
+        assert_eq!(shown.contains("serves no DHCP"), is_named, "{shown}");
+    }
 }

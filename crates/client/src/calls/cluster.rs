@@ -156,7 +156,8 @@ impl Client {
         Ok(nodes)
     }
 
-    async fn wait_up_to(
+    /// The state of each node when all have published `revision`, or after `wait`. `answering` includes their resolvers.
+    pub async fn wait_up_to(
         &mut self,
         wait: Duration,
         revision: Revision,

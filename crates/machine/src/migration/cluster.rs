@@ -11,6 +11,7 @@ use migrate::entries::{Cluster, Plan};
 use proto::convert::{Consistency, ListChanges};
 use reports::failure::{Failure, reasons};
 use reports::import::not_imported;
+use std::time::Duration;
 
 /// Reads the entries of a resolver beside the present names of the cluster.
 pub(super) async fn entries_of(
@@ -132,6 +133,18 @@ pub(super) async fn until_published(client: &mut Client) -> Result<u64, Failure>
     client.finish(&request, Some(revision)).await?.waited?;
     Ok(revision.get())
 }
+
+/// Gives the resolvers time to load the present revision. One that stays wrong is no failure: its entries may be the cause.
+pub(super) async fn until_loaded(client: &mut Client) -> Result<(), Failure> {
+    let (_, revision) = rows(client).await?;
+    client
+        .wait_up_to(LOADING_TIME, revision, true)
+        .await
+        .map(drop)
+}
+
+/// The longest delay of a migration by a resolver that lacks the last change.
+const LOADING_TIME: Duration = Duration::from_secs(10);
 
 /// How an import is taken back.
 pub(super) enum WayBack {

@@ -3,6 +3,7 @@
 use super::journal::{Move, SavedLeases};
 use super::{Migration, Place};
 use crate::User;
+use crate::resolver::leases::DNSMASQ_LEASES;
 use dns_compare::SavedAnswers;
 use dnsmasq::Settings;
 use migrate::LeaseNames;
@@ -75,8 +76,6 @@ impl<P: Place, U: User> Migration<'_, P, U> {
 
 /// The lease file of a dnsmasq that runs outside of a container; `None` if it is no DHCP server.
 pub(super) fn native_lease_file(settings: &Settings) -> Option<PathBuf> {
-    let path = settings.lease_file().unwrap_or(Path::new(DEFAULT_FILE));
+    let path = settings.lease_file().unwrap_or(Path::new(DNSMASQ_LEASES));
     settings.has_dhcp().then(|| path.to_owned())
 }
-
-const DEFAULT_FILE: &str = "/var/lib/misc/dnsmasq.leases";

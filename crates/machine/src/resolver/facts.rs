@@ -23,7 +23,7 @@ use reports::failure::Failure;
 use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr, TcpListener, UdpSocket};
 use std::os::unix::fs::MetadataExt as _;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 /// The input of the planner.
 pub(crate) struct Facts<'a> {
@@ -70,6 +70,8 @@ pub(super) struct System {
     pub(super) missing_park_line: Option<String>,
     /// The groups that may read the lease files.
     pub(super) lease_groups: Vec<String>,
+    /// The lease file of the resolver, if it has current names although DHCP is off.
+    pub(super) leftover_leases: Option<PathBuf>,
     /// The beginning of /etc/hosts.
     pub(super) hosts_text: String,
     /// Whether that file is in UTF-8.
@@ -113,7 +115,7 @@ impl<'a> Facts<'a> {
 
         // In the settings of a container, each copy stands for the file of the node.
         let additions = Additions::read(&node.path)?;
-        let system = System::read(node, &additions, wanted)?;
+        let system = System::read(node, &resolver, &additions, wanted)?;
         if let Some(delivery) = resolver.delivery(planned_files(node, &system)) {
             resolver.settings = settings::of_container(&delivery);
         }
@@ -220,7 +222,12 @@ impl<'a> Facts<'a> {
 }
 
 impl System {
-    fn read(node: &OwnNode, additions: &Additions, wanted: &Connect) -> Result<Self, Failure> {
+    fn read(
+        node: &OwnNode,
+        resolver: &Resolver,
+        additions: &Additions,
+        wanted: &Connect,
+    ) -> Result<Self, Failure> {
         let config = node
             .path
             .metadata()
@@ -239,6 +246,7 @@ impl System {
             ),
             missing_park_line: missing_park_line(additions.drop_in()),
             lease_groups: leases::groups(&node.config),
+            leftover_leases: leases::leftover_file(resolver, &node.config),
             hosts_text: settings::text(Path::new(SYSTEM_HOSTS)),
             can_edit_hosts: files::read(Path::new(SYSTEM_HOSTS)).is_ok(),
             idle_hooks: additions

@@ -1,17 +1,20 @@
 //! What a node needs for the names of DHCP devices: the table `[leases]`, and the groups that may read the lease files.
 
 use super::additions::{Additions, in_block};
+use super::find::Resolver;
 use super::line_store::LineStore;
 use super::settings;
 use super::step::Step;
 use crate::system::own_node::config_path;
 use dnsmasq::{Scope, Settings};
 use hosts::{Hostname, sort};
+use migrate::LeaseNames;
 use node_config::config::{Config, usual_lease_files};
 use reports::failure::Failure;
 use std::fs;
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
+use std::time::UNIX_EPOCH;
 use toml::Value;
 
 /// A key of `[leases]`, and its value as TOML.
@@ -59,6 +62,33 @@ pub(super) fn keys_for(dnsmasq: &Settings, on_openwrt: bool) -> Vec<Key> {
     let files = file.map(|file| ("files", Value::from(vec![file]).to_string()));
     domain.into_iter().chain(files).collect()
 }
+
+/// The lease file of a resolver whose DHCP is off, if the node finds names there. The resolver itself ignores that file.
+pub(super) fn leftover_file(resolver: &Resolver, config: &Config) -> Option<PathBuf> {
+    if !resolver.is_own_dnsmasq() || resolver.settings.has_dhcp() {
+        return None;
+    }
+    let usual = if resolver.kind.profile().is_pihole {
+        PIHOLE_LEASES
+    } else {
+        DNSMASQ_LEASES
+    };
+    let file = resolver.settings.lease_file().unwrap_or(Path::new(usual));
+    let chosen = config
+        .leases
+        .as_ref()
+        .and_then(|table| table.files.as_ref());
+    if chosen.is_some_and(|files| files.iter().all(|other| other != file)) {
+        return None;
+    }
+
+    let now = UNIX_EPOCH.elapsed().unwrap_or_default();
+    let names = LeaseNames::parse(&settings::text(file));
+    names.has_name_at(now.as_secs()).then(|| file.to_owned())
+}
+
+pub(crate) const DNSMASQ_LEASES: &str = "/var/lib/misc/dnsmasq.leases";
+const PIHOLE_LEASES: &str = "/etc/pihole/dhcp.leases";
 
 /// Lets the service of a new node read its lease files, before systemd starts it.
 pub(crate) fn permit_reading(config: &Config) -> Result<(), Failure> {

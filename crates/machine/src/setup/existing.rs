@@ -123,7 +123,11 @@ fn compare(config: &Config, setup: &Options) -> Result<Existing, Failure> {
 
 /// Whether a running node lacks the resolver or the tiebreaker that `setup` asks for.
 async fn lacks_step(machine: &Machine, config: &Config, setup: &Options) -> Result<bool, Failure> {
-    if setup.connect == Some(true) && config.resolver.is_none() && !config.is_witness {
+    if setup.connect == Some(true)
+        && config.resolver.is_none()
+        && !config.is_witness
+        && !machine.is_access_point()
+    {
         return Ok(true);
     }
     if setup.vote.is_none() || config.initial.len() != 2 {

@@ -1,6 +1,7 @@
 //! Where the files of a new node are on this machine.
 
 use super::Options;
+use crate::resolver::find::Resolver;
 use crate::resolver::leases::first_table;
 use crate::resolver::openwrt::{self, Dnsmasq};
 use crate::system::{Service, is_openwrt, require_linux};
@@ -166,6 +167,11 @@ impl Machine {
             service.check(new.config())?;
         }
         Ok(new)
+    }
+
+    /// Whether this is an OpenWrt system that is meant to have no resolver, so that `--connect` has nothing to do.
+    pub(super) fn is_access_point(&self) -> bool {
+        matches!(self.dnsmasq, Some(Dnsmasq::Disabled)) && Resolver::find(None).is_none()
     }
 
     /// Why the resolver of this machine does not serve the hosts file of this configuration, as far as that is known.

@@ -460,7 +460,8 @@ pub(super) async fn start(
     if is_running && (nodes > 1 || restored.is_some()) {
         crate::machine_names::follow_addresses(config, user).await;
     }
-    let is_ordered = setup.connect.is_some() || (choice.connects() && config.resolver.is_none());
+    let is_ordered = (setup.connect.is_some() && !machine.is_access_point())
+        || (choice.connects() && config.resolver.is_none());
     let mut unconnected = None;
     let save = async || {
         if setup.offers_migration && is_running {

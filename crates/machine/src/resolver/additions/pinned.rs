@@ -3,6 +3,7 @@
 //! DHCP may name this machine as the DNS server, now or with the next lease. Without these lines, public names would then fail.
 
 use super::{Additions, DNSMASQ_FILE, RECORDED};
+use crate::resolver::editors::pihole::file::{INCLUDE, PiHoleFile, UPSTREAM_NAME, is_included};
 use crate::resolver::files::{read, write};
 use crate::resolver::line_store::{LineEdit, LineStore, SharedStore};
 use reports::failure::Failure;
@@ -14,6 +15,7 @@ impl Additions {
     pub(in crate::resolver) fn release_upstream(&self) -> Result<Vec<String>, Failure> {
         let mut notes = Vec::from_iter(self.move_to_own_file()?);
         let mut config = self.config.clone();
+        let mut unwritten = Vec::new();
         for (store, prefix) in RECORDED {
             let mut pinned = self.recorded(prefix);
             pinned.retain(|line| is_pinning(line));
@@ -21,7 +23,10 @@ impl Additions {
                 continue;
             }
             if store == LineStore::PiHoleFile {
-                notes.push(self.copy_to_pihole(&pinned));
+                unwritten = self.copy_to_setting(&pinned)?;
+                if unwritten.is_empty() {
+                    notes.push(kept_note(&pinned, LineStore::PiHole.place()));
+                }
                 continue;
             }
             // A line without a record is the user's.
@@ -29,6 +34,13 @@ impl Additions {
                 config = config.replace(&format!("{prefix}{line}\n"), "");
             }
             notes.push(kept_note(&pinned, store.place()));
+        }
+
+        if let Some(note) = self.keep_in_included_file(unwritten)? {
+            for (_, prefix) in RECORDED {
+                config = config.replace(&format!("{prefix}{INCLUDE}\n"), "");
+            }
+            notes.push(note);
         }
         if config != self.config {
             write(&self.path, Some(&config))?;
@@ -52,21 +64,42 @@ impl Additions {
         Ok(Some(kept_note(&pinned, UPSTREAM_FILE)))
     }
 
-    /// Pi-hole loses our whole file. A locked setting must not prevent that, so the note then has the step for the user.
-    fn copy_to_pihole(&self, pinned: &[&str]) -> String {
+    /// Copies lines from Pi-hole's file to `misc.dnsmasq_lines`. Returns those that a locked setting still lacks.
+    fn copy_to_setting(&self, pinned: &[&str]) -> Result<Vec<String>, Failure> {
         let setting = self
             .container()
             .map_or(SharedStore::PiHole, SharedStore::Container);
         let edit = LineEdit::between(&[], pinned);
-        let why = match setting.apply(&edit).and_then(|_| setting.effective(edit)) {
-            Ok(rest) if rest.is_empty() => return kept_note(pinned, LineStore::PiHole.place()),
-            Ok(_) => "the command cannot change its settings".to_owned(),
-            Err(failure) => failure.message,
+        if let Err(failure) = setting.apply(&edit) {
+            tracing::info!(
+                error = failure.message,
+                "Pi-hole has refused the upstream servers"
+            );
+        }
+        Ok(setting.effective(edit)?.added)
+    }
+
+    /// Returns a note if Pi-hole goes on to need [`INCLUDE`]: for these lines, or for those of an earlier disconnection.
+    fn keep_in_included_file(&self, lines: Vec<String>) -> Result<Option<String>, Failure> {
+        if self.lines_in(LineStore::PiHoleFile).is_empty() {
+            return Ok(None);
+        }
+        let file = PiHoleFile {
+            container: self.container(),
         };
-        format!(
-            "Pi-hole loses {}: {why}. Check that it has an upstream server under Settings > DNS.",
-            findings::listed(pinned)
-        )
+        if !is_included(&file.setting()?.unwrap_or_default()) {
+            return Ok(None);
+        }
+        let kept = file.keep_upstream(lines)?;
+        if kept.is_empty() {
+            return Ok(None);
+        }
+
+        let kept = Vec::from_iter(kept.iter().map(String::as_str));
+        let note = kept_note(&kept, &format!("/etc/pihole/{UPSTREAM_NAME}"));
+        Ok(Some(format!(
+            "{note} Leave `{INCLUDE}` in misc.dnsmasq_lines: it includes that file."
+        )))
     }
 }
 

@@ -28,6 +28,14 @@ impl Planner<'_> {
             self.facts.usual_files().leases
         };
         self.leases_table(present.is_none().then(|| ("path", quoted(usual))));
+        if let Some(file) = &self.facts.system.leftover_leases {
+            self.note(format!(
+                "{} serves no DHCP, but {} has leases that have not ended. The node publishes their names, which can replace \
+                 the reverse names of your entries. If no DHCP server uses that file, delete it.",
+                self.facts.resolver.kind,
+                file.display()
+            ));
+        }
 
         // The second file lacks the leases of this dnsmasq, which gives them full names only with `domain`.
         if self.settings.has_dhcp() && !self.settings.has_domain() {

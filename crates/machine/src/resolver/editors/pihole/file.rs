@@ -18,6 +18,9 @@ pub(crate) const INCLUDE: &str = "conf-dir=/etc/pihole,*.router-hosts";
 
 pub(crate) const NAME: &str = "lines.router-hosts";
 
+/// The upstream servers that a locked Pi-hole keeps without a node. [`INCLUDE`] matches this file, too.
+pub(crate) const UPSTREAM_NAME: &str = "upstream-servers.router-hosts";
+
 /// The file of one Pi-hole. The user of Pi-hole owns its directory, so no link there is followed.
 #[derive(Clone)]
 pub(crate) struct PiHoleFile {
@@ -27,7 +30,25 @@ pub(crate) struct PiHoleFile {
 
 impl PiHoleFile {
     pub(crate) fn lines(&self) -> Result<Vec<String>, Failure> {
-        let text = self.read(NAME)?.unwrap_or_default();
+        self.lines_of(NAME)
+    }
+
+    /// Adds lines to [`UPSTREAM_NAME`], and returns all that it has.
+    pub(crate) fn keep_upstream(&self, added: Vec<String>) -> Result<Vec<String>, Failure> {
+        let edit = LineEdit {
+            added,
+            ..LineEdit::default()
+        };
+        let old = self.lines_of(UPSTREAM_NAME)?;
+        let Some(new) = edit.applied_to(&old) else {
+            return Ok(old);
+        };
+        self.write(UPSTREAM_NAME, &new)?;
+        Ok(new)
+    }
+
+    fn lines_of(&self, name: &str) -> Result<Vec<String>, Failure> {
+        let text = self.read(name)?.unwrap_or_default();
         Ok(text.lines().map(str::to_owned).collect())
     }
 
@@ -47,15 +68,15 @@ impl PiHoleFile {
             return Ok(false);
         };
         let Some(setting) = self.setting()? else {
-            return self.write(&[]).map(|()| false);
+            return self.write(NAME, &[]).map(|()| false);
         };
         // A fault in Pi-hole's other settings must not prevent a removal.
         if edit.added.is_empty() {
-            return self.write(&new).map(|()| is_included(&setting));
+            return self.write(NAME, &new).map(|()| is_included(&setting));
         }
 
         refuse_second_servers_file(&setting, &new)?;
-        self.write(&new)?;
+        self.write(NAME, &new)?;
         if is_included(&setting) {
             self.check(&["dnsmasq-test"])?;
         } else if self.container.is_some() {
@@ -92,15 +113,15 @@ impl PiHoleFile {
         }
     }
 
-    fn write(&self, lines: &[String]) -> Result<(), Failure> {
+    fn write(&self, name: &str, lines: &[String]) -> Result<(), Failure> {
         let path = self.directory();
         let written = match Directory::open(&path) {
             Err(cause) if cause.kind() == ErrorKind::NotFound && lines.is_empty() => Ok(()),
             Err(cause) => Err(cause),
-            Ok(directory) if lines.is_empty() => directory.remove(NAME),
-            Ok(directory) => directory.publish(NAME, (lines.join("\n") + "\n").as_bytes()),
+            Ok(directory) if lines.is_empty() => directory.remove(name),
+            Ok(directory) => directory.publish(name, (lines.join("\n") + "\n").as_bytes()),
         };
-        written.map_err(|cause| unusable(&path.join(NAME), cause))
+        written.map_err(|cause| unusable(&path.join(name), cause))
     }
 
     fn directory(&self) -> PathBuf {
