@@ -9,7 +9,8 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use dns::ShortNames;
-use dns::routes::{self, Routes};
+use dns::routes::{self, Routes, directives};
+use dnsmasq::Settings;
 use hosts::error_chain::chain;
 use hosts::{Address, Hostname, Projection};
 use tokio::sync::watch;
@@ -17,7 +18,7 @@ use tokio::time::{Instant, sleep_until, timeout};
 
 use super::lease_file::has_bytes;
 use super::resolver_settings::{ResolverSettings, short_names};
-use super::{FileMark, Files, current_file};
+use super::{FileMark, Files, Overwrite, current_file};
 use crate::limits::{SETTINGS_CHECK, SETTINGS_WAIT};
 
 /// Where the file is, and what its lines depend on besides the hosts.
@@ -25,6 +26,9 @@ use crate::limits::{SETTINGS_CHECK, SETTINGS_WAIT};
 pub struct ServersFile {
     /// The file that dnsmasq's `servers-file` names.
     pub path: PathBuf,
+    /// The file from which OpenWrt answers the records after a boot (ADR 80). It has their directives, and then the
+    /// open routes. It is empty without records.
+    pub records_copy: Option<PathBuf>,
     /// The node's DNS port.
     pub server: SocketAddr,
     /// As [`Routes::sample`].
@@ -132,7 +136,31 @@ impl Writer {
         };
         self.mark = files.mark(path).ok().flatten();
         self.error = written.clone().err();
+
+        if is_published && let Err(error) = self.copy_records(files, hosts) {
+            tracing::warn!(%error, "after a boot, the records may be outdated until the node runs");
+        }
         written == Ok(true)
+    }
+
+    /// Writes [`ServersFile::records_copy`].
+    fn copy_records(&self, files: &dyn Files, hosts: &Projection) -> Result<(), String> {
+        let Some(path) = &self.file.records_copy else {
+            return Ok(());
+        };
+        let found = self.settings();
+        let settings = found.as_ref().map(|found| &found.settings);
+        let unknown = Settings::default();
+        let mut text = directives::for_router(hosts, settings.unwrap_or(&unknown), false).records;
+        if !text.is_empty() {
+            text += &self.routes(hosts, settings).servers_file();
+        }
+
+        if has_bytes(files, path, text.as_bytes()) {
+            return Ok(());
+        }
+        let written = files.replace(path, &[text.as_bytes()], Overwrite::Anything);
+        written.map(drop).map_err(|cause| chain(&cause))
     }
 
     /// The warning about [`Self::error`].
@@ -164,17 +192,25 @@ impl Writer {
         present.is_some_and(|(_, bytes)| bytes.ends_with(routes::BLOCKED_FOOTER.as_bytes()))
     }
 
-    fn render(&self, files: &dyn Files, hosts: &Projection) -> String {
-        let (file, found) = (&self.file, self.settings());
-        let leases = file.leases.borrow().clone();
-        let routes = Routes {
+    /// The routes without the names of leases.
+    fn routes<'a>(&'a self, hosts: &'a Projection, settings: Option<&'a Settings>) -> Routes<'a> {
+        Routes {
             hosts,
+            leases: &[],
+            port: self.file.server,
+            sample: &self.file.sample,
+            settings,
+            local_hosts: self.file.local_hosts,
+            has_aliases: self.file.has_aliases,
+        }
+    }
+
+    fn render(&self, files: &dyn Files, hosts: &Projection) -> String {
+        let found = self.settings();
+        let leases = self.file.leases.borrow().clone();
+        let routes = Routes {
             leases: &leases,
-            port: file.server,
-            sample: &file.sample,
-            settings: found.as_ref().map(|found| &found.settings),
-            local_hosts: file.local_hosts,
-            has_aliases: file.has_aliases,
+            ..self.routes(hosts, found.as_ref().map(|found| &found.settings))
         };
         if self.is_blocked(files) {
             routes.blocked_file()

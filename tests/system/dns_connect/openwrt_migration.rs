@@ -48,10 +48,38 @@ const RESTORE: &str = r#"
 CONF_BACKUP=1 sh -c '. /run/hook; router_hosts_conffiles /run/kept'
 tar -cPf /run/kept.tar -T /run/kept
 /etc/init.d/router-hosts stop
-rm -r /etc/router-hosts* /etc/init.d/router-hosts-names /etc/rc.d/* /tmp/hosts/*
+rm -r /etc/router-hosts* /etc/init.d/router-hosts-names /etc/rc.d/* /tmp/hosts/* /var/run/router-hosts-names
 tar -xPf /run/kept.tar
 for script in /etc/rc.d/S*; do "$script" boot; done
 /etc/init.d/dnsmasq start"#;
+
+#[test]
+fn kept_records_answer_after_a_boot_of_openwrt_until_the_node_runs() {
+    let machine = Machine::boot();
+    machine.run(OPENWRT);
+    machine.run(&format!(
+        "{SECTIONS}\n{INIT} --connect
+        router-hosts host add mail.lan 192.168.1.9
+        router-hosts record add mail.lan TXT old
+        router-hosts record add post.lan MX 10 mail.lan
+        router-hosts record add _imap._tcp.lan SRV 0 1 143 mail.lan
+        router-hosts record add www.lan CNAME mail.lan
+        router-hosts record add '*.new.lan' A 192.168.1.5 --wait
+        /etc/init.d/router-hosts-names save
+        router-hosts record delete mail.lan TXT --wait
+        /etc/init.d/router-hosts stop
+        rm -r /tmp/hosts/* /var/run/router-hosts-names
+        /etc/init.d/router-hosts-names boot
+        router-hosts dns park
+        /etc/init.d/dnsmasq start"
+    ));
+    let answers = "dig @127.0.0.1 +short mail.lan TXT post.lan MX _imap._tcp.lan SRV www.lan CNAME a.new.lan A";
+    let current = "10 mail.lan.\n0 1 143 mail.lan.\nmail.lan.\n192.168.1.5";
+    assert_eq!(machine.run(answers), format!("\"old\"\n{current}\n"));
+
+    machine.run("/etc/init.d/router-hosts restart");
+    machine.until(&format!("test \"$({answers})\" = '{current}'"));
+}
 
 #[test]
 fn the_names_outlast_a_restore_of_openwrt_and_return_to_its_sections() {
@@ -64,13 +92,14 @@ fn the_names_outlast_a_restore_of_openwrt_and_return_to_its_sections() {
     machine.run(&format!(
         "cat >/run/hook <<'END'\n{hook}END\n{SECTIONS}
         {INIT} --no-connect; router-hosts migrate --yes; uci commit dhcp
+        router-hosts record add note.lan TXT kept
         router-hosts host add radio.lan 192.168.1.9 --mac 00:00:5e:00:53:02 --wait"
     ));
     let odhcpd = "awk -v output=odhcpd -f /run/sections.awk /etc/config/dhcp";
     assert_eq!(machine.run(odhcpd), "fd00::7 tv\n");
 
-    let answers = "dig @127.0.0.1 +short nas.lan radio.lan wiki.apps.lan";
-    let expected = "192.168.1.8\n192.168.1.9\n192.168.1.6\n";
+    let answers = "dig @127.0.0.1 +short nas.lan radio.lan wiki.apps.lan note.lan TXT";
+    let expected = "192.168.1.8\n192.168.1.9\n192.168.1.6\n\"kept\"\n";
     machine.run(RESTORE);
     assert_eq!(machine.run(answers), expected);
     let restore = "--restore /etc/router-hosts/names/cluster.backup";

@@ -13,6 +13,7 @@ use publish::servers_file::{PortReach, ServersFile};
 use publish::{PublishOptions, Published};
 use resolving::parking::{Parking, park};
 use std::future::pending;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{Notify, watch};
@@ -39,6 +40,7 @@ impl HostsFile {
             let (path, server) = dns.servers_file.clone()?;
             Some(ServersFile {
                 path,
+                records_copy: records_copy(config),
                 server,
                 sample: dns::check::port_sample(&dns.zones),
                 local_hosts: dns.local_hosts,
@@ -127,6 +129,14 @@ async fn find_outdated(
     }
     // The node is about to stop.
     pending::<()>().await;
+}
+
+/// The file for `deploy/openwrt/router-hosts-names.init`, if that script keeps the names of this node. Its start has then
+/// created the directory.
+fn records_copy(config: &Config) -> Option<PathBuf> {
+    let directory = Path::new("/var/run/router-hosts-names");
+    let is_kept = config.hosts_path == Path::new("/tmp/hosts/router-hosts") && directory.is_dir();
+    is_kept.then(|| directory.join("records"))
 }
 
 /// Pause between two comparisons of the hosts file with the cluster.

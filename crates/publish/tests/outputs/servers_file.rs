@@ -31,6 +31,7 @@ impl Node {
         let options = PublishOptions {
             servers_file: Some(ServersFile {
                 path: folder.join("servers"),
+                records_copy: None,
                 server: "127.0.0.1:5300".parse().unwrap(),
                 sample: "port.check.lan".parse().unwrap(),
                 local_hosts: true,
