@@ -31,7 +31,7 @@ async fn losing_packets(nodes: u64, narrow: u64) -> Cluster {
     cluster
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[tokio::test(start_paused = true)]
 async fn a_voter_that_takes_no_entries_does_not_count() {
     let mut cluster = losing_packets(3, 3).await;
     let words = "n3 takes no entries from leader n1";
@@ -46,7 +46,7 @@ async fn a_voter_that_takes_no_entries_does_not_count() {
     cluster.end().await;
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[tokio::test(start_paused = true)]
 async fn a_leader_whose_entries_do_not_arrive_gives_way() {
     let cluster = losing_packets(3, 1).await;
     let leads = async |id| cluster.own_status(id).await.role() == Role::Leader;
@@ -57,7 +57,7 @@ async fn a_leader_whose_entries_do_not_arrive_gives_way() {
     cluster.end().await;
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[tokio::test(start_paused = true)]
 async fn a_node_that_hears_its_leader_but_cannot_call_it_says_so() {
     let cluster = Cluster::planned(2).keeping_leader();
     let cluster = cluster.started_with_third_vote().await;

@@ -7,14 +7,15 @@ use crate::support::{
 use hosts::{EditToken, SessionId};
 use proto::cluster::{NodeStatus, Role, Verdict, WaitPublishedRequest};
 use proto::v1;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 use tokio::task::JoinSet;
+use tokio::time::Instant;
 use tonic::{Code, Request};
 use tonic_health::pb::HealthCheckRequest;
 use tonic_health::pb::health_check_response::ServingStatus;
 use tonic_health::pb::health_client::HealthClient;
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[tokio::test(start_paused = true)]
 async fn a_follower_without_a_quorum_refuses_writes_until_it_returns() {
     let mut cluster = Cluster::of(3).await;
     let leader = cluster.leader().await;
@@ -120,7 +121,7 @@ async fn a_rollback_without_a_quorum_blocks_no_other_change() {
 }
 
 /// Changes of one host wait for each other, and the first does not end without a majority.
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[tokio::test(start_paused = true)]
 async fn a_change_without_a_quorum_blocks_no_later_change_of_its_host() {
     let cluster = Cluster::with_lasting_leader(3).await;
     let leader = cluster.leader().await;

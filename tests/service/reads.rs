@@ -6,7 +6,7 @@ use proto::v1;
 use std::time::Duration;
 use tonic::{Code, Request};
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[tokio::test(start_paused = true)]
 async fn a_read_without_a_quorum_ends_at_its_deadline() {
     let mut cluster = Cluster::of(3).await;
     let leader = cluster.leader().await;
@@ -78,7 +78,7 @@ async fn a_wait_for_publication_is_answered_before_its_deadline() {
     cluster.end().await;
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[tokio::test(start_paused = true)]
 async fn reads_succeed_after_the_loss_of_the_leader() {
     let cluster = Cluster::of(3).await;
     let leader = cluster.leader().await;

@@ -67,7 +67,7 @@ async fn until_found(cluster: &Cluster, at: u64, name: &str, node: u64, state: S
     .await;
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[tokio::test(start_paused = true)]
 async fn the_lowest_running_node_that_reaches_a_router_looks_after_it_also_without_a_majority() {
     let mut cluster = Cluster::of(3).await;
     let _hall = switch_on(&cluster, HALL).await;
@@ -91,7 +91,7 @@ async fn the_lowest_running_node_that_reaches_a_router_looks_after_it_also_witho
     cluster.end().await;
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[tokio::test(start_paused = true)]
 async fn only_a_node_of_its_site_that_may_and_can_looks_after_a_router() {
     let mut cluster = Cluster::planned(3);
     for (id, site) in [(1, "paris"), (2, "berlin"), (3, "berlin")] {
@@ -127,7 +127,7 @@ async fn only_a_node_of_its_site_that_may_and_can_looks_after_a_router() {
     cluster.end().await;
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[tokio::test(start_paused = true)]
 async fn a_silent_or_wrong_router_degrades_the_cluster_and_holds_up_nothing() {
     let cluster = started(Cluster::planned(1), 1).await;
     let _hall = switch_on(&cluster, HALL).await;

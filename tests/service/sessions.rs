@@ -184,7 +184,7 @@ async fn regression_a_session_that_loses_its_leader_changes_nothing() {
     cluster.end().await;
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[tokio::test(start_paused = true)]
 async fn a_deposed_leader_finishes_no_session_and_keeps_that_of_its_successor() {
     let cluster = Cluster::with_lasting_leader(3).await;
     let deposed = cluster.leader().await;

@@ -269,7 +269,7 @@ async fn the_third_vote_stays_while_a_node_is_away() {
 }
 
 /// A node that is only cut off still counts the file as a voter.
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[tokio::test(start_paused = true)]
 async fn a_removed_node_that_was_cut_off_never_gets_the_file() {
     let mut cluster = Cluster::with_third_vote().await;
     // Both nodes still reach the folder, and one of them is first.
@@ -389,7 +389,7 @@ async fn the_file_is_no_dead_node() {
 }
 
 /// openraft keeps log entries that it is sending, and no node receives those for a free file.
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[tokio::test(start_paused = true)]
 async fn the_log_is_purged_while_the_third_vote_is_free() {
     let planned = Cluster::planned(2).keeping_leader();
     let cluster = planned.started_with_third_vote().await;
@@ -409,7 +409,7 @@ async fn the_log_is_purged_while_the_third_vote_is_free() {
     cluster.end().await;
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[tokio::test(start_paused = true)]
 async fn a_third_node_replaces_the_file() {
     let mut cluster = Cluster::with_third_vote().await;
     cluster.use_folder(41);

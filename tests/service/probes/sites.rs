@@ -196,7 +196,7 @@ async fn a_list_does_not_end_before_the_leader_has_the_verdicts_of_its_site() {
     cluster.end().await;
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[tokio::test(start_paused = true)]
 async fn a_leader_and_its_follower_without_a_majority_decide_alone_whatever_their_files_are() {
     let (mut cluster, services) = with_sites(Cluster::planned(5).keeping_leader(), &[""; 5]).await;
     set_list(
@@ -303,7 +303,7 @@ async fn an_earlier_member_blocks_the_new_settings() {
     cluster.end().await;
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[tokio::test(start_paused = true)]
 async fn after_a_repair_a_node_keeps_the_address_that_has_recovered_during_the_cut() {
     let (cluster, services) = with_sites(Cluster::planned(3), &["berlin", "berlin", "paris"]).await;
     let list = (DB, PARIS, Mode::Autonomous);

@@ -16,6 +16,7 @@ use node::NodeError;
 use node_config::Environment;
 use node_config::config::{Config, vote_folder};
 use proto::v1;
+use raft_store::disk::Work;
 use raft_store::raft::Member;
 use raft_store::state::MemoryStates;
 use std::collections::{BTreeMap, BTreeSet};
@@ -25,6 +26,7 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 use tempfile::TempDir;
 use third_vote::{MemoryFolder, State, VoteFile};
+use tokio::runtime::{Handle, RuntimeFlavor};
 use tokio::sync::oneshot;
 use tokio::task::JoinSet;
 use tokio::time::Instant;
@@ -37,6 +39,8 @@ pub(crate) struct Cluster {
     pub(crate) authority: Authority,
     /// When the CA was created. All certificates begin with it, so they are valid before a clock is set.
     pub(crate) created: Timestamp,
+    /// The clock of the nodes in a test that can pause the time.
+    runtime_clock: RuntimeClock,
     pub(crate) network: Arc<MemoryNetwork>,
     /// The shared folder for the third vote of two nodes.
     pub(crate) folder: MemoryFolder,
@@ -94,6 +98,24 @@ impl Clock for ClockAhead {
     }
 }
 
+/// A clock that follows the time of tokio, so that a skipped wait is no jump.
+#[derive(Clone, Copy, Debug)]
+struct RuntimeClock {
+    begun: Instant,
+    begun_at: Timestamp,
+}
+
+impl Clock for RuntimeClock {
+    fn now(&self) -> Timestamp {
+        let elapsed = u64::try_from(self.begun.elapsed().as_millis()).unwrap();
+        Timestamp::from_millis(self.begun_at.as_millis() + elapsed)
+    }
+
+    fn seed(&self) -> u128 {
+        SystemClock.seed()
+    }
+}
+
 impl Cluster {
     /// Creates certificates and configurations for `size` nodes, without starting them.
     pub(crate) fn planned(size: u64) -> Self {
@@ -110,6 +132,10 @@ impl Cluster {
             id,
             authority: Authority::new(id, now).unwrap(),
             created: now,
+            runtime_clock: RuntimeClock {
+                begun: Instant::now(),
+                begun_at: now,
+            },
             network: MemoryNetwork::new(),
             folders: (1..=size).map(|id| (id, folder.connection())).collect(),
             folder,
@@ -398,10 +424,12 @@ impl Cluster {
 
     pub(crate) fn environment(&self, id: u64) -> Environment {
         let real = Environment::real();
+        let can_pause = Handle::current().runtime_flavor() == RuntimeFlavor::CurrentThread;
         Environment {
             network: Arc::new(self.network.connect_node(Some(self.address(id)))),
             clock: match self.ahead {
                 Some((wrong, ahead)) if wrong == id => Arc::new(ahead),
+                _ if can_pause => Arc::new(self.runtime_clock),
                 // Without the earliest time of a release, these tests run on any day.
                 _ => Arc::new(ClockAhead(Duration::ZERO)),
             },
@@ -410,6 +438,12 @@ impl Cluster {
             kernel_files: None,
             store: raft_store::Environment {
                 states: Arc::new(self.states.clone()),
+                // Paused time would skip ahead while another thread writes.
+                work: if can_pause {
+                    Work::Inline
+                } else {
+                    Work::Threads
+                },
                 ..real.store
             },
             ..real

@@ -60,7 +60,7 @@ async fn a_healthy_node_reports_every_part_as_healthy() {
     cluster.end().await;
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[tokio::test(start_paused = true)]
 async fn a_node_without_a_quorum_is_live_and_returns_unavailable() {
     let mut cluster = Cluster::planned(3);
     cluster.start(1);
