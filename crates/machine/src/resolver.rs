@@ -8,6 +8,7 @@
 
 mod additions;
 mod answers;
+pub(crate) mod comparison;
 pub(crate) mod container;
 pub(crate) mod control;
 mod editors;
@@ -38,6 +39,7 @@ pub(crate) mod upstream;
 mod verify;
 pub(crate) mod withdraw;
 
+pub(crate) use additions::DNSMASQ_FILE;
 pub(crate) use editors::uci as openwrt;
 pub(crate) use files::published;
 pub use kinds::Kind;
@@ -47,7 +49,7 @@ pub use report::Connection;
 
 use crate::User;
 use crate::system::own_node::{OwnNode, config_path, load};
-use crate::system::{Service, require_linux, require_root};
+use crate::system::{Service, flash_copy, require_linux, require_root};
 use additions::Additions;
 use answers::Answers;
 use executor::{Executor, Failed};
@@ -93,6 +95,8 @@ pub struct Connect {
     pub upstream: Vec<IpAddr>,
     /// The upstream servers of the machine whose place this one takes. The command tries them first.
     pub inherited_upstream: Vec<IpAddr>,
+    /// Whether the resolver takes the settings that it lacks from the others of its site.
+    pub follows_site: bool,
 }
 
 /// Lists the steps that connect the resolver, and performs them if `arguments` say so.
@@ -116,12 +120,14 @@ pub async fn connect(arguments: &Connect, user: &impl User) -> Result<Connection
     }
 
     if plan.resolver.kind.has_dnsmasq() && !arguments.pin_upstream {
-        if arguments.apply {
+        if let Some(lack) = &plan.upstream.lack {
+            user.warn(&pinning::with_remedy(lack));
+        } else if arguments.apply {
             pinning::offer(user).await?;
-        } else {
+        } else if plan.upstream.added.is_empty() {
             pinning::warn(user);
         }
-        report.upstream_follows_dhcp = pinning::at_risk().is_some();
+        report.upstream_follows_dhcp = pinning::is_at_risk();
     }
     Ok(report)
 }
@@ -249,7 +255,7 @@ pub(crate) async fn disconnect(service: Service) -> Result<Vec<String>, Failure>
     Ok(remove_additions(&node).await?.notes)
 }
 
-fn not_found() -> Failure {
+pub(crate) fn not_found() -> Failure {
     if node_config::image::is_image() {
         return Failure::of(reasons::NO_RESOLVER, "the container of the node sees no resolver").hint(
             "start the resolver, and give the node's container `pid: host` and the other lines of deploy/compose.yaml \
@@ -267,6 +273,7 @@ async fn apply(node: &OwnNode, first: &Plan, arguments: &Connect) -> Result<Conn
         let plan = later.as_ref().unwrap_or(first);
         let Failed { failure, loss, .. } = match perform(node, plan, arguments).await {
             Ok(connected) => {
+                flash_copy::allow_standby()?;
                 return Ok(Connection {
                     taken_back: notes,
                     ..connected

@@ -79,6 +79,16 @@ fn kept_records_answer_after_a_boot_of_openwrt_until_the_node_runs() {
 
     machine.run("/etc/init.d/router-hosts restart");
     machine.until(&format!("test \"$({answers})\" = '{current}'"));
+
+    // An installation that was only upgraded lacks the permission.
+    let port = machine.run(
+        "kill $(cat /var/run/router-hosts-names/standby.pid) || true
+        while ss -Hlun | grep -q :25353; do sleep 0.1; done
+        rm /etc/router-hosts/names/standby-allowed
+        /etc/init.d/router-hosts-names boot
+        ss -Hlun sport = :25353",
+    );
+    assert_eq!(port, "");
 }
 
 #[test]

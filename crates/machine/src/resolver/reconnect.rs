@@ -4,6 +4,7 @@ use super::additions::Additions;
 use super::executor::Executor;
 use super::plan::Plan;
 use super::{Connect, chosen_resolver, make_plan, not_found};
+use crate::system::flash_copy;
 use crate::system::own_node::{OwnNode, config_path};
 use reports::failure::{Failure, reasons};
 
@@ -26,7 +27,10 @@ pub(crate) async fn connect() -> Result<Option<String>, Failure> {
         .connect(&plan, Default::default())
         .await;
     match executed {
-        Ok(_) => Ok(None),
+        Ok(_) => {
+            flash_copy::allow_standby()?;
+            Ok(None)
+        }
         Err(failed) if failed.left_to_user.is_some() => Ok(failed.left_to_user),
         Err(failed) => Err(failed.failure),
     }

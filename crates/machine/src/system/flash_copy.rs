@@ -38,6 +38,11 @@ pub(crate) fn save() {
     }
 }
 
+/// Lets the script answer the records after a boot. That opens a port, which an upgrade alone must not do.
+pub(crate) fn allow_standby() -> Result<(), Failure> {
+    call("allow_standby")
+}
+
 /// Deletes the copy and the script.
 pub(crate) fn remove() -> Result<(), Failure> {
     call("remove")
