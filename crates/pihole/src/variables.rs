@@ -18,7 +18,7 @@ impl Variables {
     }
 
     /// Whether one of them fixes a setting such as `dns.hosts`. Pi-hole ignores their case.
-    pub(crate) fn fix(&self, setting: &str) -> bool {
+    pub fn fix(&self, setting: &str) -> bool {
         let wanted = ComposeVariable::name_of(setting);
         self.0.iter().any(|name| name.eq_ignore_ascii_case(&wanted))
     }

@@ -36,7 +36,12 @@ impl<P: Place, U: User> Migration<'_, P, U> {
         match shareable(&node) {
             Ok(_) if asks => {
                 self.user.tell(CONSEQUENCES);
-                self.report.starts_sharing = self.user.agrees("Share the list?").await?;
+                let question = if self.arguments.is_part_of_setup {
+                    "Share the list, and move any other entries to the cluster?"
+                } else {
+                    "Share the list?"
+                };
+                self.report.starts_sharing = self.user.agrees(question).await?;
                 if self.arguments.share && !self.report.starts_sharing {
                     return Err(Failure::of(reasons::DECLINED, "nothing was changed"));
                 }
@@ -100,6 +105,9 @@ impl<P: Place, U: User> Migration<'_, P, U> {
             record.first_read = Some(FirstRead::of(&start, &node.config.name, record.revision));
             record.list_start = Some(start);
             self.journal.save(record)?;
+        }
+        if list.loads_slowly() {
+            self.user.note(SLOW_LOADS);
         }
         let _spinner = self.user.spinner("sharing the list");
         // A node that restarts would wait for this client.
@@ -243,6 +251,9 @@ Pi-hole's Local DNS Records can list the cluster's hosts. An edit there then rea
 So Pi-hole's users can change the cluster's names; without a Pi-hole password, the whole LAN can.
 Teleporter backups keep the hosts, but lack the cluster's static leases and other records.
 ";
+
+const SLOW_LOADS: &str = "with FTLCONF_webserver_api_password, Pi-hole can drop an edit that closely follows another; \
+    if a tool edits the list, remove that variable: Pi-hole keeps the password";
 
 const CURRENT_TIME: Duration = Duration::from_secs(60);
 const PAUSE: Duration = Duration::from_millis(250);

@@ -58,11 +58,7 @@ impl PiHoleList {
 
     /// Why only the user can change the list, with the remedy as its hint.
     pub(crate) fn lock(&self) -> Result<Option<Failure>, Failure> {
-        let variables = match &self.pihole {
-            Some(pihole) => pihole.pihole_variables(),
-            None => Variables::default(),
-        };
-        let (cause, remedy) = match self.parse(&self.text()?)?.lock(HOSTS, &variables) {
+        let (cause, remedy) = match self.parse(&self.text()?)?.lock(HOSTS, &self.variables()) {
             None => return Ok(None),
             Some(Lock::ReadOnly) => (
                 "its settings are read-only",
@@ -76,6 +72,18 @@ impl PiHoleList {
         let message = format!("Pi-hole's Local DNS Records cannot be shared, because {cause}");
         let failure = Failure::of(reasons::RESOLVER_MANUAL, message);
         Ok(Some(failure.hint(remedy)))
+    }
+
+    /// Whether Pi-hole hashes a password whenever it loads its settings. It drops the edits that arrive meanwhile.
+    pub(crate) fn loads_slowly(&self) -> bool {
+        self.variables().fix("webserver.api.password")
+    }
+
+    fn variables(&self) -> Variables {
+        match &self.pihole {
+            Some(pihole) => pihole.pihole_variables(),
+            None => Variables::default(),
+        }
     }
 
     /// Restarts the node with the table and the permissions.
