@@ -5,13 +5,14 @@ use clap::error::ErrorKind;
 use clap::{Arg, Command, CommandFactory as _};
 use std::fs;
 use std::path::Path;
+use std::sync::LazyLock;
 
-/// The definition, including what clap adds, such as `--help`.
-pub(crate) fn definition() -> Command {
+/// The definition, including what clap adds, such as `--help`. Thousands of lines are checked against it.
+static DEFINITION: LazyLock<Command> = LazyLock::new(|| {
     let mut definition = Cli::command();
     definition.build();
     definition
-}
+});
 
 /// Every command with its full name, the program itself first.
 pub(crate) fn commands() -> Vec<(String, Command)> {
@@ -22,7 +23,7 @@ pub(crate) fn commands() -> Vec<(String, Command)> {
         }
     }
     let mut all = Vec::new();
-    collect(&definition(), "router-hosts", &mut all);
+    collect(&DEFINITION, "router-hosts", &mut all);
     all
 }
 
@@ -49,7 +50,7 @@ pub(crate) fn problems_of_text(text: &str) -> Vec<String> {
 /// The error of a command line without the program's name; `None` also for prose about the program.
 fn problem(line: &str) -> Option<String> {
     let line = line.split(['#', '>']).next().unwrap_or(line);
-    let mut here = definition();
+    let mut here = &*DEFINITION;
     let mut value_next = false;
     let mut words = words(line).into_iter().peekable();
     while let Some(word) = words.next() {
@@ -73,8 +74,7 @@ fn problem(line: &str) -> Option<String> {
             value_next = takes && !word.contains('=') && !stuck_together(word);
             continue;
         }
-        let next = here.find_subcommand(word).cloned();
-        match next {
+        match here.find_subcommand(word) {
             Some(next) => here = next,
             None if here.get_positionals().next().is_some() => {}
             None if is_placeholder(word) => return None,

@@ -396,7 +396,7 @@ fn any_retention() -> impl Strategy<Value = Retention> {
 }
 
 proptest! {
-    #![proptest_config(test_support::cases(256))]
+    #![proptest_config(test_support::cases(test_support::size(64, 256)))]
 
     #[test]
     fn snapshots_and_history_equal_full_copies(

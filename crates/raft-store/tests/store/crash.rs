@@ -76,7 +76,8 @@ fn a_power_cut_at_any_operation_loses_nothing_acknowledged() {
     let steps = whole.disk.counts().changes();
     assert!(steps > 80, "the run has only {steps} steps");
 
-    for (cut, seed) in (0..steps).flat_map(|cut| (0..3).map(move |seed| (cut, seed))) {
+    let seeds = test_support::size(1, 3);
+    for (cut, seed) in (0..steps).flat_map(|cut| (0..seeds).map(move |seed| (cut, seed))) {
         let machine = Machine::default();
         machine.disk.cut_after(cut);
         let mut acknowledged = Acknowledged::default();
