@@ -99,6 +99,7 @@ pub fn plan(file: &Declaration, rows: &[Host]) -> Result<Plan, Vec<Conflict>> {
             conflicts.insert((line, set), conflict);
         } else if set.name.hostname == row.hostname {
             replaced.push(row);
+            steps.extend(undeclared_machine_names(row, &declared));
         } else {
             steps.push(without_declared_aliases(row, &declared));
         }
@@ -274,6 +275,22 @@ fn without_declared_aliases(row: &Host, declared: &BTreeMap<RecordSet, u32>) -> 
     }
 }
 
+/// A new host for the names of a machine that the file leaves out when it adopts the machine's host (ADR 75).
+fn undeclared_machine_names(row: &Host, declared: &BTreeMap<RecordSet, u32>) -> Option<Step> {
+    if !row.is_automatic() {
+        return None;
+    }
+    let rest = row.without_names(&|name: &Hostname| {
+        row.record_sets()
+            .any(|set| set.name.hostname == *name && declared.contains_key(&set))
+    })?;
+    Some(Step {
+        action: Action::Create,
+        before: None,
+        after: Some(rest),
+    })
+}
+
 /// The conflict of a step that takes undeclared aliases or the reservation from a host without an owner.
 fn undeclared_loss(
     step: &Step,
@@ -281,7 +298,7 @@ fn undeclared_loss(
     macs: &BTreeSet<Mac>,
 ) -> Option<Conflict> {
     let old = step.before()?;
-    if owner_tag(old).is_some() {
+    if owner_tag(old).is_some() || old.is_automatic() {
         return None;
     }
     let mut sets = old.record_sets();

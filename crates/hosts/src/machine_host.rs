@@ -1,9 +1,9 @@
 //! The hosts that `vip add` makes for the names of the machines (ADR 75).
 //!
-//! The user has not asked for them, so they yield to any other host with the same name and address.
+//! The user has not asked for them, so they yield a name to any other host with that name and their address.
 
 use crate::host::HostFields;
-use crate::value::Tag;
+use crate::value::{Aliases, Hostname, Tag};
 
 /// The start of the tag that names the node whose address a host follows.
 pub const NODE_TAG_PREFIX: &str = "address-of-node:";
@@ -19,11 +19,26 @@ impl HostFields {
         if self.is_record() || !matches!(self.tags.as_slice(), [tag] if is_node_tag(tag)) {
             return false;
         }
+        let label = self.hostname.first_label();
+        if self.names().any(|name| name.first_label() != label) {
+            return false;
+        }
         let unedited = Self {
+            aliases: self.aliases.clone(),
             tags: self.tags.clone(),
             ..Self::new(self.data.clone(), self.hostname.clone())
         };
         *self == unedited
+    }
+
+    /// This host without the names that are taken; `None` if no name is left.
+    pub fn without_names(&self, is_taken: &dyn Fn(&Hostname) -> bool) -> Option<Self> {
+        let mut kept = self.names().filter(|name| !is_taken(name)).cloned();
+        Some(Self {
+            hostname: kept.next()?,
+            aliases: Aliases::new(kept.collect()).expect("the list has not grown"),
+            ..self.clone()
+        })
     }
 }
 

@@ -1,6 +1,6 @@
 //! Keeps the names of the machines of a virtual IP in the cluster. Otherwise each resolver knows only its own machine.
 //!
-//! Each name is a host, with a tag that names the node whose address it follows (ADR 75).
+//! A machine has one host, with aliases. Its tag names the node whose address it follows (ADR 75).
 
 mod wanted;
 
@@ -10,12 +10,13 @@ use client::choices::Wait;
 use client::client_files::ClientFiles;
 use client::{Client, Request, RequestKey, View, atomic_file};
 use hosts::{
-    Address, Host, HostFields, HostPatch, HostRef, Hostname, NODE_TAG_PREFIX, RecordName,
-    RequestId, Tag, Tags,
+    Address, Aliases, Host, HostFields, HostPatch, HostRef, Hostname, NODE_TAG_PREFIX, RecordName,
+    RequestId, Tag, Tags, sort,
 };
 use node_config::config::Config;
 use proto::cluster::{NodeStatus, StatusResponse};
 use reports::failure::{Failure, reasons};
+use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
 use std::time::{Duration, Instant};
 use vip::Interfaces;
@@ -25,6 +26,8 @@ use vip::Interfaces;
 pub(crate) struct MachineNames {
     additions: Vec<HostFields>,
     moves: Vec<(Host, Address)>,
+    /// The hosts that get further names, with their new fields. The leader deletes automatic hosts that had these names.
+    extensions: Vec<(Host, HostFields)>,
     /// The hosts of removed nodes whose addresses now belong to other nodes.
     deletions: Vec<Host>,
     /// The names that stand for another address than that of their machine, each with its node.
@@ -46,13 +49,20 @@ impl MachineNames {
             let stored = tagged
                 .iter()
                 .filter(|host| host.enabled && follows(host, node));
-            let mut known = Vec::from_iter(stored.map(|host| host.hostname.to_string()));
+            let stored_names = stored.clone().flat_map(|host| {
+                // An alias such as `dns` is the user's.
+                host.names()
+                    .filter(|name| name.first_label() == host.hostname.first_label())
+            });
+            let mut known = Vec::from_iter(stored_names.map(Hostname::to_string));
             if node.id == own {
                 known.extend(wanted::in_system_hosts(&node.name)?);
             }
             let domains = wanted::domains(&machines, &status.routers, address);
             let names = wanted::names(node, &machines, known, &domains);
-            plan.add_missing(client, node, address, names).await?;
+            let missing = plan.missing(client, node, address, names).await?;
+            let automatic = stored.filter(|host| host.is_automatic()).collect();
+            plan.unite(node, address, automatic, missing)?;
         }
         Ok(plan)
     }
@@ -79,14 +89,14 @@ impl MachineNames {
         plan
     }
 
-    /// Adds no name if one stands for another address: `expand-hosts` could give that name a second address.
-    async fn add_missing(
+    /// The `names` that the cluster lacks. None if one stands for another address: `expand-hosts` could give that name a second address.
+    async fn missing(
         &mut self,
         client: &mut Client,
         node: &NodeStatus,
         address: Address,
         names: Vec<Hostname>,
-    ) -> Result<(), Failure> {
+    ) -> Result<Vec<Hostname>, Failure> {
         let mut missing = Vec::new();
         for name in names {
             let holders = holders(client, &name).await?;
@@ -101,20 +111,49 @@ impl MachineNames {
                 || lease.is_some_and(|lease| lease.ip_address != address.to_string())
             {
                 self.taken.push((name, node.name.clone()));
-                return Ok(());
+                return Ok(Vec::new());
             }
-            missing.push(HostFields {
-                tags: Tags::new(Vec::from_iter(tag_of(node))).expect("one tag is not too many"),
-                ..HostFields::new(address, name)
-            });
+            missing.push(name);
         }
-        self.additions.extend(missing);
+        Ok(missing)
+    }
+
+    /// Plans one host with the `missing` names and those of the `automatic` hosts. Version 0.7 has made a host for each name.
+    fn unite(
+        &mut self,
+        node: &NodeStatus,
+        address: Address,
+        mut automatic: Vec<&Host>,
+        missing: Vec<Hostname>,
+    ) -> Result<(), Failure> {
+        if missing.is_empty() && automatic.len() <= 1 {
+            return Ok(());
+        }
+        // The oldest full name comes first, so that it stays the reverse name.
+        sort::by_key(&mut automatic, |host| host.id);
+        let stored = automatic.iter().flat_map(|host| host.names()).cloned();
+        let mut names = Vec::from_iter(stored.chain(missing));
+        sort::by_key(&mut names, |name| !name.as_str().contains('.'));
+
+        let hostname = names.remove(0);
+        let united = HostFields {
+            aliases: Aliases::new(names).map_err(Failure::usage)?,
+            tags: Tags::new(Vec::from_iter(tag_of(node))).expect("one tag is not too many"),
+            ..HostFields::new(address, hostname)
+        };
+        match automatic.first() {
+            Some(&oldest) => self.extensions.push((oldest.clone(), united)),
+            None => self.additions.push(united),
+        }
         Ok(())
     }
 
     /// Whether it changes no host.
     pub(crate) const fn is_empty(&self) -> bool {
-        self.additions.is_empty() && self.moves.is_empty() && self.deletions.is_empty()
+        self.additions.is_empty()
+            && self.extensions.is_empty()
+            && self.moves.is_empty()
+            && self.deletions.is_empty()
     }
 
     /// Makes the changes, tells the user of each, and waits until they are published.
@@ -131,25 +170,43 @@ impl MachineNames {
                 host.hostname
             ));
         }
+        let mut moved_versions = BTreeMap::new();
         for (host, address) in &self.moves {
             let patch = HostPatch {
                 address: Some(*address),
                 ..HostPatch::default()
             };
             let id = HostRef::Id(host.id);
-            revision = client
+            let moved = client
                 .update_host(&id, &patch, Some(host.version), &new_key()?)
-                .await?
-                .revision;
+                .await?;
+            revision = moved.revision;
+            moved_versions.insert(host.id, moved.value.host.version);
             user.note(&format!(
                 "Moved the host {} to {address}, the new address of its machine.",
                 host.hostname
             ));
         }
+        for (host, united) in &self.extensions {
+            let patch = HostPatch {
+                hostname: Some(united.hostname.clone()),
+                aliases: Some(united.aliases.clone()),
+                ..HostPatch::default()
+            };
+            let version = moved_versions.get(&host.id).unwrap_or(&host.version);
+            revision = client
+                .update_host(&HostRef::Id(host.id), &patch, Some(*version), &new_key()?)
+                .await?
+                .revision;
+            user.note(&format!(
+                "The host {} now has the other names of its machine as aliases.",
+                united.hostname
+            ));
+        }
         for host in &self.additions {
             revision = client.add_host(host, &new_key()?).await?.revision;
             user.note(&format!(
-                "Added the host {} ({}), so that all resolvers know this name of the machine.",
+                "Added the host {} ({}), so that all resolvers know this machine.",
                 host.hostname, host.data
             ));
         }

@@ -174,3 +174,20 @@ fn an_adoption_does_not_end_a_reservation() {
     cluster.apply("{owner: a, hosts: {nas.lan: {ip: 10.0.0.7, mac: '00:00:5e:00:53:01'}}}");
     assert_eq!(cluster.plan(NAS).count(Action::Update), 1);
 }
+
+#[test]
+fn a_file_adopts_one_name_of_a_machine_and_leaves_it_the_others() {
+    let mut cluster = Cluster::new();
+    let machine = HostFields {
+        tags: Tags::new(vec![Tag::parse("address-of-node:nas").unwrap()]).unwrap(),
+        aliases: Aliases::new(vec!["nas".parse().unwrap()]).unwrap(),
+        ..row("nas.lan A 10.0.0.7")
+    };
+    cluster.run(&Command::AddHost(machine)).unwrap();
+    cluster.apply(NAS);
+    let mut rows = cluster.rows();
+    rows.retain(|row| row.is_automatic());
+    let names = rows.iter().flat_map(|row| row.names());
+    assert_eq!(Vec::from_iter(names.map(hosts::Hostname::as_str)), ["nas"]);
+    assert_eq!(cluster.plan(NAS).steps, []);
+}

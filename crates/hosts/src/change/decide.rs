@@ -21,7 +21,7 @@ use crate::snapshot::rollback::roll_back;
 use crate::snapshot::schedule::is_scheduled;
 use crate::snapshot::{Difference, Label, MANUAL, SnapshotId};
 use crate::trust::{self, MemberNames};
-use crate::value::{Revision, Role, Stamp};
+use crate::value::{Hostname, Revision, Role, Stamp};
 use crate::{record, reservation};
 
 /// Decides which change `command` makes to `hosts`.
@@ -103,8 +103,41 @@ pub(crate) fn decide_with<E: From<Rejection>>(
     Ok(Decision::Commit(change))
 }
 
-/// Plans `change`, and adds the deletions of the [automatic](HostFields::is_automatic) hosts that are in its way.
+/// Plans `change`, and adds the events by which [automatic](HostFields::is_automatic) hosts yield the names that it needs.
 fn plan_replacing_automatic(hosts: &Projection, change: &mut Change) -> Result<Plan, Rejection> {
+    let requested = change.events.len();
+    let planned = plan_deleting_automatic(hosts, change)?;
+    let deleted = change.events.len() - requested;
+    if deleted == 0 {
+        return Ok(planned);
+    }
+
+    // That plan shows which names are needed. A host with further names stays.
+    let mut events = Vec::new();
+    for deletion in change.events.drain(..deleted) {
+        if let Event::HostDeleted { old, .. } = &deletion
+            && let Some(rest) = untaken_part(old, &planned)
+        {
+            events.extend(update_events(old, &rest));
+        } else {
+            events.push(deletion);
+        }
+    }
+    events.append(&mut change.events);
+    change.events = events;
+    plan(hosts, hosts.next_revision(), change)
+}
+
+/// `host` without the names that `planned` gives to other hosts at its address.
+fn untaken_part(host: &Host, planned: &Plan) -> Option<HostFields> {
+    host.without_names(&|name: &Hostname| {
+        let mut others = planned.touched.values().flat_map(|row| &row.after);
+        others.any(|other| other.data == host.data && other.names().any(|held| held == name))
+    })
+}
+
+/// Plans `change`, and puts the deletions of the automatic hosts that are in its way before its events.
+fn plan_deleting_automatic(hosts: &Projection, change: &mut Change) -> Result<Plan, Rejection> {
     let mut replaced = 0;
     loop {
         let planned = plan(hosts, hosts.next_revision(), change);
@@ -128,7 +161,7 @@ fn plan_replacing_automatic(hosts: &Projection, change: &mut Change) -> Result<P
     }
 }
 
-/// Each replaced host costs another plan of the whole change. A machine has two or three names.
+/// Each replaced host costs another plan of the whole change. Version 0.7 has made two or three for each machine.
 const REPLACED_AUTOMATIC_MAX: usize = 32;
 
 fn draft(

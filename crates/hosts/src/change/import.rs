@@ -210,8 +210,12 @@ impl<'a> Import<'a> {
         }
         let only_automatic = owners.iter().all(|(_, other)| self.is_automatic(*other));
         if only_automatic && (!self.mode.skips() || self.is_lost(row, owner)) {
-            // `decide` deletes the other owners.
-            self.replace(owner, index, row);
+            // `decide` takes the row's names from the owners that it does not replace.
+            if self.mode.is_exact() || self.has_all_names(row, owner) {
+                self.replace(owner, index, row);
+            } else {
+                self.enter(index, row, None);
+            }
             return;
         }
         match self.mode {
@@ -228,6 +232,19 @@ impl<'a> Import<'a> {
         }
         let held_by = self.holder(owner);
         self.conflict(index, row, name, held_by);
+    }
+
+    /// Whether `row` has each name of the existing host `owner`.
+    fn has_all_names(&self, row: &HostFields, owner: Owner) -> bool {
+        let Owner::Host(id) = owner else {
+            return false;
+        };
+        let mut names = self
+            .hosts
+            .host(id)
+            .into_iter()
+            .flat_map(|host| host.names());
+        names.all(|name| row.names().any(|held| held == name))
     }
 
     fn is_automatic(&self, owner: Owner) -> bool {

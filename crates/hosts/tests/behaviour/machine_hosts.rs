@@ -5,6 +5,9 @@ use hosts::{Command, HostFields, HostPatch, Tag, Tags};
 
 use crate::world::{World, aliases, reason, row};
 
+const MACHINE: [&str; 1] = ["10.0.0.11 attic.lan attic"];
+
+/// As version 0.7 has made them.
 const OF_VIP_ADD: [&str; 2] = ["10.0.0.11 attic", "10.0.0.11 attic.lan"];
 
 fn with_tagged_hosts(lines: &[&str]) -> World {
@@ -62,7 +65,32 @@ fn an_import_that_adds_nothing_leaves_them_alone() {
 
 #[test]
 fn one_that_the_user_has_edited_does_not_yield() {
-    let mut world = with_tagged_hosts(&["10.0.0.11 attic.lan # mine"]);
-    let added = world.run(&Command::AddHost(row("10.0.0.11 attic.lan")));
-    assert_eq!(reason(added), "DUPLICATE");
+    for edited in ["10.0.0.11 attic.lan # mine", "10.0.0.11 attic.lan dns.lan"] {
+        let mut world = with_tagged_hosts(&[edited]);
+        let added = world.run(&Command::AddHost(row("10.0.0.11 attic.lan")));
+        assert_eq!(reason(added), "DUPLICATE");
+    }
+}
+
+#[test]
+fn one_with_aliases_yields_only_the_needed_name() {
+    for line in OF_VIP_ADD {
+        let mut world = with_tagged_hosts(&MACHINE);
+        let revision = world.add(line).version;
+        assert_eq!(world.lines(), OF_VIP_ADD);
+
+        let partial = false;
+        world.run(&Command::Undo { revision, partial }).unwrap();
+        assert_eq!(world.lines(), MACHINE);
+    }
+}
+
+#[test]
+fn an_import_leaves_it_the_other_names() {
+    let line = "10.0.0.11 attic.lan dns.lan";
+    for mode in [Skip, Move, Strict, Replace, ReplaceLine] {
+        let mut world = with_tagged_hosts(&MACHINE);
+        world.import(&[line], mode).unwrap();
+        assert_eq!(world.lines(), ["10.0.0.11 attic", line], "{mode:?}");
+    }
 }

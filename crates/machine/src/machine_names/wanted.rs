@@ -12,7 +12,7 @@ use std::path::Path;
 
 /// The names that `node` reports, the `known` ones, and the short ones of both in `domains`.
 ///
-/// Full names come first, because the oldest host of an address is its reverse name.
+/// Full names come first, because the first name of a host is its reverse name.
 pub(super) fn names(
     node: &NodeStatus,
     machines: &[&NodeStatus],
