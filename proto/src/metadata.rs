@@ -32,6 +32,9 @@ pub const CONSEQUENCE: &str = "router-hosts-consequence";
 pub const COMPARE: &str = "router-hosts-compare";
 /// A header of `/healthz`, present while the node passes a change to Unbound, which may then pause its answers.
 pub const RESOLVER_LOADING: &str = "router-hosts-resolver-loading";
+
+/// A header of `/healthz`: the virtual addresses whose claims this machine can end, separated by commas (ADR 49).
+pub const NEEDLESS_CLAIMS: &str = "router-hosts-needless-claims";
 /// The log index the answering node had applied.
 pub const APPLIED: &str = "router-hosts-applied";
 /// The name of the answering node.

@@ -1,8 +1,9 @@
 //! Asks the port of a node for health checks, which needs no certificate.
 
 use http_reply::Reply;
-use proto::metadata::RESOLVER_LOADING;
+use proto::metadata::{NEEDLESS_CLAIMS, RESOLVER_LOADING};
 use std::io;
+use std::net::Ipv4Addr;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 
@@ -36,6 +37,8 @@ pub struct HealthAnswer<'a> {
     pub has_other_lines: bool,
     /// Whether the node is passing a change to Unbound.
     pub is_resolver_loading: bool,
+    /// The virtual addresses whose claims this machine can end.
+    pub needless_claims: Vec<Ipv4Addr>,
 }
 
 impl<'a> HealthAnswer<'a> {
@@ -44,6 +47,7 @@ impl<'a> HealthAnswer<'a> {
         let reply = Reply::parse(answer.as_bytes())?;
         let body = str::from_utf8(reply.body?).ok()?;
         let checks: Vec<_> = body.lines().filter_map(HealthCheck::parse).collect();
+        let claims = String::from_utf8_lossy(reply.header(NEEDLESS_CLAIMS).unwrap_or_default());
         Some(Self {
             is_healthy: match reply.status? {
                 200 => Some(true),
@@ -52,6 +56,10 @@ impl<'a> HealthAnswer<'a> {
             },
             has_other_lines: checks.len() < body.lines().count(),
             is_resolver_loading: reply.header(RESOLVER_LOADING).is_some(),
+            needless_claims: claims
+                .split(',')
+                .filter_map(|ip| ip.trim().parse().ok())
+                .collect(),
             checks,
         })
     }

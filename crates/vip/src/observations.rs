@@ -59,6 +59,9 @@ pub struct Observation {
     /// Whether the machine has its own address in this network only from DHCP.
     #[serde(default)]
     pub depends_on_dhcp: bool,
+    /// Whether the resolver was silent when this machine last held the address, within the last minute.
+    #[serde(default)]
+    pub was_silent_as_holder: bool,
 }
 
 impl Observation {

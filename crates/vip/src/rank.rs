@@ -99,6 +99,8 @@ pub struct Ranking {
     hand_over_due: u8,
     /// Until when this machine takes back the address that it has handed over.
     returns_until: Option<Instant>,
+    /// When the own resolver was last silent while this machine held the address, unless it has served the address since.
+    silent_as_holder: Option<Instant>,
 }
 
 #[derive(Debug, Default)]
@@ -146,6 +148,9 @@ impl Ranking {
             is_starting: !self.has_missed && !self.is_answering(),
             is_unasked: self.was_unasked && !self.is_answering(),
             lacks_arp: self.lacks_arp,
+            was_silent_as_holder: self
+                .silent_as_holder
+                .is_some_and(|at| now < at + SILENCE_REPORT_TIME),
             upstream_answers: upstream.and_then(Upstream::result),
             answers_itself: match self.own_misses {
                 0 => self.answers_itself.then_some(true),
@@ -182,6 +187,22 @@ impl Ranking {
         self.fell = Some(now);
         if self.holds || self.is_returning(now) {
             self.returns_until = Some(now + RETURN_TIME);
+        }
+    }
+
+    /// Notes that the own resolver has missed a round, also one that the rank ignores. That explains a standby's claim.
+    pub const fn note_silence(&mut self, now: Instant) {
+        if self.holds {
+            self.silent_as_holder = Some(now);
+        }
+    }
+
+    /// Ends a claim because the earlier holder reports that its resolver was silent. A new claim stays until the rank of that
+    /// machine has had the time to fall.
+    pub fn end_needless_claim(&mut self, now: Instant) {
+        if self.claim.is_some_and(|since| now >= since + CLAIM_TIME) {
+            self.claim = None;
+            self.fell = Some(now);
         }
     }
 
@@ -284,6 +305,12 @@ impl Ranking {
         if self.holds && !round.holds && !has_fallen {
             // The other machine may have claimed the address. Without a pause, two deaf machines would take turns at once.
             self.no_claim_before = Some(now + PAUSE_AFTER_LOSS);
+        }
+        if !round.resolver_answers {
+            self.note_silence(now);
+        } else if round.holds {
+            // A claim for the silence may still arrive just after its end.
+            self.silent_as_holder.take_if(|at| now >= *at + CLAIM_TIME);
         }
         self.holds = round.holds;
         self.note_own_address(round);
@@ -417,6 +444,9 @@ const CLAIMING: u8 = 250;
 const CLAIM_TIME: Duration = Duration::from_secs(3);
 const CLAIMED_TIME: Duration = Duration::from_hours(1);
 const OLD_NAMES_TIME: Duration = Duration::from_secs(30);
+
+/// How long a machine reports a silence after it has lost the address. Busy nodes need several polls to pass that on.
+const SILENCE_REPORT_TIME: Duration = Duration::from_mins(1);
 
 /// The misses before a claim. A holder whose resolver has died loses the address sooner, by its rank.
 const MISSES: u8 = 4;

@@ -94,6 +94,7 @@ fn report(
         router_id: vip.router_id.get().into(),
         prefer: vip.prefer,
         depends_on_dhcp: found.depends_on_dhcp,
+        was_silent_as_holder: found.was_silent_as_holder,
         no_upstream_check: vip.no_upstream_check,
         ..VirtualAddress::default()
     };

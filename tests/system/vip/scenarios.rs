@@ -331,6 +331,23 @@ fn a_claim_is_reported_until_the_printed_remedy() {
     lan.until_status_has(A, "\"healthy\"");
 }
 
+#[test]
+fn a_claim_during_a_slow_reload_ends_by_itself() {
+    Machine::boot().needs(&["keepalived", "nft"]);
+    let lan = Lan::with_nodes(2);
+    // After a write, the holder keeps its rank for four silent rounds. The firewall lets the standby win that race.
+    lan.block(A, QUERIES);
+    lan.run(
+        A,
+        "touch /etc/hosts; kill -STOP $(cat /run/dnsmasq/dnsmasq.pid)",
+    );
+    until(&lan.machines[B], &has_rank(250));
+    lan.run(A, "kill -CONT $(cat /run/dnsmasq/dnsmasq.pid)");
+    lan.unblock(A);
+    lan.answers_from(A);
+    lan.until_status_has(A, "\"healthy\"");
+}
+
 fn a_missing_option_is_reported_until_the_printed_remedy() {
     let lan = Lan::with_nodes(2);
     lan.run(A, &format!("{ADD} --prefer"));

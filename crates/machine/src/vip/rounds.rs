@@ -182,6 +182,7 @@ impl<'a> Rounds<'a> {
                 let file_age = self.resolver_file_age().await?;
                 let delivery_age = self.last_loading.get().map(|seen| seen.elapsed());
                 if grace.excuses_silence(file_age, delivery_age) {
+                    ranking.borrow_mut().note_silence(Instant::now());
                     interfaces = Interfaces::list();
                     continue;
                 }
@@ -375,6 +376,12 @@ impl<'a> Rounds<'a> {
             let health = health_of(answer.as_ref(), &files);
             for it in &self.all {
                 it.ranking.borrow_mut().note_node(Instant::now(), health);
+                if answer
+                    .iter()
+                    .any(|answer| answer.needless_claims.contains(&it.vip.address))
+                {
+                    it.ranking.borrow_mut().end_needless_claim(Instant::now());
+                }
             }
             let is_replaced = self.all.iter().all(|it| it.ranking.borrow().is_replaced());
             self.rests

@@ -8,7 +8,7 @@ use http_body_util::Full;
 use hyper::header::{ALLOW, CONTENT_TYPE, HOST, HeaderValue};
 use hyper::http::request::Parts;
 use hyper::{Method, Response, StatusCode};
-use proto::metadata::RESOLVER_LOADING;
+use proto::metadata::{NEEDLESS_CLAIMS, RESOLVER_LOADING};
 
 pub(super) type Answer = Response<Full<Bytes>>;
 
@@ -46,7 +46,7 @@ pub(super) async fn answer(node: &Node, head: Parts) -> Answer {
     }
 }
 
-/// The checks of the names. A header tells `vip run` that a pause of the resolver is no failure now.
+/// The checks of the names. Headers tell `vip run` that a pause of the resolver is no failure now, and which claims to end.
 async fn health(node: &Node, query: &Query) -> Answer {
     let mut answer = checked(query, checks::names(node, query).await);
     let cluster = &node.sources.cluster;
@@ -57,7 +57,36 @@ async fn health(node: &Node, query: &Query) -> Answer {
         let value = HeaderValue::from_static("true");
         answer.headers_mut().insert(RESOLVER_LOADING, value);
     }
+    let claims = needless_claims(node);
+    if !claims.is_empty()
+        && let Ok(value) = HeaderValue::from_str(&claims.join(","))
+    {
+        answer.headers_mut().insert(NEEDLESS_CLAIMS, value);
+    }
     answer
+}
+
+/// The addresses that this machine has claimed from a holder whose resolver was silent. That holder's rank shows such a fault.
+fn needless_claims(node: &Node) -> Vec<String> {
+    let cluster = &node.sources.cluster;
+    let reports = cluster.board.vips.borrow().clone().unwrap_or_default();
+    let mut addresses = Vec::new();
+    for (own, _) in reports {
+        if own.rank < u32::from(diagnosis::rank::CLAIMED) {
+            continue;
+        }
+        let is_explained = cluster
+            .polled()
+            .iter()
+            .filter(|other| other.id != cluster.handles.id)
+            .filter(|other| own.earlier_holder.is_empty() || other.name == own.earlier_holder)
+            .flat_map(|other| &other.vips)
+            .any(|report| report.address == own.address && report.was_silent_as_holder);
+        if is_explained {
+            addresses.push(own.address);
+        }
+    }
+    addresses
 }
 
 /// Whether the request is for this node. A browser always sends a `Host` header; some load balancers do not.

@@ -153,6 +153,7 @@ fn lasting(report: &VirtualAddress) -> VirtualAddress {
         answers_itself: false,
         fails_upstream_alone: false,
         depends_on_dhcp: false,
+        was_silent_as_holder: false,
         earlier_holder: String::new(),
         ..report.clone()
     }

@@ -217,6 +217,23 @@ fn a_preference_counts_after_the_names_were_current_once() {
 }
 
 #[test]
+fn a_silence_of_the_holder_ends_one_claim_and_hides_no_firewall() {
+    let mut lan = Lan::of(&[true, false]);
+    let reports_silence = |lan: &Lan| lan.machines[0].0.observation(lan.now).was_silent_as_holder;
+    lan.faults(0).firewall = true;
+    lan.run(3);
+    lan.machines[0].0.note_silence(lan.now);
+    assert_eq!(lan.run(10), [1]);
+    assert!(reports_silence(&lan));
+
+    lan.machines[1].0.end_needless_claim(lan.now);
+    assert_eq!(lan.rank(1), FULL);
+    assert_eq!(lan.run(10), [1, 5]);
+    assert!(!reports_silence(&lan));
+    assert_eq!(lan.rank(1), CLAIMED);
+}
+
+#[test]
 fn a_claim_beats_a_preference_and_is_repeated_at_once_after_its_hour() {
     let mut lan = Lan::of(&[true, false]);
     lan.faults(0).firewall = true;
