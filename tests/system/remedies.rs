@@ -386,7 +386,7 @@ fn a_stopped_service(switch: &Switch) {
 
     let line = "router-hosts status -f table | tee /dev/stderr | head -1 | grep";
     only.until(&format!(
-        "{line} '^DNS works at 192.168.1.53: n11 answers.$'"
+        "{line} '^DNS works at 192.168.1.53 for local names: n11 answers.$'"
     ));
     only.run("systemctl stop dnsmasq; router-hosts host add tv.lan 10.0.0.7");
     // The node has saved the settings of its machine, too.
@@ -543,8 +543,26 @@ fn all_resolvers_of_a_virtual_ip_know_the_names_of_its_machines() {
         until_answers(machine, "n12", 12);
     }
 
-    // A file adopts one name, and leaves nothing to add.
+    // The hosts of version 0.7 become one.
     let again = format!("{ADD} --if-not-exists");
+    let hosts = || {
+        first
+            .json("router-hosts host list")
+            .as_array()
+            .unwrap()
+            .len()
+    };
+    assert_eq!(hosts(), 2);
+    first.run("router-hosts host add n12 192.168.1.12 --tag address-of-node:n12");
+    assert_eq!(hosts(), 3);
+    first.run(&again);
+    assert_eq!(hosts(), 2);
+    assert_eq!(
+        first.json("router-hosts host get n12")["hostname"],
+        "n12.lan"
+    );
+
+    // A file adopts one name, and leaves nothing to add.
     first.run("printf 'owner: git\\nhosts:\\n  n11.lan: 192.168.1.11\\n' | router-hosts apply -");
     assert_eq!(first.json(&again)["changed"], false);
 
@@ -701,6 +719,31 @@ fn a_sandbox_and_a_lost_machine(switch: &Switch) {
     let status = first.json("router-hosts status");
     assert_eq!(status["backup"]["schedule"]["node"], "n13", "{status:#}");
     assert!(!Value::from(problems(&first)).to_string().contains("n12"));
+}
+
+#[test]
+fn after_a_new_lease_the_first_remedy_on_both_nodes_is_about_the_address() {
+    let switch = Switch::boot();
+    let attic = node(&switch, 11, None, "");
+    let cellar = node(&switch, 12, Some(&attic), "");
+    for (leader, ip) in [("n11", "192.168.1.21"), ("n12", "192.168.1.31")] {
+        attic.until(&format!("router-hosts cluster transfer-leader {leader}"));
+        attic.until("router-hosts status -f table | grep '^healthy: both nodes answer$'");
+        attic.until("grep -Fx $(hostname -I | cut -d' ' -f1) /var/lib/router-hosts/ADDRESS");
+        attic.run(&format!(
+            "ip -4 address flush dev eth0; ip address add {ip}/24 dev eth0"
+        ));
+        let command = format!("router-hosts config set address {ip}");
+        for (machine, words) in [
+            (&attic, &*command),
+            (&cellar, "n11 may have got another address"),
+        ] {
+            machine.until(&format!(
+                "router-hosts status -f table 2>&1 | tee /dev/stderr | grep -m1 -E 'remedy:|config set' | grep -F '{words}'"
+            ));
+        }
+        attic.run(&command);
+    }
 }
 
 #[test]

@@ -123,8 +123,8 @@ impl Failure {
             return self;
         }
         self.hint(
-            "permit that port in the leader's firewall, or run `router-hosts config set address ADDRESS` on its \
-             machine if its address has changed",
+            "the leader may have got another address: run `router-hosts status` there as root, which then prints the \
+             command; otherwise permit that port in the leader's firewall",
         )
     }
 

@@ -21,6 +21,8 @@ pub enum MemberFault {
     },
     /// The cluster accepts no changes, because of the link of `node`. The leader runs, so no election or recovery helps.
     LinkStopsChanges { node: String, link: Link },
+    /// The cluster accepts no changes while `machine` has the IP address `new` in place of its node's address.
+    MoveStopsChanges { new: String, machine: Machine },
     /// The node does not answer.
     Silent {
         /// Unknown during the first seconds.
@@ -102,12 +104,11 @@ impl MemberFault {
             } => no_majority(stop, seen_by, silent, *third_vote, *may_have_moved),
             Self::LinkStopsChanges { node, link } => {
                 let Description { fact, remedy, .. } = link.describe(node);
-                let fact = format!("hosts cannot be changed here: {fact}");
-                Code::NoMajority
-                    .described(Severity::Stops, fact, remedy)
-                    .advised(": ")
-                    .announces(NO_QUORUM, MAJORITY_IS_BACK.to_owned())
-                    .capitalized()
+                stopped_changes(&fact, remedy)
+            }
+            Self::MoveStopsChanges { new, machine } => {
+                let cause = format!("the address of {} has changed", machine.name);
+                stopped_changes(&cause, set_address(machine, new))
             }
             Self::Silent {
                 since,
@@ -124,8 +125,7 @@ impl MemberFault {
             Self::AddressLost { new, machine } => {
                 let fact =
                     format!("{node} has the new address {new}, and its node still has the old one");
-                let task = Task::RunAsRoot(&["config", "set", "address", new]);
-                let remedy = machine.run(task, &format!("set the address {new}"));
+                let remedy = set_address(machine, new);
                 Code::AddressLost.degrades(fact, remedy).advised(": ")
             }
             Self::NotFollowing { leader } => {
@@ -163,6 +163,20 @@ impl MemberFault {
             }
         }
     }
+}
+
+fn stopped_changes(cause: &str, remedy: Remedy) -> Description {
+    let fact = format!("hosts cannot be changed here: {cause}");
+    Code::NoMajority
+        .described(Severity::Stops, fact, remedy)
+        .advised(": ")
+        .announces(NO_QUORUM, MAJORITY_IS_BACK.to_owned())
+        .capitalized()
+}
+
+fn set_address(machine: &Machine, new: &str) -> Remedy {
+    let task = Task::RunAsRoot(&["config", "set", "address", new]);
+    machine.run(task, &format!("set the address {new}"))
 }
 
 fn no_majority(
@@ -267,8 +281,8 @@ impl Link {
             Self::Uncalled { leader, address } => {
                 let fact = format!("{node} hears leader {leader}, but cannot call it at {address}");
                 let remedy = format!(
-                    "permit that port in the firewall of {leader}, or run `router-hosts config set address ADDRESS` there if its \
-                     address has changed"
+                    "{}; otherwise permit that port in the firewall of {leader}",
+                    moved_remedy(leader)
                 );
                 Code::LeaderUncalled
                     .degrades(fact, Remedy::ByHand(remedy))

@@ -13,6 +13,15 @@ use std::net::IpAddr;
 pub(super) fn no_majority(survey: &Survey) -> Option<Finding> {
     let stop = survey.leader().err()?;
     let nodes = &survey.nodes;
+    if let Some((node, new)) = nodes
+        .iter()
+        .find_map(|node| Some((node, new_address(node)?)))
+    {
+        return Some(Subject::cluster().has(MemberFault::MoveStopsChanges {
+            new: new.to_string(),
+            machine: diagnosis::wire::machine(node),
+        }));
+    }
     let blocked = nodes
         .iter()
         .filter(|leader| is_blocked(leader, &survey.voters));
@@ -71,11 +80,15 @@ fn may_have_moved(survey: &Survey, node: &NodeStatus) -> bool {
 }
 
 pub(super) fn lost_address(node: &NodeStatus) -> Option<Finding> {
-    let new: IpAddr = node.services.as_ref()?.new_address.parse().ok()?;
+    let new = new_address(node)?;
     Some(Subject::node(&node.name).has(MemberFault::AddressLost {
         new: new.to_string(),
         machine: diagnosis::wire::machine(node),
     }))
+}
+
+fn new_address(node: &NodeStatus) -> Option<IpAddr> {
+    node.services.as_ref()?.new_address.parse().ok()
 }
 
 /// This node forwards changes to another node than the leader, or to none. A node that the leader does not reach is

@@ -49,8 +49,8 @@ pub(super) const ROWS: &[Row] = &[
         code: Code::LeaderUncalled,
         cause: |s| (node(s, 3).uncalled_leader, node(s, 1).address) = (1, "10.0.0.1:50051".into()),
         verdict: "degraded",
-        explanation: "n3 hears leader n1, but cannot call it at 10.0.0.1:50051: permit that port in the firewall of n1, or run \
-                      `router-hosts config set address ADDRESS` there if its address has changed",
+        explanation: "n3 hears leader n1, but cannot call it at 10.0.0.1:50051: n1 may have got another address: run \
+                      `router-hosts status` there as root, which then prints the command; otherwise permit that port in the firewall of n1",
         alarms: &[],
     },
     Row {

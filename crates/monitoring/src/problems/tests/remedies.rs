@@ -204,3 +204,15 @@ fn a_silent_machine_can_be_replaced_only_with_a_majority() {
         assert!(!advice(evidence).contains("--replaces"));
     }
 }
+
+#[test]
+fn without_quorum_the_first_remedy_on_a_moved_machine_sets_its_address() {
+    let survey = survey(|s| {
+        s.confirmed.clear();
+        node(s, 1).services.get_or_insert_default().new_address = "10.0.0.200".into();
+    });
+    let first = survey.problems().remove(0);
+    assert_eq!(first.code, Code::NoMajority);
+    let remedy = first.remedy.to_string();
+    assert!(remedy.contains("config set address 10.0.0.200"), "{remedy}");
+}
