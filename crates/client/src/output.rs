@@ -8,11 +8,12 @@ use indicatif::{ProgressBar, ProgressFinish, ProgressStyle};
 use reports::failure::{Failure, reasons};
 use reports::user_command;
 use reports::{
-    Page, Report, escape_controls, failure_as_json, json, lines_table, table, visible, write_json,
+    Page, Report, escape_controls, failure_as_json, json, lines_table, table, visible, wrap_prose,
+    write_json,
 };
 use std::ffi::OsString;
 use std::io::{self, IsTerminal as _, Write as _};
-use std::os::fd::AsFd as _;
+use std::os::fd::AsFd;
 use std::time::Duration;
 use tokio::io::Interest;
 use tokio::net::unix::pipe;
@@ -90,6 +91,9 @@ impl Output {
         let write = |out: &mut dyn io::Write| match self.format {
             // Written in pieces: a long report need not fit into memory.
             Format::Json => write_json(report, out),
+            Format::Table if self.page.width.is_some() => {
+                out.write_all(fitted(&self.text(report), io::stdout()).as_bytes())
+            }
             Format::Table | Format::Csv => out.write_all(self.text(report).as_bytes()),
         };
         write_report(&write, &|| report.done())
@@ -345,9 +349,18 @@ pub fn written(result: io::Result<()>) -> Result<(), Failure> {
     }
 }
 
-/// Writes to standard error. Errors are ignored: they cannot be reported.
+/// Writes to standard error, on a terminal with wrapped sentences. Errors are ignored: they cannot be reported.
 pub fn to_stderr(text: &str) {
+    let text = fitted(text, io::stderr());
     io::stderr().lock().write_all(text.as_bytes()).ok();
+}
+
+/// Wraps the sentences of `text`, if `stream` is a terminal that reports its size.
+fn fitted(text: &str, stream: impl AsFd) -> String {
+    match terminal_size::terminal_size_of(stream) {
+        Some((width, _)) => wrap_prose(text, width.0.into()),
+        None => text.to_owned(),
+    }
 }
 
 fn failure_as_text(failure: &Failure, color: bool) -> String {

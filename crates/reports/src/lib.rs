@@ -31,10 +31,12 @@ pub mod undo;
 pub mod user_command;
 mod visible;
 pub mod web;
+mod wrap;
 
 pub use json::{failure_as_json, json, json_line, write_json};
 pub use table::lines_table;
 pub use visible::{escape_controls, is_invisible, visible};
+pub use wrap::wrap_prose;
 
 use serde::Serialize;
 use serde_json::Value;

@@ -154,6 +154,8 @@ impl Machine {
                 command.args(variables.iter().filter(|text| !text.starts_with("HOME=")));
             }
         }
+        // The probe takes 5 s. It runs again below `sudo`, which drops the variable.
+        command.arg("ROUTER_HOSTS_NO_LAN_PROBE=1");
         command.args(["sh", "-euc", checked(script)]);
         command
     }
@@ -166,10 +168,18 @@ impl Machine {
 
     /// As [`Self::type_in`], with these answers.
     pub(crate) fn type_keys(&self, script: &str, keys: &str) -> (String, bool) {
-        let command = self.shell(&["HOME=/root", "NO_COLOR=1", "TERM=dumb"], script);
-        let (shown, status) = on_terminal(&command, keys, 100);
+        // The terminal reports no size, so tables fit `COLUMNS`, and each sentence stays on its line.
+        let command = self.shell(
+            &["HOME=/root", "NO_COLOR=1", "TERM=dumb", "COLUMNS=100"],
+            script,
+        );
+        let (shown, status) = on_terminal(&command, keys, 0);
         // The keys were pressed in advance, so the terminal has shown them first.
-        let shown = shown.trim_start_matches('\n').replace("[Y/n] ", "[Y/n]\n");
+        let shown = shown.strip_prefix(keys).unwrap_or(&shown);
+        let mut shown = shown.trim_start_matches('\n').to_owned();
+        for end in ["[Y/n]", "[y/N]", "(Enter: none):"] {
+            shown = shown.replace(&format!("{end} "), &format!("{end}\n"));
+        }
         (shown, status == Some(0))
     }
 

@@ -1,10 +1,11 @@
 //! Asks for confirmation.
 
+use client::output::to_stderr;
 use client::signals::Interrupt;
 use reports::failure::{Failure, reasons};
 use rustix::termios::{LocalModes, OptionalActions, tcgetattr, tcsetattr};
 use std::fmt;
-use std::io::{self, BufRead as _, IsTerminal as _, Read as _, Write as _};
+use std::io::{self, BufRead as _, IsTerminal as _, Read as _};
 use std::thread;
 use tokio::sync::oneshot;
 
@@ -104,8 +105,7 @@ impl Confirmation {
         };
         let question = format!("{question} [y]es, {edit}[n]o: ");
         loop {
-            // If this fails, standard input ends as well, which means no.
-            io::stderr().lock().write_all(question.as_bytes()).ok();
+            to_stderr(&question);
             let answer = read_line(interrupt).await?;
             let answer = answer.unwrap_or_else(|| "no".to_owned());
             match answer.trim().to_ascii_lowercase().as_str() {
@@ -121,18 +121,23 @@ impl Confirmation {
 /// Asks a question; every answer but `y` and `yes` means no.
 pub(super) async fn affirms(question: &str, interrupt: &mut Interrupt) -> Result<bool, Failure> {
     let question = format!("{question} [y/N] ");
-    // If this fails, standard input ends as well.
-    io::stderr().lock().write_all(question.as_bytes()).ok();
+    to_stderr(&question);
     let answer = read_line(interrupt).await?.unwrap_or_default();
     let answer = answer.trim().to_ascii_lowercase();
     Ok(matches!(answer.as_str(), "y" | "yes"))
 }
 
+/// Asks a question. An empty line means yes, and the end of standard input no.
+pub(super) async fn agrees(question: &str) -> Result<bool, Failure> {
+    let answer = line(&format!("{question} [Y/n] "), &mut Interrupt::watch()).await?;
+    let word = answer.trim().to_ascii_lowercase();
+    Ok(!answer.is_empty() && matches!(word.as_str(), "" | "y" | "yes"))
+}
+
 /// Reads a line of text, after a question if there is a terminal. It is empty at the end of standard input.
 pub(super) async fn line(question: &str, interrupt: &mut Interrupt) -> Result<String, Failure> {
     if io::stdin().is_terminal() {
-        // If this fails, standard input ends as well.
-        io::stderr().lock().write_all(question.as_bytes()).ok();
+        to_stderr(question);
     }
     Ok(read_line(interrupt).await?.unwrap_or_default())
 }

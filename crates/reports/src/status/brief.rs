@@ -1,8 +1,8 @@
 //! The status for people at a terminal: few columns, states in words, and at most 100 characters in a line.
 
-use super::problem::COMMAND_INDENT;
 use super::{NodeStatus, Role, Status, Verdict};
 use crate::table::Table;
+use crate::wrap::wrapped;
 use crate::{Page, Report};
 use hosts::{Timestamp, counted};
 use proto::cluster as pb;
@@ -154,59 +154,5 @@ impl Brief<'_> {
     }
 }
 
-/// Breaks lines between words, and indents their continuations. A longer word stays whole: it may be a path to copy.
-/// So does a command.
-pub(super) fn wrapped(text: &str, width: usize) -> String {
-    let mut out = String::new();
-    for line in text.lines() {
-        if line.starts_with(COMMAND_INDENT) {
-            out.extend([line, "\n"]);
-            continue;
-        }
-        let words = line.trim_start();
-        let indent = line.strip_suffix(words).unwrap_or_default();
-        out.push_str(indent);
-        let mut used = 0;
-        for word in words_and_commands(words) {
-            let length = word.chars().count();
-            if used > 0 && indent.len() + used + 1 + length > width {
-                out.extend(["\n ", indent]);
-                used = 1;
-            }
-            if used > 0 {
-                out.push(' ');
-                used += 1;
-            }
-            out.push_str(word);
-            used += length;
-        }
-        out.push('\n');
-    }
-    out
-}
-
-/// Splits `line` at the spaces that are not between backticks.
-fn words_and_commands(line: &str) -> impl Iterator<Item = &str> {
-    let mut is_quoted = false;
-    line.split(move |character| {
-        is_quoted ^= character == '`';
-        character == ' ' && !is_quoted
-    })
-}
-
 /// The longest line, also on a wider terminal.
 const WIDTH: u16 = 100;
-
-#[cfg(test)]
-mod tests {
-    use super::wrapped;
-
-    #[test]
-    fn a_line_is_not_broken_inside_a_command() {
-        let text = wrapped("if it is gone, run `sed -i 1d leases; reboot` there", 20);
-        assert_eq!(
-            text,
-            "if it is gone, run\n  `sed -i 1d leases; reboot`\n  there\n"
-        );
-    }
-}

@@ -2,6 +2,7 @@
 
 use super::some;
 use crate::user_command;
+use crate::wrap::COMMAND_INDENT;
 use proto::cluster as pb;
 use serde::Serialize;
 
@@ -150,9 +151,6 @@ impl ListedProblem {
         lines
     }
 }
-
-/// Begins a line that is never broken.
-pub(super) const COMMAND_INDENT: &str = "      ";
 
 #[cfg(test)]
 mod tests {

@@ -121,8 +121,7 @@ impl Status {
 
     /// Whether DNS works, and an empty line.
     pub(super) fn dns_line(&self, page: Page) -> String {
-        let line =
-            super::brief::wrapped(&self.dns.line, page.width.map_or(usize::MAX, usize::from));
+        let line = crate::wrap::wrapped(&self.dns.line, page.width.map_or(usize::MAX, usize::from));
         let verdict = match self.dns.state {
             DnsState::Works => Verdict::Healthy,
             DnsState::Impaired => Verdict::Degraded,

@@ -49,12 +49,12 @@ impl machine::User for Terminal<'_> {
         prompt::affirms(&escape_controls(question), interrupt).await
     }
 
-    /// An empty line means yes, and the end of standard input no.
     async fn agrees(&self, question: &str) -> Result<bool, Failure> {
-        let question = escape_controls(&format!("{question} [Y/n] "));
-        let answer = prompt::line(&question, &mut Interrupt::watch()).await?;
-        let word = answer.trim().to_ascii_lowercase();
-        Ok(!answer.is_empty() && matches!(word.as_str(), "" | "y" | "yes"))
+        prompt::agrees(&escape_controls(question)).await
+    }
+
+    async fn line(&self, question: &str) -> Result<String, Failure> {
+        prompt::line(&escape_controls(question), &mut Interrupt::watch()).await
     }
 
     async fn secret(&self, question: &str) -> Result<String, Failure> {
