@@ -94,6 +94,28 @@ fn a_terminal_shows_the_letters_of_a_name_in_warnings_and_in_watch() {
 }
 
 #[test]
+fn a_terminal_asks_for_a_replaced_address_and_for_a_pasted_placeholder() {
+    let cluster = Cluster::of(1);
+    let cli = cluster.via_any();
+    let typed = |line: &str, keys| test_support::on_terminal(&cli.command(line), keys, 40).0;
+    cli.line("host add nas.lan 10.0.0.7 --alias files.lan")
+        .json();
+    let shown = typed("host add nas.lan 10.0.0.8 --tag media", "\n");
+    assert!(shown.contains("address 10.0.0.7.\nReplace it?"), "{shown}");
+    let host = cli.get("files.lan").json();
+    assert_eq!(host["ip_address"], "10.0.0.8");
+    assert_eq!(host["tags"], json!(["media"]));
+
+    assert!(!typed("host add nas.lan fd00::8", "\n").contains("Replace"));
+    typed("host add nas.lan 10.0.0.9", "n\n");
+    assert_eq!(cli.line("host list").json().as_array().unwrap().len(), 3);
+
+    let shown = typed("alarm add URL --summary", "http://127.0.0.1:9/hush\n");
+    let destinations = cli.line("alarm list").json().to_string();
+    assert!(destinations.contains("127.0.0.1:9"), "{shown}");
+}
+
+#[test]
 fn a_second_import_moves_a_wildcard_and_a_cname() {
     let cluster = Cluster::of(1);
     let cli = cluster.via_any();

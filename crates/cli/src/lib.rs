@@ -6,6 +6,7 @@
 mod args;
 mod commands;
 mod output;
+mod placeholder;
 mod refused_session;
 
 use args::{Cli, errors};
@@ -16,6 +17,7 @@ use std::process::ExitCode;
 
 /// Runs a command line. The first argument is the name of the program.
 pub fn run(arguments: &[OsString]) -> ExitCode {
+    let arguments = &*placeholder::filled(arguments);
     // Read before parsing, so that it also applies to parse errors.
     let plain = arguments.iter().any(|argument| argument == "--no-color");
     let definition = || {

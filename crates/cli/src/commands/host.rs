@@ -7,6 +7,7 @@ pub(super) mod import;
 pub(super) mod patch;
 pub(super) mod read_first;
 mod rename;
+mod replace;
 pub(super) mod resolve;
 
 use super::lease;

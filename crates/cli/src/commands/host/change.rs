@@ -3,7 +3,7 @@
 use super::if_not_exists::add_if_missing;
 use super::patch::{Patch, aliases, tags};
 use super::read_first::{self, Target};
-use super::resolve;
+use super::{replace, resolve};
 use crate::args::host::{Add, Delete, HostRef, Remark, Update};
 use crate::commands::wait;
 use crate::output::UpdatedFields;
@@ -30,6 +30,25 @@ pub(super) async fn add(add: Add, client: &mut Client, output: &Output) -> Resul
     };
     let request = wait::request(&add.change, client)?;
     let lifetime = add.expires;
+    // A repeated request must be the same as the first one.
+    let may_ask =
+        !add.if_not_exists && add.change.request_id.is_none() && output.format() == Format::Table;
+    if may_ask && let Some(old) = replace::ask(&host, client, output).await? {
+        let patch = replace::patch(&old, &host, lifetime)?;
+        let id = hosts::HostRef::Id(old.id);
+        let answer = client
+            .update_host(&id, &patch, Some(old.version), &request.key)
+            .await?;
+        note_fields(&old, &answer.value.host, output);
+        return report(
+            Outcome::Updated,
+            answer,
+            request.comparing(true),
+            client,
+            output,
+        )
+        .await;
+    }
     let send = async |client: &mut Client| client.add_expiring(&host, lifetime, &request.key).await;
     let (outcome, answer) = if add.if_not_exists {
         add_if_missing(&host, lifetime.is_some(), client, send).await?
