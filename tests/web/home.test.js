@@ -148,7 +148,7 @@ scenario('the names that a dead server moves are one line', async ({ page }) => 
   for (const name of names) await api('DELETE', `/failover/${name}`);
 });
 
-scenario('a setup with nothing to do has no red mark, and To do comes first', async (test) => {
+scenario('a setup with nothing to do has no red mark, and no list of dangers', async (test) => {
   const { page } = test;
   const cost = (part, name, backups, atRouter) => ({
     part, name, is_down: false, changes: 'continues', failover: null, backups,
@@ -162,7 +162,7 @@ scenario('a setup with nothing to do has no red mark, and To do comes first', as
   await sees(row(page, 'n1'), /^End$/);
   await sees(row(page, 'Router gateway'), /^Ends$/);
   assert.equal(await page.locator('main :is(.bad, .warn)').count(), 0);
-  assert.equal(await page.getByRole('heading', { level: 2 }).first().innerText(), 'To do');
+  assert.equal(await page.getByRole('heading', { level: 2 }).first().innerText(), 'If this fails');
   assert.deepEqual(await inspect(page, 'finished setup'), []);
 });
 

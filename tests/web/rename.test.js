@@ -1,7 +1,7 @@
-// A new name for a device, in the form of one of its hosts.
+// The form of one host: a new name for its device, typing during a save, and the host of a node.
 
 import assert from 'node:assert/strict';
-import { button, field, scenario, sees, signIn } from './browser.js';
+import { button, field, row, scenario, screenshot, sees, signIn } from './browser.js';
 import { addHost, api } from './cluster.js';
 import { inspect } from './inspect.js';
 
@@ -30,4 +30,35 @@ scenario('a rename takes the short alias and the other address along', async ({ 
   await button(page, 'Save').click();
   await sees(page, 'amp.rename.lan saved');
   assert.deepEqual(await names(), ['amp.rename.lan amp music.rename.lan', 'tuner.rename.lan tuner']);
+});
+
+scenario('what is typed during a save stays in the form', async ({ page }) => {
+  const { id } = await addHost('slow.rename.lan', '10.8.2.2');
+  await signIn(page, `host/${id}`);
+  await page.route(`**/hosts/${id}*`, async (route) => {
+    if (route.request().postData()?.includes('first')) await field(page, 'Comment').fill('second');
+    await route.continue();
+  });
+  await field(page, 'Comment').fill('first');
+  await field(page, 'Tags').fill('b a');
+  await button(page, 'Save').click();
+  await page.waitForFunction(() => document.querySelector('[name=tags]').value === 'a, b');
+  assert.equal(await field(page, 'Comment').inputValue(), 'second');
+  await field(page, 'Comment').press('Enter');
+  await button(page, 'Discard').waitFor({ state: 'detached' });
+  assert.equal((await api('GET', `/hosts/${id}`)).comment, 'second');
+});
+
+scenario('the host of a machine is marked as a node, and keeps its hidden tag', async ({ page }) => {
+  const { id } = await addHost('attic.rename.lan', '10.8.2.3', { aliases: ['attic'], tags: ['address-of-node:attic'] });
+  await signIn(page, 'names/attic.rename');
+  await sees(row(page, 'attic.rename.lan'), /^Node$/);
+  assert.doesNotMatch(await page.locator('main').innerText(), /address-of-node/);
+  await screenshot(page, 'host of a node');
+  await row(page, 'attic.rename.lan').getByRole('link').click();
+  assert.equal(await field(page, 'Tags').inputValue(), '');
+  await field(page, 'Tags').fill('dns');
+  await button(page, 'Save').click();
+  await sees(page, 'attic.rename.lan saved');
+  assert.deepEqual((await api('GET', `/hosts/${id}`)).tags, ['address-of-node:attic', 'dns']);
 });

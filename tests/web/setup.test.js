@@ -9,20 +9,35 @@ import { api, cli, healing, members } from './cluster.js';
 scenario('Setup has the cost of each failure and the commands to copy, and follows the loss of a node', async ({ page }) => {
   const { leader, followers: [lost] } = await members();
   await page.context().grantPermissions(['clipboard-read', 'clipboard-write']);
+  await page.route('**/api/v1/doctor', async (route) => route.fulfill({ json: { ...await api('GET', '/doctor'), has_sudo: true } }));
   await signIn(page, 'setup', leader.name);
   await sees(page, 'Changes survive the failure of any one machine');
   await sees(row(page, leader.name), 'Continue');
-  const todo = page.getByRole('list', { name: 'To do' }).getByRole('listitem');
-  await button(todo.filter({ hasText: 'No destination gets alarms' }), 'Copy').click();
-  await sees(todo, 'Copied');
-  assert.equal(await page.evaluate(() => navigator.clipboard.readText()), 'router-hosts alarm add URL --summary');
+  const items = (name) => page.getByRole('list', { name }).getByRole('listitem');
+  const alarms = items('Suggestions').filter({ hasText: 'No destination gets alarms' });
+  await button(alarms, 'Copy').first().click();
+  await sees(alarms, 'Copied');
+  await sees(alarms, /--heartbeat/);
+  assert.equal(await page.evaluate(() => navigator.clipboard.readText()), 'sudo router-hosts alarm add URL --summary');
+  assert.equal(await items('Suggestions').locator('.state').count(), 0);
+  await screenshot(page, 'dangers and suggestions');
+  await page.unrouteAll({ behavior: 'wait' });
   await healing(async () => {
     await cli('chaos', 'kill', lost.name);
     await sees(page, new RegExp(`^Changes end if .*${leader.name}`));
     await sees(page.getByRole('row', { name: new RegExp(`^${lost.name} Down`) }), 'Continue');
     await sees(row(page, leader.name).locator('.bad'), /^End$/);
-    await sees(todo.first(), new RegExp(`^${lost.name} (has been unreachable|cannot be reached)`));
+    await sees(items('Dangers').first(), new RegExp(`^${lost.name} (has been unreachable|cannot be reached)`));
   });
+});
+
+scenario('Setup has a column for DHCP if a node serves it', async ({ page }) => {
+  const doctor = await api('GET', '/doctor');
+  doctor.failures.forEach((cost, index) => Object.assign(cost, { dhcp: index ? 'continues' : 'ends' }));
+  await page.route('**/api/v1/doctor', (route) => route.fulfill({ json: doctor }));
+  await signIn(page, 'setup');
+  await sees(row(page, doctor.failures[0].name), 'Ends');
+  await sees(row(page, doctor.failures[1].name), 'Stays');
 });
 
 scenario('a destination is added, tested and removed, and a downloaded backup is the last one', async ({ page, allow }) => {
@@ -63,7 +78,7 @@ scenario('the card of DNS servers has the nodes with a resolver, or else their v
   })));
   await signIn(page, 'setup');
   const card = page.locator('.card', { has: page.getByRole('heading', { name: 'DNS servers' }) });
-  await sees(card, /give devices 192\.168\.1\.11 and 192\.168\.1\.12\. .*vip add/);
+  await sees(card, /give devices 192\.168\.1\.11 and 192\.168\.1\.12\.$/);
   vips = [[{ ...vip, state: 'holds', rank: 220 }], [{ ...vip, state: 'unfit', cause: 'its resolver does not answer' }]];
   await sees(card, /give devices 192\.168\.1\.53\.$/);
   assert.deepEqual(await card.getByRole('cell').allInnerTexts(), ['n1', 'eth0', 'Holds it', 'n2', 'eth0', 'Its resolver does not answer']);

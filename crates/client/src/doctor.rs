@@ -1,11 +1,17 @@
 //! What the next failure would cost, and what to do about it. A pure function of the status and the failover names.
 
 mod advice;
+mod announced;
 mod costs;
 mod dhcp;
+mod dhcp_servers;
+mod internet;
 mod router_loss;
+mod site;
 mod unshared;
 
+pub use announced::{probe_result, server_list};
+pub use internet::try_internet;
 pub use router_loss::{completing_routers, short_name_warning, short_name_warnings};
 pub use unshared::migration_advice;
 
@@ -64,8 +70,12 @@ pub fn examine(status: &Status, names: Option<&[Name]>) -> Doctor {
         critical: critical.map(str::to_owned).collect(),
         has_ended,
         danger,
-        caveat: dhcp::caveat(&judgement, &failures),
+        caveat: dhcp::caveat(status, &judgement, &failures),
         todo: advice::all(status, &judgement, &failures, &starting),
+        has_sudo: status
+            .nodes
+            .iter()
+            .all(|node| node.has_sudo || !node.reachable),
         starting,
         failures,
     }

@@ -16,7 +16,7 @@ pub struct Doctor {
     pub has_ended: bool,
     /// What has ended, or would end with which node, in words. Unless it is null, the exit status is 1.
     pub danger: Option<String>,
-    /// What the outcomes for DNS assume about the devices, in words; null if they assume nothing unknown.
+    /// What the outcomes assume about the devices, in words; null if they assume nothing unknown.
     pub caveat: Option<String>,
     /// The nodes that wait for their vote, or for the service of their virtual IP. That takes some seconds.
     pub starting: Vec<String>,
@@ -24,6 +24,8 @@ pub struct Doctor {
     pub failures: Vec<Cost>,
     /// The present problems, and then what the setup lacks.
     pub todo: Vec<Advice>,
+    /// Whether all nodes that answer have sudo. On a node, a command that may run anywhere needs root, too.
+    pub has_sudo: bool,
 }
 
 /// What still works without one part. A node that does not answer counts as failed in each.
@@ -39,6 +41,8 @@ pub struct Cost {
     pub changes: Outcome,
     /// Whether devices get answers. Each cost has the same addresses and sites, in one order.
     pub dns: Vec<DnsOutcome>,
+    /// Whether devices get addresses; null unless a node serves DHCP.
+    pub dhcp: Option<Outcome>,
     /// Whether failover names move; null if none has a check.
     pub failover: Option<Outcome>,
     /// Whether the daily backup runs; null without a schedule.
@@ -103,6 +107,28 @@ pub struct Advice {
     pub command: Option<String>,
     /// The nodes on each of which the command must run; empty: the text names the place, or any place will do.
     pub on: Vec<String>,
+    /// Whether it continues the task of the advice before it.
+    pub is_next_step: bool,
+}
+
+impl Advice {
+    /// The first step of a task, for no particular node.
+    pub fn new(level: Level, text: impl Into<String>, command: Option<String>) -> Self {
+        Self {
+            level,
+            text: text.into(),
+            command,
+            on: Vec::new(),
+            is_next_step: false,
+        }
+    }
+
+    /// The same as a further step. It must directly follow an advice of the same level.
+    #[must_use]
+    pub const fn into_next_step(mut self) -> Self {
+        self.is_next_step = true;
+        self
+    }
 }
 
 /// How urgent an advice is.

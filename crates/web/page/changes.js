@@ -1,6 +1,6 @@
 // Changes and differences of hosts and records, as History, Import and One name show them.
 
-import { amount, amountOf, author, capital, checkOptions, clock, day, decoded, letters, listed, moment } from './format.js';
+import { amount, amountOf, author, capital, checkOptions, clock, day, decoded, letters, listed, moment, nodeOf, userTags } from './format.js';
 import { answer } from './query.js';
 import { html, Icon, Name } from './ui.js';
 
@@ -16,7 +16,8 @@ export function fields(host) {
     [host.type ?? 'Address']: answer(host),
     'MAC address': host.mac ?? '',
     Aliases: host.aliases.map((alias) => letters(host, alias)).join(' '),
-    Tags: host.tags.join(' '),
+    Node: nodeOf(host) ?? '',
+    Tags: userTags(host).join(' '),
     Comment: host.comment ?? '',
     State: host.disabled ? 'disabled' : '',
     Site: host.policy_site ?? '',

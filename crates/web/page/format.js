@@ -125,3 +125,11 @@ export function checkOptions(source, prefix = '') {
   const [status, contains, host, wait] = ['status', 'contains', 'host', 'down_after_ms'].map((key) => source[prefix + key]);
   return [status && `status ${status}`, contains && `contains “${contains}”`, host && `host ${host}`, wait && `down after ${wait / 1000} s`].filter(Boolean).join(', ');
 }
+
+/** The node whose address a host follows. @param {{ tags: string[] }} host */
+export const nodeOf = ({ tags }) => tags.find(isNodeTag)?.slice(NODE_TAG.length);
+/** @param {{ tags: string[] }} host */
+export const userTags = ({ tags }) => tags.filter((tag) => !isNodeTag(tag));
+/** @param {string} tag */
+export const isNodeTag = (tag) => tag.startsWith(NODE_TAG);
+const NODE_TAG = 'address-of-node:';

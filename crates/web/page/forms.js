@@ -15,8 +15,9 @@ import { Failure, Hint, html, Icon, Notice, Progress, Prose } from './ui.js';
  * @template {Record<string, any>} Values
  * @param {Values} initial
  * @param {Record<string, string>} [places] the field for a reason, or for a field of the request with another name
+ * @param {{ staysOpen?: boolean }} [options] a form that ends with its save takes no input meanwhile, which would be lost
  */
-export function useForm(initial, places = {}) {
+export function useForm(initial, places = {}, { staysOpen = false } = {}) {
   const [values, setValues] = useState(initial);
   const [error, setError] = useState(/** @type {ApiError | undefined} */ (undefined));
   const [busy, setBusy] = useState(false);
@@ -25,6 +26,7 @@ export function useForm(initial, places = {}) {
   const place = error && (places[error.reason ?? ''] ?? places[error.field ?? ''] ?? error.field);
   return {
     values, error, busy, place, setError,
+    isLocked: busy && !staysOpen,
     /** The fields on the screen; they add themselves. @type {Set<string>} */
     shown: new Set(),
     /** @param {Partial<Values>} changes */
@@ -32,6 +34,10 @@ export function useForm(initial, places = {}) {
       setValues((before) => ({ ...before, ...changes }));
       if (place && place in changes) setError(undefined);
     },
+    /** Takes the saved values, except in the fields that were edited since the submit. @param {Values} saved */
+    setSaved: (saved) => setValues((now) => ({ ...saved, ...Object.fromEntries(Object.entries(now).filter(([field, value]) => value !== values[field])) })),
+    /** Closes the dialog of this form, and none that the user has opened since. */
+    close: () => void (life.isOver || closeDialog()),
     /** Ends the retries of a waiting change. */
     cancel: () => busy && life.retries.abort(),
     /**
@@ -78,7 +84,7 @@ export function Field({ form, name, label, optional, help, mono, options, tag = 
       <span><label for=${id}>${label}</label>${optional && html` <small>optional</small>`}</span>
       <${tag} id=${id} name=${name} class=${mono ? 'mono' : ''} value=${form.values[name]} autocomplete="off" autocapitalize="none"
         spellcheck=${false} required=${!optional} aria-invalid=${Boolean(error)} aria-describedby=${error || help ? `${id}-about` : undefined}
-        onInput=${(event) => form.set({ [name]: event.currentTarget.value })} ...${rest}>${options?.map(([value, text]) => html`<option value=${value}>${text}</option>`)}<//>
+        onInput=${(event) => form.set({ [name]: event.currentTarget.value })} ...${rest} ...${form.isLocked && { [options ? 'disabled' : 'readonly']: true }}>${options?.map(([value, text]) => html`<option value=${value}>${text}</option>`)}<//>
       ${error ? html`<${FieldError} id="${id}-about" error=${error} />` : help && html`<small id="${id}-about">${help}</small>`}
     </div>`;
 }
@@ -89,7 +95,7 @@ export const FieldError = ({ id, error }) => html`
 
 /** @param {{ form: Form, name: string, label: string, disabled?: boolean }} props */
 export const Check = ({ form, name, label, disabled }) => html`
-  <label class="check"><input type="checkbox" checked=${form.values[name]} disabled=${disabled}
+  <label class="check"><input type="checkbox" checked=${form.values[name]} disabled=${disabled || form.isLocked}
     onChange=${(event) => form.set({ [name]: event.currentTarget.checked })} />${label}</label>`;
 
 /** The progress of a form, and an error that belongs to no field. It follows the fields. @param {{ form: Form }} props */
@@ -148,8 +154,9 @@ export function Dialog({ title, form, onSubmit, action = 'Save', sheet, danger, 
 
 /** Asks before a change that cannot be undone. @param {Parent & { title: string, action: string, run: () => Promise<unknown>, warning?: ComponentChild }} props */
 export function Confirm({ title, action, run, warning, children }) {
-  const onSubmit = () => run().then(closeDialog);
-  return html`<${Dialog} danger title=${title} action=${action} form=${useForm({})} onSubmit=${onSubmit}><p>${children}</p>${warning}<//>`;
+  const form = useForm({});
+  const onSubmit = () => run().then(form.close);
+  return html`<${Dialog} danger title=${title} action=${action} form=${form} onSubmit=${onSubmit}><p>${children}</p>${warning}<//>`;
 }
 
 /** The most names that are deleted without a question. */

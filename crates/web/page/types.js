@@ -78,9 +78,9 @@
  *   backup?: { last: { at: string | null, node: string | null, by: string } | null, unsaved_changes: number, problem: string | null,
  *   schedule: { node: string | null, by: string, directory: string } | null } }} Status
  * @typedef {'continues' | 'partly' | 'ends' | 'unknown'} Outcome
- * @typedef {{ danger: string | null, caveat?: string | null, todo: { level: string, text: string, command: string | null, on: string[] }[],
+ * @typedef {{ danger: string | null, caveat?: string | null, has_sudo?: boolean, todo: { level: string, text: string, command: string | null, on: string[], is_next_step?: boolean }[],
  *   failures: { part: 'node' | 'site' | 'vote_file' | 'router', name: string, is_down: boolean, changes: Outcome, failover: Outcome | null,
- *   backups: Outcome | null, dns: { address: string | null, site: string | null, outcome: Outcome }[] }[] }} Doctor
+ *   backups: Outcome | null, dhcp?: Outcome | null, dns: { address: string | null, site: string | null, outcome: Outcome }[] }[] }} Doctor
  * @typedef {{ destination: string, node: string, error: string | null }} Delivery
  *
  * @typedef {{ id: string, name: string | null, role: string, created_by: string, ends_at: string | null }} Invitation

@@ -20,12 +20,11 @@ pub(super) fn all(
     let problems =
         ListedProblem::causes(&status.problems).filter(|(it, _)| !is_repeated(it, machines));
     let mut all: Vec<_> = problems.map(|(it, _)| problem(status, it)).collect();
-    all.extend(starting.iter().map(|node| Advice {
-        level: Level::Warning,
-        text: format!("{node} is starting: look again in some seconds"),
-        command: None,
-        on: Vec::new(),
+    all.extend(starting.iter().map(|node| {
+        let text = format!("{node} is starting: look again in some seconds");
+        Advice::new(Level::Warning, text, None)
     }));
+    all.extend(super::announced::advice(status, judgement));
     all.extend(vote(status, machines));
     all.extend(resolvers(machines, services));
     all.extend(machines.iter().filter_map(optional_steps));
@@ -37,39 +36,15 @@ pub(super) fn all(
     all.extend(failures.iter().flat_map(|cost| upstream(cost, services)));
     all.extend(super::router_loss::steps(judgement));
     all.extend(super::dhcp::advice(judgement));
+    all.extend(super::dhcp_servers::DhcpServers::of(status).advice());
     all.extend(services.iter().flat_map(super::migration_advice));
+    all.extend(super::site::dangers(machines));
     all.extend(unpinned_upstream(status, machines));
     let not_given = status
         .routers
         .iter()
         .filter_map(|it| give_virtual_address(it, status));
-    all.extend(not_given.map(|step| Advice {
-        level: Level::Suggestion,
-        text: step.text,
-        command: step.lines,
-        on: Vec::new(),
-    }));
-    let has_destination = |beats| status.destinations.iter().any(|it| it.heartbeat == beats);
-    let has_schedule = status.backup.iter().any(|it| it.schedule.is_some());
-    for (exists, text, command) in [
-        (
-            has_destination(false),
-            "No destination gets alarms",
-            "router-hosts alarm add URL --summary",
-        ),
-        (
-            has_destination(true),
-            "No service notices if all nodes fail",
-            "router-hosts alarm add URL --heartbeat",
-        ),
-        (
-            has_schedule,
-            "No node makes a daily backup",
-            &as_root(&["backup", "schedule", "DIR"], machines),
-        ),
-    ] {
-        all.extend((!exists).then(|| advice(Level::Risk, text, command, &[])));
-    }
+    all.extend(not_given.map(|step| Advice::new(Level::Suggestion, step.text, step.lines)));
     let has_address = services
         .iter()
         .any(|service| service.virtual_address().is_some());
@@ -88,8 +63,41 @@ pub(super) fn all(
         let command = as_root(&["vip", "add", "IP"], on.iter().copied());
         all.push(advice(Level::Suggestion, text, &command, &on));
     }
+    all.extend(alarms(status));
+    if status.backup.iter().all(|backup| backup.schedule.is_none()) {
+        let command = as_root(&["backup", "schedule", "DIR"], machines);
+        all.push(advice(
+            Level::Suggestion,
+            "No node makes a daily backup",
+            &command,
+            &[],
+        ));
+    }
     hosts::sort::by_key(&mut all, |it| it.level as u8);
     all
+}
+
+/// One task: a destination for alarms, and one for heartbeats.
+fn alarms(status: &Status) -> Vec<Advice> {
+    let has_destination = |beats| status.destinations.iter().any(|to| to.heartbeat == beats);
+    let step = |text, option| {
+        let command = format!("router-hosts alarm add URL {option}");
+        Advice::new(Level::Suggestion, text, Some(command))
+    };
+    let mut steps = Vec::new();
+    if !has_destination(false) {
+        steps.push(step("No destination gets alarms", "--summary"));
+    }
+    if !has_destination(true) {
+        steps.push(Advice {
+            is_next_step: !steps.is_empty(),
+            ..step(
+                "A heartbeat also reveals the failure of all nodes",
+                "--heartbeat",
+            )
+        });
+    }
+    steps
 }
 
 /// Whether another advice says the same as this warning, and more exactly.
@@ -98,7 +106,12 @@ fn is_repeated(problem: &ListedProblem, machines: &[Machine<'_>]) -> bool {
         // That advice leaves out a machine with an obstacle.
         return !machines.iter().any(has_obstacle);
     }
-    let repeated = [Code::VipAlone, Code::Learner, Code::NamesUnshared];
+    let repeated = [
+        Code::AnnouncedDnsWrong,
+        Code::VipAlone,
+        Code::Learner,
+        Code::NamesUnshared,
+    ];
     repeated.into_iter().any(|code| problem.has_code(code))
 }
 
@@ -120,6 +133,7 @@ fn problem(status: &Status, problem: &ListedProblem) -> Advice {
         text,
         command: remedy.and_then(|it| it.command.clone()),
         on: Vec::from_iter(remedy.and_then(|it| it.node.clone())),
+        is_next_step: false,
     }
 }
 
@@ -140,12 +154,7 @@ fn upstream(cost: &Cost, services: &[Service<'_>]) -> Vec<Advice> {
                  the router's dnsmasq",
                 router.name
             );
-            return Advice {
-                level,
-                text,
-                command: None,
-                on: Vec::new(),
-            };
+            return Advice::new(level, text, None);
         }
         let mut on = machines_of(service);
         on.retain(|it| cost.part == Part::Router || it.name() != cost.name);
@@ -214,7 +223,7 @@ fn vote(status: &Status, machines: &[Machine<'_>]) -> Vec<Advice> {
             );
             vec![
                 advice(Level::Risk, &text, &allow, &services),
-                advice(Level::Risk, "Then create the tiebreaker", ADD, &[]),
+                advice(Level::Risk, "Then create the tiebreaker", ADD, &[]).into_next_step(),
             ]
         }
         _ => Vec::new(),
@@ -379,5 +388,6 @@ pub(super) fn advice(level: Level, text: &str, command: &str, on: &[&Machine<'_>
         text: text.to_owned(),
         command: Some(command.to_owned()),
         on: on.iter().map(|it| it.name().to_owned()).collect(),
+        is_next_step: false,
     }
 }

@@ -1,12 +1,13 @@
 //! The advice about DHCP settings that weaken a virtual IP.
 
 use super::router_loss::{copy_of, routers};
-use diagnosis::dns::{Bypass, Judgement, Kind, Service};
+use diagnosis::dns::{Bypass, Judgement, Service};
 use findings::connection::ResolverKind;
 use findings::faults::vip::{dhcp_warning, ipv6_dns_option};
 use findings::listed;
-use proto::cluster::{DhcpOptions, LeaseLimits};
+use proto::cluster::LeaseLimits;
 use reports::doctor::{Advice, Cost, Level, Outcome, Part};
+use reports::status::Status;
 
 pub(super) fn advice(judgement: &Judgement<'_>) -> Vec<Advice> {
     let mut all = Vec::new();
@@ -25,10 +26,17 @@ pub(super) fn advice(judgement: &Judgement<'_>) -> Vec<Advice> {
 }
 
 /// The limits of the result that DNS stays.
-pub(super) fn caveat(judgement: &Judgement<'_>, failures: &[Cost]) -> Option<String> {
-    let mut sentences = Vec::from_iter(unknown_servers(judgement, failures));
+pub(super) fn caveat(
+    status: &Status,
+    judgement: &Judgement<'_>,
+    failures: &[Cost],
+) -> Option<String> {
+    let mut sentences = super::announced::caveats(status, judgement, failures);
     sentences.extend(short_lease_names(judgement, failures));
     sentences.extend(lease_limits(judgement));
+    if failures.iter().any(|cost| cost.dhcp.is_some()) {
+        sentences.push("DHCP is judged by its settings, and not tested".to_owned());
+    }
     (!sentences.is_empty()).then(|| sentences.join(". "))
 }
 
@@ -120,95 +128,6 @@ fn short_lease_names(judgement: &Judgement<'_>, failures: &[Cost]) -> Option<Str
     ))
 }
 
-/// The condition under which DNS stays, if no router has reported the DNS servers that devices get.
-fn unknown_servers(judgement: &Judgement<'_>, failures: &[Cost]) -> Option<String> {
-    let mut servers = Vec::new();
-    let mut facts = Vec::new();
-    for (column, service) in judgement.services.iter().enumerate() {
-        let server = match service.kind {
-            Kind::Virtual(address) => format!("only {address}"),
-            Kind::Resolvers => "all nodes of their site and no other server".to_owned(),
-            Kind::Router(_) => continue,
-        };
-        let mut cells = failures.iter().filter_map(|cost| cost.dns.get(column));
-        let stays = cells.any(|cell| cell.outcome == Outcome::Continues);
-        if !stays || judgement.knows_dhcp_options(service) {
-            continue;
-        }
-
-        let mut dhcp_servers = dhcp_nodes(judgement, service);
-        if dhcp_servers.is_empty() {
-            facts.push("The DNS servers that DHCP and IPv6 give to devices are unknown".to_owned());
-        } else {
-            dhcp_servers.retain(|(_, options)| !gives_only(options, service));
-            if dhcp_servers.is_empty() {
-                continue;
-            }
-            facts.extend(dhcp_servers.into_iter().map(given_servers));
-        }
-        if !servers.contains(&server) {
-            servers.push(server);
-        }
-    }
-    if servers.is_empty() {
-        return None;
-    }
-    Some(format!(
-        "{}. The result holds for devices that ask {}",
-        Vec::from_iter(hosts::sort::set(facts)).join(". "),
-        servers.join(", or ")
-    ))
-}
-
-/// The names and options of the nodes that serve DHCP at the site of `service`.
-fn dhcp_nodes<'a>(
-    judgement: &Judgement<'a>,
-    service: &Service<'_>,
-) -> Vec<(&'a str, &'a DhcpOptions)> {
-    let nodes = judgement.machines.iter().map(|machine| machine.node);
-    nodes
-        .filter(|node| service.site.is_none_or(|site| site == node.site))
-        .filter_map(|node| {
-            let options = node.reservations.as_ref()?.dhcp_options.as_ref()?;
-            Some((node.name.as_str(), options))
-        })
-        .collect()
-}
-
-/// Whether devices get no other DNS server than the virtual IP of `service`.
-fn gives_only(options: &DhcpOptions, service: &Service<'_>) -> bool {
-    let is_virtual = |ip: &String| {
-        let mut reports = service.members.iter().filter_map(|member| member.report);
-        reports.any(|report| report.address == *ip || report.ipv6 == *ip)
-    };
-    let mut servers = options.dns_servers.iter().chain(&options.ipv6_dns_servers);
-    // A node that announces nothing for IPv6 may stand beside a router that does.
-    let announces_ipv6 = options.uses_odhcpd || !options.ipv6_dns_servers.is_empty();
-    announces_ipv6
-        && options.is_ipv6_known
-        && !options.dns_servers.is_empty()
-        && servers.all(is_virtual)
-}
-
-fn given_servers((node, options): (&str, &DhcpOptions)) -> String {
-    let shown = |servers: &[String]| {
-        let names = servers.iter().map(|server| server_name(server));
-        listed(&Vec::from_iter(names))
-    };
-    let mut text = if options.dns_servers.is_empty() {
-        format!("{node} announces itself for DNS over IPv4")
-    } else {
-        let servers = shown(&options.dns_servers);
-        format!("{node} announces {servers} for DNS over IPv4")
-    };
-    if !options.is_ipv6_known {
-        text += "; the servers for IPv6 are unknown";
-    } else if !options.ipv6_dns_servers.is_empty() {
-        text += &format!(", and {} over IPv6", shown(&options.ipv6_dns_servers));
-    }
-    text
-}
-
 fn server_name(server: &str) -> &str {
     match server {
         "::" | "0.0.0.0" => "itself",
@@ -275,11 +194,6 @@ fn end_ipv6_bypass(bypass: &Bypass<'_>, service: &Service<'_>, fact: &str) -> Ad
     risk(text, Some(setting))
 }
 
-const fn risk(text: String, command: Option<String>) -> Advice {
-    Advice {
-        level: Level::Risk,
-        text,
-        command,
-        on: Vec::new(),
-    }
+fn risk(text: String, command: Option<String>) -> Advice {
+    Advice::new(Level::Risk, text, command)
 }

@@ -88,7 +88,6 @@ fn full_names(judgement: &Judgement<'_>, router: &Router) -> Option<Advice> {
 fn alias_advice(router: &Router, names: &BTreeSet<&str>) -> Option<Advice> {
     let first = Hostname::parse(names.first()?).ok()?;
     let (label, domain) = first.as_str().split_once('.')?;
-    let host = if names.len() == 1 { label } else { "NAME" };
 
     let mut shown = Vec::from_iter(names.iter().copied().take(NAMES_SHOWN_MAX));
     if names.len() > NAMES_SHOWN_MAX {
@@ -100,7 +99,7 @@ fn alias_advice(router: &Router, names: &BTreeSet<&str>) -> Option<Advice> {
         router.name,
         listed(&shown)
     );
-    let command = format!("router-hosts host update {host} --add-alias {host}.{domain}");
+    let command = format!("router-hosts host update {label} --add-alias {label}.{domain}");
     Some(advice(Level::Risk, &text, &command, &[]))
 }
 

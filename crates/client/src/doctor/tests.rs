@@ -1,6 +1,9 @@
+mod announced;
 mod consistency;
+mod dhcp_servers;
 mod dns;
 mod router_loss;
+mod site;
 
 use super::*;
 use diagnosis::wire::set_obstacle;
@@ -184,16 +187,18 @@ Result: changes end if a fails.
 IF THIS FAILS  CHANGES
 a              end
 
-To do
+Dangers
   Problem: full
   Warning: late\\u{1b}
   Only a can change the names. Add two nodes, or one and a tiebreaker:
       router-hosts invite
   A node has no connected resolver. On a:
       sudo router-hosts dns connect --apply
+
+Suggestions
   No destination gets alarms:
       router-hosts alarm add URL --summary
-  No service notices if all nodes fail:
+    A heartbeat also reveals the failure of all nodes:
       router-hosts alarm add URL --heartbeat
   No node makes a daily backup:
       sudo router-hosts backup schedule DIR
@@ -223,6 +228,7 @@ fn two_boxes_need_a_vote_file_which_helps_only_its_holder() {
             "vip add IP [a, b]"
         ]
     );
+    assert!(without.todo[1].is_next_step);
     let with = |spare, vote| cells(&doctor(&status(spare, pair(), Some(vote))));
     let mut vote = pb::ThirdVote::default();
     let expected = [

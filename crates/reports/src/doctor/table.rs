@@ -1,4 +1,4 @@
-//! The table of failures, and the list below it.
+//! The table of failures, and the lists below it.
 
 use super::{Advice, Cost, DnsOutcome, Doctor, Level, Outcome, Part};
 use crate::table::Table;
@@ -14,11 +14,7 @@ impl Report for Doctor {
         {
             bare.push_str(" AT THE NODES");
         }
-        let todo: String = self.todo.iter().map(Advice::lines).collect();
-        let todo = match todo.is_empty() {
-            true => "Nothing to do.\n".to_owned(),
-            false => format!("To do\n{}", escape_controls(&todo)),
-        };
+        let todo = escape_controls(&self.lists());
         let danger = self.danger.as_deref();
         let result = escape_controls(
             danger.unwrap_or("no failure of one node is known to end changes or DNS"),
@@ -42,6 +38,24 @@ impl Report for Doctor {
 }
 
 impl Doctor {
+    fn lists(&self) -> String {
+        if self.todo.is_empty() {
+            return "Nothing to do.\n".to_owned();
+        }
+        let (suggestions, dangers): (Vec<_>, Vec<_>) = self
+            .todo
+            .iter()
+            .partition(|advice| advice.level == Level::Suggestion);
+        let mut lists = Vec::new();
+        for (title, items) in [("Dangers", dangers), ("Suggestions", suggestions)] {
+            if !items.is_empty() {
+                let lines: String = items.into_iter().map(Advice::lines).collect();
+                lists.push(format!("{title}\n{lines}"));
+            }
+        }
+        lists.join("\n")
+    }
+
     fn dns_titles(&self) -> Vec<String> {
         let title = |DnsOutcome { address, site, .. }: &DnsOutcome| {
             let at = address.iter().map(|it| format!(" AT {it}"));
@@ -68,6 +82,7 @@ impl Doctor {
         table
             .fixed("FAILOVER NAMES", |it| word(it.failover, "move", "freeze"))
             .fixed("BACKUPS", |it| word(it.backups, "continue", "end"))
+            .fixed("DHCP", |cost| word(cost.dhcp, "stays", "ends"))
             .without_empty_columns()
     }
 }
@@ -98,10 +113,10 @@ impl Advice {
     /// The command has a line of its own, to be copied.
     fn lines(&self) -> String {
         let level = match self.level {
+            _ if self.is_next_step => "  ",
             Level::Problem => "Problem: ",
             Level::Warning => "Warning: ",
-            Level::Risk => "",
-            Level::Suggestion => "Optional: ",
+            Level::Risk | Level::Suggestion => "",
         };
         let (text, on) = (&self.text, self.on.join(", "));
         match &self.command {

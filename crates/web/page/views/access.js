@@ -2,7 +2,7 @@
 
 import { API, change, changeOnce, renewSession, url } from '../api.js';
 import { author, capital, date, decoded, listed, remaining } from '../format.js';
-import { closeDialog, Confirm, Dialog, Field, invalid, openDialog, useForm } from '../forms.js';
+import { Confirm, Dialog, Field, invalid, openDialog, useForm } from '../forms.js';
 import { signOut } from '../frame.js';
 import { useRead } from '../live.js';
 import { may, ROLES, state } from '../state.js';
@@ -167,7 +167,7 @@ function NewRole({ login: { name, role }, path, warning }) {
   async function onSubmit() {
     const text = `${name} has the ${form.values.role} role`;
     await change(text, path, { method: 'PATCH', body: form.values });
-    closeDialog();
+    form.close();
     say(text);
   }
   return html`<${Dialog} title="The role of ${name}" form=${form} onSubmit=${onSubmit}><${RoleField} form=${form} />${form.values.role !== role && warning}<//>`;
@@ -184,7 +184,7 @@ function NewPassword({ account }) {
   const form = useForm({ current_password: '', password: '' }, { WRONG_PASSWORD: 'current_password', INVALID_PASSWORD: 'password' });
   async function onSubmit() {
     await renewSession(url`/users/${account}/password`, { method: 'PUT', body: form.values });
-    closeDialog();
+    form.close();
     say('Password changed');
   }
   return html`

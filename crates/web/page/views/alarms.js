@@ -6,7 +6,7 @@ import { Check, Confirm, Dialog, Field, openDialog, useForm } from '../forms.js'
 import { local } from '../live.js';
 import { may, reload, state } from '../state.js';
 import { attempt, say } from '../toast.js';
-import { Action, Card, html, Icon, Menu, Prose, State, Table } from '../ui.js';
+import { Action, Card, html, Icon, Menu, State, Table } from '../ui.js';
 
 /** @import { Delivery, Status } from '../types.js' */
 
@@ -63,7 +63,7 @@ export function Backups({ status: { backup, nodes } }) {
     last?.at ? `${ago(last.at)} ${place(last)}` : 'None',
     last ? count(unsaved, 'change') : 'Everything',
     schedule ? html`<${State} tone=${problem || isSilent ? 'warn' : 'ok'}>${problem ? 'Ended' : isSilent ? 'Interrupted' : 'Daily'} ${place(schedule)}, ${isSilent ? 'which does not answer' : `in ${schedule.directory}`}<//>`
-      : html`<span><${Prose} text="None: run \`router-hosts backup schedule DIR\` on a machine of the cluster" /></span>`,
+      : 'None',
   ];
   return html`
     <${Card} title="Backups" actions=${may('admin') && html`<${Download} />`}>

@@ -4,7 +4,7 @@ import { useEffect, useState } from 'preact/hooks';
 import { change as send, changeOnce, url, withQuery } from '../api.js';
 import { ChangeList, Differences, Entry, inBrief, subject, summary } from '../changes.js';
 import { amount, amountOf, author, capital, clock, count, day, decoded, elapsed, letters, listed, moment } from '../format.js';
-import { Check, closeDialog, Confirm, Dialog, Field, openDialog, Outcome, useForm } from '../forms.js';
+import { Check, Confirm, Dialog, Field, openDialog, Outcome, useForm } from '../forms.js';
 import { local, useRead } from '../live.js';
 import { answer, storedName } from '../query.js';
 import { may, obstacle, state } from '../state.js';
@@ -217,7 +217,7 @@ function NewSnapshot() {
   const form = useForm({ name: '' }, { SNAPSHOT_TAKEN: 'name' });
   async function onSubmit() {
     const { snapshot_id } = await send('Snapshot created', '/snapshots', { method: 'POST', body: { name: form.values.name.trim() || undefined } });
-    closeDialog();
+    form.close();
     say('Snapshot created');
     location.hash = url`#/snapshots/${snapshot_id}`;
   }

@@ -3,7 +3,7 @@
 import { useMemo } from 'preact/hooks';
 import { url } from '../api.js';
 import { capital, moment } from '../format.js';
-import { closeDialog, Dialog, Field, invalid, openDialog, useForm } from '../forms.js';
+import { Dialog, Field, invalid, openDialog, useForm } from '../forms.js';
 import { useRead } from '../live.js';
 import { may, state } from '../state.js';
 import { attempt, save } from '../toast.js';
@@ -75,7 +75,7 @@ function NameDevice({ lease }) {
     if (!name) throw invalid('hostname', 'enter a name, such as plug.lan');
     const { reservation } = await save(`${name} saved`, url`/leases/${name}/keep?ip_address=${lease.ip_address}`, { method: 'POST' });
     if (reservation) showReservation(name, reservation);
-    else closeDialog();
+    else form.close();
   }
   return html`
     <${Dialog} title="Name the device at ${lease.ip_address}" action=${may('admin') ? 'Name and reserve' : 'Save'} form=${form} onSubmit=${onSubmit}>

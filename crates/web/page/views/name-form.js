@@ -3,7 +3,7 @@
 import { useState } from 'preact/hooks';
 import { ApiError, call, url } from '../api.js';
 import { grouped, letters, listed, seconds, words } from '../format.js';
-import { closeDialog, Dialog, Field, invalid, useForm } from '../forms.js';
+import { Dialog, Field, invalid, useForm } from '../forms.js';
 import { local, useRead } from '../live.js';
 import { bits, storedName } from '../query.js';
 import { may } from '../state.js';
@@ -59,7 +59,7 @@ export function NewName({ type: firstType = 'Address', name = '', failover }) {
       if (target) await save(text, pathOf(target), { method: 'PATCH', body, version: replaced?.version });
       else await save(text, '/hosts', { method: 'POST', body: { hostname, ...body } });
     }
-    closeDialog();
+    form.close();
   }
 
   const types = ['Address', ...(may('admin') ? ['Failover'] : []), 'CNAME', 'TXT', 'SRV', 'Other'];

@@ -3,7 +3,7 @@
 import { useState } from 'preact/hooks';
 import { url } from '../api.js';
 import { ChangeList, differing, fields } from '../changes.js';
-import { ago, letters, moment, remaining, words } from '../format.js';
+import { ago, isNodeTag, letters, moment, nodeOf, remaining, userTags, words } from '../format.js';
 import { Check, Field, Outcome, useForm } from '../forms.js';
 import { local, useRead } from '../live.js';
 import { may } from '../state.js';
@@ -40,7 +40,7 @@ export default function OneName({ view, path: [id = ''] }) {
   return html`
     <section>
       ${back}
-      <${Head} title=${html`${letters(host)}${[host.type, host.disabled && 'Disabled'].map((label) => label && html`<span class="kind">${label}</span>`)}`} about=${about}>
+      <${Head} title=${html`${letters(host)}${[nodeOf(host) && 'Node', host.type, host.disabled && 'Disabled'].map((label) => label && html`<span class="kind">${label}</span>`)}`} about=${about}>
         <${Action} icon="trash" disabled=${isGone} onClick=${remove}>Delete<//>
       <//>
       ${isGone && html`<${Notice} role="alert" title="${letters(host)} was deleted"><p>Its history below can undo that.</p><//>`}
@@ -53,7 +53,7 @@ export default function OneName({ view, path: [id = ''] }) {
 
 /** @param {Host} host */
 const valuesOf = (host) => ({
-  hostname: letters(host), ip_address: host.ip_address, mac: host.mac ?? '', data: host.data ?? '', tags: host.tags.join(', '), comment: host.comment ?? '',
+  hostname: letters(host), ip_address: host.ip_address, mac: host.mac ?? '', data: host.data ?? '', tags: userTags(host).join(', '), comment: host.comment ?? '',
   aliases: host.aliases.map((alias) => letters(host, alias)).join(', '), site: host.policy_site ?? '', ttl: String(host.ttl ?? ''),
   expires: host.expires_at ? remaining(host.expires_at) : '', disabled: host.disabled, renamesAll: true,
 });
@@ -62,8 +62,9 @@ const valuesOf = (host) => ({
 function HostForm({ host, isGone }) {
   // The remaining time shrinks, so the first values are kept.
   const [{ base, before }, setBase] = useState({ base: host, before: /** @type {Record<string, any>} */ (valuesOf(host)) });
-  const form = useForm(before, PLACES);
+  const form = useForm(before, PLACES, { staysOpen: true });
   const { values } = form;
+  const tags = [...host.tags.filter(isNodeTag), ...words(values.tags)];
   const typed = Object.fromEntries(Object.entries(values).filter(([field, value]) => field !== 'renamesAll' && value !== before[field]));
   const isUsed = Object.keys(typed).length > 0;
   const isOvertaken = Number(host.version) > Number(base.version);
@@ -72,34 +73,34 @@ function HostForm({ host, isGone }) {
   const similar = useRead(!host.type && local(url`/hosts?limit=200&query=name:${host.hostname}.`)).data ?? [];
   const siblings = similar.filter((other) => other.hostname === host.hostname && other.id !== host.id);
 
-  /** @param {Host} newest */
-  function take(newest) {
+  /** @param {Host} newest @param {(values: Record<string, any>) => void} setValues */
+  function take(newest, setValues = form.set) {
     const fresh = valuesOf(newest);
     setBase({ base: newest, before: fresh });
-    form.set(fresh);
+    setValues(fresh);
     form.setError(undefined);
   }
-  if (isOvertaken && !isUsed && !document.activeElement?.closest('.field')) take(host);
+  if (isOvertaken && !isUsed && !form.busy && !document.activeElement?.closest('.field')) take(host);
 
   /** Sends only the changed fields. @param {string} version */
   const send = (version) => form.submit(async () => {
     /** @type {Record<string, unknown>} */
-    const lists = { tags: words(values.tags), aliases: words(values.aliases), ttl: time(values, 'ttl') ?? null };
+    const lists = { tags, aliases: words(values.aliases), ttl: time(values, 'ttl') ?? null };
     const body = Object.fromEntries(Object.entries({ ...values, ...lists }).filter(([field]) => field in typed).map(([field, value]) => [field, typeof value === 'string' ? value.trim() : value]));
     const end = 'expires' in typed && { expires: undefined, expires_in_seconds: time(values, 'expires') ?? null };
     if ('hostname' in typed) {
       const aliases = 'aliases' in typed ? words(values.aliases) : host.aliases;
       body.aliases = aliasesAfterRename(aliases, host.hostname, values.hostname);
       if (values.renamesAll && siblings.length) {
-        take(await saveWithSiblings({ ...body, ...end, id: host.id, version, hostname: values.hostname.trim() }, siblings));
+        take(await saveWithSiblings({ ...body, ...end, id: host.id, version, hostname: values.hostname.trim() }, siblings), form.setSaved);
         return;
       }
     }
     const saved = await save(`${values.hostname} saved`, pathOf(host), { method: 'PATCH', body: { ...body, ...end }, version });
-    take(host.type ? asHost(saved) : saved);
+    take(host.type ? asHost(saved) : saved, form.setSaved);
   }, `Saving ${letters(host)}`);
 
-  const mine = { ...host, ...typed, ...('tags' in typed && { tags: words(values.tags) }), ...('aliases' in typed && { aliases: words(values.aliases) }) };
+  const mine = { ...host, ...typed, ...('tags' in typed && { tags }), ...('aliases' in typed && { aliases: words(values.aliases) }) };
   const yours = /** @type {Record<string, string>} */ ({ ...fields(mine), ...('site' in typed && { Site: values.site }), ...('ttl' in typed && { TTL: values.ttl }), ...('expires' in typed && { Expires: values.expires }) });
   const labels = [...new Set([...differing({ before: base, after: host }).map(([label]) => label), ...Object.keys(yours).filter((label) => yours[label] !== fields(host)[label])])];
   const hasConflict = isOvertaken && isUsed && !form.busy;

@@ -3,8 +3,8 @@
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { API, ApiError, withQuery } from '../api.js';
 import { failoverLink, failoverNames, position } from '../cluster.js';
-import { ago, amount, amountOf, count, grouped, letters, moment, remaining, words } from '../format.js';
-import { closeDialog, Confirm, Dialog, Field, FieldError, invalid, openDialog, UNASKED_MAX, useForm, Waiting } from '../forms.js';
+import { ago, amount, amountOf, count, grouped, letters, moment, nodeOf, remaining, userTags, words } from '../format.js';
+import { Confirm, Dialog, Field, FieldError, invalid, openDialog, UNASKED_MAX, useForm, Waiting } from '../forms.js';
 import { local, useRead } from '../live.js';
 import { answer, bits, parseQuery, widened } from '../query.js';
 import { may, obstacle, ownNode, state } from '../state.js';
@@ -184,7 +184,7 @@ function sorted(rows, by, isDescending) {
 const ORDERS = {
   Name: ({ host }) => (host.type ? '2' : host.hostname ? '0' : '1') + (letters(host) || host.ip_address).replace(/\d+/g, (number) => number.padStart(10, '0')),
   Answer: ({ host }) => bits(answer(host))?.padStart(129, ' ') ?? `~${answer(host)}`,
-  Details: ({ host }) => `${host.tags.join(' ')} ${host.comment ?? ''}`.trim().toLowerCase() || '\uffff',
+  Details: ({ host }) => `${userTags(host).join(' ')} ${host.comment ?? ''}`.trim().toLowerCase() || '\uffff',
   Changed: (row) => row.changed,
 };
 
@@ -305,7 +305,7 @@ function NameRow({ row, leases, index, isPicked, toggle, draft, setDraft }) {
       <th scope="row">
         <${Name} name=${name} href=${href} />
         ${isFailover && html`<span class="kind failover">Failover</span>`}
-        ${[type, site, isOff && 'Disabled'].map((label) => label && html`<span class="kind">${label}</span>`)}
+        ${[own.some(nodeOf) && 'Node', type, site, isOff && 'Disabled'].map((label) => label && html`<span class="kind">${label}</span>`)}
         ${aliases.length > 0 && html`<small title=${aliases.join(', ')}><span class="wide">${aliases.join(', ')}</span><span class="narrow">+${count(aliases.length, 'alias', 'aliases')}</span></small>`}
       </th>
       <td class="answer"><div class="addresses">${own.map((it) => editable(it, it.type ? 'data' : 'ip_address', html`<code class=${(shown(it)?.length ?? 0) > ANSWER_LETTERS_MAX ? 'tight' : ''} title=${shown(it)}>${shown(it)}</code>`))}</div></td>
@@ -313,7 +313,7 @@ function NameRow({ row, leases, index, isPicked, toggle, draft, setDraft }) {
         ${failover && html`<${State} tone=${tone}><span>${where}${tone !== 'ok' && failover.since && html`<span class="wide"> since ${moment(failover.since)}</span>`}</span><//>`}
         ${having('expires_at').map((it) => html`<${State} tone="wait">${hosts.some((other) => !other.expires_at) ? `${it.ip_address} expires` : 'Expires'} in ${remaining(it.expires_at ?? '')}<//>`)}
         ${lagging && html`<${State} tone="warn">Still has ${lagging.ip_address}: connect it again<//>`}
-        ${[...new Set(own.flatMap((it) => it.tags))].map((tag) => html`<span class="tag">${tag}</span>`)}
+        ${[...new Set(own.flatMap(userTags))].map((tag) => html`<span class="tag">${tag}</span>`)}
         ${having('comment').map((it) => editable(it, 'comment', html`<span title=${it.comment}>${it.comment}</span>`))}
         ${having('mac').map((it) => html`<span title="The address is reserved for this device">${it.mac}</span>`)}
         ${!lagging && overridden && html`<span>Overrides a lease for ${overridden.ip_address}</span>`}
@@ -387,14 +387,14 @@ async function edit(text, edits) {
 /** @param {{ hosts: Host[], what: string }} props */
 function Tags({ hosts, what }) {
   const form = useForm({ tags: '', removed: '' });
-  const present = [...new Set(hosts.flatMap((host) => host.tags))];
+  const present = [...new Set(hosts.flatMap(userTags))];
   async function onSubmit() {
     const [added, removed] = [words(form.values.tags), words(form.values.removed)];
     const tagged = (/** @type {Host} */ host) => [...new Set([...host.tags, ...added])].filter((tag) => !removed.includes(tag));
     const changed = hosts.filter((host) => tagged(host).join() !== host.tags.join());
     if (!changed.length) throw invalid('tags', 'this would change no tag');
     await edit(`${what} tagged`, changed.map((host) => ({ update: { id: host.id, version: host.version, tags: tagged(host) } })));
-    closeDialog();
+    form.close();
   }
   return html`
     <${Dialog} title="Tag ${what}" form=${form} onSubmit=${onSubmit}>

@@ -4,7 +4,7 @@ import { useEffect, useState } from 'preact/hooks';
 import { ApiError, changeOnce, url, withQuery } from '../api.js';
 import { behind, hasFailed, leader } from '../cluster.js';
 import { ago, capital, count, elapsed, grouped, listed, remaining } from '../format.js';
-import { Check, closeDialog, Dialog, invalid, openDialog, useForm } from '../forms.js';
+import { Check, Dialog, invalid, openDialog, useForm } from '../forms.js';
 import { may, obstacle, state } from '../state.js';
 import { attempt, say } from '../toast.js';
 import { Action, Card, Head, html, Icon, Menu, Missing, Notice, Prose, State, Table } from '../ui.js';
@@ -164,7 +164,7 @@ function Remove({ name }) {
       if (error instanceof ApiError && error.reason === 'NO_SPARE_VOTER') setRefused(true);
       throw error;
     }
-    closeDialog();
+    form.close();
     say(`${name} removed`);
   }
   return html`

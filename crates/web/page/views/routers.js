@@ -2,7 +2,7 @@
 
 import { changeOnce, url } from '../api.js';
 import { capital, count } from '../format.js';
-import { closeDialog, Dialog, Field, openDialog, useForm } from '../forms.js';
+import { Dialog, Field, openDialog, useForm } from '../forms.js';
 import { may, state } from '../state.js';
 import { attempt, say } from '../toast.js';
 import { Action, Card, html, Menu, Notice, Prose, State, Table } from '../ui.js';
@@ -68,13 +68,14 @@ async function add(body) {
 
 /** @param {{ name: string }} props */
 function Removal({ name }) {
+  const form = useForm({});
   async function onSubmit() {
     const removed = await changeOnce(url`/routers/${name}`, { method: 'DELETE' });
     say(`${name} removed`);
     if (removed.steps.length) showSteps(`Left to do on ${name}`, removed);
-    else closeDialog();
+    else form.close();
   }
-  return html`<${Dialog} danger title="Remove ${name}?" action="Remove" form=${useForm({})} onSubmit=${onSubmit}><p>Devices that ask this router lose the names of the cluster.</p><//>`;
+  return html`<${Dialog} danger title="Remove ${name}?" action="Remove" form=${form} onSubmit=${onSubmit}><p>Devices that ask this router lose the names of the cluster.</p><//>`;
 }
 
 /** @param {string} title @param {RouterSteps} report */

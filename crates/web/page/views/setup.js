@@ -17,7 +17,7 @@ export default function Setup() {
   return html`
     <section class="setup">
       <${Head} title="Setup" about=${doctor && !error && summary(doctor)} />
-      ${doctor && !error ? html`<${ToDo} ...${doctor} /><${Failures} ...${doctor} />` : html`<div class="card"><${Missing} what="the cost of failures" error=${error} /></div>`}
+      ${doctor && !error ? html`<${Report} ...${doctor} />` : html`<div class="card"><${Missing} what="the cost of failures" error=${error} /></div>`}
       ${status && html`<${Addresses} nodes=${status.nodes} hasRouter=${Boolean(status.routers?.length)} /><${Alarms} status=${status} /><${Backups} status=${status} />`}
     </section>`;
 }
@@ -38,7 +38,7 @@ function Failures({ failures, todo, caveat }) {
   /** Title, the words for `continues` and `ends`, and the outcome in a row. @type {[string, string, string, (cost: Doctor['failures'][number]) => Outcome | null][]} */
   const all = [['Changes', 'Continue', 'End', (it) => it.changes]];
   failures[0]?.dns.forEach(({ address, site }, index) => all.push([`DNS${address ? ` at ${address}` : ''}${site ? ` in ${site}` : ''}`, 'Stays', 'Ends', (it) => it.dns[index].outcome]));
-  all.push(['Failover names', 'Move', 'Freeze', (it) => it.failover], ['Backups', 'Continue', 'End', (it) => it.backups]);
+  all.push(['Failover names', 'Move', 'Freeze', (it) => it.failover], ['Backups', 'Continue', 'End', (it) => it.backups], ['DHCP', 'Stays', 'Ends', (it) => it.dhcp ?? null]);
   const columns = all.filter(([, , , outcome]) => failures.some(outcome));
   const rows = failures.map((cost) => {
     const label = { node: cost.name, site: `Site ${cost.name}`, vote_file: 'Tiebreaker', router: `Router ${cost.name}` }[cost.part];
@@ -57,18 +57,40 @@ function Failures({ failures, todo, caveat }) {
 }
 
 /** @param {Doctor} props */
-const ToDo = ({ todo }) => html`
-  <${Card} title="To do" about=${!todo.length && 'Nothing.'}>
-    ${todo.length > 0 && html`
-      <ul class="problems" aria-label="To do">${todo.map(({ level, text, command, on }) => html`
-        <li key=${text}><${State} tone=${TONES[level]} />
-          <div>
-            ${level === 'suggestion' && html`<span class="kind">Optional</span> `}<${Prose} text=${text} />${on.length > 0 && ` Run on ${listed(on)}:`}
-            ${command && html`<${Copy} text=${command} />`}
-          </div>
-        </li>`)}
-      </ul>`}
+function Report(props) {
+  /** The steps of each task. @type {Doctor['todo'][]} */
+  const tasks = [];
+  for (const step of props.todo) {
+    if (step.is_next_step) tasks.at(-1)?.push(step);
+    else tasks.push([step]);
+  }
+  const dangers = tasks.filter(([{ level }]) => level !== 'suggestion');
+  const suggestions = tasks.filter(([{ level }]) => level === 'suggestion');
+  return html`
+    <${Tasks} title="Dangers" tasks=${dangers} hasSudo=${props.has_sudo} />
+    <${Failures} ...${props} />
+    <${Tasks} title="Suggestions" tasks=${suggestions} hasSudo=${props.has_sudo} />`;
+}
+
+/** @param {{ title: string, tasks: Doctor['todo'][], hasSudo?: boolean }} props */
+const Tasks = ({ title, tasks, hasSudo }) => tasks.length > 0 && html`
+  <${Card} title=${title}>
+    <ul class="problems" aria-label=${title}>${tasks.map((steps) => html`
+      <li key=${steps[0].text}>${steps[0].level !== 'suggestion' && html`<${State} tone=${TONES[steps[0].level]} />`}
+        <div class="column">${steps.map((step) => html`<${Step} ...${step} hasSudo=${hasSudo} />`)}</div>
+      </li>`)}
+    </ul>
   <//>`;
+
+/** The browser's machine may have no client, so each command is spelled for a node. @param {Doctor['todo'][number] & { hasSudo?: boolean }} props */
+function Step({ text, command, on, hasSudo }) {
+  const place = on.length ? listed(on) : /^(sudo )?router-hosts /.test(command ?? '') && 'a node';
+  return html`
+    <div>
+      <${Prose} text=${text} />${place && ` Run on ${place}:`}
+      ${command && html`<${Copy} text=${hasSudo ? command.replace(/^router-hosts /, 'sudo $&') : command} />`}
+    </div>`;
+}
 
 /** @param {{ nodes: Member[], hasRouter: boolean }} props */
 function Addresses({ nodes, hasRouter }) {
@@ -79,10 +101,9 @@ function Addresses({ nodes, hasRouter }) {
     return { key: node + address, cells: [address || '–', node, port, state] };
   });
   const servers = shared.length ? [...new Set(shared.map((it) => it.address).filter(Boolean))] : nodes.filter((node) => node.resolver).map((node) => node.address.replace(/:\d+$/, ''));
-  const advice = shared.length ? '' : ' With one address from `router-hosts vip add IP`, no device waits for a machine that is off.';
   const text = hasRouter && !shared.length
     ? `Devices can keep asking the router. The nodes answer at ${listed(servers)}.`
-    : `In the settings of the DHCP server, give devices ${listed(servers)}.${advice}`;
+    : `In the settings of the DHCP server, give devices ${listed(servers)}.`;
   return servers.length > 0 && html`
     <${Card} title="DNS servers" about=${html`<${Prose} text=${text} />`}>
       ${rows.length > 0 && html`<${Table} columns=${['Address', 'Machine', 'Interface', 'State']} long="State" rows=${rows} />`}
@@ -90,7 +111,7 @@ function Addresses({ nodes, hasRouter }) {
 }
 
 /** @type {Record<string, Tone>} */
-const TONES = { continues: 'ok', partly: 'warn', ends: 'bad', unknown: 'wait', problem: 'bad', warning: 'warn', risk: 'warn', suggestion: 'info' };
+const TONES = { continues: 'ok', partly: 'warn', ends: 'bad', unknown: 'wait', problem: 'bad', warning: 'warn', risk: 'warn' };
 
 /** The page renders with each status, and then reads the costs again if they are this old. */
 const REFRESH_MS = 4000;
