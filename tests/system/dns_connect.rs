@@ -2,6 +2,7 @@
 //!
 //! Scripts take the place of systemd, procd, `uci` and Pi-hole's own commands.
 
+mod adguard;
 mod import_advice;
 mod lan_address;
 mod leaving;
@@ -294,12 +295,9 @@ fn the_steps_depend_on_the_version_and_the_settings_of_dnsmasq() {
 fn the_setup_asks_in_a_terminal_and_flags_answer_for_scripts() {
     let machine = Machine::boot();
     let leave = "router-hosts cluster leave --yes";
-    machine.fails(
-        &format!("{INIT} --connect"),
-        &["no such resolver", "the node is set up"],
-    );
+    machine.fails(&format!("{INIT} --connect"), &["no such resolver"]);
     machine.run(&format!(
-        "{leave}; {LEASE}; echo domain=home.arpa >/etc/dnsmasq.conf; systemctl restart dnsmasq"
+        "test ! -e /etc/router-hosts; {LEASE}; echo domain=home.arpa >/etc/dnsmasq.conf; systemctl restart dnsmasq"
     ));
     let typed = |keys: &str| format!("printf '{keys}' | script -qec '{INIT}' /dev/null");
     let question =
@@ -403,7 +401,7 @@ fn other_resolvers_are_found_by_their_processes() {
     machine.run("touch /etc/openwrt_release; mkdir -p /etc/init.d; echo procd_add_jail >/etc/init.d/adguardhome");
     machine.fails(
         &format!("{APPLY} adguard"),
-        &["cannot follow the hosts file", "dns connect other"],
+        &["cannot follow the hosts file", "router-hosts migrate"],
     );
 }
 

@@ -5,5 +5,6 @@
 mod ansible;
 mod failing_services;
 mod lan;
+mod newcomer;
 mod one_router;
 mod two_machines;

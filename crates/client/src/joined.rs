@@ -3,9 +3,10 @@
 use crate::{FolderTest, Invitee, NodeFolder, output::shell_word};
 use reports::members::{ClusterNode, Invitation};
 use reports::user_command;
+use reports::web::SignInLink;
 use reports::{Csv, Page, Report, escape_controls, table::with_header};
 use serde::Serialize;
-use std::net::IpAddr;
+use std::net::{IpAddr, Ipv4Addr};
 use std::path::{Path, PathBuf};
 
 /// Report of `cluster init`, `join` and `rejoin`.
@@ -47,6 +48,18 @@ pub struct Joined {
     /// What the command has done to the resolver and found there, as sentences.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub details: Vec<String>,
+    /// The virtual IPs of this machine.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub virtual_ips: Vec<Ipv4Addr>,
+    /// Which DNS servers the LAN gives to devices, and what to change there, as sentences.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub announced_dns: Vec<String>,
+    /// A link to the web UI. It is a secret.
+    #[serde(skip)]
+    pub link: Option<SignInLink>,
+    /// Whether an earlier command has created the node.
+    #[serde(skip)]
+    pub is_repeated: bool,
     /// Whether the next step is to migrate the entries of that resolver.
     #[serde(skip)]
     pub suggests_migration: bool,
@@ -125,23 +138,41 @@ impl Joined {
     /// The next steps after `init`. Many homes never get a second machine, so the invitation comes last.
     fn steps_of_one_machine(&self, page: Page) -> String {
         let mut text = String::new();
-        if let Some(router) = self.router {
-            text += "\nMost devices ask the router. Give it the names; `--help` lists the kinds, such as openwrt:\n";
-            text += &self.command(&format!("router add {router} --kind KIND"));
+        if self.virtual_ips.is_empty() {
+            text += &self.steps_for_devices();
+            if self.announced_dns.is_empty()
+                && let Some(router) = self.router
+            {
+                text += "Most devices ask the router. Give it the names; `--help` lists the kinds, such as openwrt:\n";
+                text += &self.command(&format!("router add {router} --kind KIND"));
+            }
+            if !self.suggests_migration && self.link.is_none() {
+                text += "Add a first name:\n";
+                text += &self.command("host add nas.lan 192.168.1.8");
+            }
+            text += "One machine is enough. ";
+            text += self.tolerance();
         }
-        if !self.suggests_migration {
-            text += "\nAdd a first name:\n";
-            text += &self.command("host add nas.lan 192.168.1.8");
-        }
-        text += "\nOne machine is enough. ";
-        text += self.tolerance();
         match &self.next {
             Some(next) => text + &next.table(page),
             None => text + "Invite the next machine:\n" + &self.command("cluster invite"),
         }
     }
 
-    fn node_text(&self, config: &Path, page: Page) -> String {
+    /// What the LAN must tell devices, and what it tells them.
+    fn steps_for_devices(&self) -> String {
+        let mut text = String::new();
+        if let [address] = self.virtual_ips.as_slice() {
+            text += &format!(
+                "In your router's DHCP settings, {address} should be the only DNS server.\n"
+            );
+        }
+        text.extend(self.announced_dns.iter().map(|line| format!("{line}\n")));
+        escape_controls(&text)
+    }
+
+    /// What the node is and does.
+    fn state(&self) -> String {
         let mut text = match (self.restored, self.nodes) {
             (Some(restored), _) => format!(
                 "{} is the first node of {}, at revision {}.",
@@ -152,32 +183,31 @@ impl Joined {
                 },
                 restored.revision
             ),
+            (None, _) if self.is_repeated => format!("{} is a node already.", self.name),
             (None, 1) => format!("{} is the first node of a new cluster.", self.name),
             (None, nodes) => format!("{} is one of the {nodes} nodes of the cluster.", self.name),
         };
+        if let Some(address) = &self.address {
+            text += &format!(" Its address is {address}.");
+        }
+        text += "\n";
         text += &match &self.hosts {
-            Some(_) if self.resolver.is_some() => "\n".to_owned(),
+            Some(_) if self.resolver.is_some() => String::new(),
             Some(hosts) => escape_controls(&format!(
-                " It writes the host names into {}.\n",
+                "It writes the host names into {}.\n",
                 hosts.display()
             )),
-            None if self.is_in_memory => " It writes no hosts file.\n".to_owned(),
-            None => " It votes, and writes no hosts file.\n".to_owned(),
+            None if self.is_in_memory => "It writes no hosts file.\n".to_owned(),
+            None => "It votes, and writes no hosts file.\n".to_owned(),
         };
-        if let Some(address) = &self.address {
-            text += &format!("Its address is {address}.\n");
-        }
         if let Some(taken) = &self.taken {
             text += &format!(
                 "Another node is called {taken}, so this one is {}.\n",
                 self.name
             );
         }
-        if self.is_running {
-            text += match self.is_in_image {
-                true => "It runs, and starts with its container.\n",
-                false => "Its service runs, and starts with this machine.\n",
-            };
+        if self.is_running && self.is_in_image {
+            text += "It runs, and starts with its container.\n";
         }
         if let Some(test) = &self.third_vote {
             text += &raced(test);
@@ -186,9 +216,21 @@ impl Joined {
             text +=
                 &format!("{resolver} is connected: devices that ask this machine get the names.\n");
         }
+        text
+    }
+
+    fn node_text(&self, config: &Path, page: Page) -> String {
+        let mut text = self.state();
         if self.suggests_migration {
             text += "It has entries of its own. Move them to the cluster:\n";
             text += &self.command("migrate");
+        }
+        if let Some(link) = &self.link {
+            // Without a width, the link has no QR code, which would push the next steps off the screen.
+            text += &link.table(Page {
+                width: None,
+                ..page
+            });
         }
         let is_first = self.is_running && self.nodes == 1 && self.restored.is_none();
         if is_first && !self.has_vote_folder && !self.is_in_memory {
@@ -210,15 +252,13 @@ impl Joined {
             }
         }
         match &self.next {
-            Some(next) => {
-                text += "\n";
-                text += &next.table(page);
-            }
+            Some(next) => text += &next.table(page),
             None if !self.is_running => {}
             None if self.nodes < nodes_usual(self.has_vote_folder) => {
                 text += "\nInvite the next machine:\n";
                 text += &self.command("cluster invite");
             }
+            None if !self.virtual_ips.is_empty() => {}
             None => {
                 text += "\nAdd a host, and show all nodes:\n";
                 text += &self.command("host add camera.lan 192.168.1.20");
@@ -229,7 +269,7 @@ impl Joined {
                 }
             }
         }
-        text
+        text + &self.steps_for_devices()
     }
 }
 
@@ -385,6 +425,7 @@ mod tests {
             third_vote: None,
             restored: None,
             next: (is_running && nodes < nodes_usual(false)).then(|| invited(None)),
+            ..Joined::default()
         }
     }
 
@@ -408,15 +449,11 @@ mod tests {
     fn a_new_node_names_the_next_steps() {
         let first = "\
 attic is the first node of a new cluster.
-Its service runs, and starts with this machine.
 dnsmasq is connected: devices that ask this machine get the names.
-
 Most devices ask the router. Give it the names; `--help` lists the kinds, such as openwrt:
   router-hosts router add 192.168.1.1 --kind KIND
-
 Add a first name:
   router-hosts host add nas.lan 192.168.1.8
-
 One machine is enough. With two more nodes, any one of the three may fail.
 Run this on the new machine, as root, within 15 minutes. It works once:
   router-hosts cluster join rh1-04g0820c20a1
@@ -428,7 +465,8 @@ Run this on the new machine, as root, within 15 minutes. It works once:
         };
         assert_eq!(beside_router.table(PAGE), first);
         let last = "\
-attic is one of the 3 nodes of the cluster. It writes the host names into /etc/hosts.
+attic is one of the 3 nodes of the cluster.
+It writes the host names into /etc/hosts.
 When `cluster status` shows that all three nodes vote, any one of them may fail.
 
 Start it:
@@ -443,9 +481,9 @@ Then, in another terminal:
     #[test]
     fn every_node_whose_service_runs_has_a_next_step() {
         let third = "\
-openwrt-2 is one of the 3 nodes of the cluster. It writes the host names into /etc/hosts.
+openwrt-2 is one of the 3 nodes of the cluster.
+It writes the host names into /etc/hosts.
 Another node is called openwrt, so this one is openwrt-2.
-Its service runs, and starts with this machine.
 When `cluster status` shows that all three nodes vote, any one of them may fail.
 
 Add a host, and show all nodes:

@@ -13,6 +13,7 @@
 //! A setup connects first, and brings the answers from before that. What its connection has changed is reported, and
 //! causes no rollback, which would not reverse it.
 
+pub mod adguard;
 mod claims;
 mod cluster;
 mod first_read;
@@ -63,6 +64,10 @@ use std::path::{Path, PathBuf};
 pub struct Migrate {
     /// The name of the router; `None` for the resolver of this machine.
     pub router: Option<String>,
+    /// The web interface of an AdGuard Home.
+    pub url: Option<String>,
+    /// A file with `USER:PASSWORD` for an AdGuard Home.
+    pub login_file: Option<PathBuf>,
     /// Whether to take the last migration back.
     pub undo: bool,
     /// Whether to change nothing.
@@ -75,12 +80,17 @@ pub struct Migrate {
     pub share: bool,
     /// Whether only to end that sharing.
     pub unshare: bool,
+    /// Whether `init` or `join` runs it, which has a report of its own.
+    pub is_part_of_setup: bool,
 }
 
 impl Migrate {
     /// The command for the same resolver, without further flags.
     fn command(&self) -> String {
         let migrate = user_command::spelled("router-hosts migrate");
+        if let Some(url) = &self.url {
+            return format!("{migrate} --url {}", hosts::shell::word(url));
+        }
         match &self.router {
             Some(name) => format!("{migrate} --router {}", hosts::shell::word(name)),
             None => migrate,
@@ -92,7 +102,9 @@ impl Migrate {
 pub async fn run_here(arguments: &Migrate, user: &impl User) -> Result<(), Failure> {
     require_linux("migrating a resolver")?;
     require_root(ONLY_ROOT)?;
-    OwnNode::find()?;
+    if adguard::is_meant(arguments, &OwnNode::find()?.config) {
+        return adguard::run(arguments, user).await;
+    }
     if arguments.unshare {
         return sharing::unshare(arguments, user).await;
     }
@@ -106,7 +118,7 @@ pub async fn run_here(arguments: &Migrate, user: &impl User) -> Result<(), Failu
 }
 
 /// As [`offer`], for the resolver of this machine, if it has one that can be migrated.
-pub async fn offer_here(unconnected: Option<Unconnected>, user: &impl User) -> Result<(), Failure> {
+pub async fn offer_here(user: &impl User) -> Result<(), Failure> {
     if !user.is_present() || require_root(ONLY_ROOT).is_err() {
         return Ok(());
     }
@@ -116,17 +128,54 @@ pub async fn offer_here(unconnected: Option<Unconnected>, user: &impl User) -> R
     let mut client = own_client().await?;
     let _sync_note = SyncNote::watch(user);
     let short_names = ShortNameCheck::begin().await;
-    offer(
+    offer(&place, &mut client, None, None, &own_directory(), user).await?;
+    short_names.warn(user).await;
+    Ok(())
+}
+
+/// The step of `init` and `join`. It is silent without work, and the answer no is no failure.
+pub(crate) async fn at_setup(
+    arguments: &Migrate,
+    unconnected: Option<Unconnected>,
+    user: &impl User,
+) -> Result<(), Failure> {
+    if !arguments.share && !is_due(!arguments.yes).await? {
+        return Ok(());
+    }
+    let place = LocalResolver::find()?;
+    let mut client = own_client().await?;
+    let _sync_note = SyncNote::watch(user);
+    let short_names = ShortNameCheck::begin().await;
+    let migrated = run(
         &place,
         &mut client,
-        None,
+        arguments,
         unconnected,
         &own_directory(),
         user,
     )
-    .await?;
+    .await;
+    allow_no(migrated, arguments, user)?;
     short_names.warn(user).await;
     Ok(())
+}
+
+/// Whether a migration has work on this machine.
+pub(crate) async fn is_due(may_share: bool) -> Result<bool, Failure> {
+    let Ok(place) = LocalResolver::find() else {
+        return Ok(false);
+    };
+    let (_, last) = Journal::read(&own_directory(), None)?;
+    if last.as_ref().is_some_and(|last| last.phase != Phase::Done)
+        || (may_share && can_offer_sharing())
+    {
+        return Ok(true);
+    }
+    let held = last.map(|last| last.held).unwrap_or_default();
+    let mut client = own_client().await?;
+    Ok(cluster::entries_of(&place, &mut client, &held)
+        .await?
+        .are_movable())
 }
 
 /// Whether the resolver of the node at `address`, on this machine, has entries to migrate. It needs no quorum.
@@ -180,7 +229,7 @@ pub async fn offer(
         router,
         ..Migrate::default()
     };
-    match run(
+    let migrated = run(
         place,
         client,
         &arguments,
@@ -188,8 +237,16 @@ pub async fn offer(
         journal_directory,
         user,
     )
-    .await
-    {
+    .await;
+    allow_no(migrated, &arguments, user)
+}
+
+fn allow_no(
+    migrated: Result<(), Failure>,
+    arguments: &Migrate,
+    user: &impl User,
+) -> Result<(), Failure> {
+    match migrated {
         Err(failure) if failure.data.row == Some(reasons::DECLINED) => {
             user.note(&format!("To migrate later: {}", arguments.command()));
             Ok(())
@@ -225,6 +282,7 @@ pub async fn run(
         journal,
         held: last.iter().flat_map(|last| last.held.clone()).collect(),
     };
+    migration.report.is_adguard = place.as_adguard().is_some();
 
     match last {
         Some(last) if arguments.undo || last.phase == Phase::RollingBack => {
@@ -279,7 +337,10 @@ impl<P: Place, U: User> Migration<'_, P, U> {
             }
             return self.show(Outcome::Planned);
         }
-        if entries.are_movable() {
+        if let Some(adguard) = self.place.as_adguard() {
+            self.confirm(needs_connection).await?;
+            adguard.require_no_other_node().await?;
+        } else if entries.are_movable() {
             self.confirm(needs_connection).await?;
         } else {
             self.user.tell(&self.report.inventory());
@@ -299,7 +360,7 @@ impl<P: Place, U: User> Migration<'_, P, U> {
         let answers = SavedAnswers::ask(self.place.server(), questions, &progress).await;
         drop(progress);
         let mut answers = answers.or_else(|cause| self.without_answers(cause))?;
-        if needs_connection || unconnected.is_some() {
+        if needs_connection || unconnected.is_some() || self.report.is_adguard {
             let mut connecting = Connecting {
                 cluster_names: unconnected::cluster_names(self.client).await?,
                 dhcp_domain: self.place.missing_dhcp_domain(),
@@ -341,16 +402,18 @@ impl<P: Place, U: User> Migration<'_, P, U> {
 
     /// Allows a migration without a comparison only if none is possible, and the user accepts any answers.
     fn without_answers(&self, cause: NoReply) -> Result<SavedAnswers, Failure> {
-        if !self.place.listens_in_separate_network() {
+        let reason = if self.report.is_adguard {
+            "its access settings may exclude this machine"
+        } else if self.place.listens_in_separate_network() {
+            "its container is in a separate network, such as macvlan"
+        } else {
             let message = format!("{cause}; nothing was changed");
             return Err(Failure::of(reasons::RESOLVER_SILENT, message));
-        }
+        };
         if self.arguments.accept_differences {
             return Ok(SavedAnswers::default());
         }
-        let message = format!(
-            "{cause}: its container is in a separate network, such as macvlan; nothing was changed"
-        );
+        let message = format!("{cause}: {reason}; nothing was changed");
         Err(Failure::of(reasons::RESOLVER_SILENT, message).hint(format!(
             "to migrate without comparing the answers, run `{} --accept-differences`",
             self.arguments.command()
@@ -358,7 +421,9 @@ impl<P: Place, U: User> Migration<'_, P, U> {
     }
 
     async fn confirm(&self, needs_connection: bool) -> Result<(), Failure> {
-        if !self.user.must_confirm(self.arguments.yes)? {
+        // In a setup, the question about sharing has covered the entries.
+        let has_agreed = self.arguments.is_part_of_setup && self.report.starts_sharing;
+        if !self.user.must_confirm(self.arguments.yes || has_agreed)? {
             self.user.note(self.report.inventory().trim_end());
             return Ok(());
         }
@@ -366,7 +431,9 @@ impl<P: Place, U: User> Migration<'_, P, U> {
         let name = self.place.name();
         let pronoun = self.report.pronoun();
         let verb = self.report.verb();
-        let question = if needs_connection {
+        let question = if self.report.is_adguard {
+            format!("{}\nShare the list?", adguard::CONSEQUENCE)
+        } else if needs_connection {
             format!("{verb} {pronoun} to the cluster? {name} is connected to it, and restarts.")
         } else if self.report.only_shares() {
             format!("{verb} {pronoun} to the cluster?")
@@ -551,6 +618,10 @@ impl<P: Place, U: User> Migration<'_, P, U> {
 
     fn show(&mut self, outcome: Outcome) -> Result<(), Failure> {
         self.report.state = outcome;
+        if self.arguments.is_part_of_setup {
+            self.user.note(self.report.brief().trim_end());
+            return Ok(());
+        }
         self.user.report(&self.report)
     }
 }

@@ -32,6 +32,7 @@ pub(crate) mod reconnect;
 mod report;
 mod reverse_name;
 pub(crate) mod shared_list;
+pub(crate) mod shared_rewrites;
 pub(crate) mod short_names;
 mod step;
 pub(crate) mod sync_note;
@@ -187,6 +188,9 @@ pub async fn undo(user: &impl User) -> Result<Connection, Failure> {
     let _sync_note = SyncNote::watch(user);
     shared_list::stop_sharing(&node).await?;
     shared_list::release(&node.config, user).await;
+    if let Some(table) = node.config.resolver_rewrites() {
+        shared_rewrites::unshare(table, user).await?;
+    }
     let mut undone = remove_additions(&node).await?;
     // The user may have written the table and the setting.
     if let Some(warning) = warning.filter(|_| !reads_reservations(&node)) {

@@ -1,5 +1,6 @@
 //! The operating system: which one it is, its service manager, and its programs.
 
+pub(crate) mod apt;
 pub mod flash_copy;
 pub(crate) mod own_node;
 pub mod procd;

@@ -69,6 +69,12 @@ fn ask(address: SocketAddr, from: Option<IpAddr>, pihole: bool) -> Result<(), Fa
     })
 }
 
+/// Fails unless `address` is in a network of this machine, and this kind of installation can hold it.
+pub(crate) fn check_place(address: Ipv4Addr) -> Result<(), Failure> {
+    Settings::of(None, false)?;
+    lan_of(&Interfaces::list(), address).map(drop)
+}
+
 /// The interface whose network has `ip`, and the own address there.
 fn lan_of(interfaces: &Interfaces, ip: Ipv4Addr) -> Result<(String, Ipv4Addr), Failure> {
     let found = interfaces
@@ -466,9 +472,14 @@ pub fn add<P>(
     if let Some((_, status)) = &status {
         warn_of_unshared_names(status, address, user);
         warn_of_short_names(status, user);
+        warn_of_single_upstream(status, address, &interfaces, user);
     }
     let routers = status.map(|(_, status)| status.routers).unwrap_or_default();
     let advice = dhcp::advice(&new, resolver.as_ref(), &routers);
+    let files = ClientFiles::new(atomic_file::directory(&settings.path));
+    let probe_result = in_one_thread(async {
+        Ok(crate::lan::sentences(&files, Some(&new.interface), user).await)
+    })?;
     let report = VipAdded {
         address,
         ipv6: new.ipv6,
@@ -485,6 +496,7 @@ pub fn add<P>(
         dhcp_ipv6_setting: advice.ipv6_setting,
         dhcp_commands: advice.commands,
         router_with_copy: advice.copy,
+        probe_result,
         config: settings.path,
     };
     Ok(WithChanged {
@@ -513,6 +525,30 @@ fn warn_of_unshared_names(status: &Status, address: Ipv4Addr, user: &impl User) 
 fn warn_of_short_names(status: &Status, user: &impl User) {
     for warning in client::doctor::short_name_warnings(&status.judgement()) {
         user.warn(&warning);
+    }
+}
+
+/// Names the machines of `address` that would take it over without Internet names.
+fn warn_of_single_upstream(
+    status: &Status,
+    address: Ipv4Addr,
+    interfaces: &Interfaces,
+    user: &impl User,
+) {
+    let judgement = status.judgement();
+    let mut sharing = Vec::from_iter(&status.nodes);
+    sharing.retain(|node| is_own_node(node, interfaces) || state_on(node, address).is_some());
+    for machine in &judgement.machines {
+        if sharing.iter().any(|node| node.id == machine.node.id)
+            && let Some(upstream) = judgement.only_upstream(machine)
+        {
+            user.warn(&format!(
+                "{name} asks only {} for Internet names, so they end if that machine fails: on {name}, add a further server \
+                 with `router-hosts dns connect --apply --upstream IP`",
+                upstream.name(),
+                name = machine.name()
+            ));
+        }
     }
 }
 

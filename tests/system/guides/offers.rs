@@ -6,7 +6,8 @@ use crate::support::namespaces::Machine;
 use crate::support::small_router::{SmallRouter, TYPING};
 
 const MIGRATION: &str = "to the cluster? ";
-const GATEWAY: &str = "Give the names to the router 192.168.1.1 now?";
+const GATEWAY: &str = "If the router 192.168.1.1 runs openwrt";
+const VIP: &str = "Virtual IP for failover";
 const INIT: &str = "router-hosts cluster init";
 
 /// A machine whose dnsmasq has an entry for `NAME-tv.lan`.
@@ -32,17 +33,15 @@ fn typed(machine: &Machine, script: &str, keys: &str) -> String {
 }
 
 #[test]
-fn enter_migrates_the_entries_and_sends_nothing_to_the_gateway() {
+fn enter_migrates_the_entries_and_a_second_run_finishes_the_setup() {
     let switch = lan();
     let attic = with_entry(&switch, "attic", 11);
     let shown = typed(&attic, INIT, "\n\n\n\n");
     assert!(
-        shown.contains(MIGRATION) && shown.contains(GATEWAY),
+        shown.contains(MIGRATION) && !shown.contains(GATEWAY),
         "{shown}"
     );
     assert!(!has_entry(&attic), "{shown}");
-    // Any packet would have needed the MAC address of the gateway.
-    assert_eq!(attic.run("ip neighbour show 192.168.1.1"), "");
 
     let cellar = with_entry(&switch, "cellar", 12);
     let invitation = shown
@@ -51,7 +50,7 @@ fn enter_migrates_the_entries_and_sends_nothing_to_the_gateway() {
         .unwrap();
     let shown = typed(
         &cellar,
-        &format!("router-hosts cluster join {invitation}"),
+        &format!("router-hosts cluster join {invitation} -v"),
         "\n\n\n\n",
     );
     assert!(!has_entry(&cellar) && !shown.contains(GATEWAY), "{shown}");
@@ -60,6 +59,18 @@ fn enter_migrates_the_entries_and_sends_nothing_to_the_gateway() {
         "{shown}"
     );
     attic.until("dig @127.0.0.1 +short cellar-tv.lan | grep -x 192.168.1.112");
+
+    // The first answer is no address, and the second one is in another network.
+    let shown = typed(&attic, INIT, "yes\n10.9.9.9\n192.168.1.53\n");
+    assert!(
+        shown.contains("is a node already") && shown.contains("vip add 192.168.1.53"),
+        "{shown}"
+    );
+    cellar.run("echo host-record=radio.lan,192.168.1.9 >>/etc/dnsmasq.d/home.conf; systemctl restart dnsmasq");
+    let script = format!("router-hosts join {invitation} --if-not-exists --vip 192.168.1.53");
+    assert_eq!(cellar.json(&script)["virtual_ips"][0], "192.168.1.53");
+    assert_eq!(cellar.json(&script)["changed"], false);
+    attic.run("router-hosts host get radio.lan");
 }
 
 #[test]
@@ -67,7 +78,7 @@ fn the_entries_stay_unless_the_user_agrees() {
     let switch = lan();
     for (number, flags, keys, questions) in [
         (11, "--connect", "n\n\n", [true, true]),
-        (12, "", "n\n\n\n", [false, true]),
+        (12, "", "n\n\n\n", [false, false]),
         (13, "--no-connect", "\n\n", [false, false]),
         (14, "--connect -f json", "\n\n", [false, false]),
         (15, "--connect </dev/null", "\n\n", [false, false]),
@@ -75,33 +86,40 @@ fn the_entries_stay_unless_the_user_agrees() {
     ] {
         let attic = with_entry(&switch, "attic", number);
         let shown = typed(&attic, &format!("{INIT} {flags}"), keys);
-        let asked = [MIGRATION, GATEWAY].map(|question| shown.contains(question));
+        let asked = [MIGRATION, VIP].map(|question| shown.contains(question));
         assert_eq!(asked, questions, "{flags}: {shown}");
         assert!(has_entry(&attic), "{flags}: {shown}");
     }
 }
 
 #[test]
-fn a_typed_kind_adds_the_gateway_and_a_failure_leaves_the_node_set_up() {
+fn only_a_gateway_with_ssh_is_offered_a_copy() {
     let switch = lan();
     let network = switch.add_machine(1);
     let init = format!("export {TYPING}; {INIT}");
 
     // The gateway has no SSH server yet.
     let cellar = machine(&switch, "cellar", 12);
-    let shown = typed(&cellar, &init, "openwrt\n");
+    let shown = typed(&cellar, &init, "y\n");
+    assert!(!shown.contains(GATEWAY), "{shown}");
+
+    let router = SmallRouter::boot(format!("/proc/{}/ns/net", network.process()));
+    router.run("echo 192.168.1.5 proxmox.lan >>/etc/hosts; /etc/init.d/dnsmasq restart");
+
+    // A failed login leaves the node set up.
+    let shed = machine(&switch, "shed", 13);
+    shed.run("mount --bind /bin/false /usr/bin/ssh");
+    let shown = typed(&shed, &init, "y\n");
     assert!(
         shown.contains("run `router-hosts router add 192.168.1.1 --kind openwrt`"),
         "{shown}"
     );
-    cellar.run("router-hosts host add nas.lan 192.168.1.8");
+    shed.run("router-hosts host add nas.lan 192.168.1.8");
 
-    let router = SmallRouter::boot(format!("/proc/{}/ns/net", network.process()));
-    router.run("echo 192.168.1.5 proxmox.lan >>/etc/hosts; /etc/init.d/dnsmasq restart");
     let attic = machine(&switch, "attic", 11);
-    let shown = typed(&attic, &init, "yes\nOpenWrt\n\n");
+    let shown = typed(&attic, &init, "y\n\n");
     assert!(
-        shown.contains("none of the listed kinds") && shown.contains("Added 192.168.1.1"),
+        shown.contains(GATEWAY) && shown.contains("Added 192.168.1.1"),
         "{shown}"
     );
     assert!(

@@ -15,8 +15,8 @@ fn init_names_what_connecting_has_changed_and_the_commands_that_reverse_it() {
             dhcp-host=02:00:00:00:00:21,pi,192.168.1.21 addn-hosts=/etc/more >/etc/dnsmasq.conf
         systemctl restart dnsmasq",
     );
-    let (shown, has_succeeded) =
-        machine.type_in("router-hosts cluster init --name attic --address 192.168.1.2 --connect");
+    let (shown, has_succeeded) = machine
+        .type_in("router-hosts cluster init --name attic --address 192.168.1.2 --connect -v");
     assert!(has_succeeded, "{shown}");
     for expected in [
         "before and after: 1 difference.",
@@ -52,8 +52,8 @@ fn init_names_the_shortened_reverse_name_of_the_machine_as_intended() {
         echo 127.0.1.1 attic >/etc/hosts; echo 192.168.1.2 attic.lan >/etc/more
         printf '%s\n' no-resolv addn-hosts=/etc/more >/etc/dnsmasq.conf; systemctl restart dnsmasq",
     );
-    let (shown, _) =
-        machine.type_in("router-hosts cluster init --name attic --address 192.168.1.2 --connect");
+    let (shown, _) = machine
+        .type_in("router-hosts cluster init --name attic --address 192.168.1.2 --connect -v");
     assert!(
         shown.contains("no difference") && shown.contains("the machine its reverse name"),
         "{shown}"

@@ -32,6 +32,11 @@ impl Lan {
         upstream
     }
 
+    /// A machine with the programs of the machine that runs the tests.
+    pub(super) fn add_machine(&self, number: u8) -> Machine {
+        self.switch.add_machine(number)
+    }
+
     pub(super) fn add_debian(&self, name: &str, number: u8) -> Debian<'_> {
         Debian::boot(&self.switch, name, number)
     }

@@ -205,7 +205,7 @@ fn purge(machine: &Debian<'_>) {
 
 /// Waits until the cluster is healthy, and the virtual IP has a holder and a proven standby.
 #[track_caller]
-fn until_redundant(machine: &Debian<'_>) {
+pub(super) fn until_redundant(machine: &Debian<'_>) {
     machine.until("sudo router-hosts status");
     wait_for("the cluster is healthy, and has a proven standby", || {
         let status = machine.json("sudo router-hosts status -f json");
@@ -224,7 +224,7 @@ fn until_redundant(machine: &Debian<'_>) {
 
 /// Waits until exactly one machine has the virtual IP, and returns that machine first.
 #[track_caller]
-fn holder_first<'a, 'lan>(
+pub(super) fn holder_first<'a, 'lan>(
     one: &'a mut Debian<'lan>,
     other: &'a mut Debian<'lan>,
 ) -> (&'a mut Debian<'lan>, &'a mut Debian<'lan>) {

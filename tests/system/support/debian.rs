@@ -56,6 +56,13 @@ impl<'a> Debian<'a> {
         ));
     }
 
+    /// Installs systemd-resolved. Its first run begins before D-Bus has its policy, so `resolvectl` would hang.
+    #[track_caller]
+    pub(crate) fn install_resolved(&self) {
+        self.install("systemd-resolved");
+        self.run("sudo systemctl reload dbus; sudo systemctl restart systemd-resolved");
+    }
+
     /// Installs the package under test: `ROUTER_HOSTS_PACKAGE`, or a new one with the binary of the tests.
     #[track_caller]
     pub(crate) fn install_router_hosts(&self) {

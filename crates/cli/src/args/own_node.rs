@@ -30,7 +30,7 @@ pub(crate) struct NodeArgs {
     #[arg(long, value_name = "HOST[:PORT]", value_parser = client::endpoint::Endpoint::of_machine)]
     pub(crate) address: Option<client::endpoint::Endpoint>,
     /// The hosts file that the node writes [default: `hosts` in --dir, else that of the system]
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", hide_short_help = true)]
     pub(crate) hosts: Option<PathBuf>,
     /// Install and start no service: run the node with `serve`
     #[arg(long)]
@@ -39,8 +39,23 @@ pub(crate) struct NodeArgs {
     #[arg(long, value_name = "DIR")]
     pub(crate) vote: Option<PathBuf>,
     /// Connect this machine's resolver without asking; see `dns connect`
-    #[arg(long, conflicts_with_all = ["dir", "no_service", "no_connect"])]
+    #[arg(long, conflicts_with_all = WITHOUT_RESOLVER)]
     pub(crate) connect: bool,
+    /// Connect, migrate, and share this virtual IP; see `vip add`
+    #[arg(long, value_name = "IP", conflicts_with_all = WITHOUT_RESOLVER)]
+    pub(crate) vip: Option<std::net::Ipv4Addr>,
+    /// Connect, and migrate the resolver's entries without asking; see `migrate`
+    #[arg(long, hide_short_help = true, conflicts_with_all = WITHOUT_RESOLVER)]
+    pub(crate) migrate: bool,
+    /// As --migrate, and share Pi-hole's Local DNS Records
+    #[arg(long, hide_short_help = true, conflicts_with_all = WITHOUT_RESOLVER)]
+    pub(crate) share: bool,
+    /// File with USER:PASSWORD of AdGuard Home, for the migration
+    #[arg(long, value_name = "FILE", hide_short_help = true, conflicts_with_all = WITHOUT_RESOLVER)]
+    pub(crate) login_file: Option<PathBuf>,
+    /// Connect, and first install a missing dnsmasq and keepalived with apt
+    #[arg(long, hide_short_help = true, conflicts_with_all = WITHOUT_RESOLVER)]
+    pub(crate) install: bool,
     /// Leave the resolver as it is, without a question
     #[arg(long)]
     pub(crate) no_connect: bool,
@@ -52,12 +67,20 @@ pub(crate) struct NodeArgs {
     pub(crate) take_over: Option<String>,
 }
 
+/// The flags with which a setup changes no resolver.
+const WITHOUT_RESOLVER: [&str; 3] = ["dir", "no_service", "no_connect"];
+
 impl NodeArgs {
     /// The first flag that makes no sense with the invitation of a client.
     pub(crate) fn refused_for_client(&self) -> Option<&'static str> {
         let flags = [
             ("--vote", self.vote.is_some()),
             ("--connect", self.connect),
+            ("--vip", self.vip.is_some()),
+            ("--migrate", self.migrate),
+            ("--share", self.share),
+            ("--login-file", self.login_file.is_some()),
+            ("--install", self.install),
             ("--site", self.site.is_some()),
             ("--take-over", self.take_over.is_some()),
         ];
@@ -117,10 +140,10 @@ pub(crate) enum Existing {
 pub(super) const INIT_HELP: &str = "\
 As root, the command also installs and starts the service, and prints an invitation for
 the next node. Without systemd or procd, it prints the command that starts the node.
-Afterwards, root needs no settings on this machine. The command can be repeated after an
-error.
+Afterwards, root needs no settings on this machine.
 
-If a resolver runs on this machine, the command asks whether to connect it.
+In a terminal, it offers to connect or install a resolver, to migrate its entries, and to
+add a virtual IP. After an error, run it again; in a script, with --if-not-exists.
 
 With --dir and --no-service it needs no privileges. It then writes DIR/node.toml for
 `serve` and DIR/client.toml for `--config`.
@@ -133,6 +156,7 @@ ROUTER_HOSTS_RECOVERY_KEY can hold the key; in a terminal, the command asks for 
 
 Examples:
   router-hosts cluster init
+  router-hosts cluster init --install --vip 192.168.1.53
   router-hosts cluster init --vote /mnt/nas/home
   router-hosts cluster init --restore home.backup --recovery-key-file key.json
   router-hosts cluster init --dir attic --address 127.0.0.1:50051 --no-service";

@@ -67,7 +67,7 @@ pub(crate) struct Add {
 pub(crate) const FRITZBOX: &str = "fritzbox";
 
 /// The values of `--kind`.
-pub(crate) const KINDS: [&str; 8] = [
+const KINDS: [&str; 8] = [
     "openwrt", "dnsmasq", "opnsense", "pfsense", "unifi", "routeros", "other", FRITZBOX,
 ];
 

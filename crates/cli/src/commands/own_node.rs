@@ -2,6 +2,7 @@
 
 pub(super) mod alarm_hooks;
 pub(super) mod config;
+pub(super) mod lan;
 pub(super) mod migrate;
 mod node_file;
 pub(super) mod root_access;
@@ -20,23 +21,21 @@ use machine::resolver::{self, Connect, Kind};
 use machine::setup::{self, Options, TakeOver};
 use reports::existing::WithChanged;
 use reports::failure::Failure;
-use reports::user_command;
-use reports::{Page, Report as _};
 use std::io::{IsTerminal as _, stdout};
 use std::process::ExitCode;
 use terminal::Terminal;
 
 pub(super) fn init(arguments: Init, global: &Global) -> ExitCode {
     set_up(global, async |output| {
-        let mut options = options(arguments.setup, NodeMode::default());
-        if options.if_not_exists && setup::keep_existing(&options, None, &Terminal(output)).await? {
+        let mut options = options(arguments.setup, NodeMode::default(), output);
+        if arguments.restore.is_none()
+            && setup::keep_existing(&options, None, &Terminal(output)).await?
+        {
             return Ok(());
         }
         // The link is a secret, and other output than a terminal may end in a log.
         options.wants_link = stdout().is_terminal() && output.format() == Format::Table;
         let key_file = arguments.recovery_key_file.as_deref();
-        options.offers_migration =
-            arguments.restore.is_none() && offer::is_wanted(&options, output);
         let started = match &arguments.restore {
             Some(file) => {
                 backup::refuse_key_flag(global, key_file)?;
@@ -57,24 +56,7 @@ pub(super) fn init(arguments: Init, global: &Global) -> ExitCode {
             }
             None => setup::init(&options, &Terminal(output)).await?,
         };
-        // Without a width, the link has no QR code, which would push the next steps off the screen.
-        let page = Page {
-            width: None,
-            ..output.page()
-        };
-        let text = started.link.map(|link| {
-            format!(
-                "\n{}`router-hosts web` prints a new link, with a QR code for a phone.\n",
-                link.table(page)
-            )
-        });
-        let text = text.map(user_command::in_message);
-        text.map_or(Ok(()), |text| client::output::bytes(text.as_bytes()))?;
-        // A restored cluster has its names and routers already.
-        if arguments.restore.is_some() {
-            return Ok(());
-        }
-        offer::after_init(&options, started.unconnected, output).await
+        offer::after_init(started, output).await
     })
 }
 
@@ -86,29 +68,30 @@ pub(super) async fn join(
     output: &Output,
 ) -> Result<(), Failure> {
     let flag = setup.node.refused_for_client();
-    let mut options = options(setup, mode);
+    let mut options = options(setup, mode, output);
     if let Some(flag) = flag.filter(|_| token.invitee() == Invitee::Client) {
         let message = format!("{flag} is for a node, and this invitation is for a client");
         return Err(Failure::usage(message));
     }
     options.witness |= token.invitee() == Invitee::Witness;
-    if options.if_not_exists
-        && setup::keep_existing(&options, Some(token), &Terminal(output)).await?
-    {
+    if setup::keep_existing(&options, Some(token), &Terminal(output)).await? {
         return Ok(());
     }
-    options.offers_migration = offer::is_wanted(&options, output);
-    let started = setup::join(&options, token, &Terminal(output)).await?;
-    offer::after_join(&options, started.unconnected, output).await
+    setup::join(&options, token, &Terminal(output)).await
 }
 
-fn options(setup: SetupArgs, mode: NodeMode) -> Options {
+fn options(setup: SetupArgs, mode: NodeMode, output: &Output) -> Options {
     let SetupArgs {
         dir,
         name,
         node,
         if_not_exists,
     } = setup;
+    let is_guided = offer::has_user(output) && !mode.yes && !node.no_connect;
+    // Entries that stay in one resolver would come and go as a virtual IP moves.
+    let migrate =
+        node.migrate || node.share || (node.vip.is_some() && (!is_guided || if_not_exists));
+    let connect = node.connect || node.install || node.vip.is_some() || migrate;
     Options {
         if_not_exists,
         dir,
@@ -120,7 +103,7 @@ fn options(setup: SetupArgs, mode: NodeMode) -> Options {
         address: node.address,
         hosts: node.hosts,
         vote: node.vote,
-        connect: (node.connect || node.no_connect).then_some(node.connect),
+        connect: (connect || node.no_connect).then_some(connect),
         site: node.site,
         take_over: match node.take_over {
             None => TakeOver::Ask,
@@ -130,7 +113,12 @@ fn options(setup: SetupArgs, mode: NodeMode) -> Options {
         witness: mode.witness,
         in_memory: mode.in_memory,
         wants_link: false,
-        offers_migration: false,
+        is_guided,
+        install: node.install,
+        migrate,
+        share: node.share,
+        login_file: node.login_file,
+        vip: node.vip,
     }
 }
 
@@ -195,6 +183,7 @@ pub(super) fn dns(command: Dns, global: &Global) -> ExitCode {
                 pin_upstream: arguments.pin_upstream || !arguments.upstream.is_empty(),
                 upstream: arguments.upstream,
                 inherited_upstream: Vec::new(),
+                follows_site: true,
             };
             let report = resolver::connect(&wanted, &Terminal(output)).await?;
             let changed = report.has_changed();

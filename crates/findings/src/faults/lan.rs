@@ -112,14 +112,16 @@ impl LanFault {
             }
             (SettingsSyntax::Unbound, failure) => {
                 let mut lines = Vec::new();
+                let mut exception = "";
                 if failure != LanFailure::Refused {
+                    exception = "; beside systemd-resolved, use the lines in docs/guides/unbound.md instead";
                     lines.push("`interface-automatic: yes`".to_owned());
                 }
                 for network in networks {
                     lines.push(format!("`access-control: {network} allow`"));
                 }
                 format!(
-                    "add {} below `server:` in the settings of Unbound, and restart Unbound",
+                    "add {} below `server:` in the settings of Unbound, and restart Unbound{exception}",
                     listed(&lines)
                 )
             }

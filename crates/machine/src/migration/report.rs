@@ -16,8 +16,13 @@ pub(super) struct MigrationReport {
     dry_run: bool,
     /// Whether an earlier run has begun this work.
     pub(super) resumed: bool,
-    /// Whether this migration begins to share Pi-hole's list.
+    /// Whether this migration begins to share the resolver's list.
     pub(super) starts_sharing: bool,
+    #[serde(skip)]
+    pub(super) is_adguard: bool,
+    /// The limits of that list that apply here.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(super) limits: Vec<String>,
     #[serde(skip)]
     empties_list: bool,
     #[serde(skip)]
@@ -115,6 +120,18 @@ impl MigrationReport {
         self.kept.clone_from(&plan.kept);
     }
 
+    /// The text for a setup, which lists harmless changes only with `-v`.
+    pub(super) fn brief(&mut self) -> String {
+        if !tracing::enabled!(tracing::Level::INFO) {
+            self.comparison.harmless_changes.clear();
+            self.comparison.offline_leases.clear();
+        }
+        self.table(Page {
+            width: None,
+            color: false,
+        })
+    }
+
     /// Whether the resolver has replied to none of the compared questions.
     pub(super) fn is_silent(&self) -> bool {
         let differences = self.comparison.differences.iter();
@@ -127,6 +144,7 @@ impl MigrationReport {
     /// The lines that the user reads before anything changes.
     pub(super) fn inventory(&self) -> String {
         let mut text = self.staying();
+        text.extend(self.limits.iter().flat_map(|limit| [limit.as_str(), "\n"]));
         text += &list(
             "These lines are outdated, and are not imported again:",
             &self.outdated,
@@ -191,7 +209,8 @@ impl MigrationReport {
     /// Whether the node may replace contradicting rows, which a second try cannot prevent.
     pub(super) fn may_replace_rows(&self) -> bool {
         let mut conflicts = self.conflicts.iter();
-        self.starts_sharing && conflicts.any(|entry| entry.path.ends_with("pihole.toml"))
+        self.starts_sharing
+            && conflicts.any(|entry| self.is_adguard || entry.path.ends_with("pihole.toml"))
     }
 
     /// Whether the run only disables outdated lines.
@@ -336,6 +355,16 @@ impl Report for MigrationReport {
         } = self;
         let files = |heading| list(heading, &self.files, usize::MAX);
         let mut text = match self.state {
+            Outcome::NothingToDo if self.is_adguard => {
+                format!("The DNS rewrites of {resolver} are shared already.\n")
+            }
+            Outcome::Planned if self.is_adguard && !self.resumed => {
+                format!("{}{}\n", self.inventory(), super::adguard::CONSEQUENCE)
+            }
+            Outcome::Migrated if self.is_adguard => format!(
+                "{}The DNS rewrites of {resolver} are shared, and list the cluster's names.\nTo go back: {command} --undo\n",
+                self.differences()
+            ),
             Outcome::NothingToDo if !self.conflicts.is_empty() => {
                 format!(
                     "{}{resolver} has no other entries to move.\n",
@@ -392,7 +421,7 @@ impl Report for MigrationReport {
 }
 
 /// The first names, and the number of the others.
-fn first_names(names: &[String]) -> String {
+pub(super) fn first_names(names: &[String]) -> String {
     let first = names.iter().take(KEPT_SHOWN_MAX).map(String::as_str);
     let mut shown = Vec::from_iter(first).join(", ");
     if names.len() > KEPT_SHOWN_MAX {

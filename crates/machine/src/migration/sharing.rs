@@ -1,4 +1,4 @@
-//! The part of a migration that shares Pi-hole's list of hosts: the choice, the step, and its reversal.
+//! The part of a migration that shares a list: the choice, the step, and its reversal. `adguard` has those for DNS rewrites.
 //!
 //! The step comes before the comparison, which thus judges the list that the node writes. Sharing alone is a migration, too.
 
@@ -15,6 +15,7 @@ use crate::system::own_node::OwnNode;
 use client::Client;
 use client::signals::Interrupt;
 use migrate::entries::Plan;
+use proto::cluster as pb;
 use reports::failure::{Failure, reasons};
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
@@ -22,13 +23,16 @@ use tokio::time::{Instant, sleep};
 impl<P: Place, U: User> Migration<'_, P, U> {
     /// Decides whether this migration starts to share. Only `--share` or a typed answer does that.
     pub(super) async fn choose_sharing(&mut self) -> Result<(), Failure> {
+        if let Some(adguard) = self.place.as_adguard() {
+            return self.choose_rewrites(adguard).await;
+        }
         if self.arguments.router.is_some() {
             return Ok(());
         }
         let node = OwnNode::find()?;
         if node.config.shared_list.is_some() {
             if self.arguments.share && !self.arguments.dry_run {
-                require_current(self.client, 0).await?;
+                require_current(self.client, None, 0).await?;
             }
             return Ok(());
         }
@@ -95,6 +99,9 @@ impl<P: Place, U: User> Migration<'_, P, U> {
         if !record.starts_sharing {
             return Ok(());
         }
+        if let Some(adguard) = self.place.as_adguard() {
+            return self.share_rewrites(adguard, record, interrupt).await;
+        }
         let node = OwnNode::find()?;
         let list = shareable(&node)?;
         if record.list_start.is_none() {
@@ -114,13 +121,16 @@ impl<P: Place, U: User> Migration<'_, P, U> {
         self.client.disconnect();
         list.start_sharing().await?;
         tokio::select! {
-            current = require_current(self.client, record.revision) => current,
+            current = require_current(self.client, None, record.revision) => current,
             () = interrupt.comes() => Err(steps::interrupted()),
         }
     }
 
     /// The reverse of [`Self::share`]. It needs no quorum.
-    pub(super) async fn restore_list(&mut self, record: &Move) -> Result<(), Failure> {
+    pub(super) async fn restore_list(&mut self, record: &mut Move) -> Result<(), Failure> {
+        if let Some(adguard) = self.place.as_adguard() {
+            return self.restore_rewrites(adguard, record).await;
+        }
         let Some(start) = &record.list_start else {
             return Ok(());
         };
@@ -193,24 +203,30 @@ fn shareable(node: &OwnNode) -> Result<PiHoleList, Failure> {
 }
 
 fn no_list() -> Failure {
-    let message = "this machine has no list to share: only Pi-hole 6 has one";
-    Failure::of(reasons::NO_RESOLVER, message).hint("start Pi-hole, or omit --share")
+    let message = "this machine has no list to share: only Pi-hole 6 and AdGuard Home have one";
+    Failure::of(reasons::NO_RESOLVER, message).hint("start the resolver, or omit --share")
 }
 
 fn published_pairs(node: &OwnNode) -> Result<Pairs, Failure> {
     Ok(pairs_of_hosts(&published(&node.config.hosts_path)?))
 }
 
-async fn require_current(client: &mut Client, revision: u64) -> Result<(), Failure> {
-    match until_at_rest(client, revision).await? {
+pub(super) async fn require_current(
+    client: &mut Client,
+    url: Option<&str>,
+    revision: u64,
+) -> Result<(), Failure> {
+    match until_at_rest(client, url, revision).await? {
         None => Ok(()),
-        Some(fault) => Err(not_current(&fault)),
+        Some(fault) => Err(not_current(url, &fault)),
     }
 }
 
 /// Waits until the node has nothing of `revision` left to write into the list. Returns the fault if it has given up.
+/// `url` is that of an AdGuard Home, and `None` for Pi-hole.
 pub(super) async fn until_at_rest(
     client: &mut Client,
+    url: Option<&str>,
     revision: u64,
 ) -> Result<Option<String>, Failure> {
     let id = OwnNode::find()?.config.id;
@@ -219,7 +235,7 @@ pub(super) async fn until_at_rest(
         let status = client.status_without_hashes().await;
         let mut nodes = status.iter().flat_map(|status| &status.answer.nodes);
         if let Some(own) = nodes.find(|node| node.id == id)
-            && let Some(list) = &own.shared_list
+            && let Some(list) = list_of(own, url)
         {
             let faults = diagnosis::wire::list_faults(list);
             if let Some(fault) = faults.iter().find(|fault| fault.stops_sharing()) {
@@ -232,15 +248,28 @@ pub(super) async fn until_at_rest(
         // A node that is starting may fail to answer.
         if Instant::now() >= deadline {
             status?;
-            return Err(not_current(&format!(
-                "Pi-hole has not loaded the node's list within {CURRENT_TIME:?}"
-            )));
+            return Err(not_current(
+                url,
+                &format!("it has not loaded the node's list within {CURRENT_TIME:?}"),
+            ));
         }
         sleep(PAUSE).await;
     }
 }
 
-fn not_current(cause: &str) -> Failure {
+fn list_of<'a>(node: &'a pb::NodeStatus, url: Option<&str>) -> Option<&'a pb::SharedList> {
+    match url {
+        Some(url) => node.shared_rewrites.iter().find(|list| list.url == url),
+        None => node.shared_list.as_ref(),
+    }
+}
+
+fn not_current(url: Option<&str>, cause: &str) -> Failure {
+    if let Some(url) = url {
+        let message = format!("cannot share the DNS rewrites of AdGuard Home at {url}: {cause}");
+        return Failure::of(reasons::RESOLVER_SETUP, message)
+            .hint("correct that (docs/guides/adguard-home.md), then run the command again");
+    }
     let message = format!("cannot share Pi-hole's Local DNS Records: {cause}");
     Failure::of(reasons::RESOLVER_SETUP, message)
         .hint("correct that, or migrate without sharing (docs/guides/pi-hole.md, Limits of the shared list)")

@@ -28,14 +28,13 @@ use dnsmasq::SYSTEM_HOSTS;
 use node_config::image::is_image;
 use publish::container::Container;
 use reports::failure::Failure;
-use std::net::IpAddr;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 
 pub(super) const DROP_IN: &str = "/etc/systemd/system/router-hosts.service.d/resolver.conf";
 
 /// Not `router-hosts.conf`: users have installed the example under that name.
-pub(super) const DNSMASQ_FILE: &str = "/etc/dnsmasq.d/router-hosts-connect.conf";
+pub(crate) const DNSMASQ_FILE: &str = "/etc/dnsmasq.d/router-hosts-connect.conf";
 
 /// dnsmasq reads it without privileges, so it is not in /etc/router-hosts. It must not be read as a part of
 /// /etc/dnsmasq.d, and must exist at a boot, when OpenWrt mounts it into the jail of dnsmasq.
@@ -81,13 +80,10 @@ fn directories() -> [&'static str; 2] {
 
 const BEGIN: &str = "# BEGIN router-hosts dns connect";
 const END: &str = "# END router-hosts dns connect";
-const HEAD: &str = "# `router-hosts dns connect --undo` removes all of these lines.";
+pub(super) const HEAD: &str = "# `router-hosts dns connect --undo` removes all of these lines.";
 
 /// The beginning of the comment with the address of the machine's own line.
 const OWN_ADDRESS: &str = "# In /etc/hosts instead of 127.0.1.1: ";
-
-/// The beginning of a comment with a server that `--pin-upstream` can return to.
-const UPSTREAM: &str = "# An upstream server from DHCP: ";
 
 /// The shared stores in the order of their edits, each with the beginning of the comment that records a line.
 const RECORDED: [(LineStore, &str); 4] = [
@@ -224,6 +220,15 @@ impl Additions {
         setting.by_hand(&edit)
     }
 
+    /// Whether this line for dnsmasq is one of the additions, in any store.
+    pub(super) fn has_line(&self, line: &str) -> bool {
+        let in_file = self.dnsmasq.iter().flat_map(|text| text.lines());
+        let recorded = RECORDED
+            .into_iter()
+            .flat_map(|(_, prefix)| self.recorded(prefix));
+        in_file.chain(recorded).any(|own| own == line)
+    }
+
     /// The lines that the block records for this store.
     pub(super) fn lines_in(&self, store: LineStore) -> Vec<&str> {
         record_prefix(store)
@@ -301,6 +306,17 @@ impl Additions {
 
             Step::Line { line, .. } | Step::MovedLine { line } => self.add_line(line, store),
             Step::PiHoleInclude { setting } => self.add_line(INCLUDE, *setting),
+            Step::RemoveLine {
+                setting: LineStore::File,
+                line,
+            } => {
+                if let Some(text) = &mut self.dnsmasq {
+                    *text = text
+                        .split_inclusive('\n')
+                        .filter(|other| other.trim_end() != line)
+                        .collect();
+                }
+            }
             Step::RemoveLine { setting, line } => {
                 self.edit(|text| {
                     Some(text.replace(&format!("{}{line}\n", record_prefix(*setting)?), ""))
@@ -406,18 +422,6 @@ impl Additions {
         (bare, steps)
     }
 
-    /// Writes these servers into the block in place of earlier ones, unless there are none. A comment needs no restart.
-    pub(super) fn remember_upstream(mut self, servers: &[IpAddr]) -> Result<(), Failure> {
-        if !servers.is_empty() && servers != self.remembered_upstream() {
-            let lines = self.config.split_inclusive('\n');
-            self.config = lines.filter(|line| !line.starts_with(UPSTREAM)).collect();
-            for ip in servers {
-                self.add_to_block(&format!("{UPSTREAM}{ip}\n"));
-            }
-        }
-        write(&self.path, Some(&self.config)).map(drop)
-    }
-
     /// Deletes the record of the machine's own line, so that the disconnection leaves that line as it is.
     pub(super) fn forget_own_address(self) -> Result<(), Failure> {
         let lines = self.config.split_inclusive('\n');
@@ -425,11 +429,6 @@ impl Additions {
             .filter(|line| !line.starts_with(OWN_ADDRESS))
             .collect();
         write(&self.path, Some(&config)).map(drop)
-    }
-
-    pub(super) fn remembered_upstream(&self) -> Vec<IpAddr> {
-        let lines = self.recorded(UPSTREAM).into_iter();
-        lines.filter_map(|ip| ip.parse().ok()).collect()
     }
 
     /// The address that stands in /etc/hosts instead of 127.0.1.1.

@@ -1,9 +1,9 @@
-//! `init` and `join` with `--if-not-exists`, on a machine that is a node already.
+//! `init` and `join` with `--if-not-exists` or in a terminal, on a machine that is a node already.
 
 use super::machine::{Machine, refused};
-use super::take_over::Choice;
-use super::{Options, is_copy, new_node, removed};
-use crate::User;
+use super::start::{Origin, finish, start};
+use super::{Options, blank, dns_steps, is_copy, removed, virtual_ip};
+use crate::{User, migration};
 use client::client_files::absolute;
 use client::join::{JoinTarget, greet};
 use client::joined::Joined;
@@ -25,6 +25,10 @@ pub async fn keep_existing(
     user: &impl User,
 ) -> Result<bool, Failure> {
     let machine = Machine::of(setup)?;
+    let is_guided = setup.is_guided && machine.service.is_some() && !setup.if_not_exists;
+    if !setup.if_not_exists && !is_guided {
+        return Ok(false);
+    }
     // The usual setup reports a configuration that cannot be used.
     let Ok(node) = LeavingNode::find(&machine.config) else {
         return Ok(false);
@@ -49,6 +53,8 @@ pub async fn keep_existing(
                 Err(failure) if failure.exit == Exit::Unavailable && !is_running => {}
                 Err(failure) => return Err(failure),
             }
+        } else if is_guided {
+            return Ok(false);
         }
         existing.compare("cluster", [member.cluster], [greeted.cluster]);
         existing.compare("--witness", [config.is_witness], [setup.witness]);
@@ -72,19 +78,29 @@ pub async fn keep_existing(
             .hint("run `router-hosts cluster leave` here, which keeps the original, then join"));
     }
 
-    if machine.service.is_some() && (!is_running || lacks_step(&machine, &config, setup).await?) {
-        new_node::start(
-            &machine,
-            setup,
-            &config,
-            None,
-            None,
-            Choice::default(),
-            user,
-        )
-        .await?;
-    } else {
+    let has_work = machine.service.is_some()
+        && (is_guided || !is_running || lacks_step(&machine, &config, setup).await?);
+    if !has_work {
         user.report(&unchanged)?;
+        return Ok(true);
+    }
+
+    let mut setup = Options {
+        is_guided,
+        witness: config.is_witness,
+        ..setup.clone()
+    };
+    if config.resolver.is_none() || setup.vip.is_some() {
+        setup = blank::prepare(&machine, &setup, user).await?;
+    }
+    let origin = Origin {
+        is_repeated: true,
+        ..Origin::default()
+    };
+    if is_running {
+        Box::pin(finish(&machine, &setup, &config, origin, user)).await?;
+    } else {
+        start(&machine, &setup, &config, origin, user).await?;
     }
     Ok(true)
 }
@@ -121,12 +137,23 @@ fn compare(config: &Config, setup: &Options) -> Result<Existing, Failure> {
     Ok(existing)
 }
 
-/// Whether a running node lacks the resolver or the tiebreaker that `setup` asks for.
+/// Whether a running node lacks a step that `setup` asks for.
 async fn lacks_step(machine: &Machine, config: &Config, setup: &Options) -> Result<bool, Failure> {
     if setup.connect == Some(true)
         && config.resolver.is_none()
         && !config.is_witness
         && !machine.is_access_point()
+    {
+        return Ok(true);
+    }
+    if let Some(address) = setup.vip
+        && !virtual_ip::present(machine)?.contains(&address)
+    {
+        return Ok(true);
+    }
+    if setup.migrate
+        && (dns_steps::has_unshared_rewrites(config)
+            || Box::pin(migration::is_due(setup.share)).await?)
     {
         return Ok(true);
     }

@@ -90,7 +90,10 @@ pub async fn leave(arguments: &Options, force: bool, user: &impl User) -> Result
         routers: copies.map(|router| router.name.clone()).collect(),
     };
     if arguments.keep_names {
-        keepers.require_any()?;
+        // Shared rewrites stay in any case.
+        if node.config.shared_rewrites.is_empty() {
+            keepers.require_any()?;
+        }
     } else if !(asks && is_member && keepers.offer(user).await?) {
         keepers = Candidates::default();
     }
@@ -100,7 +103,9 @@ pub async fn leave(arguments: &Options, force: bool, user: &impl User) -> Result
         user.warn(&warning);
     }
     if asks {
-        let keeps_names = keepers.resolver.is_some() || !keepers.routers.is_empty();
+        let keeps_names = keepers.resolver.is_some()
+            || !keepers.routers.is_empty()
+            || !node.config.shared_rewrites.is_empty();
         let losing = routers
             .iter()
             .filter(|router| !keepers.routers.contains(&router.name))
@@ -178,6 +183,12 @@ pub async fn leave(arguments: &Options, force: bool, user: &impl User) -> Result
         service.remove()?;
     }
     wait_for_end(&node, STOP_TIME).await?;
+    if has_resolver {
+        for table in &node.config.shared_rewrites {
+            resolver::shared_rewrites::release(table, user).await;
+            resolver::shared_rewrites::login::delete(table)?;
+        }
+    }
     let was_shared = has_resolver && resolver::shared_list::release(&node.config, user).await;
     if (writes_local_data || was_shared)
         && let Some(names) = &saved_names

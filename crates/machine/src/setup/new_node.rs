@@ -2,19 +2,14 @@
 
 use super::machine::{Machine, refused};
 use super::open_port::OpenPort;
-use super::own_node::foreign_address;
+use super::start::{Origin, Started, start};
 use super::take_over::Choice;
-use super::{Options, own_address, removed, running};
+use super::{Options, blank, own_address, removed};
 use crate::User;
-use crate::migration::{Unconnected, has_entries_here};
-use crate::resolver::offer::{Offered, offer};
-use crate::resolver::ports::is_open;
-use crate::resolver::{find::Resolver, leases::permit_reading, pinning::gateways};
-use crate::system::service::last_error::check_start;
-use crate::system::{Service, flash_copy, is_openwrt, own_node::config_path, readers};
+use crate::system::{flash_copy, readers};
 use client::client_files::{ClientFiles, unusable};
 use client::join::{self, Applicant, Enrolled, Greeted, JoinTarget, Known, enrol, greet};
-use client::joined::{Joined, Restored, nodes_usual};
+use client::joined::Restored;
 use hosts::{Role, Sha256};
 use identity::clock::{Clock as _, SystemClock};
 use identity::issue::{OwnKey, write_private};
@@ -26,22 +21,10 @@ use membership::join::{AuthorityKeys, certified_names};
 use membership::setup::{NewNode, ticket};
 use node_config::Environment;
 use node_config::config::{Config, ConfigError, InitialMember, MemberFile, Stage};
-use reports::existing::WithChanged;
 use reports::failure::{Exit, Failure, chain, reasons};
-use reports::web::SignInLink;
 use std::fs;
 use std::io::ErrorKind;
-use std::net::IpAddr;
 use std::path::Path;
-
-/// What the command needs after the start of a new node.
-#[derive(Debug)]
-pub struct Started {
-    /// A link to the web UI, if the options want one.
-    pub link: Option<SignInLink>,
-    /// The resolver before the setup has connected it, if the options announce a migration.
-    pub unconnected: Option<Unconnected>,
-}
 
 /// Creates a cluster.
 pub async fn init(setup: &Options, user: &impl User) -> Result<Started, Failure> {
@@ -51,6 +34,7 @@ pub async fn init(setup: &Options, user: &impl User) -> Result<Started, Failure>
     // Finds out early whether the node could start.
     let port = OpenPort::new(&Environment::real(), &new.config().listen).await?;
     port.close().await;
+    let setup = &blank::prepare(&machine, setup, user).await?;
     readers::create_directory(&machine.config, &new.config().hosts_path)?;
     let key = machine.client.key()?;
     let founded = new.found(&key, &SystemClock).map_err(refused)?;
@@ -62,18 +46,19 @@ pub async fn init(setup: &Options, user: &impl User) -> Result<Started, Failure>
 }
 
 /// Joins a cluster.
-pub async fn join(
-    setup: &Options,
-    token: &JoinToken,
-    user: &impl User,
-) -> Result<Started, Failure> {
+pub async fn join(setup: &Options, token: &JoinToken, user: &impl User) -> Result<(), Failure> {
     let mut machine = Machine::of(setup)?;
     if setup.in_memory {
         machine.keep_in_memory();
     }
     let target = JoinTarget::from(token);
-    let greeted = greet(&target).await?;
-    let mut setup = setup.clone();
+    let mut greeted = greet(&target).await?;
+    let may_take_long = setup.is_guided || setup.install;
+    let mut setup = blank::prepare(&machine, setup, user).await?;
+    // The cluster closes a connection that has waited for an answer or for apt.
+    if may_take_long {
+        greeted = greet(&target).await?;
+    }
     let earlier = removed::set_aside(&machine, &mut setup, token, &greeted, user).await?;
     let setup = &setup;
     let enrolled = async {
@@ -89,7 +74,14 @@ pub async fn join(
         ticket::save(&machine.config, &config.data_dir).map_err(refused)?;
         config.has_ticket = true;
     }
-    start(&machine, setup, &config, taken, None, choice, user).await
+    let origin = Origin {
+        taken,
+        choice,
+        ..Origin::default()
+    };
+    start(&machine, setup, &config, origin, user)
+        .await
+        .map(drop)
 }
 
 /// Joins again before the start of a node that keeps its data in memory, after a reboot has deleted them.
@@ -116,17 +108,9 @@ pub async fn rejoin(setup: &Options, user: &impl User) -> Result<(), Failure> {
     let target = rejoin_target(&config)?;
     if has_ended(&config.tls.cert) && NewNode::has_data(&config).map_err(refused)? {
         renew(&config, target).await?;
-        return start(
-            &machine,
-            setup,
-            &config,
-            None,
-            None,
-            Choice::default(),
-            user,
-        )
-        .await
-        .map(drop);
+        return start(&machine, setup, &config, Origin::default(), user)
+            .await
+            .map(drop);
     }
     if target.addresses.is_empty()
         && let Some(command) = flash_copy::restore_command(&config)
@@ -139,17 +123,13 @@ pub async fn rejoin(setup: &Options, user: &impl User) -> Result<(), Failure> {
         Exit::Unavailable => failure.hint(NO_MAJORITY),
         _ => failure,
     })?;
-    start(
-        &machine,
-        setup,
-        &config,
+    let origin = Origin {
         taken,
-        None,
-        Choice::default(),
-        user,
-    )
-    .await
-    .map(drop)
+        ..Origin::default()
+    };
+    start(&machine, setup, &config, origin, user)
+        .await
+        .map(drop)
 }
 
 /// The failure for the only node of a cluster, which has lost its data.
@@ -405,7 +385,7 @@ fn member(cluster: ClusterId, enrolled: &Enrolled) -> Result<MemberFile, Failure
     })
 }
 
-/// Starts the first node of a cluster, and returns a link to its page if `setup` wants one.
+/// Starts the first node of a cluster.
 pub(super) async fn start_first(
     machine: &Machine,
     setup: &Options,
@@ -415,159 +395,13 @@ pub(super) async fn start_first(
     user: &impl User,
 ) -> Result<Started, Failure> {
     let config = choice.set_site(machine, config, setup, user).await?;
-    let mut started = start(machine, setup, &config, None, restored, choice, user).await?;
-    if setup.wants_link && machine.service.is_some() && config.web.is_some() {
-        started.link = running::link(&machine.client, user).await;
-    }
-    Ok(started)
-}
-
-/// The router that devices probably ask: the gateway of this machine, unless the machine serves DHCP itself.
-pub(super) fn router_of_lan() -> Option<IpAddr> {
-    let serves_dhcp = Resolver::find(None).is_some_and(|it| it.settings.has_dhcp());
-    let is_private = |ip: &IpAddr| matches!(ip, IpAddr::V4(ip) if ip.is_private());
-    gateways()
-        .into_iter()
-        .find(is_private)
-        .filter(|_| !serves_dhcp && !is_openwrt())
-}
-
-/// Starts the service, if there is one, and reports what to do next. `taken` is the name that this machine wanted, if
-/// another node has it.
-pub(super) async fn start(
-    machine: &Machine,
-    setup: &Options,
-    config: &Config,
-    taken: Option<String>,
-    restored: Option<Restored>,
-    choice: Choice,
-    user: &impl User,
-) -> Result<Started, Failure> {
-    let client = &machine.client;
-    let nodes = config.initial.len();
-    if machine.service == Some(Service::Systemd) {
-        permit_reading(config)?;
-    }
-    if let Some(service) = machine.service {
-        service.start(config)?;
-        check_start(async || is_open(&config.listen).await).await?;
-    }
-    for warning in machine.warnings(config) {
-        user.warn(&warning);
-    }
-    let is_running = machine.service.is_some();
-    // The hosts of a replaced machine would contradict the line that connecting writes into /etc/hosts.
-    if is_running && (nodes > 1 || restored.is_some()) {
-        crate::machine_names::follow_addresses(config, user).await;
-    }
-    let is_ordered = (setup.connect.is_some() && !machine.is_access_point())
-        || (choice.connects() && config.resolver.is_none());
-    let mut unconnected = None;
-    let save = async || {
-        if setup.offers_migration && is_running {
-            unconnected = Some(Box::pin(Unconnected::ask_here(config.peer_address(), user)).await);
-        }
-    };
-    let connected = if setup.connect.unwrap_or(is_running) {
-        offer(is_ordered, choice.upstream(), config, client, save, user).await
-    } else {
-        Ok(Offered::default())
-    };
-    let (offered, connected) = match connected {
-        Ok(offered) => (offered, Ok(())),
-        Err(failure) => (Offered::default(), Err(failure)),
-    };
-    let has_vote_folder = config.vote_folder.is_some();
-    let next = match is_running && nodes < nodes_usual(has_vote_folder) {
-        true => running::next_invitation(client, config, user).await,
-        false => None,
-    };
-    let is_in_memory = config.data_is_in_memory();
-    if is_in_memory && !config.has_ticket {
-        user.warn(IN_MEMORY);
-    }
-    let tested = match is_running && has_vote_folder && nodes == 2 && !is_in_memory {
-        true => Some(running::add_third_vote(client, user).await),
-        false => None,
-    };
-    let tested = tested.transpose();
-    let foreign = foreign_address(config, &machine.config).map(|text| format!("warning: {text}"));
-    let closed = readers::warning(&config.hosts_path).filter(|_| !config.is_witness);
-    for warning in foreign.iter().chain(&closed) {
-        user.note(warning);
-    }
-    let schedule = match restored {
-        _ if choice.has_backup() => None,
-        Some(_) => Some(NO_SCHEDULE.to_owned()),
-        None => running::ended_schedule(client, config).await,
-    };
-    let taken_over = choice.apply(machine, connected.is_err(), user);
-    let is_in_image = node_config::image::is_image() && machine.config == config_path();
-    for detail in &offered.details {
-        tracing::info!("{detail}");
-    }
-    // In a terminal, the command goes on to offer the migration.
-    let suggests_migration = offered.connected.is_some()
-        && (setup.yes || !user.is_present())
-        && Box::pin(has_entries_here(config.peer_address())).await;
-    user.report(&WithChanged::created(Joined {
-        suggests_migration,
-        resolver: offered.connected,
-        details: offered.details,
-        router: router_of_lan().filter(|_| nodes == 1 && restored.is_none()),
-        address: Some(config.peer_address().to_owned()),
-        identity: format!("node:{}", config.id),
-        name: config.name.clone(),
-        taken,
-        config: Some(machine.config.clone()),
-        client: client.config(),
-        finds_client: machine.is_system || is_in_image,
-        is_in_image,
-        is_running,
-        has_page: config.web.is_some(),
-        hosts: (!config.is_witness).then(|| config.hosts_path.clone()),
-        nodes,
-        has_vote_folder,
-        is_in_memory,
-        third_vote: tested.as_ref().ok().and_then(Clone::clone),
-        next,
+    let origin = Origin {
         restored,
-    }))?;
-    if let Some(problem) = schedule {
-        user.warn(&problem);
-    }
-    let connected = connected.map_err(|failure| {
-        failure
-            .hint("the node is set up: correct that, then run `router-hosts dns connect --apply`")
-    });
-    first_failure([tested.map(drop), connected, taken_over], user)?;
-    Ok(Started {
-        link: None,
-        unconnected,
-    })
+        choice,
+        ..Origin::default()
+    };
+    start(machine, setup, &config, origin, user).await
 }
-
-/// Returns the first failure, and shows the others as warnings.
-fn first_failure(results: [Result<(), Failure>; 3], user: &impl User) -> Result<(), Failure> {
-    let mut failures = results.into_iter().filter_map(Result::err);
-    let first = failures.next();
-    for Failure { message, hint, .. } in failures {
-        user.warn(
-            &[Some(message), hint]
-                .into_iter()
-                .flatten()
-                .collect::<Vec<_>>()
-                .join(": "),
-        );
-    }
-    first.map_or(Ok(()), Err)
-}
-
-/// The warning about a data directory that does not survive a reboot.
-pub const IN_MEMORY: &str = "the data directory is in memory (tmpfs, or an overlay on it): after a reboot, this node \
-     loses its data and cannot start; use a directory on a disk or flash storage";
-
-const NO_SCHEDULE: &str = "the restored cluster has no daily backup: run `router-hosts backup schedule DIR` on one of its machines";
 
 #[cfg(test)]
 mod tests {

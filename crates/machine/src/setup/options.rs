@@ -2,6 +2,7 @@
 
 use client::endpoint::Endpoint;
 use hosts::failover::Site;
+use std::net::Ipv4Addr;
 use std::path::PathBuf;
 
 /// The choices of a setup. For an existing node, only `dir`, `no_service`, `yes` and `keep_names` count.
@@ -39,8 +40,18 @@ pub struct Options {
     pub in_memory: bool,
     /// Whether the first node returns a link to its page.
     pub wants_link: bool,
-    /// Whether the command goes on to offer a migration, which needs the answers from before connecting.
-    pub offers_migration: bool,
+    /// Whether the command asks about the steps that no option has ordered.
+    pub is_guided: bool,
+    /// Whether apt may install dnsmasq and keepalived without a question.
+    pub install: bool,
+    /// Whether to migrate the resolver's entries without a question.
+    pub migrate: bool,
+    /// Whether that migration shares the resolver's list.
+    pub share: bool,
+    /// The file with the login of AdGuard Home.
+    pub login_file: Option<PathBuf>,
+    /// The virtual IP to share.
+    pub vip: Option<Ipv4Addr>,
 }
 
 /// The answer to the offer to take over what another machine had.

@@ -1,9 +1,9 @@
 //! `cluster init --restore`: creates a cluster with the state of a backup.
 
 use super::machine::{Machine, refused};
-use super::new_node::{Started, start_first, write_client};
+use super::new_node::{start_first, write_client};
 use super::take_over::{Choice, Remembered};
-use super::{Options, open_port::OpenPort, own_address};
+use super::{Options, Started, blank, open_port::OpenPort, own_address};
 use crate::{User, system::readers};
 use client::joined::Restored;
 use hosts::trust::{KeyName, Proof};
@@ -93,6 +93,7 @@ async fn restore_on(
     for line in lines {
         user.note(&line);
     }
+    let setup = &blank::prepare(machine, setup, user).await?;
     let name = &restore.config().name;
     let choice = Choice::among(&remembered, name, setup, !clients_kept, user).await?;
     if let Some(own) = choice.site(setup).or(restore.config().site.as_ref()) {

@@ -108,6 +108,11 @@ pub(super) async fn status_of_others(
     repeat(ADMISSION_TIME, ask).await
 }
 
+/// The status from a node that may just have restarted.
+pub(super) async fn settled_status(files: &ClientFiles) -> Result<Status, Failure> {
+    repeat(START_TIME, async || files.status(Vec::new(), None).await).await
+}
+
 fn others(config: &Config) -> Vec<String> {
     let others = config.initial.iter().filter(|it| it.id != config.id);
     others.map(|it| it.address.clone()).collect()

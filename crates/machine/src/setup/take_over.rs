@@ -9,6 +9,8 @@ use super::machine::{Machine, refused};
 use super::{Options, TakeOver, running};
 use crate::User;
 use crate::config::{NO_SITE, Setting};
+use crate::resolver::pinning;
+use crate::system::apt;
 use client::atomic_file::directory;
 use client::output::shell_word;
 use client::signals::Interrupt;
@@ -23,6 +25,7 @@ use reports::status::{self, Schedule};
 use reports::user_command;
 use std::env;
 use std::net::IpAddr;
+use std::net::Ipv4Addr;
 use std::process::{Command, Stdio};
 use vip::{Interfaces, keepalived};
 
@@ -97,6 +100,10 @@ pub(super) struct Choice {
     accepted: Offer,
     /// The offers whose commands are only printed, for lack of a terminal.
     printed: Vec<Offer>,
+    /// Whether any offer had a virtual IP, so that the user is not asked for one again.
+    has_offered_address: bool,
+    /// Whether the user lets apt install keepalived.
+    installs_keepalived: bool,
     /// Why a node that has joined could not choose.
     failure: Option<Failure>,
 }
@@ -116,7 +123,13 @@ impl Choice {
         let mut choice = Self::default();
         for offer in offers {
             let mut text = offer.text();
-            if let Some(install) = missing_package(&offer) {
+            choice.has_offered_address |= !offer.addresses.is_empty();
+            let missing = missing_package(&offer);
+            let is_asked = setup.take_over == TakeOver::Ask && user.is_present();
+            let installs = missing.is_some() && apt::is_usable() && (setup.install || is_asked);
+            if installs {
+                text += "apt will install keepalived for the address.\n";
+            } else if let Some(install) = &missing {
                 text += &format!(
                     "A DNS address needs keepalived, which is not installed: run `{install}` in another terminal now, or later.\n"
                 );
@@ -124,7 +137,12 @@ impl Choice {
             let is_accepted = if setup.take_over != TakeOver::Ask {
                 user.note(text.trim_end());
                 true
-            } else if user.is_present() {
+            } else if is_asked
+                && missing.is_none()
+                && let Some(question) = offer.short_question()
+            {
+                user.agrees(&question).await?
+            } else if is_asked {
                 user.tell(&text);
                 match is_practice {
                     true => user.affirms(QUESTION, &mut Interrupt::watch()).await?,
@@ -136,6 +154,7 @@ impl Choice {
             };
             if is_accepted {
                 choice.accepted = offer;
+                choice.installs_keepalived = installs;
                 break;
             }
         }
@@ -218,6 +237,15 @@ impl Choice {
         (*connects || !addresses.is_empty()).then_some(upstream)
     }
 
+    pub(super) const fn has_offered_address(&self) -> bool {
+        self.has_offered_address
+    }
+
+    /// Whether this machine gets a virtual IP.
+    pub(super) const fn has_address(&self) -> bool {
+        !self.accepted.addresses.is_empty()
+    }
+
     /// Whether this machine was chosen for the daily backup.
     pub(super) const fn has_backup(&self) -> bool {
         self.accepted.backup.is_some()
@@ -245,6 +273,11 @@ impl Choice {
             let lines = Vec::from_iter(missing_package(offer).into_iter().chain(lines));
             let (text, lines) = (offer.text(), lines.join("\n  "));
             user.note(&format!("{text}To set these up here, run:\n  {lines}"));
+        }
+        if self.installs_keepalived
+            && let Err(failure) = apt::install(&["keepalived"], user)
+        {
+            user.warn(&failure.message);
         }
         let install = missing_package(&self.accepted);
         let mut missing = Vec::from_iter(install.iter().map(|it| format!("`{it}`")));
@@ -277,6 +310,39 @@ impl Choice {
         };
         Err(failure.hint(format!("{first} run {}", missing.join(" and "))))
     }
+}
+
+/// Adds a virtual IP with the options that it has in the cluster, and returns whether that has succeeded.
+pub(super) async fn share(
+    machine: &Machine,
+    address: Ipv4Addr,
+    user: &impl User,
+) -> Result<bool, Failure> {
+    let status = running::settled_status(&machine.client).await?;
+    let rows = status.machines.iter().filter_map(parsed);
+    let known = rows
+        .flat_map(|row| row.addresses)
+        .find(|known| known.address == address);
+    let words = match &known {
+        Some(known) => add_address(
+            machine,
+            &MachineAddress {
+                prefer: false,
+                ..*known
+            },
+        ),
+        None => placed(machine, ["vip", "add", &address.to_string()]),
+    };
+
+    pinning::pin_if_at_risk(user).await;
+    let is_added = run(machine, &words, user);
+    if is_added && known.is_none() && status.nodes.len() > 1 {
+        user.note(&format!(
+            "On the other machines of this network, run:\n  {}",
+            line(&words)
+        ));
+    }
+    Ok(is_added)
 }
 
 /// The command that installs keepalived, if `offer` needs it and this machine lacks it.
@@ -350,7 +416,8 @@ fn line(words: &[String]) -> String {
 
 /// Runs this program with `words`, shows its warnings and errors, and returns whether it has succeeded.
 fn run(machine: &Machine, words: &[String], user: &impl User) -> bool {
-    user.note(&format!("running {}", line(words)));
+    tracing::info!("running {}", line(words));
+    let spinner = user.spinner("setting up");
     // The variables of the user may name another cluster.
     let variables =
         env::vars_os().filter(|(key, _)| !key.to_string_lossy().starts_with("ROUTER_HOSTS_"));
@@ -361,9 +428,12 @@ fn run(machine: &Machine, words: &[String], user: &impl User) -> bool {
             .env_clear()
             .envs(variables)
             .env("ROUTER_HOSTS_CONFIG", machine.client.config())
+            // The setup asks the LAN itself.
+            .env(crate::lan::SWITCH, "1")
             .stdin(Stdio::null())
             .output()
     });
+    drop(spinner);
     let ended = match ended {
         Ok(ended) => ended,
         Err(cause) => {

@@ -21,6 +21,9 @@ pub async fn withdraw(user: &impl User) -> Result<Connection, Failure> {
     ended.map_err(|failure| failure.hint("stop the node, then run the command again"))?;
     let name = node.own().map_or(&node.config.name, |own| &own.name);
     shared_list::release(&node.config, user).await;
+    for table in &node.config.shared_rewrites {
+        crate::resolver::shared_rewrites::release(table, user).await;
+    }
     let entries = give_back::enable_entries(user).await;
     if let Some(warning) = reservations_warning(&node.config) {
         user.warn(&warning);

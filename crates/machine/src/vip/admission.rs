@@ -201,7 +201,14 @@ pub(super) fn try_resolver(
             "start a resolver that answers the devices at that address, and refuses none of them"
         }
     };
+    let beside_resolved = unbound_beside_resolved(resolver, new, own);
     if ask(own).is_err() {
+        if let Some(remedy) = &beside_resolved {
+            return Err(silent(
+                own,
+                &format!("{remedy}, restart it, and run the command again"),
+            ));
+        }
         let opening = in_one_thread(async { Ok(opening_remedy(resolver, own).await) })?;
         return Err(silent(own, opening.as_deref().unwrap_or(start)));
     }
@@ -209,13 +216,45 @@ pub(super) fn try_resolver(
         true => ask(new.address),
         false => on_trial(new, &|| ask(new.address))?,
     };
-    let remedy = listening_remedy(resolver, new.address.into());
+    let remedy = beside_resolved.unwrap_or_else(|| listening_remedy(resolver, new.address.into()));
     answer.map_err(|_| {
         silent(
             new.address,
             &format!("{remedy}, restart it, and run the command again"),
         )
     })
+}
+
+/// The settings for an Unbound that cannot listen at all addresses, because systemd-resolved has port 53 of 127.0.0.53.
+fn unbound_beside_resolved(
+    resolver: Option<&Resolver>,
+    new: &Vip,
+    own: Ipv4Addr,
+) -> Option<String> {
+    let resolver = resolver?;
+    if resolver.kind.profile().syntax != SettingsSyntax::Unbound || resolver.has_own_network() {
+        return None;
+    }
+    let stub = format!(": {:08X}:0035 ", u32::from_ne_bytes([127, 0, 0, 53]));
+    if !fs::read_to_string("/proc/net/udp").ok()?.contains(&stub) {
+        return None;
+    }
+
+    let mut lines = vec!["`ip-freebind: yes`".to_owned()];
+    let fixed = [Ipv4Addr::LOCALHOST, own].map(IpAddr::V4);
+    for ip in fixed.into_iter().chain(new.addresses()) {
+        lines.push(format!("`interface: {ip}`"));
+    }
+    let length = Interfaces::list().prefix_length(own)?;
+    lines.push(format!("`access-control: {own}/{length} allow`"));
+    lines.extend(
+        new.ipv6
+            .map(|ip| format!("`access-control: {ip}/64 allow`")),
+    );
+    Some(format!(
+        "beside systemd-resolved, Unbound needs {} below `server:`: add the missing lines",
+        findings::listed(&lines)
+    ))
 }
 
 /// The settings that open a resolver to devices, if it answers on loopback and not at the `own` address.

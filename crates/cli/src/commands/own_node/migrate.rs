@@ -10,6 +10,9 @@ use std::process::ExitCode;
 pub(in crate::commands) fn run(arguments: Arguments, global: &Global) -> ExitCode {
     let wanted = Migrate {
         router: None,
+        url: arguments.url,
+        login_file: arguments.login_file,
+        is_part_of_setup: false,
         undo: arguments.undo,
         dry_run: arguments.dry_run,
         yes: arguments.yes,

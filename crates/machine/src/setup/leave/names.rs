@@ -25,7 +25,7 @@ impl Candidates {
         let message =
             "cannot keep the names, because this node has no running dnsmasq, Pi-hole 6 or Unbound";
         Err(Failure::of(reasons::NO_RESOLVER, message)
-            .hint("nothing was deleted: start the resolver; or save the names with `router-hosts export`, and omit --keep-names"))
+            .hint("nothing was deleted: start the resolver, or for AdGuard Home run `router-hosts migrate` first; or save the names with `router-hosts export`, and omit --keep-names"))
     }
 
     /// Asks whether they keep the names; no without any.

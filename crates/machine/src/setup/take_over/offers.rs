@@ -114,6 +114,8 @@ impl Remembered {
         let addresses = row.addresses.iter();
         let addresses =
             addresses.filter(|it| !setup.witness && (!is_shared || is_near(it.address)));
+        // `--vip` has answered the question about its address.
+        let addresses = addresses.filter(|vip| !is_shared || setup.vip != Some(vip.address));
         let addresses = addresses.map(|it| MachineAddress {
             prefer: it.prefer && !is_shared,
             ..*it
@@ -148,6 +150,20 @@ impl Offer {
     fn place(&self) -> (Option<&Site>, Vec<Ipv4Addr>) {
         let addresses = self.addresses.iter().map(|it| it.address);
         (self.site.as_ref(), addresses.collect())
+    }
+
+    /// The whole question, if the offer is only one virtual IP of a member.
+    pub(super) fn short_question(&self) -> Option<String> {
+        let [vip] = self.addresses.as_slice() else {
+            return None;
+        };
+        if !self.is_shared || !self.connects || self.site.is_some() || self.backup.is_some() {
+            return None;
+        }
+        Some(format!(
+            "Connect this machine's resolver, and share the virtual IP {} with {}?",
+            vip.address, self.from
+        ))
     }
 
     /// The lines before the question.

@@ -178,7 +178,7 @@ pub(super) const ROWS: &[Row] = &[
         verdict: "degraded",
         explanation: "the resolver of n2 listens only on loopback, so devices get no answers at 10.0.0.2: if devices should ask this \
             machine, add `interface-automatic: yes` and `access-control: 10.0.0.0/24 allow` below `server:` in the settings of \
-            Unbound, and restart Unbound",
+            Unbound, and restart Unbound; beside systemd-resolved, use the lines in docs/guides/unbound.md instead",
         alarms: &["RESOLVER_WRONG n2 by Node"],
     },
     Row {
@@ -190,7 +190,7 @@ pub(super) const ROWS: &[Row] = &[
         verdict: "healthy",
         explanation: "all 3 nodes answer; the resolver of n2 listens only on loopback, so devices get no answers at 10.0.0.2: if \
             devices should ask this machine, add `interface-automatic: yes` and `access-control: 10.0.0.0/24 allow` below \
-            `server:` in the settings of Unbound, and restart Unbound",
+            `server:` in the settings of Unbound, and restart Unbound; beside systemd-resolved, use the lines in docs/guides/unbound.md instead",
         alarms: &[],
     },
     Row {

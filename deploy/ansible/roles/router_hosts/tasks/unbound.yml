@@ -15,13 +15,28 @@
       register: router_hosts_networks
       changed_when: false
 
+    - name: Find the address of this machine there
+      ansible.builtin.shell: ip route show match {{ router_hosts_vip | quote }} scope link | grep -Pom1 'src \K[0-9.]+'
+      register: router_hosts_own
+      changed_when: false
+
+    # Beside systemd-resolved, `interface-automatic` would stop Unbound.
     - name: Let Unbound answer these networks
+      vars:
+        router_hosts_ipv6: "{{ router_hosts_vip_options | join(' ') | regex_findall('--ipv6[ =]([^ ]+)') }}"
       ansible.builtin.copy:
         dest: /etc/unbound/unbound.conf.d/ansible-lan.conf
         mode: "0644"
         content: |
           server:
+          {% if '127.0.0.53' in router_hosts_stub.stdout %}
+              ip-freebind: yes
+          {% for address in ['127.0.0.1', router_hosts_own.stdout, router_hosts_vip] + router_hosts_ipv6 %}
+              interface: {{ address }}
+          {% endfor %}
+          {% else %}
               interface-automatic: yes
+          {% endif %}
           {% for network in router_hosts_networks.stdout_lines | unique %}
               access-control: {{ network }} allow
           {% endfor %}

@@ -1,0 +1,116 @@
+//! Connects the resolver of a node that has just started, and migrates its entries.
+
+use super::Options;
+use super::machine::Machine;
+use super::take_over::Choice;
+use crate::User;
+use crate::migration::{self, Migrate, Unconnected, adguard};
+use crate::resolver::Kind;
+use crate::resolver::offer::{Offered, offer};
+use crate::system::load;
+use node_config::config::Config;
+use reports::failure::{Exit, Failure};
+
+/// The resolver after [`connect`].
+#[derive(Default)]
+pub(super) struct Connected {
+    pub(super) offered: Offered,
+    /// Its earlier answers, if a migration may follow.
+    pub(super) unconnected: Option<Unconnected>,
+}
+
+/// Connects the resolver if an option or the user says so.
+pub(super) async fn connect(
+    machine: &Machine,
+    setup: &Options,
+    config: &Config,
+    choice: &Choice,
+    user: &impl User,
+) -> Result<Connected, Failure> {
+    let mut connected = Connected::default();
+    let is_running = machine.service.is_some();
+    if !setup.connect.unwrap_or(is_running) {
+        return Ok(connected);
+    }
+    let may_migrate = is_running && (setup.migrate || setup.is_guided);
+    if may_migrate && has_unshared_rewrites(config) && wants_sharing(setup, user).await? {
+        Box::pin(adguard::share_at_setup(setup.login_file.as_deref(), user)).await?;
+        connected.offered.connected = Some(Kind::AdGuard.to_string());
+        return Ok(connected);
+    }
+
+    let is_ordered = (setup.connect.is_some() && !machine.is_access_point())
+        || (choice.connects() && config.resolver.is_none());
+    let mut unconnected = None;
+    let save = async || {
+        if may_migrate {
+            unconnected = Some(Box::pin(Unconnected::ask_here(config.peer_address(), user)).await);
+        }
+    };
+    let offered = offer(
+        is_ordered,
+        choice.upstream(),
+        config,
+        &machine.client,
+        save,
+        user,
+    )
+    .await;
+    let offered = offered.map_err(|failure| {
+        failure
+            .hint("the node is set up: correct that, then run `router-hosts dns connect --apply`")
+    })?;
+    Ok(Connected {
+        offered,
+        unconnected,
+    })
+}
+
+/// Whether the resolver is an AdGuard Home that does not share its rewrites.
+pub(super) fn has_unshared_rewrites(config: &Config) -> bool {
+    !config.is_witness && config.resolver_rewrites().is_none() && adguard::runs_here()
+}
+
+async fn wants_sharing(setup: &Options, user: &impl User) -> Result<bool, Failure> {
+    let consequence = adguard::CONSEQUENCE.trim_end();
+    if setup.migrate {
+        user.note(consequence);
+        return Ok(true);
+    }
+    user.tell(&format!("{consequence}\n"));
+    user.agrees("Share the DNS rewrites of AdGuard Home with the cluster?")
+        .await
+}
+
+/// Whether the node has a connected resolver now.
+pub(super) fn has_resolver(machine: &Machine) -> Result<bool, Failure> {
+    Ok(machine.service.is_some() && load(&machine.config)?.resolver.is_some())
+}
+
+/// Migrates the entries of a connected resolver if an option or the user says so. Without the option, a failure is a warning.
+pub(super) async fn migrate(
+    setup: &Options,
+    unconnected: Option<Unconnected>,
+    user: &impl User,
+) -> Result<(), Failure> {
+    if !(setup.migrate || setup.is_guided) || adguard::runs_here() {
+        return Ok(());
+    }
+    let arguments = Migrate {
+        yes: setup.migrate,
+        share: setup.share,
+        is_part_of_setup: true,
+        ..Migrate::default()
+    };
+    match Box::pin(migration::at_setup(&arguments, unconnected, user)).await {
+        Err(failure) if !setup.migrate && failure.exit != Exit::Interrupted => {
+            let hint = failure.hint.unwrap_or_else(|| "correct that".to_owned());
+            user.warn(&format!(
+                "only the step `router-hosts migrate` has failed: {}; {hint}",
+                failure.message
+            ));
+            Ok(())
+        }
+        migrated => migrated,
+    }
+}

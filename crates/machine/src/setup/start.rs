@@ -1,0 +1,288 @@
+//! Starts a node that has its files, and performs the further steps of a setup.
+//!
+//! ```text
+//! service ──► connect ──► migrate ──► virtual IP ──► tiebreaker ──► ask the LAN ──► report
+//! ```
+//!
+//! Each step begins with the present state, so a repeated command finishes a setup. The report comes also after a step has failed.
+
+use super::gateway::{self, Gateway};
+use super::machine::Machine;
+use super::own_node::foreign_address;
+use super::take_over::Choice;
+use super::{Options, dns_steps, running, virtual_ip};
+use crate::User;
+use crate::migration::has_entries_here;
+use crate::resolver::offer::Offered;
+use crate::resolver::{comparison, leases::permit_reading, pinning, ports::is_open};
+use crate::system::service::last_error::check_start;
+use crate::system::{Service, own_node::config_path, readers};
+use client::client_files::ClientFiles;
+use client::joined::{Joined, Restored, nodes_usual};
+use client::signals::Interrupt;
+use node_config::config::Config;
+use reports::existing::WithChanged;
+use reports::failure::{Exit, Failure};
+
+/// How the machine has become a node.
+#[derive(Default)]
+pub(super) struct Origin {
+    /// The name that this machine wanted, if another node has it.
+    pub(super) taken: Option<String>,
+    pub(super) restored: Option<Restored>,
+    pub(super) choice: Choice,
+    /// Whether an earlier command has created the node.
+    pub(super) is_repeated: bool,
+}
+
+/// What the command still has to do after the report.
+#[derive(Debug)]
+pub struct Started {
+    /// The router that the user wants to add.
+    pub router: Option<Gateway>,
+    /// The access of this machine to the cluster.
+    pub client: ClientFiles,
+}
+
+/// Starts the service, if there is one, and goes on with [`finish`].
+pub(super) async fn start(
+    machine: &Machine,
+    setup: &Options,
+    config: &Config,
+    origin: Origin,
+    user: &impl User,
+) -> Result<Started, Failure> {
+    if machine.service == Some(Service::Systemd) {
+        permit_reading(config)?;
+    }
+    if let Some(service) = machine.service {
+        service.start(config)?;
+        check_start(async || is_open(&config.listen).await).await?;
+    }
+    Box::pin(finish(machine, setup, config, origin, user)).await
+}
+
+/// Performs the steps after the start, and reports what to do next.
+pub(super) async fn finish(
+    machine: &Machine,
+    setup: &Options,
+    config: &Config,
+    origin: Origin,
+    user: &impl User,
+) -> Result<Started, Failure> {
+    let client = &machine.client;
+    let mut report = describe(machine, config, &origin);
+    let mut lacks_vote = report.has_vote_folder && !report.is_in_memory;
+    if origin.is_repeated
+        && let Ok(status) = client.status(Vec::new(), None).await
+    {
+        report.nodes = status.nodes.len();
+        lacks_vote &= status.third_vote.is_none();
+    }
+    let is_first = report.nodes == 1 && origin.restored.is_none();
+    warn_of_machine(machine, config, user);
+    // The hosts of a replaced machine would contradict the line that connecting writes into /etc/hosts.
+    if report.is_running && !is_first {
+        crate::machine_names::follow_addresses(config, user).await;
+    }
+    let schedule = match origin.restored {
+        _ if origin.choice.has_backup() => None,
+        Some(_) => Some(NO_SCHEDULE.to_owned()),
+        None => running::ended_schedule(client, config).await,
+    };
+
+    let (offered, mut failures) = set_up_dns(machine, setup, config, origin, user).await?;
+    for detail in &offered.details {
+        tracing::info!("{detail}");
+    }
+    report.suggests_migration = offered.connected.is_some()
+        && !(setup.is_guided || setup.migrate)
+        && Box::pin(has_entries_here(config.peer_address())).await;
+    report.resolver = offered.connected;
+    report.details = offered.details;
+
+    if report.is_running && report.nodes == 2 && lacks_vote {
+        match running::add_third_vote(client, user).await {
+            Ok(test) => report.third_vote = Some(test),
+            Err(failure) => failures.insert(0, failure),
+        }
+    }
+    if let Some(problem) = schedule {
+        user.warn(&problem);
+    }
+
+    let mut router = None;
+    if report.is_running {
+        report.virtual_ips = virtual_ip::present(machine)?;
+        if is_first
+            && setup.is_guided
+            && !report.is_repeated
+            && failures.is_empty()
+            && !dns_steps::has_resolver(machine)?
+        {
+            router = ask_about_router(user).await?;
+        }
+        if is_first && router.is_none() {
+            report.router = gateway::address();
+        }
+        add_next_steps(&mut report, machine, setup, config, user).await;
+    }
+    user.report(&WithChanged::created(report))?;
+    first_failure(failures, user)?;
+    Ok(Started {
+        router,
+        client: client.clone(),
+    })
+}
+
+/// The report, as far as the files of the node determine it.
+fn describe(machine: &Machine, config: &Config, origin: &Origin) -> Joined {
+    let is_in_image = node_config::image::is_image() && machine.config == config_path();
+    Joined {
+        address: Some(config.peer_address().to_owned()),
+        identity: format!("node:{}", config.id),
+        name: config.name.clone(),
+        taken: origin.taken.clone(),
+        config: Some(machine.config.clone()),
+        client: machine.client.config(),
+        finds_client: machine.is_system || is_in_image,
+        is_in_image,
+        is_running: machine.service.is_some(),
+        is_repeated: origin.is_repeated,
+        has_page: config.web.is_some(),
+        hosts: (!config.is_witness).then(|| config.hosts_path.clone()),
+        nodes: config.initial.len(),
+        has_vote_folder: config.vote_folder.is_some(),
+        is_in_memory: config.data_is_in_memory(),
+        restored: origin.restored,
+        ..Joined::default()
+    }
+}
+
+fn warn_of_machine(machine: &Machine, config: &Config, user: &impl User) {
+    for warning in machine.warnings(config) {
+        user.warn(&warning);
+    }
+    if config.data_is_in_memory() && !config.has_ticket {
+        user.warn(IN_MEMORY);
+    }
+    if let Some(warning) = foreign_address(config, &machine.config) {
+        user.warn(&warning);
+    }
+    if !config.is_witness
+        && let Some(warning) = readers::warning(&config.hosts_path)
+    {
+        user.note(&warning);
+    }
+}
+
+/// Returns the resolver, and the failures of the steps. A resolver that lacks names gets no virtual IP.
+async fn set_up_dns(
+    machine: &Machine,
+    setup: &Options,
+    config: &Config,
+    origin: Origin,
+    user: &impl User,
+) -> Result<(Offered, Vec<Failure>), Failure> {
+    let Origin {
+        choice, restored, ..
+    } = origin;
+    let mut offered = Offered::default();
+    let prepare_resolver = async {
+        let connected = dns_steps::connect(machine, setup, config, &choice, user).await?;
+        offered = connected.offered;
+        let has_resolver = dns_steps::has_resolver(machine)?;
+        if has_resolver {
+            dns_steps::migrate(setup, connected.unconnected, user).await?;
+            if offered.connected.is_some() {
+                Box::pin(comparison::with_first(user)).await;
+            }
+        }
+        Ok::<_, Failure>(has_resolver)
+    };
+    let mut failures = Vec::new();
+    let has_resolver = match prepare_resolver.await {
+        Ok(has_resolver) => has_resolver,
+        Err(failure) if failure.exit == Exit::Interrupted => return Err(failure),
+        Err(failure) => {
+            failures.push(failure);
+            false
+        }
+    };
+
+    let may_ask = setup.is_guided && restored.is_none() && !choice.has_offered_address();
+    let lacks_names = !failures.is_empty();
+    if has_resolver && choice.has_address() {
+        pinning::pin_if_at_risk(user).await;
+    }
+    failures.extend(choice.apply(machine, lacks_names, user).err());
+    if has_resolver {
+        failures.extend(
+            virtual_ip::set_up(machine, setup, may_ask, user)
+                .await
+                .err(),
+        );
+    }
+    // The report advises a change of DHCP. With a virtual IP, the upstream servers are fixed by now.
+    if has_resolver && setup.is_guided {
+        pinning::warn(user);
+    }
+    Ok((offered, failures))
+}
+
+async fn ask_about_router(user: &impl User) -> Result<Option<Gateway>, Failure> {
+    let Some(router) = gateway::with_ssh().await else {
+        return Ok(None);
+    };
+    let Gateway { address, kind } = router;
+    let question = format!(
+        "If the router {address} runs {kind}, it can take a copy of the names. Log in with SSH?"
+    );
+    let is_wanted = user.affirms(&question, &mut Interrupt::watch()).await?;
+    Ok(is_wanted.then_some(router))
+}
+
+/// These come after all questions, because the link and the invitation expire.
+async fn add_next_steps(
+    report: &mut Joined,
+    machine: &Machine,
+    setup: &Options,
+    config: &Config,
+    user: &impl User,
+) {
+    let client = &machine.client;
+    // Devices should get a virtual IP only when a second machine has it.
+    let is_ready = if report.virtual_ips.is_empty() {
+        report.resolver.is_some()
+    } else {
+        report.nodes > 1
+    };
+    if is_ready && (setup.is_guided || setup.vip.is_some()) {
+        report.announced_dns = crate::lan::check_at_setup(client, user).await;
+    }
+    if report.nodes < nodes_usual(report.has_vote_folder) {
+        report.next = running::next_invitation(client, config, user).await;
+    }
+    if setup.wants_link && report.has_page {
+        report.link = running::link(client, user).await;
+    }
+}
+
+/// Returns the first failure, and shows the others as warnings.
+fn first_failure(failures: Vec<Failure>, user: &impl User) -> Result<(), Failure> {
+    let mut failures = failures.into_iter();
+    let first = failures.next();
+    for Failure { message, hint, .. } in failures {
+        match hint {
+            Some(hint) => user.warn(&format!("{message}: {hint}")),
+            None => user.warn(&message),
+        }
+    }
+    first.map_or(Ok(()), Err)
+}
+
+/// The warning about a data directory that does not survive a reboot.
+pub const IN_MEMORY: &str = "the data directory is in memory (tmpfs, or an overlay on it): after a reboot, this node \
+     loses its data and cannot start; use a directory on a disk or flash storage";
+
+const NO_SCHEDULE: &str = "the restored cluster has no daily backup: run `router-hosts backup schedule DIR` on one of its machines";

@@ -1,0 +1,73 @@
+//! The virtual IP of a setup: the one of `--vip`, or one that the user types.
+
+use super::machine::Machine;
+use super::{Options, take_over};
+use crate::User;
+use crate::system::apt;
+use reports::failure::{Failure, reasons};
+use std::net::Ipv4Addr;
+
+/// The virtual IPs of this machine.
+pub(super) fn present(machine: &Machine) -> Result<Vec<Ipv4Addr>, Failure> {
+    let all = vip::read(&machine.config.with_file_name(vip::FILE)).map_err(Failure::usage)?;
+    Ok(all.iter().map(|vip| vip.address).collect())
+}
+
+/// Adds the virtual IP of `setup`. Without one, asks for one if it `may_ask`.
+pub(super) async fn set_up(
+    machine: &Machine,
+    setup: &Options,
+    may_ask: bool,
+    user: &impl User,
+) -> Result<(), Failure> {
+    let present = present(machine)?;
+    match setup.vip {
+        Some(address) if present.contains(&address) => Ok(()),
+        Some(address) => {
+            if take_over::share(machine, address, user).await? {
+                return Ok(());
+            }
+            let message = format!("the node is set up, but does not share {address}");
+            Err(Failure::of(reasons::VIP, message)
+                .hint("correct the cause, and run the command again with --if-not-exists"))
+        }
+        None if may_ask && present.is_empty() => ask(machine, user).await,
+        None => Ok(()),
+    }
+}
+
+async fn ask(machine: &Machine, user: &impl User) -> Result<(), Failure> {
+    let question = if vip::keepalived().is_some() {
+        "Virtual IP for failover: a free address outside the DHCP range (Enter: none): "
+    } else if apt::is_usable() {
+        "Virtual IP for failover, outside the DHCP range; installs keepalived (Enter: none): "
+    } else {
+        return Ok(());
+    };
+    for _ in 0..ATTEMPTS_MAX {
+        let typed = user.line(question).await?;
+        if matches!(typed.trim(), "" | "n" | "no" | "none") {
+            return Ok(());
+        }
+        let Ok(address) = typed.trim().parse() else {
+            user.tell("Type an IPv4 address, such as 192.168.1.53.\n");
+            continue;
+        };
+        if let Err(failure) = crate::vip::check_place(address) {
+            user.tell(&format!("{}.\n", failure.message));
+            continue;
+        }
+
+        if vip::keepalived().is_none() {
+            apt::install(&["keepalived"], user)?;
+        }
+        if take_over::share(machine, address, user).await? {
+            return Ok(());
+        }
+    }
+    user.note("To add a virtual IP later, run `router-hosts vip add IP`.");
+    Ok(())
+}
+
+/// Unusable answers, after which the setup goes on without a virtual IP.
+const ATTEMPTS_MAX: usize = 3;

@@ -1,0 +1,33 @@
+# Beside systemd-resolved, Debian's dnsmasq cannot bind port 53, and has no upstream server. One that runs stays as it is.
+- name: See whether dnsmasq runs
+  ansible.builtin.command: systemctl is-active dnsmasq
+  register: router_hosts_dnsmasq
+  changed_when: false
+  failed_when: false
+
+- name: Write the first settings of dnsmasq
+  when: router_hosts_dnsmasq.rc != 0
+  block:
+    - name: Find the gateway
+      ansible.builtin.shell: ip -4 route show default | grep -Pom1 'via \K[0-9.]+'
+      register: router_hosts_gateway
+      changed_when: false
+
+    - name: Create the directory of the settings
+      ansible.builtin.file:
+        path: /etc/dnsmasq.d
+        state: directory
+        mode: "0755"
+
+    # `dns connect` replaces the gateway by the upstream servers of the site.
+    - name: Let dnsmasq bind single addresses, and ask the gateway
+      ansible.builtin.copy:
+        dest: /etc/dnsmasq.d/{{ item.name }}.conf
+        content: "{{ item.lines }}"
+        mode: "0644"
+        force: false
+      loop:
+        - name: bind-dynamic
+          lines: "# Leaves port 53 of 127.0.0.53 to systemd-resolved.\nbind-dynamic\n"
+        - name: router-hosts-connect
+          lines: "no-resolv\nserver={{ router_hosts_gateway.stdout }}\n"
