@@ -6,6 +6,7 @@
 # PROGRAM may be a build for routers. It fails if a backup causes an election. Needs jq, GNU date, four ports of 127.0.0.1
 # from $BASE_PORT (50151), and a $TMPDIR on a disk: a node with its data in memory gets no vote.
 set -eu
+export ROUTER_HOSTS_NO_LAN_PROBE=1
 program=$1
 hosts=${2:-100000}
 base=${BASE_PORT:-50151}

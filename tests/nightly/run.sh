@@ -40,6 +40,8 @@ fi
 for name; do [[ " ${all[*]} " == *" $name "* ]] || usage "$name is no campaign"; done
 
 export ROUTER_HOSTS_PROFILE=${ROUTER_HOSTS_PROFILE:-campaign}
+# No command may broadcast in the real network.
+export ROUTER_HOSTS_NO_LAN_PROBE=1
 target=${CARGO_TARGET_DIR:-$PWD/target}
 built=$target/${ROUTER_HOSTS_PROFILE/#dev/debug}
 work=$target/nightly

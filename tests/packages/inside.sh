@@ -5,6 +5,7 @@
 #
 # WORK has the folder `root` and, except for `lookup`, the packages of two versions.
 set -eu
+export ROUTER_HOSTS_NO_LAN_PROBE=1
 kind=$1
 work=$2
 program=$3

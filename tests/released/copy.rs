@@ -112,7 +112,11 @@ pub(crate) fn for_each_file(folder: &Path, act: &mut impl FnMut(&Path)) {
 pub(crate) fn program(words: &[&str]) -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_router-hosts"));
     let path = std::env::var_os("PATH").unwrap();
-    command.args(words).env_clear().env("PATH", path);
+    command
+        .args(words)
+        .env_clear()
+        .env("ROUTER_HOSTS_NO_LAN_PROBE", "1")
+        .env("PATH", path);
     command
 }
 

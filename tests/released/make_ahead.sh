@@ -4,6 +4,7 @@
 # right time is 2040-01-01, 12:00, on whichever day this runs. Needs faketime, jq, and the ports 19051 and 19052 of
 # 127.0.39.2, which the test uses, too.
 set -eu
+export ROUTER_HOSTS_NO_LAN_PROBE=1
 program=$1
 # shellcheck source=tests/released/archive.sh
 . "$(dirname "$0")/archive.sh"

@@ -3,6 +3,7 @@
 # Adds backup/ to the archive of that version: a backup, its recovery key, and the answers of its cluster.
 # make.sh runs it. Needs jq, and the port 19051 of 127.0.39.1, at which the test restores the node, too.
 set -eu
+export ROUTER_HOSTS_NO_LAN_PROBE=1
 program=$1
 # shellcheck source=tests/released/archive.sh
 . "$(dirname "$0")/archive.sh"

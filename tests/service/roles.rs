@@ -89,11 +89,12 @@ const WRITES: [&str; 19] = [
     "get_session",
     "diff_session",
 ];
-const MANAGES: [&str; 19] = [
+const MANAGES: [&str; 20] = [
     "add_router",
     "remove_router",
     "change_setting",
     "test_destinations",
+    "report_announced_dns",
     "report_backup",
     "backup",
     "get_recovery_key",
@@ -418,6 +419,13 @@ pub(crate) async fn call_all(channel: Channel) -> BTreeMap<&'static str, Result<
             "remove_router",
             done(
                 ops.remove_router(proto::cluster::RemoveRouterRequest::default())
+                    .await,
+            ),
+        ),
+        (
+            "report_announced_dns",
+            done(
+                ops.report_announced_dns(proto::cluster::AnnouncedDns::default())
                     .await,
             ),
         ),

@@ -20,7 +20,7 @@ const DENIED: Answer = (Code::PermissionDenied, "PERMISSION_DENIED");
 const UNKNOWN: Answer = (Code::Unimplemented, "");
 
 /// The answers to clients and to nodes, whatever their role.
-const FOR_ALL: [(&str, Answer); 21] = [
+const FOR_ALL: [(&str, Answer); 22] = [
     ("cluster.v1.ClusterService/Status", OK),
     ("cluster.v1.ClusterService/Backup", UNAVAILABLE),
     ("cluster.v1.ClusterService/GetRecoveryKey", UNAVAILABLE),
@@ -30,6 +30,7 @@ const FOR_ALL: [(&str, Answer); 21] = [
     ("cluster.v1.ClusterService/AddRouter", UNAVAILABLE),
     ("cluster.v1.ClusterService/RemoveRouter", UNAVAILABLE),
     ("cluster.v1.ClusterService/ReportBackup", UNAVAILABLE),
+    ("cluster.v1.ClusterService/ReportAnnouncedDns", UNAVAILABLE),
     ("cluster.v1.ClusterService/Invite", UNAVAILABLE),
     ("cluster.v1.ClusterService/RemoveNode", UNAVAILABLE),
     ("cluster.v1.ClusterService/RotateAuthority", UNAVAILABLE),

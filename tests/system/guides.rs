@@ -86,8 +86,13 @@ fn three_machines_share_an_address_and_one_is_replaced() {
         ("laptop", &switch.machine),
     ];
     let mut guide = Guide::open("start/quick-start.md");
+    guide.follow("## Create the cluster", &machines);
+    switch.machine.run(
+        "dnsmasq -C /dev/null -x /run/dhcp.pid -l /run/leases -u nobody -p 0 --no-ping \
+        --dhcp-range=192.168.1.100,192.168.1.150 --dhcp-option=6,192.168.1.53",
+    );
+    attic.run("ROUTER_HOSTS_NO_LAN_PROBE= router-hosts doctor || true");
     for heading in [
-        "## Create the cluster",
         "## Add a name",
         "## Let devices use the machines",
         "## Use it from your own machine",

@@ -293,6 +293,7 @@ impl<'a> SmallNode<'a> {
         let mut command = Command::new("/bin/sh");
         command
             .env_clear()
+            .env("ROUTER_HOSTS_NO_LAN_PROBE", "1")
             .args(["-c", r#"echo $$ >"$0" && exec "$@""#])
             .arg(self.group.join("cgroup.procs"))
             .arg(program)

@@ -76,6 +76,8 @@ Messages name its pages, such as docs/operate/recovery.md.";
 const DOCTOR_HELP: &str = "\
 It changes nothing, and needs no quorum. A node that does not answer counts as failed.
 The exit status is 1 if the failure of one node would end changes or DNS.
+As root on a node, it asks the LAN which DNS servers devices get.
+ROUTER_HOSTS_NO_LAN_PROBE=1 skips that.
 
 Example:
   router-hosts doctor";

@@ -72,7 +72,9 @@ pub(crate) fn run(Cli { global, command }: Cli) -> ExitCode {
         }
         Command::Alarm(command) => alarm::run(command, &global),
         Command::Config(command) => config::run(command, &global),
-        Command::Doctor => with_client(&global, is_read, doctor::run),
+        Command::Doctor => with_client(&global, is_read, async |client, output| {
+            doctor::run(&global, client, output).await
+        }),
         Command::Host(command) => with_client(&global, is_read, async |client, output| {
             host::run(*command, client, output).await?;
             output.warn(&format_warning);

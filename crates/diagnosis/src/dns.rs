@@ -7,6 +7,7 @@
 //! `machines` finds the machines that share a LAN, `evidence` judges one machine, and `service` one address. `upstream`
 //! finds the failures that end Internet names, `outages` those that devices notice now, and `dhcp` what depends on DHCP.
 
+mod announced;
 mod completed;
 mod dhcp;
 mod evidence;
@@ -17,6 +18,7 @@ mod settings;
 mod unshared;
 mod upstream;
 
+pub use announced::ANNOUNCED_SERVERS_MAX;
 pub use dhcp::{Bypass, foreign_servers};
 pub use evidence::{Evidence, is_on_loopback, is_wrong};
 pub use machines::Machine;

@@ -176,13 +176,16 @@ codes! {
     "Shared lists" {
         ListEditRefused "LIST_EDIT_REFUSED" Other
             "An edit of a shared list needs the `admin` role, breaks a rule, or is about a name that the list cannot change."
-            "An added row works only on this resolver, and a deleted one still works everywhere."
+            "An added row works only on this resolver, and a deleted one still works on the others."
         ListEditsWaiting "LIST_EDITS_WAITING" Majority
             "The cluster cannot take the edits of a shared list now. The node has stored them."
-            "An added row works only on this resolver, and a deleted one still works everywhere."
+            "An added row works only on this resolver, and a deleted one still works on the others."
         ListDeletionRefused "LIST_DELETION_REFUSED" Other
             "More than 5 names, and more than half of all, were deleted from a shared list at once. The warning ends with the next edit, or after a day."
             "Devices notice nothing."
+        ListRowReturned "LIST_ROW_RETURNED" Other
+            "A rewrite was deleted in AdGuard Home whose name the list cannot change. The warning ends with the next edit, or after a day."
+            "The name was missing on this resolver for about 3 s."
         ListRowsReplaced "LIST_ROWS_REPLACED" Other
             "A restored, synced or newly shared list had rows that contradict the cluster or its history."
             "Devices get the answers of the cluster for these names."
@@ -191,7 +194,13 @@ codes! {
             "Devices get the names of the cluster, and from this resolver also the rows of its list."
         ListTooLarge "LIST_TOO_LARGE" Other
             "A shared list would have more than 1,000 rows."
-            "Devices get the names of the cluster, but a new row works only on this resolver."
+            "A new row works only on this resolver. Pi-hole still gets the changes of the cluster, but AdGuard Home does not."
+        ListLoginRefused "LIST_LOGIN_REFUSED" Other
+            "AdGuard Home refuses the node's login, or the node has none. A refused login is tried again every 5 minutes."
+            "Devices that ask this resolver get no changes of the cluster."
+        ListContested "LIST_CONTESTED" Other
+            "Another node has replaced this node's marker five times in a row. This node leaves the list alone for 5 minutes."
+            "Devices that ask this resolver get the names of the other node."
         ListUnusable "LIST_UNUSABLE" Other
             "A node cannot read or write a shared list, or the resolver does not load it."
             "Devices that ask this machine may still get deleted names and old addresses."
@@ -406,6 +415,9 @@ codes! {
             "Devices notice nothing, but alarms do not arrive."
     }
     "Routers and reservations" {
+        AnnouncedDnsWrong "ANNOUNCED_DNS_WRONG" Other
+            "At the last probe, DHCP or a router advertisement named a DNS server that lacks the names of the cluster. The warning stays until root runs `doctor` again."
+            "Devices that change to this server lose the local names."
         RouterWrong "ROUTER_WRONG" Dns
             "A router has answered a host wrongly for 5 s, or its copy could not be reached or written for 10 s. A router that forwards may keep an old answer for 60 s more."
             "Devices that ask the router get wrong or old names."
@@ -433,6 +445,12 @@ codes! {
         ReservationTaken "RESERVATION_TAKEN" Other
             "Another device has a lease for a reserved address."
             "A device may get another address than its reserved one."
+        DhcpRangesOverlap "DHCP_RANGES_OVERLAP" Other
+            "The range of a DHCP server has an address that another server of that network can give, reserves, or has leased."
+            "Two devices can get the same address."
+        DhcpServersRace "DHCP_SERVERS_RACE" Other
+            "Two authoritative DHCP servers of one network reply at the same time, and each refuses requests for the other's offer."
+            "A device may get no address."
         NodeAddressLeased "NODE_ADDRESS_LEASED" Other
             "The address of a node is from a DHCP pool, or only the cluster reserves it."
             "Devices notice nothing now, but this machine can get another address and lose its cluster."

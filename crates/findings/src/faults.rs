@@ -2,6 +2,7 @@
 //!
 //! `describe` gets the name of the subject. Where a topic has several kinds of subjects, a variant says which it has.
 
+pub mod announced;
 pub mod failover;
 pub mod files;
 pub mod lan;
@@ -52,6 +53,7 @@ topics! {
     Resolver resolver::ResolverFault,
     SharedList shared_list::SharedListFault,
     Lan lan::LanFault,
+    Announced announced::AnnouncedFault,
     Outage outage::OutageFault,
     Machine machine::MachineFault,
     Vip vip::VipFault,

@@ -5,6 +5,7 @@
 //!   └─────► backup ────────────────┘
 //! migration ──────► resolver
 //! config ─────────► resolver
+//! setup, vip ─────► lan
 //! setup, vip, config ──► machine_names ──► resolver
 //! ```
 //!
@@ -15,6 +16,7 @@
 
 pub mod backup;
 pub mod config;
+pub mod lan;
 mod machine_names;
 pub mod migration;
 pub mod resolver;

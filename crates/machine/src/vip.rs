@@ -543,8 +543,8 @@ fn warn_of_single_upstream(
             && let Some(upstream) = judgement.only_upstream(machine)
         {
             user.warn(&format!(
-                "{name} asks only {} for Internet names, so they end if that machine fails: on {name}, add a further server \
-                 with `router-hosts dns connect --apply --upstream IP`",
+                "{name} asks only {} for Internet names, so they end if that machine fails: on {name}, remove that server from \
+                 the settings of dnsmasq, and run `router-hosts dns connect --apply --upstream IP`",
                 upstream.name(),
                 name = machine.name()
             ));

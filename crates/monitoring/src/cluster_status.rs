@@ -20,6 +20,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::{Instant, timeout_at};
 
+mod announced;
 mod backup;
 pub mod destinations;
 pub mod failover;
@@ -32,6 +33,7 @@ mod published;
 mod sinks;
 pub(crate) mod third_vote;
 
+pub use announced::note_announced_dns;
 pub use backup::note_backup;
 
 /// Computes the status of this node and of the cluster. No part reports to it: the collector reads the board, and only
@@ -128,6 +130,7 @@ impl StatusCollector {
             explanation,
             machines: survey.machines,
             routers: survey.routers,
+            announced_dns: survey.announced_dns,
             nodes: survey.nodes,
             destinations: survey.destinations,
             answered_by: self.handles.id,
@@ -168,11 +171,13 @@ impl StatusCollector {
         let vacant = machines::vacant_sites(&applied.projection, &nodes);
         let (backup, backup_end) = self.backup_status_and_end(&applied.projection);
         let level = applied.projection.position().level;
+        let announced_dns = announced::all(&self.gossip.read(), self.handles.clock.now());
         Survey {
             outages: Outages::without(&self.served(&applied.projection), &vacant, &nodes),
             site_only_names: machines::site_only_names(&applied.projection, &vacant),
             backup,
             backup_end,
+            announced_dns,
             all_have_codes: nodes.iter().all(has_codes),
             has_rows: usable_format(&nodes).max(level.map_or(0, |it| it.format))
                 >= FormatLevel::MACHINES,

@@ -16,10 +16,13 @@ pub(crate) fn chosen_program() -> OsString {
     std::env::var_os("ROUTER_HOSTS_BINARY").unwrap_or_else(|| BINARY.into())
 }
 
-/// The binary with these arguments. Of this process's environment it gets only `PATH` and `TMPDIR`.
+/// The binary with these arguments. Of this process's environment it gets only `PATH` and `TMPDIR`. It never probes the LAN.
 pub(crate) fn binary(args: impl IntoIterator<Item = impl AsRef<OsStr>>) -> Command {
     let mut command = Command::new(BINARY);
-    command.args(args).env_clear();
+    command
+        .args(args)
+        .env_clear()
+        .env("ROUTER_HOSTS_NO_LAN_PROBE", "1");
     for name in ["PATH", "TMPDIR"] {
         if let Some(value) = std::env::var_os(name) {
             command.env(name, value);

@@ -140,6 +140,7 @@ impl Home {
             .arg(machine.path(""))
             .args([name, block])
             .env_clear()
+            .env("ROUTER_HOSTS_NO_LAN_PROBE", "1")
             .env("PATH", format!("{}:{path}", self.tools.display()))
             .env("HOME", "/nonexistent")
             .output()

@@ -73,6 +73,7 @@ impl Node {
         command.arg(other.unwrap_or_else(binary));
         command
             .env_clear()
+            .env("ROUTER_HOSTS_NO_LAN_PROBE", "1")
             .env("PATH", env::var_os("PATH").unwrap());
         command
     }

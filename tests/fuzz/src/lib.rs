@@ -9,6 +9,7 @@
     reason = "a target reports a failure by a panic"
 )]
 
+pub mod announcements;
 pub mod apply_file;
 pub mod backup;
 pub mod body;
@@ -30,6 +31,7 @@ pub mod query;
 pub mod record_data;
 pub mod records;
 pub mod resolver;
+pub mod rewrites;
 mod round_trip;
 pub mod router_reply;
 pub mod routes;
@@ -55,6 +57,7 @@ pub struct Target {
 
 /// All targets.
 pub const TARGETS: &[Target] = &[
+    target("announcements", announcements::run),
     target("apply_file", apply_file::run),
     target("backup", backup::run),
     target("block", files::block::run),
@@ -89,6 +92,7 @@ pub const TARGETS: &[Target] = &[
     target("record_data", record_data::run),
     target("records", records::run),
     target("resolver", resolver::run),
+    target("rewrites", rewrites::run),
     target("router_reply", router_reply::run),
     target("routes", routes::run),
     target("sessions", sessions::run),

@@ -61,6 +61,7 @@ impl Machine {
             .arg(format!("--pid=/proc/{id}/ns/pid_for_children"))
             .args(["timeout", "150", "sh", "-euc", checked(script)])
             .env_clear()
+            .env("ROUTER_HOSTS_NO_LAN_PROBE", "1")
             .env("PATH", "/run/tools:/usr/sbin:/usr/bin:/sbin:/bin")
             .env("HOME", "/nonexistent");
         command

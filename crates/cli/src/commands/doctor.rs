@@ -1,13 +1,25 @@
 //! Runs `router-hosts doctor`.
 
 use client::Client;
+use client::flags::Global;
 use client::output::{Format, Output};
 use proto::convert::Consistency;
 use reports::escape_controls;
 use reports::failure::{Exit, Failure, reasons};
+use std::time::Duration;
 
-pub(super) async fn run(client: &mut Client, output: &Output) -> Result<(), Failure> {
+#[cfg_attr(
+    not(feature = "node"),
+    expect(unused_variables, reason = "only a node probes")
+)]
+pub(super) async fn run(
+    global: &Global,
+    client: &mut Client,
+    output: &Output,
+) -> Result<(), Failure> {
     let status = client.status_without_hashes().await?;
+    #[cfg(feature = "node")]
+    let status = super::own_node::lan::probe(status, global, client, output).await?;
     let names = match client.show_failover(None, Consistency::Local).await {
         Ok(shown) => Some(shown.names),
         Err(failure) if failure.exit == Exit::Interrupted => return Err(failure),
@@ -17,7 +29,8 @@ pub(super) async fn run(client: &mut Client, output: &Output) -> Result<(), Fail
             None
         }
     };
-    let doctor = client::doctor::examine(&status, names.as_deref());
+    let mut doctor = client::doctor::examine(&status, names.as_deref());
+    client::doctor::try_internet(client, &status, Duration::ZERO, &mut doctor).await?;
     output.report(&doctor)?;
     let Some(danger) = doctor.danger else {
         return Ok(());

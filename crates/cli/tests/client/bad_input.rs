@@ -94,6 +94,7 @@ impl Bench {
             .args(arguments)
             .current_dir(self.place.path(""))
             .env_clear()
+            .env("ROUTER_HOSTS_NO_LAN_PROBE", "1")
             .env("ROUTER_HOSTS_CONFIG", "client.toml")
             .stdin(Stdio::null())
             .stdout(Stdio::piped())

@@ -118,6 +118,7 @@ pub(crate) fn start(config: &Path, arguments: &[&str]) -> Child {
     Command::new(env!("CARGO_BIN_EXE_router-hosts"))
         .args(arguments)
         .env_clear()
+        .env("ROUTER_HOSTS_NO_LAN_PROBE", "1")
         .env("ROUTER_HOSTS_CONFIG", config)
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())

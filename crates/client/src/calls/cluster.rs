@@ -95,6 +95,17 @@ impl Client {
         .await
     }
 
+    /// Tells the cluster the result of a probe of the LAN.
+    pub async fn report_announced_dns(
+        &mut self,
+        announced: pb::AnnouncedDns,
+    ) -> Result<(), Failure> {
+        let call = Call::read("report the announced DNS servers", self.limit(READ));
+        self.answer(call, announced, Cluster::report_announced_dns)
+            .await?;
+        Ok(())
+    }
+
     /// Adds a destination of alarms, and lets every node test it. The destination stays also if no test arrives.
     pub async fn add_destination(
         &mut self,

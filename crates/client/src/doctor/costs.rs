@@ -1,5 +1,6 @@
 //! What still works after the failure of a node, a site or the vote file.
 
+use super::dhcp_servers::DhcpServers;
 use super::router_loss;
 use diagnosis::dns::{Evidence, Judgement, Kind, Machine, Service, UpstreamLoss};
 use hosts::sort;
@@ -12,6 +13,7 @@ type Lost<'a> = &'a dyn Fn(&Machine<'_>) -> bool;
 
 pub(super) fn all(status: &Status, names: Option<&[Name]>, judgement: &Judgement<'_>) -> Vec<Cost> {
     let machines = &*judgement.machines;
+    let dhcp = DhcpServers::of(status);
     let cost = |part, name: &str, lost: Lost<'_>| {
         let changes = changes(status, machines, lost);
         let answering = || machines.iter().filter(|it| it.node.reachable);
@@ -22,7 +24,8 @@ pub(super) fn all(status: &Status, names: Option<&[Name]>, judgement: &Judgement
                 matches!(service.kind, Kind::Router(router) if Some(&*router.name) == lost_router);
             let upstream_loss = judgement.upstream_loss(service, lost, lost_router);
             let is_in_doubt = upstream_loss == UpstreamLoss::Possible
-                || router_loss::takes_names(judgement, service, lost_router);
+                || router_loss::takes_names(judgement, service, lost_router)
+                || super::announced::is_bypassed(status, judgement, service);
             DnsOutcome {
                 address: address(service),
                 site: service.site.map(str::to_owned),
@@ -49,6 +52,7 @@ pub(super) fn all(status: &Status, names: Option<&[Name]>, judgement: &Judgement
             },
             changes,
             dns: dns.collect(),
+            dhcp: dhcp.without(part, name),
             failover: names.map_or(Some(Outcome::Unknown), |it| failover(it, changes, &left)),
             backups: backups(status, part, &left),
         }

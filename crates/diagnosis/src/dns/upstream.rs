@@ -46,6 +46,15 @@ impl Judgement<'_> {
             .unwrap_or(UpstreamLoss::No)
     }
 
+    /// The other machine without which `machine` has no upstream server, whether or not `machine` serves devices yet.
+    pub fn only_upstream(&self, machine: &Machine<'_>) -> Option<&Machine<'_>> {
+        self.machines.iter().find(|other| {
+            let failed = [FailedServer::of_node(other.node)];
+            other.node.id != machine.node.id
+                && loss(upstream_servers(machine.node), &failed) == UpstreamLoss::Certain
+        })
+    }
+
     fn failed_servers(
         &self,
         lost: &dyn Fn(&Machine<'_>) -> bool,

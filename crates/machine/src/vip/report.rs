@@ -32,6 +32,9 @@ pub struct VipAdded {
     /// The router in this network that has a copy of the names.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) router_with_copy: Option<String>,
+    /// Which DNS servers devices get now, as sentences.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) probe_result: Vec<String>,
     pub(crate) config: PathBuf,
 }
 
@@ -78,20 +81,17 @@ impl Report for VipAdded {
             "Give devices only this DNS server, {}:\n  {dhcp_setting}\n",
             self.dhcp_place
         );
-        let step = match self.ipv6 {
-            Some(ip) => format!("enter {ip} as the only DNS server"),
-            None => "switch off the DNS server".to_owned(),
-        };
-        text += &match self.dhcp_commands.is_empty() {
-            true => format!(
-                "Then restart that server.\n\
-                 If your router has IPv6, devices also get a DNS server from there, and can bypass {address}.\n\
-                 In its IPv6 settings for the LAN (router advertisements and DHCPv6), {step}.\n"
-            ),
-            false => format!("  {}\n", self.dhcp_commands.join("\n  ")),
-        };
-        if let Some(line) = &self.dhcp_ipv6_setting {
-            text += &format!("For dnsmasq, that is:\n  {line}\n");
+        if self.dhcp_commands.is_empty() {
+            text += "Then restart that server.\n";
+            if let Some(ip) = self.ipv6 {
+                text += &format!("For IPv6, let the router announce only {ip}.\n");
+            }
+        }
+        for command in &self.dhcp_commands {
+            text += &format!("  {command}\n");
+        }
+        if !self.probe_result.is_empty() {
+            text += &format!("\n{}\n", self.probe_result.join("\n"));
         }
         escape_controls(&text)
     }
@@ -134,10 +134,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_step_for_ipv6_names_the_setting_and_its_value() {
+    fn the_result_of_the_probe_follows_the_last_step() {
         for (ipv6, step) in [
-            (None, "switch off the DNS server"),
-            (Some("fd00::53"), "enter fd00::53 as the only DNS server"),
+            (None, "restart that server"),
+            (Some("fd00::53"), "announce only fd00::53"),
         ] {
             let added = VipAdded {
                 address: [192, 168, 1, 53].into(),
@@ -151,13 +151,14 @@ mod tests {
                 dhcp_setting: String::new(),
                 dhcp_ipv6_setting: None,
                 dhcp_commands: Vec::new(),
+                probe_result: vec!["Result.".into()],
                 config: PathBuf::new(),
             };
             let text = added.table(Page {
                 width: None,
                 color: false,
             });
-            assert!(text.ends_with(&format!("DHCPv6), {step}.\n")), "{text}");
+            assert!(text.ends_with(&format!("{step}.\n\nResult.\n")), "{text}");
         }
     }
 }

@@ -47,7 +47,7 @@ impl GossipEntry {
     }
 
     /// The line on the wire and in the file, without its line break.
-    pub(super) fn line(&self, key: &str) -> String {
+    pub(crate) fn line(&self, key: &str) -> String {
         format!("{}\t{key}\t{}", self.counter, self.text)
     }
 
@@ -104,7 +104,7 @@ impl Gossip {
     }
 
     /// The gossip entries whose keys begin with `prefix`, each with the rest of its key.
-    pub(super) fn below<'a>(
+    pub(crate) fn below<'a>(
         &'a self,
         prefix: &'a str,
     ) -> impl Iterator<Item = (&'a str, &'a GossipEntry)> {

@@ -10,7 +10,9 @@ use findings::faults::members::Stop;
 use findings::faults::settings::BackupEnd;
 use findings::{Description, Finding, Severity};
 use hosts::Timestamp;
-use proto::cluster::{BackupStatus, Destination, Machine, NodeStatus, Router, ThirdVote};
+use proto::cluster::{
+    AnnouncedDns, BackupStatus, Destination, Machine, NodeStatus, Router, ThirdVote,
+};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -63,6 +65,8 @@ pub(crate) struct Survey {
     pub(crate) all_have_codes: bool,
     /// The routers, each with the report of its node.
     pub(crate) routers: Vec<Router>,
+    /// The result of the last probe of each site's network.
+    pub(crate) announced_dns: Vec<AnnouncedDns>,
     /// The number of enabled hosts of each site.
     pub(crate) hosts_by_site: BTreeMap<String, usize>,
     /// The hostnames that only the nodes of sites answer, each with the number of these sites.
@@ -128,7 +132,13 @@ impl Survey {
                 .filter_map(|it| routers::failing(self, it)),
         );
         all.extend(self.routers.iter().flat_map(routers::differences));
+        all.extend(
+            self.announced_dns
+                .iter()
+                .filter_map(|announced| self.judgement().wrong_servers(announced)),
+        );
         all.extend(reservations::findings(self));
+        all.extend(reservations::conflicts(self));
         all.extend(reservations::leased_nodes(self));
         all.extend(self.outages.findings());
         all.extend(self.unexplained_outages(&all));

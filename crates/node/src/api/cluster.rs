@@ -1,5 +1,6 @@
 //! `router_hosts.cluster.v1.ClusterService`: the state of the cluster, its leader and its members.
 
+mod announced;
 mod backup;
 pub(super) mod compare;
 pub(super) mod leader_calls;
@@ -33,15 +34,15 @@ use node_config::limits;
 use proto::Reason;
 use proto::cluster::cluster_service_server::ClusterService;
 use proto::cluster::{
-    AddRouterRequest, AddRouterResponse, BackupRequest, BackupResponse, ChangeSettingRequest,
-    ChangeSettingResponse, ChangeThirdVoteRequest, ChangeThirdVoteResponse, CompareRequest,
-    CompareResponse, CreateSignInLinkRequest, CreateSignInLinkResponse, GetRecoveryKeyRequest,
-    GetRecoveryKeyResponse, InviteRequest, InviteResponse, RemoveNodeRequest, RemoveNodeResponse,
-    RemoveRouterRequest, RemoveRouterResponse, ReportBackupRequest, ReportBackupResponse,
-    RotateAuthorityRequest, RotateAuthorityResponse, StatusRequest, StatusResponse,
-    TestDestinationsRequest, TestDestinationsResponse, TransferLeaderRequest,
-    TransferLeaderResponse, VoteFolder, WaitPublishedRequest, WaitPublishedResponse,
-    change_third_vote_request, invite_request,
+    AddRouterRequest, AddRouterResponse, AnnouncedDns, BackupRequest, BackupResponse,
+    ChangeSettingRequest, ChangeSettingResponse, ChangeThirdVoteRequest, ChangeThirdVoteResponse,
+    CompareRequest, CompareResponse, CreateSignInLinkRequest, CreateSignInLinkResponse,
+    GetRecoveryKeyRequest, GetRecoveryKeyResponse, InviteRequest, InviteResponse,
+    RemoveNodeRequest, RemoveNodeResponse, RemoveRouterRequest, RemoveRouterResponse,
+    ReportAnnouncedDnsResponse, ReportBackupRequest, ReportBackupResponse, RotateAuthorityRequest,
+    RotateAuthorityResponse, StatusRequest, StatusResponse, TestDestinationsRequest,
+    TestDestinationsResponse, TransferLeaderRequest, TransferLeaderResponse, VoteFolder,
+    WaitPublishedRequest, WaitPublishedResponse, change_third_vote_request, invite_request,
 };
 use proto::convert::{Consistency, timestamp_to_wire};
 use resolving::resolver::compare::Comparer;
@@ -120,6 +121,13 @@ impl ClusterService for ClusterApi {
         request: Request<RemoveRouterRequest>,
     ) -> CallResult<RemoveRouterResponse> {
         self.delete_router(request).await
+    }
+
+    async fn report_announced_dns(
+        &self,
+        request: Request<AnnouncedDns>,
+    ) -> CallResult<ReportAnnouncedDnsResponse> {
+        self.note_announced_dns(request).await
     }
 
     async fn report_backup(

@@ -165,6 +165,7 @@ impl SuspendedNode {
             destinations: Vec::new(),
             backup: None,
             machines: Vec::new(),
+            announced_dns: Vec::new(),
             routers: Vec::new(),
             usable_format: usable_format(&nodes),
             cluster_id: self.own.cluster.to_string(),

@@ -50,7 +50,11 @@ impl TrialCluster {
         let mut command = Command::new(binary());
         command.args(["--format", "json", "--config"]);
         command.arg(self.dir.join("client.toml"));
-        command.arg("cluster").args(words).env_clear();
+        command
+            .arg("cluster")
+            .args(words)
+            .env_clear()
+            .env("ROUTER_HOSTS_NO_LAN_PROBE", "1");
         command
     }
 

@@ -57,6 +57,13 @@ impl ClusterService for Service {
         Err(Status::unimplemented(""))
     }
 
+    async fn report_announced_dns(
+        &self,
+        _: Request<pb::AnnouncedDns>,
+    ) -> Result<Response<pb::ReportAnnouncedDnsResponse>, Status> {
+        Err(Status::unimplemented(""))
+    }
+
     async fn report_backup(
         &self,
         _: Request<pb::ReportBackupRequest>,
@@ -86,6 +93,7 @@ impl ClusterService for Service {
         Ok(Response::new(pb::StatusResponse {
             backup: None,
             machines: Vec::new(),
+            announced_dns: Vec::new(),
             routers: Vec::new(),
             destinations: Vec::new(),
             overview: None,

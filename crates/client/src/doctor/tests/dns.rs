@@ -116,10 +116,10 @@ fn without_a_virtual_address_each_resolver_and_each_router_counts() {
             address: address.into(),
             ..plain(name)
         });
-    let both = "DNS works at 10.0.0.1 and fd00::2: a and b answer.";
+    let both = "DNS works at 10.0.0.1 and fd00::2 for local names: a and b answer.";
     check(nodes.to_vec(), DnsState::Works, both);
     fail(&mut nodes[1], "resolver");
-    let one = "DNS fails at fd00::2: the resolver of b does not answer. DNS works at 10.0.0.1: a answers.";
+    let one = "DNS fails at fd00::2: the resolver of b does not answer. DNS works at 10.0.0.1 for local names: a answers.";
     check(nodes.to_vec(), DnsState::Impaired, one);
 
     nodes[0].resolver = None;
@@ -198,15 +198,15 @@ fn a_holder_works_only_if_a_query_was_answered_at_the_address() {
 }
 
 #[test]
-fn a_router_is_not_said_to_work_while_the_internet_may_be_down() {
+fn a_router_is_said_to_work_only_for_local_names() {
     let offline = holder(|node| node.vips[0].upstream_answers = Some(false));
     let mut status = status(0, vec![offline], None);
     let gate = router("dnsmasq", pb::router_report::State::Right);
     edit(&mut status, |answer| answer.routers = vec![gate]);
     assert_eq!(
         status.dns.line,
-        "DNS works in part at 192.168.1.53: a gets no answers for public names. The router at 192.168.1.1 answers your \
-         names; public names are not tested there."
+        "DNS works in part at 192.168.1.53: a gets no answers for public names. DNS works at 192.168.1.1 for local \
+         names: gate answers."
     );
 }
 
@@ -220,7 +220,7 @@ fn dns_works_only_at_an_address_that_has_answered() {
         resolver.lan = lan;
         vec![only]
     };
-    let other_port = "DNS works at 127.0.0.1:5353: a answers.";
+    let other_port = "DNS works at 127.0.0.1:5353 for local names: a answers.";
     check(
         asked_at("127.0.0.1:5353", None),
         DnsState::Works,
@@ -237,7 +237,7 @@ fn dns_works_only_at_an_address_that_has_answered() {
         ip: "192.168.7.1".into(),
         ..Default::default()
     };
-    let other_interface = "DNS works at 192.168.7.1: a answers.";
+    let other_interface = "DNS works at 192.168.7.1 for local names: a answers.";
     check(
         asked_at("127.0.0.1:53", Some(test)),
         DnsState::Works,
@@ -303,23 +303,6 @@ fn one_machine_with_a_static_address_ends_the_warning_about_dhcp() {
 }
 
 #[test]
-fn without_the_settings_of_dhcp_the_result_names_its_condition() {
-    let shared = vec![holder(|_| {}), node("b", "", Some(State::Standby))];
-    for (nodes, condition) in [
-        (shared, "devices that ask only 192.168.1.53"),
-        (vec![plain("a"), plain("b")], "devices that ask all nodes"),
-    ] {
-        let doctor = doctor(&status(1, nodes, None));
-        let text = doctor.table(Page {
-            width: None,
-            color: false,
-        });
-        assert!(text.contains(condition), "{text}");
-    }
-    assert_eq!(doctor(&status(0, vec![plain("a")], None)).caveat, None);
-}
-
-#[test]
 fn dns_is_not_said_to_stay_without_the_only_resolver_that_has_a_name() {
     let with_entry = |mut node: pb::NodeStatus| {
         node.resolver.get_or_insert_default().unmigrated_names = vec!["tv.lan".into()];
@@ -357,18 +340,24 @@ fn only_a_machine_that_gets_its_upstream_server_by_dhcp_is_told_to_pin_it() {
 }
 
 #[test]
-fn a_node_that_serves_dhcp_tells_which_servers_devices_get() {
-    let caveat = |servers: &[&str]| {
-        let mut second = node("b", "", Some(State::Standby));
-        second.reservations.get_or_insert_default().dhcp_options = Some(pb::DhcpOptions {
-            dns_servers: servers.iter().map(ToString::to_string).collect(),
-            ipv6_dns_servers: Vec::new(),
-            is_ipv6_known: true,
-            uses_odhcpd: true,
-        });
-        doctor(&status(1, vec![holder(|_| {}), second], None)).caveat
+fn a_failed_or_missing_test_of_an_internet_name_is_listed() {
+    let mut only = plain("a");
+    only.resolver.get_or_insert_default().upstream_servers = vec!["192.0.2.9".into()];
+    let id = only.id;
+    let status = status(0, vec![only], None);
+    let advice = |upstream_answers| {
+        let result = pb::Comparison {
+            id,
+            upstream_answers,
+            ..Default::default()
+        };
+        internet::advice(&status, &[result]).pop()
     };
-    assert_eq!(caveat(&[VIP]), None);
-    let text = caveat(&[]).unwrap();
-    assert!(text.starts_with("b announces itself for DNS"), "{text}");
+    assert_eq!(advice(Some(true)), None);
+    assert_eq!(advice(None).unwrap().level, Level::Suggestion);
+    let failed = advice(Some(false)).unwrap();
+    assert!(
+        failed.level == Level::Risk && failed.text.contains("192.0.2.9"),
+        "{failed:?}"
+    );
 }

@@ -273,6 +273,25 @@ pub(super) const ROWS: &[Row] = &[
         alarms: &[],
     },
     Row {
+        code: Code::AnnouncedDnsWrong,
+        cause: |s| {
+            vips(s, &[State::Holds, State::Standby]);
+            s.announced_dns = vec![proto::cluster::AnnouncedDns {
+                name: "nas.lan".into(),
+                servers: vec![proto::cluster::AnnouncedServer {
+                    address: "10.0.0.254".into(),
+                    outcome: proto::cluster::announced_server::Outcome::Lacks.into(),
+                }],
+                age_seconds: Some(3 * 86_400),
+                ..Default::default()
+            }];
+        },
+        verdict: "healthy",
+        explanation: "all 3 nodes answer; devices ask 10.0.0.254, which lacks nas.lan (seen 3 days ago): enter only 10.0.0.53 for DNS \
+            in the DHCP settings, check with `router-hosts doctor`, and reconnect the devices",
+        alarms: &[],
+    },
+    Row {
         code: Code::BackupMissing,
         cause: |s| {
             end_backups(s, "n3.3");

@@ -1,0 +1,163 @@
+//! Finds out which DNS servers the LAN of this node gives to devices, and whether they have the names (ADR 85).
+//!
+//! The probe broadcasts. [`check`] is the only way to send it, and has all conditions for that.
+
+mod link;
+pub mod packets;
+mod probe;
+mod servers;
+mod sockets;
+
+use crate::User;
+use crate::setup::root_access::client_of_node;
+use client::Client;
+use client::client_files::ClientFiles;
+use client::doctor::probe_result;
+use client::signals::Interrupt;
+use link::Link;
+use node_config::config::Config;
+use proto::cluster::AnnouncedDns;
+use reports::failure::{Failure, chain, reasons};
+use reports::status::Status;
+use servers::Sample;
+use std::net::ToSocketAddrs as _;
+use std::path::Path;
+use std::time::Duration;
+
+/// The environment variable that switches the probe off, unless it is empty.
+pub const SWITCH: &str = "ROUTER_HOSTS_NO_LAN_PROBE";
+
+/// Probes the LAN of the node whose client has these `files`, and returns the result as sentences.
+pub async fn check_at_setup(files: &ClientFiles, user: &impl User) -> Vec<String> {
+    sentences(files, None, user).await
+}
+
+/// As [`check_at_setup`], maybe on another `interface`. A failure is no reason to fail the command that has changed the machine.
+pub(crate) async fn sentences(
+    files: &ClientFiles,
+    interface: Option<&str>,
+    user: &impl User,
+) -> Vec<String> {
+    let config = files.config().with_file_name("node.toml");
+    if !is_permitted() || !config.exists() {
+        return Vec::new();
+    }
+    let checked = Box::pin(async {
+        let mut client = client_of_node(files, Some(CALL_TIME)).await?;
+        let status = client.status_without_hashes().await?;
+        let announced = check(&mut client, &status, &config, interface, user).await?;
+        Ok(announced.map(|announced| probe_result(&status.judgement(), &announced)))
+    });
+    match checked.await {
+        Ok(sentences) => sentences.unwrap_or_default(),
+        Err(Failure { message, .. }) => vec![format!(
+            "The DNS servers that devices get are unknown: {message}."
+        )],
+    }
+}
+
+/// Probes the LAN of the node with the configuration at `config`, and reports the result to the cluster. The result for
+/// another `interface` is only returned.
+///
+/// Sends nothing, and returns `None`, unless the user is root, the node is in a LAN, and its site serves DNS.
+pub async fn check(
+    client: &mut Client,
+    status: &Status,
+    config: &Path,
+    interface: Option<&str>,
+    user: &impl User,
+) -> Result<Option<AnnouncedDns>, Failure> {
+    if !is_permitted() {
+        return Ok(None);
+    }
+    let config = crate::system::own_node::load(config)?;
+    let judgement = status.judgement();
+    let Some(machine) = judgement
+        .machines
+        .iter()
+        .find(|machine| machine.node.id == config.id)
+    else {
+        return Ok(None);
+    };
+    let site = machine.site.unwrap_or_default();
+    if status.answer.cluster_id != config.cluster.to_string()
+        || judgement.services_of(site).next().is_none()
+    {
+        return Ok(None);
+    }
+
+    let failed = |cause: std::io::Error| {
+        Failure::of(
+            reasons::SETUP,
+            format!("cannot ask the network: {}", chain(&cause)),
+        )
+    };
+    let links = Link::all().map_err(failed)?;
+    let vip_interface = machine.node.vips.first().map(|vip| &*vip.interface);
+    let Some(own_link) =
+        link_of_node(&links, &config, vip_interface.or(interface)).map_err(failed)?
+    else {
+        return Ok(None);
+    };
+    let name = interface.unwrap_or(&own_link.name);
+    let Some(link) = links.iter().find(|link| link.name == name) else {
+        return Ok(None);
+    };
+
+    user.note("Asking the network which DNS servers devices get.");
+    // Chosen first, so that a new host reaches all resolvers during the probe.
+    let sample = Sample::choose(client, status).await?;
+    let mut interrupt = Interrupt::watch();
+    let heard = tokio::select! {
+        heard = probe::run(link) => heard.map_err(failed)?,
+        () = interrupt.comes() => return Err(Failure::of(reasons::INTERRUPTED, "the probe was interrupted")),
+    };
+    let announced = AnnouncedDns {
+        site: site.to_owned(),
+        asked_from: link.ipv4().map(|ip| ip.to_string()).unwrap_or_default(),
+        is_ipv4_known: heard.has_offer,
+        is_ipv6_known: heard.is_ipv6_known(),
+        servers: servers::test(&heard, link, &judgement.own_servers(site), sample.as_ref()).await,
+        name: sample
+            .map(|sample| sample.name.to_string())
+            .unwrap_or_default(),
+        age_seconds: None,
+    };
+
+    if link.name == own_link.name
+        && let Err(Failure { message, .. }) = client.report_announced_dns(announced.clone()).await
+    {
+        user.warn(&format!("the status will lack this result: {message}"));
+    }
+    Ok(Some(announced))
+}
+
+fn is_permitted() -> bool {
+    std::env::var_os(SWITCH).is_none_or(|value| value.is_empty())
+        && cfg!(target_os = "linux")
+        && rustix::process::geteuid().is_root()
+        && !node_config::image::is_image()
+}
+
+/// The link with the node's address. If that address is in a VPN, the link of a virtual IP stands in. A node on loopback has none.
+fn link_of_node<'a>(
+    links: &'a [Link],
+    config: &Config,
+    vip_interface: Option<&str>,
+) -> std::io::Result<Option<&'a Link>> {
+    let addresses = Vec::from_iter(
+        config
+            .peer_address()
+            .to_socket_addrs()?
+            .map(|address| address.ip()),
+    );
+    if addresses.iter().any(|ip| ip.to_canonical().is_loopback()) {
+        return Ok(None);
+    }
+    let with_address = links
+        .iter()
+        .find(|link| addresses.iter().any(|ip| link.has(*ip)));
+    Ok(with_address.or_else(|| links.iter().find(|link| Some(&*link.name) == vip_interface)))
+}
+
+const CALL_TIME: Duration = Duration::from_secs(5);

@@ -1,0 +1,136 @@
+//! The probe for the DNS servers that devices get, against dnsmasq as the router. The other tests switch the probe off.
+
+use crate::support::Switch;
+use crate::support::namespaces::Machine;
+
+const DOCTOR: &str = "ROUTER_HOSTS_NO_LAN_PROBE= router-hosts doctor -f table || true";
+
+const VIP_ADD: &str = "ROUTER_HOSTS_NO_LAN_PROBE= router-hosts vip add 192.168.1.53 --no-upstream-check -f table 2>&1";
+
+/// Lets dnsmasq serve DHCP, DHCPv6 and router advertisements, with these DNS servers for IPv4, and these further lines.
+fn announce(machine: &Machine, servers: &str, lines: &str) {
+    machine.run("ip address replace 2001:db8:1::1/64 dev eth0 nodad");
+    machine.until("test -z \"$(ip address show tentative)\"");
+    machine.run(&format!(
+        "printf '%s\\n' dhcp-range=192.168.1.100,192.168.1.150 dhcp-range=2001:db8:1::,ra-stateless no-ping \
+            dhcp-leasefile=/run/leases log-facility=/run/dhcp.log dhcp-option=6,{servers} {lines} >/etc/dnsmasq.d/dhcp.conf
+        systemctl restart dnsmasq"
+    ));
+}
+
+fn node(switch: &Switch, options: &str) -> Machine {
+    let machine = switch.add_machine(11);
+    machine.run(&format!(
+        "echo attic >/proc/sys/kernel/hostname
+        systemctl restart dnsmasq
+        router-hosts init --no-connect {options}
+        router-hosts dns connect --apply
+        router-hosts host add nas.lan 192.168.1.7
+        router-hosts host add ads.example 0.0.0.0
+        router-hosts host add attic.home 192.168.1.11"
+    ));
+    machine
+}
+
+#[track_caller]
+fn assert_prints(machine: &Machine, script: &str, words: &str) -> String {
+    let printed = Vec::from_iter(machine.run(script).split_whitespace()).join(" ");
+    assert!(printed.contains(words), "{printed}");
+    printed
+}
+
+#[test]
+fn an_announced_server_without_the_names_is_reported_until_the_next_probe() {
+    let switch = Switch::boot();
+    switch.machine.needs(&["keepalived"]);
+    let router = switch.add_machine(1);
+    announce(
+        &router,
+        "192.168.1.53",
+        "dhcp-option=option6:dns-server,[2001:db8:1::1]",
+    );
+    let attic = node(&switch, "");
+    attic.until("ip address show -tentative | grep 2001:db8:1:");
+    attic.run("router-hosts doctor || true");
+    assert!(!router.run("cat /run/dhcp.log").contains("DHCPDISCOVER"));
+
+    let fact = "also ask 2001:db8:1::1, which lacks nas.lan";
+    let printed = assert_prints(&attic, VIP_ADD, fact);
+    assert!(printed.ends_with("reconnect the devices."), "{printed}");
+    attic.run("systemctl restart router-hosts");
+    attic.until(&format!(
+        "router-hosts status -f json | grep '{fact} (seen .* ago)'"
+    ));
+
+    announce(&router, "192.168.1.53", "dhcp-option=option6:dns-server");
+    let printed = assert_prints(
+        &attic,
+        DOCTOR,
+        "The network announces 192.168.1.53 for DNS.",
+    );
+    assert!(
+        !printed.contains(fact) && !printed.contains("get are unknown"),
+        "{printed}"
+    );
+    assert!(!attic.run("router-hosts status || true").contains(fact));
+
+    let mac = attic.json("ip -json link show eth0")[0]["address"].take();
+    let log = router.run("cat /run/dhcp.log");
+    let mut requests = log.lines().filter(|line| line.contains("DHCP"));
+    assert!(
+        requests.all(|line| !line.contains(mac.as_str().unwrap())),
+        "{log}"
+    );
+    assert!(!router.run("cat /run/leases").contains("192.168.1."));
+}
+
+#[test]
+fn silence_is_unknown_and_a_server_on_the_same_machine_is_heard() {
+    let switch = Switch::boot();
+    let attic = node(&switch, "");
+    assert_prints(&attic, DOCTOR, "No DHCP server has answered");
+
+    let outdated = switch.add_machine(2);
+    outdated.run("echo 192.168.1.8 nas.lan >>/etc/hosts; systemctl restart dnsmasq");
+    announce(&attic, "192.168.1.2,192.168.1.3,192.0.2.9", "");
+    let printed = assert_prints(
+        &attic,
+        DOCTOR,
+        "Devices also ask 192.168.1.2, which has another address for nas.lan, and 192.168.1.3, which does not answer nas.lan, \
+         and 192.0.2.9, which is outside this network. Enter only 192.168.1.11 ",
+    );
+    assert!(!printed.contains("get are unknown"), "{printed}");
+}
+
+#[test]
+fn a_node_on_loopback_never_probes() {
+    let switch = Switch::boot();
+    switch.machine.needs(&["keepalived"]);
+    let attic = node(&switch, "--address 127.0.0.1:50051");
+    let printed = assert_prints(&attic, &format!("{VIP_ADD}; {DOCTOR}"), "Result");
+    assert!(!printed.contains("Asking the network"), "{printed}");
+}
+
+#[test]
+fn vip_add_warns_if_the_other_machine_is_the_only_upstream_server() {
+    let switch = Switch::boot();
+    switch.machine.needs(&["keepalived"]);
+    let attic = node(&switch, "");
+    let cellar = switch.add_machine(12);
+    cellar.run(&format!(
+        "echo cellar >/proc/sys/kernel/hostname
+        printf 'no-resolv\\nserver=192.168.1.11\\n' >/etc/dnsmasq.d/upstream.conf
+        systemctl restart dnsmasq
+        router-hosts join {} --connect",
+        attic.json("router-hosts invite")["token"]
+    ));
+    let add = "router-hosts vip add 192.168.1.53 -f table";
+    assert_prints(&cellar, add, "cellar asks only attic for Internet names");
+    let router = switch.add_machine(1);
+    router.run("echo 'local=/#/' >/etc/dnsmasq.d/internet.conf; systemctl restart dnsmasq");
+    cellar.run(
+        "rm /etc/dnsmasq.d/upstream.conf; systemctl restart dnsmasq
+        router-hosts dns connect --apply --upstream 192.168.1.1",
+    );
+    assert!(!cellar.run(add).contains("asks only"));
+}
