@@ -91,6 +91,7 @@ fn the_reservations_of_the_user_win_and_no_host_keeps_dnsmasq_from_starting() {
     );
     let attic = lan.server(11, &own);
     let (_network, hall) = lan.router(&own);
+    hall.run("sed -i s/1.100,192.168.1.199/1.200,192.168.1.249/ /etc/dnsmasq.conf; /etc/init.d/dnsmasq restart");
     let mine = format!(
         "echo {},192.168.1.34 >/etc/mine; kill -HUP $(cat /var/run/dnsmasq.pid /run/dnsmasq/*.pid 2>/dev/null)",
         mac(4)

@@ -4,6 +4,7 @@
 //! [`earlier`] translates the messages of versions without codes. Nothing here reads a clock, a file or a socket.
 #![forbid(unsafe_code)]
 
+pub mod dhcp;
 pub mod dns;
 pub mod earlier;
 pub mod wire;

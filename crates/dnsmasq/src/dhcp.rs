@@ -45,6 +45,47 @@ const fn is_mask(address: Ipv4Addr) -> bool {
     matches!(address.octets(), [255, ..])
 }
 
+/// A DHCP option whose value is a list of addresses.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum AddressOption {
+    /// Option 3.
+    Router,
+    /// Option 6.
+    DnsServer,
+}
+
+impl AddressOption {
+    /// All of them.
+    pub const ALL: [Self; 2] = [Self::Router, Self::DnsServer];
+
+    /// Its name in a `dhcp-option`.
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Router => "option:router",
+            Self::DnsServer => "option:dns-server",
+        }
+    }
+
+    /// The tags and the addresses in the value of a `dhcp-option`; `None` for another option.
+    pub fn parse(self, value: &str) -> Option<(Vec<&str>, Vec<Ipv4Addr>)> {
+        let number = match self {
+            Self::Router => "3",
+            Self::DnsServer => "6",
+        };
+        let words = Vec::from_iter(value.split(',').map(str::trim));
+        // Tags come before the option, which is a number or has a prefix.
+        let is_option = |word: &&str| word.parse::<u16>().is_ok() || word.starts_with("option");
+        let (tags, rest) = words.split_at(words.iter().position(is_option)?);
+        let (option, addresses) = rest.split_first()?;
+        if *option != number && *option != self.name() {
+            return None;
+        }
+        let tags = tags.iter().map(|tag| tag.trim_start_matches("tag:"));
+        let addresses = addresses.iter().filter_map(|word| word.parse().ok());
+        Some((tags.collect(), addresses.collect()))
+    }
+}
+
 /// The meaning of one word of a `dhcp-host`. The word need not be valid.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Word {
@@ -98,7 +139,7 @@ pub fn is_lease_time(word: &str) -> bool {
 }
 
 /// The options for DHCP that cannot keep a reserved address from a device that gets a lease.
-const HARMLESS: [&str; 16] = [
+const HARMLESS: [&str; 17] = [
     "dhcp-authoritative",
     "dhcp-boot",
     "dhcp-broadcast",
@@ -113,6 +154,7 @@ const HARMLESS: [&str; 16] = [
     "dhcp-option-force",
     "dhcp-optsfile",
     "dhcp-rapid-commit",
+    "dhcp-reply-delay",
     "dhcp-script",
     "dhcp-ttl",
 ];

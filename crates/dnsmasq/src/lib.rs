@@ -24,7 +24,7 @@ mod line;
 mod record;
 mod settings;
 
-pub use dhcp::{Range, Word, is_address, is_lease_time, may_defeat_reservations};
+pub use dhcp::{AddressOption, Range, Word, is_address, is_lease_time, may_defeat_reservations};
 pub use directive::{Directive, Place, Value};
 pub use domain::{Domain, DomainRule, Scope, Target};
 pub use host_entry::{HostEntry, MacPattern};

@@ -1,6 +1,6 @@
 //! The settings of a dnsmasq, from its command line or its files (dnsmasq(8)).
 
-use crate::dhcp::is_proxy;
+use crate::dhcp::{AddressOption, is_proxy};
 use crate::domain::server_address;
 use crate::line::words;
 use crate::{
@@ -208,7 +208,8 @@ impl Settings {
             return None;
         }
         let options = self.values(Key::DhcpOption);
-        let options = Vec::from_iter(options.filter_map(tags_and_dns_servers));
+        let options =
+            Vec::from_iter(options.filter_map(|value| AddressOption::DnsServer.parse(value)));
         // An option with a tag wins over one without, so the latter reaches only the ranges that lack such a tag.
         let has_own_option = |range: &str| {
             let words = range.split(',').map(str::trim);
@@ -491,21 +492,6 @@ const SWITCHES: [(&str, &str); 4] = [
     ("-Z", "read-ethers"),
     ("-h", "no-hosts"),
 ];
-
-/// The tags and the addresses in the value of a `dhcp-option`; `None` unless it names DNS servers.
-fn tags_and_dns_servers(value: &str) -> Option<(Vec<&str>, Vec<Ipv4Addr>)> {
-    let words = Vec::from_iter(value.split(',').map(str::trim));
-    // Tags come before the option, which is a number or has a prefix.
-    let is_option = |word: &&str| word.parse::<u16>().is_ok() || word.starts_with("option");
-    let (tags, ["6" | "option:dns-server", servers @ ..]) =
-        words.split_at(words.iter().position(is_option)?)
-    else {
-        return None;
-    };
-    let tags = tags.iter().map(|tag| tag.trim_start_matches("tag:"));
-    let servers = servers.iter().filter_map(|word| word.parse().ok());
-    Some((tags.collect(), servers.collect()))
-}
 
 #[cfg(test)]
 mod tests;

@@ -10,6 +10,7 @@ use hosts::{Host, Mac};
 use ipnet::Ipv4Net;
 
 use crate::lines::label;
+use crate::pair::report::is_compared;
 use crate::route::direct_prefix;
 
 /// The settings of one DHCP server. The default has no network and no entry.
@@ -26,6 +27,8 @@ pub struct DhcpSettings<'a> {
     by_name: BTreeMap<String, &'a str>,
     /// The first options that may defeat a reservation. They are only named.
     uninterpreted: Vec<&'a str>,
+    /// The options by which two servers of one network are compared.
+    compared: Vec<&'a str>,
     is_openwrt: bool,
     odhcpd_serves_dhcpv6: bool,
     /// With `port=0`, dnsmasq reads no hosts file.
@@ -50,6 +53,9 @@ impl<'a> DhcpSettings<'a> {
             let is_new =
                 |it: &&str| all.uninterpreted.len() < NAMED_MAX && !all.uninterpreted.contains(it);
             all.uninterpreted.extend(named.filter(is_new));
+            if is_compared(&name, &value) {
+                all.compared.push(line);
+            }
             let key = Key::of(&name);
             match Value::parse(key, &value) {
                 Value::Range(range) => {
@@ -155,6 +161,19 @@ impl<'a> DhcpSettings<'a> {
     /// Its ranges of IPv4 addresses.
     pub fn ranges(&self) -> &[Range] {
         &self.ranges
+    }
+
+    pub(crate) fn networks(&self) -> impl Iterator<Item = Ipv4Net> {
+        self.networks.iter().copied()
+    }
+
+    pub(crate) fn compared_options(&self) -> &[&'a str] {
+        &self.compared
+    }
+
+    /// The addresses in its entries.
+    pub(crate) fn reserved_addresses(&self) -> impl Iterator<Item = Ipv4Addr> {
+        self.by_address.keys().copied()
     }
 
     /// The short names in its entries, each with the address of its entry.

@@ -23,6 +23,7 @@ mod list;
 mod names;
 mod notes;
 mod own;
+pub mod pair;
 mod reservations;
 mod resolver;
 mod route;

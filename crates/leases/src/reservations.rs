@@ -131,6 +131,7 @@ impl<'a> Server<'a> {
             };
             if loses_nothing && !matches!(outcome, Outcome::HeldBack(_) | Outcome::NoDevice) {
                 all.text += &format!("{mac},{address}\n");
+                all.addresses.push(address);
             }
             let taken = |it: &Grant| {
                 let (fact, remedy) = (it.taken_from(name, false), self.remedy(it));
@@ -176,6 +177,8 @@ impl<'a> Server<'a> {
 pub struct Reservations {
     /// The file. It changes only with its reservations.
     pub text: String,
+    /// The addresses in the file.
+    pub addresses: Vec<Ipv4Addr>,
     /// How many devices get their addresses only from the file.
     pub needed: u32,
     /// The MACs for which the server has another reservation of its own, six bytes each.

@@ -101,6 +101,15 @@ impl DhcpServer {
         !self.may_get_reservations() && !self.settings().is_empty()
     }
 
+    /// Whether its reservations file cannot be updated now.
+    pub fn misses_changes(&self) -> bool {
+        !self.answers
+            || self
+                .file
+                .as_ref()
+                .is_some_and(|file| !file.problem.is_empty())
+    }
+
     /// Whether its dnsmasq runs with other settings than it has reported.
     pub fn needs_restart(&self) -> bool {
         self.file.as_ref().is_some_and(|it| it.needs_restart)

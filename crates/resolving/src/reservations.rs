@@ -151,7 +151,10 @@ impl ReservationWriter {
 /// What `server` does with `all`.
 pub(crate) fn report(server: &Server<'_>, all: Reservations, applied: &Applied) -> ReservationFile {
     let (taken, taken_remedy) = all.taken.unwrap_or_default();
-    let settings = server.settings.serves().then(|| server.settings.text());
+    let settings = server
+        .settings
+        .serves()
+        .then(|| server.report(&all.addresses));
     ReservationFile {
         overridden: all.overridden.into(),
         differences: all.differences,

@@ -23,9 +23,35 @@ pub fn run(mut bytes: &[u8]) {
             assert!(text.len() <= 200 && text.bytes().all(|byte| matches!(byte, b' '..=b'~')));
         }
         assert!(reply.sums.iter().all(|sum| sum.len() == 64));
+        compare_dhcp(&reply.dhcp, &reply.routes);
         leases::default_network(&reply.routes, [192, 168, 1, 2].into());
         if let Ok(file) = leases::parse(reply.leases.as_bytes()) {
             assert!(file.leases.len() <= taken.len());
+        }
+    }
+}
+
+/// Judges a server with these settings beside one that sends them as its report.
+fn compare_dhcp(text: &str, routes: &str) {
+    let server = leases::Server {
+        name: "hall",
+        site: None,
+        settings: leases::DhcpSettings::parse(text, routes),
+        leases: &leases::Names::default(),
+    };
+    let report = server.report(&[]);
+    let servers = [("192.168.1.2", &*report), ("192.168.1.3", text)].map(|(address, settings)| {
+        leases::pair::ReportedServer {
+            name: address,
+            site: "",
+            address,
+            is_router: false,
+            settings,
+        }
+    });
+    for scopes in leases::pair::networks(servers) {
+        for (server, other, _) in leases::pair::conflicts(&scopes) {
+            assert_ne!(server.name, other.name);
         }
     }
 }

@@ -10,9 +10,11 @@ use super::steps::{HOSTS, Name};
 /// What a device without a reservation gets.
 pub(crate) const POOL: &str = "from the pool";
 
-/// Lets a dnsmasq serve the network of the hosts. The script `boot` has the same lines.
-pub(crate) const SETTINGS: &str =
-    "no-ping shared-network=eth0,10.0.0.1 dhcp-range=10.0.0.251,10.0.0.254,255.255.255.0";
+/// Lets a router serve the network of the hosts, with a pool of its own. The script `boot` has such lines for the node.
+pub(crate) fn settings(gate: usize) -> String {
+    let pool = format!("10.0.0.{}", 251 + gate);
+    format!("no-ping shared-network=eth0,10.0.0.1 dhcp-range={pool},{pool},255.255.255.0")
+}
 
 fn octets(name: Name) -> [u8; 6] {
     let (number, _) = (1..).zip(HOSTS).find(|it| it.1 == name).unwrap();

@@ -3,7 +3,6 @@
 use std::io::{BufRead as _, BufReader};
 use std::process::{Child, Command, Stdio};
 
-use super::dhcp::SETTINGS;
 use super::network::shell;
 use crate::support::small_router::SmallRouter;
 
@@ -11,13 +10,14 @@ pub(crate) struct Hardware {
     router: SmallRouter,
     /// The end of its cable in the house.
     cable: String,
+    dhcp_settings: String,
     has_dnsmasq: bool,
     /// Keeps the namespace, until its standard input ends.
     _network: Child,
 }
 
 impl Hardware {
-    pub(crate) fn new(cable: String, address: &str) -> Self {
+    pub(crate) fn new(cable: String, address: &str, dhcp_settings: String) -> Self {
         let mut network = Command::new("unshare")
             .args(["--net", "sh", "-c", "echo; exec cat"])
             .stdin(Stdio::piped())
@@ -32,10 +32,11 @@ impl Hardware {
             nsenter --net --target {id} sh -ec 'ip link set lo up; ip link set eth0 up; ip address add {address}/24 dev eth0'"
         ));
         let router = SmallRouter::boot(format!("/proc/{id}/ns/net"));
-        serve_dhcp(&router);
+        serve_dhcp(&router, &dhcp_settings);
         Self {
             router,
             cable,
+            dhcp_settings,
             has_dnsmasq: true,
             _network: network,
         }
@@ -54,7 +55,7 @@ impl Hardware {
     pub(crate) fn reset(&mut self) {
         self.plug(false);
         self.router.reset();
-        serve_dhcp(&self.router);
+        serve_dhcp(&self.router, &self.dhcp_settings);
         self.has_dnsmasq = true;
     }
 
@@ -73,8 +74,8 @@ impl Hardware {
     }
 }
 
-fn serve_dhcp(router: &SmallRouter) {
+fn serve_dhcp(router: &SmallRouter, settings: &str) {
     router.run(&format!(
-        "printf '%s\n' {SETTINGS} >/etc/dnsmasq.conf; /etc/init.d/dnsmasq restart"
+        "printf '%s\n' {settings} >/etc/dnsmasq.conf; /etc/init.d/dnsmasq restart"
     ));
 }

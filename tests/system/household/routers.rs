@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use serde_json::Value;
 use test_support::number;
 
-use super::dhcp::{POOL, offer};
+use super::dhcp::{self, POOL, offer};
 use super::expected::NO_ADDRESS;
 use super::gate::Hardware;
 use super::house::House;
@@ -108,7 +108,7 @@ impl House {
     pub(crate) fn add_routers(&mut self) -> Result<(), String> {
         for gate in 0..2 {
             self.routers.push(Router {
-                hardware: Hardware::new(name(gate), &address(gate)),
+                hardware: Hardware::new(name(gate), &address(gate), dhcp::settings(gate)),
                 memory: Answers::new(),
                 flash: Answers::new(),
                 offers: Answers::new(),

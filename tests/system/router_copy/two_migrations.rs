@@ -12,7 +12,7 @@ fn the_undo_of_the_first_migration_keeps_the_names_of_the_second() {
             r"printf '%s\n' '192.168.1.5 proxmox.lan' '192.168.1.2{number} only{number}.lan' >/etc/hosts
             printf '%s\n' local=/lan/ txt-record=note.lan,hello cname=mobile.lan,phone.lan >/etc/dnsmasq.conf
             echo '0 02:00:00:00:00:01 192.168.1.120 phone *' >/tmp/dhcp.leases
-            printf '%s\n' domain=lan dhcp-range=192.168.1.100,192.168.1.199 >/etc/ranges
+            printf '%s\n' domain=lan dhcp-range=192.168.1.1{number}0,192.168.1.1{number}9 >/etc/ranges
             /etc/init.d/dnsmasq restart"
         ));
         router.add(&node);

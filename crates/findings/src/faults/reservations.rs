@@ -2,6 +2,7 @@
 
 use crate::{Code, Description, Machine, Remedy};
 use hosts::counted;
+use std::net::Ipv4Addr;
 
 /// A fault of the DHCP server of the node or the router that is the subject.
 #[derive(Clone, Debug, PartialEq)]
@@ -26,6 +27,18 @@ pub enum ReservationFault {
     NodeLags { node: String, lag: Lag },
     /// Another device has a reserved address.
     Taken { fact: String, remedy: String },
+    /// The pools of the server and of `other` both have the addresses from `first` to `last`.
+    PoolsOverlap {
+        other: String,
+        first: Ipv4Addr,
+        last: Ipv4Addr,
+    },
+    /// The pool has an address that only `other` reserves.
+    PoolHasReserved { other: String, address: Ipv4Addr },
+    /// The pool has an address that only `other` has leased.
+    PoolHasLeased { other: String, address: Ipv4Addr },
+    /// The server and `other` are authoritative, and have the same reply delay.
+    EqualDelays { other: String, seconds: u32 },
     /// The node that is the subject has its address from `server`, which has no entry of its own for it.
     NodeLeased {
         server: String,
@@ -157,9 +170,51 @@ impl ReservationFault {
                     .remarks(fact, Remedy::ByHand(remedy))
                     .advised(": ")
             }
+            Self::PoolsOverlap { other, first, last } => overlap(
+                format!("the DHCP ranges of {other} and {name} both have {first} to {last}"),
+                format!(
+                    "take these addresses out of {RANGE} on {name}, and restart its DHCP server"
+                ),
+            ),
+            Self::PoolHasReserved { other, address } => overlap(
+                format!("the DHCP range of {name} has {address}, which only {other} reserves"),
+                format!(
+                    "add that device as a host with its MAC, or take the address out of {RANGE} on {name}"
+                ),
+            ),
+            Self::PoolHasLeased { other, address } => overlap(
+                format!("the DHCP range of {name} has {address}, which {other} has leased"),
+                format!("take the address out of {RANGE} on {name} until that lease ends"),
+            ),
+            Self::EqualDelays { other, seconds } => {
+                let fact = format!(
+                    "the DHCP servers of {other} and {name} refuse each other's offers, so a device may get no address"
+                );
+                let change = match seconds {
+                    0 => "add `dhcp-reply-delay=1` to".to_owned(),
+                    _ => format!("delete `dhcp-reply-delay={seconds}` from"),
+                };
+                let remedy = format!(
+                    "only on {name}, {change} the settings of dnsmasq (Pi-hole: `misc.dnsmasq_lines`), and restart it"
+                );
+                Code::DhcpServersRace
+                    .degrades(fact, Remedy::ByHand(remedy))
+                    .advised(": ")
+            }
             Self::Taken { fact, remedy } => Code::ReservationTaken
                 .remarks(fact.clone(), Remedy::by_hand(remedy))
                 .advised(": "),
         }
     }
 }
+
+fn overlap(fact: String, remedy: String) -> Description {
+    Code::DhcpRangesOverlap
+        .degrades(
+            fact + ", so two devices can get one address",
+            Remedy::ByHand(remedy),
+        )
+        .advised(": ")
+}
+
+const RANGE: &str = "`dhcp-range` (Pi-hole: `dhcp.start`, `dhcp.end`)";

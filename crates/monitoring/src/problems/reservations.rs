@@ -5,6 +5,7 @@ use diagnosis::wire;
 use findings::faults::reservations::{Lag, ReservationFault};
 use findings::{Finding, Machine, Subject, SubjectKind};
 use leases::DhcpSettings;
+use leases::pair::{self, Conflict};
 use proto::cluster::{NodeStatus, ReservationFile};
 use std::net::SocketAddr;
 
@@ -28,6 +29,34 @@ fn servers(survey: &Survey) -> Vec<(Subject, &ReservationFile, Option<Machine>)>
         Some((SubjectKind::Router.named(&router.name), file, None))
     });
     nodes.chain(routers).collect()
+}
+
+/// The faults between the servers of one network.
+pub(super) fn conflicts(survey: &Survey) -> Vec<Finding> {
+    let networks = diagnosis::dhcp::networks(&survey.nodes, &survey.routers);
+    let mut findings = Vec::new();
+    for (server, other, conflict) in networks.iter().flat_map(|scopes| pair::conflicts(scopes)) {
+        let other = other.name.to_owned();
+        let fault = match conflict {
+            Conflict::Overlap(first, last) => ReservationFault::PoolsOverlap { other, first, last },
+            Conflict::Reserved(address) => ReservationFault::PoolHasReserved { other, address },
+            Conflict::Leased(address) => ReservationFault::PoolHasLeased { other, address },
+            Conflict::EqualDelays(seconds) => ReservationFault::EqualDelays { other, seconds },
+            // It may be intended, so only `doctor` shows it.
+            Conflict::Differs(..) => continue,
+        };
+        let subject = if server.is_router {
+            SubjectKind::Router.named(server.name)
+        } else {
+            Subject::node(server.name)
+        };
+        let finding = subject.has(fault);
+        // One delay concerns all networks of a server.
+        if !findings.contains(&finding) {
+            findings.push(finding);
+        }
+    }
+    findings
 }
 
 /// The nodes whose addresses depend on a pool, or on the cluster.

@@ -171,6 +171,38 @@ pub(super) const ROWS: &[Row] = &[
         alarms: &[],
     },
     Row {
+        code: Code::DhcpRangesOverlap,
+        cause: |s| two_dhcp_servers(s, "compared=dhcp-range=10.0.0.140,10.0.0.160"),
+        verdict: "degraded",
+        explanation: "the DHCP ranges of n1 and n2 both have 10.0.0.140 to 10.0.0.149, so two devices can get one address: \
+            take these addresses out of `dhcp-range` (Pi-hole: `dhcp.start`, `dhcp.end`) on n2, and restart its DHCP server",
+        alarms: &[],
+    },
+    Row {
+        code: Code::DhcpRangesOverlap,
+        cause: |s| two_dhcp_servers(s, "dhcp-host=tv,10.0.0.120"),
+        verdict: "degraded",
+        explanation: "the DHCP range of n1 has 10.0.0.120, which only n2 reserves, so two devices can get one address: \
+            add that device as a host with its MAC, or take the address out of `dhcp-range` (Pi-hole: `dhcp.start`, `dhcp.end`) on n1",
+        alarms: &[],
+    },
+    Row {
+        code: Code::DhcpRangesOverlap,
+        cause: |s| two_dhcp_servers(s, "foreign-lease=10.0.0.210,n1"),
+        verdict: "degraded",
+        explanation: "the DHCP range of n2 has 10.0.0.210, which n1 has leased, so two devices can get one address: \
+            take the address out of `dhcp-range` (Pi-hole: `dhcp.start`, `dhcp.end`) on n2 until that lease ends",
+        alarms: &[],
+    },
+    Row {
+        code: Code::DhcpServersRace,
+        cause: |s| two_dhcp_servers(s, "compared=dhcp-authoritative"),
+        verdict: "degraded",
+        explanation: "the DHCP servers of n1 and n2 refuse each other's offers, so a device may get no address: \
+            only on n2, add `dhcp-reply-delay=1` to the settings of dnsmasq (Pi-hole: `misc.dnsmasq_lines`), and restart it",
+        alarms: &[],
+    },
+    Row {
         code: Code::ReservationTaken,
         cause: |s| {
             node(s, 2).reservations = Some(ReservationFile {
@@ -184,6 +216,17 @@ pub(super) const ROWS: &[Row] = &[
         alarms: &[],
     },
 ];
+
+/// n1 and n2 serve separate ranges, and n1 is authoritative. n2 also reports `line`.
+fn two_dhcp_servers(survey: &mut Survey, line: &str) {
+    for (id, line) in [(1, "compared=dhcp-authoritative"), (2, line)] {
+        let server = node(survey, id);
+        server.address = format!("10.0.0.{id}:50051");
+        server.reservations.get_or_insert_default().settings = format!(
+            "dhcp-range=10.0.0.0,static,255.255.255.0\ncompared=dhcp-range=10.0.0.{id}00,10.0.0.{id}49\n{line}"
+        );
+    }
+}
 
 /// Lets n2 look after the router, and find this.
 fn found(survey: &mut Survey, state: State, detail: &str) {

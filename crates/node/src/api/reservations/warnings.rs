@@ -35,6 +35,7 @@ pub(in crate::api) fn warn(
     }
     let reports = reports();
     let servers = Servers::new(&reports, leases);
+    warn_of_old_files(found, changed, &servers);
     // The machine of a node needs its address before the cluster runs, so the server's own entry for it must stay.
     let is_of_node = |host: &Host| {
         host.address()
@@ -132,6 +133,42 @@ pub(in crate::api) fn warn(
             and_more(host, repeated.len())
         );
         found.add(WarningCode::OwnEntry, host, message);
+    }
+}
+
+/// One of several servers keeps its old reservations. Each such server gets one warning.
+fn warn_of_old_files(found: &mut Consequences, changed: &[Difference], servers: &Servers<'_>) {
+    if !servers.0.iter().any(|(report, _)| report.misses_changes()) {
+        return;
+    }
+    let mut behind = BTreeMap::new();
+    for Difference { before, after } in changed {
+        if let (Some(old), Some(new)) = (before, after)
+            && old.reservation() == new.reservation()
+            && old.site() == new.site()
+        {
+            continue;
+        }
+        for host in before.iter().chain(after) {
+            let mut all = servers.outcomes(host);
+            all.retain(|at| {
+                at.report.may_get_reservations() && at.outcome != Outcome::OtherNetwork
+            });
+            if all.len() < 2 || !all.iter().any(|at| at.server.settings.serves()) {
+                continue;
+            }
+            for at in all.iter().filter(|at| at.report.misses_changes()) {
+                behind.entry(&at.report.name).or_insert(host);
+            }
+        }
+    }
+    for (server, host) in behind {
+        let message = format!(
+            "{server} cannot update the reservation of {} now. If it still serves DHCP, two devices can get one address: stop \
+             its DHCP server, or solve its problem in `router-hosts status`",
+            host.hostname
+        );
+        found.add(WarningCode::NoDhcpServer, host, message);
     }
 }
 

@@ -1,0 +1,180 @@
+//! Whether devices still get addresses after a failure, and what the DHCP servers lack for that.
+
+use dnsmasq::AddressOption;
+use leases::Source;
+use leases::pair::{self, Conflict, ReportedServer, Scope};
+use proto::cluster::{NodeStatus, ReservationFile, Router, resolver_check, router_report};
+use reports::doctor::{Advice, Level, Outcome, Part};
+use reports::status::Status;
+use std::collections::BTreeSet;
+use std::net::Ipv4Addr;
+
+pub(super) struct DhcpServers<'a> {
+    nodes: &'a [NodeStatus],
+    routers: &'a [Router],
+    networks: Vec<Vec<Scope<'a>>>,
+}
+
+impl<'a> DhcpServers<'a> {
+    pub(super) fn of(status: &'a Status) -> Self {
+        let nodes = &status.answer.nodes;
+        let routers = &status.answer.routers;
+        Self {
+            nodes,
+            routers,
+            networks: diagnosis::dhcp::networks(nodes, routers),
+        }
+    }
+
+    /// The worst outcome among the networks; `None` unless a node serves DHCP.
+    pub(super) fn without(&self, part: Part, name: &str) -> Option<Outcome> {
+        if self
+            .networks
+            .iter()
+            .flatten()
+            .all(|scope| scope.server.is_router)
+        {
+            return None;
+        }
+        let outcomes = Vec::from_iter(
+            self.networks
+                .iter()
+                .map(|scopes| self.outcome(scopes, part, name)),
+        );
+        [Outcome::Ends, Outcome::Unknown, Outcome::Continues]
+            .into_iter()
+            .find(|outcome| outcomes.contains(outcome))
+    }
+
+    fn outcome(&self, scopes: &[Scope<'_>], part: Part, name: &str) -> Outcome {
+        let is_lost = |server: ReportedServer<'_>| match part {
+            Part::Node => !server.is_router && server.name == name,
+            Part::Router => server.is_router && server.name == name,
+            Part::Site => server.site == name,
+            Part::VoteFile => false,
+        };
+        let left = Vec::from_iter(scopes.iter().filter(|scope| !is_lost(scope.server)));
+        if left.is_empty() {
+            let may_stay = part != Part::Site
+                && scopes
+                    .iter()
+                    .any(|scope| self.has_other_kind(scope.server.site));
+            return if may_stay {
+                Outcome::Unknown
+            } else {
+                Outcome::Ends
+            };
+        }
+
+        let is_sound = scopes.iter().all(Scope::is_known) && pair::conflicts(scopes).is_empty();
+        let needs_pool = scopes.iter().any(Scope::has_pool);
+        for scope in left {
+            let Some(file) = self.file_if_answering(scope.server) else {
+                continue;
+            };
+            let is_current = !file.is_unread && !file.needs_restart && file.problem.is_empty();
+            if scopes.len() == 1 || (is_sound && is_current && scope.has_pool() == needs_pool) {
+                return Outcome::Continues;
+            }
+        }
+        Outcome::Unknown
+    }
+
+    /// The state of the server's reservations, if its resolver gives right answers.
+    fn file_if_answering(&self, server: ReportedServer<'_>) -> Option<&'a ReservationFile> {
+        if server.is_router {
+            let router = self
+                .routers
+                .iter()
+                .find(|router| router.name == server.name)?;
+            if router.report.as_ref()?.state() != router_report::State::Right {
+                return None;
+            }
+            return diagnosis::dhcp::file_of(router);
+        }
+        let node = self.nodes.iter().find(|node| node.name == server.name)?;
+        if node.resolver.as_ref()?.state() != resolver_check::State::Right {
+            return None;
+        }
+        node.reservations.as_ref()
+    }
+
+    /// Whether a node at `site` reads the leases of a server such as Kea, whose settings are unknown.
+    fn has_other_kind(&self, site: &str) -> bool {
+        let nodes = self.nodes.iter().filter(|node| node.site == site);
+        nodes
+            .flat_map(|node| &node.leases)
+            .filter(|leases| !leases.is_left_over && leases.own > 0)
+            .flat_map(|leases| &leases.sources)
+            .any(|source| {
+                !matches!(
+                    Source::parse(source),
+                    Some(Source::Dnsmasq | Source::PiHole | Source::Container)
+                )
+            })
+    }
+
+    pub(super) fn advice(&self) -> Vec<Advice> {
+        let mut texts = BTreeSet::new();
+        for scopes in &self.networks {
+            // A gateway takes the Internet with it anyway, and a silent node may be the second server.
+            if let [only] = scopes.as_slice()
+                && only.has_other_gateway()
+                && self.nodes.iter().all(|node| node.reachable)
+                && !self.has_other_kind(only.server.site)
+            {
+                texts.insert(format!("Only {} gives addresses. Add a second DHCP server: docs/high-availability/dhcp.md", only.server.name));
+            }
+            for (server, other, conflict) in pair::conflicts(scopes) {
+                if let Conflict::Differs(option, own, others) = conflict {
+                    texts.insert(self.difference(option, (other, &others), (server, &own)));
+                }
+            }
+        }
+        texts
+            .into_iter()
+            .map(|text| Advice::new(Level::Risk, text, None))
+            .collect()
+    }
+
+    fn difference(
+        &self,
+        option: AddressOption,
+        (first, of_first): Given<'_>,
+        (second, of_second): Given<'_>,
+    ) -> String {
+        let (role, wanted) = match option {
+            // The settings do not tell which gateway is the right one.
+            AddressOption::Router => ("gateways", "GATEWAY".to_owned()),
+            AddressOption::DnsServer => {
+                let nodes = self.nodes.iter().filter(|node| node.site == first.site);
+                let mut vips = nodes
+                    .flat_map(|node| &node.vips)
+                    .map(|vip| vip.address.clone());
+                let vip = vips.find(|address| !address.is_empty());
+                (
+                    "DNS servers",
+                    vip.unwrap_or_else(|| list(&(of_first | of_second))),
+                )
+            }
+        };
+        format!(
+            "Devices get different {role} from {} ({}) and {} ({}). Give both DHCP servers `dhcp-option={},{wanted}`, and restart them",
+            first.name,
+            list(of_first),
+            second.name,
+            list(of_second),
+            option.name()
+        )
+    }
+}
+
+/// A server, and the addresses that it gives in an option.
+type Given<'a> = (ReportedServer<'a>, &'a BTreeSet<Ipv4Addr>);
+
+fn list(addresses: &BTreeSet<Ipv4Addr>) -> String {
+    if addresses.is_empty() {
+        return "none".to_owned();
+    }
+    Vec::from_iter(addresses.iter().map(Ipv4Addr::to_string)).join(",")
+}

@@ -1,0 +1,99 @@
+use super::*;
+use leases::{DhcpSettings, Names, Server};
+
+const FIRST: &str = "dhcp-range=192.168.1.100,192.168.1.149 dhcp-authoritative dhcp-option=3,192.168.1.1 dhcp-option=6,192.168.1.53";
+const SECOND: &str = "dhcp-range=set:lan,192.168.1.200,192.168.1.249 dhcp-authoritative dhcp-reply-delay=1 \
+    dhcp-option=option:router,192.168.1.1 dhcp-option=lan,6,192.168.1.53 dhcp-option=tag:kids,6,192.168.1.9";
+
+/// The cluster reserves 192.168.1.120.
+fn server(name: &str, number: u8, settings: &str) -> pb::NodeStatus {
+    let text = settings.replace(' ', "\n");
+    let server = Server {
+        name,
+        site: None,
+        settings: DhcpSettings::parse(&text, ""),
+        leases: &Names::default(),
+    };
+    let mut node = plain(name);
+    node.address = format!("192.168.1.{number}:50051");
+    node.reservations.get_or_insert_default().settings =
+        server.report(&[[192, 168, 1, 120].into()]);
+    node
+}
+
+fn beside_first(second: pb::NodeStatus) -> Doctor {
+    doctor(&status(0, vec![server("a", 11, FIRST), second], None))
+}
+
+fn advises(doctor: &Doctor, words: &str) -> bool {
+    doctor.todo.iter().any(|advice| advice.text.contains(words))
+}
+
+#[test]
+fn dhcp_stays_only_with_a_second_server_without_a_conflict() {
+    for (old, new, expected) in [
+        ("", "", Outcome::Continues),
+        ("1.200", "1.150", Outcome::Continues),
+        ("1.200", "1.149", Outcome::Unknown),
+        ("192.168.1.249", "static", Outcome::Unknown),
+        ("delay=1", "delay=0", Outcome::Unknown),
+        ("delay=1", "delay=tag:pi,1", Outcome::Unknown),
+        (
+            "dhcp-authoritative dhcp-reply-delay=1",
+            "",
+            Outcome::Continues,
+        ),
+        ("", "dhcp-host=tv,192.168.1.120 ", Outcome::Continues),
+        ("", "dhcp-host=tv,192.168.1.121 ", Outcome::Unknown),
+        ("option:router", "option:ntp-server", Outcome::Unknown),
+        ("1.200,192.168.1", "2.200,192.168.2", Outcome::Ends),
+    ] {
+        let doctor = beside_first(server("b", 12, &SECOND.replacen(old, new, 1)));
+        assert_eq!(doctor.failures[0].dhcp, Some(expected), "{old} {new}");
+    }
+}
+
+#[test]
+fn the_second_server_must_be_known_connected_and_at_the_site() {
+    let outcome = |change: fn(&mut pb::NodeStatus)| {
+        let mut second = server("b", 12, SECOND);
+        change(&mut second);
+        beside_first(second).failures[0].dhcp.unwrap()
+    };
+    assert_eq!(outcome(|node| node.resolver = None), Outcome::Unknown);
+    assert_eq!(outcome(|node| node.site = "paris".into()), Outcome::Ends);
+    let unconnected = outcome(|node| node.reservations.as_mut().unwrap().is_unread = true);
+    assert_eq!(unconnected, Outcome::Unknown);
+    let of_earlier_version = outcome(|node| {
+        let file = node.reservations.as_mut().unwrap();
+        file.settings = "dhcp-range=192.168.1.0,static,255.255.255.0".into();
+    });
+    assert_eq!(of_earlier_version, Outcome::Unknown);
+}
+
+#[test]
+fn a_single_server_is_a_danger_unless_it_is_the_gateway() {
+    let words = "Only a gives addresses";
+    let alone = beside_first(plain("b"));
+    let column = Vec::from_iter(alone.csv().into_iter().filter_map(|mut row| row.pop()));
+    assert_eq!(column, ["DHCP", "ends", "stays"]);
+    assert!(advises(&alone, words));
+    assert!(!advises(&beside_first(silent("b")), words));
+    assert!(!advises(
+        &doctor(&status(0, vec![server("a", 1, FIRST)], None)),
+        words
+    ));
+}
+
+#[test]
+fn a_missing_option_means_the_server_itself() {
+    let doctor = beside_first(server("b", 12, "dhcp-range=192.168.1.200,192.168.1.249"));
+    assert!(advises(
+        &doctor,
+        "gateways from a (192.168.1.1) and b (192.168.1.12)"
+    ));
+    assert!(advises(
+        &doctor,
+        "`dhcp-option=option:dns-server,192.168.1.12,192.168.1.53`"
+    ));
+}
