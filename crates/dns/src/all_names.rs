@@ -92,7 +92,10 @@ pub fn questions(view: &View, ways: &Ways<'_>, turn: usize) -> Vec<Question> {
         let has_address = |row: &Row| {
             matches!(row.kind, RecordType::A | RecordType::AAAA) && !row.cluster.data.is_empty()
         };
-        if ways.paths.hosts == Hosts::LocalData && is_flattened(view, &asked(&name)?) {
+        let is_rewritten = ways.paths.hosts == Hosts::Rewrites && kind == RecordType::CNAME;
+        if is_rewritten
+            || (ways.paths.hosts == Hosts::LocalData && is_flattened(view, &asked(&name)?))
+        {
             kind = rows.iter().find(|row| has_address(row))?.kind;
         }
         let lacks_target = kind == RecordType::CNAME && !rows.iter().any(has_address);

@@ -6,6 +6,7 @@
 
 pub mod forecast;
 mod leased;
+pub mod rewrites;
 
 use crate::answer::{Asker, Transport, answer};
 use crate::check::{Path, asked};
@@ -57,6 +58,10 @@ pub enum Cause {
     NoPort,
     /// A record outside the zones that the resolver gets, on a node without a servers file.
     NoZone,
+    /// No rewrite of AdGuard Home can hold these data, and no upstream rule brings them.
+    NoRewrite,
+    /// A rewrite answers all types of the name, so no upstream rule applies.
+    BehindRewrite,
     /// The address is that of a lease, and the resolver is a secondary.
     NoLeases,
     /// The address is that of a lease in the file of a dnsmasq that no longer serves DHCP.
@@ -225,6 +230,8 @@ impl Compared {
         match self.cause {
             // These concern only data that the cluster does not have.
             Some(Cause::NoTarget | Cause::PublicAnswer | Cause::Forwarded) => true,
+            // These are known limits of a shared AdGuard Home.
+            Some(Cause::NoRewrite | Cause::BehindRewrite) => true,
             Some(Cause::OwnData | Cause::LoopbackLine) if self.exists() => differing
                 .all(|row| row.only_adds(|data| row.cluster.data.is_empty() || is_loopback(data))),
             _ => false,
@@ -267,17 +274,19 @@ impl Compared {
     /// Whether a reload of the resolver cannot change the result.
     pub const fn is_final(&self) -> bool {
         use Cause::{
-            AliasAtTop, DhcpOff, Forwarded, NoLeases, NoPort, NoTarget, NoZone, OtherZone,
-            PublicAnswer,
+            AliasAtTop, BehindRewrite, DhcpOff, Forwarded, NoLeases, NoPort, NoRewrite, NoTarget,
+            NoZone, OtherZone, PublicAnswer,
         };
         matches!(
             self.cause,
             None | Some(
                 AliasAtTop
+                    | BehindRewrite
                     | DhcpOff
                     | Forwarded
                     | NoLeases
                     | NoPort
+                    | NoRewrite
                     | NoTarget
                     | NoZone
                     | OtherZone
@@ -292,6 +301,9 @@ impl Compared {
         let Some(name) = asked(&self.name) else {
             return;
         };
+        if context.paths.hosts == Hosts::Rewrites {
+            return self.judge_rewrites(context, &name);
+        }
         if context.is_flattened(&name) {
             self.rows.retain(|row| row.kind != RecordType::CNAME);
         }
@@ -602,12 +614,12 @@ impl Cause {
         match self {
             Self::Stopped => "RESOLVER_STOPPED",
             Self::NoPort => "NO_PORT",
-            Self::NoZone => "NO_ZONE",
+            Self::NoZone | Self::NoRewrite => "NO_ZONE",
             Self::NoLeases | Self::DhcpOff => "NO_LEASES",
             Self::PathMissing(_) => "PATH_MISSING",
             Self::Rebind => "REBIND_PROTECTION",
             Self::Validation => "VALIDATION",
-            Self::OwnRule | Self::Filtered => "OWN_RULE",
+            Self::OwnRule | Self::Filtered | Self::BehindRewrite => "OWN_RULE",
             Self::PublicAnswer | Self::Forwarded => "PUBLIC_ANSWER",
             Self::LoopbackLine => "LOOPBACK_LINE",
             Self::BlockList => "BLOCK_LIST",
@@ -620,7 +632,10 @@ impl Cause {
 
     /// Whether the name has no way to the resolver.
     pub const fn lacks_way(self) -> bool {
-        matches!(self, Self::NoPort | Self::NoZone)
+        matches!(
+            self,
+            Self::NoPort | Self::NoZone | Self::NoRewrite | Self::BehindRewrite
+        )
     }
 
     /// The cause in words, with its remedy for `name`.
@@ -631,6 +646,17 @@ impl Cause {
             Self::NoZone => {
                 Difference::by_hand("it is in no zone that the resolver gets", zone_remedy(name))
             }
+            Self::NoRewrite => Difference::by_hand(
+                "the DNS rewrites of AdGuard Home hold only hosts, wildcards and CNAMEs",
+                format!(
+                    "{}; then give AdGuard Home the printed upstream rule, and empty its cache",
+                    zone_remedy(name)
+                ),
+            ),
+            Self::BehindRewrite => Difference::by_hand(
+                "a rewrite of AdGuard Home hides all other data of the name",
+                "if devices need those, use a name that no rewrite covers",
+            ),
             Self::NoLeases => Difference::by_hand(
                 "a secondary gets no names of leases",
                 "make the device a host with `router-hosts lease keep`",

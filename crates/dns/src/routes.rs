@@ -96,6 +96,7 @@ impl Routes<'_> {
         } else {
             // Without `*.`, which dnsmasq before 2.86 ignores.
             file.line("", self.sample.as_str(), &port, "");
+            file.line("", crate::loop_marker::NAME, &port, "");
         }
         records.dedup_by_key(|row| (&row.hostname, row.data.is_wildcard()));
         let with_fallback = self.domains_with_fallback();
@@ -388,7 +389,7 @@ fn rows<'a>(hosts: &'a Projection, name: &Hostname) -> impl Iterator<Item = &'a 
 }
 
 /// Whether a name has no dot or seems to be a registered domain, whose MX and SOA must stay visible.
-pub(crate) fn is_top_of_public_domain(name: &str) -> bool {
+pub fn is_top_of_public_domain(name: &str) -> bool {
     let (_, suffix) = name.split_once('.').unwrap_or_default();
     let is_suffix = suffix
         .split_once('.')

@@ -39,6 +39,8 @@ pub enum Hosts {
     LocalData,
     /// The resolver gets only the hosts in the zones, as it gets the records.
     Zones,
+    /// The resolver is an AdGuard Home that gets hosts, wildcards and CNAMEs as its DNS rewrites.
+    Rewrites,
 }
 
 /// How a resolver gets the answers of the DNS port.
@@ -69,6 +71,10 @@ impl Paths {
         settings: Option<&Settings>,
         failed: &[Sample],
     ) -> Vec<Sample> {
+        // Beside rewrites, the other paths are optional.
+        if self.hosts == Hosts::Rewrites {
+            return Vec::new();
+        }
         let (leases, mut all) = (view.leases(), Vec::new());
         let mut rows: Vec<_> = leases.rows().iter().filter(|row| row.is_used()).collect();
         let has_failed = |address| failed.iter().any(|sample| sample.address == address);

@@ -1,7 +1,7 @@
 //! Finds the names that cannot reach a resolver. Only the node's own settings count, so no entry of the resolver can hide
 //! that a name has no way.
 
-use crate::compare::{Cause, is_blocked};
+use crate::compare::{Cause, is_blocked, rewrites};
 use crate::local_data;
 use crate::local_domain::domain_of;
 use crate::samples::{Hosts, Paths, Records};
@@ -29,6 +29,10 @@ impl Ways<'_> {
         if !self.needs_port(view, name, row) {
             return None;
         }
+        // Only a query can show whether the user has added an upstream rule.
+        if self.paths.hosts == Hosts::Rewrites {
+            return Some(rewrites::limit(view.visible(), name));
+        }
         let is_alias = row.data.kind() == RecordType::CNAME && !row.data.is_wildcard();
         if self.paths.records == Records::None {
             return Some(Cause::NoPort);
@@ -47,12 +51,17 @@ impl Ways<'_> {
                 !local_data::can_hold(self.zones, name, row) && !local_data::is_derived(view, row)
             }
             Hosts::Zones => true,
+            Hosts::Rewrites => !rewrites::is_rewrite(row),
         }
     }
 
     /// Whether the resolver gets the reverse name that the nodes derive from a host.
     pub fn gets_reverse(&self, name: &Hostname) -> bool {
-        self.paths.hosts != Hosts::Zones || self.gets_zone_of(name)
+        match self.paths.hosts {
+            Hosts::File | Hosts::LocalData => true,
+            Hosts::Zones => self.gets_zone_of(name),
+            Hosts::Rewrites => false,
+        }
     }
 
     fn gets_zone_of(&self, name: &Hostname) -> bool {

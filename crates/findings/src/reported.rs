@@ -112,9 +112,12 @@ reported! {
     EditRefused { edit, why, command } ListEditRefused "cannot {edit}: {why}"
     EditsWaiting { why } ListEditsWaiting "has edits that wait for the cluster: {why}"
     DeletionRefused { names } ListDeletionRefused "lost {names} names at once, so the node has put them back"
+    RowReturned { edit, why } ListRowReturned "cannot {edit}: {why}. The node has put the row back"
     RowsReplaced { path } ListRowsReplaced "had rows that the cluster has replaced; they are saved in {path}"
     Locked { setting } ListLocked "is not shared, because {setting} locks it"
     TooLarge { limit } ListTooLarge "is not shared, because it would have more than {limit} rows"
+    LoginRefused { url } ListLoginRefused "is not shared, because the node has no valid login"
+    Contested { url } ListContested "is not shared, because another node writes it, too"
     Unusable { why } ListUnusable "is not shared: {why}"
 }
 
@@ -123,7 +126,11 @@ impl ListFault {
     pub const fn stops_sharing(&self) -> bool {
         matches!(
             self,
-            Self::Locked { .. } | Self::TooLarge { .. } | Self::Unusable { .. }
+            Self::Locked { .. }
+                | Self::TooLarge { .. }
+                | Self::LoginRefused { .. }
+                | Self::Contested { .. }
+                | Self::Unusable { .. }
         )
     }
 }

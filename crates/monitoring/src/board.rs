@@ -74,6 +74,8 @@ pub struct StatusBoard {
     pub reservations: watch::Receiver<Option<ReservationFile>>,
     /// Sharing: the state of the resolver's own list; `None` without `[shared_list]`.
     pub shared_list: watch::Receiver<Option<proto::cluster::SharedList>>,
+    /// Sharing: the state of each list of AdGuard Home, by its URL.
+    pub shared_rewrites: watch::Receiver<BTreeMap<String, proto::cluster::SharedList>>,
     /// Page: whether it and the JSON API are served.
     pub web: watch::Receiver<WebState>,
     /// Port for health checks and metrics: why it is not open; empty if it is open or off.

@@ -47,7 +47,7 @@ pub use leases::{ContainersConfig, LeasesConfig, usual_lease_files};
 pub use member_file::{MemberFile, MemberFileError, Stage, member_tls, more_cas};
 pub use mounts::{is_in_memory, path_is_in_memory};
 pub use resolver::resolver_address;
-pub use shared_list::SharedList;
+pub use shared_list::{SharedList, SharedRewrites};
 use validate::Check;
 pub use validate::{is_loopback, is_peer_address};
 pub use web::WebConfig;
@@ -97,6 +97,8 @@ pub struct Config {
     pub reservations: Option<PathBuf>,
     /// The resolver's own list of names; `None`: the node does not share it.
     pub shared_list: Option<SharedList>,
+    /// The instances of AdGuard Home whose DNS rewrites the node shares.
+    pub shared_rewrites: Vec<SharedRewrites>,
     /// The cluster this node belongs to.
     pub cluster: ClusterId,
     /// The initial members, in the order of the file. The first one initializes the cluster. For a node with a

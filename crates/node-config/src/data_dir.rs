@@ -23,6 +23,7 @@
 //! | `ADDRESS` | the node's IP address, once the machine has had it; whether the node has moved | `server::own_address` |
 //! | `SHARED_LIST` | the resolver's list as last read and written, and its edits that wait | `resolving::sharing` |
 //! | `replaced-rows.hosts` | the rows of that list that the cluster has replaced | `resolving::sharing` |
+//! | `SHARED_REWRITES/`, `replaced-rewrites-*.txt` | the same two files for each AdGuard Home | `resolving::sharing` |
 //! | `ssh/` | the key and the host key for each router that the node looks after | `resolving::copy` |
 //! | `raft/` | identity, log, snapshots and state store | `raft_store` |
 //!
@@ -115,6 +116,9 @@ pub const SAVED_ON: &str = "saved-hosts-on-";
 /// Name of the file with the state of the shared list.
 pub const SHARED_LIST: &str = "SHARED_LIST";
 
+/// Name of the directory with such a file for each AdGuard Home.
+pub const SHARED_REWRITES: &str = "SHARED_REWRITES";
+
 /// Name of the file with the rows of the shared list that the cluster has replaced. Only the user deletes it.
 pub const REPLACED_ROWS: &str = "replaced-rows.hosts";
 
@@ -122,7 +126,7 @@ pub const REPLACED_ROWS: &str = "replaced-rows.hosts";
 pub const SSH: &str = "ssh";
 
 /// What a node deletes when it leaves its cluster. Saved hosts stay, and the directory may have files of others, too.
-pub const ENTRIES: [&str; 21] = [
+pub const ENTRIES: [&str; 22] = [
     REPLACED,
     MEMBER,
     "raft",
@@ -137,6 +141,7 @@ pub const ENTRIES: [&str; 21] = [
     REACHED,
     ADDRESS,
     SHARED_LIST,
+    SHARED_REWRITES,
     SSH,
     STARTING,
     FORMER,

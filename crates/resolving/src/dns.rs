@@ -45,7 +45,9 @@ pub fn hosts_path(config: &Config) -> Hosts {
             .iter()
             .any(|dns| dns.servers_file.is_none() && dns.transfer.contains(&address))
     };
-    if config.unbound.is_some() {
+    if config.resolver_rewrites().is_some() {
+        Hosts::Rewrites
+    } else if config.unbound.is_some() {
         Hosts::LocalData
     } else if config.resolver_gets_only_zones || local_resolver(config).is_some_and(is_secondary) {
         Hosts::Zones

@@ -2,10 +2,12 @@
 //!
 //! [`dns`] is the DNS port, [`leases`] adds the names of DHCP clients and containers, and [`resolver`] checks what the
 //! resolver answers. [`parking`] stops it from asking a closed port. [`routers`] looks after resolvers outside the
-//! cluster, and [`reservations`] gives dnsmasq the fixed addresses. [`sharing`] keeps Pi-hole's own list equal to the hosts.
+//! cluster, and [`reservations`] gives dnsmasq the fixed addresses. [`sharing`] keeps the list of a Pi-hole, or of an
+//! AdGuard Home ([`adguard`]), equal to the hosts.
 //! The crates `dns`, `leases` and `shared-list` have the rules; this crate has the sockets, files and tasks.
 #![forbid(unsafe_code)]
 
+pub mod adguard;
 pub mod copy;
 pub mod dns;
 pub mod lan;

@@ -25,8 +25,10 @@ mod presence;
 mod reloads;
 mod report;
 mod router;
+mod site_settings;
 #[cfg(test)]
 mod tests;
+mod transport;
 mod unbound_answers;
 pub(crate) mod unmigrated;
 mod unqueried;
@@ -37,6 +39,8 @@ pub use examine::Conflicts;
 pub use local_data::LocalDataWriter;
 pub use machine::Machine;
 pub use presence::Presence;
+pub use site_settings::forwards_back;
+pub use transport::permitted_address;
 
 use cluster::backoff::Backoff;
 use compare::{Comparer, options};
@@ -44,7 +48,7 @@ use differences::Wanted;
 use dns::check::{Ask, Check, Path, asked};
 use dns::compare::Compared;
 use dns::query::Answer;
-use dns::samples::Sample;
+use dns::samples::{Hosts, Sample};
 use findings::faults::resolver::Symptom;
 use futures::future::{join, try_join4};
 use hosts::{Hostname, RecordType, Revision, sort};
@@ -301,6 +305,9 @@ impl Rounds<'_> {
 
     /// Asks the queries of the open round or a new one, and the samples of the other paths.
     async fn attempt(&mut self) -> Result<(), JoinError> {
+        if self.check.answered().is_none() || !self.failing.is_empty() {
+            self.task.comparer.follow_access_rules().await;
+        }
         if let Some(revision) = self.check.round() {
             self.task.comparer.until_reloaded(revision).await;
         }
@@ -349,8 +356,12 @@ impl Rounds<'_> {
         let judge = |query: &Ask, answer: &Answer| {
             let confirms = |it: &Compared| {
                 let is_localised = |row| comparer.is_localised(row, &answer.data);
+                let is_best = comparer.paths.hosts == Hosts::Rewrites
+                    && it.is_best_of_rewrites(query.kind, answer);
                 it.name == query.name
-                    && (it.confirms(query.kind, answer) || it.rows.iter().any(is_localised))
+                    && (is_best
+                        || it.confirms(query.kind, answer)
+                        || it.rows.iter().any(is_localised))
             };
             let mismatch = self.check.judge(query, answer)?;
             let is_stored = |compared: &Compared| compared.name == query.name && compared.exists();
@@ -616,6 +627,8 @@ impl Rounds<'_> {
             self.task.comparer.forwards() && self.check.answered().is_some_and(is_changed);
         match path {
             Path::SecondFile => 2 * GRACE,
+            // The cluster learns of an edited row only after 3 s.
+            Path::HostsFile if self.task.comparer.paths.hosts == Hosts::Rewrites => 2 * GRACE,
             Path::HostsFile if may_cache => CACHE_TIME + GRACE,
             _ => GRACE,
         }

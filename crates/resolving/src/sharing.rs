@@ -1,179 +1,175 @@
-//! Shares a resolver's own list of names with the cluster (ADR 78).
+//! Shares a resolver's own list of names with the cluster (ADR 78 and 81).
 //!
-//! Each round reads the list, commits its edits as one change, and writes the list. This file has the calls to the
-//! cluster, `keeper` the steps between them, `store` the node's files, and `pihole_list` all that knows Pi-hole.
+//! Each round reads the list, commits its edits as one change, and writes the list. This file has the task of each kind of
+//! list, `rounds` the calls to the cluster, `keeper` the steps between them, and `store` the node's files.
 
+mod adapter;
 mod keeper;
 mod pihole_list;
+mod rewrite_list;
+mod rounds;
 mod store;
 #[cfg(test)]
 mod tests;
 
+use std::collections::BTreeMap;
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
 use cluster::Handles;
-use cluster::forward::{FirstAttempt, Forwarder, WriteError, WriteRequest};
+use cluster::forward::Forwarder;
+use cluster::network::Network;
 use cluster::reads::Reads;
 use cluster::tasks::PartResult;
-use diagnosis::wire::list_faults;
+use diagnosis::wire::{list_fault_to_wire, list_faults};
 use findings::ListFault;
-use hosts::error_chain::chain;
-use hosts::{Actor, Command, Projection, RequestId, Revision};
-use node_config::config::{Config, SharedList};
-use parking_lot::Mutex;
+use hosts::Revision;
+use hosts::failover::{Own, Site};
+use node_config::config::{SharedList, SharedRewrites};
+use node_config::data_dir::{REPLACED_ROWS, SHARED_LIST};
 use proto::cluster::SharedList as Report;
 use publish::Published;
 use raft_store::blocking::run_blocking;
 use raft_store::disk::Disk;
 use tokio::sync::watch;
-use tokio::task::JoinError;
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{Instant, timeout};
 
+use crate::adguard::{Api, Login};
+use adapter::ListAdapter as _;
 use keeper::Keeper;
 use pihole_list::PiholeList;
+use rewrite_list::RewriteList;
+use rounds::Rounds;
 use store::Store;
 
-/// The task that shares one list.
+/// What the task of a list needs from its node. A task runs until it is dropped, which is safe at any moment, and fails only
+/// if a thread panics.
+#[derive(Clone)]
 pub struct Sharing {
-    keeper: Arc<Mutex<Keeper>>,
-    author: Actor,
-    handles: Handles,
-    reads: Reads,
-    forwarder: Arc<Forwarder>,
+    /// The name of the node.
+    pub name: String,
+    pub site: Option<Site>,
+    pub data_dir: PathBuf,
+    pub disk: Arc<dyn Disk>,
+    pub network: Arc<dyn Network>,
+    pub handles: Handles,
+    pub reads: Reads,
+    pub forwarder: Arc<Forwarder>,
+    /// The own verdicts of the node.
+    pub own: watch::Receiver<Own>,
 }
 
-/// What the task tells the other parts of the node.
+/// What the tasks tell the other parts of the node.
 #[derive(Clone, Default)]
 pub struct Outputs {
-    /// For the status.
+    /// Pi-hole's list, for the status.
     pub report: watch::Sender<Option<Report>>,
-    /// The last revision for which the list was written, or could not be.
+    /// The last revision whose list Pi-hole has loaded, or whose write must wait.
     pub handled: watch::Sender<Revision>,
+    /// The lists of AdGuard Home by their URLs, for the status.
+    pub rewrites: watch::Sender<BTreeMap<String, Report>>,
 }
 
 impl Sharing {
-    /// Reads no file yet.
-    pub fn new(
-        config: &Config,
-        table: &SharedList,
-        disk: Arc<dyn Disk>,
-        handles: Handles,
-        reads: Reads,
-        forwarder: Arc<Forwarder>,
-    ) -> Self {
-        let cluster = config.cluster.to_string();
-        let author = PiholeList::author(&config.name);
-        let list = PiholeList::new(table.pihole.clone(), cluster.clone());
-        let store = Store::new(disk, config.data_dir.clone());
-        Self {
-            keeper: Arc::new(Mutex::new(Keeper::new(
-                list,
-                store,
-                cluster,
-                author.clone(),
-            ))),
-            author,
-            handles,
-            reads,
-            forwarder,
+    /// The task for Pi-hole's Local DNS Records.
+    pub async fn share_pihole(self, table: SharedList, outputs: Outputs) -> PartResult {
+        let cluster = self.handles.cluster.to_string();
+        let list = PiholeList::new(table.pihole, cluster.clone());
+        let store = Store::new(
+            Arc::clone(&self.disk),
+            self.data_dir.join(SHARED_LIST),
+            self.data_dir.join(REPLACED_ROWS),
+        );
+        let keeper = Keeper::new(list, store, cluster, &self.name);
+        let mut rounds = Rounds::new(self, keeper);
+        loop {
+            let report = rounds.round().await?;
+            let revision = Revision::new(report.revision);
+            outputs.report.send_replace(Some(report));
+            if !rounds.step(|keeper| keeper.is_loading()).await? {
+                outputs.handled.send_replace(revision);
+            }
+            rounds.rest(FILE_POLL).await;
         }
     }
 
-    /// Runs until it is dropped, which is safe at any moment.
-    ///
-    /// # Errors
-    /// A thread has panicked.
-    pub async fn run(self, outputs: Outputs) -> PartResult {
-        let mut applied = self.reads.follow();
+    /// The task for the DNS rewrites of one AdGuard Home.
+    pub async fn share_rewrites(self, table: SharedRewrites, outputs: Outputs) -> PartResult {
+        let work = self.handles.work;
+        let mut api = match Api::on(
+            Arc::clone(&self.network),
+            Arc::clone(&self.handles.clock),
+            work,
+            &table.url,
+        ) {
+            Ok(api) => api,
+            Err(error) => {
+                let faults = vec![list_fault_to_wire(&rewrite_list::fault(&error, &table.url))];
+                outputs.show(
+                    &table,
+                    Report {
+                        faults,
+                        ..Report::default()
+                    },
+                );
+                return std::future::pending().await;
+            }
+        };
+        outputs.show(&table, Report::default());
+
+        // AdGuard Home stores the marker in lower case.
+        let cluster = self.handles.cluster.to_string().to_lowercase();
+        let list = RewriteList::new(table.url.clone(), self.site.clone(), Instant::now());
+        let store = Store::new(
+            Arc::clone(&self.disk),
+            table.state_file(&self.data_dir),
+            table.replaced_file(&self.data_dir),
+        );
+        let keeper = Keeper::new(list, store, cluster, &self.name);
+        let mut rounds = Rounds::new(self, keeper);
         loop {
-            let hosts = Arc::clone(&applied.borrow_and_update().projection);
-            if self
-                .step(move |keeper| keeper.read(&hosts, Instant::now()))
-                .await?
-            {
-                let outcome = self.commit().await?;
-                self.step(|keeper| keeper.note_contact(outcome, Instant::now()))
+            let file = table.login_file.clone();
+            let login =
+                run_blocking(work, move || file.as_deref().map(Login::read).transpose()).await?;
+            let polled = async {
+                api.set_login(login?);
+                api.list().await
+            };
+            let polled = polled.await;
+            rounds
+                .step(|keeper| keeper.list.note_poll(polled, Instant::now()))
+                .await?;
+            outputs.show(&table, rounds.round().await?);
+
+            let Some(write) = rounds.step(|keeper| keeper.list.take_write()).await? else {
+                rounds.rest(API_POLL).await;
+                continue;
+            };
+            if let Err(error) = write.perform(&mut api).await {
+                rounds
+                    .step(move |keeper| keeper.list.note_failure(&error, Instant::now()))
                     .await?;
             }
-
-            let hosts = Arc::clone(&self.reads.local().projection);
-            let revision = hosts.revision();
-            let random = self.handles.clock.seed();
-            let report = self
-                .step(move |keeper| keeper.write(&hosts, random, Instant::now()))
-                .await?;
-            outputs.report.send_replace(Some(report));
-            outputs.handled.send_replace(revision);
-
-            sleep(REST).await;
-            tokio::select! {
-                Ok(()) = applied.changed() => {}
-                () = sleep(POLL) => {}
-            }
         }
-    }
-
-    /// Sends the queued edits, and waits until this node has applied them. The inner error says why they still wait.
-    async fn commit(&self) -> Result<Result<(), String>, JoinError> {
-        for _ in 0..COMMIT_STEPS_MAX {
-            let hosts = match self.reads.linearizable(Instant::now() + READ_TIME).await {
-                Ok(newest) => Arc::clone(&newest.projection),
-                Err(error) => return Ok(Err(error.to_string())),
-            };
-            let newest = Arc::clone(&hosts);
-            let random = self.handles.clock.seed();
-            let next =
-                self.step(move |keeper| keeper.next_request(&newest, random, Instant::now()));
-            let Some((request, command)) = next.await? else {
-                break;
-            };
-
-            let is_withdrawal = command == Command::Withdraw;
-            if let Err(error) = self.send(&hosts, request, command).await {
-                let is_unknown = matches!(
-                    error,
-                    WriteError::Unknown { .. } | WriteError::Garbled { .. }
-                );
-                if !is_unknown && !is_withdrawal {
-                    self.step(Keeper::abort_commit).await?;
-                }
-                return Ok(Err(chain(&error)));
-            }
-        }
-        Ok(Ok(()))
-    }
-
-    async fn send(
-        &self,
-        hosts: &Projection,
-        request: RequestId,
-        command: Command,
-    ) -> Result<(), WriteError> {
-        let write = WriteRequest {
-            command: Arc::new(command),
-            by: self.author.clone(),
-            from: None,
-            key: None,
-            request,
-            since: FirstAttempt::New(hosts.revision()),
-            fingerprint: None,
-        };
-        let deadline = Instant::now() + WRITE_TIME;
-        self.forwarder.write(write, deadline).await.map(drop)
-    }
-
-    async fn step<T: Send + 'static>(
-        &self,
-        step: impl FnOnce(&mut Keeper) -> T + Send + 'static,
-    ) -> Result<T, JoinError> {
-        let keeper = Arc::clone(&self.keeper);
-        run_blocking(self.handles.work, move || step(&mut keeper.lock())).await
     }
 }
 
-/// Passes each state of the hosts file on to the hooks when the list has that revision, too. After an earlier signal,
-/// the resolver would answer with the old and the new address of a host.
+impl Outputs {
+    fn show(&self, table: &SharedRewrites, report: Report) {
+        let report = Report {
+            program: RewriteList::PROGRAM.to_owned(),
+            url: table.url.clone(),
+            is_resolver: table.is_resolver,
+            ..report
+        };
+        self.rewrites.send_modify(|all| {
+            all.insert(table.url.clone(), report);
+        });
+    }
+}
+
+/// Passes each state of the hosts file on to the hooks when the resolver has loaded the list of that revision.
 pub async fn hold_hooks(
     mut written: watch::Receiver<Published>,
     mut handled: watch::Receiver<Revision>,
@@ -198,14 +194,8 @@ pub(crate) fn generated_file(report: Option<&Report>) -> Option<&'static str> {
 }
 
 /// The pause between two looks at the list. A sync that removes a new row before the next look loses it.
-const POLL: Duration = Duration::from_millis(200);
+const FILE_POLL: Duration = Duration::from_millis(200);
+const API_POLL: Duration = Duration::from_secs(1);
 
-/// The shortest pause between two rounds, in a busy cluster.
-const REST: Duration = Duration::from_millis(20);
-
-const HOLD_TIME: Duration = Duration::from_millis(500);
-const READ_TIME: Duration = Duration::from_secs(1);
-const WRITE_TIME: Duration = Duration::from_secs(5);
-
-/// To withdraw an earlier request, to send a new one, and to see its answer.
-const COMMIT_STEPS_MAX: usize = 3;
+/// Pi-hole looks at its file once a second, and may hash its password while it loads it.
+const HOLD_TIME: Duration = Duration::from_secs(4);

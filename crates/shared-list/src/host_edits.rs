@@ -58,11 +58,7 @@ pub(crate) fn delete(hosts: &Projection, address: Address, name: &Hostname) -> V
     {
         return vec![remove(other), enable_at(host, new)];
     }
-    let patch = HostPatch {
-        enabled: Some(false),
-        ..HostPatch::default()
-    };
-    vec![update(host, patch)]
+    vec![disable(host)]
 }
 
 /// The edit with the effect of several from [`add`] and [`delete`] on one host. It fails if that host has changed.
@@ -74,6 +70,7 @@ pub(crate) fn combined(difference: &Difference) -> Option<HostEdit> {
         (Some(old), Some(new)) => {
             let patch = HostPatch {
                 address: new.address(),
+                record: new.record().cloned(),
                 aliases: Some(new.aliases.clone()),
                 enabled: Some(new.enabled),
                 ..HostPatch::default()
@@ -130,11 +127,7 @@ fn arguments(Difference { before, after }: &Difference) -> Option<String> {
     Some(line)
 }
 
-pub(crate) fn holder<'a>(
-    hosts: &'a Projection,
-    address: Address,
-    name: &Hostname,
-) -> Option<&'a Host> {
+fn holder<'a>(hosts: &'a Projection, address: Address, name: &Hostname) -> Option<&'a Host> {
     hosts.host(hosts.owner(address, name)?).map(AsRef::as_ref)
 }
 
@@ -148,7 +141,7 @@ fn of_family<'a>(hosts: &'a Projection, address: Address, name: &Hostname) -> Ve
 }
 
 /// Whether a row shows all that the user has given this host. `migrate` tags the hosts that several resolvers had.
-fn is_bare(host: &Host) -> bool {
+pub(crate) fn is_bare(host: &Host) -> bool {
     let bare = HostFields {
         tags: host.tags.clone(),
         ..HostFields::new(host.data.clone(), host.hostname.clone())
@@ -169,6 +162,14 @@ fn enable_at(host: &Host, address: Address) -> HostEdit {
     update(host, patch)
 }
 
+pub(crate) fn disable(host: &Host) -> HostEdit {
+    let patch = HostPatch {
+        enabled: Some(false),
+        ..HostPatch::default()
+    };
+    update(host, patch)
+}
+
 fn set_aliases(host: &Host, aliases: Aliases) -> HostEdit {
     let patch = HostPatch {
         aliases: Some(aliases),
@@ -177,7 +178,7 @@ fn set_aliases(host: &Host, aliases: Aliases) -> HostEdit {
     update(host, patch)
 }
 
-const fn update(host: &Host, patch: HostPatch) -> HostEdit {
+pub(crate) const fn update(host: &Host, patch: HostPatch) -> HostEdit {
     HostEdit::Update {
         id: host.id,
         patch,
@@ -185,7 +186,7 @@ const fn update(host: &Host, patch: HostPatch) -> HostEdit {
     }
 }
 
-const fn remove(host: &Host) -> HostEdit {
+pub(crate) const fn remove(host: &Host) -> HostEdit {
     HostEdit::Delete {
         id: host.id,
         expected: Some(host.version),

@@ -5,12 +5,15 @@
 //! ```
 //!
 //! Nothing here knows a resolver, or reads a clock or a file. An adapter parses, spells and hides rows, and decides when
-//! to read and how to write. `merge` takes values as opaque texts; `plan` and `host_edits` know hosts.
+//! to read and how to write. `merge` takes values as opaque texts; `plan` knows hosts and records.
 #![forbid(unsafe_code)]
 
+pub mod complete;
 mod host_edits;
 mod merge;
 mod plan;
+mod record_edits;
+mod steps;
 #[cfg(test)]
 mod tests;
 
@@ -20,7 +23,8 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 
 pub use merge::{Edit, Merge, Verb};
-pub use plan::{Plan, Refusal, listed, plan, resumed};
+pub use plan::{Plan, Refusal, is_in_cluster, listed, plan, resumed};
+pub use steps::{Step, steps};
 
 /// The most entries of a shared list. Pi-hole's API takes 64 KB of settings, so a longer list would break sync tools.
 pub const ENTRIES_MAX: usize = 1000;
@@ -30,6 +34,13 @@ pub const ENTRIES_MAX: usize = 1000;
 pub struct Entry {
     pub name: String,
     pub value: String,
+}
+
+impl Entry {
+    /// Whether its value is a name.
+    pub fn is_cname(&self) -> bool {
+        self.value.parse::<std::net::IpAddr>().is_err()
+    }
 }
 
 impl fmt::Display for Entry {
@@ -64,4 +75,6 @@ pub struct Reading {
     pub maybe_new: Entries,
     /// For each further name in a row, the first name of that row.
     pub first_names: BTreeMap<Entry, String>,
+    /// The names that the resolver sends upstream, also below a wildcard.
+    pub exceptions: BTreeSet<String>,
 }

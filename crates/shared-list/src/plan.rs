@@ -5,15 +5,18 @@
 
 use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
+use std::net::IpAddr;
+use std::sync::Arc;
 
 use hosts::error_chain::chain;
 use hosts::{
-    Actor, ActorName, Address, Command, Host, HostEdit, Hostname, Projection, Rejection, RequestId,
-    Revision, Role, Stamp, decide, preview,
+    Actor, ActorName, Command, Host, HostEdit, HostFields, Hostname, Projection, Rejection,
+    RequestId, Revision, Role, Stamp, decide, preview,
 };
 
+use crate::complete::{CNAMES_MAX, addresses};
 use crate::merge::entries_of;
-use crate::{Edit, Entries, Entry, Verb, host_edits};
+use crate::{Edit, Entries, Entry, Verb, host_edits, record_edits};
 
 /// What becomes of a queue.
 #[derive(Debug, Default)]
@@ -22,6 +25,8 @@ pub struct Plan {
     pub edits: Vec<HostEdit>,
     /// These edits stay in the queue.
     pub refusals: Vec<Refusal>,
+    /// Refused deletions in a [complete](crate::complete) list. They leave the queue, so that their rows return.
+    pub returned: Vec<Refusal>,
     /// Offers of names that the cluster has or had. The caller saves and discards them.
     pub declined: Entries,
     /// Aliases that end with their host, although their rows were not deleted. The caller saves them.
@@ -58,7 +63,7 @@ pub fn listed(hosts: &Projection) -> impl Iterator<Item = Entry> {
     enabled.flat_map(move |host| {
         let plain = host
             .names()
-            .filter(move |name| management(hosts, name).is_none());
+            .filter(move |name| management(hosts.named(name)).is_none());
         plain.filter_map(move |name| {
             Some(Entry {
                 name: name.to_string(),
@@ -70,20 +75,38 @@ pub fn listed(hosts: &Projection) -> impl Iterator<Item = Entry> {
 
 /// Plans the change for a `queue`. `first_names` are those of the last [`Reading`](crate::Reading).
 pub fn plan(hosts: &Projection, queue: &[Edit], first_names: &BTreeMap<Entry, String>) -> Plan {
+    plan_among(hosts, queue, first_names, listed(hosts))
+}
+
+/// Whether an enabled host or record has this entry.
+pub fn is_in_cluster(hosts: &Projection, entry: &Entry) -> bool {
+    holder(hosts, entry).is_some_and(|host| host.enabled)
+}
+
+/// As [`plan`], for a list that has `shown` these entries.
+pub(crate) fn plan_among(
+    hosts: &Projection,
+    queue: &[Edit],
+    first_names: &BTreeMap<Entry, String>,
+    shown: impl Iterator<Item = Entry>,
+) -> Plan {
     let mut plan = Plan {
-        restored: mass_deletion(hosts, queue),
+        restored: mass_deletion(shown, queue),
         ..Plan::default()
     };
     let known = LazyCell::new(|| known_names(hosts));
     let mut by_name = BTreeMap::<_, Vec<Edit>>::new();
     for edit in queue {
         let Edit { verb, entry, .. } = edit;
-        let is_present = holder(hosts, entry).is_some_and(|host| host.enabled);
-        let is_done = is_present != (*verb == Verb::Delete);
+        let is_done = is_in_cluster(hosts, entry) != (*verb == Verb::Delete);
         if is_done || plan.restored.contains(entry) {
             continue;
         }
-        if *verb == Verb::Offer && known.contains(entry.name.as_str()) {
+        let name = (
+            entry.name.starts_with("*."),
+            entry.name.trim_start_matches("*."),
+        );
+        if *verb == Verb::Offer && known.contains(&name) {
             plan.declined.insert(entry.clone());
         } else {
             by_name.entry(&entry.name).or_default().push(edit.clone());
@@ -93,11 +116,17 @@ pub fn plan(hosts: &Projection, queue: &[Edit], first_names: &BTreeMap<Entry, St
     let mut groups = Vec::from_iter(by_name.into_values());
     groups.sort_by_cached_key(|edits| Turn::of(hosts, edits, first_names));
     let mut after = hosts.clone();
-    for mut edits in groups {
-        edits.sort_by_key(|edit| edit.verb);
-        match edit_name(&after, &edits, first_names) {
-            Ok(edited) => after = edited,
-            Err(refusal) => plan.refusals.push(refusal),
+    for pass in 1..=CNAMES_MAX {
+        for mut edits in std::mem::take(&mut groups) {
+            edits.sort_by_key(|edit| edit.verb);
+            match edit_name(&after, &edits, first_names) {
+                Ok(edited) => after = edited,
+                // A later name may be its target.
+                Err(_) if pass < CNAMES_MAX && edits.iter().any(|edit| edit.entry.is_cname()) => {
+                    groups.push(edits)
+                }
+                Err(refusal) => plan.refusals.push(refusal),
+            }
         }
     }
     let differences = after.changed_since(hosts);
@@ -144,8 +173,8 @@ pub fn resumed(hosts: &Projection, since: Revision) -> Entries {
     entries
 }
 
-/// The deleted entries of the names that would disappear, if these are too many.
-fn mass_deletion(hosts: &Projection, queue: &[Edit]) -> Entries {
+/// The deleted entries that no added one replaces, if too many names would disappear.
+fn mass_deletion(shown: impl Iterator<Item = Entry>, queue: &[Edit]) -> Entries {
     let (deletions, additions): (Vec<_>, Vec<_>) =
         queue.iter().partition(|edit| edit.verb == Verb::Delete);
     let deleted = entries_of(deletions);
@@ -153,21 +182,22 @@ fn mass_deletion(hosts: &Projection, queue: &[Edit]) -> Entries {
         return Entries::new();
     }
 
-    let (mut gone, kept): (Entries, Entries) =
-        listed(hosts).partition(|entry| deleted.contains(entry));
+    let (mut gone, kept): (Entries, Entries) = shown.partition(|entry| deleted.contains(entry));
     let names = BTreeSet::from_iter(gone.union(&kept).map(|entry| &entry.name)).len();
     let added = entries_of(additions);
-    let staying = BTreeSet::from_iter(kept.union(&added).map(|entry| &entry.name));
-    gone.retain(|entry| !staying.contains(&entry.name));
-    let gone_names = BTreeSet::from_iter(gone.iter().map(|entry| &entry.name)).len();
+    let replaced = BTreeSet::from_iter(added.iter().map(|entry| &entry.name));
+    gone.retain(|entry| !replaced.contains(&entry.name));
+    let staying = BTreeSet::from_iter(kept.iter().map(|entry| &entry.name));
+    let touched = BTreeSet::from_iter(gone.iter().map(|entry| &entry.name));
+    let gone_names = touched.difference(&staying).count();
     if gone_names <= DELETED_NAMES_MAX.max(names / 2) {
         gone.clear();
     }
     gone
 }
 
-/// The names that have an address or a CNAME, or had one in the history.
-fn known_names(hosts: &Projection) -> BTreeSet<&str> {
+/// The names that have an address or a CNAME, or had one in the history, each after whether it is a wildcard.
+fn known_names(hosts: &Projection) -> BTreeSet<(bool, &str)> {
     let changes = hosts
         .history()
         .filter_map(|change| change.differences.as_deref());
@@ -175,9 +205,11 @@ fn known_names(hosts: &Projection) -> BTreeSet<&str> {
         .flatten()
         .filter_map(|difference| difference.before.as_ref());
     let rows = former.chain(hosts.by_id().values());
-    rows.filter(|row| row.data.kind().gives_address() && !row.data.is_wildcard())
-        .flat_map(|row| row.names())
-        .map(Hostname::as_str)
+    rows.filter(|row| row.data.kind().gives_address())
+        .flat_map(|row| {
+            row.names()
+                .map(|name| (row.data.is_wildcard(), name.as_str()))
+        })
         .collect()
 }
 
@@ -193,7 +225,8 @@ impl Turn {
     fn of(hosts: &Projection, edits: &[Edit], first_names: &BTreeMap<Entry, String>) -> Self {
         let is_alias = |Edit { entry, .. }: &Edit| {
             first_names.contains_key(entry)
-                || holder(hosts, entry).is_some_and(|host| host.hostname.as_str() != entry.name)
+                || holder(hosts, entry)
+                    .is_some_and(|host| !host.is_record() && host.hostname.as_str() != entry.name)
         };
         if !edits.iter().any(is_alias) {
             Self::Hostname
@@ -221,13 +254,23 @@ fn edit_name(
     // First with all rights, which gives the command for an admin.
     let mut after = hosts.clone();
     for Edit { verb, entry, .. } in edits {
-        let (address, name) = parse(entry).map_err(impossible)?;
+        let row = parse(entry).map_err(impossible)?;
+        if *verb != Verb::Delete && addresses(&after, &row).is_empty() {
+            return Err(impossible(format!(
+                "its target {} is not in the cluster",
+                entry.value
+            )));
+        }
         let first_name = first_names
             .get(entry)
             .and_then(|name| Hostname::parse(name).ok());
-        let step = match verb {
-            Verb::Delete => host_edits::delete(&after, address, &name),
-            Verb::Add | Verb::Offer => host_edits::add(&after, address, &name, first_name.as_ref()),
+        let step = match (verb, row.address()) {
+            (Verb::Delete, Some(address)) => host_edits::delete(&after, address, &row.hostname),
+            (Verb::Delete, None) => Vec::from_iter(record_edits::delete(&after, &row)),
+            (_, Some(address)) => {
+                host_edits::add(&after, address, &row.hostname, first_name.as_ref())
+            }
+            (_, None) => vec![record_edits::add(&after, &row)],
         };
         after =
             tried(&after, step, Role::Admin).map_err(|rejection| impossible(chain(&rejection)))?;
@@ -238,8 +281,11 @@ fn edit_name(
     let touched = differences
         .iter()
         .flat_map(|difference| difference.before.iter().chain(&difference.after));
-    for name in touched.flat_map(|host| host.names()) {
-        if let Some(why) = management(hosts, name) {
+    for name in touched
+        .flat_map(|row| row.record_sets())
+        .map(|set| set.name)
+    {
+        if let Some(why) = management(hosts.stored_at(&name)) {
             return Err(forbidden(format!("{name} {why}")));
         }
     }
@@ -250,9 +296,10 @@ fn edit_name(
     tried(hosts, combined, Role::Editor).map_err(|rejection| forbidden(chain(&rejection)))
 }
 
-/// Why a list neither shows nor changes a name.
-fn management(hosts: &Projection, name: &Hostname) -> Option<&'static str> {
-    hosts.named(name).into_iter().find_map(|host| {
+/// Why no list changes the name with these rows.
+pub(crate) fn management(mut rows: Vec<&Arc<Host>>) -> Option<&'static str> {
+    rows.retain(|row| row.data.kind().gives_address());
+    rows.into_iter().find_map(|host| {
         if host.applied_by().is_some() {
             Some("belongs to a file of `apply`")
         } else if host.policy.is_some() {
@@ -286,15 +333,17 @@ pub(crate) fn tried(
     Ok(preview(hosts, &decide(hosts, &command, stamp)?)?.hosts)
 }
 
-fn holder<'a>(hosts: &'a Projection, entry: &Entry) -> Option<&'a Host> {
-    let (address, name) = parse(entry).ok()?;
-    host_edits::holder(hosts, address, &name)
+pub(crate) fn holder<'a>(hosts: &'a Projection, entry: &Entry) -> Option<&'a Host> {
+    record_edits::holder(hosts, &parse(entry).ok()?)
 }
 
-fn parse(Entry { name, value }: &Entry) -> Result<(Address, Hostname), String> {
-    let address = Address::parse(value).map_err(|error| error.to_string())?;
-    let name = Hostname::parse(name).map_err(|error| error.to_string())?;
-    Ok((address, name))
+pub(crate) fn parse(Entry { name, value }: &Entry) -> Result<HostFields, String> {
+    let kind = match value.parse() {
+        Ok(IpAddr::V4(_)) => "A",
+        Ok(IpAddr::V6(_)) => "AAAA",
+        Err(_) => "CNAME",
+    };
+    HostFields::parse_record(name, kind, value).map_err(|error| chain(&error))
 }
 
 /// So many names can be deleted at once even if they are more than half of all.

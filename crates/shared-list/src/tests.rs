@@ -1,5 +1,6 @@
 //! What the edits of a list do to the hosts.
 
+mod complete_lists;
 mod simulation;
 
 use hosts::{Address, Aliases, HostEdit, HostFields, Hostname, Mac, Projection, Role, Tag, Tags};
@@ -112,6 +113,15 @@ fn a_deletion_of_more_than_five_names_and_more_than_half_is_refused() {
 }
 
 #[test]
+fn a_refused_mass_deletion_takes_no_address_from_a_name_with_two() {
+    let mut hosts = cluster((0..9).map(|number| host(&format!("1 n{number}"))));
+    commit(&mut hosts, &["+2 n0"]);
+    let edits = Vec::from_iter((0..9).map(|number| format!("-1 n{number}")));
+    commit(&mut hosts, &edits);
+    assert_eq!(hosts.len(), 10);
+}
+
+#[test]
 fn new_addresses_for_all_names_are_no_mass_deletion() {
     let mut hosts = cluster((0..9).map(|number| host(&format!("1 n{number}"))));
     let edits = (0..9).flat_map(|number| [format!("-1 n{number}"), format!("+2 n{number}")]);
@@ -138,12 +148,15 @@ fn queue(edits: &[impl AsRef<str>]) -> Vec<Edit> {
     edits.iter().map(AsRef::as_ref).map(edit).collect()
 }
 
-/// The last byte of the address, and the name.
+/// The last byte of the address or the target of a CNAME, and the name.
 fn entry(row: &str) -> Entry {
-    let (byte, name) = row.split_once(' ').unwrap();
+    let (value, name) = row.split_once(' ').unwrap();
     Entry {
         name: name.to_owned(),
-        value: format!("10.0.0.{byte}"),
+        value: match value.parse::<u8>() {
+            Ok(byte) => format!("10.0.0.{byte}"),
+            Err(_) => value.to_owned(),
+        },
     }
 }
 

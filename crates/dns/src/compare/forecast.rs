@@ -98,6 +98,10 @@ fn answer(context: &Context<'_>, lines: &[OwnLine], name: &Hostname, row: &Row) 
 fn loses_record(context: &Context<'_>, name: &Hostname, row: &Row) -> bool {
     let hosts = context.view.visible();
     let zone = |name: &Hostname| context.view.zones().find(name.as_str());
+    if context.paths.hosts == Hosts::Rewrites {
+        let has_way = zone(name).is_some() && super::rewrites::covering(hosts, name).is_none();
+        return !row.kind.gives_address() && !has_way;
+    }
     match context.paths.records {
         Records::None => false,
         Records::Copied => {

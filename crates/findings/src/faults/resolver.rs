@@ -1,6 +1,7 @@
 //! The faults on the way from a node to its resolver.
 
 use super::vip::Options;
+use crate::connection::ResolverKind;
 pub use crate::connection::manual_forwarding;
 use crate::{AlarmKind, Code, Description, Machine, Remedy, Reporter};
 use hosts::shell::{Task, word};
@@ -242,10 +243,7 @@ pub const OTHER_ADDRESS: &str = "if it listens at another address or port, corre
     of node.toml, and restart the node";
 
 fn stopped(node: &str, resolver: &Resolver, address: &str) -> Description {
-    let mut fact = format!(
-        "{} is stopped on {node}",
-        resolver.program.unwrap_or("the resolver")
-    );
+    let mut fact = format!("{} is stopped on {node}", resolver.name());
     if resolver.container.is_some() {
         fact = format!("the resolver runs on {node}, but does not listen at {address}");
     } else if !resolver.lacks_process {
@@ -346,6 +344,15 @@ pub(super) fn until_connected(code: Code, fact: String, machine: &Machine) -> De
 }
 
 impl Resolver {
+    /// The program that devices ask.
+    fn name(&self) -> &'static str {
+        let connection = self.machine.connection;
+        match (connection.front, connection.kind) {
+            (Some(kind), _) | (None, Some(kind @ ResolverKind::AdGuard)) => kind.name(),
+            _ => self.program.unwrap_or("the resolver"),
+        }
+    }
+
     /// A start would do nothing for a resolver that runs without its pid file.
     pub(super) fn restart(&self, by_hand: &str) -> Remedy {
         if let Some((engine, id)) = &self.container {
@@ -407,7 +414,7 @@ impl WrongAnswer {
             return (Remedy::by_hand(PASS_UDP), None);
         }
         if self.symptom == Symptom::Silent && !self.is_of_port {
-            let restart = resolver.restart("restart the resolver");
+            let restart = resolver.restart(&format!("restart {}", resolver.name()));
             return (
                 restart.noting(&format!("if that does not help, {PASS_UDP}")),
                 None,
@@ -429,6 +436,14 @@ impl WrongAnswer {
         if resolver.lacks_process {
             let why = "the hook finds no process to reload, so the pid file may be lost";
             return (resolver.restart("restart the resolver").noting(why), None);
+        }
+        if let Some(front) = machine.connection.front {
+            let steps = format!(
+                "check that the resolver behind {0} runs, let {0} forward the domain of that name to it, and empty the cache; \
+                 if that does not help, {RUN_CONNECT}",
+                front.name()
+            );
+            return (Remedy::ByHand(steps), None);
         }
         if self.symptom == Symptom::Silent {
             // A resolver without a rule for the port sends the query to its upstream server, which may be silent, too.
@@ -452,6 +467,15 @@ pub const FORWARD_ZONES: &str =
     "give it the rules that `router-hosts dns connect other` prints, and empty its cache";
 
 impl Difference {
+    /// The cause of a wrong address from an AdGuard Home whose rewrites are shared.
+    pub fn of_rewrites() -> Self {
+        Self::by_hand(
+            "AdGuard Home lacks that rewrite, or does not use it",
+            "unless its list has a problem, turn on its DNS rewrites and its filtering, and look for another rewrite or a DHCP \
+             lease with that name",
+        )
+    }
+
     /// The cause for a dnsmasq that has a rule for the DNS port at `server`, and gets no reply there.
     pub fn blocked_port(server: SocketAddr) -> Self {
         Self::by_hand(

@@ -7,14 +7,27 @@ use crate::{Description, ListFault, Remedy};
 pub struct SharedListFault {
     /// The owner of the list, such as "Pi-hole".
     pub program: String,
+    /// The URL at which the node reaches the list; empty for a file.
+    pub url: String,
     /// What the node reports.
     pub fault: ListFault,
 }
 
 impl SharedListFault {
     pub(crate) fn describe(&self, name: &str) -> Description {
-        let Self { program, fault } = self;
-        let fact = format!("the list of {program} on {name} {fault}");
+        let Self {
+            program,
+            url,
+            fault,
+        } = self;
+        let fact = if url.is_empty() {
+            format!("the list of {program} on {name} {fault}")
+        } else {
+            format!("the list of {program} at {url} (node {name}) {fault}")
+        };
+        // Pi-hole also has the hosts file.
+        let misses_changes = matches!(fault, ListFault::Unusable { .. })
+            || (fault.stops_sharing() && !url.is_empty());
         let remedy = match fault {
             ListFault::EditsWaiting { .. } => return fault.code().remarks(fact, Remedy::Wait),
             ListFault::EditRefused { command, .. } if command.is_empty() => {
@@ -35,6 +48,16 @@ impl SharedListFault {
             ListFault::TooLarge { .. } => {
                 "delete some hosts, or stop sharing and change names with router-hosts".to_owned()
             }
+            ListFault::RowReturned { .. } => "change that name with router-hosts".to_owned(),
+            ListFault::LoginRefused { url } => format!(
+                "run `router-hosts migrate --url {url}` on {name}, which asks for the login"
+            ),
+            ListFault::Contested { url } => {
+                format!("run `router-hosts migrate --unshare --url {url}` on {name}")
+            }
+            ListFault::Unusable { .. } if !url.is_empty() => {
+                format!("make {program} answer at that URL; sharing then continues by itself")
+            }
             ListFault::Unusable { .. } => {
                 format!("correct that on {name}; sharing then continues by itself")
             }
@@ -42,7 +65,7 @@ impl SharedListFault {
         fault
             .code()
             .remarks(fact, Remedy::ByHand(remedy))
-            .degrading_if(matches!(fault, ListFault::Unusable { .. }))
+            .degrading_if(misses_changes)
             .advised("; ")
     }
 }

@@ -119,7 +119,8 @@ impl Courier {
         judge_reply(status, &reply, now)
     }
 
-    async fn connect(&self, url: &Url, now: Timestamp) -> Result<Io, String> {
+    /// Connects to a permitted address of `url`, with TLS if it asks for that. There is no timeout.
+    pub async fn connect(&self, url: &Url, now: Timestamp) -> Result<Io, String> {
         let addresses = self.addresses(url).await?;
         let addresses: Vec<_> = addresses.iter().map(ToString::to_string).collect();
         let attempts = addresses.iter().map(|it| self.network.connect(it));

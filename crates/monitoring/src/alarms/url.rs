@@ -92,6 +92,12 @@ impl Url {
         )
     }
 
+    /// Origin and path, without a last slash; `None` if the URL has credentials or a query.
+    pub fn base(&self) -> Option<String> {
+        let is_plain = self.credentials.is_none() && !self.target.contains('?');
+        is_plain.then(|| self.origin() + self.target.trim_end_matches('/'))
+    }
+
     /// `HOST:PORT`.
     pub(super) fn address(&self) -> String {
         format!("{}:{}", self.host, self.port)
@@ -126,7 +132,8 @@ impl Url {
         }
     }
 
-    fn authority(&self) -> String {
+    /// The value of the `Host` header.
+    pub fn authority(&self) -> String {
         match (self.is_tls, self.port) {
             (true, 443) | (false, 80) => self.host.clone(),
             _ => self.address(),

@@ -178,6 +178,13 @@ impl StatusCollector {
             dns: self.board.dns_port.borrow().clone(),
             leases: self.board.leases.borrow().clone(),
             shared_list: self.board.shared_list.borrow().clone(),
+            shared_rewrites: self
+                .board
+                .shared_rewrites
+                .borrow()
+                .values()
+                .cloned()
+                .collect(),
             reservations: self.board.reservations.borrow().clone(),
         };
         let faults = Vec::from_iter(faults.into_iter().flatten());

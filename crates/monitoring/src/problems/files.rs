@@ -89,13 +89,15 @@ pub(super) fn outdated_hook(node: &NodeStatus) -> Option<Finding> {
 const STALE_TOLERATED_MS: u64 = 30_000;
 
 pub(super) fn shared_list(node: &NodeStatus) -> Vec<Finding> {
-    let Some(list) = &node.shared_list else {
-        return Vec::new();
-    };
-    let finding = |fault| {
-        let program = list.program.clone();
-        Subject::node(&node.name).has(SharedListFault { program, fault })
-    };
-    let faults = diagnosis::wire::list_faults(list);
-    faults.into_iter().map(finding).collect()
+    let mut all = Vec::new();
+    for list in node.shared_list.iter().chain(&node.shared_rewrites) {
+        for fault in diagnosis::wire::list_faults(list) {
+            all.push(Subject::node(&node.name).has(SharedListFault {
+                program: list.program.clone(),
+                url: list.url.clone(),
+                fault,
+            }));
+        }
+    }
+    all
 }

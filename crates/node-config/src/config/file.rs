@@ -14,7 +14,7 @@ use super::hooks::HooksTable;
 use super::leases::{LeasesTable, ReservationsTable};
 use super::resolver::{ResolverTable, UnboundTable};
 use super::web::WebTable;
-use super::{InitialMember, LogConfig, SharedList};
+use super::{InitialMember, LogConfig, SharedList, SharedRewrites};
 use publish::Mode;
 use publish::container::Container;
 
@@ -34,6 +34,8 @@ pub(super) struct File {
     pub(super) leases: Option<LeasesTable>,
     pub(super) reservations: Option<ReservationsTable>,
     pub(super) shared_list: Option<SharedList>,
+    #[serde(default)]
+    pub(super) shared_rewrites: Vec<SharedRewrites>,
     #[serde(default)]
     pub(super) sessions: SessionsTable,
     #[serde(default)]

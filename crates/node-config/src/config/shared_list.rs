@@ -1,12 +1,14 @@
-//! The table `[shared_list]`: a resolver's own list of names shows the hosts, and can change them.
+//! The tables `[shared_list]` and `[[shared_rewrites]]`: a resolver's own list of names shows the hosts, and can change them.
 
-use std::path::PathBuf;
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
 
 use serde::Deserialize;
 
-use super::{Check, ConfigError};
+use super::{Check, Config, ConfigError};
+use crate::data_dir::SHARED_REWRITES;
 
-/// The list that a node shares.
+/// The list of Pi-hole that a node shares.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct SharedList {
@@ -14,7 +16,73 @@ pub struct SharedList {
     pub pihole: PathBuf,
 }
 
+/// An AdGuard Home whose DNS rewrites a node shares.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct SharedRewrites {
+    /// The URL of its web UI.
+    pub url: String,
+    /// The file with `USER:PASSWORD`; `None` if it has no login.
+    pub login_file: Option<PathBuf>,
+    /// Whether it is the resolver of the table `[resolver]`.
+    #[serde(default)]
+    pub is_resolver: bool,
+}
+
+impl SharedRewrites {
+    /// The URL as a part of a file name.
+    pub fn id(&self) -> String {
+        let (_, place) = self.url.split_once("://").unwrap_or_default();
+        place
+            .trim_end_matches('/')
+            .replace(|letter: char| !letter.is_ascii_alphanumeric(), "-")
+    }
+
+    /// The file with the list as last read and written, and its edits that wait.
+    pub fn state_file(&self, data_dir: &Path) -> PathBuf {
+        data_dir.join(SHARED_REWRITES).join(self.id())
+    }
+
+    /// The file with the rows that the cluster has replaced. Only the user deletes it.
+    pub fn replaced_file(&self, data_dir: &Path) -> PathBuf {
+        data_dir.join(format!("replaced-rewrites-{}.txt", self.id()))
+    }
+}
+
+impl Config {
+    /// The table of the node's own resolver, if that gets its names as rewrites.
+    pub fn resolver_rewrites(&self) -> Option<&SharedRewrites> {
+        self.shared_rewrites.iter().find(|table| table.is_resolver)
+    }
+}
+
 impl Check<'_> {
+    pub(super) fn shared_rewrites(
+        &self,
+        mut tables: Vec<SharedRewrites>,
+    ) -> Result<Vec<SharedRewrites>, ConfigError> {
+        let invalid = |message| Err(self.invalid("shared_rewrites", message));
+        if tables.len() > REWRITES_MAX {
+            return invalid(format!("a node shares at most {REWRITES_MAX} lists"));
+        }
+        if tables.iter().filter(|table| table.is_resolver).count() > 1 {
+            return invalid("only one table can have `is_resolver`".into());
+        }
+
+        let mut ids = BTreeSet::new();
+        for table in &mut tables {
+            // The message must not repeat a password.
+            if !is_plain_url(&table.url) {
+                return invalid("`url` must have the form http://127.0.0.1:3000; a password belongs in `login_file`".into());
+            }
+            if !ids.insert(table.id()) {
+                return invalid(format!("two tables are for {}: delete one", table.url));
+            }
+            table.login_file = table.login_file.take().map(|path| self.resolve(path));
+        }
+        Ok(tables)
+    }
+
     pub(super) fn shared_list(
         &self,
         SharedList { pihole }: SharedList,
@@ -29,5 +97,51 @@ impl Check<'_> {
             return Ok(SharedList { pihole });
         };
         Err(self.invalid("shared_list.pihole", message.into()))
+    }
+}
+
+/// The status shows the URL, also inside commands.
+fn is_plain_url(url: &str) -> bool {
+    let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"-._~:/[]%".contains(&byte);
+    let has_host = matches!(url.split_once("://"), Some(("http" | "https", place)) if !place.is_empty() && !place.starts_with('/'));
+    has_host && url.len() <= URL_BYTES_MAX && url.bytes().all(is_plain)
+}
+
+const REWRITES_MAX: usize = 8;
+
+/// The URL becomes a part of file names.
+const URL_BYTES_MAX: usize = 200;
+
+#[cfg(test)]
+mod tests {
+    use crate::config::tests::{GOOD, parse};
+
+    #[test]
+    fn each_adguard_home_has_one_table_and_no_password_in_its_url() {
+        let beside = |url: &str| {
+            let table = "[[shared_rewrites]]\nurl =";
+            parse(&format!(
+                "{GOOD}\n{table} 'http://127.0.0.1'\n{table} '{url}'"
+            ))
+        };
+        assert_eq!(
+            beside("https://[::1]:8443/dns")
+                .unwrap()
+                .shared_rewrites
+                .len(),
+            2
+        );
+        for url in [
+            "http://127.0.0.1/",
+            "http://a:secret@127.0.0.2",
+            "127.0.0.2",
+            "http://",
+        ] {
+            let error = beside(url).unwrap_err();
+            assert!(
+                error.contains("shared_rewrites") && !error.contains("secret"),
+                "{error}"
+            );
+        }
     }
 }

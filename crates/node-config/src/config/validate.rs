@@ -75,6 +75,7 @@ impl Check<'_> {
             leases,
             reservations,
             shared_list,
+            shared_rewrites,
             sessions,
             snapshots,
             history,
@@ -136,6 +137,7 @@ impl Check<'_> {
             dns: dns.map(|table| self.dns(table, is_witness)).transpose()?,
             leases: None,
             reservations: (reservations.map(|it| self.reservations(it, is_witness))).transpose()?,
+            shared_rewrites: self.shared_rewrites(shared_rewrites)?,
             shared_list: shared_list
                 .map(|table| self.shared_list(table, is_witness))
                 .transpose()?,

@@ -5,6 +5,7 @@
 //! warnings if they are late.
 
 mod imported;
+mod rewrites;
 mod short_names;
 mod wildcard_domains;
 mod zones;
@@ -191,6 +192,7 @@ impl HostsApi {
             reservations::warn(&mut found, &hosts, &changed, names, &servers);
             short_names::warn(&mut found, &hosts, &changed, &status);
             wildcard_domains::warn(&mut found, &hosts, &changed, || status.polled());
+            rewrites::warn(&mut found, &changed, || status.polled());
             let limited = status.limited_to_zones();
             if let Some(OfFile { import, add }) = file {
                 zones::warn(

@@ -5,6 +5,7 @@ use super::hooks::{AlarmChannels, HookChannels};
 use super::hosts_file::HostsFile;
 use crate::server::Environment;
 use cluster::tasks::Tasks;
+use findings::connection::ResolverKind;
 use hosts::{Address, Hostname};
 use membership::saved_hosts::SavedHosts;
 use monitoring::resolver::ResolverState;
@@ -86,8 +87,9 @@ impl Channels {
         environment: &Environment,
     ) {
         let written = self.file.published.subscribe();
+        let own = self.file.own.subscribe();
         let written =
-            super::sharing::spawn(tasks, core, config, environment, self.sharing, written);
+            super::sharing::spawn(tasks, core, config, environment, self.sharing, own, written);
         self.file
             .spawn(tasks, core, config, environment, self.port.stop);
         self.alarms.spawn(tasks, config, environment);
@@ -113,8 +115,9 @@ impl Channels {
 pub(super) fn settings_search(config: &Config, environment: &Environment) -> Option<Search> {
     let servers_file = config.dns.as_ref().and_then(|dns| dns.servers_file.clone());
     let container = config.container().cloned();
+    let may_be_dnsmasq = config.connection.kind.is_none_or(ResolverKind::has_dnsmasq);
     let has_reader = servers_file.is_some()
-        || config.resolver.is_some()
+        || (config.resolver.is_some() && may_be_dnsmasq)
         || config.reservations.is_some()
         || container.is_some();
     // Beside another resolver, the files of a dnsmasq are left over.
@@ -125,4 +128,28 @@ pub(super) fn settings_search(config: &Config, environment: &Environment) -> Opt
         servers_file: servers_file.map(|(path, _)| path),
         container,
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_files_of_dnsmasq_are_not_read_beside_adguard_home() {
+        for (kind, is_read) in [("dnsmasq", true), ("adguard", false)] {
+            let text = format!(
+                "node = {{ name = 'attic', data_dir = 'data' }}
+                hosts = {{ path = 'hosts' }}
+                cluster = {{ id = '01JD8Q0000000000000000000A', initial = [{{ id = 1, name = 'attic', address = 'attic:50051' }}] }}
+                tls = {{ cert = 'cert.pem', key = 'key.pem', ca = 'ca.pem' }}
+                resolver = {{ address = '127.0.0.1', kind = '{kind}' }}"
+            );
+            let config =
+                Config::parse(&text, "/etc/router-hosts/node.toml".as_ref(), |_| None).unwrap();
+            assert_eq!(
+                settings_search(&config, &Environment::real()).is_some(),
+                is_read
+            );
+        }
+    }
 }

@@ -93,6 +93,7 @@ pub(super) fn build(
         leases: senders.leases.subscribe(),
         reservations: senders.reservations.subscribe(),
         shared_list: channels.sharing.report.subscribe(),
+        shared_rewrites: channels.sharing.rewrites.subscribe(),
         routers: senders.routers.subscribe(),
         web: senders.web.subscribe(),
         health_port_problem: senders.health_port_problem.subscribe(),
@@ -187,11 +188,13 @@ fn shell(root: &Path, config: &Config) -> NodeShell {
     let directory = file.parent().filter(|it| *it != system_directory());
     let Connection {
         kind,
+        front,
         is_contained,
         obstacle,
     } = config.connection;
     NodeShell {
         resolver_kind: kind.map_or("", ResolverKind::as_str).to_owned(),
+        resolver_front: front.map_or("", ResolverKind::as_str).to_owned(),
         is_resolver_contained: is_contained,
         connect_obstacle: obstacle.map_or("", ConnectObstacle::as_str).to_owned(),
         has_sudo: found.has_sudo,

@@ -26,7 +26,9 @@ pub(super) fn add_state(config: &Config, channels: &mut Channels) {
     let state = local_resolver(config).map(|address| {
         let mut state = ResolverState::new(address);
         state.is_unbound = config.unbound.is_some();
-        if config.resolver_gets_only_zones {
+        if config.resolver_rewrites().is_some() {
+            state.causes = [(check::Path::HostsFile, Difference::of_rewrites())].into();
+        } else if config.resolver_gets_only_zones {
             // `dns connect` cannot change such a resolver.
             let cause = Difference::by_hand(
                 "it does not take that answer from the node",
@@ -106,6 +108,9 @@ pub(super) fn build(
         router: None,
         routers: Default::default(),
     });
+    if let Some(unbound) = &config.unbound {
+        comparer.note_short_names(unbound.short_names.clone());
+    }
     if let Some(servers) = &mut channels.file.options.servers_file
         && config.resolver.is_some()
     {

@@ -1,7 +1,8 @@
-//! The tasks that share the resolver's own list, on nodes with the table `[shared_list]`.
+//! The tasks that share the lists of resolvers, on nodes with `[shared_list]` or `[[shared_rewrites]]`.
 
 use super::core::Core;
 use cluster::tasks::Tasks;
+use hosts::failover::Own;
 use node_config::Environment;
 use node_config::config::Config;
 use publish::Published;
@@ -16,22 +17,33 @@ pub(super) fn spawn(
     config: &Config,
     environment: &Environment,
     outputs: Outputs,
+    own: watch::Receiver<Own>,
     written: watch::Receiver<Published>,
 ) -> watch::Receiver<Published> {
-    let Some(table) = &config.shared_list else {
+    let sharing = Sharing {
+        name: config.name.clone(),
+        site: config.site.clone(),
+        data_dir: config.data_dir.clone(),
+        disk: Arc::clone(&environment.store.disk),
+        network: Arc::clone(&environment.network),
+        handles: core.handles.clone(),
+        reads: core.reads.clone(),
+        forwarder: Arc::clone(&core.forwarder),
+        own,
+    };
+    for table in &config.shared_rewrites {
+        let task = sharing
+            .clone()
+            .share_rewrites(table.clone(), outputs.clone());
+        tasks.try_until_stop("shared-rewrites", task);
+    }
+
+    let Some(table) = config.shared_list.clone() else {
         return written;
     };
-    let sharing = Sharing::new(
-        config,
-        table,
-        Arc::clone(&environment.store.disk),
-        core.handles.clone(),
-        core.reads.clone(),
-        Arc::clone(&core.forwarder),
-    );
     let (for_hooks, held) = watch::channel(written.borrow().clone());
     let handled = outputs.handled.subscribe();
     tasks.until_stop("held-hooks", hold_hooks(written, handled, for_hooks));
-    tasks.try_until_stop("sharing", sharing.run(outputs));
+    tasks.try_until_stop("sharing", sharing.share_pihole(table, outputs));
     held
 }

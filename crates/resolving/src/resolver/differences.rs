@@ -7,6 +7,7 @@
 use super::delivery::DELAY_MAX;
 use super::{CACHE_TIME, GRACE, IDLE, ResolverCheck};
 use dns::compare::{Cause, Compared, NAMES_MAX};
+use dns::samples::{Hosts, Records};
 use hosts::RecordName;
 use proto::cluster::ComparedName;
 use std::collections::BTreeSet;
@@ -176,7 +177,9 @@ impl ResolverCheck {
         }));
         let mut unreached = comparer.unreached().await?;
         unreached.retain(|one| listed.iter().all(|old| old.compared.name != one.name));
-        if comparer.router.is_some() {
+        let may_have_rule =
+            comparer.paths.hosts == Hosts::Rewrites && comparer.paths.records != Records::None;
+        if comparer.router.is_some() || may_have_rule {
             // A router may have to keep its own entries for these names, and then answers them rightly.
             let asked = unreached.into_iter().map(|one| one.name).collect();
             unreached = comparer.compare(asked, Duration::ZERO, None).await?;

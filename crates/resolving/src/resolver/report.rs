@@ -3,7 +3,10 @@
 use super::compare::Comparer;
 use diagnosis::wire::set_difference;
 use dns::Zone;
-use dns::compare::{Cause, Compared, Row, forwarding_remedy, host_zone_remedy, zone_remedy};
+use dns::check::asked;
+use dns::compare::{
+    Cause, Compared, Row, forwarding_remedy, host_zone_remedy, rewrites, zone_remedy,
+};
 use dns::own_lines::{self, Claim, OwnLine};
 use dns::query::Answer;
 use dns::samples::Hosts;
@@ -26,12 +29,17 @@ impl Comparer {
             resolver: row.resolver.iter().map(Answer::to_string).collect(),
             differs: row.differs,
         });
+        // Devices get the addresses of a rewrite, whatever it hides.
+        let has_data =
+            |row: &Row| row.kind.gives_address() && !row.cluster.data.is_empty() && !row.differs;
+        let has_rewrite =
+            compared.cause == Some(Cause::BehindRewrite) && compared.rows.iter().any(has_data);
         let mut name = ComparedName {
             name: compared.name.to_string(),
             answers: answers.collect(),
             cause: compared.cause.map_or("", |cause| cause.code()).to_owned(),
             // A deleted name has no data that could be missing, and may have a public answer.
-            is_answered: compared.is_answered || !compared.exists(),
+            is_answered: compared.is_answered || !compared.exists() || has_rewrite,
             is_harmless: compared.is_harmless(),
             ..ComparedName::default()
         };
@@ -56,7 +64,7 @@ impl Comparer {
         }
         let for_kind = self
             .connection
-            .kind
+            .asked()
             .and_then(|kind| remedy_for_kind(cause, kind));
         let for_kind = for_kind.map(|remedy| Difference::by_hand(usual_fact(), remedy));
 
@@ -97,6 +105,17 @@ impl Comparer {
             Cause::NoZone if self.router.is_none() && !needs_zone(compared) => Some(
                 Difference::by_hand(usual_fact(), host_zone_remedy(&compared.name)),
             ),
+            Cause::BehindRewrite => {
+                let rewrite =
+                    rewrites::covering(&self.applied.borrow().projection, &asked(&compared.name)?)?;
+                Some(Difference {
+                    fact: format!("in AdGuard Home, the rewrite {rewrite} hides all other data"),
+                    ..cause.difference(&compared.name)
+                })
+            }
+            Cause::OwnData if self.paths.hosts == Hosts::Rewrites && compared.exists() => {
+                Some(Difference::of_rewrites())
+            }
             Cause::NoTarget => {
                 let mut rows = compared.rows.iter();
                 let target = rows.find_map(|row| row.cluster.alias.as_ref())?;
@@ -105,11 +124,22 @@ impl Comparer {
                     format!("add {target} as a host"),
                 ))
             }
-            Cause::OwnData | Cause::OwnRule | Cause::NoWildcards | Cause::BlockList => {
-                self.own_line(compared).or(for_kind)
-            }
+            Cause::OwnData | Cause::OwnRule | Cause::NoWildcards | Cause::BlockList => self
+                .own_line(compared)
+                .or(for_kind)
+                .or_else(|| self.unforwarded()),
             _ => for_kind,
         }
+    }
+
+    /// The likely cause if devices ask another program, which must forward to the resolver.
+    fn unforwarded(&self) -> Option<Difference> {
+        let front = self.connection.front?.name();
+        let behind = self.settings.borrow().as_ref()?.settings.address()?;
+        Some(Difference::by_hand(
+            format!("devices ask {front}, which may not forward that name to {behind}"),
+            format!("let {front} forward the domain to {behind}, and empty its cache"),
+        ))
     }
 
     /// Whether `name` is a wildcard whose domain has rows of its own.

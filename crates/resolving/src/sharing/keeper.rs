@@ -9,32 +9,37 @@ use diagnosis::wire::list_fault_to_wire;
 use findings::ListFault;
 use hosts::{Actor, Command, Outcome, Projection, RequestId, Revision, shorten_to};
 use proto::cluster::SharedList as Report;
-use shared_list::{ENTRIES_MAX, Entries, List, Marker, Reading, Refusal, Verb};
+use shared_list::{ENTRIES_MAX, Edit, Entries, List, Marker, Reading, Refusal, Verb, complete};
 use tokio::time::Instant;
 
-use super::pihole_list::PiholeList;
+use super::adapter::ListAdapter;
 use super::store::{State, Store};
 
 /// One list with its state.
-pub(super) struct Keeper {
-    list: PiholeList,
+pub(super) struct Keeper<L> {
+    pub(super) list: L,
     store: Store,
-    author: Actor,
+    pub(super) author: Actor,
     state: State,
     reading: Reading,
     /// The entries of the cluster at `revision`; one more than the limit at most.
     listed: Entries,
     revision: Revision,
+    /// Whether `listed` may have changed without a new revision.
+    is_outdated: bool,
     /// Whether the list needed no write at the last look, and nothing has changed since.
     is_at_rest: bool,
     /// The revision of the last plan. A later one may permit a refused edit.
     planned: Option<Revision>,
+    /// Whether the exceptions in the list have changed since, which may do the same.
+    has_new_exceptions: bool,
     refusals: Vec<ListFault>,
     /// What has stopped the last round.
     failure: Option<Lasting>,
     /// Why the cluster has not answered.
     no_contact: Option<Lasting>,
-    mass_deletion: Option<Lasting>,
+    /// Why deleted rows have returned.
+    undone_deletion: Option<Lasting>,
 }
 
 /// A fault, and when the node tries again or forgets it.
@@ -43,12 +48,12 @@ struct Lasting {
     until: Instant,
 }
 
-impl Keeper {
-    pub(super) fn new(list: PiholeList, store: Store, cluster: String, author: Actor) -> Self {
+impl<L: ListAdapter> Keeper<L> {
+    pub(super) fn new(list: L, store: Store, cluster: String, node: &str) -> Self {
         Self {
             list,
             store,
-            author,
+            author: L::author(node),
             state: State {
                 cluster,
                 ..State::default()
@@ -56,12 +61,14 @@ impl Keeper {
             reading: Reading::default(),
             listed: Entries::new(),
             revision: Revision::default(),
+            is_outdated: false,
             is_at_rest: false,
             planned: None,
+            has_new_exceptions: false,
             refusals: Vec::new(),
             failure: None,
             no_contact: None,
-            mass_deletion: None,
+            undone_deletion: None,
         }
     }
 
@@ -69,12 +76,12 @@ impl Keeper {
     pub(super) fn read(&mut self, hosts: &Projection, now: Instant) -> bool {
         self.failure.take_if(|failure| now >= failure.until);
         self.follow(hosts);
-        self.attempt(now, |keeper| keeper.read_list(now));
+        self.attempt(now, |keeper| keeper.read_list(hosts, now));
 
         let merge = &self.state.merge;
         let has_refusals = !merge.queue().is_empty() || !self.refusals.is_empty();
         let has_work = merge.is_waiting()
-            || (has_refusals && self.planned != Some(self.revision))
+            || (has_refusals && (self.planned != Some(self.revision) || self.has_new_exceptions))
             || !self.has_caught_up();
         let may_call = self.no_contact.iter().all(|last| now >= last.until);
         let is_complete = self.list.is_quiet(now) || self.is_queue_full();
@@ -86,7 +93,7 @@ impl Keeper {
         self.state.merge.queue().len() > QUEUE_MAX
     }
 
-    fn read_list(&mut self, now: Instant) -> Result<(), ListFault> {
+    fn read_list(&mut self, hosts: &Projection, now: Instant) -> Result<(), ListFault> {
         self.store.load(&mut self.state)?;
         if self.is_queue_full() {
             return Ok(());
@@ -101,14 +108,20 @@ impl Keeper {
             return Err(too_large());
         }
 
+        self.has_new_exceptions |= reading.exceptions != self.reading.exceptions;
+        self.reading = reading;
+        // The entries depend on the CNAMEs in the list, and then on those in the queue.
+        self.listed = self.list.listed(hosts, &self.typed_cnames());
+        self.is_outdated = true;
+
         let State { cluster, merge, .. } = &mut self.state;
-        if !merge.read(&reading, cluster, &self.listed).is_empty() {
-            self.mass_deletion = None;
+        if !merge.read(&self.reading, cluster, &self.listed).is_empty() {
+            self.undone_deletion = None;
         }
         if merge.queue().is_empty() {
             self.refusals.clear();
         }
-        self.reading = reading;
+        self.follow(hosts);
         self.store.save(&self.state)
     }
 
@@ -141,7 +154,11 @@ impl Keeper {
         now: Instant,
     ) -> Result<Option<Command>, ListFault> {
         let merge = &mut self.state.merge;
-        let plan = shared_list::plan(hosts, merge.queue(), &self.reading.first_names);
+        let mut plan = if L::IS_COMPLETE {
+            complete::plan(hosts, merge.queue(), &self.reading, &self.listed)
+        } else {
+            shared_list::plan(hosts, merge.queue(), &self.reading.first_names)
+        };
         self.store.save_replaced(&plan.declined)?;
         self.store.save_replaced(&plan.suspended)?;
         merge.discard(&plan.declined);
@@ -151,13 +168,25 @@ impl Keeper {
             merge.finish_commit();
         }
 
+        if let Some(Refusal { edits, why, .. }) = plan.returned.pop() {
+            let edit = described(&edits);
+            self.undone_deletion = Some(Lasting {
+                fault: ListFault::RowReturned { edit, why },
+                until: now + UNDONE_DELETION_SHOWN,
+            });
+        }
         if !plan.restored.is_empty() {
             let names = BTreeSet::from_iter(plan.restored.iter().map(|entry| &entry.name));
             let names = names.len().to_string();
-            self.mass_deletion = Some(Lasting {
+            self.undone_deletion = Some(Lasting {
                 fault: ListFault::DeletionRefused { names },
-                until: now + MASS_DELETION_SHOWN,
+                until: now + UNDONE_DELETION_SHOWN,
             });
+        }
+        if L::IS_COMPLETE {
+            // Rows from before the sharing keep working locally, and `migrate` has named them.
+            plan.refusals
+                .retain(|refusal| refusal.edits.iter().any(|edit| edit.verb != Verb::Offer));
         }
         self.refusals = plan
             .refusals
@@ -166,6 +195,7 @@ impl Keeper {
             .map(refused)
             .collect();
         self.planned = Some(hosts.revision());
+        self.has_new_exceptions = false;
         self.store.save(&self.state)?;
         Ok((!plan.edits.is_empty()).then_some(Command::Edits(plan.edits)))
     }
@@ -187,17 +217,28 @@ impl Keeper {
     pub(super) fn write(&mut self, hosts: &Projection, random: u128, now: Instant) -> Report {
         self.follow(hosts);
         if !self.is_at_rest && self.has_caught_up() && self.list.is_quiet(now) {
-            self.attempt(now, |keeper| keeper.write_list(hosts, random));
+            self.attempt(now, |keeper| keeper.write_list(hosts, random, now));
         }
-        self.mass_deletion.take_if(|shown| now >= shown.until);
+        self.undone_deletion.take_if(|shown| now >= shown.until);
         self.report()
     }
 
-    fn write_list(&mut self, hosts: &Projection, random: u128) -> Result<(), ListFault> {
+    /// Whether the resolver has yet to load the last write.
+    pub(super) fn is_loading(&self) -> bool {
+        self.list.is_loading()
+    }
+
+    fn write_list(
+        &mut self,
+        hosts: &Projection,
+        random: u128,
+        now: Instant,
+    ) -> Result<(), ListFault> {
         let State {
             cluster,
             merge,
             revision,
+            own_cnames,
         } = &mut self.state;
         // The commit comes first, so that one write is enough.
         if merge.is_waiting() && self.no_contact.is_none() {
@@ -207,13 +248,19 @@ impl Keeper {
             let resumed = shared_list::resumed(hosts, Revision::new(written));
             self.store.forget_replaced(&resumed)?;
         }
+        if L::IS_COMPLETE && self.listed.len() > ENTRIES_MAX {
+            // Old answers are better than none.
+            return Err(too_large());
+        }
         let wanted = merge.wanted(&self.listed);
-        self.store.save_replaced(&merge.replaced_by(&wanted))?;
+        let mut replaced = merge.replaced_by(&wanted);
+        replaced.retain(|entry| !shared_list::is_in_cluster(hosts, entry));
+        self.store.save_replaced(&replaced)?;
         if self.listed.len() > ENTRIES_MAX {
             // Rows that follow no change would keep old answers alive. The hosts file has all names.
             let entries = merge.wanted(&Entries::new());
             let markers = BTreeSet::new();
-            self.list.write(&List { entries, markers }, hosts)?;
+            self.list.write(&List { entries, markers }, hosts, now)?;
             return Err(too_large());
         }
 
@@ -225,14 +272,18 @@ impl Keeper {
             self.is_at_rest = true;
             return Ok(());
         };
+        let added = list.entries.difference(&self.reading.list.entries);
+        own_cnames.extend(added.filter(|entry| entry.is_cname()).cloned());
+        own_cnames
+            .retain(|entry| list.entries.contains(entry) && complete::lacks_target(hosts, entry));
         *revision = Some(self.revision.get());
         self.store.save(&self.state)?;
-        self.list.write(&list, hosts)
+        self.list.write(&list, hosts, now)
     }
 
     fn report(&self) -> Report {
         let is_waiting = self.state.merge.is_waiting();
-        let mut lasting = vec![&self.failure, &self.mass_deletion];
+        let mut lasting = vec![&self.failure, &self.undone_deletion];
         if is_waiting {
             lasting.push(&self.no_contact);
         }
@@ -240,11 +291,12 @@ impl Keeper {
         let faults = lasting.into_iter().flatten().map(|lasting| &lasting.fault);
         let faults = faults.chain(&self.refusals).chain(&replaced);
         Report {
-            program: PiholeList::PROGRAM.to_owned(),
+            program: L::PROGRAM.to_owned(),
             is_current: self.is_at_rest && !is_waiting,
             revision: self.revision.get(),
             rows: u32::try_from(self.reading.list.entries.len()).unwrap_or(u32::MAX),
             faults: faults.map(list_fault_to_wire).collect(),
+            ..Report::default()
         }
     }
 
@@ -269,10 +321,25 @@ impl Keeper {
         }
     }
 
+    /// Notes that the node's own verdicts have changed.
+    pub(super) const fn outdate(&mut self) {
+        self.is_outdated = true;
+    }
+
+    fn typed_cnames(&self) -> Entries {
+        let queued = self.state.merge.queue().iter().map(|edit| &edit.entry);
+        let all = self
+            .reading
+            .list
+            .entries
+            .difference(&self.state.own_cnames)
+            .chain(queued);
+        all.filter(|entry| entry.is_cname()).cloned().collect()
+    }
+
     fn follow(&mut self, hosts: &Projection) {
-        if hosts.revision() != self.revision {
-            let listed = shared_list::listed(hosts).filter(PiholeList::can_list);
-            self.listed = listed.take(ENTRIES_MAX + 1).collect();
+        if std::mem::take(&mut self.is_outdated) || hosts.revision() != self.revision {
+            self.listed = self.list.listed(hosts, &self.typed_cnames());
             self.revision = hosts.revision();
             self.is_at_rest = false;
         }
@@ -297,15 +364,19 @@ fn refused(
         mut command,
     }: Refusal,
 ) -> ListFault {
+    if command.len() > REFUSAL_CHARS_MAX {
+        command.clear();
+    }
+    let edit = described(&edits);
+    ListFault::EditRefused { edit, why, command }
+}
+
+fn described(edits: &[Edit]) -> String {
     let edits = Vec::from_iter(edits.iter().map(|edit| match edit.verb {
         Verb::Delete => format!("delete {}", edit.entry),
         Verb::Add | Verb::Offer => format!("add {}", edit.entry),
     }));
-    if command.len() > REFUSAL_CHARS_MAX {
-        command.clear();
-    }
-    let edit = shorten_to(&findings::listed(&edits), REFUSAL_CHARS_MAX);
-    ListFault::EditRefused { edit, why, command }
+    shorten_to(&findings::listed(&edits), REFUSAL_CHARS_MAX)
 }
 
 /// A shared list may exceed its limit, so that the rows which end the sharing still reach the cluster.
@@ -315,6 +386,6 @@ const READ_ENTRIES_MAX: usize = 2 * ENTRIES_MAX;
 const QUEUE_MAX: usize = 2 * READ_ENTRIES_MAX;
 
 const RETRY: Duration = Duration::from_secs(2);
-const MASS_DELETION_SHOWN: Duration = Duration::from_secs(24 * 60 * 60);
+const UNDONE_DELETION_SHOWN: Duration = Duration::from_secs(24 * 60 * 60);
 const REFUSALS_SHOWN: usize = 10;
 const REFUSAL_CHARS_MAX: usize = 1000;

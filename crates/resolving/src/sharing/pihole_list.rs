@@ -10,12 +10,13 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use findings::ListFault;
-use hosts::{Actor, ActorName, Address, Projection, Role};
+use hosts::{Address, Projection};
 use pihole::{ComposeVariable, Document, HOSTS, Lock, Variables, rows};
 use publish::container::Directory;
-use shared_list::{Entry, List, Marker, Reading};
+use shared_list::{ENTRIES_MAX, Entries, Entry, List, Marker, Reading};
 use tokio::time::Instant;
 
+use super::adapter::ListAdapter;
 use super::store::unusable;
 
 /// The list of one Pi-hole.
@@ -30,6 +31,8 @@ pub(super) struct PiholeList {
     is_loaded: bool,
     /// The rows of the last write, until Pi-hole has loaded or overwritten them.
     written: Option<Vec<String>>,
+    /// When the last write was first seen loaded. The hooks signal Pi-hole then.
+    loaded_at: Option<Instant>,
     /// When another program has last changed the settings.
     edited_at: Option<Instant>,
     /// Since when the list is not loaded, and how often it was written again.
@@ -38,47 +41,31 @@ pub(super) struct PiholeList {
     futile_writes: u32,
 }
 
-impl PiholeList {
-    pub(super) const PROGRAM: &str = "Pi-hole";
+impl ListAdapter for PiholeList {
+    const PROGRAM: &'static str = "Pi-hole";
+    const AUTHOR: &'static str = "pihole";
+    const IS_COMPLETE: bool = false;
 
-    pub(super) fn new(directory: PathBuf, cluster: String) -> Self {
-        Self {
-            directory,
-            cluster,
-            settings: WatchedFile::default(),
-            generated: WatchedFile::default(),
-            rows: Vec::new(),
-            is_loaded: false,
-            written: None,
-            edited_at: None,
-            unloaded: None,
-            futile_writes: 0,
-        }
+    fn listed(&self, hosts: &Projection, _: &Entries) -> Entries {
+        let can_list = |entry: &Entry| {
+            let address = entry.value.parse();
+            address.is_ok_and(|address| rows::can_list(address, &entry.name))
+        };
+        shared_list::listed(hosts)
+            .filter(can_list)
+            .take(ENTRIES_MAX + 1)
+            .collect()
     }
 
-    /// The caller of the changes that come from the list on `node`.
-    pub(super) fn author(node: &str) -> Actor {
-        let name =
-            ActorName::parse(&format!("pihole-{node}")).or_else(|_| ActorName::parse("pihole"));
-        Actor {
-            role: Role::Editor,
-            name: name.expect("the second name has only letters"),
-        }
-    }
-
-    pub(super) fn can_list(entry: &Entry) -> bool {
-        let address = entry.value.parse();
-        address.is_ok_and(|address| rows::can_list(address, &entry.name))
-    }
-
-    /// The loaded list; `None` if there is nothing new.
-    pub(super) fn read(&mut self, now: Instant) -> Result<Option<Reading>, ListFault> {
+    fn read(&mut self, now: Instant) -> Result<Option<Reading>, ListFault> {
         let is_changed = self.refresh(now).inspect_err(|_| self.forget())?;
         if !self.is_loaded {
             self.write_again(now)?;
             return Ok(None);
         }
-        self.written = None;
+        if self.written.take().is_some() {
+            self.loaded_at = Some(now);
+        }
         self.unloaded = None;
         if !self.rows.is_empty() {
             self.futile_writes = 0;
@@ -86,19 +73,25 @@ impl PiholeList {
         Ok(is_changed.then(|| self.reading()))
     }
 
-    /// Makes the next [`Self::read`] return the list, even if it is unchanged.
-    pub(super) const fn forget(&mut self) {
+    fn forget(&mut self) {
         self.settings.version = None;
         self.is_loaded = false;
     }
 
-    /// Whether the last reading is still valid, and no user or tool seems to be at work.
-    pub(super) fn is_quiet(&self, now: Instant) -> bool {
-        self.is_loaded && self.edited_at.is_none_or(|edited| now >= edited + QUIET)
+    fn is_quiet(&self, now: Instant) -> bool {
+        self.is_loaded
+            && self.edited_at.is_none_or(|edited| now >= edited + QUIET)
+            && self
+                .loaded_at
+                .is_none_or(|loaded| now >= loaded + SIGNAL_TIME)
     }
 
-    /// Replaces the list, unless the settings have changed since the last reading.
-    pub(super) fn write(&mut self, list: &List, hosts: &Projection) -> Result<(), ListFault> {
+    /// A signal would make its DNS thread load the file, too: queries wait meanwhile, and two loads at once can crash it.
+    fn is_loading(&self) -> bool {
+        self.written.is_some()
+    }
+
+    fn write(&mut self, list: &List, hosts: &Projection, _: Instant) -> Result<(), ListFault> {
         if self.futile_writes == FUTILE_WRITES_MAX {
             return Err(locked(Lock::Variable));
         }
@@ -116,6 +109,24 @@ impl PiholeList {
             self.futile_writes += 1;
         }
         Ok(())
+    }
+}
+
+impl PiholeList {
+    pub(super) fn new(directory: PathBuf, cluster: String) -> Self {
+        Self {
+            directory,
+            cluster,
+            settings: WatchedFile::default(),
+            generated: WatchedFile::default(),
+            rows: Vec::new(),
+            is_loaded: false,
+            written: None,
+            loaded_at: None,
+            edited_at: None,
+            unloaded: None,
+            futile_writes: 0,
+        }
     }
 
     /// Reads the files that have changed, and returns whether there was one.
@@ -272,6 +283,9 @@ pub(super) const GENERATED: &str = "hosts/custom.list";
 
 /// Pi-hole can drop an edit that arrives while it loads our write, and tools send their edits in bursts.
 const QUIET: Duration = Duration::from_secs(2);
+
+/// The pause between two writes in which the hooks can signal Pi-hole.
+const SIGNAL_TIME: Duration = Duration::from_millis(500);
 
 /// After 2, 4, 8 and 16 s. A Pi-hole that starts later reads the file anyway.
 const REPEATS_MAX: u32 = 4;

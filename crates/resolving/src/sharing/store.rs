@@ -6,32 +6,36 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use findings::ListFault;
-use node_config::data_dir::{REPLACED_ROWS, SHARED_LIST};
 use raft_store::disk::{Disk, read_to_end, replace};
 use serde::{Deserialize, Serialize};
 use shared_list::{Entries, Merge};
 
-/// The content of the file [`SHARED_LIST`], as JSON.
+/// The content of the state file, as JSON.
 #[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct State {
     pub(super) cluster: String,
     /// The revision of the last write. A node that is behind it would take names out of the list.
     pub(super) revision: Option<u64>,
     pub(super) merge: Merge,
+    /// The CNAMEs that the node has written because their targets were missing. They do not count as typed.
+    #[serde(default)]
+    pub(super) own_cnames: Entries,
 }
 
 pub(super) struct Store {
     disk: Arc<dyn Disk>,
-    directory: PathBuf,
+    state_file: PathBuf,
+    replaced_file: PathBuf,
     /// What the file has; `None` until it is read.
     stored: Option<State>,
 }
 
 impl Store {
-    pub(super) fn new(disk: Arc<dyn Disk>, directory: PathBuf) -> Self {
+    pub(super) fn new(disk: Arc<dyn Disk>, state_file: PathBuf, replaced_file: PathBuf) -> Self {
         Self {
             disk,
-            directory,
+            state_file,
+            replaced_file,
             stored: None,
         }
     }
@@ -41,7 +45,11 @@ impl Store {
         if self.stored.is_some() {
             return Ok(());
         }
-        if let Some(bytes) = self.read(SHARED_LIST)? {
+        if let Some(directory) = self.state_file.parent() {
+            let created = self.disk.create_dir_all(directory);
+            created.map_err(|cause| unusable("create", directory, cause))?;
+        }
+        if let Some(bytes) = self.read(&self.state_file)? {
             match serde_json::from_slice::<State>(&bytes) {
                 Ok(stored) if stored.cluster == state.cluster => *state = stored,
                 Ok(_) => {}
@@ -58,13 +66,13 @@ impl Store {
     pub(super) fn save(&mut self, state: &State) -> Result<(), ListFault> {
         if self.stored.as_ref() != Some(state) {
             let bytes = serde_json::to_vec(state).expect("the state has no map");
-            self.write(SHARED_LIST, &bytes)?;
+            self.write(&self.state_file, &bytes)?;
             self.stored = Some(state.clone());
         }
         Ok(())
     }
 
-    /// Adds to the file [`REPLACED_ROWS`] the entries that it lacks.
+    /// Adds to the file of replaced rows the entries that it lacks.
     pub(super) fn save_replaced(&self, entries: &Entries) -> Result<(), ListFault> {
         if entries.is_empty() {
             return Ok(());
@@ -86,7 +94,7 @@ impl Store {
 
     /// `edit` either adds or removes lines.
     fn edit_replaced(&self, edit: impl FnOnce(&mut BTreeSet<String>)) -> Result<(), ListFault> {
-        let bytes = self.read(REPLACED_ROWS)?.unwrap_or_default();
+        let bytes = self.read(&self.replaced_file)?.unwrap_or_default();
         let saved = String::from_utf8_lossy(&bytes);
         let mut lines = BTreeSet::from_iter(saved.lines().map(|line| format!("{line}\n")));
         let before = lines.len();
@@ -95,41 +103,39 @@ impl Store {
             return Ok(());
         }
         if lines.is_empty() {
-            let path = self.directory.join(REPLACED_ROWS);
-            let removed = self.disk.remove(&path);
-            return removed.map_err(|cause| unusable("delete", &path, cause));
+            let path = &self.replaced_file;
+            let removed = self.disk.remove(path);
+            return removed.map_err(|cause| unusable("delete", path, cause));
         }
-        self.write(REPLACED_ROWS, String::from_iter(lines).as_bytes())
+        self.write(&self.replaced_file, String::from_iter(lines).as_bytes())
     }
 
     /// The report of that file, until the user deletes it.
     pub(super) fn replaced(&self) -> Option<ListFault> {
-        let path = self.directory.join(REPLACED_ROWS);
-        match self.disk.len(&path) {
+        let path = &self.replaced_file;
+        match self.disk.len(path) {
             Ok(length) => length.map(|_| ListFault::RowsReplaced {
                 path: path.display().to_string(),
             }),
-            Err(cause) => Some(unusable("read", &path, cause)),
+            Err(cause) => Some(unusable("read", path, cause)),
         }
     }
 
-    fn read(&self, name: &str) -> Result<Option<Vec<u8>>, ListFault> {
-        let path = self.directory.join(name);
-        let failed = |cause: io::Error| unusable("read", &path, cause);
-        if self.disk.len(&path).map_err(failed)?.is_none() {
+    fn read(&self, path: &Path) -> Result<Option<Vec<u8>>, ListFault> {
+        let failed = |cause: io::Error| unusable("read", path, cause);
+        if self.disk.len(path).map_err(failed)?.is_none() {
             return Ok(None);
         }
-        read_to_end(&*self.disk, &path, BYTES_MAX)
+        read_to_end(&*self.disk, path, BYTES_MAX)
             .map(Some)
             .map_err(failed)
     }
 
-    fn write(&self, name: &str, bytes: &[u8]) -> Result<(), ListFault> {
-        let path = self.directory.join(name);
-        let written = replace(&*self.disk, &path, bytes);
+    fn write(&self, path: &Path, bytes: &[u8]) -> Result<(), ListFault> {
+        let written = replace(&*self.disk, path, bytes);
         written
             .map(drop)
-            .map_err(|cause| unusable("write", &path, cause))
+            .map_err(|cause| unusable("write", path, cause))
     }
 }
 

@@ -1,15 +1,21 @@
 //! The rounds of a node on real files, beside an imitated Pi-hole and leader. The test sets the time.
 
+mod rewrites;
+
 use std::fs;
 use std::os::unix::fs::symlink;
-use std::path::PathBuf;
+use std::path::Path;
 
 use findings::Code;
-use hosts::{Address, HostEdit, HostFields, Hostname, Mac, Stamp, decide, preview};
-use node_config::data_dir::{REPLACED_ROWS, SHARED_LIST};
+use hosts::{
+    Actor, Address, Command, HostEdit, HostFields, Hostname, Mac, Projection, RequestId, Stamp,
+    decide, preview,
+};
 use pihole::{Document, HOSTS, rows};
 use raft_store::disk::RealDisk;
 
+use super::adapter::ListAdapter;
+use super::rounds::COMMIT_STEPS_MAX;
 use super::*;
 
 const NAS: &str = "10.0.0.1 nas.lan";
@@ -228,6 +234,24 @@ fn a_node_that_is_behind_its_list_does_not_write() {
     assert_eq!(home.shown(), [NAS]);
 }
 
+#[test]
+fn the_hooks_get_their_turn_between_the_load_of_one_write_and_the_next_write() {
+    let mut home = Home::with(&[]);
+    for name in ["nas.lan", "tv.lan"] {
+        home.as_admin(&Command::AddHost(host(name)));
+        home.round();
+        assert!(home.keeper.is_loading());
+    }
+
+    home.load();
+    home.round();
+    assert!(!home.keeper.is_loading());
+    assert_eq!(home.shown(), [NAS]);
+
+    home.round();
+    assert_eq!(home.shown().len(), 2);
+}
+
 #[tokio::test(start_paused = true)]
 async fn the_hooks_wait_for_the_list_but_not_for_long() {
     for (listed, wait) in [(6, HOLD_TIME), (7, Duration::ZERO)] {
@@ -242,38 +266,29 @@ async fn the_hooks_wait_for_the_list_but_not_for_long() {
     }
 }
 
-struct Home {
+struct Home<L> {
     directory: tempfile::TempDir,
-    keeper: Keeper,
+    keeper: Keeper<L>,
     hosts: Projection,
     has_quorum: bool,
     now: Instant,
     random: u128,
 }
 
-impl Home {
-    /// A Pi-hole that has begun to share these rows.
-    fn with(rows: &[&str]) -> Self {
+impl<L: ListAdapter> Home<L> {
+    fn new(keeper: fn(PathBuf) -> Keeper<L>) -> Self {
         let directory = tempfile::tempdir().unwrap();
-        let mut home = Self {
+        Self {
             keeper: keeper(directory.path().into()),
             directory,
             hosts: Projection::new(),
             has_quorum: true,
             now: Instant::now(),
             random: 0,
-        };
-        fs::create_dir(home.path("hosts")).unwrap();
-        fs::write(home.path("pihole.toml"), format!("[dns]\nhosts = {rows:?}")).unwrap();
-        assert_eq!(home.settle(), []);
-        home
+        }
     }
 
-    fn restart(&mut self) {
-        self.keeper = keeper(self.directory.path().into());
-    }
-
-    /// As [`Sharing::run`], one second later.
+    /// As [`Rounds::round`], one second later.
     fn round(&mut self) -> Report {
         self.now += Duration::from_secs(1);
         if self.keeper.read(&self.hosts, self.now) {
@@ -293,18 +308,10 @@ impl Home {
             if let Some((request, command)) =
                 self.keeper.next_request(&self.hosts, self.random, self.now)
             {
-                self.apply(PiholeList::author("attic"), request, &command);
+                self.apply(L::author("attic"), request, &command);
             }
         }
         Ok(())
-    }
-
-    fn settle(&mut self) -> Vec<Code> {
-        for _ in 0..6 {
-            self.load();
-            self.round();
-        }
-        codes(&self.round())
     }
 
     fn apply(&mut self, by: Actor, request: RequestId, command: &Command) {
@@ -332,6 +339,29 @@ impl Home {
             revision: self.hosts.revision(),
             partial: false,
         });
+    }
+}
+
+impl Home<PiholeList> {
+    /// A Pi-hole that has begun to share these rows.
+    fn with(rows: &[&str]) -> Self {
+        let mut home = Self::new(keeper);
+        fs::create_dir(home.path("hosts")).unwrap();
+        fs::write(home.path("pihole.toml"), format!("[dns]\nhosts = {rows:?}")).unwrap();
+        assert_eq!(home.settle(), []);
+        home
+    }
+
+    fn restart(&mut self) {
+        self.keeper = keeper(self.directory.path().into());
+    }
+
+    fn settle(&mut self) -> Vec<Code> {
+        for _ in 0..6 {
+            self.load();
+            self.round();
+        }
+        codes(&self.round())
     }
 
     /// A user changes the list in Pi-hole.
@@ -388,10 +418,17 @@ impl Home {
     }
 }
 
-fn keeper(directory: PathBuf) -> Keeper {
+fn keeper(directory: PathBuf) -> Keeper<PiholeList> {
     let list = PiholeList::new(directory.clone(), "C".into());
-    let store = Store::new(Arc::new(RealDisk), directory);
-    Keeper::new(list, store, "C".into(), PiholeList::author("attic"))
+    Keeper::new(list, store(&directory), "C".into(), "attic")
+}
+
+fn store(directory: &Path) -> Store {
+    Store::new(
+        Arc::new(RealDisk),
+        directory.join(SHARED_LIST),
+        directory.join(REPLACED_ROWS),
+    )
 }
 
 fn host(name: &str) -> HostFields {

@@ -1,6 +1,8 @@
-//! Two or three lists with seeded edits, delays, crashes, copies and lost quorum.
+//! Two or three lists with seeded edits, delays, crashes, copies and lost quorum. Each is written as a file, or row by row.
 //!
 //! It leaves out one known limit: a copy that has a marker which the node still stores counts as an edit.
+
+use std::collections::VecDeque;
 
 use test_support::SeededRng;
 
@@ -8,7 +10,7 @@ use super::*;
 
 #[test]
 fn the_lists_converge_lose_no_typed_entry_and_take_no_stale_edit() {
-    for seed in seeds(test_support::size(100, 5000)) {
+    for seed in seeds(test_support::size(200, 5000)) {
         assert_eq!(World::run(seed, Markers::Fresh), [].into(), "seed {seed}");
     }
 }
@@ -22,6 +24,12 @@ fn without_the_marker_stale_copies_delete_and_revive_names() {
         Fault::NameLost,
     ];
     assert!(faults.is_superset(&expected.into()), "{faults:?}");
+}
+
+#[test]
+fn with_one_marker_during_a_write_row_by_row_a_crash_makes_edits() {
+    let mut faults = seeds(200).flat_map(|seed| World::run(seed, Markers::ReplacedLast));
+    assert!(faults.any(|fault| matches!(fault, Fault::Stale(_))));
 }
 
 fn seeds(count: u64) -> impl Iterator<Item = u64> {
@@ -44,11 +52,13 @@ enum Markers {
     Fresh,
     /// All lists look alike, so each difference from the last one is an edit.
     Absent,
+    /// A write row by row changes the entries first.
+    ReplacedLast,
 }
 
 /// The last step of a round before a crash.
 #[derive(Clone, Copy, PartialEq)]
-enum Step {
+enum Stage {
     Read,
     StoreRequest,
     Commit,
@@ -61,6 +71,11 @@ struct Resolver {
     loaded: List,
     /// A write that the resolver has not loaded. Each edit overwrites it.
     file: Option<List>,
+    is_row_by_row: bool,
+    /// The remaining calls of such a write. Edits fall between them, and a crash drops them.
+    calls: VecDeque<Step>,
+    /// The entries after these calls.
+    intended: Entries,
     merge: Merge,
     /// The index in the log that its node has applied.
     applied: usize,
@@ -97,7 +112,10 @@ impl World {
             writes: 0,
             faults: BTreeSet::new(),
         };
-        let mut resolvers = Vec::from_iter((0..2 + seed % 2).map(|_| Resolver::default()));
+        let mut resolvers = Vec::from_iter((0..2 + seed % 2).map(|_| Resolver {
+            is_row_by_row: markers != Markers::Absent && world.rng.percent(50),
+            ..Resolver::default()
+        }));
         world.rest(&mut resolvers);
         for _ in 0..200 {
             let other = resolvers[world.rng.below(resolvers.len())].loaded.clone();
@@ -124,8 +142,10 @@ impl World {
     fn event(&mut self, resolver: &mut Resolver, other: List) {
         let contested = format!("{} n{}", self.rng.below(3), self.rng.below(5));
         match self.rng.below(100) {
-            0..30 if !resolver.is_down || self.rng.percent(30) => self.round(resolver, Step::Write),
-            30..48 => resolver.load(),
+            0..30 if !resolver.is_down || self.rng.percent(30) => {
+                self.round(resolver, Stage::Write)
+            }
+            30..48 => resolver.load(1 + self.rng.below(6)),
             48..58 if self.has_quorum => {
                 resolver.applied += self.rng.below(self.log.len() - resolver.applied)
             }
@@ -150,15 +170,16 @@ impl World {
                 if self.markers == Markers::Absent || resolver.merge.origin(&copy).is_none() {
                     resolver.loaded = copy;
                     resolver.file = None;
+                    resolver.calls.clear();
                     resolver.untouched = None;
                 }
             }
             92..97 => {
                 let last = self.rng.pick(&[
-                    Step::Read,
-                    Step::StoreRequest,
-                    Step::Commit,
-                    Step::StoreList,
+                    Stage::Read,
+                    Stage::StoreRequest,
+                    Stage::Commit,
+                    Stage::StoreList,
                 ]);
                 self.round(resolver, last);
             }
@@ -167,26 +188,45 @@ impl World {
         }
     }
 
-    fn round(&mut self, resolver: &mut Resolver, last: Step) {
-        resolver.is_down = last != Step::Write;
-        if resolver.file.is_some() {
+    fn round(&mut self, resolver: &mut Resolver, last: Stage) {
+        resolver.is_down = last != Stage::Write;
+        if resolver.is_down {
+            resolver.calls.clear();
+        }
+        if resolver.file.is_some() || !resolver.calls.is_empty() {
             return;
         }
         self.read(resolver);
-        if last != Step::Read && self.has_quorum && resolver.merge.is_waiting() {
+        if last != Stage::Read && self.has_quorum && resolver.merge.is_waiting() {
             self.commit(&mut resolver.merge, last);
             resolver.applied = self.log.len() - 1;
         }
-        if matches!(last, Step::StoreList | Step::Write) {
+        if matches!(last, Stage::StoreList | Stage::Write) {
             let wanted = resolver
                 .merge
                 .wanted(&listed(&self.log[resolver.applied]).collect());
             let next = resolver.merge.next(wanted, self.marker());
             self.writes += usize::from(next.is_some());
-            if last == Step::Write {
-                resolver.file = next;
+            if last == Stage::Write
+                && let Some(next) = next
+            {
+                self.write(resolver, next);
             }
         }
+    }
+
+    fn write(&self, resolver: &mut Resolver, next: List) {
+        if !resolver.is_row_by_row {
+            resolver.file = Some(next);
+            return;
+        }
+        let mut calls = steps(&resolver.loaded, &next);
+        if self.markers == Markers::ReplacedLast {
+            calls.sort_by_key(|call| matches!(call, Step::AddMarker(_) | Step::DeleteMarker(_)));
+        }
+        resolver.calls = calls.into();
+        resolver.intended = next.entries;
+        resolver.untouched = None;
     }
 
     fn read(&mut self, resolver: &mut Resolver) {
@@ -197,7 +237,7 @@ impl World {
         let reading = Reading {
             list: resolver.loaded.clone(),
             maybe_new: now.clone(),
-            first_names: BTreeMap::new(),
+            ..Reading::default()
         };
         let known = listed(&self.log[resolver.applied]).collect();
         let mut edits = resolver.merge.read(&reading, "cluster", &known);
@@ -218,7 +258,7 @@ impl World {
         resolver.typed.clear();
     }
 
-    fn commit(&mut self, merge: &mut Merge, last: Step) {
+    fn commit(&mut self, merge: &mut Merge, last: Stage) {
         match merge.request() {
             Some(request) if self.answered.contains(request) => merge.finish_commit(),
             _ => merge.abort_commit(),
@@ -228,7 +268,7 @@ impl World {
         let request = self.rng.draw().to_string();
         merge.discard(&(&plan.declined | &plan.restored));
         merge.begin_commit(request.clone(), &plan.refused());
-        if last == Step::StoreRequest {
+        if last == Stage::StoreRequest {
             return;
         }
 
@@ -246,7 +286,7 @@ impl World {
         }
         self.log.push(after);
         self.answered.insert(request);
-        if last != Step::Commit {
+        if last != Stage::Commit {
             merge.finish_commit();
         }
     }
@@ -255,15 +295,15 @@ impl World {
         for _ in 0..4 {
             for resolver in &mut *resolvers {
                 resolver.applied = self.log.len() - 1;
-                resolver.load();
-                self.round(resolver, Step::Write);
+                resolver.load(usize::MAX);
+                self.round(resolver, Stage::Write);
             }
         }
     }
 
     fn marker(&mut self) -> Marker {
         let token = match self.markers {
-            Markers::Fresh => self.rng.draw().to_string(),
+            Markers::Fresh | Markers::ReplacedLast => self.rng.draw().to_string(),
             Markers::Absent => String::new(),
         };
         let cluster = "cluster".to_owned();
@@ -282,7 +322,18 @@ impl World {
 }
 
 impl Resolver {
-    fn load(&mut self) {
+    /// Takes the file, or the next calls.
+    fn load(&mut self, calls_max: usize) {
+        for _ in 0..calls_max.min(self.calls.len()) {
+            let List { entries, markers } = &mut self.loaded;
+            match self.calls.pop_front().unwrap() {
+                Step::AddMarker(marker) => markers.insert(marker),
+                Step::Add(entry) => entries.insert(entry),
+                Step::Delete(entry) => entries.remove(&entry),
+                Step::DeleteMarker(marker) => markers.remove(&marker),
+            };
+            self.untouched = self.calls.is_empty().then(|| self.intended.clone());
+        }
         if let Some(list) = self.file.take() {
             self.untouched = Some(list.entries.clone());
             self.loaded = list;

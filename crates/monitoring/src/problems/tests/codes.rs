@@ -13,8 +13,15 @@ pub(super) fn reported() -> impl Iterator<Item = Finding> {
             return Some(Subject::node("n2").has(MachineFault::Reported(fault)));
         }
         if let Some(fault) = ListFault::from_values(*code, &list_values(*code).map(str::to_owned)) {
+            let (program, url) = match code {
+                Code::ListLoginRefused | Code::ListContested | Code::ListRowReturned => {
+                    ("AdGuard Home", "http://10.0.0.9")
+                }
+                _ => ("Pi-hole", ""),
+            };
             let list = proto::cluster::SharedList {
-                program: "Pi-hole".into(),
+                program: program.into(),
+                url: url.into(),
                 faults: vec![diagnosis::wire::list_fault_to_wire(&fault)],
                 ..Default::default()
             };
@@ -74,6 +81,8 @@ fn list_values(code: Code) -> [&'static str; 3] {
         Code::ListDeletionRefused => "40",
         Code::ListRowsReplaced => "/var/lib/router-hosts/replaced-rows.hosts",
         Code::ListLocked => "FTLCONF_dns_hosts",
+        Code::ListLoginRefused | Code::ListContested => "http://10.0.0.9",
+        Code::ListRowReturned => "delete 10.0.0.7 nas.lan",
         Code::ListTooLarge => "1000",
         _ => "cannot write /etc/pihole/pihole.toml: its disk is nearly full",
     };

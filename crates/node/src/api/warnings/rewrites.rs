@@ -1,0 +1,47 @@
+//! The warning about a new name whose rewrite in AdGuard Home hides public records that other resolvers pass on.
+
+use dns::local_domain::is_private;
+use dns::routes::is_top_of_public_domain;
+use hosts::{Consequences, Difference, Host, WarningCode};
+use proto::cluster::NodeStatus;
+use std::cell::LazyCell;
+
+/// Adds the warnings, if one of the `nodes` shares rewrites.
+pub(super) fn warn(
+    found: &mut Consequences,
+    changed: &[Difference],
+    nodes: impl FnOnce() -> Vec<NodeStatus>,
+) {
+    let is_shared = LazyCell::new(|| nodes().iter().any(|node| !node.shared_rewrites.is_empty()));
+    for Difference { before, after } in changed {
+        if let Some(row) = after
+            && !before
+                .iter()
+                .any(|old| old.enabled && old.name() == row.name())
+            && let Some(hidden) = hidden_by(row)
+            && *is_shared
+        {
+            let message = format!(
+                "in AdGuard Home, the rewrite {} also hides {hidden}",
+                row.name()
+            );
+            found.add(WarningCode::HidesName, row, message);
+        }
+    }
+}
+
+/// The hidden records, with the remedy.
+fn hidden_by(row: &Host) -> Option<String> {
+    let domain = row.hostname.as_str();
+    let is_public = domain.contains('.') && !is_private(domain);
+    if !is_public || !dns::compare::rewrites::is_rewrite(row) {
+        return None;
+    }
+    if row.data.is_wildcard() {
+        return Some(format!(
+            "the public _acme-challenge.{domain}. If an ACME client needs that name, add a rewrite from it to itself"
+        ));
+    }
+    is_top_of_public_domain(domain)
+        .then(|| "its public MX and TXT records. If you need those, use a name below it".to_owned())
+}

@@ -1,0 +1,117 @@
+//! What the rows of AdGuard Home's DNS rewrites mean for a shared list. Pure functions.
+
+use std::net::IpAddr;
+
+use hosts::{Address, HostFields, Hostname, RecordName};
+use serde::{Deserialize, Serialize};
+use shared_list::{Entry, Marker, Reading, complete};
+
+use super::ApiError;
+
+/// The end of the domain of a marker, after `CLUSTER.TOKEN`.
+pub const MARKER_SUFFIX: &str = ".shared-by.router-hosts.invalid";
+
+/// One rewrite, as AdGuard Home spells it.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Deserialize, Serialize)]
+pub struct Row {
+    /// A name or a wildcard.
+    pub domain: String,
+    /// An address, the target of a CNAME, or the mark of an exception.
+    pub answer: String,
+    /// Earlier versions have no such field.
+    #[serde(default = "enabled_by_default")]
+    pub enabled: bool,
+}
+
+/// Reads the reply to `rewrite/list`. Only `[]` is an empty list.
+pub fn parse(reply: &[u8]) -> Result<Vec<Row>, ApiError> {
+    serde_json::from_slice(reply).or(Err(ApiError::UnknownForm))
+}
+
+/// The hosts and records in `rows` that a cluster with these rows has or could take.
+pub fn shareable(rows: &[Row], cluster: &[HostFields]) -> Vec<HostFields> {
+    complete::shareable(&reading(rows), cluster)
+}
+
+pub(crate) fn reading(rows: &[Row]) -> Reading {
+    let mut reading = Reading::default();
+    for row in rows {
+        reading.list.entries.extend(row.entry());
+        reading.list.markers.extend(row.marker());
+        if row.enabled && row.is_exception() && is_name(&row.domain) {
+            reading.exceptions.insert(row.domain.clone());
+        }
+    }
+    // Sync tools keep no order.
+    reading.maybe_new = reading.list.entries.clone();
+    reading
+}
+
+impl Row {
+    /// The row as the merge sees it. `None` for a marker, and for a row that stays local: a disabled or blocking one, an
+    /// exception, or a spelling that AdGuard Home does not match, such as a last dot.
+    pub fn entry(&self) -> Option<Entry> {
+        if !self.enabled || self.is_exception() || self.marker().is_some() || !is_name(&self.domain)
+        {
+            return None;
+        }
+        let value = match self.answer.parse::<IpAddr>() {
+            Ok(ip) if ip.to_canonical().is_unspecified() => return None,
+            Ok(ip) => Address::new(ip).to_string(),
+            Err(_) if is_target(&self.answer) => self.answer.clone(),
+            Err(_) => return None,
+        };
+        let name = self.domain.clone();
+        Some(Entry { name, value })
+    }
+
+    /// The marker, also if the row is disabled.
+    pub fn marker(&self) -> Option<Marker> {
+        let (cluster, token) = self.domain.strip_suffix(MARKER_SUFFIX)?.split_once('.')?;
+        Some(Marker {
+            cluster: cluster.to_owned(),
+            token: token.to_owned(),
+        })
+    }
+
+    /// Whether the row sends queries for its domain upstream.
+    pub fn is_exception(&self) -> bool {
+        ["A", "AAAA", &self.domain].contains(&self.answer.as_str())
+    }
+}
+
+impl From<Entry> for Row {
+    fn from(Entry { name, value }: Entry) -> Self {
+        Self {
+            domain: name,
+            answer: value,
+            enabled: true,
+        }
+    }
+}
+
+impl From<Marker> for Row {
+    fn from(Marker { cluster, token }: Marker) -> Self {
+        Self {
+            domain: format!("{cluster}.{token}{MARKER_SUFFIX}"),
+            answer: "0.0.0.0".to_owned(),
+            enabled: true,
+        }
+    }
+}
+
+/// Whether `text` is a name or a wildcard in canonical form.
+fn is_name(text: &str) -> bool {
+    text.parse::<RecordName>()
+        .is_ok_and(|name| name.to_string() == text)
+}
+
+/// AdGuard Home rejects a target with an underscore in its last label.
+fn is_target(text: &str) -> bool {
+    let last = text.rsplit('.').next().unwrap_or_default();
+    !last.contains('_') && Hostname::parse(text).is_ok_and(|name| name.as_str() == text)
+}
+
+const fn enabled_by_default() -> bool {
+    true
+}

@@ -1,0 +1,167 @@
+//! The same rounds beside an imitated AdGuard Home.
+
+use super::*;
+use crate::adguard::Row;
+use crate::sharing::rewrite_list::Call;
+
+#[test]
+fn moving_in_keeps_every_row_and_shares_only_the_plain_ones() {
+    let local = [
+        "A v4.lan",
+        "same.lan same.lan",
+        "10.0.0.3 dot.lan.",
+        "NAS.lan big.lan",
+        "0.0.0.0 ads.lan",
+        "example.com out.lan",
+    ];
+    let shared = [
+        "FD00:0::1 nas.lan",
+        "nas.lan www.lan",
+        "10.0.0.2 *.apps.lan",
+    ];
+    let all = [&local[..], &shared].concat();
+    let mut adguard = AdGuard::with(&all);
+    assert_eq!(adguard.settle(), []);
+    assert_eq!(adguard.shown(), all);
+    assert_eq!((adguard.home.hosts.by_id().len(), adguard.calls), (3, 1));
+
+    adguard.home.undo();
+    adguard.settle();
+    assert_eq!(adguard.shown(), local);
+
+    adguard.rows[5].answer = "example.org".into();
+    assert_eq!(adguard.settle(), [Code::ListEditRefused]);
+}
+
+#[test]
+fn a_cname_stays_flattened_when_its_target_is_unticked_and_restored() {
+    let mut adguard = AdGuard::with(&[NAS]);
+    let cname = HostFields::parse_record("www.lan", "CNAME", "nas.lan").unwrap();
+    adguard.home.as_admin(&Command::AddHost(cname));
+    adguard.round();
+    assert_eq!(adguard.shown(), [NAS, "10.0.0.1 www.lan"]);
+
+    adguard.rows[0].enabled = false;
+    adguard.settle();
+    assert_eq!(adguard.shown(), [NAS, "nas.lan www.lan"]);
+    adguard.home.undo();
+    assert_eq!(adguard.settle(), []);
+    assert_eq!(adguard.shown(), [NAS, "10.0.0.1 www.lan"]);
+
+    adguard.rows.retain(|row| row.domain != "www.lan");
+    assert_eq!(adguard.settle(), [Code::ListRowReturned]);
+    assert_eq!(adguard.shown(), [NAS, "10.0.0.1 www.lan"]);
+}
+
+#[test]
+fn a_wildcard_is_shared_when_its_exception_ends() {
+    let mut adguard = AdGuard::with(&["www.lan www.lan", NAS, "nas.lan *.lan"]);
+    assert_eq!(adguard.home.hosts.records_len(), 0);
+    adguard.rows.remove(0);
+    assert_eq!(adguard.settle(), []);
+    assert_eq!(adguard.shown(), [NAS, "10.0.0.1 *.lan"]);
+    assert_eq!(AdGuard::with(&[NAS, "nas.lan *.lan"]).settle(), []);
+}
+
+#[test]
+fn a_tool_that_deletes_the_marker_last_deletes_no_host() {
+    let mut adguard = AdGuard::with(&[NAS, TV]);
+    for _ in 0..3 {
+        adguard.rows.remove(0);
+        adguard.round();
+    }
+    assert_eq!(adguard.settle(), []);
+    assert_eq!(adguard.shown(), [NAS, TV]);
+}
+
+#[test]
+fn a_node_yields_to_another_node_but_not_to_a_sync_tool() {
+    for (step, expected) in [(0, vec![]), (1, vec![Code::ListContested])] {
+        let mut adguard = AdGuard::with(&[NAS]);
+        for turn in 0..9 {
+            adguard.rows[1].domain = format!("c.{}.shared-by.router-hosts.invalid", turn * step);
+            adguard.settle();
+        }
+        assert_eq!(adguard.settle(), expected);
+    }
+}
+
+#[test]
+fn above_the_limit_the_rows_stay() {
+    let mut adguard = AdGuard::with(&[NAS]);
+    let hosts = (0..shared_list::ENTRIES_MAX).map(|number| host(&format!("n{number}")));
+    adguard
+        .home
+        .as_admin(&Command::Edits(hosts.map(HostEdit::Add).collect()));
+    assert_eq!(adguard.settle(), [Code::ListTooLarge]);
+    assert_eq!(adguard.shown(), [NAS]);
+}
+
+struct AdGuard {
+    home: Home<RewriteList>,
+    rows: Vec<Row>,
+    calls: usize,
+}
+
+impl AdGuard {
+    fn with(lines: &[&str]) -> Self {
+        let row = |line: &&str| {
+            let (answer, domain) = line.split_once(' ').unwrap();
+            Row {
+                domain: domain.into(),
+                answer: answer.into(),
+                enabled: true,
+            }
+        };
+        let home = Home::new(|directory| {
+            let list = RewriteList::new("http://127.0.0.1".into(), None, Instant::now());
+            Keeper::new(list, store(&directory), "c".into(), "attic")
+        });
+        let mut adguard = Self {
+            home,
+            rows: lines.iter().map(row).collect(),
+            calls: 0,
+        };
+        adguard.settle();
+        adguard
+    }
+
+    fn round(&mut self) -> Report {
+        self.home
+            .keeper
+            .list
+            .note_poll(Ok(self.rows.clone()), self.home.now);
+        let report = self.home.round();
+        for call in self
+            .home
+            .keeper
+            .list
+            .take_write()
+            .into_iter()
+            .flat_map(|write| write.calls)
+        {
+            self.calls += 1;
+            match call {
+                Call::Add(new) => self.rows.push(new),
+                Call::Delete(old) => self
+                    .rows
+                    .retain(|row| row.domain != old.domain || row.answer != old.answer),
+            }
+        }
+        report
+    }
+
+    fn settle(&mut self) -> Vec<Code> {
+        for _ in 0..4 {
+            self.round();
+        }
+        codes(&self.round())
+    }
+
+    fn shown(&self) -> Vec<String> {
+        let plain = self.rows.iter().filter(|row| row.marker().is_none());
+        plain
+            .map(|row| format!("{} {}", row.answer, row.domain))
+            .collect()
+    }
+}

@@ -1,0 +1,156 @@
+//! The further rules for a list that is the only source of its resolver (ADR 81).
+//!
+//! Such a list also has wildcards, CNAMEs, and the names that no list may change. A name without a row has no answer, so a
+//! row returns if the cluster keeps its name.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::net::IpAddr;
+
+use hosts::{
+    Host, HostEdit, HostFields, Hostname, Lookup, Projection, RecordName, RecordType, Role,
+};
+
+use crate::plan::{holder, management, parse, plan_among, tried};
+use crate::{Edit, Entries, Entry, Plan, Reading, Refusal, Verb};
+
+/// The entries for all `published` hosts, wildcards and CNAMEs. A CNAME becomes the addresses of its target, unless it is
+/// among the `typed` entries, or the cluster lacks that target.
+pub fn listed(published: &Projection, typed: &Entries) -> impl Iterator<Item = Entry> {
+    published.zone_rows("").flat_map(move |(hostname, row)| {
+        let hostname = hostname.clone();
+        let wildcard = row.data.is_wildcard();
+        let name = RecordName { hostname, wildcard }.to_string();
+        let entry = |value: String| Entry {
+            name: name.clone(),
+            value,
+        };
+
+        let found = addresses(published, row);
+        if let Some(target) = cname_target(row) {
+            let cname = entry(target.to_string());
+            if (found.is_empty() || typed.contains(&cname)) && !is_above_names(published, row) {
+                return vec![cname];
+            }
+        }
+        found.iter().map(ToString::to_string).map(entry).collect()
+    })
+}
+
+/// Plans the change for a `queue`, as [`plan`](crate::plan()) does. `shown` is the result of [`listed`].
+pub fn plan(hosts: &Projection, queue: &[Edit], reading: &Reading, shown: &Entries) -> Plan {
+    let mut refusals = Vec::new();
+    let mut others = Vec::new();
+    for edit in queue {
+        match obstacle(hosts, edit, &reading.exceptions) {
+            Some(why) => refusals.push(Refusal {
+                edits: vec![edit.clone()],
+                why,
+                command: String::new(),
+            }),
+            None => others.push(edit.clone()),
+        }
+    }
+    let mut plan = plan_among(hosts, &others, &BTreeMap::new(), shown.iter().cloned());
+
+    refusals.append(&mut plan.refusals);
+    for mut refusal in refusals {
+        // The list has these rows anyway.
+        refusal
+            .edits
+            .retain(|edit| edit.verb == Verb::Delete || !shown.contains(&edit.entry));
+        if refusal.edits.iter().any(|edit| edit.verb != Verb::Delete) {
+            plan.refusals.push(refusal);
+        } else if !refusal.edits.is_empty() {
+            plan.returned.push(refusal);
+        }
+    }
+    plan
+}
+
+/// The hosts and records in a list that a cluster with these rows has or could take, whatever its history.
+pub fn shareable(reading: &Reading, cluster: &[HostFields]) -> Vec<HostFields> {
+    let mut hosts = Projection::new();
+    for row in cluster.iter().filter(|row| row.enabled) {
+        let plain = HostFields {
+            aliases: row.aliases.clone(),
+            ..HostFields::new(row.data.clone(), row.hostname.clone())
+        };
+        // A row that contradicts an earlier one adds no name.
+        hosts = tried(&hosts, vec![HostEdit::Add(plain)], Role::Admin).unwrap_or(hosts);
+    }
+    let entries = &reading.list.entries;
+    let queue = Vec::from_iter(entries.iter().map(|entry| Edit::new(Verb::Add, entry)));
+    let refused = plan(&hosts, &queue, reading, &Entries::new()).refused();
+    entries
+        .difference(&refused)
+        .filter_map(|entry| parse(entry).ok())
+        .collect()
+}
+
+/// Whether an entry leads to no address of the cluster.
+pub fn lacks_target(hosts: &Projection, entry: &Entry) -> bool {
+    parse(entry).is_ok_and(|row| addresses(hosts, &row).is_empty())
+}
+
+/// Why an edit is refused, whatever the other edits of its name are.
+fn obstacle(hosts: &Projection, edit: &Edit, exceptions: &BTreeSet<String>) -> Option<String> {
+    let name: RecordName = edit.entry.name.parse().ok()?;
+    let mut rows = hosts.stored_at(&name);
+    rows.retain(|row| row.enabled && row.data.kind().gives_address());
+    if edit.verb == Verb::Delete {
+        if holder(hosts, &edit.entry).is_some() {
+            return management(rows).map(|why| format!("{name} {why}"));
+        }
+        let target = rows.iter().find_map(|row| cname_target(row))?;
+        return Some(format!("{name} is a CNAME of {target}"));
+    }
+
+    if !name.wildcard || !rows.is_empty() {
+        return None;
+    }
+    // Other resolvers pass on a name such as `_acme-challenge` without an exception.
+    let domain = format!(".{}", name.hostname);
+    let is_below = |other: &&String| other.ends_with(&domain) && !other.starts_with('_');
+    let exception = exceptions.iter().find(is_below)?;
+    Some(format!(
+        "the cluster cannot hold its exception for {exception}"
+    ))
+}
+
+/// The addresses to which a row leads inside the cluster.
+pub(crate) fn addresses(hosts: &Projection, row: &HostFields) -> Vec<IpAddr> {
+    let mut rows = vec![row];
+    for _ in 0..CNAMES_MAX {
+        let Some(target) = rows.iter().find_map(|row| cname_target(row)) else {
+            break;
+        };
+        rows = match hosts.lookup(target.as_str()) {
+            Lookup::Rows(found) | Lookup::Wildcard(found) => {
+                found.into_iter().map(|row| &row.fields).collect()
+            }
+            Lookup::Empty | Lookup::Absent => Vec::new(),
+        };
+    }
+    let ip = |row: &HostFields| {
+        row.address()
+            .map(|address| address.ip())
+            .or_else(|| row.record()?.ip())
+    };
+    rows.into_iter().filter_map(ip).collect()
+}
+
+fn cname_target(row: &HostFields) -> Option<Hostname> {
+    row.record()
+        .filter(|record| record.kind() == RecordType::CNAME)?
+        .target()
+}
+
+/// Whether `row` is a wildcard with other names below it. As a CNAME in a list, it would win over them.
+fn is_above_names(hosts: &Projection, row: &Host) -> bool {
+    let mut below = hosts.zone_rows(row.hostname.as_str());
+    row.data.is_wildcard()
+        && below.any(|(name, other)| *name != row.hostname && other.data.kind().gives_address())
+}
+
+/// The longest chain of CNAMEs that is followed.
+pub(crate) const CNAMES_MAX: usize = 8;

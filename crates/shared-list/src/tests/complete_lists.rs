@@ -1,0 +1,94 @@
+//! Wildcards, CNAMEs and managed names in a list that is the only source of its resolver.
+
+use super::*;
+use crate::plan::parse;
+
+#[test]
+fn a_chain_of_cnames_is_taken_in_any_order_and_shown_as_addresses_elsewhere() {
+    let mut hosts = Projection::new();
+    let plan = edit(
+        &mut hosts,
+        &["?b a", "?x.apps b", "?1 *.apps", "?example.com out"],
+    );
+    assert_eq!(plan.refused(), entries(&["example.com out"]));
+    assert_eq!(shown(&hosts, &[]), entries(&["1 *.apps", "1 a", "1 b"]));
+    assert_eq!(
+        shown(&hosts, &["b a"]),
+        entries(&["1 *.apps", "b a", "1 b"])
+    );
+
+    edit(&mut hosts, &["-1 *.apps", "-b a"]);
+    assert_eq!(shown(&hosts, &[]), entries(&["x.apps b"]));
+    let stale = edit(&mut hosts, &["?1 *.apps", "?2 apps"]);
+    assert_eq!(stale.declined, entries(&["1 *.apps"]));
+}
+
+#[test]
+fn a_wildcard_above_other_names_is_never_shown_as_a_cname() {
+    let hosts = cluster(["1 nas.lan", "nas.lan *.lan"].map(record));
+    assert_eq!(
+        shown(&hosts, &["nas.lan *.lan"]),
+        entries(&["1 nas.lan", "1 *.lan"])
+    );
+}
+
+#[test]
+fn an_edited_record_keeps_its_other_fields() {
+    let mut hosts = cluster([tagged(record("1 *.apps"), "mine")]);
+    edit(&mut hosts, &["-1 *.apps", "+2 *.apps"]);
+    edit(&mut hosts, &["-2 *.apps"]);
+    assert_eq!(shown(&hosts, &[]), Entries::new());
+    edit(&mut hosts, &["+3 *.apps"]);
+    let records = Vec::from_iter(hosts.records().map(|row| row.fields.clone()));
+    assert_eq!(records, [tagged(record("3 *.apps"), "mine")]);
+}
+
+#[test]
+fn the_rows_of_managed_names_and_the_addresses_of_a_cname_return() {
+    let applied = ["1 nas", "1 *.apps"].map(|row| tagged(record(row), "applied-by:git"));
+    let mut hosts = cluster(applied.into_iter().chain([record("nas www")]));
+    for name in ["nas", "*.apps", "www"] {
+        let plan = edit(&mut hosts, &[&format!("-1 {name}"), &format!("+2 {name}")]);
+        assert_eq!((plan.edits.len(), plan.returned.len()), (0, 1), "{name}");
+        assert_eq!(plan.refused(), entries(&[&format!("2 {name}")]));
+    }
+}
+
+#[test]
+fn wildcards_count_in_a_mass_deletion() {
+    let mut hosts = cluster((0..6).map(|number| record(&format!("1 *.n{number}"))));
+    let edits = Vec::from_iter((0..6).map(|number| format!("-1 *.n{number}")));
+    assert_eq!(edit(&mut hosts, &edits).restored.len(), 6);
+}
+
+#[test]
+fn a_wildcard_above_an_exception_and_a_derived_address_are_not_shareable() {
+    let mut reading = Reading::default();
+    reading.list.entries = entries(&["1 *.a", "1 *.b", "1 www", "nas files"]);
+    reading.exceptions = ["public.a", "_acme-challenge.b"].map(str::to_owned).into();
+    let rows = complete::shareable(&reading, &["1 nas", "nas www"].map(record));
+    assert_eq!(rows, ["1 *.b", "nas files"].map(record));
+}
+
+fn edit(hosts: &mut Projection, edits: &[impl AsRef<str>]) -> Plan {
+    let plan = complete::plan(
+        hosts,
+        &queue(edits),
+        &Reading::default(),
+        &shown(hosts, &[]),
+    );
+    *hosts = tried(hosts, plan.edits.clone(), Role::Editor).unwrap();
+    plan
+}
+
+fn shown(hosts: &Projection, typed: &[&str]) -> Entries {
+    complete::listed(hosts, &entries(typed)).collect()
+}
+
+fn entries(rows: &[&str]) -> Entries {
+    rows.iter().copied().map(entry).collect()
+}
+
+fn record(row: &str) -> HostFields {
+    parse(&entry(row)).unwrap()
+}
