@@ -180,6 +180,7 @@ pub fn machine(node: &NodeStatus) -> Machine {
                 "" => kind_in_earlier_report(node),
                 kind => ResolverKind::parse(kind),
             },
+            front: ResolverKind::parse(&reported.resolver_front),
             is_contained: reported.is_resolver_contained,
             obstacle: ConnectObstacle::parse(&reported.connect_obstacle),
         },

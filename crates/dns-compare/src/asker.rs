@@ -1,7 +1,7 @@
 //! Sends questions to a resolver as a device does, and stays below its rate limit.
 
-use std::cell::RefCell;
-use std::collections::VecDeque;
+use std::cell::{Cell, RefCell};
+use std::collections::{BTreeSet, VecDeque};
 use std::hash::{BuildHasher as _, RandomState};
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -10,11 +10,11 @@ use futures::future::join_all;
 use futures::{StreamExt as _, stream};
 use hickory_proto::op::{Message, MessageType, OpCode, Query};
 use hickory_proto::rr::Name;
-use tokio::net::TcpStream;
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 
-use crate::answer::{Answer, REFUSED, RecordType};
+use crate::answer::{Answer, NOERROR, REFUSED, RecordType};
 use crate::questions::Question;
+use crate::transport::Transport;
 
 /// The resolver that is asked.
 #[derive(Clone, Copy, Debug)]
@@ -44,6 +44,8 @@ pub(crate) struct Asker {
     server: Server,
     /// When the latest queries were sent or will be sent, under a rate limit.
     turns: RefCell<VecDeque<Instant>>,
+    /// `None` until the resolver was examined.
+    transport: Cell<Option<Transport>>,
 }
 
 impl Asker {
@@ -51,7 +53,22 @@ impl Asker {
         Self {
             server,
             turns: RefCell::default(),
+            // Such a limit is that of Pi-hole.
+            transport: Cell::new(server.rate_limit.map(|_| Transport::Udp)),
         }
+    }
+
+    /// An asker whose share of the rate limit includes the queries at the `earlier` times.
+    pub(crate) fn after(server: Server, earlier: VecDeque<Instant>) -> Self {
+        Self {
+            turns: RefCell::new(earlier),
+            ..Self::new(server)
+        }
+    }
+
+    /// The times of the latest queries under a rate limit.
+    pub(crate) fn into_turns(self) -> VecDeque<Instant> {
+        self.turns.into_inner()
     }
 
     /// Returns the answers in the order of `questions`.
@@ -60,7 +77,14 @@ impl Asker {
         questions: &[&Question],
         progress: Progress<'_>,
     ) -> Vec<Answer> {
-        let answers = self.ask_with_retry(questions, progress).await;
+        if self.transport.get().is_none() {
+            self.transport
+                .set(Some(Transport::choose(self.server.address).await));
+        }
+        let mut answers = self.ask_with_retry(questions, progress).await;
+        if matches!(self.transport.get(), Some(Transport::Tcp)) {
+            self.repeat_empty_cnames(questions, &mut answers).await;
+        }
         // Other programs on this machine count towards the same limit.
         if let Some(limit) = self.server.rate_limit
             && answers.iter().any(|answer| answer.code == Some(REFUSED))
@@ -100,11 +124,28 @@ impl Asker {
         answers
     }
 
+    /// Asks one at a time for the CNAMEs and their targets that have no data. AdGuard Home joins concurrent upstream
+    /// queries for one target, and gives all but the first NOERROR, even for NXDOMAIN.
+    async fn repeat_empty_cnames(&self, questions: &[&Question], answers: &mut [Answer]) {
+        let targets = BTreeSet::from_iter(answers.iter().filter_map(|answer| answer.alias.clone()));
+        for (question, answer) in questions.iter().zip(answers) {
+            let may_be_joined = answer.alias.is_some() || targets.contains(&question.name);
+            if may_be_joined && answer.code == Some(NOERROR) && !answer.has_data() {
+                let alone = self.ask(question, SECOND_WAIT).await;
+                if alone.code.is_none() {
+                    return;
+                }
+                *answer = alone;
+            }
+        }
+    }
+
     pub(crate) async fn ask(&self, question: &Question, wait: Duration) -> Answer {
         if let Some(limit) = self.server.rate_limit {
             sleep_until(self.next_turn(limit)).await;
         }
-        match timeout(wait, exchange(self.server.address, question)).await {
+        let transport = self.transport.get().unwrap_or(Transport::Udp);
+        match timeout(wait, exchange(transport, self.server.address, question)).await {
             Ok(Some(reply)) => Answer::of(&reply, question.record_type),
             Ok(None) | Err(_) => Answer::default(),
         }
@@ -144,8 +185,12 @@ impl Asker {
     }
 }
 
-/// Asks over UDP, and over TCP if the reply is truncated. `None` if no valid reply arrives.
-async fn exchange(server: SocketAddr, question: &Question) -> Option<Message> {
+/// `None` if no valid reply arrives.
+async fn exchange(
+    transport: Transport,
+    server: SocketAddr,
+    question: &Question,
+) -> Option<Message> {
     let [high, low, ..] = RandomState::new().hash_one(()).to_be_bytes();
     let id = u16::from_be_bytes([high, low]);
     let name = Name::from_labels(question.name.split('.').map(str::as_bytes)).ok()?;
@@ -154,25 +199,18 @@ async fn exchange(server: SocketAddr, question: &Question) -> Option<Message> {
     query.add_query(Query::query(name, question.record_type.on_wire()));
     let query = query.to_vec().ok()?;
 
-    let mut bytes = dns_client::ask_over_udp(server, None, &query).await.ok()?;
-    if bytes.get(2)? & TRUNCATED_FLAG != 0 {
-        let mut stream = TcpStream::connect(server).await.ok()?;
-        dns_client::write_message(&mut stream, &query).await.ok()?;
-        bytes = dns_client::read_message(&mut stream).await.ok()?;
-    }
+    let bytes = transport.exchange(server, &query).await.ok()?;
     let reply = Message::from_vec(&bytes).ok()?;
     let is_reply = reply.metadata.id == id && reply.metadata.message_type == MessageType::Response;
     is_reply.then_some(reply)
 }
 
-const TRUNCATED_FLAG: u8 = 0b10;
-
 /// The queries that are open at a time. dnsmasq forwards at most 150 at a time, for all devices.
 const OPEN_MAX: usize = 32;
 
 /// The wait for a reply: first enough for local data and a fast upstream server, then for a slow one.
-const FIRST_WAIT: Duration = Duration::from_millis(300);
+pub(crate) const FIRST_WAIT: Duration = Duration::from_millis(300);
 pub(crate) const SECOND_WAIT: Duration = Duration::from_secs(2);
 
-/// The part of a rate limit that is used. The rest is for the node and the other programs of the machine.
-const RATE_PERCENT: usize = 70;
+/// The part of a rate limit that is used. The node takes up to 36% of the default limit.
+const RATE_PERCENT: usize = 60;

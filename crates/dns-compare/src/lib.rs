@@ -18,6 +18,7 @@ mod questions;
 mod saved;
 #[cfg(test)]
 mod tests;
+mod transport;
 mod words;
 
 pub use answer::{Answer, RecordType};

@@ -1,6 +1,6 @@
 //! Saves the answers of a resolver, and compares later answers with them.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
@@ -44,6 +44,9 @@ pub struct SavedAnswers {
     /// As in [`Comparison`].
     #[serde(default)]
     saved_before_connecting: Option<usize>,
+    /// When this process has asked. Without a restart, the resolver still counts those queries during the comparison.
+    #[serde(skip)]
+    turns: VecDeque<Instant>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -106,7 +109,8 @@ impl SavedAnswers {
         };
         let (chosen, sample) = questions.choose(share(SAMPLE_PERCENT), share(defined_percent));
         let asked = Vec::from_iter(chosen.iter().map(|(question, _)| question));
-        let answers = Asker::new(server).ask_all(&asked, progress).await;
+        let asker = Asker::new(server);
+        let answers = asker.ask_all(&asked, progress).await;
         if answers.iter().all(Answer::is_failure) {
             return Err(NoReply {
                 address: server.address,
@@ -130,6 +134,7 @@ impl SavedAnswers {
             dhcp_domain: None,
             own_name: None,
             saved_before_connecting: None,
+            turns: asker.into_turns(),
         };
         for ((question, reason), mut answer) in chosen.into_iter().zip(answers) {
             answer.is_relayed = saved.is_public(&question, &answer);
@@ -201,7 +206,9 @@ impl SavedAnswers {
         let mut later = LaterAnswers::new();
         self.until_replying(&asker).await;
         let all = Vec::from_iter(self.answers.iter().map(|saved| &saved.question));
-        later.extend(self.ask_again(&asker, &all, progress).await);
+        // The few repetitions below do not wait for these turns, because that would delay a rollback.
+        let paced = Asker::after(server, self.turns.clone());
+        later.extend(self.ask_again(&paced, &all, progress).await);
 
         // A resolver that has just started may still lack its zones, or its upstream server.
         let deadline = Instant::now() + SETTLE_TIME;
@@ -443,7 +450,7 @@ const fn is_private(address: IpAddr) -> bool {
 const QUESTIONS_MAX: usize = 10_000;
 
 /// The size of a sample, as a part of the rate limit: the questions before and after a change fit into one interval.
-const SAMPLE_PERCENT: usize = 45;
+const SAMPLE_PERCENT: usize = 30;
 
 /// The same for the names that the lines define. They are worth a wait of two intervals.
 const DEFINED_PERCENT: usize = 200;

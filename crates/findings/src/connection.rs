@@ -7,6 +7,8 @@ use crate::faults::resolver::FORWARD_ZONES;
 pub struct Connection {
     /// `None` if the configuration does not tell.
     pub kind: Option<ResolverKind>,
+    /// Another program that has port 53, and forwards to the resolver. The node checks the answers of that program.
+    pub front: Option<ResolverKind>,
     /// Whether the node delivers its files into a container. No service of the machine runs such a resolver.
     pub is_contained: bool,
     /// Why `dns connect` has left out the DNS port, and perhaps the resolver check.
@@ -14,9 +16,14 @@ pub struct Connection {
 }
 
 impl Connection {
-    /// The service that runs the resolver, if its name is known.
+    /// The program that devices and the resolver check ask.
+    pub fn asked(self) -> Option<ResolverKind> {
+        self.front.or(self.kind)
+    }
+
+    /// The service that runs that program, if its name is known.
     pub fn service(self) -> Option<&'static str> {
-        if self.is_contained {
+        if self.is_contained || self.front.is_some() {
             return None;
         }
         self.kind?.service()
@@ -68,6 +75,17 @@ impl ResolverKind {
             Self::Unbound => "unbound",
             Self::AdGuard => "adguard",
             Self::Other => "other",
+        }
+    }
+
+    /// The name in a sentence about the program that devices ask.
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Dnsmasq => "dnsmasq",
+            Self::PiHole => "Pi-hole",
+            Self::Unbound => "Unbound",
+            Self::AdGuard => "AdGuard Home",
+            Self::Other => "the program at port 53",
         }
     }
 

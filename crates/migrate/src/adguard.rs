@@ -101,6 +101,7 @@ struct Reader {
     has_rewrites: bool,
     /// Whether all rewrites are switched off.
     are_disabled: bool,
+    schema_version: Option<u32>,
     rewrites: Vec<Rewrite>,
     /// The filter rules that define or exempt names, with their lines.
     rules: Vec<(u32, String)>,
@@ -115,7 +116,14 @@ struct Rewrite {
     /// An address or a name. `A` and `AAAA` mean that the answer of the upstream server is used.
     answer: String,
     is_disabled: bool,
+    has_enabled_key: bool,
 }
+
+/// The end of the rule that `dns connect` prints. That rule leads to the cluster's own names.
+const NODE_PORT: &str = ":5300";
+
+/// From this `schema_version` on, a rewrite without `enabled` is disabled.
+const SCHEMA_WITH_ENABLED: u32 = 31;
 
 /// Where the rewrites are: since version 0.107.37, before it, and in a part of the file or the JSON of the API.
 const REWRITES: [&[&str]; 4] = [
@@ -180,12 +188,14 @@ impl Reader {
     fn scalar(&mut self, levels: &[Level], text: &str, line: u32) {
         if is_at(levels, &["filtering", "rewrites_enabled"]) {
             self.are_disabled = is_false(text);
+        } else if is_at(levels, &["schema_version"]) {
+            self.schema_version = text.parse().ok();
         } else if is_at(levels, &["user_rules", LIST]) {
             if rules::is_record(text.trim()) {
                 self.rules.push((line, text.trim().to_owned()));
             }
         } else if is_at(levels, &["dns", "upstream_dns", LIST]) {
-            if text.trim_start().starts_with("[/") {
+            if text.trim_start().starts_with("[/") && !text.trim_end().ends_with(NODE_PORT) {
                 self.records.leave_out(line, text, WhyLeftOut::Forwarder);
             }
         } else if is_at(levels, &["dns", "upstream_dns_file"]) && !text.is_empty()
@@ -209,7 +219,10 @@ impl Reader {
             match key.as_str() {
                 "domain" => text.trim().clone_into(&mut rewrite.domain),
                 "answer" => text.trim().clone_into(&mut rewrite.answer),
-                "enabled" => rewrite.is_disabled = is_false(text),
+                "enabled" => {
+                    rewrite.has_enabled_key = true;
+                    rewrite.is_disabled = is_false(text);
+                }
                 _ => {}
             }
             self.has_rewrites |= !rewrite.domain.is_empty() && !rewrite.answer.is_empty();
@@ -217,7 +230,13 @@ impl Reader {
     }
 
     /// Adds the rules and the rewrites. If a name has one to another name, then `AdGuard` Home ignores those to addresses.
-    fn finish(self) -> Records {
+    fn finish(mut self) -> Records {
+        if self.schema_version >= Some(SCHEMA_WITH_ENABLED) {
+            for rewrite in &mut self.rewrites {
+                rewrite.is_disabled |= !rewrite.has_enabled_key;
+            }
+        }
+
         let mut records = self.records;
         let answered = self.rewrites.iter().filter(|rewrite| {
             !self.are_disabled && !rewrite.is_disabled && !rewrite.is_exception()

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use hosts::{Address, sort};
 
 use crate::limits::NAMES_MAX;
-use crate::{Program, archive, leases, openwrt, pihole, text};
+use crate::{Program, adguard, archive, leases, openwrt, pihole, text};
 
 /// What became of the lines of a file. A line is in a list once for each of its parts.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -56,6 +56,8 @@ pub enum Means {
     Commands(Vec<String>),
     /// In the settings of the program, whose file is a backup or an export. [`Cleanup::lines`] is empty.
     Settings,
+    /// Not at all: `migrate` shares the rewrites of AdGuard Home where they are. [`Cleanup::lines`] is empty.
+    Sharing,
 }
 
 /// The lines that are imported whole, and those with a part that is not.
@@ -125,6 +127,10 @@ impl Fates {
                     .filter(|line| lines.whole.contains(line))
                     .collect();
                 Means::Lines
+            }
+            (Program::AdGuardHome, _) if !adguard::leases::is_file(file) => {
+                lines.whole.clear();
+                Means::Sharing
             }
             _ => {
                 lines.whole.clear();

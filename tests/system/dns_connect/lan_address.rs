@@ -7,7 +7,7 @@ const INIT: &str =
     "router-hosts cluster init --name attic --address 10.1.0.1:50051 --connect -f table";
 const ALLOW: &str = "access-control: 10.1.0.0/24 allow";
 const DIG: &str = "ip netns exec device dig @10.1.0.1 +time=10 +tries=1";
-const WORKS: &str = "DNS works at 10.1.0.1: attic answers.";
+const WORKS: &str = "DNS works at 10.1.0.1 for local names: attic answers.";
 const PROMISE: &str = "devices that ask this machine";
 
 const LAN: &str = "ip netns add device

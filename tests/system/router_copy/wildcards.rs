@@ -64,7 +64,7 @@ fn the_receiver_of_version_0_6_gets_only_hosts_until_the_printed_command_replace
     node.until(&format!(
         "{STATUS} | grep -F 'answers *.apps.lan only from its own settings'"
     ));
-    node.until(&format!("{STATUS} | grep -F 'DNS works at 192.168.1.11 and 192.168.1.2: attic and the router answer.'"));
+    node.until(&format!("{STATUS} | grep -F 'DNS works at 192.168.1.11 and 192.168.1.2 for local names: attic and the router answer.'"));
 
     router.run(&format!(": >/etc/dnsmasq.conf; {RESTART}"));
     until_answers(&node, 2, "wiki.apps.lan", "");

@@ -9,6 +9,8 @@ use hickory_proto::op::{Message, MessageType, ResponseCode};
 use hickory_proto::rr::{RData, Record, RecordType};
 
 use super::questions_of;
+use crate::asker::Asker;
+use crate::questions::Question;
 use crate::{Connecting, RateLimit, SavedAnswers, Server};
 
 /// A server that completes each reply with `fill`, and never sets the AA flag. It ends after 10 s without a query.
@@ -170,4 +172,85 @@ async fn a_rate_limit_gives_a_sample_and_spreads_it_over_intervals() {
         summary.ends_with("Only a sample was asked: 40 of 902 questions."),
         "{summary}"
     );
+}
+
+#[tokio::test]
+async fn the_questions_before_and_after_a_change_share_the_rate_limit() {
+    let interval = Duration::from_millis(300);
+    let limited = Server {
+        rate_limit: Some(RateLimit {
+            queries: 100,
+            interval,
+        }),
+        ..home(7)
+    };
+    let text = String::from_iter((0..45).map(|number| format!("10.0.0.{number} host{number}\n")));
+    let start = Instant::now();
+    let saved = SavedAnswers::ask(limited, questions_of(&text), &|_, _| ())
+        .await
+        .unwrap();
+    assert!((31..60).contains(&saved.len()), "{}", saved.len());
+    saved.compare(limited, &|_, _| ()).await;
+    assert!(start.elapsed() >= interval);
+}
+
+/// Asks a server that replies over TCP, and to its first datagrams. Returns the number of datagrams that have arrived.
+async fn datagrams_for_all_answers(replies_max: usize) -> usize {
+    let (listener, socket) = loop {
+        let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+        if let Ok(socket) = tokio::net::UdpSocket::bind(listener.local_addr().unwrap()).await {
+            break (listener, socket);
+        }
+    };
+    let asker = Asker::new(Server {
+        address: socket.local_addr().unwrap(),
+        rate_limit: None,
+    });
+    let question = Question {
+        name: "nas.lan".into(),
+        record_type: crate::answer::RecordType::A,
+    };
+    let questions = [&question; 8];
+    let progress = |_, _| ();
+    let asked = asker.ask_all(&questions, &progress);
+
+    let reply = |query: &[u8]| [&query[..2], &[0x81], &query[3..]].concat();
+    let serve_tcp = async {
+        while let Ok((mut stream, _)) = listener.accept().await {
+            if let Ok(query) = dns_client::read_message(&mut stream).await {
+                dns_client::write_message(&mut stream, &reply(&query))
+                    .await
+                    .unwrap();
+            }
+        }
+    };
+    let mut count = 0;
+    let serve_udp = async {
+        let mut bytes = [0; 512];
+        while let Ok((length, client)) = socket.recv_from(&mut bytes).await {
+            count += 1;
+            if count <= replies_max {
+                socket
+                    .send_to(&reply(&bytes[..length]), client)
+                    .await
+                    .unwrap();
+            }
+        }
+    };
+    tokio::select! {
+        answers = asked => assert!(answers.iter().all(|answer| !answer.is_failure())),
+        () = serve_tcp => panic!("the TCP port has failed"),
+        () = serve_udp => panic!("the UDP port has failed"),
+    }
+    count
+}
+
+#[tokio::test]
+async fn a_dropped_question_is_repeated_over_tcp() {
+    datagrams_for_all_answers(3).await;
+}
+
+#[tokio::test]
+async fn a_server_that_drops_the_query_for_its_version_gets_no_further_datagram() {
+    assert_eq!(datagrams_for_all_answers(0).await, 1);
 }

@@ -145,7 +145,7 @@ impl Step<'_> {
                 {
                     let name = row.name();
                     let message = format!(
-                        "dnsmasq now asks the node for {name}, so the public addresses of {name} do not resolve. Add \
+                        "the cluster now answers for {name}, so the public addresses of {name} do not resolve. Add \
                          an address for {name}, or delete the record and keep it in the public zone"
                     );
                     let reason = if name.wildcard {
@@ -170,8 +170,8 @@ impl Step<'_> {
             return None;
         }
         let message = format!(
-            "*.{domain} also hides the public TXT, MX and other records below {domain}. For certificates, dnsmasq still \
-             forwards _acme-challenge.{domain}, and that label below each host: add a name as a host if it has a \
+            "*.{domain} also hides the public TXT, MX and other records below {domain}. For certificates, a resolver that is \
+             dnsmasq or Pi-hole still forwards _acme-challenge.{domain}, and that label below each host: add a name as a host if it has a \
              certificate of its own"
         );
         Some((WarningCode::HidesPublicRecords, message))

@@ -4,6 +4,7 @@
 //! line of a hosts file.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::mem;
 use std::net::IpAddr;
 
 use crate::records::dns::quoted;
@@ -106,7 +107,7 @@ fn add_records(
             let own = below.is_none().then(|| rule.name.to_owned());
             let is_text = kind.eq_ignore_ascii_case("TXT");
             let data = if is_text {
-                quoted(value)
+                quoted(&value.replace("\\,", ","))
             } else {
                 value.to_owned()
             };
@@ -128,6 +129,27 @@ fn hosts_line(rule: &str) -> Option<(&str, &str, &str)> {
     address.parse::<IpAddr>().ok()?;
     Some((address, names, comment))
 }
+
+/// The keys and values after the `$` of a rule. A comma after a backslash belongs to its value.
+fn split_modifiers(text: &str) -> impl Iterator<Item = (&str, &str)> {
+    let mut previous = ' ';
+    let parts =
+        text.split(move |next: char| mem::replace(&mut previous, next) != '\\' && next == ',');
+    parts
+        .filter(|part| !part.is_empty())
+        .map(|part| part.split_once('=').unwrap_or((part, "")))
+}
+
+/// `AdGuard` Home ignores a rule with another modifier.
+const DNS_MODIFIERS: [&str; 7] = [
+    "badfilter",
+    "client",
+    "ctag",
+    "denyallow",
+    "dnsrewrite",
+    "dnstype",
+    "important",
+];
 
 /// A rule such as `||nas.lan^$dnsrewrite=10.0.0.5` that applies to all clients.
 struct Rule<'a> {
@@ -180,10 +202,14 @@ impl<'a> Rule<'a> {
         }
         let invalid = WhyLeftOut::Syntax("it is not `PATTERN$dnsrewrite=ANSWER`");
         let (pattern, modifiers) = text.split_once('$').ok_or(invalid.clone())?;
+        if split_modifiers(modifiers).any(|(key, _)| !DNS_MODIFIERS.contains(&key)) {
+            return Err(WhyLeftOut::Unused(
+                "the rule has an unknown modifier, or a comma without a backslash in its text",
+            ));
+        }
         let modifier = |wanted: &str| {
-            let modifiers = modifiers.split(',');
-            let mut modifiers = modifiers.map(|one| one.split_once('=').unwrap_or((one, "")));
-            modifiers.find_map(|(key, value)| (key.trim() == wanted).then_some(value.trim()))
+            split_modifiers(modifiers)
+                .find_map(|(key, value)| (key == wanted).then_some(value.trim()))
         };
         let answer = Answer::parse(modifier("dnsrewrite").ok_or(invalid)?);
         if modifier("client").or(modifier("ctag")).is_some() {

@@ -214,3 +214,10 @@ dnsmasq_lines = [
         ]
     );
 }
+
+#[test]
+fn the_rewrites_of_adguard_home_stay() {
+    let text = "filtering:\n  rewrites:\n  - {domain: nas.lan, answer: 10.0.0.5}\n";
+    let found = cleanup(text, Take::All, Needed::default());
+    assert_eq!((found.means, found.lines), (Means::Sharing, vec![]));
+}

@@ -204,6 +204,18 @@ fn adguard_home() {
 }
 
 #[test]
+fn what_adguard_home_ignores_is_left_out_and_the_rule_for_the_node_is_not_listed() {
+    let text = r"user_rules:
+  - '|a.lan^$dnsrewrite=NOERROR;TXT;x=1,y=2'
+  - '|b.lan^$dnsrewrite=NOERROR;TXT;x=1\,y=2'
+dns: {upstream_dns: ['[/lan/]127.0.0.1:5300']}
+filtering: {rewrites: [{domain: '*.apps.lan', answer: 10.0.0.9}]}
+schema_version: 31
+";
+    check(text, &["b.lan TXT \"x=1,y=2\""], &[2, 5]);
+}
+
+#[test]
 fn opnsense_and_pfsense() {
     let text = "<opnsense><OPNsense><unboundplus><hosts>\n\
         <host><hostname>*</hostname><domain>apps.lan</domain><rr>A</rr><server>10.0.0.9</server></host>\n\

@@ -125,7 +125,7 @@ fn lan_finding(node: &NodeStatus, ends_dns: bool) -> Option<Finding> {
     let syntax = if test.is_unbound {
         SettingsSyntax::Unbound
     } else if connection
-        .kind
+        .asked()
         .is_some_and(ResolverKind::has_dnsmasq_syntax)
         && !connection.is_contained
     {
@@ -353,7 +353,8 @@ fn resolver_of(node: &NodeStatus) -> Resolver {
         .as_ref()
         .filter(|check| !check.container_id.is_empty());
     // Beside another resolver, a hook reloads only the DHCP server.
-    let is_reloaded = connection.kind.is_none_or(ResolverKind::has_dnsmasq);
+    let is_reloaded =
+        connection.front.is_none() && connection.kind.is_none_or(ResolverKind::has_dnsmasq);
     Resolver {
         machine,
         program: connection.service(),

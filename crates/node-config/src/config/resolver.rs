@@ -20,6 +20,7 @@ pub(super) struct ResolverTable {
     pub(super) only_zones: bool,
     address: Option<String>,
     kind: Option<String>,
+    front: Option<String>,
     obstacle: Option<String>,
 }
 
@@ -31,6 +32,8 @@ pub(super) struct UnboundTable {
     settings: Option<PathBuf>,
     #[serde(default)]
     mounts: MountedPaths,
+    #[serde(default)]
+    short_name_domains: Vec<String>,
 }
 
 impl Check<'_> {
@@ -49,12 +52,18 @@ impl Check<'_> {
             control,
             settings,
             mounts,
+            short_name_domains,
         } = table;
+        let Some(short_names) = dns::ShortNames::of_options(&short_name_domains) else {
+            let message = "needs domains such as \"lan\", or with their network, as in \"iot.lan,10.0.1.0/24\"";
+            return Err(self.invalid("unbound.short_name_domains", message.into()));
+        };
         Ok(Places {
             file: self.resolve(file),
             control: self.resolve(control),
             settings: self.resolve(settings.unwrap_or_else(|| MAIN_FILE.into())),
             mounts,
+            short_names,
         })
     }
 
@@ -73,11 +82,15 @@ impl Check<'_> {
             )
         };
 
-        if let Some(word) = &table.kind {
+        let parse_kind = |key, word: &str| {
             let known = ResolverKind::ALL.map(ResolverKind::as_str);
-            let kind =
-                ResolverKind::parse(word).ok_or_else(|| unknown("resolver.kind", word, &known))?;
-            connection.kind = Some(kind);
+            ResolverKind::parse(word).ok_or_else(|| unknown(key, word, &known))
+        };
+        if let Some(word) = &table.kind {
+            connection.kind = Some(parse_kind("resolver.kind", word)?);
+        }
+        if let Some(word) = &table.front {
+            connection.front = Some(parse_kind("resolver.front", word)?);
         }
         if let Some(word) = &table.obstacle {
             let known = ConnectObstacle::ALL.map(ConnectObstacle::as_str);

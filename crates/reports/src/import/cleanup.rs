@@ -27,6 +27,9 @@ const KEEP_FALLBACKS: &str = "Keep each `address=/DOMAIN/IP` until you delete it
 const NOT_COMPARED: &str = "The resolver's earlier answers are not compared. For a node's resolver or a router with a copy,\n\
     `router-hosts migrate` compares the answers, and does the following steps for you.";
 
+const SHARE_REWRITES: &str = "To keep its DNS rewrites equal to the names of the cluster, run `router-hosts migrate` on its machine.\n\
+    If that machine has no node, add `--url` with the address of its web UI, and run the command on a node.";
+
 impl Imported {
     /// Adds what to delete in the file `name`, whose bytes are `original`. `nodes` are the addresses of the nodes' machines;
     /// `None` if they are unknown. `copy_lacks_records`: a router may have a copy without the records.
@@ -60,7 +63,7 @@ impl Imported {
             content
                 .cleanup(original, needed)
                 .map(|found| match self.obstacle_to_cleanup() {
-                    Some(obstacle) => Cleanup {
+                    Some(obstacle) if found.means != Means::Sharing => Cleanup {
                         delete_lines: Vec::new(),
                         commands: Vec::new(),
                         node_lines: found.for_nodes,
@@ -68,7 +71,7 @@ impl Imported {
                             "Delete nothing in {name} yet: {obstacle}, and import the file again."
                         )],
                     },
-                    None => Cleanup::new(
+                    _ => Cleanup::new(
                         name,
                         found,
                         needed,
@@ -116,7 +119,9 @@ impl Cleanup {
         if has_reservations && needed.reservations {
             steps.push("Keep the reservations: it is not certain that the cluster can replace each of them.".to_owned());
         }
-        if copy_lacks_records {
+        if found.means == Means::Sharing {
+            steps.push("Delete nothing in AdGuard Home.".to_owned());
+        } else if copy_lacks_records {
             steps.push("If the file is that of the router, keep its wildcards and other records: its copy does not get them now. See `router-hosts status`.".to_owned());
         } else if needed.records {
             steps.push(
@@ -144,8 +149,10 @@ impl Cleanup {
             }
             Means::Lines | Means::Commands(_) if found.has_fallbacks => format!("Keep all of {name}."),
             Means::Lines | Means::Commands(_) => format!("Keep all of {name}: the cluster replaces no whole entry."),
+            Means::Sharing => SHARE_REWRITES.to_owned(),
             Means::Settings => format!(
-                "{CHECK_FIRST}\nThen delete the imported names in its settings. Keep the entries that the import has left out{}.",
+                "{CHECK_FIRST}\nThen delete the imported {} in its settings. Keep the entries that the import has left out{}.",
+                if needed.records { "hosts" } else { "names" },
                 if has_reservations { ", and the reservations unless its DHCP server is dnsmasq or Pi-hole" } else { "" }
             ),
         });

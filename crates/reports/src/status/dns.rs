@@ -2,7 +2,7 @@
 
 use super::{AddressKind, ListedProblem, RouterState};
 use diagnosis::dns::{Evidence, Judgement, Kind, Machine, Member, Service, is_on_loopback};
-use findings::{Code, Doubt, listed};
+use findings::{Code, listed};
 use serde::Serialize;
 use std::net::SocketAddr;
 
@@ -65,6 +65,9 @@ pub struct DnsAddress {
     /// Why the state is not `works`.
     #[serde(skip)]
     reason: String,
+    /// Whether a query for an Internet name was answered. Only the machines of a virtual IP send one.
+    #[serde(skip)]
+    has_internet: bool,
 }
 
 /// A machine of a virtual IP.
@@ -127,23 +130,7 @@ impl Dns {
             _ => DnsState::Unknown,
         };
 
-        // The check of a router asks only for the cluster's names, so it also passes while the Internet is down.
-        let lacks_internet = judgement
-            .services
-            .iter()
-            .any(|service| matches!(service.now(), Evidence::Failed(Doubt::NoPublicAnswers(_))));
-        let (untested, tested): (Vec<_>, Vec<_>) = addresses.iter().cloned().partition(|address| {
-            lacks_internet
-                && address.kind == AddressKind::Router
-                && address.state == DnsState::Works
-        });
-        let mut sentences = sentences(&tested);
-        sentences.extend(untested.iter().map(|router| {
-            format!(
-                "The router at {} answers your names; public names are not tested there.",
-                router.address
-            )
-        }));
+        let mut sentences = sentences(&addresses);
         if sentences.is_empty() {
             sentences.push(unchecked_line(judgement));
         }
@@ -188,7 +175,8 @@ fn unchecked_line(judgement: &Judgement<'_>) -> String {
     "DNS is not checked: no node that answers has a connected resolver.".to_owned()
 }
 
-/// One sentence for all addresses that work, and one for each other address; the faults come first.
+/// One sentence for the addresses that work, one for those with a test of only local names, and one for each other address;
+/// the faults come first.
 fn sentences(addresses: &[DnsAddress]) -> Vec<String> {
     let place = |it: &DnsAddress| match &it.site {
         Some(site) if addresses.iter().any(|other| other.site != it.site) => {
@@ -204,32 +192,47 @@ fn sentences(addresses: &[DnsAddress]) -> Vec<String> {
             false => format!("DNS {words} at {}: {}.", place(it), it.reason),
         })
     };
-    let places = Vec::from_iter(with(DnsState::Works).map(place));
-    let named = with(DnsState::Works).filter(|it| !it.is_unnamed_router());
-    let mut names = Vec::from_iter(named.filter_map(|it| it.machine.as_deref()));
-    match with(DnsState::Works)
-        .filter(|it| it.is_unnamed_router())
-        .count()
-    {
+    let mut works = Vec::new();
+    for (has_internet, scope) in [(true, ""), (false, " for local names")] {
+        let group = Vec::from_iter(
+            with(DnsState::Works).filter(|address| address.has_internet == has_internet),
+        );
+        if !group.is_empty() {
+            let places = Vec::from_iter(group.iter().copied().map(place));
+            works.push(format!(
+                "DNS works at {}{scope}: {}.",
+                listed(&places),
+                who_answers(&group)
+            ));
+        }
+    }
+    let faults = each(DnsState::Fails, "fails").chain(each(DnsState::Impaired, "works in part"));
+    let all = faults.chain(works);
+    Vec::from_iter(all.chain(each(DnsState::Unknown, "is not confirmed")))
+}
+
+/// As in `attic and the router answer`.
+fn who_answers(addresses: &[&DnsAddress]) -> String {
+    let (routers, named): (Vec<&DnsAddress>, Vec<_>) = addresses
+        .iter()
+        .copied()
+        .partition(|address| address.is_unnamed_router());
+    let mut names = Vec::from_iter(
+        named
+            .iter()
+            .filter_map(|address| address.machine.as_deref()),
+    );
+    match routers.len() {
         0 => {}
         1 => names.push("the router"),
         _ => names.push("the routers"),
     }
-    let verb = if places.len() == 1 {
+    let verb = if addresses.len() == 1 {
         "answers"
     } else {
         "answer"
     };
-    let works = (!places.is_empty()).then(|| {
-        format!(
-            "DNS works at {}: {} {verb}.",
-            listed(&places),
-            listed(&names)
-        )
-    });
-    let faults = each(DnsState::Fails, "fails").chain(each(DnsState::Impaired, "works in part"));
-    let all = faults.chain(works);
-    Vec::from_iter(all.chain(each(DnsState::Unknown, "is not confirmed")))
+    format!("{} {verb}", listed(&names))
 }
 
 impl DnsAddress {
@@ -267,6 +270,10 @@ fn shared(address: &str, service: &Service<'_>) -> DnsAddress {
         .filter_map(|member| Some(&member.report?.ipv6));
     DnsAddress {
         machine: service.holders().next().map(name),
+        has_internet: service
+            .holders()
+            .filter_map(|holder| holder.report)
+            .any(|report| !report.no_upstream_check && report.upstream_answers == Some(true)),
         standbys: service.standbys().map(name).collect(),
         machines: service.members.iter().map(machine).collect(),
         ipv6: second.find(|ip| !ip.is_empty()).cloned(),

@@ -1,4 +1,4 @@
-//! Asks a resolver as a device does: over UDP, and over TCP only after a truncated reply (ADR 34).
+//! Sends one query to a resolver: as a device does, over UDP and after a truncated reply over TCP, or only over TCP (ADR 34).
 
 use cluster::network::Network;
 use dns::query::{Answer, QueryError, Question, is_truncated};
@@ -85,13 +85,27 @@ pub(crate) async fn ask_as(
     let mut reply = reply.map_err(|cause| NoAnswer::Connect(cause.kind()))?;
 
     if is_truncated(&reply) {
-        let complete = ask_over_tcp(network, resolver, query).await;
+        let complete = exchange_over_tcp(network, resolver, query).await;
         reply = complete.map_err(|cause| NoAnswer::Truncated(name.clone(), cause.kind()))?;
     }
     question.answer(&reply).map_err(unusable)
 }
 
-async fn ask_over_tcp(
+/// As [`ask_as`], but only over TCP. `None` if no usable reply arrives within 1 s; the query over UDP then tells why.
+pub(super) async fn ask_over_tcp(
+    network: &dyn Network,
+    resolver: SocketAddr,
+    name: &Hostname,
+    kind: RecordType,
+    change: fn(Question) -> Question,
+) -> Option<Answer> {
+    let question = change(Question::records(ID, name, kind).ok()?);
+    let exchange = exchange_over_tcp(network, resolver, question.bytes());
+    let reply = timeout(ANSWER_TIME / 2, exchange).await.ok()?.ok()?;
+    question.answer(&reply).ok()
+}
+
+async fn exchange_over_tcp(
     network: &dyn Network,
     resolver: SocketAddr,
     query: &[u8],

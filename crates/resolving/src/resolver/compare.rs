@@ -4,6 +4,7 @@ use super::Presence;
 use super::ask::{NoAnswer, ask_as, unique_name};
 use super::delivery::Delivery;
 use super::differences::Wanted;
+use super::transport::{Transport, UdpTests};
 use cluster::backoff::Backoff;
 use cluster::network::Network;
 use dns::check::{Path, asked};
@@ -14,7 +15,7 @@ use dns::samples::{Hosts, Paths, Records};
 use dns::ways::Ways;
 use dns::{ShortNames, View, Zones};
 use dnsmasq::{Settings, Switch};
-use findings::connection::Connection;
+use findings::connection::{Connection, ResolverKind};
 use futures::future::join_all;
 use hosts::failover::{Own, Site};
 use hosts::trust::Router;
@@ -91,6 +92,12 @@ pub(crate) type SettingsWatch = watch::Receiver<Option<Arc<ResolverSettings>>>;
 pub struct Queries {
     /// The time of the next query, if all had been sent at [`QUERY_INTERVAL`].
     next: Mutex<Instant>,
+    /// The same at [`SUSTAINED_INTERVAL`], for the queries to a Pi-hole.
+    next_sustained: parking_lot::Mutex<Instant>,
+    /// The time and the result of the last query for an Internet name.
+    upstream: parking_lot::Mutex<Option<(Instant, bool)>>,
+    /// What the queries over UDP have shown.
+    pub(super) udp_tests: parking_lot::Mutex<UdpTests>,
     /// The times of the last [`PER_SECOND_MAX`] queries to a resolver that may be AdGuard Home.
     recent: Mutex<VecDeque<Instant>>,
     /// The newest revision for which the resolver was reloaded; `None` until the check runs.
@@ -109,8 +116,8 @@ pub struct Queries {
     pub(super) own_lines: parking_lot::Mutex<Arc<[OwnLine]>>,
     /// The names to which such a line gives another address.
     pub(super) suspects: parking_lot::Mutex<BTreeSet<RecordName>>,
-    /// How a router with a copy completes short names.
-    pub(super) short_names_of_router: parking_lot::Mutex<Option<ShortNames>>,
+    /// How a router with a copy, or Unbound, completes short names.
+    pub(super) short_names: parking_lot::Mutex<Option<ShortNames>>,
     /// Whether dnsmasq reaches the DNS port, for the writer of the servers file.
     pub port_reach: watch::Sender<PortReach>,
     /// Makes the check ask for all names.
@@ -129,8 +136,16 @@ const QUERY_INTERVAL: Duration = Duration::from_millis(200);
 /// The queries that may be sent at once after a quiet time: those of one comparison.
 const BURST: u32 = 60;
 
+/// The pace of background work after [`SUSTAINED_BURST`] queries. The thread that resets the counters of Pi-hole also reads its
+/// settings, so its minute can last three while many names change.
+const SUSTAINED_INTERVAL: Duration = Duration::from_millis(500);
+const SUSTAINED_BURST: u32 = 300;
+
 /// By default, AdGuard Home drops the UDP queries of a network above 20 in a second.
 const PER_SECOND_MAX: usize = 15;
+
+/// The same outside of loopback, where devices share the limit.
+const PER_SECOND_IN_LAN_MAX: usize = 7;
 
 /// The queries of comparisons that are open at a time.
 const OPEN_MAX: usize = 8;
@@ -161,6 +176,9 @@ impl Default for Queries {
     fn default() -> Self {
         Self {
             next: Mutex::new(Instant::now()),
+            next_sustained: parking_lot::Mutex::new(Instant::now()),
+            upstream: parking_lot::Mutex::default(),
+            udp_tests: parking_lot::Mutex::default(),
             recent: Mutex::default(),
             reloaded: watch::Sender::default(),
             hooks_ended: watch::Sender::default(),
@@ -170,7 +188,7 @@ impl Default for Queries {
             failing: parking_lot::Mutex::default(),
             own_lines: parking_lot::Mutex::default(),
             suspects: parking_lot::Mutex::default(),
-            short_names_of_router: parking_lot::Mutex::default(),
+            short_names: parking_lot::Mutex::default(),
             port_reach: watch::Sender::default(),
             all_due: watch::Sender::default(),
             attempt: watch::Sender::default(),
@@ -188,6 +206,12 @@ impl Queries {
 }
 
 impl Comparer {
+    /// How the resolver completes short names.
+    pub(super) fn short_names(&self) -> ShortNames {
+        let noted = self.queries.short_names.lock().clone();
+        noted.unwrap_or_else(|| short_names(self.settings.borrow().as_deref()))
+    }
+
     /// One name of each kind and domain that `revision` has changed, or of all.
     pub async fn select(&self, revision: Option<Revision>) -> Result<Vec<RecordName>, JoinError> {
         let (applied, site) = (Arc::clone(&self.applied.borrow()), self.site.clone());
@@ -316,6 +340,7 @@ impl Comparer {
         }
         while !open.is_empty() {
             if last_turn.is_none() {
+                self.until_sustainable().await;
                 self.until_records_copied(NEXT_RESTART_TIME).await;
             }
             // Half of the turns are kept for a user who waits, and whose answers count only after the reload.
@@ -386,7 +411,10 @@ impl Comparer {
                 } else {
                     self.flags()
                 };
-                Some(self.send(address, &name, row.kind, flags).await)
+                Some(
+                    self.send(self.transport(), address, &name, row.kind, flags)
+                        .await,
+                )
             });
             let answers: Option<Vec<_>> = join_all(answers).await.into_iter().collect();
             failing.extend(self.queries.failing.lock().iter());
@@ -482,8 +510,7 @@ impl Comparer {
         let applied = Arc::clone(&self.applied.borrow());
         let (leases, site) = (Arc::clone(&self.leases.borrow()), self.site.clone());
         let (zones, own) = (self.zones.clone(), self.own.borrow().clone());
-        let of_router = self.queries.short_names_of_router.lock().clone();
-        let short = of_router.unwrap_or_else(|| short_names(self.settings.borrow().as_deref()));
+        let short = self.short_names();
         let view = move || {
             let view = View::new(&applied.projection.served(&own), site.as_ref(), zones);
             (applied, view.with_leases(leases).with_short_names(short))
@@ -522,7 +549,8 @@ impl Comparer {
         kind: RecordType,
     ) -> Result<Answer, NoAnswer> {
         self.turn().await;
-        self.send(address, name, kind, self.flags()).await
+        self.send(self.transport(), address, name, kind, self.flags())
+            .await
     }
 
     /// Asks for a new name below the `sample` of the DNS port, with the flags of a device.
@@ -531,25 +559,65 @@ impl Comparer {
         address: SocketAddr,
         sample: &Hostname,
     ) -> Result<Answer, NoAnswer> {
-        self.turn().await;
-        match self
-            .send(address, &unique_name(sample), RecordType::A, identity)
-            .await
-        {
+        match self.ask_forwarded(address, &unique_name(sample)).await {
             // The text of a problem must not change with each attempt.
             Err(NoAnswer::Silent(_)) => Err(NoAnswer::Silent(sample.clone())),
             reply => reply,
         }
     }
 
+    /// Whether the resolver gets an answer for an Internet name that no cache has; `None` if the node checks no resolver.
+    /// A result that is younger than `age_max` saves the query.
+    pub async fn upstream_answers(&self, age_max: Duration) -> Option<bool> {
+        let last = *self.queries.upstream.lock();
+        if let Some((asked, is_answered)) = last
+            && asked.elapsed() < age_max
+        {
+            return Some(is_answered);
+        }
+
+        let address = self.state.as_ref()?.borrow().address;
+        let name = format!(
+            "router-hosts-check-{}.example.com",
+            dns_client::random_label()
+        );
+        let name = Hostname::stored(&name).expect("the label has 35 letters, digits and hyphens");
+        let reply = self.ask_forwarded(address, &name).await;
+        let is_answered = reply.is_ok_and(|answer| {
+            matches!(
+                answer.code,
+                Some(dns::rcode::NOERROR | dns::rcode::NXDOMAIN)
+            )
+        });
+        *self.queries.upstream.lock() = Some((Instant::now(), is_answered));
+        Some(is_answered)
+    }
+
+    /// Tests the way from the resolver to another server. An unknown resolver may forward TCP as TCP, which would hide that
+    /// UDP fails on that way.
+    async fn ask_forwarded(
+        &self,
+        address: SocketAddr,
+        name: &Hostname,
+    ) -> Result<Answer, NoAnswer> {
+        let transport = match self.transport() {
+            Transport::Udp | Transport::UdpThenTcp => Transport::Udp,
+            Transport::MostlyTcp => Transport::MostlyTcp,
+        };
+        self.turn().await;
+        self.send(transport, address, name, RecordType::A, identity)
+            .await
+    }
+
     async fn send(
         &self,
+        transport: Transport,
         address: SocketAddr,
         name: &Hostname,
         kind: RecordType,
         flags: fn(Question) -> Question,
     ) -> Result<Answer, NoAnswer> {
-        let first = ask_as(&*self.network, address, name, kind, flags).await;
+        let first = self.exchange(transport, address, name, kind, flags).await;
         match self.other_way(address, first.as_ref().ok()) {
             Some(other) => ask_as(&*self.network, other, name, kind, flags)
                 .await
@@ -576,12 +644,23 @@ impl Comparer {
         let settings = self.settings.borrow();
         self.paths.records != Records::Transferred
             && self.paths.hosts != Hosts::LocalData
-            && settings.as_ref().is_none_or(|it| it.is_pihole)
+            && (settings.as_ref().is_none_or(|found| found.is_pihole)
+                || self.connection.front == Some(ResolverKind::PiHole))
     }
 
     /// Waits until a user who asks would find half of the [`BURST`].
     pub(super) async fn until_half_free(&self) {
+        self.until_sustainable().await;
         sleep_until(self.half_free().await).await;
+    }
+
+    /// Delays background work that has used up the [`SUSTAINED_BURST`].
+    async fn until_sustainable(&self) {
+        let next = *self.queries.next_sustained.lock();
+        let ahead = next.saturating_duration_since(Instant::now());
+        if let Some(wait) = ahead.checked_sub(SUSTAINED_INTERVAL * SUSTAINED_BURST) {
+            sleep(wait).await;
+        }
     }
 
     /// When half of the [`BURST`] is free again.
@@ -599,19 +678,33 @@ impl Comparer {
             if let Some(wait) = ahead.checked_sub(QUERY_INTERVAL * BURST) {
                 sleep_until(now + wait).await;
             }
-            self.spread_burst().await;
+            if self.transport() == Transport::UdpThenTcp || self.is_apart() {
+                self.spread_burst().await;
+            }
             *next = now + ahead + QUERY_INTERVAL;
+        }
+        if self.settings.borrow().iter().any(|found| found.is_pihole) {
+            let now = Instant::now();
+            // Changes do not wait for this pace. However many they are, they delay background work by 30 s at most.
+            let latest = now + SUSTAINED_INTERVAL * (SUSTAINED_BURST + BURST);
+            let mut next = self.queries.next_sustained.lock();
+            *next = (*next).clamp(now, latest) + SUSTAINED_INTERVAL;
         }
     }
 
-    /// Keeps a burst below the limit of AdGuard Home, unless the resolver is known to be another one.
-    async fn spread_burst(&self) {
-        let is_copy = self.router.is_some() && !self.forwards();
-        if is_copy || self.settings.borrow().is_some() {
-            return;
-        }
+    /// Keeps a burst over UDP below the limit of AdGuard Home.
+    pub(super) async fn spread_burst(&self) {
+        let is_on_loopback = self
+            .state
+            .iter()
+            .all(|state| state.borrow().address.ip().is_loopback());
+        let per_second = if is_on_loopback {
+            PER_SECOND_MAX
+        } else {
+            PER_SECOND_IN_LAN_MAX
+        };
         let mut recent = self.queries.recent.lock().await;
-        if recent.len() == PER_SECOND_MAX
+        if recent.len() >= per_second
             && let Some(oldest) = recent.front()
         {
             sleep_until(*oldest + Duration::from_secs(1)).await;

@@ -1,11 +1,12 @@
 //! Asks a router for `router add`, which counts only answers from after its start.
 
-use super::ask::{NoAnswer, ask};
+use super::ask::{NoAnswer, ask, ask_over_tcp};
 use super::compare::Comparer;
 use dns::compare::{Compared, NAMES_MAX};
 use futures::{StreamExt as _, stream};
 use hosts::{Names, RecordName, sort};
 use raft_store::blocking::run_blocking;
+use std::convert::identity;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::task::JoinError;
@@ -78,6 +79,13 @@ impl Comparer {
         let answers = stream::iter(hosts).map(|(name, kind, data)| async move {
             // The first records follow the hosts, and dnsmasq restarts for them. `STEP_TIME` ends the wait.
             let answer = loop {
+                // A forwarder may be an AdGuard Home, whose limit for UDP is also that of the devices.
+                if self.forwards()
+                    && let Some(answer) =
+                        ask_over_tcp(&*self.network, address, &name.hostname, kind, identity).await
+                {
+                    break Ok(answer);
+                }
                 match ask(&*self.network, address, &name.hostname, kind).await {
                     Err(NoAnswer::Connect(_)) => sleep(RESTART_PAUSE).await,
                     answer => break answer,

@@ -2,6 +2,7 @@
 
 mod long_delivery;
 mod queries;
+mod rate_limits;
 mod slow_reloads;
 
 use super::*;
@@ -16,7 +17,7 @@ use publish::resolver_settings::ResolverSettings;
 use raft_store::Applied;
 use std::io;
 use std::sync::Mutex;
-use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering::Relaxed};
 use tokio::io::duplex;
 
 #[derive(Debug, Default)]
@@ -27,6 +28,9 @@ struct Resolver {
     /// Whether the last query had the flag CD.
     had_cd: Mutex<bool>,
     connections: AtomicUsize,
+    drops_udp: AtomicBool,
+    /// Whether it drops UDP on loopback, and refuses TCP there.
+    serves_only_lan: AtomicBool,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -102,7 +106,18 @@ impl Network for Resolver {
         to: std::net::SocketAddr,
         query: &'a [u8],
     ) -> BoxFuture<'a, io::Result<Vec<u8>>> {
-        assert_eq!(to.to_string(), "127.0.0.1:53");
+        let serves_only_lan = self.serves_only_lan.load(Relaxed);
+        if self.drops_udp.load(Relaxed) || (serves_only_lan && to.ip().is_loopback()) {
+            return Box::pin(pending());
+        }
+        assert_eq!(
+            to.to_string(),
+            if serves_only_lan {
+                "10.0.0.1:53"
+            } else {
+                "127.0.0.1:53"
+            }
+        );
         if !query.is_empty() {
             let labels = query[13..query.len() - 5].iter();
             let name = labels.map(|byte| if *byte < b' ' { '.' } else { char::from(*byte) });
@@ -113,9 +128,10 @@ impl Network for Resolver {
         Box::pin(async move { behaviour.reply(query, Transport::Udp).await })
     }
 
-    fn connect<'a>(&'a self, _: &'a str) -> BoxFuture<'a, io::Result<Io>> {
+    fn connect<'a>(&'a self, to: &'a str) -> BoxFuture<'a, io::Result<Io>> {
         self.connections.fetch_add(1, Relaxed);
         let behaviour = self.behaviour.lock().unwrap().clone();
+        let refuses = self.serves_only_lan.load(Relaxed) && to == "127.0.0.1:53";
         let (theirs, mut own) = duplex(1024);
         #[expect(
             clippy::disallowed_methods,
@@ -123,7 +139,10 @@ impl Network for Resolver {
         )]
         tokio::spawn(async move {
             let query = dns_client::read_message(&mut own).await?;
-            let reply = behaviour.reply(&query, Transport::Tcp).await?;
+            let mut reply = behaviour.reply(&query, Transport::Tcp).await?;
+            if refuses {
+                reply = [&query[..2], &[0x81, 5], &query[4..]].concat();
+            }
             dns_client::write_message(&mut own, &reply).await
         });
         Box::pin(async { Ok(Box::new(theirs) as Io) })
@@ -150,10 +169,14 @@ const DB: &str = "db.lan A 10.0.0.7";
 impl Lab {
     /// Runs `test` beside a check on the machine `attic` that has found [`DB`] right, at revision 1.
     async fn run(test: impl AsyncFnOnce(&mut Self)) {
+        Self::run_with(|_| (), test).await;
+    }
+
+    async fn run_with(change: fn(&mut Comparer), test: impl AsyncFnOnce(&mut Self)) {
         let state = watch::Sender::new(ResolverState::new("127.0.0.1:53".parse().unwrap()));
         let resolver = Arc::<Resolver>::default();
         let (applied, settings) = (watch::Sender::default(), watch::Sender::default());
-        let comparer = Comparer {
+        let mut comparer = Comparer {
             own: watch::channel(None).1,
             network: resolver.clone(),
             state: Some(state.clone()),
@@ -180,6 +203,7 @@ impl Lab {
             router: None,
             routers: Default::default(),
         };
+        change(&mut comparer);
         let mut lab = Self {
             comparer: Arc::new(comparer),
             resolver,

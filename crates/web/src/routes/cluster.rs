@@ -10,6 +10,7 @@ use reports::member_changes::{Leader, NodeRemoved};
 use reports::members::ClusterNode;
 use reports::status::Status;
 use serde::Deserialize;
+use std::time::Duration;
 use utoipa::{IntoParams, ToSchema};
 
 /// Show the state of all nodes
@@ -31,10 +32,11 @@ pub(crate) async fn doctor(mut call: Call, _: Query<ReadOptions>) -> Result<Repl
     // A suspended node has no names. The answer then calls them unknown, and has the cause among its problems.
     let shown = call.client.show_failover(None, Consistency::Local).await;
     let names = shown.ok().map(|shown| shown.names);
-    Ok(Reply::json(&client::doctor::examine(
-        &status,
-        names.as_deref(),
-    )))
+    let mut doctor = client::doctor::examine(&status, names.as_deref());
+    // The Setup page asks every few seconds.
+    let age_max = Duration::from_mins(1);
+    client::doctor::try_internet(&mut call.client, &status, age_max, &mut doctor).await?;
+    Ok(Reply::json(&doctor))
 }
 
 /// The next leader.

@@ -230,12 +230,12 @@ fn unexpected_effects_of_a_new_row_get_a_warning() {
         ("*.apps.lan AAAA fd00::9", ""),
         (
             "example.com MX 10 nas.lan",
-            "HIDES_NAME dnsmasq now asks the node for example.com,",
+            "HIDES_NAME the cluster now answers for example.com,",
         ),
         ("www.example.org TXT a", "HIDES_NAME"),
         (
             "*.example.org TXT a",
-            "HIDES_DOMAIN dnsmasq now asks the node for *.example.org,",
+            "HIDES_DOMAIN the cluster now answers for *.example.org,",
         ),
         ("own.example.org TXT a", ""),
         ("www.example.org CNAME nas.lan", ""),

@@ -3,10 +3,12 @@
 use super::System;
 use crate::resolver::container::Network;
 use crate::resolver::find::Resolver;
-use crate::resolver::ports;
+use crate::resolver::{Kind, ports};
 use crate::system::own_node::OwnNode;
+use findings::connection::ResolverKind;
 use reports::failure::Failure;
 use resolving::lan::DEVICE_PORT;
+use resolving::resolver::permitted_address;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use vip::Interfaces;
 
@@ -17,6 +19,8 @@ pub(crate) struct Access {
     pub(crate) is_open: Option<bool>,
     /// The address of another program at port 53, in front of a dnsmasq.
     pub(crate) front: Option<SocketAddr>,
+    /// The kind of that program, if the node checks its answers.
+    pub(crate) front_kind: Option<ResolverKind>,
     /// For a container with its own network: the address of the node, if the machine has it outside of loopback.
     pub(crate) machine: Option<IpAddr>,
 }
@@ -27,6 +31,7 @@ impl Access {
             address,
             is_open: None,
             front: None,
+            front_kind: None,
             machine: None,
         }
     }
@@ -64,6 +69,22 @@ impl Access {
                 access.address = configured.unwrap_or(front);
             }
         }
+        let is_behind = resolver
+            .settings
+            .address()
+            .is_some_and(|own| own.port() != DEVICE_PORT);
+        if is_behind && access.address.port() == DEVICE_PORT {
+            // A program that is only stopped keeps its entry.
+            let known = running_front().or(node.config.connection.front);
+            access.front_kind = known.or(access.front.map(|_| ResolverKind::Other));
+        }
+        let asked = access
+            .front_kind
+            .unwrap_or(resolver.kind.profile().config_kind);
+        if asked == ResolverKind::AdGuard && typed.is_none() {
+            let network = node_config::Environment::real().network;
+            access.address = permitted_address(&*network, access.address, node.lan_address()).await;
+        }
         if !resolver.kind.is_detected() || !system.idle_hooks.is_empty() {
             access.is_open = Some(is_open(access.address).await);
         }
@@ -94,6 +115,18 @@ impl Access {
             ..Self::at(address)
         }
     }
+}
+
+/// The known program that runs here with port 53 in its settings.
+fn running_front() -> Option<ResolverKind> {
+    let kinds = [Kind::AdGuard, Kind::PiHole, Kind::Unbound].into_iter();
+    let mut running = kinds.filter_map(|kind| Resolver::find(Some(kind)));
+    let front = running.find(|resolver| {
+        resolver
+            .address()
+            .is_some_and(|address| address.port() == DEVICE_PORT)
+    })?;
+    Some(front.kind.profile().config_kind)
 }
 
 async fn is_open(address: SocketAddr) -> bool {

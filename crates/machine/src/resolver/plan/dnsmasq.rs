@@ -1,7 +1,6 @@
 //! The steps for each resolver with a dnsmasq, in their order.
 
 use super::Planner;
-use crate::resolver::pinning;
 use dns::local_domain::{self, Safety};
 use hosts::Hostname;
 use reports::failure::Failure;
@@ -15,9 +14,8 @@ impl Planner<'_> {
             return Ok(());
         }
         self.note_separate_network();
-        for line in &facts.remote.upstream_lines {
-            self.rule(line.clone(), pinning::WHY);
-        }
+        self.upstream_steps();
+        self.site_rules();
         self.note_front();
         self.plan.notes.extend(facts.installation.limit.clone());
 
@@ -50,7 +48,7 @@ impl Planner<'_> {
             return;
         };
         let kind = facts.resolver.kind;
-        let advice = if facts.access.address == front {
+        let advice = if facts.access.address.port() == front.port() {
             format!(
                 "let it forward the domains of your names to {own}, or check only {kind} with `--address {own}`"
             )

@@ -69,6 +69,9 @@ impl Planner<'_> {
             text += "only_zones = true\n";
         }
         text += &format!("kind = \"{}\"\n", kind.profile().config_kind.as_str());
+        if let Some(front) = facts.access.front_kind {
+            text += &format!("front = \"{}\"\n", front.as_str());
+        }
         if let Some(obstacle) = self.lasting_obstacle() {
             text += &format!("obstacle = \"{}\"\n", obstacle.as_str());
         }
@@ -100,6 +103,11 @@ impl Planner<'_> {
             self.only_zones_key(only_zones);
         }
         self.kind_key();
+        match facts.access.front_kind {
+            same if same == config.connection.front => {}
+            Some(front) => self.set_key("resolver", "front", quoted(front.as_str())),
+            None => self.remove_key("resolver", "front"),
+        }
         match self.lasting_obstacle() {
             same if same == config.connection.obstacle => {}
             Some(obstacle) => self.set_key("resolver", "obstacle", quoted(obstacle.as_str())),

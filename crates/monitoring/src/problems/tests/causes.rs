@@ -242,3 +242,17 @@ fn no_resolver_gets_the_remedy_of_another() {
     assert!(!remedy_of("pihole", true, false).contains("AdGuard"));
     assert!(remedy_of("adguard", false, false).contains("AdGuard"));
 }
+
+#[test]
+fn a_closed_port_names_the_program_in_front_of_dnsmasq() {
+    let survey = survey(|survey| {
+        stop_dnsmasq(survey);
+        node(survey, 2).shell.get_or_insert_default().resolver_front = "adguard".into();
+    });
+    let problem = survey.problems().swap_remove(0);
+    assert!(
+        problem.fact.starts_with("AdGuard Home is stopped"),
+        "{problem:?}"
+    );
+    assert!(!format!("{:?}", problem.remedy).contains("dnsmasq"));
+}

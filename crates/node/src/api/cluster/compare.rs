@@ -26,6 +26,9 @@ use tonic::{Request, Response, Status};
 /// Timeout of a comparison, whose queries may wait for their turn and for an upstream server.
 const COMPARE_TIME: Duration = Duration::from_secs(15);
 
+/// The same for the Internet name, which has 2 s. `doctor` must not wait long for a node that has just failed.
+const INTERNET_TIME: Duration = Duration::from_secs(5);
+
 impl ClusterApi {
     pub(super) async fn compare_everywhere(
         &self,
@@ -38,7 +41,12 @@ impl ClusterApi {
         let (call, request) = Call::open(request, permission)?;
         names(&request)?;
         let caller = metadata::deadline(&call.metadata, limits::CALL_TIME_MAX);
-        let deadline = before(caller).min(Instant::now() + COMPARE_TIME);
+        let time = if request.internet {
+            INTERNET_TIME
+        } else {
+            COMPARE_TIME
+        };
+        let deadline = before(caller).min(Instant::now() + time);
         let _permit = self.hosts.stream_permit(&call).await?;
         let (handles, cluster, request) = (&self.handles, &self.cluster, &request);
         let members = handles.members.nodes();
@@ -86,7 +94,9 @@ pub(in crate::api) async fn compare_here(
         });
     }
     // The comparison that follows a change has no names. It must not wait for a silent router, or fill a cache.
-    routers.retain(|it| !request.names.is_empty() || (it.follows_changes() && !it.forwards()));
+    if request.names.is_empty() && !request.internet {
+        routers.retain(|router| router.follows_changes() && !router.forwards());
+    }
     let one = |comparer| compare_one(comparer, handles, cluster, request, deadline);
     let routers = try_join_all(routers.iter().map(|it| one(&**it)));
     let (own, routers) = try_join(one(comparer), routers).await?;
@@ -120,6 +130,12 @@ async fn compare_one(
         Some(router) => (0, router.name.clone()),
         None => (handles.id, handles.members.own.name.clone()),
     };
+    if request.internet {
+        let age_max = Duration::from_secs(request.age_seconds_max);
+        let asked = timeout_at(before(deadline), comparer.upstream_answers(age_max)).await;
+        comparison.upstream_answers = asked.ok().flatten();
+        return Ok(comparison);
+    }
     let published = &cluster.board().published;
     let is_witness = comparer.router.is_none() && published.borrow().path.as_os_str().is_empty();
     let compared = async {

@@ -3,7 +3,7 @@
 use super::*;
 
 #[tokio::test(start_paused = true)]
-async fn only_a_truncated_answer_leads_to_a_tcp_connection() {
+async fn a_resolver_that_replies_gets_a_tcp_connection_only_for_a_truncated_answer() {
     Lab::run(async |lab| {
         sleep(Duration::from_secs(100)).await;
         assert_eq!(lab.resolver.connections.load(Relaxed), 0);
