@@ -29,6 +29,9 @@ pub trait User: Observer {
     /// Asks a question whose default answer is yes.
     async fn agrees(&self, question: &str) -> Result<bool, Failure>;
 
+    /// Asks for a line, which is empty at the end of the input.
+    async fn line(&self, question: &str) -> Result<String, Failure>;
+
     /// Asks for a line without showing it. The line is empty at the end of the input.
     async fn secret(&self, question: &str) -> Result<String, Failure>;
 

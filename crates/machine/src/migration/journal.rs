@@ -1,5 +1,6 @@
 //! The journal of a resolver's migrations: one private JSON file, which each write replaces and flushes.
 
+use super::adguard::RewritesStart;
 use super::first_read::FirstRead;
 use super::marker::Marker;
 use super::saved_rows::SavedRow;
@@ -68,7 +69,7 @@ pub(super) struct Move {
     /// The entries that this removal has written for those that have returned only in part.
     #[serde(default)]
     pub(super) remainders: Vec<String>,
-    /// Whether the user has chosen to share Pi-hole's list.
+    /// Whether the user has chosen to share the resolver's list.
     #[serde(default)]
     pub(super) starts_sharing: bool,
     /// Present once the node may share it.
@@ -77,6 +78,9 @@ pub(super) struct Move {
     /// Present from then on, also after `--unshare`.
     #[serde(default)]
     pub(super) first_read: Option<FirstRead>,
+    /// As `list_start`, for AdGuard Home.
+    #[serde(default)]
+    pub(super) rewrites_start: Option<RewritesStart>,
 }
 
 /// The lease file of a dnsmasq.
@@ -147,6 +151,7 @@ impl Move {
             starts_sharing: false,
             list_start: None,
             first_read: None,
+            rewrites_start: None,
         }
     }
 }

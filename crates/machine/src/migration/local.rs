@@ -114,7 +114,7 @@ impl Place for LocalResolver {
     ) -> Result<(), Failure> {
         // The node and this command must not write pihole.toml together. The status reports a list that the node has given up.
         if OwnNode::find()?.config.shared_list.is_some() {
-            super::sharing::until_at_rest(client, revision).await?;
+            super::sharing::until_at_rest(client, None, revision).await?;
         }
         Ok(())
     }

@@ -1,5 +1,6 @@
 //! The resolver whose entries a migration moves: that of this machine, or that of a router.
 
+use super::adguard::AdGuard;
 use dns_compare::{Server, Source};
 use migrate::entries::{self, Cluster, Plan, SettingsFile};
 use reports::failure::{Failure, reasons};
@@ -11,6 +12,11 @@ use std::path::PathBuf;
 pub trait Place {
     /// Its name in messages, such as `Pi-hole`.
     fn name(&self) -> String;
+
+    /// Itself, if its entries are DNS rewrites, which are always shared.
+    fn as_adguard(&self) -> Option<&AdGuard> {
+        None
+    }
 
     /// Its files and its process.
     fn target(&self) -> &impl Target;

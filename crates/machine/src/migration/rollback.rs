@@ -256,7 +256,9 @@ impl<P: Place, U: User> Migration<'_, P, U> {
 
     /// Leaves the resolver connected if it serves names that the cluster has got after the migration.
     async fn keep_needed_connection(&mut self, record: &mut Move) -> Result<(), Failure> {
+        // Without its list, an AdGuard Home does not follow the cluster.
         if record.phase != Phase::Done
+            || self.report.is_adguard
             || record.connection_after.as_ref() == Some(&record.connection_before)
         {
             return Ok(());
@@ -291,7 +293,7 @@ impl<P: Place, U: User> Migration<'_, P, U> {
         Err(Failure::of(reasons::DECLINED, "nothing was changed"))
     }
 
-    const fn is_later_run(&self) -> bool {
+    pub(super) const fn is_later_run(&self) -> bool {
         self.arguments.undo || self.report.resumed
     }
 

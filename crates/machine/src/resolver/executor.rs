@@ -148,7 +148,8 @@ impl<'a> Executor<'a> {
 
         // From here on, the change stays.
         self.to.remove_directories(self.from)?;
-        let records = verify::port_answer(plan).await;
+        let has_rewrites = self.node.config.resolver_rewrites().is_some();
+        let records = verify::port_answer(plan, has_rewrites).await;
         let was_asked = !plan.resolver.settings.is_only_for_dhcp() && !plan.is_unreachable;
         Ok(Executed {
             restarted: self.restarted_names(),
@@ -400,4 +401,4 @@ impl<'a> Executor<'a> {
 }
 
 /// The time for the connections of this command to close.
-const CLOSE_TIME: Duration = Duration::from_millis(100);
+pub(super) const CLOSE_TIME: Duration = Duration::from_millis(100);

@@ -2,6 +2,8 @@
 
 mod access;
 pub(super) mod cluster;
+pub(super) mod site;
+pub(super) mod upstream;
 
 pub(super) use access::Access;
 
@@ -11,7 +13,7 @@ use super::editors::pihole::lines::PiHoleLines;
 use super::files::published;
 use super::find::Resolver;
 use super::kinds::unbound::UnboundFacts;
-use super::{Connect, DNS_PORT, Kind, files, leases, pinning, settings};
+use super::{Connect, DNS_PORT, Kind, files, leases, settings};
 use crate::system::{is_openwrt, own_node::OwnNode, service::missing_park_line};
 use client::client_files::unusable;
 use dns::local_domain::Served;
@@ -20,10 +22,12 @@ use hosts::{Host, Hostname};
 use node_config::image::is_image;
 use publish::container::{Delivery, Originals};
 use reports::failure::Failure;
+use site::Site;
 use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr, TcpListener, UdpSocket};
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
+use upstream::Upstream;
 
 /// The input of the planner.
 pub(crate) struct Facts<'a> {
@@ -52,6 +56,8 @@ pub(crate) struct Installation {
     pub(super) limit: Option<String>,
     /// Whether procd runs it in a jail.
     pub(super) is_jailed: bool,
+    /// Whether the connection precedes the sharing of its DNS rewrites, and so needs no way for the names.
+    pub(super) starts_sharing: bool,
     pub(super) pihole_lines: Option<PiHoleLines>,
     pub(super) unbound: UnboundFacts,
 }
@@ -87,8 +93,9 @@ pub(super) struct System {
 /// The answers of other machines. Each can take seconds, so it is asked for only if a step depends on it.
 #[derive(Default)]
 pub(super) struct Remote {
-    /// The lines for `--pin-upstream`.
-    pub(super) upstream_lines: Vec<String>,
+    /// The change of the upstream servers.
+    pub(super) upstream: Upstream,
+    pub(super) site: Site,
     /// The domains in which the upstream servers seem to have names.
     pub(super) served: Vec<Served>,
     /// The records of the cluster.
@@ -160,6 +167,11 @@ impl<'a> Facts<'a> {
             facts.remote = Remote::ask(&facts, wanted).await?;
         }
         Ok(facts)
+    }
+
+    /// Whether this is the first connection of a resolver that serves no DHCP, so that it may take the settings of its site.
+    pub(super) fn is_new(&self) -> bool {
+        self.node.config.resolver.is_none() && !self.resolver.settings.has_dhcp()
     }
 
     /// Whether the resolver and the node see the same files.
@@ -272,6 +284,9 @@ impl Remote {
         {
             remote.other_ports = cluster::other_ports(config).await;
         }
+        if wanted.follows_site || wanted.pin_upstream {
+            remote.site = Site::ask(config).await;
+        }
         if facts.resolver.kind == Kind::Unbound {
             remote.records = Some(cluster::records().await);
             let forwarders = &facts.installation.unbound.forwarders;
@@ -284,17 +299,13 @@ impl Remote {
         }
 
         // The servers that are about to be pinned are the ones to ask for their domains.
-        let mut settings = facts.resolver.settings.clone();
-        if wanted.pin_upstream {
-            remote.upstream_lines = pinning::lines(
-                facts.node,
-                &settings,
-                &wanted.upstream,
-                &wanted.inherited_upstream,
-            )
-            .await?;
-            settings.extend(Settings::of_file(&remote.upstream_lines.join("\n")));
-        }
+        remote.upstream = Upstream::choose(facts, wanted, &remote.site).await?;
+        let Upstream { added, removed, .. } = &remote.upstream;
+        let mut settings = facts
+            .resolver
+            .settings
+            .only(|option| !removed.contains(&option.to_string()));
+        settings.extend(Settings::of_file(&added.join("\n")));
         if !wanted.no_local {
             remote.served = settings::served(&settings, facts.access.address).await;
         }

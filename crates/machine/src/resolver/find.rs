@@ -49,7 +49,7 @@ impl Resolver {
             .find(|server| server.settings.is_only_for_dhcp())
     }
 
-    pub(super) fn native(kind: Kind) -> Option<Self> {
+    pub(crate) fn native(kind: Kind) -> Option<Self> {
         Some(Self {
             kind,
             settings: kind.adapter().running()?,

@@ -46,7 +46,7 @@ pub(crate) async fn offer(
     if config.is_witness || (config.resolver.is_some() && !is_ordered) {
         return Ok(Offered::default());
     }
-    let Some(mut resolver) = Resolver::find(None) else {
+    let Some(resolver) = Resolver::find(None) else {
         return is_ordered
             .then(not_found)
             .map_or(Ok(Offered::default()), Err);
@@ -54,7 +54,11 @@ pub(crate) async fn offer(
     let kind = resolver.kind;
     let command = format!(
         "{kind} runs on this machine. Connect it to the node:\n  {}",
-        user_command::spelled("router-hosts dns connect --apply")
+        user_command::spelled(if kind == super::Kind::AdGuard {
+            "router-hosts migrate"
+        } else {
+            "router-hosts dns connect --apply"
+        })
     );
     if !is_ordered && !user.is_present() {
         user.note(&command);
@@ -68,11 +72,12 @@ pub(crate) async fn offer(
         before_change().await;
     }
     let _sync_note = SyncNote::watch(user);
-    // The plan asks the upstream server about the domains, so that server must not be the cluster.
-    if is_ordered && pinning::leave_loop(&node, inherited, user).await {
-        resolver = Resolver::find(None).ok_or_else(not_found)?;
-    }
-    let plan = make_plan(&node, resolver, &Connect::default(), &[]).await?;
+    let arguments = Connect {
+        follows_site: true,
+        inherited_upstream: inherited.unwrap_or_default().to_vec(),
+        ..Connect::default()
+    };
+    let plan = make_plan(&node, resolver, &arguments, &[]).await?;
     let mut report = plan.report();
     if !is_ordered {
         if plan.obstacle.is_some() {
@@ -98,7 +103,7 @@ pub(crate) async fn offer(
     report.notes.retain(|note| !is_elsewhere(note));
     report.summary().lines().for_each(|line| user.note(line));
     let short_names = ShortNameCheck::begin().await;
-    let applied = apply(&node, &plan, &Connect::default()).await?;
+    let applied = apply(&node, &plan, &arguments).await?;
     short_names.warn(user).await;
     let planned_notes = plan.report().notes;
     for note in &applied.notes {
@@ -111,9 +116,10 @@ pub(crate) async fn offer(
         true => details.push(applied.result()),
         false => user.note(&applied.result()),
     }
-    match is_ordered {
-        true => pinning::remember(user).await,
-        false => pinning::offer(user).await?,
+    if let Some(lack) = &plan.upstream.lack {
+        pinning::ask_for_server(lack, user).await?;
+    } else if inherited.is_some() {
+        pinning::pin_if_at_risk(user).await;
     }
     Ok(Offered {
         connected: applied.is_confirmed.then(|| kind.to_string()),

@@ -2,11 +2,14 @@
 
 use super::additions::Additions;
 use super::executor::Executor;
+use super::facts::Facts;
+use super::find::Resolver;
 use super::plan::Plan;
-use super::{Connect, chosen_resolver, make_plan, not_found};
+use super::{Connect, Kind, chosen_resolver, make_plan, not_found};
 use crate::system::flash_copy;
 use crate::system::own_node::{OwnNode, config_path};
 use reports::failure::{Failure, reasons};
+use std::net::SocketAddr;
 
 /// Whether a step is missing.
 ///
@@ -34,6 +37,26 @@ pub(crate) async fn connect() -> Result<Option<String>, Failure> {
         Err(failed) if failed.left_to_user.is_some() => Ok(failed.left_to_user),
         Err(failed) => Err(failed.failure),
     }
+}
+
+/// As [`is_needed`], for the AdGuard Home at `address`, whose rewrites will be shared.
+pub(crate) async fn is_needed_for_rewrites(address: SocketAddr) -> Result<bool, Failure> {
+    Ok(plan_for_rewrites(&OwnNode::find()?, address)
+        .await?
+        .lacks_connection())
+}
+
+/// As [`connect`]. It asks for no name, because the list lacks the cluster's names so far.
+pub(crate) async fn connect_for_rewrites(address: SocketAddr) -> Result<Option<String>, Failure> {
+    let node = OwnNode::find()?;
+    let plan = plan_for_rewrites(&node, address).await?;
+    let before = Additions::read(&node.path)?;
+    let after = before.with(&plan.steps, plan.store);
+    let (_, left_to_user) = Executor::new(&node, &before, &after)
+        .follow_records()
+        .await?;
+    super::ports::until_started(&node.config.listen).await?;
+    Ok(left_to_user)
 }
 
 /// The present additions, as a text for [`restore`].
@@ -65,6 +88,17 @@ async fn plan(node: &OwnNode) -> Result<Plan, Failure> {
         Some(obstacle) => Err(Failure::of(reasons::RESOLVER_MANUAL, obstacle)),
         None => Ok(plan),
     }
+}
+
+async fn plan_for_rewrites(node: &OwnNode, address: SocketAddr) -> Result<Plan, Failure> {
+    let arguments = Connect {
+        address: node.config.resolver.is_none().then_some(address),
+        ..Connect::default()
+    };
+    let resolver = Resolver::find(Some(Kind::AdGuard)).ok_or_else(not_found)?;
+    let mut facts = Facts::gather(node, resolver, &arguments).await?;
+    facts.installation.starts_sharing = true;
+    Plan::new(&facts, &arguments, &[])
 }
 
 fn unusable(cause: serde_json::Error) -> Failure {

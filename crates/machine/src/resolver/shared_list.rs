@@ -217,9 +217,11 @@ pub(crate) fn service_of(node: &OwnNode) -> Result<Service, Failure> {
     })
 }
 
-async fn restart(node: &OwnNode, service: Service) -> Result<(), Failure> {
-    // Pi-hole needs the node for wildcards.
+pub(super) async fn restart(node: &OwnNode, service: Service) -> Result<(), Failure> {
+    // The resolver may need the node for wildcards.
     let _hand_over = HandOver::begin();
+    // The node would wait 5 s for a connection that this command has only just dropped.
+    tokio::time::sleep(super::executor::CLOSE_TIME).await;
     service.reload()?;
     service.restart()?;
     until_started(&node.config.listen).await

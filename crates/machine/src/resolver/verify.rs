@@ -62,7 +62,7 @@ pub(super) async fn lasting_loss(earlier: Answers, address: SocketAddr) -> Optio
 
 /// Asks for the name that only the DNS port has, and returns the result as a further sentence. A wrong answer restores
 /// nothing: the hosts resolve, and the user may have yet to add a rule.
-pub(super) async fn port_answer(plan: &Plan) -> Result<String, String> {
+pub(super) async fn port_answer(plan: &Plan, has_rewrites: bool) -> Result<String, String> {
     let Some(sample) = &plan.sample else {
         return Ok(String::new());
     };
@@ -72,7 +72,9 @@ pub(super) async fn port_answer(plan: &Plan) -> Result<String, String> {
         // Only dnsmasq waits for a file of the node.
         deadline += ANSWER_TIME;
     }
-    let names = if plan.zones.is_some() && plan.resolver.container.is_some() {
+    let names = if has_rewrites {
+        "Records that its rewrites lack"
+    } else if plan.zones.is_some() && plan.resolver.container.is_some() {
         "The names of the cluster"
     } else {
         "Wildcards and other records"

@@ -1,6 +1,7 @@
 //! Arguments of `migrate`.
 
 use clap::Args;
+use std::path::PathBuf;
 
 /// Arguments of `migrate`.
 #[derive(Args, Debug)]
@@ -8,6 +9,12 @@ pub(crate) struct Migrate {
     /// Move the entries of this router with a copy; your ssh logs in once
     #[arg(long, value_name = "NAME")]
     pub(crate) router: Option<String>,
+    /// Share the DNS rewrites of the AdGuard Home with this web interface
+    #[arg(long, conflicts_with = "router")]
+    pub(crate) url: Option<String>,
+    /// A file with the line USER:PASSWORD for AdGuard Home
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["router", "unshare"])]
+    pub(crate) login_file: Option<PathBuf>,
     /// Give the resolver its entries back, and undo the import
     #[arg(long)]
     pub(crate) undo: bool,
@@ -23,7 +30,7 @@ pub(crate) struct Migrate {
     /// Share Pi-hole's Local DNS Records: its users can then change the cluster's hosts
     #[arg(long, conflicts_with_all = ["undo", "router"])]
     pub(crate) share: bool,
-    /// Only stop sharing that list; its rows stay
+    /// Only stop sharing the list of Pi-hole or AdGuard Home; its rows stay
     #[arg(long, conflicts_with_all = ["undo", "router", "share", "dry_run", "accept_differences"])]
     pub(crate) unshare: bool,
 }
@@ -31,7 +38,7 @@ pub(crate) struct Migrate {
 pub(crate) const HELP: &str = "\
 Run it as root on the machine of dnsmasq, Pi-hole or Unbound. It saves the answers of the
 resolver, imports its entries as one change, connects it, disables the old entries,
-restarts it, and asks again.
+restarts it, and asks again. AdGuard Home keeps its DNS rewrites, and shares them.
 
 If an answer differs, it shows both answers and rolls everything back, with exit status 3,
 unless you accept the differences. After an interruption, run it again.
@@ -41,4 +48,5 @@ Examples:
   router-hosts migrate
   router-hosts migrate --share --yes
   router-hosts migrate --router 192.168.1.2
+  router-hosts migrate --url http://192.168.1.3:3000
   router-hosts migrate --undo";

@@ -1,4 +1,6 @@
 //! AdGuard Home. It reads the /etc/hosts beside it, and gets all else by a forwarding rule that the user adds.
+//!
+//! With shared rewrites, it needs neither. The rule then adds what the list cannot have.
 
 use super::{Adapter, Kind, Profile, unknown_service};
 use crate::resolver::facts::{Facts, Installation};
@@ -58,7 +60,7 @@ impl Adapter for AdGuard {
     }
 
     fn obstacle(&self, facts: &Facts<'_>) -> Option<String> {
-        if !facts.shares_files() {
+        if !facts.shares_files() || has_rewrites(facts) {
             return None;
         }
         let is_unread = facts.unread_hosts_file().is_some();
@@ -73,15 +75,26 @@ impl Adapter for AdGuard {
     }
 
     fn plan(&self, planner: &mut Planner<'_>) -> Result<(), Failure> {
-        let only_zones = !planner.facts.shares_files();
+        let facts = planner.facts;
+        let only_zones = !facts.shares_files() && !has_rewrites(facts);
         planner.refuse_dnsmasq_flags()?;
-        planner.resolver_table(only_zones);
-        if !only_zones {
-            planner.note(WATCHES_HOSTS);
+        if has_rewrites(facts) {
+            // An earlier connection by the rule counts again when the sharing ends.
+            planner.resolver_table(facts.node.config.resolver_gets_only_zones);
+        } else {
+            planner.resolver_table(only_zones);
+            planner.note(SHARING);
+            if !only_zones {
+                planner.note(WATCHES_HOSTS);
+            }
         }
         planner.remove_earlier_dnsmasq();
         planner.remove_earlier_unbound();
         planner.hosts_file_steps();
+        if facts.installation.starts_sharing {
+            planner.dhcp_steps_without_names();
+            return Ok(());
+        }
 
         let table = planner.port_table(&[])?;
         if let Some(port) = planner.open_port(table, only_zones)? {
@@ -91,6 +104,8 @@ impl Adapter for AdGuard {
                     "Add `{rule}` to the upstream DNS servers of AdGuard Home. It gets the names only from the node, so they do \
                      not resolve there while the node is stopped."
                 )
+            } else if has_rewrites(facts) {
+                format!("For the names and records that its rewrites lack, add `{rule}` to its upstream DNS servers.")
             } else {
                 format!("For wildcards and other records, add `{rule}` to its upstream DNS servers.")
             });
@@ -120,8 +135,15 @@ pub(super) fn forwarding_rule(port: &Port) -> String {
     format!("[/{}/]{}", port.domains().join("/"), port.server)
 }
 
-const ON_OPENWRT: &str = "On OpenWrt, AdGuard Home cannot follow the hosts file: run `router-hosts dns connect other --apply`, \
-    and add the rule that this command prints";
+fn has_rewrites(facts: &Facts<'_>) -> bool {
+    facts.installation.starts_sharing || facts.node.config.resolver_rewrites().is_some()
+}
+
+const SHARING: &str =
+    "`router-hosts migrate` shares the names as its DNS rewrites instead, which needs no rule.";
+
+const ON_OPENWRT: &str = "On OpenWrt, AdGuard Home cannot follow the hosts file: share its DNS rewrites with \
+    `router-hosts migrate`";
 
 const WATCHES_HOSTS: &str = "AdGuard Home watches /etc/hosts and needs no hook. Devices keep its answers for 10 s, and get these \
     names only while filtering is enabled for them.";

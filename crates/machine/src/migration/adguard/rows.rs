@@ -1,0 +1,218 @@
+//! What a migration and its undo do with DNS rewrites. All functions are pure.
+
+use dns_compare::Source;
+use hosts::{Host, HostFields, RecordType};
+use migrate::entries::{Plan, Remark};
+use resolving::adguard::{Row, rows::shareable};
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
+use std::net::IpAddr;
+
+/// A list without its markers.
+pub(super) type Rewrites = BTreeSet<Row>;
+
+pub(super) fn rewrites_of(list: &[Row]) -> Rewrites {
+    list.iter()
+        .filter(|row| row.marker().is_none())
+        .cloned()
+        .collect()
+}
+
+/// The list just before and just after the node has begun to share it.
+#[derive(Serialize, Deserialize)]
+pub(in crate::migration) struct RewritesStart {
+    rows: Rewrites,
+    /// They identify the node's rows if its first write has failed half-way.
+    cluster_names: BTreeSet<String>,
+    pub(super) first_written: Option<Rewrites>,
+}
+
+impl RewritesStart {
+    pub(super) fn of(list: &[Row], cluster: &[Host]) -> Self {
+        Self {
+            rows: rewrites_of(list),
+            cluster_names: cluster.iter().flat_map(|row| names_of(row)).collect(),
+            first_written: None,
+        }
+    }
+
+    /// The earlier rows, with the changes since the first write. A list without a marker is a copy, and deletes nothing.
+    pub(super) fn restored(&self, present: &[Row]) -> Rewrites {
+        let mut listed = rewrites_of(present);
+        let Some(written) = &self.first_written else {
+            listed.retain(|row| !self.cluster_names.contains(&row.domain));
+            return &self.rows | &listed;
+        };
+        let with_added = &self.rows | &(&listed - written);
+        if present.iter().all(|row| row.marker().is_none()) {
+            return with_added;
+        }
+        &with_added - &(written - &listed)
+    }
+}
+
+/// The import of the rewrites that the node would share. The node alone would drop a name that an undo has deleted.
+pub(super) fn plan(list: &[Row], cluster: &[Host]) -> Plan {
+    let mut plan = Plan::default();
+    let shared = shareable(
+        list,
+        &Vec::from_iter(cluster.iter().map(|row| row.fields.clone())),
+    );
+    for (line, row) in (1..).zip(list) {
+        if !row.enabled || row.marker().is_some() {
+            continue;
+        }
+        let Some(fields) = fields_of(row) else {
+            plan.kept
+                .push(remark(line, row, "only AdGuard Home has such rules"));
+            continue;
+        };
+
+        let rivals = Vec::from_iter(cluster.iter().filter(|other| are_rivals(other, &fields)));
+        if let Some(same) = rivals
+            .iter()
+            .find(|other| other.enabled && other.data == fields.data)
+        {
+            plan.shared.insert(same.id);
+        } else if let Some(other) = rivals.first() {
+            // A list has the CNAMEs of the cluster as addresses. The comparison finds a wrong one.
+            if !is_cname(other) || is_cname(&fields) {
+                let state = if other.enabled { "" } else { ", disabled" };
+                plan.conflicts.push(remark(
+                    line,
+                    row,
+                    format!("the cluster has {}{state}", other.data),
+                ));
+            }
+            continue;
+        } else if !shared.contains(&fields) {
+            let why = if is_cname(&fields) {
+                "the cluster takes a CNAME only to its own names, and without other rules for that name"
+            } else {
+                "other resolvers could not combine it with its exception or CNAME"
+            };
+            plan.kept.push(remark(line, row, why));
+            continue;
+        } else if plan.rows.iter().all(|(_, other)| *other != fields) {
+            plan.rows.push((None, fields.clone()));
+        }
+
+        if fields.data.is_wildcard() {
+            plan.counts.wildcards += 1;
+        } else if fields.is_record() {
+            plan.counts.cnames += 1;
+        } else {
+            plan.counts.hosts += 1;
+        }
+    }
+    plan
+}
+
+/// The list in the syntax from which the comparison takes its questions.
+pub(super) fn source(list: &[Row]) -> Source {
+    let mut text = String::new();
+    for row in list.iter().filter(|row| row.marker().is_none()) {
+        text += &if row.answer.parse::<IpAddr>().is_ok() {
+            format!("{} {}\n", row.answer, row.domain)
+        } else if row.is_exception() {
+            format!("name: {}\n", row.domain)
+        } else {
+            format!("cname: {} {}\n", row.domain, row.answer)
+        };
+    }
+    Source {
+        file: LIST.to_owned(),
+        text,
+    }
+}
+
+/// Its names as rewrites spell them.
+pub(super) fn names_of(row: &HostFields) -> Vec<String> {
+    let prefix = if row.data.is_wildcard() { "*." } else { "" };
+    row.names()
+        .map(|name| format!("{prefix}{}", name.as_str()))
+        .collect()
+}
+
+fn fields_of(row: &Row) -> Option<HostFields> {
+    let entry = row.entry()?;
+    let kind = match entry.value.parse() {
+        Ok(IpAddr::V4(_)) => "A",
+        Ok(IpAddr::V6(_)) => "AAAA",
+        Err(_) => "CNAME",
+    };
+    HostFields::parse_record(&entry.name, kind, &entry.value).ok()
+}
+
+/// Whether a row of the cluster answers the same question as a rewrite.
+fn are_rivals(row: &HostFields, rewrite: &HostFields) -> bool {
+    row.names().any(|name| *name == rewrite.hostname)
+        && row.data.is_wildcard() == rewrite.data.is_wildcard()
+        && (row.data.kind() == rewrite.data.kind() || is_cname(row) || is_cname(rewrite))
+}
+
+fn is_cname(row: &HostFields) -> bool {
+    row.data.kind() == RecordType::CNAME
+}
+
+fn remark(line: u32, row: &Row, why: impl Into<String>) -> Remark {
+    Remark {
+        path: LIST.to_owned(),
+        line,
+        text: format!("{} {}", row.domain, row.answer),
+        why: why.into(),
+    }
+}
+
+const LIST: &str = "DNS rewrites";
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn list(text: &str) -> Vec<Row> {
+        let pairs = text.split(", ").filter_map(|row| row.split_once(' '));
+        pairs
+            .map(|(domain, answer)| Row {
+                domain: domain.to_owned(),
+                answer: answer.to_owned(),
+                enabled: true,
+            })
+            .collect()
+    }
+
+    #[test]
+    fn a_rewrite_is_imported_only_if_other_resolvers_can_answer_it() {
+        let plan = plan(
+            &list(
+                "files.lan nas.lan, nas.lan 10.0.0.8, nas.lan 10.0.0.8, *.apps.lan files.lan, _acme.apps.lan A, \
+                 out.lan example.org, a.lan b.lan, b.lan a.lan, *.example.com 10.0.0.9, www.example.com A",
+            ),
+            &[],
+        );
+        let imported = Vec::from_iter(plan.rows.iter().flat_map(|(_, row)| names_of(row)));
+        assert_eq!(imported, ["files.lan", "nas.lan", "*.apps.lan"]);
+        assert_eq!(plan.kept.len(), 6);
+    }
+
+    #[test]
+    fn an_undo_takes_the_first_write_back_and_keeps_later_edits() {
+        let mut start = RewritesStart::of(&list("own 10.0.0.1, replaced 10.0.0.2"), &[]);
+        start.cluster_names = ["replaced", "theirs"].map(str::to_owned).into();
+        let later = "replaced 10.0.0.3, theirs 10.0.0.4, new 10.0.0.5";
+        let all = rewrites_of(&list("own 10.0.0.1, replaced 10.0.0.2, new 10.0.0.5"));
+        assert_eq!(start.restored(&list(later)), all);
+
+        start.first_written = Some(rewrites_of(&list(
+            "own 10.0.0.1, replaced 10.0.0.3, theirs 10.0.0.4",
+        )));
+        assert_eq!(start.restored(&list(later)), all);
+        let marked = list(&format!(
+            "{later}, 1.2.shared-by.router-hosts.invalid 0.0.0.0"
+        ));
+        assert_eq!(
+            start.restored(&marked),
+            rewrites_of(&list("replaced 10.0.0.2, new 10.0.0.5"))
+        );
+    }
+}

@@ -1,0 +1,143 @@
+//! The choice, the step and the reversal of [`crate::migration::sharing`] for an AdGuard Home.
+
+use super::rows::{RewritesStart, rewrites_of};
+use super::{AdGuard, limits};
+use crate::User;
+use crate::migration::journal::Move;
+use crate::migration::sharing::require_current;
+use crate::migration::{Migration, Place, cluster, steps};
+use crate::resolver::files;
+use crate::resolver::shared_rewrites::{login, start_sharing, stop_sharing, table_of};
+use crate::system::own_node::OwnNode;
+use client::signals::Interrupt;
+use hosts::{Hostname, RecordType};
+use node_config::Environment;
+use node_config::config::SharedRewrites;
+use reports::failure::{Failure, reasons};
+
+impl<P: Place, U: User> Migration<'_, P, U> {
+    /// Collects what the user must know. A list that is shared already only gets its new login.
+    pub(in crate::migration) async fn choose_rewrites(
+        &mut self,
+        adguard: &AdGuard,
+    ) -> Result<(), Failure> {
+        if adguard.was_shared {
+            return self.renew_login(adguard).await;
+        }
+        if adguard
+            .setting("rewrite/settings", "enabled")
+            .await?
+            .as_bool()
+            == Some(false)
+        {
+            let message = format!("{} has its DNS rewrites switched off", adguard.name());
+            return Err(Failure::of(reasons::RESOLVER_MANUAL, message).hint(
+                "enable them under Filters > DNS rewrites, then run `router-hosts migrate` again",
+            ));
+        }
+        self.report.starts_sharing = true;
+        self.report.limits = limits::Home::read(adguard, self.client).await?.limits();
+        Ok(())
+    }
+
+    async fn renew_login(&mut self, adguard: &AdGuard) -> Result<(), Failure> {
+        if self.arguments.dry_run {
+            return Ok(());
+        }
+        let table = &adguard.table;
+        if adguard.login.is_some()
+            && (table.login_file.is_none() || adguard.login != login::stored(table)?)
+        {
+            self.restart_with(adguard).await?;
+            self.report
+                .notes
+                .push("The node has the new login.".to_owned());
+        }
+        require_current(self.client, Some(&table.url), 0).await
+    }
+
+    /// Returns when AdGuard Home has the node's list.
+    pub(in crate::migration) async fn share_rewrites(
+        &mut self,
+        adguard: &AdGuard,
+        record: &mut Move,
+        interrupt: &mut Interrupt,
+    ) -> Result<(), Failure> {
+        if record.rewrites_start.is_none() {
+            let (cluster_rows, _) = cluster::rows(self.client).await?;
+            record.rewrites_start = Some(RewritesStart::of(&adguard.rows().await?, &cluster_rows));
+            self.journal.save(record)?;
+        }
+        let _spinner = self.user.spinner("sharing the list");
+        self.restart_with(adguard).await?;
+        tokio::select! {
+            current = require_current(self.client, Some(&adguard.table.url), record.revision) => current?,
+            () = interrupt.comes() => return Err(steps::interrupted()),
+        }
+
+        let rows = adguard.rows().await?;
+        if let Some(start) = &mut record.rewrites_start {
+            start
+                .first_written
+                .get_or_insert_with(|| rewrites_of(&rows));
+        }
+        if let Some(marker) = rows.iter().find(|row| row.marker().is_some())
+            && !record.answers.is_empty()
+            && !answers(adguard, &marker.domain).await
+        {
+            self.user.warn(&format!(
+                "{} does not answer this machine from that list, so the comparison proves nothing: check that filtering is on, \
+                 and test a name from a device",
+                adguard.server.address
+            ));
+        }
+        self.journal.save(record)
+    }
+
+    /// The reverse of [`Self::share_rewrites`]. It needs no quorum.
+    pub(in crate::migration) async fn restore_rewrites(
+        &mut self,
+        adguard: &AdGuard,
+        record: &mut Move,
+    ) -> Result<(), Failure> {
+        if let Some(start) = &record.rewrites_start {
+            let config = OwnNode::find()?.config;
+            self.client.disconnect();
+            stop_sharing(table_of(&config, &adguard.table.url).unwrap_or(&adguard.table)).await?;
+            let present = adguard.rows().await?;
+            adguard.replace(&present, &start.restored(&present)).await?;
+            // After a rollback, the list has all rows that the node has saved there.
+            if !self.is_later_run() && !adguard.had_replaced_rows {
+                files::write(&adguard.table.replaced_file(&config.data_dir), None)?;
+            }
+            record.rewrites_start = None;
+            self.journal.save(record)?;
+            self.report.has_ended_sharing = true;
+        }
+        login::delete(&adguard.table)
+    }
+
+    async fn restart_with(&mut self, adguard: &AdGuard) -> Result<(), Failure> {
+        let stored = adguard
+            .login
+            .as_ref()
+            .map(|line| login::store(&adguard.table, line));
+        let table = SharedRewrites {
+            login_file: stored.transpose()?,
+            ..adguard.table.clone()
+        };
+        // A node that restarts would wait for this client.
+        self.client.disconnect();
+        start_sharing(&table).await
+    }
+}
+
+/// Whether `name` gets an address. Behind a reverse proxy, the host of the URL may run another resolver.
+async fn answers(adguard: &AdGuard, name: &str) -> bool {
+    let Ok(name) = Hostname::parse(name) else {
+        return false;
+    };
+    let network = Environment::real().network;
+    let asked = resolving::resolver::ask(&*network, adguard.server.address, &name, RecordType::A);
+    asked.await.is_ok_and(|answer| !answer.data.is_empty())
+}

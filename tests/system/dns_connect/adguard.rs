@@ -1,0 +1,227 @@
+//! The commands that share the DNS rewrites of AdGuard Home: of the stand-in, or of the binary in `ROUTER_HOSTS_ADGUARD`.
+//!
+//! A machine has no way out, and the only upstream server is a dnsmasq without names.
+
+use super::{ADD, APPLY, INIT, Machine, UNDO, has};
+use serde_json::json;
+use std::{env, fs};
+use test_support::script::lacks;
+
+const MIGRATE: &str = "router-hosts migrate --yes -f table";
+const LOGIN: &str = "--login-file /run/login";
+const CONFIG: &str = "cat /etc/router-hosts/node.toml";
+const HEALTHY: &str = "router-hosts status -f table | tee /dev/stderr | grep ^healthy";
+const PASSWORD: &str = "open:sesame";
+const PASSWORD_HASH: &str = "$2a$04$abcdefghijklmnopqrstuu2GbQLdjwBFdH8CcOE866nGziodmvO8K";
+
+/// An instance with its web interface at port 8081.
+struct AdGuard<'a> {
+    machine: &'a Machine,
+    ip: &'a str,
+}
+
+impl<'a> AdGuard<'a> {
+    /// Starts it below the command `wrapper`, which may give it namespaces.
+    fn start(machine: &'a Machine, ip: &'a str, wrapper: &str, has_login: bool) -> Self {
+        machine.needs(&["/usr/bin/python3", "curl"]);
+        let shared = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
+        let binary = shared.path().join("AdGuardHome");
+        match env::var_os("ROUTER_HOSTS_ADGUARD") {
+            Some(real) => fs::copy(real, binary).map(drop).unwrap(),
+            None => fs::write(binary, include_str!("AdGuardHome")).unwrap(),
+        }
+        let shared_name = shared.path().file_name().unwrap().display();
+        let users =
+            Vec::from_iter(has_login.then(|| json!({"name": "admin", "password": PASSWORD_HASH})));
+        let upstream = ["127.0.0.1:54"];
+        let settings = json!({
+            "schema_version": 29,
+            "http": {"address": format!("{ip}:8081")},
+            "users": users,
+            "dns": {"bind_hosts": [ip], "upstream_dns": upstream, "bootstrap_dns": upstream, "use_private_ptr_resolvers": false},
+            "filters": [],
+            "clients": {"runtime_sources": {"whois": false, "rdns": false}},
+        });
+        machine.run(&format!(
+            "mkdir /run/disk/adguard; cd /run/disk/adguard; install /run/shared/{shared_name}/AdGuardHome .
+            echo '{settings}' >settings; echo {PASSWORD} >password; echo admin:{PASSWORD} >/run/login
+            cp \"$(command -v dnsmasq)\" upstream
+            setsid {wrapper} sh -c './upstream -C /dev/null -x $PWD/pid -u nobody -zRh -a 127.0.0.1 -p 54 --address=/#/
+                ./AdGuardHome --no-check-update -w $PWD -c $PWD/settings' >log 2>&1 </dev/null &
+            true"
+        ));
+        let adguard = Self { machine, ip };
+        machine.until(&format!(
+            "{} && dig @{ip} +time=1 +tries=1 up.lan",
+            adguard.call("list")
+        ));
+        adguard
+    }
+
+    fn call(&self, verb: &str) -> String {
+        format!(
+            "curl -fsS --noproxy '*' -u admin:{PASSWORD} http://{}:8081/control/rewrite/{verb}",
+            self.ip
+        )
+    }
+
+    /// Adds or deletes rows as its page does.
+    fn edit(&self, verb: &str, rows: &[&str]) {
+        for row in rows {
+            let (domain, answer) = row.split_once(' ').unwrap();
+            let body = json!({"domain": domain, "answer": answer});
+            self.machine.run(&format!(
+                "{} -H Content-Type:application/json -d '{body}'",
+                self.call(verb)
+            ));
+        }
+    }
+
+    fn rows(&self) -> Vec<String> {
+        let list = self.machine.json(&self.call("list"));
+        let text = |row: &serde_json::Value| {
+            format!("{} {}", row["domain"], row["answer"]).replace('"', "")
+        };
+        let mut rows = Vec::from_iter(list.as_array().unwrap().iter().map(text));
+        rows.sort();
+        rows
+    }
+
+    #[track_caller]
+    fn answers(&self, name: &str, address: &str) {
+        self.machine.until(&format!(
+            "dig @{} +tcp +short {name} | grep -x {address}",
+            self.ip
+        ));
+    }
+}
+
+#[test]
+fn the_rewrites_of_a_container_follow_both_sides_and_outlast_the_node() {
+    let machine = Machine::boot();
+    let adguard = AdGuard::start(&machine, "127.0.0.1", "unshare --pid --fork", true);
+    let own = [
+        "*.apps.example.com 10.0.0.9",
+        "files.lan nas",
+        "nas 10.0.0.8",
+        "out.lan example.org",
+    ];
+    adguard.edit("add", &own);
+    machine.run("mkdir /run/disk/lib; mount --bind /run/disk/lib /var/lib");
+    machine.run(INIT);
+    machine.fails(MIGRATE, &["127.0.0.1:8081", "--login-file"]);
+
+    let printed = machine.run(&format!("{MIGRATE} {LOGIN}"));
+    has(
+        &printed,
+        &["are shared", "no difference", "reverse names", "out.lan"],
+    );
+    assert!(
+        !printed.contains("warning") && !printed.contains("whole LAN"),
+        "{printed}"
+    );
+    let with_password =
+        format!("grep -rlF {PASSWORD} /etc/router-hosts /var/lib | xargs stat -c %a");
+    assert_eq!(machine.run(&with_password), "600\n");
+    has(&machine.run(MIGRATE), &["are shared already"]);
+
+    machine.run(ADD);
+    adguard.answers("tv.lan", "192.168.1.7");
+    adguard.edit("add", &["xbox.lan 10.0.0.6"]);
+    machine.until("router-hosts host list | grep xbox.lan");
+    machine.until(HEALTHY);
+
+    machine.run("router-hosts cluster leave --keep-names --yes");
+    assert_eq!(
+        adguard.rows(),
+        [&own[..], &["tv.lan 192.168.1.7", "xbox.lan 10.0.0.6"]].concat()
+    );
+    machine.run(&lacks("ls /etc/router-hosts", "login"));
+
+    let printed = machine.run(&format!("{INIT} --migrate {LOGIN} -f table"));
+    has(&printed, &["are shared"]);
+    machine.run("router-hosts host get xbox.lan");
+}
+
+#[test]
+fn a_rollback_an_undo_and_a_removal_leave_ordinary_rewrites() {
+    let machine = Machine::boot();
+    let adguard = AdGuard::start(&machine, "127.0.0.1", "", false);
+    let own = ["nas.lan 10.0.0.8", "tv.lan 10.0.0.1"];
+    adguard.edit("add", &own);
+    has(
+        &machine.run(&format!("{INIT}; {APPLY}; {ADD}")),
+        &["router-hosts migrate"],
+    );
+    let config = machine.run(CONFIG);
+    let is_as_before = || {
+        assert_eq!(adguard.rows(), own);
+        assert_eq!(machine.run(CONFIG), config);
+        machine.run(&lacks("router-hosts host list", "nas.lan"));
+    };
+
+    has(
+        &machine.run(&format!("{MIGRATE} --dry-run")),
+        &["whole LAN", "the cluster has 192.168.1.7"],
+    );
+    is_as_before();
+    machine.fails(MIGRATE, &["is rolled back"]);
+    is_as_before();
+    let accept = format!("{MIGRATE} --accept-differences");
+    machine.run(&format!("{accept}; {MIGRATE} --undo"));
+    is_as_before();
+
+    let shared = ["nas.lan 10.0.0.8", "tv.lan 192.168.1.7"];
+    machine.run(&format!(
+        "{accept}; systemctl stop router-hosts; router-hosts dns withdraw"
+    ));
+    assert_eq!(adguard.rows(), shared);
+    machine.run("systemctl restart router-hosts");
+    machine.until(&format!("{} | grep shared-by", adguard.call("list")));
+    machine.run(UNDO);
+    assert_eq!(adguard.rows(), shared);
+    has(
+        &machine.run(&format!("{MIGRATE} --undo")),
+        &["nothing to undo"],
+    );
+}
+
+#[test]
+fn another_machine_is_shared_once_by_its_url_and_wrong_passwords_block_nobody() {
+    let machine = Machine::boot();
+    machine.run(
+        "ip netns add shed; ip link add lan type veth peer eth0 netns shed
+        ip address add 192.168.1.2/24 dev lan; ip link set lan up
+        ip -n shed address add 192.168.1.3/24 dev eth0; ip -n shed link set eth0 up; ip -n shed link set lo up
+        echo 192.168.1.3 shed >>/etc/hosts; echo admin:wrong >/run/wrong",
+    );
+    let adguard = AdGuard::start(
+        &machine,
+        "192.168.1.3",
+        "nsenter --net=/run/netns/shed",
+        true,
+    );
+    machine.run(&format!("{INIT} --no-connect; {ADD}"));
+    let config = machine.run(CONFIG);
+    let share = format!("{MIGRATE} --url http://192.168.1.3:8081");
+
+    let typed = format!("printf 'admin\\n{PASSWORD}\\n' | script -qec '{share}' /dev/null");
+    has(
+        &machine.run(&typed),
+        &["has no TLS", "User name", "are shared"],
+    );
+    adguard.answers("tv.lan", "192.168.1.7");
+    machine.fails(
+        &format!("{MIGRATE} --url http://shed:8081 {LOGIN}"),
+        &["already shares"],
+    );
+    adguard.edit("delete", &["tv.lan 192.168.1.7"]);
+    machine.until(&lacks("router-hosts host list", "tv.lan"));
+    machine.run(&format!("{share} --unshare"));
+    assert_eq!(machine.run(CONFIG), config);
+
+    for _ in 0..6 {
+        machine.fails(&format!("{share} --login-file /run/wrong"), &["login"]);
+    }
+    assert!(adguard.rows().is_empty());
+}
