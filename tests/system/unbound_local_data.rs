@@ -387,6 +387,7 @@ fn places_in(dir: &TempDir) -> Places {
         control: dir.path().join("running.ctl"),
         settings: dir.path().join("running.conf"),
         mounts: Default::default(),
+        short_names: Default::default(),
     }
 }
 

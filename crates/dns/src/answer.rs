@@ -10,12 +10,14 @@
 //! | ANY | one set (RFC 8482) |
 //! | AXFR, IXFR | see [`Transfer`] |
 //! | `port.router-hosts-check.` and any domain, also below one more label, from loopback | [`PORT_SAMPLE_ADDRESS`], or no data |
+//! | the [`loop_marker`], from loopback | its TXT record, or no data |
 //!
 //! The name of a lease comes after hosts and CNAME records, and before wildcards. It makes no name above it exist.
 //! Neither does the completed name of a host ([`crate::ShortNames`]).
 
 use crate::codes::{class, kind, opcode, rcode};
 use crate::index::Index;
+use crate::loop_marker;
 use crate::request::{HEADER_BYTES, Header, NAME_BYTES_MAX, Request};
 use crate::response::{GENERATED_TTL, LEASE_TTL, Owner, Rdata, Response, UDP_BYTES_MAX};
 use crate::reverse;
@@ -146,7 +148,7 @@ fn query<'a>(
         }
     }
     let zone = view.zones().answering(name, asker.is_loopback);
-    let is_sample = asker.is_loopback && is_port_sample(name);
+    let is_sample = asker.is_loopback && (is_port_sample(name) || name == loop_marker::NAME);
     if zone.is_none() && !is_sample {
         return Err(rcode::REFUSED);
     }
@@ -213,12 +215,16 @@ enum Step {
 }
 
 impl<'a> Search<'a> {
-    /// Adds the address of the port's sample. Its TTL is 0, so that it takes no room in a cache.
+    /// Adds the address of the port's sample, or the loop marker. Its TTL is 0, so that it takes no room in a cache.
     fn sample(&mut self, name: &str, zone: Option<&Zone>) -> u16 {
-        if matches!(self.wanted, kind::A | kind::ANY) {
+        let (own_kind, data) = if name == loop_marker::NAME {
+            (kind::TXT, Rdata::LoopMarker)
+        } else {
+            (kind::A, Rdata::A(PORT_SAMPLE_ADDRESS))
+        };
+        if self.wanted == own_kind || self.wanted == kind::ANY {
             let owner = Owner::within(name, name, HEADER_BYTES);
-            self.response
-                .answer(owner, 0, Rdata::A(PORT_SAMPLE_ADDRESS));
+            self.response.answer(owner, 0, data);
         } else {
             self.step(name, HEADER_BYTES, zone, Some(Node::default()));
         }

@@ -77,8 +77,7 @@ impl Index {
             .iter()
             .flat_map(|it| it.before.iter().chain(&it.after));
         for name in rows.flat_map(|row| row.names()).map(Hostname::as_str) {
-            let domains = view.short_names().domains().filter(|_| !name.contains('.'));
-            let completed = domains.map(|domain| format!("{name}.{domain}"));
+            let completed = view.short_names().full_names(name);
             for name in completed.chain([name.to_owned()]) {
                 self.entries.remove(name.as_str());
                 self.due.insert(name);

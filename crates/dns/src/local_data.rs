@@ -78,14 +78,14 @@ pub trait Source {
     }
 }
 
-/// The hosts, the records, the leases, and the reverse names of hosts and leases.
+/// The hosts with their completed names, the records, the leases, and the reverse names of hosts and leases.
 impl Source for View {
     fn records(&self, name: &str) -> Vec<String> {
         // A zone of this name would replace the built-in one, which also has the other address family.
         if name == "localhost" {
             return Vec::new();
         }
-        let rows = match self.visible().lookup(name) {
+        let rows = match self.lookup(name) {
             Lookup::Rows(rows) => rows,
             _ => Vec::new(),
         };
@@ -113,10 +113,14 @@ impl Source for View {
             .flat_map(|(first, last)| self.visible().hosts_between(first, last, None))
             .filter_map(|host| host.address().map(Address::reverse_name));
         let leased = leased_names(self).filter(|name| is_within(name, domain));
-        stored.chain(reverse).chain(leased).collect()
+        stored
+            .chain(reverse)
+            .chain(leased)
+            .chain(completed_within(self, domain))
+            .collect()
     }
 
-    /// Both views must have the same zones.
+    /// Both views must have the same zones, and complete short names alike.
     fn changed_since(&self, before: &Self) -> NameSet {
         let mut names = self.changed_names(before);
         if !Arc::ptr_eq(self.leases(), before.leases()) {
@@ -127,6 +131,12 @@ impl Source for View {
             .filter(|row| row.data.kind() == RecordType::CNAME)
             .map(|row| row.hostname.as_str());
         names.extend(cnames.filter(|name| self.records(name) != before.records(name)));
+        let completed = NameSet::from_iter(
+            names
+                .iter()
+                .flat_map(|name| self.short_names().full_names(name)),
+        );
+        names.extend(completed.iter());
         names
     }
 
@@ -285,17 +295,36 @@ pub fn lines_of(name: &str, records: &[String], needs_zone: bool) -> String {
     text
 }
 
+/// At least the completed names at and below `domain`. Only a domain of short names, or its parent, needs a pass over all names.
+fn completed_within(view: &View, domain: &str) -> Vec<String> {
+    let short_names = view.short_names();
+    let mut names = Vec::new();
+    if !short_names.completed(view.visible(), domain).is_empty() {
+        names.push(domain.to_owned());
+    }
+    if short_names.domains().any(|own| is_within(own, domain)) {
+        for (name, _) in view.visible().zone_rows("") {
+            names.extend(
+                short_names
+                    .full_names(name.as_str())
+                    .filter(|full| is_within(full, domain)),
+            );
+        }
+    }
+    names
+}
+
 /// The records for the `rows` of a name.
 fn stored_records(view: &View, name: &str, rows: &[&Arc<Host>]) -> Vec<String> {
-    let owner = rows
-        .first()
-        .and_then(|row| row.names().find(|own| own.as_str() == name));
-    let Some(owner) = owner else {
+    if rows.is_empty() {
+        return Vec::new();
+    }
+    let Ok(owner) = Hostname::stored(name) else {
         return Vec::new();
     };
     let rows = rows.iter().map(|row| &***row);
     let (held, others): (Vec<&Host>, Vec<_>) =
-        rows.partition(|row| can_hold(view.zones(), owner, row));
+        rows.partition(|row| can_hold(view.zones(), &owner, row));
     // Within a zone, a record that is too long stays visible only without local data at its name.
     if !others.is_empty() && view.zones().find(name).is_some() {
         return Vec::new();
@@ -411,6 +440,25 @@ local-data: "nas.example.com. 60 IN TYPE16 \# 2 0161"
             LocalData::parse(&text),
             (data, ["old.lan".to_owned()].into())
         );
+    }
+
+    #[test]
+    fn a_completed_name_comes_and_goes_with_its_short_name() {
+        let view = |rows| {
+            let zones = Zones::new(vec!["lan".parse().unwrap()], true);
+            let short_names = crate::ShortNames::of_options(&["lan".into()]).unwrap();
+            View::new(&projection(rows), None, zones).with_short_names(short_names)
+        };
+        let without = view("door.lan CNAME camera.lan");
+        let with = view("door.lan CNAME camera.lan; camera A 10.0.0.3");
+        for name in ["camera", "camera.lan", "door.lan"] {
+            assert_eq!(
+                LocalData::of(&with).0[name],
+                [format!("{name}. 60 IN A 10.0.0.3")]
+            );
+            assert!(with.changed_since(&without).contains(name), "{name}");
+            assert!(without.changed_since(&with).contains(name), "{name}");
+        }
     }
 
     #[test]

@@ -42,6 +42,7 @@ pub(crate) enum Rdata<'a> {
     /// With its serial.
     Soa(u32),
     Ns,
+    LoopMarker,
 }
 
 /// The largest response over UDP with EDNS: it fits into the smallest packet of IPv6 (RFC 8200).
@@ -212,6 +213,7 @@ impl Rdata<'_> {
             Self::Reverse(_) => kind::PTR,
             Self::Soa(_) => kind::SOA,
             Self::Ns => kind::NS,
+            Self::LoopMarker => kind::TXT,
         }
     }
 }
@@ -249,6 +251,7 @@ pub(crate) fn record(out: &mut Vec<u8>, owner: Owner<'_>, ttl: u32, data: Rdata<
             out.extend_from_slice(SOA_TIMES.map(u32::to_be_bytes).as_flattened());
         }
         Rdata::Ns => out.extend_from_slice(SERVER),
+        Rdata::LoopMarker => out.extend_from_slice(crate::loop_marker::RDATA),
     }
     let length = u16::try_from(out.len() - at).expect("a record has at most 2 KiB");
     if let Some(place) = out.get_mut(at - 2..at) {

@@ -49,8 +49,32 @@ impl ShortNames {
         }
     }
 
-    fn of_domains(settings: &Settings) -> Self {
-        let mut rules: Vec<_> = settings.scoped_domains().filter_map(rule).collect();
+    /// Completes with these values of `domain`; `None` if one is invalid, or names an interface.
+    pub fn of_options(options: &[String]) -> Option<Self> {
+        let rules = options.iter().map(|option| rule(Domain::parse(option)?));
+        rules.collect::<Option<_>>().map(Self::of_rules)
+    }
+
+    /// The values of `domain` that give these rules.
+    pub fn options(&self) -> Vec<String> {
+        let option = |(domain, scope): &(Hostname, Scope)| match scope {
+            Scope::Range(first, last) => format!("{},{first},{last}", domain.as_str()),
+            Scope::All | Scope::Interface => domain.as_str().to_owned(),
+        };
+        self.rules.iter().rev().map(option).collect()
+    }
+
+    /// The names that completion may make of `name`; none unless it is short.
+    pub fn full_names(&self, name: &str) -> impl Iterator<Item = String> {
+        let domains = self.domains().filter(move |_| !name.contains('.'));
+        domains.map(move |domain| format!("{name}.{domain}"))
+    }
+
+    pub(crate) fn of_domains(settings: &Settings) -> Self {
+        Self::of_rules(settings.scoped_domains().filter_map(rule).collect())
+    }
+
+    fn of_rules(mut rules: Vec<(Hostname, Scope)>) -> Self {
         // A later option wins, and one with addresses wins over one without.
         rules.reverse();
         let general = rules.iter().find(|it| it.1 == Scope::All).cloned();

@@ -56,10 +56,12 @@ pub struct ResolverState {
     pub upstream_servers: Vec<String>,
     /// Whether dnsmasq serves no DHCP, and takes upstream servers from resolv.conf.
     pub follows_resolv_conf: bool,
-    /// The domains that dnsmasq adds to short names.
+    /// The domains that the resolver adds to short names.
     pub short_name_domains: Vec<String>,
     /// Whether that file names only this machine, or has lost its servers, and dnsmasq has no other.
     pub lacks_upstream: bool,
+    /// The settings in which the resolvers of a site should agree; `None` if the machine is simulated.
+    pub site_settings: Option<resolver_check::SiteSettings>,
     /// For IPv4 addresses of the machine: a name whose addresses in other networks dnsmasq hides there.
     pub localised_names: BTreeMap<String, String>,
     /// The files of this node that not all users may read, by their paths. The resolver may be one who can.
@@ -116,6 +118,7 @@ impl ResolverState {
             upstream_servers: Vec::new(),
             follows_resolv_conf: false,
             lacks_upstream: false,
+            site_settings: None,
             short_name_domains: Vec::new(),
             localised_names: BTreeMap::new(),
             unreadable: BTreeMap::new(),
@@ -192,6 +195,7 @@ impl ResolverState {
             upstream_servers: self.upstream_servers.clone(),
             follows_resolv_conf: self.follows_resolv_conf,
             lacks_upstream: self.lacks_upstream,
+            site_settings: self.site_settings.clone(),
             short_name_domains: self.short_name_domains.clone(),
             localised_names: self.localised_names.clone().into_iter().collect(),
             unreadable_file: file.cloned().unwrap_or_default(),

@@ -46,6 +46,8 @@ pub struct Places {
     pub settings: PathBuf,
     /// Empty unless Unbound runs in a container.
     pub mounts: MountedPaths,
+    /// How the local data complete short names.
+    pub short_names: dns::ShortNames,
 }
 
 /// What the file has, and what the running Unbound may lack of that.

@@ -1,5 +1,6 @@
 //! Replies of a resolver and settings of dnsmasq and Unbound: nothing panics, no line is proposed twice, and parking is final.
 
+use dns::domain_rules::DomainRules;
 use dns::local_domain::{Safety, examine, is_local};
 use dns::query::{Family, Question};
 use dns::routes::{Routes, parked};
@@ -32,6 +33,8 @@ pub fn run(bytes: &[u8]) {
     let once = parked(&text, port);
     assert_eq!(parked(&once, port), once);
     let of_file = Settings::of_file(&text);
+    let rules = DomainRules::of(&of_file);
+    assert_eq!(DomainRules::parse(&rules.lines()).lines(), rules.lines());
     let is_read = |file: &str| publish::resolver_settings::would_read(&of_file, file.as_ref());
     assert!(!is_read("/etc/dnsmasq.d/a.conf") || text.contains("conf-"));
     let routes = Routes {

@@ -59,7 +59,12 @@ pub(super) fn flattened(view: &View, cname: &Host) -> Option<Vec<String>> {
         let target = link.record()?.target()?;
         let target = target.as_str();
         is_followed &= view.zones().find(target) == zone;
-        let rows = match view.visible().lookup(target) {
+        // A transferred zone has no completed names.
+        is_followed &= view
+            .short_names()
+            .completed(view.visible(), target)
+            .is_empty();
+        let rows = match view.lookup(target) {
             Lookup::Rows(rows) => rows,
             Lookup::Wildcard(rows) if view.leases().address(target).is_none() => {
                 is_followed = false;

@@ -15,14 +15,14 @@ fn file(hosts: &Projection, settings: Option<&str>, local_hosts: bool) -> String
         has_aliases: true,
     }
     .servers_file();
-    let sample = "server=/port.router-hosts-check.lan/127.0.0.1#5300\n";
+    let sample = "server=/port.router-hosts-check.lan/127.0.0.1#5300\nserver=/loop.router-hosts-check.internal/127.0.0.1#5300\n";
     assert!(routes.starts_with(&format!("{HEADER}{sample}")), "{routes}");
     routes
 }
 
-/// The lines after the sample without `server=`, with `P` for the port and `!` for the mark.
+/// The lines after the sample and the marker without `server=`, with `P` for the port and `!` for the mark.
 fn short(text: &str) -> String {
-    let lines: Vec<_> = text.lines().skip(2).collect();
+    let lines: Vec<_> = text.lines().skip(3).collect();
     let text = lines.join(" ").replace("server=", "").replace(MARK, "!");
     text.replace("127.0.0.1#5300", "P")
 }

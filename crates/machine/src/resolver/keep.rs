@@ -21,6 +21,7 @@ use super::{Kind, not_found, settings};
 use crate::User;
 use crate::system::own_node::{OwnNode, config_path};
 use client::Client;
+use dns::domain_rules::{DomainRules, Route};
 use dns::routes::directives::is_helper;
 use dns_compare::{Comparison, Questions, SavedAnswers, Source};
 use dnsmasq::{SYSTEM_HOSTS, Settings, Target, Value};
@@ -117,6 +118,9 @@ impl Keeper {
         export += &leases::container_lines(&used_leases, format);
         export += &self.domain_lines();
         if matches!(self.destination, Destination::Unbound) {
+            if let Some(places) = &OwnNode::find()?.config.unbound {
+                export += &zones::completed_names(places, &export)?;
+            }
             export = zones::fitted(&export, Path::new(unbound::CONFIG));
         }
         // Settings that only the user can change must stop the command while the cluster still has the names.
@@ -169,14 +173,28 @@ impl Keeper {
 
     /// The lines of dnsmasq that shape the answers in the local domains. `dns connect` may have added them.
     fn domain_lines(&self) -> String {
-        let lines = self
-            .resolver
-            .settings
-            .directives()
-            .map(|directive| directive.to_string() + "\n");
-        lines
-            .filter(|line| DOMAIN_OPTIONS.iter().any(|option| line.starts_with(option)))
-            .collect()
+        let settings = &self.resolver.settings;
+        let mut lines = Vec::from_iter(settings.directives().map(ToString::to_string));
+        lines.retain(|line| DOMAIN_OPTIONS.iter().any(|option| line.starts_with(option)));
+
+        // The forwarding rules that came from the first resolver of the site. In a container, one may lead to the node instead.
+        let added = settings.only(|directive| {
+            directive
+                .place()
+                .is_some_and(|place| place.file.ends_with(CONNECT_FILE))
+        });
+        let mut routes = DomainRules::of(&added).routes;
+        routes.retain(|(_, route)| *route != Route::Local);
+        if self.resolver.container.is_none() {
+            lines.extend(
+                DomainRules {
+                    routes,
+                    ..DomainRules::default()
+                }
+                .lines(),
+            );
+        }
+        lines.into_iter().map(|line| line + "\n").collect()
     }
 
     /// The edits that add the names.

@@ -9,11 +9,12 @@ mod lines;
 mod node;
 pub(super) mod port;
 mod records;
+mod site;
 #[cfg(test)]
 mod tests;
 
 use super::Connect;
-use super::facts::{Facts, Installation};
+use super::facts::{Facts, Installation, upstream::Upstream};
 use super::find::Resolver;
 use super::line_store::LineStore;
 use super::report::{Connection, ConnectionState};
@@ -35,6 +36,8 @@ pub(super) struct Plan {
     pub(super) store: LineStore,
     /// The domains that the steps keep from the upstream servers of the resolver.
     pub(super) kept_local: Vec<Hostname>,
+    /// What the steps do to its upstream servers.
+    pub(super) upstream: Upstream,
 
     /// Where the command asks for a host.
     pub(super) address: SocketAddr,
@@ -108,6 +111,7 @@ impl Plan {
             steps: Vec::new(),
             store,
             kept_local: Vec::new(),
+            upstream: facts.remote.upstream.clone(),
             address: facts.access.address,
             is_unreachable: facts.is_apart() && facts.access.is_open == Some(false),
             zones: None,

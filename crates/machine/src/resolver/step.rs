@@ -40,7 +40,7 @@ pub(super) enum Step {
     Unit { lines: Vec<String>, what: String },
     /// A line for dnsmasq.
     Line { line: String, why: &'static str },
-    /// Takes a line of an earlier version out of the settings of Pi-hole.
+    /// Takes a line of an earlier run out of a store.
     RemoveLine { setting: LineStore, line: String },
     /// The line in Pi-hole's file that has the effect of a removed one.
     MovedLine { line: String },

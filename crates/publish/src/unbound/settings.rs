@@ -37,6 +37,8 @@ pub struct Settings {
     pub problem: Option<String>,
     /// The servers of the `forward-zone` for the root. Only a reading without wanted names finds them.
     pub forwarders: Vec<SocketAddr>,
+    /// The same for the other zones, each with its name.
+    pub zone_forwarders: Vec<(String, SocketAddr)>,
     zones: BTreeMap<String, ZoneType>,
     /// The local data as lines of a zone file, by the reversed name.
     records: BTreeMap<String, Vec<String>>,
@@ -95,6 +97,15 @@ impl Settings {
     /// The user's files and the directories of their includes, in the order of reading.
     pub fn paths(&self) -> impl Iterator<Item = &Path> {
         self.marks.iter().map(|(path, _)| path.as_path())
+    }
+
+    /// The zones for which Unbound asks no other server.
+    pub fn static_zones(&self) -> impl Iterator<Item = &str> {
+        let zones = self
+            .zones
+            .iter()
+            .filter(|(_, kind)| **kind == ZoneType::Static);
+        zones.map(|(name, _)| name.as_str())
     }
 
     /// Whether the metadata of a file or directory have changed since the reading.
@@ -233,8 +244,8 @@ struct Reader<'a> {
     /// The domains above the wanted names.
     above: HashSet<&'a str>,
     syntax: unbound::Reader,
-    /// Whether the last `name` of a zone was the root.
-    is_in_root_zone: bool,
+    /// The last `name` of a zone, as it is written.
+    zone_name: Option<String>,
 }
 
 impl<'a> Reader<'a> {
@@ -247,7 +258,7 @@ impl<'a> Reader<'a> {
             wanted,
             above: names.flat_map(|name| domains_of(name).skip(1)).collect(),
             syntax: unbound::Reader::default(),
-            is_in_root_zone: false,
+            zone_name: None,
         }
     }
 
@@ -320,18 +331,27 @@ impl<'a> Reader<'a> {
                     Clause::ForwardZone | Clause::StubZone | Clause::AuthZone,
                     Directive::Name(name),
                 ) if self.wanted.is_none() => {
-                    self.is_in_root_zone = name == ".";
+                    self.zone_name = Some(name.to_owned());
                     self.add(&place, canonical(name), Claim::Domain);
                 }
-                (Clause::ForwardZone, _)
-                    if self.is_in_root_zone && self.found.forwarders.len() < LINES_MAX =>
-                {
-                    self.found
-                        .forwarders
-                        .extend(forwarder(&statement.to_string()));
-                }
+                (Clause::ForwardZone, _) => self.note_forwarder(&statement.to_string()),
                 _ => {}
             }
+        }
+    }
+
+    fn note_forwarder(&mut self, statement: &str) {
+        let (Some(zone), Some(server)) = (&self.zone_name, forwarder(statement)) else {
+            return;
+        };
+        let found = &mut self.found;
+        if found.forwarders.len() + found.zone_forwarders.len() >= LINES_MAX {
+            return;
+        }
+        if zone == "." {
+            found.forwarders.push(server);
+        } else {
+            found.zone_forwarders.push((canonical(zone), server));
         }
     }
 

@@ -9,7 +9,7 @@ use dns::own_lines::{Claim, OwnLine};
 use dns::samples::Hosts;
 use hosts::{Hostname, Names, RecordName, sort};
 use publish::resolver_settings::foreign::Entries;
-use publish::resolver_settings::{short_names, start_time};
+use publish::resolver_settings::start_time;
 use raft_store::blocking::run_blocking;
 use std::collections::BTreeSet;
 use std::os::unix::fs::MetadataExt as _;
@@ -35,7 +35,7 @@ impl ResolverCheck {
                 self.comparer.settings.borrow().clone(),
                 machine.files.clone(),
             );
-            let short_names = short_names(found.as_deref());
+            let short_names = self.comparer.short_names();
             // The rows of a shared list are the cluster's, and its own report has those that are not.
             let shared = crate::sharing::generated_file(machine.shared_list.borrow().as_ref());
             if mem::replace(&mut last_shared, shared) != shared {

@@ -4,7 +4,6 @@ use super::compare::{Comparer, options};
 use dns::View;
 use dns::compare::{Compared, Context, NAMES_MAX, select};
 use hosts::{Host, Names, Projection};
-use publish::resolver_settings::short_names;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -13,10 +12,9 @@ impl Comparer {
     pub fn forecast(&self, planned: &Projection, deleted: &[Host]) -> Vec<Compared> {
         let settings = self.settings.borrow().clone();
         let leases = Arc::clone(&self.leases.borrow());
-        let of_router = self.queries.short_names_of_router.lock().clone();
         let view = View::new(planned, self.site.as_ref(), self.zones.clone())
             .with_leases(leases)
-            .with_short_names(of_router.unwrap_or_else(|| short_names(settings.as_deref())));
+            .with_short_names(self.short_names());
 
         // Only a failure that has lasted is likely to be there at the apply.
         let mut failing = BTreeSet::new();

@@ -5,7 +5,7 @@ use dns::compare::is_blocked;
 use dns::local_domain::{Safety, Served, examine};
 use dns::samples::Records;
 use dnsmasq::{PathOption, SYSTEM_HOSTS, Settings, Switch, resolv_conf};
-use futures::future::try_join4;
+use futures::future::try_join5;
 use hosts::{Hostname, Names, RecordType, sort};
 use nix::ifaddrs::getifaddrs;
 use publish::own_name;
@@ -54,7 +54,8 @@ impl ResolverCheck {
             return Ok(());
         };
         let files_read = Notify::new();
-        try_join4(
+        try_join5(
+            self.follow_site_settings(machine),
             self.follow_files(machine, &files_read),
             self.follow_lan(machine),
             self.follow_steps(machine),

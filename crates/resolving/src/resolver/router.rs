@@ -103,9 +103,9 @@ impl Comparer {
         }
     }
 
-    /// Notes how the router completes short names.
-    pub(crate) fn note_short_names(&self, short: ShortNames) {
-        *self.queries.short_names_of_router.lock() = Some(short);
+    /// Notes how a resolver completes short names that is no dnsmasq of this machine.
+    pub fn note_short_names(&self, short: ShortNames) {
+        *self.queries.short_names.lock() = Some(short);
     }
 
     /// Has all names compared, because the user has changed the settings of the router.

@@ -6,19 +6,112 @@ const PIN: &str = "router-hosts dns connect --apply --pin-upstream";
 const PINNED: &str =
     "grep -sE '^(server=|no-resolv)' /etc/dnsmasq.d/router-hosts-connect.conf | xargs";
 const KEPT: &str = "grep -rhE '^(server=|no-resolv)' /etc/dnsmasq.d | xargs";
+const MARKER: &str = "loop.router-hosts-check.internal TXT";
 const LINES: &str = "server=192.168.1.99 no-resolv\n";
 
 #[test]
 fn dhcp_makes_no_lasting_loop() {
     side_by_side(named![
-        a_script_is_warned_and_the_remedy_returns_to_the_earlier_server,
+        a_script_is_warned_and_the_remedy_ends_the_loop,
         a_resolver_without_an_upstream_server_gets_the_gateway,
         a_terminal_is_asked_and_the_servers_outlast_the_undo,
         two_members_without_a_virtual_address_find_the_gateway,
     ]);
 }
 
+#[test]
+fn fresh_resolvers_answer_like_the_first() {
+    let lan = Lan::of(&[
+        "",
+        "",
+        "domain=lan\nexpand-hosts\nlocal=/lan/example.net/\nserver=/home/192.168.1.99",
+    ]);
+    lan.device.run(&format!("printf 'address=/net/203.0.113.1\\nhost-record=laptop.home,10.0.0.2\\n' >>/etc/dnsmasq.conf; {RESTART_RESOLVER}"));
+    lan.run(C, &format!("sed -i 's,^txt-record=.*,address=/doubleclick.net/0.0.0.0,' /etc/dnsmasq.conf; {RESTART_RESOLVER}; router-hosts init --connect"));
+    lan.lease(B, "192.168.1.13 2001:db8:1::1");
+    lan.use_unbound("access-control: 192.168.1.0/24 allow");
+    lan.run(A, "mkdir -p /var/lib/unbound");
+    for place in [B, A] {
+        let printed = lan.join(place, C);
+        for expected in [
+            "takes the domain rules of n13",
+            "they differ for 1 name.",
+            "Only n13 blocks ads",
+        ] {
+            assert!(printed.contains(expected), "{printed}");
+        }
+    }
+    assert_eq!(
+        lan.run(B, PINNED),
+        "server=192.168.1.99 no-resolv server=/home/192.168.1.99\n"
+    );
+
+    let answers = |number: u8| {
+        lan.device.run(&format!(
+            "dig @192.168.1.{number} +short camera.lan laptop.home www.example.net | xargs"
+        ))
+    };
+    lan.run(C, "router-hosts host add camera 10.0.0.1 --wait=answering");
+    assert_eq!([11, 12, 13].map(answers), ["10.0.0.1 10.0.0.2\n"; 3]);
+    until(
+        &lan.device,
+        &format!("dig @192.168.1.11 +short {MARKER} | grep router-hosts"),
+    );
+    lan.run(A, "router-hosts cluster leave --keep-names --yes");
+    assert_eq!(
+        lan.device.run("dig @192.168.1.11 +short camera.lan"),
+        "10.0.0.1\n"
+    );
+    lan.run(B, "router-hosts cluster leave --keep-names --yes");
+    assert_eq!(answers(12), "10.0.0.1 10.0.0.2\n");
+    assert!(lan.run(B, KEPT).contains("server=/home/192.168.1.99"));
+}
+
+/// C is the gateway.
+#[test]
+fn a_gateway_that_forwards_back_is_no_upstream_server() {
+    let lan = Lan::of(&[""; 3]);
+    let forward_to = |number: u8| {
+        lan.run(C, &format!("sed -i 's/^server=.*/server=192.168.1.{number}/' /etc/dnsmasq.conf; {RESTART_RESOLVER}"));
+    };
+    lan.run(A, "router-hosts init --connect");
+    forward_to(11);
+    until(
+        &lan.device,
+        &format!("dig @192.168.1.13 +short {MARKER} | grep router-hosts"),
+    );
+    lan.lease(B, "192.168.1.13");
+    lan.run(B, "ip route replace default via 192.168.1.13");
+    lan.block(B, UPSTREAM);
+    let printed = lan.join(B, A);
+    assert!(
+        printed.contains("192.168.1.13 forwards queries back"),
+        "{printed}"
+    );
+    assert_eq!(lan.run(B, PINNED), "\n");
+
+    // The loop begins after the gateway has been pinned.
+    forward_to(99);
+    lan.run(B, PIN);
+    forward_to(11);
+    lan.unblock(B);
+    lan.run(B, "systemctl restart router-hosts");
+    let dangers = "$(router-hosts doctor | grep -c 'n12 asks 192.168.1.13 for Internet names')";
+    until(&lan.machines[A], &format!("[ {dangers} = 1 ]"));
+    lan.run(B, PIN);
+    assert_eq!(lan.run(B, PINNED), "no-resolv server=192.168.1.99\n");
+    until(&lan.machines[A], &format!("[ {dangers} = 0 ]"));
+}
+
 impl Lan {
+    fn join(&self, place: usize, first: usize) -> String {
+        let token = self.machines[first].json("router-hosts invite")["token"].take();
+        self.run(
+            place,
+            &format!("router-hosts join {token} --connect -f table 2>&1"),
+        )
+    }
+
     /// As a client of DHCP does.
     fn lease(&self, place: usize, servers: &str) {
         self.run(
@@ -40,7 +133,7 @@ impl Lan {
     }
 }
 
-fn a_script_is_warned_and_the_remedy_returns_to_the_earlier_server() {
+fn a_script_is_warned_and_the_remedy_ends_the_loop() {
     let lan = Lan::of_one_with_lease();
     for command in ["router-hosts dns connect", ADD] {
         let printed = lan.run(A, command);
@@ -48,6 +141,7 @@ fn a_script_is_warned_and_the_remedy_returns_to_the_earlier_server() {
     }
     assert_eq!(lan.run(A, PINNED), "\n");
     lan.lease(A, "192.168.1.53");
+    lan.run(A, "ip route replace default via 192.168.1.99");
     let only = &lan.machines[A];
     only.fails(
         &format!("{PIN} --upstream 192.168.1.53"),
@@ -99,12 +193,8 @@ fn a_terminal_is_asked_and_the_servers_outlast_the_undo() {
 
 fn two_members_without_a_virtual_address_find_the_gateway() {
     let lan = Lan::of(&[""; 2]);
-    let invitation =
-        lan.machines[A].json("router-hosts init --connect >/dev/null; router-hosts invite");
-    lan.run(
-        B,
-        &format!("router-hosts join {} --connect", invitation["token"]),
-    );
+    lan.run(A, "router-hosts init --connect");
+    lan.join(B, A);
     for place in [A, B] {
         lan.lease(place, "192.168.1.11 192.168.1.12");
     }

@@ -56,7 +56,7 @@ pub(crate) struct Connect {
     /// A further address of that port, for updates and secondaries; can be repeated [default: 127.0.0.1:5300]
     #[arg(long, value_name = "IP[:PORT]", value_parser = listen_address)]
     pub(crate) listen: Vec<SocketAddr>,
-    /// Give dnsmasq fixed upstream servers: the present ones, earlier ones, or the gateway
+    /// Give dnsmasq fixed upstream servers: the present ones, the site's, or the gateway
     #[arg(long)]
     pub(crate) pin_upstream: bool,
     /// The same with this server; can be repeated

@@ -6,16 +6,16 @@ use hosts::Host;
 use node_config::config::Config;
 use node_config::image::system_directory;
 use reports::failure::Failure;
-use reports::status::NodeStatus;
+use reports::status::{NodeStatus, Status};
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 use vip::{Interfaces, Vip};
 
 /// The timeout of each call. It is short, because the command also works without these answers.
-const CALL_TIME: Duration = Duration::from_secs(5);
+pub(super) const CALL_TIME: Duration = Duration::from_secs(5);
 
 /// The records, those with short names first. A wildcard has the name of its domain.
-pub(super) async fn records() -> Result<Vec<Host>, Failure> {
+pub(in crate::resolver) async fn records() -> Result<Vec<Host>, Failure> {
     let files = ClientFiles::new(system_directory());
     let mut client = files.client(Vec::new(), Some(CALL_TIME)).await?;
     let mut records = client
@@ -42,7 +42,7 @@ pub(in crate::resolver) async fn recommending(config: &Config) -> Vec<String> {
 }
 
 /// The addresses of this machine outside of loopback, of the members, and their virtual ones.
-pub(in crate::resolver) async fn addresses(config: &Config) -> Vec<IpAddr> {
+pub(super) fn addresses(config: &Config, status: Option<&Status>) -> Vec<IpAddr> {
     let interfaces = Interfaces::list();
     let own = interfaces
         .all()
@@ -51,8 +51,6 @@ pub(in crate::resolver) async fn addresses(config: &Config) -> Vec<IpAddr> {
     // The status names a file that cannot be used.
     let shared = vip::read(&config.path.with_file_name(vip::FILE)).unwrap_or_default();
     let mut all = Vec::from_iter(own.chain(shared.iter().flat_map(Vip::addresses)));
-    let files = ClientFiles::new(system_directory());
-    let status = files.status(Vec::new(), Some(CALL_TIME)).await;
     for node in status.iter().flat_map(|status| &status.nodes) {
         all.extend(node.address.parse().map(|it: SocketAddr| it.ip()));
         let vips = node

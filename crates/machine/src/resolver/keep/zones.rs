@@ -1,8 +1,26 @@
 //! Fits the zones of an export to the user's own zones in Unbound.
 
-use publish::unbound::settings::Settings;
+use crate::resolver::files;
+use dns::local_data::{LocalData, Source as _, lines_of};
+use publish::unbound::{Places, settings::Settings};
+use reports::failure::Failure;
 use std::collections::{BTreeSet, HashSet};
 use std::path::Path;
+
+/// The lines for the names that the node has made of short ones, and that the export lacks.
+pub(super) fn completed_names(places: &Places, export: &str) -> Result<String, Failure> {
+    let (data, _) = LocalData::parse(&files::read(&places.file)?.unwrap_or_default());
+    let (exported, _) = LocalData::parse(export);
+    let names = data
+        .0
+        .keys()
+        .flat_map(|name| places.short_names.full_names(name));
+    let missing = BTreeSet::from_iter(names.filter(|name| !exported.0.contains_key(name)));
+    Ok(missing
+        .iter()
+        .map(|name| lines_of(name, &data.records(name), true))
+        .collect())
+}
 
 /// The export without the transparent zones that would open a static zone in the settings at `main`, and with one for each
 /// name that those settings have below a redirect zone of the export.

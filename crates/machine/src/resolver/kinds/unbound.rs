@@ -162,6 +162,10 @@ impl Adapter for Unbound {
         planner.refuse_dnsmasq_flags()?;
         steps::main_include(planner);
         let only_zones = !steps::local_data(planner);
+        if !only_zones {
+            planner.unbound_short_names();
+        }
+        steps::loop_marker(planner);
         planner.resolver_table(only_zones);
         planner.remove_earlier_dnsmasq();
         planner.hosts_file_steps();

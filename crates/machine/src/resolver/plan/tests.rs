@@ -1,5 +1,7 @@
 //! A user's settings and the expected plan. No test needs root, a file or a socket.
 
+mod site;
+
 use super::*;
 use crate::resolver::additions::Additions;
 use crate::resolver::container::{Contained, Network, RESTART_CONTAINER};

@@ -183,6 +183,27 @@ pub(crate) fn clauses(
     clauses
 }
 
+/// The clauses that send the queries for a zone to other servers. Without its final dot, the name is none for [`has_zone`].
+pub(crate) fn forwarding_clauses(zone: &str, servers: &[SocketAddr]) -> String {
+    let mut text = format!(
+        "\nserver:\n    local-zone: \"{zone}.\" transparent\n    domain-insecure: \"{zone}.\"\n{FORWARD_ZONE}{zone}\"\n"
+    );
+    for server in servers {
+        text += &format!("    forward-addr: {}@{}\n", server.ip(), server.port());
+    }
+    text
+}
+
+/// The zones of the [`forwarding_clauses`] in the text of [`FILE`].
+pub(crate) fn forwarded_zones(text: &str) -> Vec<String> {
+    let clauses = text.split(FORWARD_ZONE).skip(1);
+    clauses
+        .filter_map(|clause| Some(clause.split_once('"')?.0.to_owned()))
+        .collect()
+}
+
+const FORWARD_ZONE: &str = "forward-zone:\n    name: \"";
+
 /// Removes the copies of the zones, once Unbound has no settings for them.
 pub(crate) fn remove_copies() -> Result<(), Failure> {
     for entry in fs::read_dir(COPIES).into_iter().flatten().flatten() {

@@ -7,6 +7,7 @@ use crate::resolver::facts::Facts;
 use crate::resolver::plan::Planner;
 use crate::resolver::step::Step;
 use crate::toml_text::quoted;
+use node_config::config::DNS_ZONES_MAX;
 use publish::container::COPIES;
 use reports::failure::Failure;
 
@@ -139,21 +140,49 @@ fn local_data_in_container(planner: &mut Planner<'_>, mounted: &MountedSettings)
     planner.permit_mounts(&mounted.container);
 }
 
+/// dnsmasq gets the marker from the node's DNS port.
+pub(super) fn loop_marker(planner: &mut Planner<'_>) {
+    use dns::loop_marker::{NAME, TEXT};
+    if !planner.facts.additions.unbound_text().contains(NAME) {
+        planner.step(Step::Unbound {
+            text: format!("\nserver:\n    local-zone: \"{NAME}.\" static\n    local-data: \"{NAME}. 0 TXT {TEXT}\"\n"),
+            what: "a record that reveals a forwarding loop".to_owned(),
+        });
+    }
+}
+
 /// Unbound transfers each zone of the node's DNS port.
 pub(super) fn zones(planner: &mut Planner<'_>, only_zones: bool) -> Result<(), Failure> {
     let facts = planner.facts;
     let present = facts.additions.unbound_text();
     let secondary = facts.access.address;
 
-    // A zone would compete with the user's own, and hosts in the local data need none.
-    let avoided: &[String] = if only_zones {
-        &[]
-    } else {
-        &facts.installation.unbound.own_zones
+    let (copies, end) = match &facts.installation.unbound.mounted {
+        Some(mounted) => (mounted.container.directory.join(COPIES), BACK_TO_SERVER),
+        None => (conf::COPIES.into(), ""),
     };
-    let mut table = planner.port_table(avoided)?;
+
+    // A zone would compete with the user's own and with a forwarded one, and hosts in the local data need none.
+    let mut avoided = facts.installation.unbound.own_zones.clone();
+    let mut local = Vec::new();
+    if !only_zones {
+        let forwarded;
+        (local, forwarded) = planner.unbound_site_rules(end);
+        avoided.extend(forwarded);
+    }
+    let mut table = planner.port_table(if only_zones { &[] } else { &avoided })?;
+    for domain in local {
+        if table.zones.len() < DNS_ZONES_MAX
+            && !table
+                .zones
+                .iter()
+                .any(|zone| zone.contains(domain.as_str()))
+        {
+            table.zones.push(domain.into());
+        }
+    }
     planner.spare_upstream_names(&mut table, only_zones);
-    planner.add_record_zones(&mut table, &facts.installation.unbound.own_zones);
+    planner.add_record_zones(&mut table, &avoided);
     table
         .zones
         .retain(|zone| conf::has_zone(present, zone) || planner.keep_local(zone.as_str()));
@@ -167,10 +196,6 @@ pub(super) fn zones(planner: &mut Planner<'_>, only_zones: bool) -> Result<(), F
         return Ok(());
     };
 
-    let (copies, end) = match &facts.installation.unbound.mounted {
-        Some(mounted) => (mounted.container.directory.join(COPIES), BACK_TO_SERVER),
-        None => (conf::COPIES.into(), ""),
-    };
     for zone in &port.table.zones {
         if !zone.is_root() && !conf::has_zone(present, zone) {
             planner.step(Step::Unbound {

@@ -1,0 +1,55 @@
+use super::*;
+
+fn settings(node: &mut pb::NodeStatus) -> &mut pb::resolver_check::SiteSettings {
+    node.resolver
+        .get_or_insert_default()
+        .site_settings
+        .get_or_insert_default()
+}
+
+fn dangers(nodes: [&pb::NodeStatus; 2]) -> Vec<Advice> {
+    let status = status(0, nodes.map(Clone::clone).into(), None);
+    crate::doctor::site::dangers(&status.judgement().machines)
+}
+
+#[test]
+fn a_router_that_forwards_back_is_a_danger() {
+    let holder = node("a", "", Some(State::Holds));
+    let mut standby = plain("b");
+    settings(&mut standby).forwarding_back = vec![VIP.into()];
+    assert!(dangers([&holder, &standby]).is_empty());
+    settings(&mut standby)
+        .forwarding_back
+        .push("192.168.1.1".into());
+    assert!(
+        dangers([&holder, &standby])[0]
+            .text
+            .starts_with("b asks 192.168.1.1 ")
+    );
+}
+
+#[test]
+fn a_name_that_only_one_resolver_of_a_site_completes_is_a_danger() {
+    let mut first = plain("a");
+    settings(&mut first).domain_rules = vec!["domain=lan".into(), "expand-hosts".into()];
+    settings(&mut first).completed_names = vec!["tv.lan".into()];
+    for (site, rules, expected) in [
+        ("", "", "sudo router-hosts dns connect --apply"),
+        (
+            "",
+            "domain=home",
+            "router-hosts host update tv --add-alias tv.lan",
+        ),
+        ("", "domain=lan\nexpand-hosts", ""),
+        ("paris", "", ""),
+    ] {
+        let mut second = node("b", site, None);
+        second.resolver.get_or_insert_default().is_unbound = true;
+        settings(&mut second).domain_rules = vec![rules.into()];
+        let commands: String = dangers([&first, &second])
+            .into_iter()
+            .filter_map(|advice| advice.command)
+            .collect();
+        assert_eq!(commands, expected);
+    }
+}

@@ -1,0 +1,189 @@
+//! Compares the resolver of a node that has joined with the first one of its site, by the questions of `migrate`.
+
+use super::facts::cluster;
+use super::facts::site::{Peer, Site};
+use super::find::Resolver;
+use super::published;
+use crate::User;
+use crate::system::own_node::OwnNode;
+use dns::domain_rules::DomainRules;
+use dns_compare::{
+    Answer, Comparison, Difference, Questions, RateLimit, SavedAnswers, Server, Source,
+};
+use hosts::counted;
+use node_config::config::Config;
+use reports::failure::{Failure, reasons};
+use std::collections::BTreeSet;
+use std::net::SocketAddr;
+use std::time::Duration;
+use tokio::time::timeout;
+
+/// Notes the result; nothing unless both nodes have a resolver. It cannot fail, because the setup must go on.
+pub(crate) async fn with_first(user: &impl User) {
+    let Ok(OwnNode { config, .. }) = OwnNode::find() else {
+        return;
+    };
+    let Some(own) = config.resolver else { return };
+    let site = Site::ask(&config).await;
+    let Some(first) = site.peers.first() else {
+        return;
+    };
+
+    let unknown = |cause: &str| {
+        format!(
+            "Whether this machine answers like {} is unknown: {cause}.",
+            first.name
+        )
+    };
+    let text = match timeout(TIME_MAX, compare(&config, own, first, user)).await {
+        Ok(Ok(comparison)) => summary(&comparison, first),
+        Ok(Err(failure)) => unknown(&failure.message),
+        Err(_) => unknown("the answers take too long"),
+    };
+    text.lines().for_each(|line| user.note(line));
+}
+
+async fn compare(
+    config: &Config,
+    own: SocketAddr,
+    first: &Peer,
+    user: &impl User,
+) -> Result<Comparison, Failure> {
+    let Some(address) = first.address else {
+        return Err(Failure::of(
+            reasons::RESOLVER_SILENT,
+            "its node has a name instead of an IP address",
+        ));
+    };
+    let resolver = Resolver::find(None);
+    let questions = Questions::of(&[source(config, resolver.as_ref(), first).await?]);
+    let progress = user.progress("comparing the answers");
+    let theirs = Server {
+        address,
+        rate_limit: Some(RATE_LIMIT),
+    };
+    let saved = SavedAnswers::ask_briefly(theirs, questions, &progress).await;
+    let mut saved = saved.map_err(|cause| Failure::of(reasons::RESOLVER_SILENT, cause))?;
+    // Each resolver answers these names with its own machine.
+    saved.retain_names(|name, _| !matches!(name, "localhost" | "pi.hole"));
+    let ours = Server {
+        address: own,
+        rate_limit: resolver.and_then(|resolver| resolver.server(own).rate_limit),
+    };
+    Ok(saved.compare(ours, &progress).await)
+}
+
+/// The rules of both resolvers and the names of the cluster, as settings of dnsmasq. A sample prefers the first lines.
+async fn source(config: &Config, own: Option<&Resolver>, first: &Peer) -> Result<Source, Failure> {
+    let own = own.map(|resolver| DomainRules::of(&resolver.settings));
+    let named = |name: &str| format!("host-record={name}");
+    let mut lines = vec![named(AD_NAME)];
+    for rules in own.iter().chain([&first.rules]) {
+        lines.extend(rules.lines());
+        lines.extend(
+            rules
+                .routes
+                .iter()
+                .map(|(domain, _)| domain.as_str())
+                .filter(|domain| domain.contains('.'))
+                .map(named),
+        );
+    }
+    lines.extend(first.own_names.iter().map(|name| named(name)));
+    lines.extend(
+        cluster::records()
+            .await?
+            .iter()
+            .map(|row| named(&row.name().to_string())),
+    );
+    for host in published(&config.hosts_path)? {
+        lines.extend(
+            host.names()
+                .map(|name| format!("{} {}", host.data, name.as_str())),
+        );
+    }
+    Ok(Source {
+        file: "the names of the cluster".to_owned(),
+        text: lines.join("\n"),
+    })
+}
+
+fn summary(comparison: &Comparison, first: &Peer) -> String {
+    let name = &first.name;
+    let mut lacks_blocking = false;
+    let mut differing = BTreeSet::new();
+    let mut lines = Vec::new();
+    for difference in &comparison.differences {
+        let Difference {
+            name: asked,
+            record_type,
+            before,
+            after,
+            ..
+        } = difference;
+        let line = format!("  {asked} {record_type}: {before} at {name}, {after} here");
+        tracing::info!("{line}");
+        if asked == AD_NAME {
+            lacks_blocking |= !has_real_address(before) && has_real_address(after);
+        } else if dns::is_within(asked, AD_NAME) {
+            continue;
+        }
+        if matters(difference) && differing.insert(asked) {
+            lines.push(line);
+        }
+    }
+
+    let result = match lines.len() {
+        0 if comparison.is_same() => "the records are the same.".to_owned(),
+        0 => "no difference that harms a device.".to_owned(),
+        count @ ..=SHOWN_MAX => format!("they differ for {}.", counted(count, "name")),
+        count => format!("they differ for {count} names, such as:"),
+    };
+    lines.truncate(SHOWN_MAX);
+    lines.insert(
+        0,
+        format!(
+            "Compared {} with {name}: {result}",
+            counted(comparison.compared, "answer")
+        ),
+    );
+    if lacks_blocking {
+        lines.push(format!("Only {name} blocks ads. So that it holds the virtual IP whenever it can, use --prefer with `vip add` there."));
+    }
+    lines.join("\n")
+}
+
+/// Resolvers differ in how they deny a name, and in how many names they give an address.
+fn matters(difference: &Difference) -> bool {
+    let Difference {
+        name,
+        before,
+        after,
+        ..
+    } = difference;
+    let is_reverse = name.ends_with(".in-addr.arpa") || name.ends_with(".ip6.arpa");
+    if is_reverse && !before.data.is_disjoint(&after.data) {
+        return false;
+    }
+    before.has_records() || after.has_records()
+}
+
+fn has_real_address(answer: &Answer) -> bool {
+    answer
+        .addresses()
+        .any(|ip| !ip.is_unspecified() && !ip.is_loopback())
+}
+
+/// A name that the usual block lists have.
+const AD_NAME: &str = "doubleclick.net";
+
+/// Half of Pi-hole's default, because the limit of the other resolver is unknown. It also bounds the sample.
+const RATE_LIMIT: RateLimit = RateLimit {
+    queries: 500,
+    interval: Duration::from_mins(1),
+};
+
+const TIME_MAX: Duration = Duration::from_secs(30);
+
+/// The most differences that are shown without `-v`.
+const SHOWN_MAX: usize = 5;

@@ -1,0 +1,272 @@
+//! Chooses fixed upstream servers for dnsmasq: ones that answer, outlast the provider's prefix, and lead to no member (ADR 82).
+
+use super::Facts;
+use super::site::Site;
+use crate::resolver::pinning::{follows_dhcp, gateways};
+use crate::resolver::settings::{listed_servers, upstream_addresses};
+use crate::resolver::{Connect, Kind};
+use dns::domain_rules::is_lasting;
+use dnsmasq::{PathOption, Settings, Switch};
+use node_config::Environment;
+use proto::concurrent::join_all;
+use reports::failure::{Failure, reasons};
+use resolving::resolver::forwards_back;
+use std::net::{IpAddr, SocketAddr};
+use vip::questions::upstream_answers;
+
+/// The lines for dnsmasq that change its upstream servers. The default changes nothing.
+#[derive(Clone, Default)]
+pub(crate) struct Upstream {
+    pub(crate) added: Vec<String>,
+    /// Only lines of `dns connect`.
+    pub(crate) removed: Vec<String>,
+    /// The servers after the change.
+    pub(crate) servers: Vec<IpAddr>,
+    /// Why a new resolver gets no fixed server, although it needs one.
+    pub(crate) lack: Option<String>,
+}
+
+impl Upstream {
+    /// # Errors
+    /// The user has asked for fixed servers, and there are no usable ones.
+    pub(super) async fn choose(
+        facts: &Facts<'_>,
+        wanted: &Connect,
+        site: &Site,
+    ) -> Result<Self, Failure> {
+        let settings = &facts.resolver.settings;
+        let own = settings.only(|option| !facts.additions.has_line(&option.to_string()));
+        let choice = Choice {
+            settings,
+            own: &own,
+            wanted,
+            site,
+        };
+        if wanted.pin_upstream {
+            return choice.make(false).await;
+        }
+        if !wanted.follows_site || !facts.is_new() || !facts.resolver.is_own_dnsmasq() {
+            return Ok(Self::default());
+        }
+
+        // The installation has given it the gateway, untested.
+        let is_provisional = settings.is_on(Switch::NoResolv) && !own.is_on(Switch::NoResolv);
+        let is_fresh = facts.resolver.kind == Kind::Dnsmasq
+            && !names_upstream(&own)
+            && (is_provisional || !site.peers.is_empty() || !wanted.inherited_upstream.is_empty());
+        let is_at_risk = follows_dhcp(settings);
+        let asks_member = upstream_addresses(settings)
+            .iter()
+            .any(|ip| site.members.contains(ip));
+        if !(is_fresh || (is_at_risk && asks_member)) {
+            return Ok(Self::default());
+        }
+        match choice.make(is_fresh).await {
+            Ok(chosen) => Ok(chosen),
+            Err(failure) => {
+                tracing::info!(
+                    cause = failure.message,
+                    "dnsmasq keeps its upstream servers"
+                );
+                let needs_server = is_provisional || is_at_risk || asks_member;
+                Ok(Self {
+                    lack: needs_server.then(|| failure.message.clone()),
+                    ..Self::default()
+                })
+            }
+        }
+    }
+}
+
+/// Whether the user has chosen the upstream servers. The `resolv-file` among the arguments is from Debian's service.
+fn names_upstream(own: &Settings) -> bool {
+    own.servers().next().is_some()
+        || own.forwards("#")
+        || own.is_on(Switch::NoResolv)
+        || own
+            .only(|option| option.place().is_some())
+            .has_path(PathOption::ResolvFile)
+}
+
+struct Choice<'a> {
+    settings: &'a Settings,
+    /// The settings without the lines of `dns connect`.
+    own: &'a Settings,
+    wanted: &'a Connect,
+    site: &'a Site,
+}
+
+/// Why a server cannot be an upstream server. The text follows its address.
+#[derive(Clone, Copy, PartialEq, Eq, derive_more::Display)]
+enum Flaw {
+    #[display("is an address of the cluster")]
+    Member,
+    #[display("forwards queries back to the cluster")]
+    ForwardsBack,
+    #[display("does not answer a query for a public name")]
+    Silent,
+}
+
+impl Choice<'_> {
+    async fn make(&self, is_fresh: bool) -> Result<Upstream, Failure> {
+        // A fixed server stays, unless it is provisional or leads back.
+        let fixed = Vec::from_iter(self.settings.servers());
+        let mut kept = Vec::new();
+        for &server in fixed.iter().filter(|_| !is_fresh) {
+            match self.way_back(server).await {
+                None => kept.push(server),
+                Some(flaw) if self.own.servers().any(|own| own == server) => {
+                    let ip = server.ip();
+                    return Err(failure(format!(
+                        "the settings of dnsmasq name {ip}, which {flaw}"
+                    ))
+                    .hint(format!(
+                        "remove `server={ip}` there, restart dnsmasq, and run the command again"
+                    )));
+                }
+                Some(_) => {}
+            }
+        }
+        let new = if self.wanted.upstream.is_empty() {
+            self.search(&kept, is_fresh).await?
+        } else {
+            self.typed().await?
+        };
+
+        let mut servers = kept;
+        for server in new {
+            if !servers.contains(&server) {
+                servers.push(server);
+            }
+        }
+        let mut added = lines_without(&servers, &fixed);
+        if !self.settings.is_on(Switch::NoResolv) {
+            added.push("no-resolv".to_owned());
+        }
+        Ok(Upstream {
+            added,
+            removed: lines_without(&fixed, &servers),
+            servers: servers.iter().map(SocketAddr::ip).collect(),
+            lack: None,
+        })
+    }
+
+    async fn typed(&self) -> Result<Vec<SocketAddr>, Failure> {
+        let typed = Vec::from_iter(
+            self.wanted
+                .upstream
+                .iter()
+                .map(|ip| SocketAddr::new(*ip, 53)),
+        );
+        for &server in &typed {
+            let Some(flaw) = self.flaw(server).await else {
+                continue;
+            };
+            let message = format!("{} {flaw}", server.ip());
+            if flaw == Flaw::Member {
+                return Err(Failure::usage(format!(
+                    "{message}: name the router or a public server"
+                )));
+            }
+            return Err(failure(message).hint("name another server"));
+        }
+        Ok(typed)
+    }
+
+    /// The usable servers of the first source that has any.
+    async fn search(
+        &self,
+        kept: &[SocketAddr],
+        is_fresh: bool,
+    ) -> Result<Vec<SocketAddr>, Failure> {
+        let inherited = lasting(self.wanted.inherited_upstream.iter().copied());
+        let of_first = lasting(
+            self.site
+                .peers
+                .iter()
+                .take(1)
+                .flat_map(|first| first.upstream.clone()),
+        );
+        let gateways = lasting(gateways());
+        let mut present = kept.to_vec();
+        present.extend(lasting(
+            listed_servers(self.settings).iter().map(SocketAddr::ip),
+        ));
+        let sources = if is_fresh {
+            [&inherited, &of_first, &gateways, &present]
+        } else {
+            [&inherited, &present, &of_first, &gateways]
+        };
+
+        let mut flawed = Vec::<(SocketAddr, Flaw)>::new();
+        for source in sources {
+            let mut untried = source.clone();
+            untried.retain(|server| flawed.iter().all(|(tried, _)| tried != server));
+            let flaws = join_all(untried.iter().map(|server| self.flaw(*server))).await;
+            let mut usable = Vec::new();
+            for (server, flaw) in untried.into_iter().zip(flaws) {
+                match flaw {
+                    Some(flaw) => flawed.push((server, flaw)),
+                    None => usable.push(server),
+                }
+            }
+            if !usable.is_empty() {
+                return Ok(usable);
+            }
+        }
+
+        // While the Internet is out, no server answers. Those of a replaced machine have worked here.
+        let mut silent = inherited;
+        silent.retain(|server| flawed.contains(&(*server, Flaw::Silent)));
+        if !silent.is_empty() {
+            return Ok(silent);
+        }
+        let mut message = "this machine knows no upstream server that it can use".to_owned();
+        for (server, flaw) in flawed {
+            message += &format!("; {} {flaw}", server.ip());
+        }
+        Err(failure(message)
+            .hint("check the connection to the Internet, or name a server with `--upstream IP`"))
+    }
+
+    async fn flaw(&self, server: SocketAddr) -> Option<Flaw> {
+        let answers = async { upstream_answers(server).await || upstream_answers(server).await };
+        let (way_back, answers) = futures::future::join(self.way_back(server), answers).await;
+        if way_back.is_none() && !answers {
+            return Some(Flaw::Silent);
+        }
+        way_back
+    }
+
+    async fn way_back(&self, server: SocketAddr) -> Option<Flaw> {
+        if server.port() != 53 {
+            return None;
+        }
+        if self.site.members.contains(&server.ip()) {
+            return Some(Flaw::Member);
+        }
+        let network = Environment::real().network;
+        forwards_back(&*network, server.ip())
+            .await?
+            .then_some(Flaw::ForwardsBack)
+    }
+}
+
+fn lasting(servers: impl IntoIterator<Item = IpAddr>) -> Vec<SocketAddr> {
+    servers
+        .into_iter()
+        .filter(|ip| is_lasting(*ip))
+        .map(|ip| SocketAddr::new(ip, 53))
+        .collect()
+}
+
+fn lines_without(servers: &[SocketAddr], others: &[SocketAddr]) -> Vec<String> {
+    let remaining = servers.iter().filter(|server| !others.contains(server));
+    remaining
+        .map(|server| format!("server={}", server.ip()))
+        .collect()
+}
+
+fn failure(message: String) -> Failure {
+    Failure::of(reasons::RESOLVER_SETUP, message)
+}

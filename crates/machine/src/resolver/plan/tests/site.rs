@@ -1,0 +1,63 @@
+use super::*;
+use crate::resolver::facts::site::Peer;
+use dns::domain_rules::DomainRules;
+
+/// The plan beside a first resolver that has one rule of each kind, and one that leads to a member.
+fn second(home: &Home, kind: Kind, settings: &str) -> Plan {
+    let rules = "domain=lan\nexpand-hosts\nlocal=/example.net/\nserver=/home/192.168.1.1\nserver=/lab/192.168.1.10";
+    let mut facts = home.native(kind, settings);
+    facts.remote.site.members.push([192, 168, 1, 10].into());
+    facts.remote.site.peers.push(Peer {
+        rules: DomainRules::parse(&[rules.into()]),
+        ..Peer::default()
+    });
+    facts.names.push(Hostname::parse("cellar.home").unwrap());
+    Plan::new(
+        &facts,
+        &Connect {
+            follows_site: true,
+            ..Connect::default()
+        },
+        &[],
+    )
+    .unwrap()
+}
+
+#[test]
+fn only_a_dnsmasq_without_rules_takes_those_of_the_first_resolver() {
+    for (settings, expected) in [
+        (
+            "",
+            "domain=lan expand-hosts local=/example.net/ server=/home/192.168.1.1 local=/lan/",
+        ),
+        ("local=/lan/home/", "domain=lan expand-hosts"),
+        ("local=/lan/home/\ndomain=lan", "expand-hosts"),
+        ("local=/lan/home/\ndomain=home", ""),
+    ] {
+        let mut lines = added(&second(&Home::new(), Kind::Dnsmasq, settings));
+        lines.retain(|line| !line.contains("router-hosts"));
+        assert_eq!(lines.join(" "), expected);
+    }
+}
+
+#[test]
+fn unbound_takes_the_rules_once_and_completes_short_names() {
+    let mut home = Home::new();
+    for _ in 0..2 {
+        home = home.after(&second(&home, Kind::Unbound, ""));
+        let config = &home.node.config;
+        assert_eq!(
+            config.unbound.as_ref().unwrap().short_names.options(),
+            ["lan"]
+        );
+        let zones = hosts::sort::set(config.dns.as_ref().unwrap().zones.iter().map(Zone::as_str));
+        assert_eq!(zones, ["example.net", "lan"].into());
+        assert_eq!(
+            home.additions
+                .unbound_text()
+                .matches("forward-addr")
+                .count(),
+            1
+        );
+    }
+}
