@@ -26,13 +26,13 @@ pub(crate) struct Init {
 /// The arguments of a setup that only a node has.
 #[derive(Args, Debug)]
 pub(crate) struct NodeArgs {
-    /// Address of this machine for other nodes and for clients [default: found, with port 50051]
+    /// Address of this machine; other nodes and clients use it [default: found, with port 50051]
     #[arg(long, value_name = "HOST[:PORT]", value_parser = client::endpoint::Endpoint::of_machine)]
     pub(crate) address: Option<client::endpoint::Endpoint>,
     /// The hosts file that the node writes [default: `hosts` in --dir, else that of the system]
-    #[arg(long, value_name = "FILE", hide_short_help = true)]
+    #[arg(long, value_name = "FILE")]
     pub(crate) hosts: Option<PathBuf>,
-    /// Install and start no service: run the node with `serve`
+    /// Install and start no service; run the node with `serve`
     #[arg(long)]
     pub(crate) no_service: bool,
     /// Folder on a third machine, such as a NAS, for the tiebreaker of two nodes
@@ -45,16 +45,16 @@ pub(crate) struct NodeArgs {
     #[arg(long, value_name = "IP", conflicts_with_all = WITHOUT_RESOLVER)]
     pub(crate) vip: Option<std::net::Ipv4Addr>,
     /// Connect, and migrate the resolver's entries without asking; see `migrate`
-    #[arg(long, hide_short_help = true, conflicts_with_all = WITHOUT_RESOLVER)]
+    #[arg(long, conflicts_with_all = WITHOUT_RESOLVER)]
     pub(crate) migrate: bool,
-    /// As --migrate, and share Pi-hole's Local DNS Records
-    #[arg(long, hide_short_help = true, conflicts_with_all = WITHOUT_RESOLVER)]
+    /// Migrate, and share Pi-hole's list
+    #[arg(long, conflicts_with_all = WITHOUT_RESOLVER)]
     pub(crate) share: bool,
     /// File with USER:PASSWORD of AdGuard Home, for the migration
-    #[arg(long, value_name = "FILE", hide_short_help = true, conflicts_with_all = WITHOUT_RESOLVER)]
+    #[arg(long, value_name = "FILE", conflicts_with_all = WITHOUT_RESOLVER)]
     pub(crate) login_file: Option<PathBuf>,
     /// Connect, and first install a missing dnsmasq and keepalived with apt
-    #[arg(long, hide_short_help = true, conflicts_with_all = WITHOUT_RESOLVER)]
+    #[arg(long, conflicts_with_all = WITHOUT_RESOLVER)]
     pub(crate) install: bool,
     /// Leave the resolver as it is, without a question
     #[arg(long)]
