@@ -32,6 +32,7 @@ use client::output::shell_word;
 use client::settings::SYSTEM_DIRECTORY;
 use client::signals::Interrupt;
 use client::{Client, atomic_file};
+use diagnosis::dns::{Reports, judge};
 use findings::faults::resolver::ResolverFault;
 use findings::faults::vip::dhcp_warning;
 use findings::faults::vip_machine::permit_before_rule;
@@ -535,7 +536,23 @@ fn warn_of_single_upstream(
     interfaces: &Interfaces,
     user: &impl User,
 ) {
-    let judgement = status.judgement();
+    // The node's report lags behind a restart, and behind the servers that this command has pinned.
+    let present = crate::resolver::upstream::of(Resolver::find(None).as_ref());
+    let own = status
+        .nodes
+        .iter()
+        .find(|node| is_own_node(node, interfaces));
+    let mut answer = status.answer.clone();
+    for node in &mut answer.nodes {
+        if own.is_some_and(|own| own.id == node.id)
+            && !present.is_empty()
+            && let Some(check) = &mut node.resolver
+        {
+            check.upstream_servers = present.iter().map(IpAddr::to_string).collect();
+        }
+    }
+
+    let judgement = judge(&Reports::of(&answer));
     let mut sharing = Vec::from_iter(&status.nodes);
     sharing.retain(|node| is_own_node(node, interfaces) || state_on(node, address).is_some());
     for machine in &judgement.machines {
