@@ -1,6 +1,8 @@
 //! Reports of a machine that has joined a cluster, and of an invitation. Clients and the setup of nodes share them.
 
 use crate::{FolderTest, Invitee, NodeFolder, output::shell_word};
+use leases::DhcpSettings;
+use proto::cluster::NodeStatus;
 use reports::members::{ClusterNode, Invitation};
 use reports::user_command;
 use reports::web::SignInLink;
@@ -51,6 +53,9 @@ pub struct Joined {
     /// The virtual IPs of this machine.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub virtual_ips: Vec<Ipv4Addr>,
+    /// The nodes that serve DHCP in the network of a virtual IP.
+    #[serde(skip)]
+    pub dhcp_nodes: Vec<String>,
     /// Which DNS servers the LAN gives to devices, and what to change there, as sentences.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub announced_dns: Vec<String>,
@@ -98,6 +103,23 @@ pub struct Restored {
 }
 
 impl Joined {
+    /// Sets [`Self::dhcp_nodes`] from the reports of the nodes at this machine's site.
+    pub fn find_dhcp_nodes(&mut self, nodes: &[NodeStatus]) {
+        let own = nodes.iter().find(|node| node.name == self.name);
+        for node in nodes {
+            let Some(file) = &node.reservations else {
+                continue;
+            };
+            let settings = DhcpSettings::parse(&file.settings, "");
+            if own.is_some_and(|own| own.site == node.site)
+                && settings.serves()
+                && self.virtual_ips.iter().any(|ip| !settings.is_outside(*ip))
+            {
+                self.dhcp_nodes.push(node.name.clone());
+            }
+        }
+    }
+
     /// A command that uses the configuration of the client, on a line of its own.
     fn command(&self, words: &str) -> String {
         let command = user_command::spelled(&format!("router-hosts {words}"));
@@ -163,9 +185,15 @@ impl Joined {
     fn steps_for_devices(&self) -> String {
         let mut text = String::new();
         if let [address] = self.virtual_ips.as_slice() {
-            text += &format!(
-                "In your router's DHCP settings, {address} should be the only DNS server.\n"
-            );
+            let place = if self.dhcp_nodes.is_empty() {
+                "your router's DHCP settings".to_owned()
+            } else {
+                format!(
+                    "the DHCP settings of {}",
+                    findings::listed(&self.dhcp_nodes)
+                )
+            };
+            text += &format!("In {place}, {address} should be the only DNS server.\n");
         }
         text.extend(self.announced_dns.iter().map(|line| format!("{line}\n")));
         escape_controls(&text)
@@ -443,6 +471,31 @@ mod tests {
             text.contains("router-hosts migrate\n") && !text.contains("host add"),
             "{text}"
         );
+    }
+
+    #[test]
+    fn the_last_step_names_the_node_that_serves_dhcp_in_the_network() {
+        for (settings, expected) in [
+            (
+                "dhcp-range=10.0.1.0,static,255.255.255.0",
+                "In the DHCP settings of attic,",
+            ),
+            (
+                "dhcp-range=10.0.2.0,static,255.255.255.0",
+                "In your router's",
+            ),
+            ("", "In your router's"),
+        ] {
+            let mut node = NodeStatus {
+                name: "attic".into(),
+                ..NodeStatus::default()
+            };
+            node.reservations.get_or_insert_default().settings = settings.into();
+            let mut report = joined(2, true);
+            report.virtual_ips.push([10, 0, 1, 53].into());
+            report.find_dhcp_nodes(&[node]);
+            assert!(report.table(PAGE).contains(expected), "{settings}");
+        }
     }
 
     #[test]

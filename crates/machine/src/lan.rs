@@ -132,8 +132,13 @@ pub async fn check(
     Ok(Some(announced))
 }
 
+/// Whether the user forbids probes of the LAN with [`SWITCH`].
+pub(crate) fn is_switched_off() -> bool {
+    std::env::var_os(SWITCH).is_some_and(|value| !value.is_empty())
+}
+
 fn is_permitted() -> bool {
-    std::env::var_os(SWITCH).is_none_or(|value| value.is_empty())
+    !is_switched_off()
         && cfg!(target_os = "linux")
         && rustix::process::geteuid().is_root()
         && !node_config::image::is_image()

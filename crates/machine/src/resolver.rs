@@ -315,7 +315,10 @@ async fn perform(node: &OwnNode, plan: &Plan, arguments: &Connect) -> Result<Con
         return Err(Failure::of(reasons::RESOLVER_MANUAL, obstacle).into());
     }
     let before = Additions::read(&node.path)?;
-    let after = before.with(&plan.steps, plan.store);
+    let mut after = before.with(&plan.steps, plan.store);
+    if arguments.follows_site {
+        after.set_site_deferred(false);
+    }
     let earlier = match plan.steps.is_empty() || plan.is_unreachable {
         true => Answers::default(),
         false => answers_to_keep(node, plan, arguments).await?,

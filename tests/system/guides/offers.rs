@@ -96,7 +96,7 @@ fn the_entries_stay_unless_the_user_agrees() {
 fn only_a_gateway_with_ssh_is_offered_a_copy() {
     let switch = lan();
     let network = switch.add_machine(1);
-    let init = format!("export {TYPING}; {INIT}");
+    let init = format!("export {TYPING} ROUTER_HOSTS_NO_LAN_PROBE=; {INIT}");
 
     // The gateway has no SSH server yet.
     let cellar = machine(&switch, "cellar", 12);
@@ -105,6 +105,10 @@ fn only_a_gateway_with_ssh_is_offered_a_copy() {
 
     let router = SmallRouter::boot(format!("/proc/{}/ns/net", network.process()));
     router.run("echo 192.168.1.5 proxmox.lan >>/etc/hosts; /etc/init.d/dnsmasq restart");
+
+    // The machines of the tests have the probes switched off.
+    let shown = typed(&machine(&switch, "porch", 19), INIT, "\n");
+    assert!(!shown.contains(GATEWAY), "{shown}");
 
     // A failed login leaves the node set up.
     let shed = machine(&switch, "shed", 13);

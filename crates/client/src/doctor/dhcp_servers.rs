@@ -1,8 +1,8 @@
 //! Whether devices still get addresses after a failure, and what the DHCP servers lack for that.
 
 use dnsmasq::AddressOption;
-use leases::Source;
 use leases::pair::{self, Conflict, ReportedServer, Scope};
+use leases::{DhcpSettings, Source};
 use proto::cluster::{NodeStatus, ReservationFile, Router, resolver_check, router_report};
 use reports::doctor::{Advice, Level, Outcome, Part};
 use reports::status::Status;
@@ -137,12 +137,20 @@ impl<'a> DhcpServers<'a> {
             .collect()
     }
 
+    fn network_count(&self, server: ReportedServer<'_>) -> usize {
+        let scopes = self.networks.iter().flatten();
+        scopes
+            .filter(|scope| scope.server.name == server.name)
+            .count()
+    }
+
     fn difference(
         &self,
         option: AddressOption,
         (first, of_first): Given<'_>,
         (second, of_second): Given<'_>,
     ) -> String {
+        let has_other_networks = self.network_count(first) > 1 || self.network_count(second) > 1;
         let (role, wanted) = match option {
             // The settings do not tell which gateway is the right one.
             AddressOption::Router => ("gateways", "GATEWAY".to_owned()),
@@ -150,16 +158,26 @@ impl<'a> DhcpServers<'a> {
                 let nodes = self.nodes.iter().filter(|node| node.site == first.site);
                 let mut vips = nodes
                     .flat_map(|node| &node.vips)
-                    .map(|vip| vip.address.clone());
-                let vip = vips.find(|address| !address.is_empty());
+                    .filter_map(|vip| vip.address.parse::<Ipv4Addr>().ok());
+                let given = of_first | of_second;
+                let served = DhcpSettings::parse(first.settings, "");
+                let vip = vips.find(|vip| {
+                    given.contains(vip) || !(has_other_networks || served.is_outside(*vip))
+                });
                 (
                     "DNS servers",
-                    vip.unwrap_or_else(|| list(&(of_first | of_second))),
+                    vip.map_or_else(|| list(&given), |vip| vip.to_string()),
                 )
             }
         };
+        // A line without a tag applies to all networks of a server.
+        let (tag, meaning) = if has_other_networks {
+            ("tag:TAG,", " with the tag of that network's `dhcp-range`")
+        } else {
+            ("", "")
+        };
         format!(
-            "Devices get different {role} from {} ({}) and {} ({}). Give both DHCP servers `dhcp-option={},{wanted}`, and restart them",
+            "Devices get different {role} from {} ({}) and {} ({}). Give both DHCP servers `dhcp-option={tag}{},{wanted}`{meaning}, and restart them",
             first.name,
             list(of_first),
             second.name,

@@ -4,6 +4,7 @@ use super::advice::{advice, as_root};
 use diagnosis::dns::Machine;
 use diagnosis::wire;
 use findings::connection::ResolverKind;
+use hosts::Hostname;
 use proto::cluster::resolver_check::SiteSettings;
 use reports::doctor::{Advice, Level};
 use std::net::SocketAddr;
@@ -55,15 +56,18 @@ fn has_address(machine: &Machine<'_>, ip: &str) -> bool {
 fn incomplete_name(machine: &Machine<'_>, all: &[Machine<'_>]) -> Option<Advice> {
     let own = dnsmasq::Settings::of_file(&settings(machine)?.domain_rules.join("\n"));
     let completes = own.is_on(dnsmasq::Switch::ExpandHosts);
-    let has_domain = |domain| own.domains().any(|own| own == domain);
+    let has_domain = |domain: &str| own.domains().any(|own| own == domain);
 
     let of_site = all.iter().filter(|other| other.site == machine.site);
-    let names = of_site
+    let names: Vec<_> = of_site
         .filter_map(settings)
-        .flat_map(|other| &other.completed_names);
+        .flat_map(|other| &other.completed_names)
+        .filter_map(|name| Hostname::parse(name).ok())
+        .collect();
     let (short, domain) = names
-        .filter_map(|name| name.split_once('.'))
-        .find(|(_, domain)| !completes || !has_domain(*domain))?;
+        .iter()
+        .filter_map(|name| name.as_str().split_once('.'))
+        .find(|(_, domain)| !completes || !has_domain(domain))?;
 
     let text = format!(
         "{short}.{domain} does not resolve at {}, because only other resolvers add that domain to short names",

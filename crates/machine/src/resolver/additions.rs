@@ -85,6 +85,9 @@ pub(super) const HEAD: &str = "# `router-hosts dns connect --undo` removes all o
 /// The beginning of the comment with the address of the machine's own line.
 const OWN_ADDRESS: &str = "# In /etc/hosts instead of 127.0.1.1: ";
 
+/// The comment of a migration that has made the first connection.
+const SITE_DEFERRED: &str = "# The next `dns connect --apply` takes the settings of the site.";
+
 /// The shared stores in the order of their edits, each with the beginning of the comment that records a line.
 const RECORDED: [(LineStore, &str); 4] = [
     (LineStore::Uci, "# Added to /etc/config/dhcp: "),
@@ -200,6 +203,19 @@ impl Additions {
 
     pub(super) fn block_has(&self, line: &str) -> bool {
         self.inside().lines().any(|it| it == line)
+    }
+
+    /// Whether the resolver is connected, and has yet to take the settings of its site.
+    pub(super) fn defers_site(&self) -> bool {
+        self.block_has(SITE_DEFERRED)
+    }
+
+    pub(super) fn set_site_deferred(&mut self, is_deferred: bool) {
+        let line = format!("{SITE_DEFERRED}\n");
+        self.config = self.config.replace(&line, "");
+        if is_deferred {
+            self.add_to_block(&line);
+        }
     }
 
     /// The table `[container]`, if it is in the block.

@@ -124,7 +124,7 @@ fn summary(comparison: &Comparison, first: &Peer) -> String {
         let line = format!("  {asked} {record_type}: {before} at {name}, {after} here");
         tracing::info!("{line}");
         if asked == AD_NAME {
-            lacks_blocking |= !has_real_address(before) && has_real_address(after);
+            lacks_blocking |= is_blocked(before) && has_real_address(after);
         } else if dns::is_within(asked, AD_NAME) {
             continue;
         }
@@ -168,6 +168,11 @@ fn matters(difference: &Difference) -> bool {
     before.has_records() || after.has_records()
 }
 
+/// A denial or an error proves nothing, because it can come from another upstream server.
+fn is_blocked(answer: &Answer) -> bool {
+    answer.addresses().next().is_some() && !has_real_address(answer)
+}
+
 fn has_real_address(answer: &Answer) -> bool {
     answer
         .addresses()
@@ -187,3 +192,21 @@ const TIME_MAX: Duration = Duration::from_secs(30);
 
 /// The most differences that are shown without `-v`.
 const SHOWN_MAX: usize = 5;
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_null_address_shows_blocking() {
+        for (address, expected) in [
+            (Some("0.0.0.0"), true),
+            (Some("203.0.113.1"), false),
+            (None, false),
+        ] {
+            let mut answer = Answer::default();
+            answer.data.extend(address.map(String::from));
+            assert_eq!(is_blocked(&answer), expected);
+        }
+    }
+}

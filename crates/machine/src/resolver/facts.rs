@@ -170,8 +170,10 @@ impl<'a> Facts<'a> {
     }
 
     /// Whether this is the first connection of a resolver that serves no DHCP, so that it may take the settings of its site.
+    /// The connection of a migration does not count.
     pub(super) fn is_new(&self) -> bool {
-        self.node.config.resolver.is_none() && !self.resolver.settings.has_dhcp()
+        (self.node.config.resolver.is_none() || self.additions.defers_site())
+            && !self.resolver.settings.has_dhcp()
     }
 
     /// Whether the resolver and the node see the same files.

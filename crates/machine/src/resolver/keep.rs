@@ -122,6 +122,8 @@ impl Keeper {
                 export += &zones::completed_names(places, &export)?;
             }
             export = zones::fitted(&export, Path::new(unbound::CONFIG));
+            export +=
+                &zones::local_domains(Additions::read(&config_path())?.unbound_text(), &export);
         }
         // Settings that only the user can change must stop the command while the cluster still has the names.
         self.edits(&export).await?;
@@ -385,11 +387,10 @@ impl Destination {
 /// The lines for a file of their own, and the line that includes it if the main file has none.
 fn unbound_additions(export: &str) -> Result<Vec<(PathBuf, Vec<String>)>, Failure> {
     let file = Path::new(unbound::FILE).with_file_name(FILE_NAME);
-    let include = format!("include-toplevel: \"{}\"", file.display());
-    let mut additions = vec![(file, content(export).map(str::to_owned).collect())];
     let main = read(Path::new(unbound::CONFIG))?.unwrap_or_default();
-    if !content(&main).any(|line| line.starts_with("include") && line.contains("unbound.conf.d/*"))
-    {
+    let include = unbound::missing_include(&main, &file);
+    let mut additions = vec![(file, content(export).map(str::to_owned).collect())];
+    if let Some(include) = include {
         additions.push((unbound::CONFIG.into(), vec![include]));
     }
     Ok(additions)

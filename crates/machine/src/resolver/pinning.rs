@@ -1,6 +1,7 @@
 //! Gives dnsmasq upstream servers of its own. Those from DHCP become members once devices are told to ask these (ADR 49).
 
 use super::additions::{DNSMASQ_FILE, HEAD};
+use super::facts::site::Site;
 use super::find::Resolver;
 use super::settings::{listed_servers, resolv_text, text};
 use super::step::Step;
@@ -9,14 +10,18 @@ use crate::User;
 use crate::system::own_node::OwnNode;
 use dnsmasq::Settings;
 use hosts::shell::{Shell, Task};
-use reports::failure::Failure;
+use node_config::Environment;
+use reports::failure::{Failure, reasons};
 use reports::user_command;
+use resolving::resolver::forwards_back;
 use std::net::{IpAddr, Ipv4Addr};
 use std::path::Path;
 use std::process::Command;
 
 const RISK: &str = "The dnsmasq on this machine gets its DNS server for Internet names by DHCP. If DHCP ever names this \
     machine instead, Internet names would fail";
+
+const NAME_SERVER: &str = "router-hosts dns connect --apply --upstream IP";
 
 /// Whether DHCP sets the upstream servers of the resolver of this machine.
 pub(super) fn is_at_risk() -> bool {
@@ -82,6 +87,35 @@ pub(crate) async fn pin_if_at_risk(user: &impl User) {
     }
 }
 
+/// Guards the virtual IP of a setup. `next_step` follows the remedy in the hint.
+///
+/// # Errors
+/// All upstream servers of dnsmasq forward back to the cluster. A member does not count: it has its own upstream servers.
+pub(crate) async fn refuse_loop(next_step: &str) -> Result<(), Failure> {
+    let servers = super::upstream::of(Resolver::find(None).as_ref());
+    let Some(first) = servers.first() else {
+        return Ok(());
+    };
+    let network = Environment::real().network;
+    for &server in &servers {
+        if forwards_back(&*network, server).await != Some(true) {
+            return Ok(());
+        }
+    }
+    let members = Site::ask(&OwnNode::find()?.config).await.members;
+    if servers.iter().any(|server| members.contains(server)) {
+        return Ok(());
+    }
+
+    let message = format!(
+        "the node is set up, but gets no virtual IP: its upstream server {first} forwards queries back to the cluster"
+    );
+    let command = user_command::spelled(NAME_SERVER);
+    Err(Failure::of(reasons::VIP, message).hint(format!(
+        "name another DNS server with `{command}`, then {next_step}"
+    )))
+}
+
 /// Asks for an upstream server until one works, or the user gives none. `lack` says why the command has found none.
 ///
 /// # Errors
@@ -113,7 +147,7 @@ pub(super) async fn ask_for_server(lack: &str, user: &impl User) -> Result<(), F
 }
 
 pub(super) fn with_remedy(lack: &str) -> String {
-    let command = user_command::spelled("router-hosts dns connect --apply --upstream IP");
+    let command = user_command::spelled(NAME_SERVER);
     format!("{lack}. Name a DNS server, such as your provider's:\n  {command}")
 }
 
@@ -141,6 +175,9 @@ async fn pin(upstream: Vec<IpAddr>, user: &impl User) -> Result<(), Failure> {
         "dnsmasq now always asks {} for Internet names.",
         findings::listed(&servers)
     ));
+    if let Some(note) = &plan.upstream.untested {
+        user.note(note);
+    }
     Ok(())
 }
 

@@ -38,6 +38,8 @@ pub(super) struct Plan {
     pub(super) kept_local: Vec<Hostname>,
     /// What the steps do to its upstream servers.
     pub(super) upstream: Upstream,
+    /// Whether the steps copy settings that only a new resolver takes from its site.
+    pub(super) takes_site_settings: bool,
 
     /// Where the command asks for a host.
     pub(super) address: SocketAddr,
@@ -112,6 +114,7 @@ impl Plan {
             store,
             kept_local: Vec::new(),
             upstream: facts.remote.upstream.clone(),
+            takes_site_settings: false,
             address: facts.access.address,
             is_unreachable: facts.is_apart() && facts.access.is_open == Some(false),
             zones: None,

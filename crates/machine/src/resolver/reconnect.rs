@@ -2,13 +2,15 @@
 
 use super::additions::Additions;
 use super::executor::Executor;
-use super::facts::Facts;
+use super::facts::{Facts, site::Site};
 use super::find::Resolver;
 use super::plan::Plan;
 use super::{Connect, Kind, chosen_resolver, make_plan, not_found};
+use crate::User;
 use crate::system::flash_copy;
 use crate::system::own_node::{OwnNode, config_path};
 use reports::failure::{Failure, reasons};
+use reports::user_command;
 use std::net::SocketAddr;
 
 /// Whether a step is missing.
@@ -25,7 +27,11 @@ pub(crate) async fn connect() -> Result<Option<String>, Failure> {
     let node = OwnNode::find()?;
     let plan = plan(&node).await?;
     let before = Additions::read(&node.path)?;
-    let after = before.with(&plan.steps, plan.store);
+    let mut after = before.with(&plan.steps, plan.store);
+    // The settings of the site would change answers, which a migration must not.
+    if would_take_site_settings(&node, &plan.resolver).await? {
+        after.set_site_deferred(true);
+    }
     let executed = Executor::new(&node, &before, &after)
         .connect(&plan, Default::default())
         .await;
@@ -37,6 +43,28 @@ pub(crate) async fn connect() -> Result<Option<String>, Failure> {
         Err(failed) if failed.left_to_user.is_some() => Ok(failed.left_to_user),
         Err(failed) => Err(failed.failure),
     }
+}
+
+/// Names the command that takes the settings of the site, if [`connect`] has left them out.
+pub(crate) fn note_deferred_site(user: &impl User) {
+    if Additions::read(&config_path()).is_ok_and(|additions| additions.defers_site()) {
+        user.note(&format!(
+            "This resolver lacks the upstream servers or domain rules of its site. Take them:\n  {}",
+            user_command::spelled("router-hosts dns connect --apply")
+        ));
+    }
+}
+
+async fn would_take_site_settings(node: &OwnNode, resolver: &Resolver) -> Result<bool, Failure> {
+    if node.config.resolver.is_some() || Site::ask(&node.config).await.peers.is_empty() {
+        return Ok(false);
+    }
+    let arguments = Connect {
+        follows_site: true,
+        ..Connect::default()
+    };
+    let plan = make_plan(node, resolver.clone(), &arguments, &[]).await?;
+    Ok(plan.takes_site_settings)
 }
 
 /// As [`is_needed`], for the AdGuard Home at `address`, whose rewrites will be shared.

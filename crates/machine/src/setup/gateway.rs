@@ -29,6 +29,9 @@ pub(super) fn address() -> Option<IpAddr> {
 
 /// That router, if it has the SSH server of a system on which the receiver runs.
 pub(super) async fn with_ssh() -> Option<Gateway> {
+    if crate::lan::is_switched_off() {
+        return None;
+    }
     let address = address()?;
     let read = async {
         let mut stream = TcpStream::connect((address, 22)).await.ok()?;

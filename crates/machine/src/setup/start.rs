@@ -176,7 +176,7 @@ fn warn_of_machine(machine: &Machine, config: &Config, user: &impl User) {
     }
 }
 
-/// Returns the resolver, and the failures of the steps. A resolver that lacks names gets no virtual IP.
+/// Returns the resolver, and the failures of the steps. A resolver that lacks names, or whose queries loop, gets no virtual IP.
 async fn set_up_dns(
     machine: &Machine,
     setup: &Options,
@@ -211,12 +211,13 @@ async fn set_up_dns(
     };
 
     let may_ask = setup.is_guided && restored.is_none() && !choice.has_offered_address();
-    let lacks_names = !failures.is_empty();
     if has_resolver && choice.has_address() {
         pinning::pin_if_at_risk(user).await;
+        failures.extend(pinning::refuse_loop("add the virtual IP").await.err());
     }
-    failures.extend(choice.apply(machine, lacks_names, user).err());
-    if has_resolver {
+    let is_unfit = !failures.is_empty();
+    failures.extend(choice.apply(machine, is_unfit, user).err());
+    if has_resolver && !is_unfit {
         failures.extend(
             virtual_ip::set_up(machine, setup, may_ask, user)
                 .await
@@ -251,6 +252,11 @@ async fn add_next_steps(
     user: &impl User,
 ) {
     let client = &machine.client;
+    if !report.virtual_ips.is_empty()
+        && let Ok(status) = client.status(Vec::new(), None).await
+    {
+        report.find_dhcp_nodes(&status.answer.nodes);
+    }
     // Devices should get a virtual IP only when a second machine has it.
     let is_ready = if report.virtual_ips.is_empty() {
         report.resolver.is_some()

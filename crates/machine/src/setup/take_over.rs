@@ -252,14 +252,14 @@ impl Choice {
     }
 
     /// Sets up the addresses and the daily backup, and prints the commands of what is left to the user.
-    /// A resolver that `lacks_names` gets no address.
+    /// A resolver that `is_unfit` gets no address.
     ///
     /// # Errors
     /// A part is missing. The other parts are set up all the same.
     pub(super) fn apply(
         self,
         machine: &Machine,
-        lacks_names: bool,
+        is_unfit: bool,
         user: &impl User,
     ) -> Result<(), Failure> {
         for offer in &self.printed {
@@ -283,7 +283,7 @@ impl Choice {
         let mut missing = Vec::from_iter(install.iter().map(|it| format!("`{it}`")));
         let addresses = self.accepted.addresses.iter();
         for words in addresses.map(|it| add_address(machine, it)) {
-            if lacks_names || install.is_some() || !run(machine, &words, user) {
+            if is_unfit || install.is_some() || !run(machine, &words, user) {
                 missing.push(format!("`{}`", line(&words)));
             }
         }
@@ -304,7 +304,7 @@ impl Choice {
             reasons::SETUP,
             "the node is set up, but has not taken over everything",
         );
-        let first = match install.is_some() && !lacks_names {
+        let first = match install.is_some() && !is_unfit {
             true => "keepalived is not installed:",
             false => "correct the cause, then",
         };
@@ -335,6 +335,7 @@ pub(super) async fn share(
     };
 
     pinning::pin_if_at_risk(user).await;
+    pinning::refuse_loop(&format!("run `{}`", line(&words))).await?;
     let is_added = run(machine, &words, user);
     if is_added && known.is_none() && status.nodes.len() > 1 {
         user.note(&format!(

@@ -58,13 +58,43 @@ fn fresh_resolvers_answer_like_the_first() {
         &format!("dig @192.168.1.11 +short {MARKER} | grep router-hosts"),
     );
     lan.run(A, "router-hosts cluster leave --keep-names --yes");
-    assert_eq!(
-        lan.device.run("dig @192.168.1.11 +short camera.lan"),
-        "10.0.0.1\n"
+    assert_eq!(answers(11), "10.0.0.1 10.0.0.2\n");
+    lan.run(
+        A,
+        "grep forward-addr /etc/unbound/unbound.conf.d/forwarded-domains.conf",
     );
     lan.run(B, "router-hosts cluster leave --keep-names --yes");
     assert_eq!(answers(12), "10.0.0.1 10.0.0.2\n");
     assert!(lan.run(B, KEPT).contains("server=/home/192.168.1.99"));
+}
+
+#[test]
+fn a_migration_defers_the_site_and_a_named_server_replaces_the_provisional_one() {
+    let lan = Lan::of(&[
+        "server=/home/192.168.1.99",
+        "host-record=tv.lan,10.0.0.1",
+        "",
+    ]);
+    lan.run(A, "router-hosts init --connect");
+    lan.run(
+        B,
+        "printf 'no-resolv\\nserver=192.168.1.13\\n' >/etc/dnsmasq.d/router-hosts-connect.conf",
+    );
+    lan.lease(B, "192.168.1.13");
+    lan.run(B, "ip route replace default via 192.168.1.13");
+    let token = lan.machines[A].json("router-hosts invite")["token"].take();
+    lan.run(B, &format!("router-hosts join {token} --no-connect"));
+    let printed = lan.run(B, "router-hosts migrate --yes -f table");
+    assert!(printed.contains("domain rules of its site"), "{printed}");
+
+    lan.run(
+        B,
+        "router-hosts dns connect --apply --upstream 192.168.1.99",
+    );
+    assert_eq!(
+        lan.run(B, PINNED),
+        "no-resolv server=192.168.1.99 server=/home/192.168.1.99\n"
+    );
 }
 
 /// C is the gateway.
@@ -89,6 +119,14 @@ fn a_gateway_that_forwards_back_is_no_upstream_server() {
         "{printed}"
     );
     assert_eq!(lan.run(B, PINNED), "\n");
+    lan.machines[B].fails(
+        "router-hosts init --if-not-exists --vip 192.168.1.53",
+        &[
+            "gets no virtual IP",
+            "--upstream IP",
+            "vip add 192.168.1.53",
+        ],
+    );
 
     // The loop begins after the gateway has been pinned.
     forward_to(99);

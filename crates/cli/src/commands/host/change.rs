@@ -33,7 +33,7 @@ pub(super) async fn add(add: Add, client: &mut Client, output: &Output) -> Resul
     // A repeated request must be the same as the first one.
     let may_ask =
         !add.if_not_exists && add.change.request_id.is_none() && output.format() == Format::Table;
-    if may_ask && let Some(old) = replace::ask(&host, client, output).await? {
+    if may_ask && let Some(old) = replace::ask(&host, lifetime.is_some(), client, output).await? {
         let patch = replace::patch(&old, &host, lifetime)?;
         let id = hosts::HostRef::Id(old.id);
         let answer = client

@@ -11,6 +11,7 @@ use reports::failure::Failure;
 /// The host whose address the user wants to replace by that of `new`. A name that has several addresses gets no question.
 pub(super) async fn ask(
     new: &HostFields,
+    expires: bool,
     client: &mut Client,
     output: &Output,
 ) -> Result<Option<Host>, Failure> {
@@ -40,21 +41,24 @@ pub(super) async fn ask(
     let [old] = rivals.as_slice() else {
         return Ok(None);
     };
-    if old.data == new.data || old.failover().is_some() {
+    if !is_replaceable(old, new, expires) {
         return Ok(None);
     }
 
-    let subject = if old.hostname == *name {
-        name.to_string()
-    } else {
-        format!("{name} is an alias of {}, which", old.hostname)
-    };
     let question = format!(
-        "{subject} has the address {}. Replace it? With no, it gets both.",
+        "{name} has the address {}. Replace it? With no, it gets both.",
         old.data
     );
     let is_agreed = agrees(&output.page().letters(&question)).await?;
     Ok(is_agreed.then(|| old.clone()))
+}
+
+/// An alias must not move its whole host, and an address that `expires` must not end a permanent one.
+fn is_replaceable(old: &HostFields, new: &HostFields, expires: bool) -> bool {
+    old.hostname == new.hostname
+        && old.data != new.data
+        && old.failover().is_none()
+        && (!expires || old.expires.is_some())
 }
 
 /// Gives `old` the address and the given options of `new`. It keeps its aliases and tags.
@@ -75,4 +79,26 @@ pub(super) fn patch(
         lifetime,
         ..HostPatch::default()
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use hosts::{Address, Hostname};
+
+    fn host(name: &str, address: &str) -> HostFields {
+        HostFields::new(
+            Address::parse(address).unwrap(),
+            Hostname::parse(name).unwrap(),
+        )
+    }
+
+    #[test]
+    fn neither_an_alias_nor_a_temporary_address_replaces_a_permanent_host() {
+        let mut old = host("nas.lan", "10.0.0.7");
+        old.aliases = aliases(vec![Hostname::parse("files.lan").unwrap()]).unwrap();
+        assert!(is_replaceable(&old, &host("nas.lan", "10.0.0.8"), false));
+        assert!(!is_replaceable(&old, &host("nas.lan", "10.0.0.8"), true));
+        assert!(!is_replaceable(&old, &host("files.lan", "10.0.0.8"), false));
+    }
 }

@@ -97,3 +97,37 @@ fn a_missing_option_means_the_server_itself() {
         "`dhcp-option=option:dns-server,192.168.1.12,192.168.1.53`"
     ));
 }
+
+#[test]
+fn the_remedy_for_dns_servers_stays_in_its_network() {
+    let guests = "dhcp-range=192.168.2.200,192.168.2.249";
+    for (vip, other_range, expected) in [
+        ("192.168.1.54", "", "=option:dns-server,192.168.1.54`"),
+        (
+            "192.168.2.53",
+            "",
+            "=option:dns-server,192.168.1.12,192.168.1.53`",
+        ),
+        (
+            "192.168.2.53",
+            guests,
+            "=tag:TAG,option:dns-server,192.168.1.12,192.168.1.53`",
+        ),
+        (
+            "192.168.1.53",
+            guests,
+            "=tag:TAG,option:dns-server,192.168.1.53`",
+        ),
+    ] {
+        let mut second = server(
+            "b",
+            12,
+            &format!("dhcp-range=192.168.1.200,192.168.1.249 {other_range}"),
+        );
+        second.vips.push(pb::VirtualAddress {
+            address: vip.into(),
+            ..Default::default()
+        });
+        assert!(advises(&beside_first(second), expected), "{expected}");
+    }
+}

@@ -32,7 +32,9 @@ fn a_router_that_forwards_back_is_a_danger() {
 fn a_name_that_only_one_resolver_of_a_site_completes_is_a_danger() {
     let mut first = plain("a");
     settings(&mut first).domain_rules = vec!["domain=lan".into(), "expand-hosts".into()];
-    settings(&mut first).completed_names = vec!["tv.lan".into()];
+    settings(&mut first).completed_names = ["a b;c.lan", "--all.lan", "tv.lan"]
+        .map(String::from)
+        .into();
     for (site, rules, expected) in [
         ("", "", "sudo router-hosts dns connect --apply"),
         (

@@ -2,7 +2,7 @@
 //!
 //! DHCP may name this machine as the DNS server, now or with the next lease. Without these lines, public names would then fail.
 
-use super::{Additions, DNSMASQ_FILE, RECORDED};
+use super::{Additions, DNSMASQ_FILE, RECORDED, unbound};
 use crate::resolver::editors::pihole::file::{INCLUDE, PiHoleFile, UPSTREAM_NAME, is_included};
 use crate::resolver::files::{read, write};
 use crate::resolver::line_store::{LineEdit, LineStore, SharedStore};
@@ -14,6 +14,7 @@ impl Additions {
     /// Returns a note for each place that keeps such lines. An interrupted call can be repeated.
     pub(in crate::resolver) fn release_upstream(&self) -> Result<Vec<String>, Failure> {
         let mut notes = Vec::from_iter(self.move_to_own_file()?);
+        notes.extend(self.release_forward_zones()?);
         let mut config = self.config.clone();
         let mut unwritten = Vec::new();
         for (store, prefix) in RECORDED {
@@ -62,6 +63,45 @@ impl Additions {
         write(path, Some(&text))?;
         write(Path::new(DNSMASQ_FILE), Some(&(others.join("\n") + "\n")))?;
         Ok(Some(kept_note(&pinned, UPSTREAM_FILE)))
+    }
+
+    /// Moves the forward zones that Unbound has from its site to a file of their own.
+    fn release_forward_zones(&self) -> Result<Option<String>, Failure> {
+        let mut rest = self.unbound_text().to_owned();
+        let zones = unbound::forwarded_zones(&rest);
+        let moved = Vec::from_iter(
+            zones
+                .iter()
+                .filter_map(|zone| unbound::take_forwarding(&mut rest, zone)),
+        );
+        if moved.is_empty() {
+            return Ok(None);
+        }
+        let zones = findings::listed(&zones);
+        if self.mounted_unbound().is_some() {
+            return Ok(Some(format!(
+                "Unbound no longer forwards {zones}. To keep that, add to its settings:{}",
+                moved.concat().trim_end()
+            )));
+        }
+
+        let path = Path::new(FORWARD_ZONES_FILE);
+        let mut text = read(path)?.unwrap_or_default();
+        for clauses in &moved {
+            if !text.contains(clauses) {
+                text += clauses;
+            }
+        }
+        write(path, Some(&text))?;
+        let main_path = Path::new(unbound::CONFIG);
+        let main = read(main_path)?.unwrap_or_default();
+        if let Some(include) = unbound::missing_include(&main, path) {
+            write(main_path, Some(&unbound::with_line(&main, &include, true)))?;
+        }
+        write(Path::new(unbound::FILE), Some(&rest))?;
+        Ok(Some(format!(
+            "Unbound keeps the servers for {zones} in {FORWARD_ZONES_FILE}."
+        )))
     }
 
     /// Copies lines from Pi-hole's file to `misc.dnsmasq_lines`. Returns those that a locked setting still lacks.
@@ -118,5 +158,7 @@ fn kept_note(pinned: &[&str], place: &str) -> String {
 
 /// dist/purge.sh writes it, too.
 const UPSTREAM_FILE: &str = "/etc/dnsmasq.d/upstream-servers.conf";
+
+const FORWARD_ZONES_FILE: &str = "/etc/unbound/unbound.conf.d/forwarded-domains.conf";
 
 const HEADER: &str = "# Fixed upstream servers. dnsmasq needs them while DHCP names this machine as the DNS server.\n";

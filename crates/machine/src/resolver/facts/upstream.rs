@@ -6,6 +6,7 @@ use crate::resolver::pinning::{follows_dhcp, gateways};
 use crate::resolver::settings::{listed_servers, upstream_addresses};
 use crate::resolver::{Connect, Kind};
 use dns::domain_rules::is_lasting;
+use dns::local_domain::is_private_server;
 use dnsmasq::{PathOption, Settings, Switch};
 use node_config::Environment;
 use proto::concurrent::join_all;
@@ -24,6 +25,8 @@ pub(crate) struct Upstream {
     pub(crate) servers: Vec<IpAddr>,
     /// Why a new resolver gets no fixed server, although it needs one.
     pub(crate) lack: Option<String>,
+    /// A note if the test for a forwarding loop could not judge the servers.
+    pub(crate) untested: Option<String>,
 }
 
 impl Upstream {
@@ -43,7 +46,8 @@ impl Upstream {
             site,
         };
         if wanted.pin_upstream {
-            return choice.make(false).await;
+            let is_fresh = facts.is_new() && has_only_added_gateway(settings, &own, &gateways());
+            return choice.make(is_fresh).await;
         }
         if !wanted.follows_site || !facts.is_new() || !facts.resolver.is_own_dnsmasq() {
             return Ok(Self::default());
@@ -88,6 +92,33 @@ fn names_upstream(own: &Settings) -> bool {
             .has_path(PathOption::ResolvFile)
 }
 
+/// Whether the upstream servers are as the installation writes them.
+fn has_only_added_gateway(settings: &Settings, own: &Settings, gateways: &[IpAddr]) -> bool {
+    settings.is_on(Switch::NoResolv)
+        && !names_upstream(own)
+        && settings
+            .servers()
+            .all(|server| gateways.contains(&server.ip()))
+}
+
+/// The note for private servers that may forward to a resolver without the marker.
+fn untested(servers: &[SocketAddr], site: &Site) -> Option<String> {
+    let name = &site.peers.iter().find(|peer| peer.lacks_marker)?.name;
+    let private = servers
+        .iter()
+        .map(SocketAddr::ip)
+        .filter(|ip| is_private_server(*ip) && !ip.is_loopback());
+    let private = Vec::from_iter(private.map(|ip| ip.to_string()));
+    if private.is_empty() {
+        return None;
+    }
+    Some(format!(
+        "Whether {} forwards queries back to the cluster is unknown, because {name} runs an earlier version. Upgrade it, \
+         and run `router-hosts doctor`.",
+        private.join(" or ")
+    ))
+}
+
 struct Choice<'a> {
     settings: &'a Settings,
     /// The settings without the lines of `dns connect`.
@@ -112,8 +143,16 @@ impl Choice<'_> {
         // A fixed server stays, unless it is provisional or leads back.
         let fixed = Vec::from_iter(self.settings.servers());
         let mut kept = Vec::new();
+        // A first connection that finds no usable server leaves the provisional gateway, also a silent one.
+        let must_answer = !self.wanted.upstream.is_empty()
+            && has_only_added_gateway(self.settings, self.own, &gateways());
         for &server in fixed.iter().filter(|_| !is_fresh) {
-            match self.way_back(server).await {
+            let flaw = if must_answer {
+                self.flaw(server).await
+            } else {
+                self.way_back(server).await
+            };
+            match flaw {
                 None => kept.push(server),
                 Some(flaw) if self.own.servers().any(|own| own == server) => {
                     let ip = server.ip();
@@ -148,6 +187,7 @@ impl Choice<'_> {
             removed: lines_without(&fixed, &servers),
             servers: servers.iter().map(SocketAddr::ip).collect(),
             lack: None,
+            untested: untested(&servers, self.site),
         })
     }
 
@@ -269,4 +309,41 @@ fn lines_without(servers: &[SocketAddr], others: &[SocketAddr]) -> Vec<String> {
 
 fn failure(message: String) -> Failure {
     Failure::of(reasons::RESOLVER_SETUP, message)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::site::Peer;
+    use super::*;
+
+    #[test]
+    fn only_a_single_added_gateway_is_provisional() {
+        for (added, own, expected) in [
+            ("no-resolv\nserver=10.0.0.1", "", true),
+            ("no-resolv\nserver=10.0.0.1\nserver=10.0.0.2", "", false),
+            ("no-resolv", "server=10.0.0.1", false),
+            ("", "", false),
+        ] {
+            let all = Settings::of_file(&format!("{added}\n{own}"));
+            let found =
+                has_only_added_gateway(&all, &Settings::of_file(own), &[[10, 0, 0, 1].into()]);
+            assert_eq!(found, expected, "{added} {own}");
+        }
+    }
+
+    #[test]
+    fn a_private_server_is_untested_beside_a_resolver_without_the_marker() {
+        for (ip, lacks_marker, expected) in [
+            ([10, 0, 0, 1], true, true),
+            ([10, 0, 0, 1], false, false),
+            ([203, 0, 113, 1], true, false),
+        ] {
+            let mut site = Site::default();
+            site.peers.push(Peer {
+                lacks_marker,
+                ..Peer::default()
+            });
+            assert_eq!(untested(&[(ip, 53).into()], &site).is_some(), expected);
+        }
+    }
 }

@@ -1,5 +1,6 @@
 //! Fits the zones of an export to the user's own zones in Unbound.
 
+use crate::resolver::editors::unbound::conf::LOCAL_DOMAIN;
 use crate::resolver::files;
 use dns::local_data::{LocalData, Source as _, lines_of};
 use publish::unbound::{Places, settings::Settings};
@@ -20,6 +21,17 @@ pub(super) fn completed_names(places: &Places, export: &str) -> Result<String, F
         .iter()
         .map(|name| lines_of(name, &data.records(name), true))
         .collect())
+}
+
+/// A static zone for each local domain of the site in the file of `dns connect`, unless the export has a zone of that name.
+pub(super) fn local_domains(connect_text: &str, export: &str) -> String {
+    connect_text
+        .lines()
+        .filter_map(|line| line.strip_prefix(LOCAL_DOMAIN))
+        .map(|domain| format!("local-zone: \"{domain}.\" "))
+        .filter(|start| !export.contains(start))
+        .map(|start| start + "static\n")
+        .collect()
 }
 
 /// The export without the transparent zones that would open a static zone in the settings at `main`, and with one for each

@@ -166,6 +166,7 @@ impl Adapter for Unbound {
             planner.unbound_short_names();
         }
         steps::loop_marker(planner);
+        planner.note_own_upstream();
         planner.resolver_table(only_zones);
         planner.remove_earlier_dnsmasq();
         planner.hosts_file_steps();

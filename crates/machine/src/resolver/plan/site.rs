@@ -23,6 +23,29 @@ impl Planner<'_> {
         for line in &upstream.added {
             self.rule(line.clone(), "so DHCP cannot change the upstream servers");
         }
+        self.plan.notes.extend(upstream.untested.clone());
+        self.note_own_upstream();
+    }
+
+    /// Says so if a new resolver has no upstream servers in its settings, and takes none.
+    pub(crate) fn note_own_upstream(&mut self) {
+        let facts = self.facts;
+        let Some(first) = facts.remote.site.peers.first() else {
+            return;
+        };
+        if !facts.is_new() || self.settings.servers().next().is_some() {
+            return;
+        }
+        let name = &first.name;
+        match facts.resolver.kind {
+Kind::Unbound if facts.installation.unbound.forwarders.is_empty() => self.note(format!(
+"Unbound takes no upstream servers from {name}: without forwarders, it keeps its own recursion."
+)),
+Kind::Dnsmasq if facts.resolver.container.is_some() => self.note(format!(
+"dnsmasq takes no upstream servers from {name}: it keeps those of its container."
+)),
+_ => {}
+}
     }
 
     /// A new dnsmasq without rules about domains takes those of the first resolver. Each one completes short names if
@@ -32,9 +55,17 @@ impl Planner<'_> {
             return;
         }
         let facts = self.facts;
-        let has_rules = self.settings.has_domain()
-            || self.settings.is_on(Switch::ExpandHosts)
-            || self.settings.domain_rules().next().is_some();
+        // After a migration, the settings also have the rules that lead to the node.
+        let servers_file = facts.planned_files().servers;
+        let of_user = self.settings.only(|option| {
+            !facts.additions.has_line(&option.to_string())
+                && option
+                    .place()
+                    .is_none_or(|place| Some(&*place.file) != servers_file.as_deref())
+        });
+        let has_rules = of_user.has_domain()
+            || of_user.is_on(Switch::ExpandHosts)
+            || of_user.domain_rules().next().is_some();
         let mut rules = DomainRules::default();
         if facts.is_new() && facts.resolver.kind == Kind::Dnsmasq && !has_rules {
             rules = facts.remote.site.rules();
@@ -98,6 +129,10 @@ impl Planner<'_> {
         let mut forwarded = BTreeMap::<String, Vec<_>>::new();
         for (domain, route) in &rules.routes {
             let name = domain.as_str();
+            // A migration may have given it a zone of the node.
+            if conf::has_zone(facts.additions.unbound_text(), &domain.clone().into()) {
+                continue;
+            }
             // A zone would hide the exceptions below it, and Unbound has its own zones for names such as `localhost`.
             let has_exception = rules.routes.iter().any(|(other, route)| {
                 *route != Route::Local && dns::is_within(other.as_str(), name)
@@ -146,10 +181,9 @@ impl Planner<'_> {
         if taken.is_empty() {
             return;
         }
+        self.plan.takes_site_settings = true;
         let mut note = format!("{} {}.", facts.resolver.kind, taken.join(", and "));
-        if facts.resolver.kind == Kind::Unbound {
-            note += " Upstream servers, ad blocking and encryption are not copied.";
-        } else if first.is_some() {
+        if first.is_some() {
             note += " Ad blocking and encryption are not copied.";
         }
         self.note(note);

@@ -1,6 +1,10 @@
 # Beside systemd-resolved, Debian's dnsmasq cannot bind port 53, and has no upstream server. One that runs stays as it is.
-- name: See whether dnsmasq runs
-  ansible.builtin.command: systemctl is-active dnsmasq
+# So does a stopped one with settings of the user: they may have a DHCP server that is off on purpose.
+- name: See whether dnsmasq runs, or has settings of the user
+  ansible.builtin.shell: >-
+    systemctl is-active dnsmasq ||
+    grep -RqsvE '^\s*(#|$|conf-dir=/etc/dnsmasq\.d)' /etc/dnsmasq.conf /etc/dnsmasq.d
+    --exclude bind-dynamic.conf --exclude router-hosts-connect.conf --exclude '*.dpkg-*'
   register: router_hosts_dnsmasq
   changed_when: false
   failed_when: false

@@ -202,6 +202,29 @@ pub(crate) fn forwarded_zones(text: &str) -> Vec<String> {
         .collect()
 }
 
+/// Removes the [`forwarding_clauses`] of a zone from the text of [`FILE`], and returns them.
+pub(crate) fn take_forwarding(text: &mut String, zone: &str) -> Option<String> {
+    let mut clauses = forwarding_clauses(zone, &[]);
+    let (_, rest) = text.split_once(&clauses)?;
+    clauses.extend(
+        rest.split_inclusive('\n')
+            .take_while(|line| line.starts_with(' ')),
+    );
+    *text = text.replacen(&clauses, "", 1);
+    Some(clauses)
+}
+
+/// The line that the main file needs for a file beside [`FILE`], unless it includes their whole directory.
+pub(crate) fn missing_include(main: &str, file: &Path) -> Option<String> {
+    let has_directory = main
+        .lines()
+        .any(|line| line.trim_start().starts_with("include") && line.contains("unbound.conf.d/*"));
+    (!has_directory).then(|| format!("include-toplevel: \"{}\"", file.display()))
+}
+
+/// The beginning of the comment for a zone that stands for a domain rule of the first resolver.
+pub(crate) const LOCAL_DOMAIN: &str = "# Local domain of the site: ";
+
 const FORWARD_ZONE: &str = "forward-zone:\n    name: \"";
 
 /// Removes the copies of the zones, once Unbound has no settings for them.

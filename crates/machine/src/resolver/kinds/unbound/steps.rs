@@ -171,14 +171,14 @@ pub(super) fn zones(planner: &mut Planner<'_>, only_zones: bool) -> Result<(), F
         avoided.extend(forwarded);
     }
     let mut table = planner.port_table(if only_zones { &[] } else { &avoided })?;
-    for domain in local {
+    for domain in &local {
         if table.zones.len() < DNS_ZONES_MAX
             && !table
                 .zones
                 .iter()
                 .any(|zone| zone.contains(domain.as_str()))
         {
-            table.zones.push(domain.into());
+            table.zones.push(domain.clone().into());
         }
     }
     planner.spare_upstream_names(&mut table, only_zones);
@@ -198,8 +198,12 @@ pub(super) fn zones(planner: &mut Planner<'_>, only_zones: bool) -> Result<(), F
 
     for zone in &port.table.zones {
         if !zone.is_root() && !conf::has_zone(present, zone) {
+            let mut text = conf::clauses(zone, port.server, secondary.ip(), &copies) + end;
+            if local.iter().any(|domain| domain.as_str() == zone.as_str()) {
+                text += &format!("{}{}\n", conf::LOCAL_DOMAIN, zone.as_str());
+            }
             planner.step(Step::Unbound {
-                text: conf::clauses(zone, port.server, secondary.ip(), &copies) + end,
+                text,
                 what: format!("auth-zone {zone}, which it transfers from the node and answers without forwarding"),
             });
         }

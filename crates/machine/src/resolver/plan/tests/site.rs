@@ -61,3 +61,33 @@ fn unbound_takes_the_rules_once_and_completes_short_names() {
         );
     }
 }
+
+#[test]
+fn the_connection_of_a_migration_leaves_the_rules_to_the_next_one() {
+    for kind in [Kind::Dnsmasq, Kind::Unbound] {
+        let new = Home::new();
+        let mut home = new.after(&plan(&new.native(kind, "")));
+        for is_deferred in [true, false] {
+            home.additions.set_site_deferred(is_deferred);
+            assert_eq!(second(&home, kind, "").takes_site_settings, is_deferred);
+        }
+    }
+}
+
+#[test]
+fn a_new_resolver_that_takes_no_upstream_servers_says_so() {
+    let home = Home::new();
+    for (mut facts, expected) in [
+        (home.native(Kind::Unbound, ""), true),
+        (home.contained(Kind::Dnsmasq, "", Network::Bridge), true),
+        (home.native(Kind::Dnsmasq, ""), false),
+    ] {
+        facts.remote.site.peers.push(Peer::default());
+        let notes = plan(&facts).notes.concat();
+        assert_eq!(
+            notes.contains("takes no upstream servers"),
+            expected,
+            "{notes}"
+        );
+    }
+}
