@@ -43,7 +43,7 @@ pub use unconnected::Unconnected;
 use crate::User;
 use crate::resolver::shared_list::rows::{drop_marker, spare_list};
 use crate::resolver::sync_note::SyncNote;
-use crate::resolver::{ONLY_ROOT, local::LocalResolver, short_names::ShortNameCheck};
+use crate::resolver::{ONLY_ROOT, local::LocalResolver, reconnect, short_names::ShortNameCheck};
 use crate::setup::root_access::client_of_node;
 use crate::system::{own_node::OwnNode, require_linux, require_root};
 use client::Client;
@@ -114,6 +114,7 @@ pub async fn run_here(arguments: &Migrate, user: &impl User) -> Result<(), Failu
     let short_names = ShortNameCheck::begin().await;
     run(&place, &mut client, arguments, None, &own_directory(), user).await?;
     short_names.warn(user).await;
+    reconnect::note_deferred_site(user);
     Ok(())
 }
 
@@ -130,6 +131,7 @@ pub async fn offer_here(user: &impl User) -> Result<(), Failure> {
     let short_names = ShortNameCheck::begin().await;
     offer(&place, &mut client, None, None, &own_directory(), user).await?;
     short_names.warn(user).await;
+    reconnect::note_deferred_site(user);
     Ok(())
 }
 
