@@ -2,6 +2,7 @@
 # What an upgrade of OpenWrt and a backup keep of a node. Install it as /lib/upgrade/router-hosts.sh, which sysupgrade reads.
 #
 # An upgrade keeps everything except the program. A backup omits the Raft state: a node must never start on an older copy of it.
+# It also omits the passwords of AdGuard Home.
 
 # router_hosts_conffiles LIST: corrects the list of files to keep. Standard output may be the archive.
 router_hosts_conffiles() {
@@ -12,7 +13,7 @@ router_hosts_conffiles() {
     find /etc/dnsmasq.router-hosts /etc/router-hosts-reservations/router-hosts \
         /etc/init.d/router-hosts-names /etc/rc.d/[SK]??router-hosts-names 2>/dev/null >>"$1" || true
     if [ -n "$CONF_BACKUP" ] || [ "$CONF_BACKUP_LIST" = 1 ]; then
-        find /etc/router-hosts \( -type f -o -type l \) | grep -v /raft/ >>"$1"
+        find /etc/router-hosts \( -type f -o -type l \) | grep -v -e /raft/ -e '/adguard[^/]*\.login$' -e '/adguard[^/]*\.tmp$' >>"$1"
     else
         # The copy is complete only after the node has stopped.
         [ ! -e /etc/init.d/router-hosts ] || /etc/init.d/router-hosts stop

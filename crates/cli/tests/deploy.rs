@@ -205,6 +205,7 @@ fn a_backup_of_openwrt_omits_the_data_and_an_upgrade_keeps_them() {
     fs::create_dir_all(node.join("names")).unwrap();
     for file in [
         "node.toml",
+        "adguard-http-shed.login",
         "data/MEMBER",
         "data/pki/key.pem",
         "data/raft/log",
@@ -254,6 +255,7 @@ fn a_backup_of_openwrt_omits_the_data_and_an_upgrade_keeps_them() {
     assert_eq!(
         files,
         [
+            "/adguard-http-shed.login",
             "/cert.pem",
             "/data/MEMBER",
             "/data/pki/key.pem",

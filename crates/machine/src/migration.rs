@@ -60,7 +60,7 @@ use reports::user_command;
 use std::path::{Path, PathBuf};
 
 /// What the user wants from `migrate`.
-#[derive(Default, Debug)]
+#[derive(Clone, Default, Debug)]
 pub struct Migrate {
     /// The name of the router; `None` for the resolver of this machine.
     pub router: Option<String>,
@@ -102,6 +102,21 @@ impl Migrate {
 pub async fn run_here(arguments: &Migrate, user: &impl User) -> Result<(), Failure> {
     require_linux("migrating a resolver")?;
     require_root(ONLY_ROOT)?;
+    // The status names this command without a URL.
+    if arguments.url.is_none()
+        && !arguments.unshare
+        && let Some(url) = journal::unfinished_url()?
+    {
+        user.note(&format!(
+            "The migration of {url} is unfinished. If that instance is gone, add `--unshare --url {}`.",
+            hosts::shell::word(&url)
+        ));
+        let arguments = Migrate {
+            url: Some(url),
+            ..arguments.clone()
+        };
+        return adguard::run(&arguments, user).await;
+    }
     if adguard::is_meant(arguments, &OwnNode::find()?.config) {
         return adguard::run(arguments, user).await;
     }
@@ -398,6 +413,7 @@ impl<P: Place, U: User> Migration<'_, P, U> {
         Ok(Move {
             held: self.held.clone(),
             starts_sharing: self.report.starts_sharing,
+            url: self.arguments.url.clone(),
             ..Move::new(answers, manual, self.place.connection()?, claim)
         })
     }

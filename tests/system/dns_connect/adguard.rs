@@ -8,6 +8,7 @@ use std::{env, fs};
 use test_support::script::lacks;
 
 const MIGRATE: &str = "router-hosts migrate --yes -f table";
+const LEAVE: &str = "router-hosts cluster leave --keep-names --yes -f table";
 const LOGIN: &str = "--login-file /run/login";
 const CONFIG: &str = "cat /etc/router-hosts/node.toml";
 const HEALTHY: &str = "router-hosts status -f table | tee /dev/stderr | grep ^healthy";
@@ -108,7 +109,10 @@ fn the_rewrites_of_a_container_follow_both_sides_and_outlast_the_node() {
     ];
     adguard.edit("add", &own);
     machine.run("mkdir /run/disk/lib; mount --bind /run/disk/lib /var/lib");
-    machine.run(INIT);
+    has(
+        &machine.run(&format!("{INIT} -f table")),
+        &["router-hosts migrate"],
+    );
     machine.fails(MIGRATE, &["127.0.0.1:8081", "--login-file"]);
 
     let printed = machine.run(&format!("{MIGRATE} {LOGIN}"));
@@ -131,7 +135,11 @@ fn the_rewrites_of_a_container_follow_both_sides_and_outlast_the_node() {
     machine.until("router-hosts host list | grep xbox.lan");
     machine.until(HEALTHY);
 
-    machine.run("router-hosts cluster leave --keep-names --yes");
+    machine.run("router-hosts record add note.lan TXT hello");
+    has(
+        &machine.run(LEAVE),
+        &["cannot keep", "note.lan TXT", "hello"],
+    );
     assert_eq!(
         adguard.rows(),
         [&own[..], &["tv.lan 192.168.1.7", "xbox.lan 10.0.0.6"]].concat()
@@ -158,6 +166,7 @@ fn a_rollback_an_undo_and_a_removal_leave_ordinary_rewrites() {
         assert_eq!(adguard.rows(), own);
         assert_eq!(machine.run(CONFIG), config);
         machine.run(&lacks("router-hosts host list", "nas.lan"));
+        machine.run(&lacks("ls /var/lib/router-hosts/", "replaced-rewrites"));
     };
 
     has(
@@ -184,6 +193,16 @@ fn a_rollback_an_undo_and_a_removal_leave_ordinary_rewrites() {
         &machine.run(&format!("{MIGRATE} --undo")),
         &["nothing to undo"],
     );
+
+    // The list is stale now.
+    adguard.edit("add", &["films.lan 192.168.1.7"]);
+    machine.run(
+        "router-hosts record add films.lan CNAME tv.lan; router-hosts record delete films.lan CNAME
+        router-hosts host delete nas.lan --wait",
+    );
+    has(&machine.run(MIGRATE), &["not imported again"]);
+    machine.run(&lacks("router-hosts host list", "films.lan"));
+    machine.run(&lacks(&adguard.call("list"), "nas.lan"));
 }
 
 #[test]
@@ -215,9 +234,23 @@ fn another_machine_is_shared_once_by_its_url_and_wrong_passwords_block_nobody() 
         &format!("{MIGRATE} --url http://shed:8081 {LOGIN}"),
         &["already shares"],
     );
+    machine.fails(
+        &share.replace("http:", "https:"),
+        &["--unshare --url http://192.168.1.3:8081"],
+    );
     adguard.edit("delete", &["tv.lan 192.168.1.7"]);
     machine.until(&lacks("router-hosts host list", "tv.lan"));
-    machine.run(&format!("{share} --unshare"));
+
+    // The table has an earlier port of the web interface.
+    machine
+        .run("sed -i s/:8081/:8080/ /etc/router-hosts/node.toml; systemctl restart router-hosts");
+    machine.until("router-hosts host list");
+    machine.fails(LEAVE, &["cannot keep the names"]);
+    let unshare_old = "--unshare --url http://192.168.1.3:8080";
+    machine.fails(&share, &[unshare_old]);
+    machine.run(&format!(
+        "{MIGRATE} {unshare_old}; {share} {LOGIN}; {share} --unshare"
+    ));
     assert_eq!(machine.run(CONFIG), config);
 
     for _ in 0..6 {

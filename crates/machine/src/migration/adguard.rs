@@ -2,13 +2,15 @@
 
 mod instance;
 mod limits;
+mod other_tables;
+mod removed;
 mod rows;
 mod sharing;
 
 pub use instance::AdGuard;
 pub(super) use rows::RewritesStart;
 
-use super::journal::Journal;
+use super::journal::{Journal, is_unfinished, unmark_if_finished};
 use super::report::{MigrationReport, Outcome};
 use super::{Entries, Migrate, Place, own_client, own_directory};
 use crate::User;
@@ -19,7 +21,7 @@ use crate::resolver::{Kind, reconnect};
 use crate::system::own_node::OwnNode;
 use dns_compare::Server;
 use migrate::entries::{Cluster, Plan, SettingsFile};
-use node_config::config::Config;
+use node_config::config::{Config, SharedRewrites};
 use reports::failure::{Failure, reasons};
 use resolver_control::Target;
 use std::path::{Path, PathBuf};
@@ -83,13 +85,19 @@ pub(super) async fn run(arguments: &Migrate, user: &impl User) -> Result<(), Fai
 
 async fn unshare(arguments: &Migrate, config: &Config, user: &impl User) -> Result<(), Failure> {
     let table = match &arguments.url {
-        Some(url) => table_of(config, instance::parse_url(url)?.url()),
-        None => config.resolver_rewrites(),
+        Some(url) => {
+            let url = instance::parse_url(url)?.url().to_owned();
+            table_of(config, &url)
+                .cloned()
+                .or_else(|| begun_table(url, config))
+        }
+        None => config.resolver_rewrites().cloned(),
     };
     let mut report = MigrationReport::new(Kind::AdGuard.to_string(), arguments);
-    report.state = match table {
+    report.state = match &table {
         Some(table) => {
             shared_rewrites::unshare(table, user).await?;
+            unmark_if_finished(&own_directory())?;
             if table.is_resolver {
                 let note = "The node still checks its answers. To end that, run `router-hosts dns connect --undo`.";
                 report.notes.push(note.to_owned());
@@ -111,6 +119,18 @@ async fn unshare(arguments: &Migrate, config: &Config, user: &impl User) -> Resu
         }
     };
     user.report(&report)
+}
+
+/// The table that an interrupted migration has not written. Its journal must be removable without the instance.
+fn begun_table(url: String, config: &Config) -> Option<SharedRewrites> {
+    let table = SharedRewrites {
+        url,
+        login_file: None,
+        is_resolver: false,
+    };
+    let is_begun = is_unfinished(&journal_directory(&table))
+        && other_tables::refuse_same_id(&table, config).is_ok();
+    is_begun.then_some(table)
 }
 
 fn is_own_resolver() -> bool {
@@ -147,11 +167,11 @@ impl Place for AdGuard {
         let plan = if self.was_shared {
             Plan::default()
         } else {
-            rows::plan(&list, cluster.rows)
+            rows::plan(&list, cluster.rows, &self.removed)
         };
         Ok(Entries {
             plan,
-            sources: vec![rows::source(&list)],
+            sources: vec![rows::source(&rows::without_removed(&list, &self.removed))],
         })
     }
 

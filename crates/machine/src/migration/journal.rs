@@ -5,6 +5,7 @@ use super::first_read::FirstRead;
 use super::marker::Marker;
 use super::saved_rows::SavedRow;
 use crate::resolver::shared_list::rows::ListStart;
+use crate::resolver::shared_rewrites::JOURNAL_PREFIX;
 use crate::system::remove_file;
 use dns_compare::SavedAnswers;
 use identity::new_file::NewFile;
@@ -81,6 +82,9 @@ pub(super) struct Move {
     /// As `list_start`, for AdGuard Home.
     #[serde(default)]
     pub(super) rewrites_start: Option<RewritesStart>,
+    /// The `--url` of the run that has begun it.
+    #[serde(default)]
+    pub(super) url: Option<String>,
 }
 
 /// The lease file of a dnsmasq.
@@ -152,6 +156,7 @@ impl Move {
             list_start: None,
             first_read: None,
             rewrites_start: None,
+            url: None,
         }
     }
 }
@@ -200,7 +205,7 @@ impl Journal {
     ) -> Result<(Self, Option<Move>), Failure> {
         let path = match router {
             Some(name) => directory.join(format!("router-{name}.json")),
-            None => directory.join("resolver.json"),
+            None => directory.join(RESOLVER_FILE),
         };
         let mut earlier = read_moves(&path).map_err(|cause| {
             unusable("read", &path, cause)
@@ -211,7 +216,7 @@ impl Journal {
             Self {
                 path,
                 earlier,
-                marker: router.is_none().then(|| Marker::beside(directory)),
+                marker: router.is_none().then(|| Marker::beside(root_of(directory))),
                 _lock: None,
             },
             last,
@@ -258,12 +263,14 @@ impl Journal {
             .map_err(|cause| unusable("write", &self.path, cause))
     }
 
-    /// Tells the node whether the `last` migration is unfinished.
+    /// Tells the node whether the `last` migration, or that of another journal of this machine, is unfinished.
     fn mark(&self, last: Option<&Move>) -> io::Result<()> {
-        match &self.marker {
-            Some(marker) => marker.set(last.is_some_and(|last| last.phase != Phase::Done)),
-            None => Ok(()),
-        }
+        let (Some(marker), Some(directory)) = (&self.marker, self.path.parent()) else {
+            return Ok(());
+        };
+        marker.set(
+            last.is_some_and(|last| last.phase != Phase::Done) || is_other_unfinished(directory)?,
+        )
     }
 
     fn write(&self, last: Option<&Move>) -> io::Result<()> {
@@ -319,6 +326,65 @@ pub(crate) fn discard_journals() -> Result<(), Failure> {
     }
 }
 
+/// Ends the node's warning if the last unfinished journal below `root` has been deleted.
+pub(super) fn unmark_if_finished(root: &Path) -> Result<(), Failure> {
+    let unmark = || {
+        if is_unfinished(root) || is_other_unfinished(root)? {
+            return Ok(());
+        }
+        Marker::beside(root).set(false)
+    };
+    unmark().map_err(|cause| unusable("write", root, cause))
+}
+
+/// The `--url` of an unfinished migration.
+pub(super) fn unfinished_url() -> Result<Option<String>, Failure> {
+    let root = super::own_directory();
+    let all = adguard_directories(&root).map_err(|cause| unusable("read", &root, cause))?;
+    Ok(all
+        .iter()
+        .find_map(|directory| unfinished_move(directory)?.url))
+}
+
+pub(super) fn is_unfinished(directory: &Path) -> bool {
+    unfinished_move(directory).is_some()
+}
+
+/// A damaged journal stops only the commands for its own resolver, which report it.
+fn unfinished_move(directory: &Path) -> Option<Move> {
+    let last = read_moves(&directory.join(RESOLVER_FILE)).ok()?.pop();
+    last.filter(|last| last.phase != Phase::Done)
+}
+
+fn is_other_unfinished(directory: &Path) -> io::Result<bool> {
+    let root = root_of(directory);
+    let mut all = adguard_directories(root)?;
+    all.push(root.to_owned());
+    Ok(all
+        .iter()
+        .any(|other| other != directory && is_unfinished(other)))
+}
+
+fn adguard_directories(root: &Path) -> io::Result<Vec<PathBuf>> {
+    let mut found = Vec::new();
+    if root.exists() {
+        for entry in root.read_dir()? {
+            found.push(entry?.path());
+        }
+    }
+    found.retain(|path| root_of(path) == root);
+    Ok(found)
+}
+
+/// The directory of all journals. Each AdGuard Home has a subdirectory.
+fn root_of(directory: &Path) -> &Path {
+    let name = directory.file_name().unwrap_or_default().to_string_lossy();
+    match directory.parent() {
+        Some(parent) if name.starts_with(JOURNAL_PREFIX) => parent,
+        _ => directory,
+    }
+}
+
 fn read_moves(path: &Path) -> io::Result<Vec<Move>> {
     let file = match File::open(path) {
         Err(cause) if cause.kind() == ErrorKind::NotFound => return Ok(Vec::new()),
@@ -340,7 +406,39 @@ fn unusable(verb: &str, path: &Path, cause: impl Display) -> Failure {
     Failure::of(reasons::MIGRATION_JOURNAL, message)
 }
 
+const RESOLVER_FILE: &str = "resolver.json";
+
 const FORMAT: u32 = 1;
 
 /// The size of the file, which has each edited file twice.
 const BYTES_MAX: u64 = 256 * 1024 * 1024;
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use node_config::image::UNFINISHED_MIGRATION;
+
+    #[test]
+    fn the_node_sees_an_unfinished_migration_of_any_journal() {
+        let system = tempfile::tempdir().unwrap();
+        let flag = system.path().join(UNFINISHED_MIGRATION);
+        let root = system.path().join("migration");
+        let shed = root.join("adguard-shed");
+        let record = Move::new(
+            SavedAnswers::default(),
+            Vec::new(),
+            String::new(),
+            String::new(),
+        );
+        Journal::lock(&shed, None).unwrap().0.save(&record).unwrap();
+        assert!(flag.exists());
+
+        for other in [root.join("adguard-attic"), root.clone()] {
+            Journal::lock(&other, None).unwrap();
+            assert!(flag.exists());
+        }
+        std::fs::remove_dir_all(&shed).unwrap();
+        unmark_if_finished(&root).unwrap();
+        assert!(!flag.exists());
+    }
+}

@@ -179,6 +179,7 @@ pub fn note_end_of_sharing(user: &impl User) {
 }
 
 fn forget_sharing() -> Result<(), Failure> {
+    super::journal::unmark_if_finished(&own_directory())?;
     let Some((mut journal, last)) = open_journal()? else {
         return Ok(());
     };

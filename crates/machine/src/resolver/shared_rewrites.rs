@@ -90,7 +90,7 @@ pub(crate) async fn release(table: &SharedRewrites, user: &impl User) {
 
 /// Where `migrate` keeps the journal of this instance.
 pub(crate) fn journal_directory(table: &SharedRewrites) -> PathBuf {
-    system_directory().join(format!("migration/adguard-{}", table.id()))
+    system_directory().join(format!("migration/{JOURNAL_PREFIX}{}", table.id()))
 }
 
 pub(crate) fn service_of(node: &OwnNode) -> Result<Service, Failure> {
@@ -138,5 +138,8 @@ fn without(config: &str, table: &SharedRewrites) -> String {
 fn url_line(table: &SharedRewrites) -> String {
     format!("url = {}", quoted(&table.url))
 }
+
+/// The start of the name of each [`journal_directory`].
+pub(crate) const JOURNAL_PREFIX: &str = "adguard-";
 
 const TABLE: &str = "[[shared_rewrites]]";

@@ -6,6 +6,7 @@
 mod names;
 mod process;
 pub(super) mod report;
+mod rewrites;
 
 use super::root_access::client_of_node;
 use super::running::{STOP_TIME, until_stopped};
@@ -89,9 +90,16 @@ pub async fn leave(arguments: &Options, force: bool, user: &impl User) -> Result
         resolver: has_resolver.then(Keeper::find).flatten(),
         routers: copies.map(|router| router.name.clone()).collect(),
     };
+    let mut stay_as_rewrites = false;
+    if is_member && (asks || arguments.keep_names) && !node.config.shared_rewrites.is_empty() {
+        let mut client = client_of_node(&files, None).await?;
+        stay_as_rewrites = rewrites::keep_names(&node.config, &mut client).await?;
+        if stay_as_rewrites && matches!(place, Place::Alone(_)) {
+            rewrites::warn_of_lost_records(&mut client, user).await?;
+        }
+    }
     if arguments.keep_names {
-        // Shared rewrites stay in any case.
-        if node.config.shared_rewrites.is_empty() {
+        if !stay_as_rewrites {
             keepers.require_any()?;
         }
     } else if !(asks && is_member && keepers.offer(user).await?) {
@@ -103,9 +111,8 @@ pub async fn leave(arguments: &Options, force: bool, user: &impl User) -> Result
         user.warn(&warning);
     }
     if asks {
-        let keeps_names = keepers.resolver.is_some()
-            || !keepers.routers.is_empty()
-            || !node.config.shared_rewrites.is_empty();
+        let keeps_names =
+            keepers.resolver.is_some() || !keepers.routers.is_empty() || stay_as_rewrites;
         let losing = routers
             .iter()
             .filter(|router| !keepers.routers.contains(&router.name))

@@ -49,12 +49,18 @@ fn failing_path(node: &NodeStatus, check: &ResolverCheck) -> ResolverFault {
         Symptom::Silent if check.cause.is_some() => Symptom::Other,
         symptom => symptom,
     };
+    let has_rewrites = node.shared_rewrites.iter().any(|list| list.is_resolver);
+    let path = if has_rewrites && check.failing_path() == CheckPath::HostsFile {
+        "DNS rewrites".to_owned()
+    } else {
+        check.path.clone()
+    };
     ResolverFault::Wrong(Box::new(WrongAnswer {
         resolver,
         address,
         answer: check.problem.clone(),
         symptom,
-        path: check.path.clone(),
+        path,
         is_of_port: check.failing_path() == CheckPath::Port,
         revision: check.wrong_revision,
         cause: check.cause.as_ref().map(difference),

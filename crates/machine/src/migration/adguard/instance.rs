@@ -1,5 +1,7 @@
 //! Finds the AdGuard Home that a command is for, and makes the calls to it.
 
+use super::other_tables::refuse_same_id;
+use super::removed::RemovedRows;
 use super::rows::{Rewrites, rewrites_of};
 use crate::User;
 use crate::migration::Migrate;
@@ -28,8 +30,8 @@ pub struct AdGuard {
     pub(super) table: SharedRewrites,
     /// Whether the node had that table when this command began.
     pub(super) was_shared: bool,
-    /// Whether it had a file of replaced rows then.
-    pub(super) had_replaced_rows: bool,
+    /// Empty unless this command may import.
+    pub(super) removed: RemovedRows,
     /// As in [`login::Session`].
     pub(super) login: Option<String>,
     pub(super) server: Server,
@@ -67,8 +69,10 @@ impl AdGuard {
             ip.is_loopback() || Interfaces::list().have(ip) || Bridges::list().have(ip);
 
         let present = table_of(&node.config, url);
+        let mut removed = RemovedRows::default();
         if present.is_none() && !arguments.undo {
             refuse_virtual_ip(ip, client).await?;
+            removed = RemovedRows::read(client).await?;
         }
         let is_own = arguments.url.is_none() || (is_on_this_machine && may_lead_to(&target, found));
         let table = present.cloned().unwrap_or_else(|| SharedRewrites {
@@ -76,6 +80,9 @@ impl AdGuard {
             login_file: None,
             is_resolver: lacks_own_table && is_own,
         });
+        if present.is_none() {
+            refuse_same_id(&table, &node.config)?;
+        }
         let session = login::open(
             &table,
             arguments.login_file.as_deref(),
@@ -85,7 +92,7 @@ impl AdGuard {
         .await?;
 
         let mut instance = Self {
-            had_replaced_rows: table.replaced_file(&node.config.data_dir).exists(),
+            removed,
             table,
             was_shared: present.is_some(),
             login: session.login,

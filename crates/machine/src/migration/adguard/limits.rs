@@ -10,7 +10,6 @@ use crate::system::{is_openwrt, own_node::OwnNode};
 use client::Client;
 use dns::local_domain::is_private;
 use hosts::HostFields;
-use publish::container::process::Process;
 use reports::failure::Failure;
 use resolving::adguard::Row;
 use std::collections::BTreeSet;
@@ -28,7 +27,6 @@ pub(super) struct Home {
     /// Whether the instance reads no hosts file of the node.
     lacks_reverse_names: bool,
     has_names_in_rules: bool,
-    may_be_synced: bool,
     writes_flash: bool,
 }
 
@@ -38,13 +36,11 @@ impl Home {
         let rules = adguard.setting("filtering/status", "user_rules").await?;
         let (rows, _) = cluster::rows(client).await?;
         let leases = client.leases(None).await?.unwrap_or_default();
-        let nodes = client.status_without_hashes().await?.answer.nodes;
 
         let is_own = adguard.table.is_resolver;
         let reads_hosts_file = is_own
             && Resolver::native(Kind::AdGuard).is_some()
             && OwnNode::find()?.config.hosts_path == Path::new(dnsmasq::SYSTEM_HOSTS);
-        let mut processes = Process::all().into_iter().flatten();
         Ok(Self {
             cluster: rows
                 .iter()
@@ -60,9 +56,6 @@ impl Home {
             has_leases: leases.iter().any(|lease| lease.used),
             lacks_reverse_names: !reads_hosts_file,
             has_names_in_rules: rules.to_string().contains("dnsrewrite"),
-            may_be_synced: nodes.iter().any(|node| !node.shared_rewrites.is_empty())
-                || list.iter().any(|row| row.marker().is_some())
-                || processes.any(|process| process.runs(SYNC_PROGRAM)),
             writes_flash: is_own && is_openwrt(),
         })
     }
@@ -125,10 +118,6 @@ impl Home {
                 "The names in its custom filtering rules are not shared.",
             ),
             (
-                self.may_be_synced,
-                "If you use adguardhome-sync, set FEATURES_DNS_REWRITES=false, and share each instance.",
-            ),
-            (
                 self.writes_flash,
                 "AdGuard Home writes its settings to flash for each changed name.",
             ),
@@ -137,6 +126,7 @@ impl Home {
                 limits.push(limit.to_owned());
             }
         }
+        limits.push(SYNC_TOOL.to_owned());
         limits
     }
 }
@@ -149,8 +139,9 @@ fn covers(pattern: &str, name: &str) -> bool {
             .is_some_and(|domain| name.ends_with(domain))
 }
 
-/// The kernel keeps 15 characters of the name adguardhome-sync.
-const SYNC_PROGRAM: &str = "adguardhome-syn";
+/// It applies to each home: the tool may run on any machine, and leaves no trace in its origin.
+const SYNC_TOOL: &str =
+    "If you use adguardhome-sync, set FEATURES_DNS_REWRITES=false, and share each instance.";
 
 #[cfg(test)]
 mod tests {
@@ -167,7 +158,7 @@ mod tests {
             rewritten: ["old.example.com".to_owned()].into(),
             ..Home::default()
         };
-        assert!(home.limits().is_empty());
+        assert_eq!(home.limits(), [SYNC_TOOL]);
 
         home.cluster.extend([
             record("wiki.apps.lan", "TXT", "a"),
@@ -178,7 +169,8 @@ mod tests {
             home.limits(),
             [
                 "A rewrite hides the other types of its name: wiki.apps.lan TXT, any public MX or TXT of example.com.",
-                "These need an upstream rule (docs/guides/adguard-home.md): apps.lan TXT."
+                "These need an upstream rule (docs/guides/adguard-home.md): apps.lan TXT.",
+                SYNC_TOOL
             ]
         );
     }

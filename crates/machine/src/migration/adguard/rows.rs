@@ -1,8 +1,9 @@
 //! What a migration and its undo do with DNS rewrites. All functions are pure.
 
+use super::removed::RemovedRows;
 use dns_compare::Source;
 use hosts::{Host, HostFields, RecordType};
-use migrate::entries::{Plan, Remark};
+use migrate::entries::{DeletedName, Plan, Remark};
 use resolving::adguard::{Row, rows::shareable};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
@@ -52,10 +53,10 @@ impl RewritesStart {
 }
 
 /// The import of the rewrites that the node would share. The node alone would drop a name that an undo has deleted.
-pub(super) fn plan(list: &[Row], cluster: &[Host]) -> Plan {
+pub(super) fn plan(list: &[Row], cluster: &[Host], removed: &RemovedRows) -> Plan {
     let mut plan = Plan::default();
     let shared = shareable(
-        list,
+        &without_removed(list, removed),
         &Vec::from_iter(cluster.iter().map(|row| row.fields.clone())),
     );
     for (line, row) in (1..).zip(list) {
@@ -74,6 +75,17 @@ pub(super) fn plan(list: &[Row], cluster: &[Host]) -> Plan {
             .find(|other| other.enabled && other.data == fields.data)
         {
             plan.shared.insert(same.id);
+        } else if removed.has(&fields) {
+            plan.outdated.push(remark(
+                line,
+                row,
+                "it was deleted or changed in the cluster",
+            ));
+            if let Ok(address) = row.answer.parse() {
+                let name = fields.name();
+                plan.deleted_names.push(DeletedName { name, address });
+            }
+            continue;
         } else if let Some(other) = rivals.first() {
             // A list has the CNAMEs of the cluster as addresses. The comparison finds a wrong one.
             if !is_cname(other) || is_cname(&fields) {
@@ -106,6 +118,12 @@ pub(super) fn plan(list: &[Row], cluster: &[Host]) -> Plan {
         }
     }
     plan
+}
+
+pub(super) fn without_removed(list: &[Row], removed: &RemovedRows) -> Vec<Row> {
+    let mut list = list.to_vec();
+    list.retain(|row| fields_of(row).is_none_or(|fields| !removed.has(&fields)));
+    list
 }
 
 /// The list in the syntax from which the comparison takes its questions.
@@ -189,6 +207,7 @@ mod tests {
                  out.lan example.org, a.lan b.lan, b.lan a.lan, *.example.com 10.0.0.9, www.example.com A",
             ),
             &[],
+            &RemovedRows::default(),
         );
         let imported = Vec::from_iter(plan.rows.iter().flat_map(|(_, row)| names_of(row)));
         assert_eq!(imported, ["files.lan", "nas.lan", "*.apps.lan"]);

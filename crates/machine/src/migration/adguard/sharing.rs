@@ -1,7 +1,7 @@
 //! The choice, the step and the reversal of [`crate::migration::sharing`] for an AdGuard Home.
 
-use super::rows::{RewritesStart, rewrites_of};
-use super::{AdGuard, limits};
+use super::rows::{Rewrites, RewritesStart, rewrites_of};
+use super::{AdGuard, limits, other_tables};
 use crate::User;
 use crate::migration::journal::Move;
 use crate::migration::sharing::require_current;
@@ -14,6 +14,9 @@ use hosts::{Hostname, RecordType};
 use node_config::Environment;
 use node_config::config::SharedRewrites;
 use reports::failure::{Failure, reasons};
+use resolving::adguard::Row;
+use std::collections::BTreeSet;
+use std::path::Path;
 
 impl<P: Place, U: User> Migration<'_, P, U> {
     /// Collects what the user must know. A list that is shared already only gets its new login.
@@ -35,6 +38,10 @@ impl<P: Place, U: User> Migration<'_, P, U> {
                 "enable them under Filters > DNS rewrites, then run `router-hosts migrate` again",
             ));
         }
+        let config = OwnNode::find()?.config;
+        other_tables::refuse_listed(&adguard.table.url, &config, self.client, self.user).await?;
+        other_tables::refuse_moved(adguard, &config).await?;
+
         self.report.starts_sharing = true;
         self.report.limits = limits::Home::read(adguard, self.client).await?.limits();
         Ok(())
@@ -105,11 +112,9 @@ impl<P: Place, U: User> Migration<'_, P, U> {
             self.client.disconnect();
             stop_sharing(table_of(&config, &adguard.table.url).unwrap_or(&adguard.table)).await?;
             let present = adguard.rows().await?;
-            adguard.replace(&present, &start.restored(&present)).await?;
-            // After a rollback, the list has all rows that the node has saved there.
-            if !self.is_later_run() && !adguard.had_replaced_rows {
-                files::write(&adguard.table.replaced_file(&config.data_dir), None)?;
-            }
+            let restored = start.restored(&present);
+            adguard.replace(&present, &restored).await?;
+            forget_replaced(&adguard.table.replaced_file(&config.data_dir), &restored)?;
             record.rewrites_start = None;
             self.journal.save(record)?;
             self.report.has_ended_sharing = true;
@@ -130,6 +135,19 @@ impl<P: Place, U: User> Migration<'_, P, U> {
         self.client.disconnect();
         start_sharing(&table).await
     }
+}
+
+/// Deletes the file of replaced rows if the list has all of them again.
+fn forget_replaced(file: &Path, list: &Rewrites) -> Result<(), Failure> {
+    let listed = BTreeSet::from_iter(
+        list.iter()
+            .filter_map(Row::entry)
+            .map(|entry| entry.to_string()),
+    );
+    if files::read(file)?.is_some_and(|saved| saved.lines().all(|line| listed.contains(line))) {
+        files::write(file, None)?;
+    }
+    Ok(())
 }
 
 /// Whether `name` gets an address. Behind a reverse proxy, the host of the URL may run another resolver.

@@ -43,8 +43,12 @@ impl Adapter for AdGuard {
 
     /// The places of its installer and of OpenWrt's package. Those in a container are unknown.
     fn settings_files(&self, resolver: &Resolver) -> Vec<PathBuf> {
-        let usual =
-            ["/opt/AdGuardHome/AdGuardHome.yaml", "/etc/adguardhome.yaml"].map(PathBuf::from);
+        let usual = [
+            "/opt/AdGuardHome/AdGuardHome.yaml",
+            "/etc/adguardhome/adguardhome.yaml",
+            "/etc/adguardhome.yaml",
+        ]
+        .map(PathBuf::from);
         usual
             .into_iter()
             .filter(|file| resolver.container.is_none() && file.exists())

@@ -164,8 +164,10 @@ fn refusals_file() -> PathBuf {
     system_directory().join(".refused-logins")
 }
 
+/// The name has the scheme, so that a login for HTTPS is never sent without TLS.
 fn own_file(table: &SharedRewrites) -> PathBuf {
-    system_directory().join(format!("adguard-{}.login", table.id()))
+    let (scheme, _) = table.url.split_once(':').unwrap_or_default();
+    system_directory().join(format!("adguard-{scheme}-{}.login", table.id()))
 }
 
 fn create_beside(path: &Path) -> io::Result<NewFile> {
@@ -195,3 +197,20 @@ const LOGIN_BYTES_MAX: u64 = 1024;
 /// By default, AdGuard Home blocks an address for 15 minutes after five refused logins in a minute. One may be the node's.
 const REFUSALS_MAX: u64 = 3;
 const REFUSAL_MEMORY: Duration = Duration::from_secs(60);
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_login_for_https_is_not_that_for_http() {
+        let file = |url: &str| {
+            own_file(&SharedRewrites {
+                url: url.to_owned(),
+                login_file: None,
+                is_resolver: false,
+            })
+        };
+        assert_ne!(file("https://shed"), file("http://shed"));
+    }
+}

@@ -22,8 +22,7 @@ impl Candidates {
         if self.resolver.is_some() || !self.routers.is_empty() {
             return Ok(());
         }
-        let message =
-            "cannot keep the names, because this node has no running dnsmasq, Pi-hole 6 or Unbound";
+        let message = "cannot keep the names, because this node has no running dnsmasq, Pi-hole 6 or Unbound, and its resolver has no current DNS rewrites";
         Err(Failure::of(reasons::NO_RESOLVER, message)
             .hint("nothing was deleted: start the resolver, or for AdGuard Home run `router-hosts migrate` first; or save the names with `router-hosts export`, and omit --keep-names"))
     }
