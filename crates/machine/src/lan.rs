@@ -1,4 +1,4 @@
-//! Finds out which DNS servers the LAN of this node gives to devices, and whether they have the names (ADR 85).
+//! Finds out which DNS servers the LAN of this node gives to devices, and whether they have the names (ADR 83).
 //!
 //! The probe broadcasts. [`check`] is the only way to send it, and has all conditions for that.
 

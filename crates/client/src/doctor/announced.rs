@@ -1,4 +1,4 @@
-//! What follows from the DNS servers that the networks give to devices (ADR 85).
+//! What follows from the DNS servers that the networks give to devices (ADR 83).
 
 use diagnosis::dns::{Judgement, Kind, Service};
 use findings::faults::announced::replacement;

@@ -1,4 +1,4 @@
-//! Judges the DNS servers that the network of a site gives to devices (ADR 85).
+//! Judges the DNS servers that the network of a site gives to devices (ADR 83).
 
 use super::{Judgement, Kind, Machine, Service};
 use findings::faults::announced::{AnnouncedFault, ServerFault};

@@ -1,4 +1,4 @@
-//! The result of the last probe of each site's network, as a gossip entry (ADR 85).
+//! The result of the last probe of each site's network, as a gossip entry (ADR 83).
 
 use crate::alarms::SharedGossip;
 use crate::alarms::gossip::{Gossip, GossipEntry};
