@@ -119,8 +119,8 @@ struct Rewrite {
     has_enabled_key: bool,
 }
 
-/// The end of the rule that `dns connect` prints. That rule leads to the cluster's own names.
-const NODE_PORT: &str = ":5300";
+/// The end of the rule that `dns connect` prints. At another address, that port may be another program's.
+const OWN_RULE_END: &str = "]127.0.0.1:5300";
 
 /// From this `schema_version` on, a rewrite without `enabled` is disabled.
 const SCHEMA_WITH_ENABLED: u32 = 31;
@@ -195,7 +195,7 @@ impl Reader {
                 self.rules.push((line, text.trim().to_owned()));
             }
         } else if is_at(levels, &["dns", "upstream_dns", LIST]) {
-            if text.trim_start().starts_with("[/") && !text.trim_end().ends_with(NODE_PORT) {
+            if text.trim_start().starts_with("[/") && !text.trim_end().ends_with(OWN_RULE_END) {
                 self.records.leave_out(line, text, WhyLeftOut::Forwarder);
             }
         } else if is_at(levels, &["dns", "upstream_dns_file"]) && !text.is_empty()

@@ -213,6 +213,9 @@ filtering: {rewrites: [{domain: '*.apps.lan', answer: 10.0.0.9}]}
 schema_version: 31
 ";
     check(text, &["b.lan TXT \"x=1,y=2\""], &[2, 5]);
+
+    let foreign = text.replace("127.0.0.1", "10.0.0.53");
+    check(&foreign, &["b.lan TXT \"x=1,y=2\""], &[2, 4, 5]);
 }
 
 #[test]

@@ -146,7 +146,8 @@ impl Choice<'_> {
         // A first connection that finds no usable server leaves the provisional gateway, also a silent one.
         let must_answer = !self.wanted.upstream.is_empty()
             && has_only_added_gateway(self.settings, self.own, &gateways());
-        for &server in fixed.iter().filter(|_| !is_fresh) {
+        let candidates: &[_] = if is_fresh { &[] } else { &fixed };
+        for &server in candidates {
             let flaw = if must_answer {
                 self.flaw(server).await
             } else {
