@@ -30,7 +30,8 @@ fn is_prose(line: &str) -> bool {
         unquoted.any(|part| marks.iter().any(|mark| part.contains(mark)))
     };
     let starts = ["sudo ", "router-hosts ", "#", "+", "-"];
-    if starts.iter().any(|start| line.starts_with(start)) || has(&["\"", " '", "='", "  "]) {
+    let code = ["\"", " '", "='", "  ", ": sudo ", ": router-hosts "];
+    if starts.iter().any(|start| line.starts_with(start)) || has(&code) {
         return false;
     }
     line.ends_with(['.', ':']) || has(&[": ", ":\x1b", ", ", ". ", "? "])
@@ -126,6 +127,8 @@ mod tests {
     fn what_a_user_may_copy_stays_on_its_line() {
         for line in [
             "  sudo router-hosts record add a.lan CNAME b.lan.\n",
+            "To go back: sudo router-hosts migrate --undo\n",
+            "To go back: router-hosts migrate --undo\n",
             "  uci commit dhcp; service dnsmasq restart\n",
             "  local-data: \"nas.lan. A 10.0.0.7\"\n",
             "# Written by router-hosts. Do not edit.\n",
