@@ -3,7 +3,7 @@
 use client::output::to_stderr;
 use std::ffi::OsString;
 use std::io::{self, BufRead as _, IsTerminal as _, Read as _};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 /// The `arguments`, with the user's answer in place of a placeholder. Without an answer, the command rejects the placeholder.
 pub(crate) fn filled(arguments: &[OsString]) -> Vec<OsString> {
@@ -20,7 +20,7 @@ pub(crate) fn filled(arguments: &[OsString]) -> Vec<OsString> {
             && !Path::new(&*placeholder).exists()
             && let Some(answer) = ask(question)
         {
-            *placeholder = answer.into();
+            *placeholder = with_home(&answer, std::env::home_dir());
         }
     }
     arguments
@@ -36,6 +36,14 @@ fn ask(question: &str) -> Option<String> {
         .ok()?;
     let answer = line.trim();
     (!answer.is_empty()).then(|| answer.to_owned())
+}
+
+/// Expands a leading `~/`, as the shell would have.
+fn with_home(answer: &str, home: Option<PathBuf>) -> OsString {
+    match (answer.strip_prefix("~/"), home) {
+        (Some(below), Some(home)) => home.join(below).into(),
+        _ => answer.into(),
+    }
 }
 
 /// The words that end in a placeholder, and the question for it.
@@ -60,3 +68,15 @@ const QUESTIONS: [(&[&str], &str); 6] = [
 const VOTE_FOLDER: &str = "Folder of a NAS that both nodes have mounted";
 
 const ANSWER_BYTES_MAX: u64 = 4096;
+
+#[cfg(test)]
+mod tests {
+    use super::with_home;
+
+    #[test]
+    fn only_a_leading_tilde_is_the_home_directory() {
+        for (answer, expected) in [("~/backups", "/root/backups"), ("/mnt/~/a", "/mnt/~/a")] {
+            assert_eq!(with_home(answer, Some("/root".into())), expected);
+        }
+    }
+}
