@@ -28,7 +28,7 @@ if [ -e /etc/router-hosts/node.toml ]; then
     echo "If that fails because they have no quorum now, as in a cluster of two, run \`router-hosts cluster recover\` there."
 fi
 # The journal of a router, or one that `dns withdraw` could not use, may have the only copy of the original entries.
-for journal in /etc/router-hosts/migration/*.json; do
+for journal in /etc/router-hosts/migration/*.json /etc/router-hosts/migration/adguard-*/*.json; do
     if [ -f "$journal" ] && ! grep -q '"is_given_back":true' "$journal"; then
         saved=$(mktemp "/etc/entries-before-router-hosts.${journal##*/}.XXXXXX")
         cat "$journal" >"$saved"

@@ -153,9 +153,13 @@ fn migrated_entries_that_cannot_return_are_saved() {
     machine.run(&format!("grep -x host-record=nas.lan,10.0.0.7 {saved}.txt"));
 
     // A purge finds such a journal after `dns withdraw` has failed.
-    machine.run("cp -a /run/migration /etc/router-hosts");
+    machine.run(
+        "cp -a /run/migration /etc/router-hosts; cd /etc/router-hosts/migration
+        mkdir adguard-1; echo rewrite.lan >adguard-1/resolver.json",
+    );
     has(&machine.run(PURGE), &[saved]);
     machine.run(&format!("grep -q host-record=nas.lan {saved}.resolver.*"));
+    machine.run(&format!("grep -q rewrite.lan {saved}.resolver.*"));
 }
 
 /// The functions of OpenWrt for packages, on a further overlay.
