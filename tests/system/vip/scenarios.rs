@@ -344,7 +344,15 @@ fn a_claim_during_a_slow_reload_ends_by_itself() {
     until(&lan.machines[B], &has_rank(250));
     lan.run(A, "kill -CONT $(cat /run/dnsmasq/dnsmasq.pid)");
     lan.unblock(A);
-    lan.answers_from(A);
+
+    // With equal ranks, either machine may keep the address.
+    for machine in &lan.machines {
+        until(machine, &has_rank(220));
+    }
+    until(
+        &lan.device,
+        "dig +short @192.168.1.53 nas.lan | grep -x 10.0.0.49",
+    );
     lan.until_status_has(A, "\"healthy\"");
 }
 
