@@ -6,6 +6,7 @@ use std::process::Stdio;
 
 use test_support::Process;
 
+use crate::support::installed::{Machine, directory};
 use crate::support::{Cluster, binary, wait_for};
 
 #[test]
@@ -67,6 +68,74 @@ fn the_log_tells_of_a_move_a_dead_leader_and_a_lost_quorum() {
         survivor,
         &["code=NODE_SILENT event=ended", &subject, "duration_s="],
     );
+}
+
+#[test]
+fn the_log_says_who_changed_what_and_repeats_nothing_after_a_crash() {
+    let cluster = Cluster::with(
+        1,
+        "\n[[hooks.on_success]]\nname = \"nothing\"\ncommand = \"true\"\n",
+    );
+    let client = cluster.via_any();
+    let file = cluster.scratch("names.yaml");
+    fs::write(&file, "owner: home\nhosts:\n  nas.lan: 10.0.0.7\n").unwrap();
+    client.line(&format!("apply {}", file.display())).json();
+    until_line(
+        &cluster,
+        "n1",
+        &[
+            "added nas.lan 10.0.0.7",
+            "by=admin:",
+            "request=\"apply-home-",
+        ],
+    );
+    client
+        .line("failover set db.lan --to 127.0.0.7 --to 127.0.0.8")
+        .json();
+    client.line("failover drain 127.0.0.7").json();
+    until_line(
+        &cluster,
+        "n1",
+        &["drained db.lan 127.0.0.7 code=CHANGE_APPLIED"],
+    );
+
+    cluster.kill(["n1"]);
+    cluster.restart(["n1"]);
+    cluster.leader();
+    let deleted = client.line("host delete nas.lan").json();
+    cluster.until_hooks_ran(deleted["revision"].as_u64().unwrap());
+    until_line(&cluster, "n1", &["delete by ", "deleted nas.lan 10.0.0.7"]);
+    let log = cluster.log("n1");
+    for (text, count) in [
+        ("added nas.lan", 1),
+        ("drained db.lan", 1),
+        ("hook ended", 0),
+    ] {
+        assert_eq!(log.matches(text).count(), count, "{text}: {log}");
+    }
+}
+
+#[test]
+fn the_log_says_nothing_of_changes_before_the_node_joined() {
+    let home = directory();
+    let mut attic = Machine::new(&home, "attic");
+    attic.start(&["init"]);
+    let invitation = attic.invitation(&[]);
+    attic.client().line("host add old.lan 10.0.0.7").json();
+
+    let mut shed = Machine::new(&home, "shed");
+    shed.start(&["join", &invitation]);
+    // The join ends in the background, so the first of these changes may still precede it.
+    let mut count = 0;
+    wait_for("the new node logs a change", || {
+        count += 1;
+        attic
+            .client()
+            .line(&format!("host add new{count}.lan 10.0.0.8"))
+            .json();
+        line_with(&shed.log(), &["added new"])
+    });
+    assert!(!shed.log().contains("old.lan"), "{}", shed.log());
 }
 
 #[test]

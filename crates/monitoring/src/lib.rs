@@ -8,6 +8,7 @@
 
 pub mod alarms;
 mod board;
+pub mod change_log;
 pub mod cluster_status;
 pub mod cluster_view;
 pub mod dhcp_servers;

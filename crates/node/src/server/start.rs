@@ -16,6 +16,7 @@ use super::{
     resolver, schedule, vip,
 };
 use ::monitoring::alarms::SharedGossip;
+use ::monitoring::change_log::ChangeLog;
 use cluster::tasks::Tasks;
 use hosts::memory::LIMIT_WITH_TABLES;
 use membership::certificates::Certificates;
@@ -50,6 +51,7 @@ impl Node {
         };
         let (core, owned) =
             Core::open(&config, &environment, &certificates, memory, instance).await?;
+        let change_log = ChangeLog::new(&core.handles, &core.log);
         let listen = |cause| NodeError::Listen {
             address: config.listen.clone(),
             cause,
@@ -216,6 +218,10 @@ impl Node {
         if let Some(local_data) = local_data {
             tasks.try_until_stop("local-data", local_data.run());
         }
+        tasks.spawn("change-log", |stop| async move {
+            change_log.run(stop).await;
+            Ok(())
+        });
 
         let serving = Serving {
             name: config.name,

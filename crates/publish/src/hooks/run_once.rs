@@ -5,7 +5,7 @@ use std::time::Duration;
 use hosts::Revision;
 use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::CancellationToken;
-use tracing::{error, info};
+use tracing::{debug, error, info};
 
 use super::delivering::Delivering;
 use super::{Action, Ended, ExitKind, Facts, Hook, HookResult, HookRun, Running, Shell};
@@ -85,7 +85,10 @@ fn log_run(hook: &Hook, run: &HookRun, output: Option<&str>) {
     } = run;
     let (result, output) = (run.to_string(), output.unwrap_or_default());
     match run.result {
-        HookResult::Succeeded | HookResult::Stopped => {
+        HookResult::Succeeded => {
+            debug!(hook = name, event, %revision, ?took, coalesced, result, output, "hook ended");
+        }
+        HookResult::Stopped => {
             info!(hook = name, event, %revision, ?took, coalesced, result, output, "hook ended");
         }
         _ => {

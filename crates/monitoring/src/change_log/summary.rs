@@ -1,0 +1,105 @@
+//! The sentence about a change in the log. It is one line, and its length does not grow with the change.
+
+use hosts::{
+    Difference, HistoryEntry, HostFields, Labels, Outcome, RequestRow, counted, shorten_to,
+};
+
+/// The action, the caller and what has changed: `delete by editor:alice: deleted nas.lan 10.0.0.7`.
+pub(super) fn of_change(
+    change: &HistoryEntry,
+    request: &RequestRow,
+    labels: &Labels<'_>,
+) -> String {
+    let outcome = &request.answer.outcome;
+    let mut parts = Vec::from_iter(labels.object(outcome));
+    if let Outcome::Rejoined(rejoin) = outcome {
+        parts.push(rejoin.to_string());
+    }
+    match change.differences.as_deref() {
+        Some(differences) => parts.extend(first_rows(differences)),
+        None => parts.push(counted(change.hosts, "name")),
+    }
+
+    let mut line = format!("{} by {}", outcome.action(), labels.caller(&request.by));
+    for (position, part) in parts.iter().enumerate() {
+        line.push_str(if position == 0 { ": " } else { "; " });
+        line.push_str(&shorten_to(part, PART_CHARS_MAX));
+    }
+    line
+}
+
+/// Describes some rows, and counts the others. Deletions and updates come first, because they can cause an outage.
+fn first_rows(differences: &[Difference]) -> Vec<String> {
+    let rows = || {
+        differences
+            .iter()
+            .map(|row| (row.before.as_deref(), row.after.as_deref()))
+    };
+    let deleted = rows().filter_map(|row| match row {
+        (Some(before), None) => Some(format!("deleted {}", name_and_data(before))),
+        _ => None,
+    });
+    let updated =
+        rows().filter_map(|(before, after)| Some(update(&before?.fields, &after?.fields)));
+    let added = rows().filter_map(|row| match row {
+        (None, Some(after)) => Some(format!("added {}", name_and_data(after))),
+        _ => None,
+    });
+
+    let mut parts: Vec<String> = deleted.chain(updated).chain(added).take(ROWS_MAX).collect();
+    if differences.len() > parts.len() {
+        parts.push(format!("{} more", differences.len() - parts.len()));
+    }
+    parts
+}
+
+/// Describes an update. Of the fields other than name and data, it gives no values.
+fn update(before: &HostFields, after: &HostFields) -> String {
+    let verb = if before.enabled != after.enabled {
+        if after.enabled { "enabled" } else { "disabled" }
+    } else if before.is_drained() != after.is_drained() {
+        if after.is_drained() {
+            "drained"
+        } else {
+            "resumed"
+        }
+    } else {
+        "changed"
+    };
+    let mut text = format!("{verb} {}", name_and_data(before));
+    if before.name() != after.name() {
+        text.push_str(&format!(" to {}", name_and_data(after)));
+    } else if before.data != after.data {
+        text.push_str(&format!(" to {}", after.data));
+    }
+
+    let policy = |row: &HostFields| row.without_failover_state().policy;
+    let fields = [
+        ("aliases", before.aliases != after.aliases),
+        ("tags", before.tags != after.tags),
+        ("comment", before.comment != after.comment),
+        ("site or failover", policy(before) != policy(after)),
+        ("TTL", before.ttl != after.ttl),
+        ("expiry time", before.expires != after.expires),
+        ("MAC", before.mac != after.mac),
+    ];
+    let changed = fields.iter().filter(|(_, differs)| *differs);
+    let changed: Vec<&str> = changed.map(|(field, _)| *field).collect();
+    if !changed.is_empty() {
+        text.push_str(&format!(" ({})", changed.join(", ")));
+    }
+    text
+}
+
+fn name_and_data(row: &HostFields) -> String {
+    match row.data.record() {
+        Some(record) => format!("{} {} {record}", row.name(), record.kind()),
+        None => format!("{} {}", row.hostname, row.data),
+    }
+}
+
+/// The hosts and records that one line names.
+const ROWS_MAX: usize = 5;
+
+/// The characters for one of them.
+const PART_CHARS_MAX: usize = 140;
