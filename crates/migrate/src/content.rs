@@ -6,6 +6,7 @@
 
 mod convert;
 mod csv;
+mod error;
 mod fence;
 mod format;
 mod json;
@@ -16,7 +17,6 @@ mod wording;
 use std::path::Path;
 
 use hosts::error_chain::chain;
-use hosts::limits::TEXT_BYTES_MAX;
 use hosts::memory::ImportRoom;
 use hosts::{
     Absent, Comment, ConflictMode, Host, HostFields, HostId, Hostname, Mac, RecordImport, Tag, sort,
@@ -24,14 +24,14 @@ use hosts::{
 use hosts_formats::{
     FileFormat, Invalid, ParseError, ParseErrors, ParseFault, Parsed, Place, parse_within,
 };
-use thiserror::Error;
 
 use crate::cleanup::{Cleanup, Fates, Needed};
 use crate::memory::FILE_COPIES;
-use crate::sheet::{SheetField, SheetOptions, SheetSummary};
+use crate::sheet::{SheetOptions, SheetSummary};
 use crate::{
     Existing, Program, ReservationCounts, adguard, archive, journals, pihole, text, zone_file,
 };
+pub use error::ContentError;
 pub use format::ImportFormat;
 use format::detect;
 use notes::Origin;
@@ -61,64 +61,6 @@ pub enum Take {
     Records,
     /// Both.
     All,
-}
-
-/// Why a file is not imported.
-#[derive(Clone, PartialEq, Eq, Debug, Error)]
-pub enum ContentError {
-    /// It is a file of another program, and too large to be converted.
-    #[error("it is larger than {TEXT_BYTES_MAX} bytes")]
-    TooLarge,
-    /// It is in the own format of a spreadsheet program.
-    #[error("it is a spreadsheet: save it as CSV")]
-    Spreadsheet,
-    /// It is the configuration of Kea, and not its lease file.
-    #[error("it is the configuration of Kea, whose reservations cannot be read")]
-    KeaConfiguration,
-    /// It is the configuration of ISC dhcpd, and not its lease file.
-    #[error("it is the configuration of ISC dhcpd, whose reservations cannot be read")]
-    DhcpdConfiguration,
-    /// The import is exact, and the file says that it is a part of a longer list.
-    #[error(
-        "it is one page of a list, and an exact import would delete the names of the other pages"
-    )]
-    OnePage,
-    /// The import is exact, and these statements of another program may hold names.
-    #[error(
-        "it has statements that may hold names and cannot be imported, and an exact import would delete those names"
-    )]
-    NotUnderstood(Notes),
-    /// No format recognises it, and no line is one of a hosts file. The note is about one line.
-    #[error("its format is unknown, and no line is that of a hosts file")]
-    UnknownFormat(Note),
-    /// The user must say which column of a CSV file has this field.
-    #[error("{why}")]
-    Column { field: SheetField, why: String },
-    /// [`SheetOptions`] were given for a file in this other format.
-    #[error("a domain and columns can be chosen only for CSV, and it is read as {}", .0.words())]
-    NotCsv(ImportFormat),
-    /// It has invalid lines, or cannot be read at all.
-    #[error("{why}")]
-    Invalid {
-        /// The cause, such as `2 lines are not valid`.
-        why: String,
-        lines: Notes,
-        /// Whether it was read as a hosts file, and is JSON or CSV.
-        is_other_format: bool,
-    },
-}
-
-impl ContentError {
-    /// The error for a fault that rejects the whole file.
-    pub(crate) fn of_fault(place: Place, fault: &ParseFault) -> Self {
-        invalid(fault.to_string(), Note::of_fault(place, fault).into())
-    }
-
-    /// Whether the file needs more memory than [`Content::read_within`] was given.
-    pub fn is_no_room(&self) -> bool {
-        let is_cause = |note: &Note| note.reason == ParseFault::NoRoom.reason();
-        matches!(self, Self::Invalid { lines, .. } if lines.shown.iter().any(is_cause))
-    }
 }
 
 /// The format of a file, and its content that is not imported.
@@ -163,6 +105,8 @@ pub struct Content {
     shifted_lines: Option<Vec<Place>>,
     /// The original file, if it has aliases, reverse names or MACs: what they become depends on the existing hosts and records.
     unresolved: Option<(Program, Vec<u8>, Options)>,
+    /// The original CSV file, if it has both short and full names.
+    two_name_columns: Option<Box<csv::TwoNameColumns>>,
     /// The number of sent rows whose host is sent again with its id. A node counts them as further, skipped hosts.
     pub doubled: usize,
     /// The program of a converted file, and what became of its lines.
@@ -462,6 +406,7 @@ impl Content {
             lines: None,
             shifted_lines: None,
             unresolved: None,
+            two_name_columns: None,
             doubled: 0,
             fates: None,
             exact_error: None,
@@ -535,10 +480,11 @@ impl Content {
         self.beside(&[], ConflictMode::Skip)
     }
 
-    /// Whether [`Self::beside`] needs the existing hosts, besides the existing records.
+    /// Whether [`Self::beside`] needs the existing hosts.
     pub fn needs_hosts(&self, mode: ConflictMode) -> bool {
         // An exact import of hosts deletes those that are not in the file.
-        self.unresolved.is_some() && (self.take == Take::Records || !mode.is_exact())
+        let keeps_hosts = self.take == Take::Records || !mode.is_exact();
+        self.two_name_columns.is_some() || (self.unresolved.is_some() && keeps_hosts)
     }
 
     /// The fields that existing hosts keep, and that an earlier version would clear.
@@ -559,11 +505,14 @@ impl Content {
     }
 
     /// The same file, with the aliases of existing hosts, and with the fields of existing records whose keys it lacks.
-    /// An alias that exists as a CNAME record stays one.
+    /// An alias that exists as a CNAME record stays one. Of two columns with names, it takes the one that the hosts have.
     ///
     /// # Errors
-    /// It has too many names with them.
+    /// It has too many names with them, or that column has invalid names.
     pub fn beside(mut self, existing: &[Host], mode: ConflictMode) -> Result<Self, ContentError> {
+        if let Some(columns) = self.two_name_columns.take() {
+            return self.with_known_names(*columns, existing, mode);
+        }
         if let Some(absent) = self.absent_of_records {
             // A CNAME keeps its fields when it gets a new target.
             let key = |row: &HostFields| {

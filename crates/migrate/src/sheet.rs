@@ -4,6 +4,7 @@
 //! A row that needs no correction, or has none, stays as it is for the parser to judge.
 
 mod columns;
+mod known_names;
 mod names;
 mod rewrite;
 mod table;
@@ -11,6 +12,7 @@ mod values;
 
 use hosts::{Hostname, InvalidHostname};
 
+pub(crate) use known_names::options_for_short_names;
 pub(crate) use rewrite::{Corrected, correct};
 pub(crate) use table::Table;
 

@@ -1,15 +1,28 @@
 //! Reads a CSV file with the corrections of `sheet`, and recognises a table whose titles the parser does not know.
 
-use hosts::counted;
+use std::mem;
+
 use hosts::memory::ImportRoom;
+use hosts::{ConflictMode, Host, counted};
 use hosts_formats::{FileFormat, Invalid, ParseFault, Parsed, Place, Row, cells, parse_within};
 
 use super::notes::Origin;
 use super::wording::{invalid, rejected};
 use super::{Content, ContentError, ImportFormat, Notes, Options};
 use crate::limits::DETECTED_BYTES_MAX;
-use crate::sheet::{Corrected, SheetOptions, SheetSummary, Table, correct};
+use crate::sheet::{
+    Corrected, SheetOptions, SheetSummary, Table, correct, options_for_short_names,
+};
 use crate::{Existing, Program};
+
+/// A file with short and full names, and how it was read. The existing hosts decide which names are imported.
+#[derive(Debug)]
+pub(super) struct TwoNameColumns {
+    file: Vec<u8>,
+    options: Options,
+    sheet: SheetOptions,
+    room: ImportRoom,
+}
 
 impl Content {
     /// `parsed` is the result for the file as it is, if that is known.
@@ -23,12 +36,14 @@ impl Content {
         let Corrected {
             text,
             has_new_header,
+            has_full_names,
             columns,
             mut warnings,
             without_address,
             collisions,
         } = correct(&file, sheet, room)?;
         let mut places = Vec::new();
+        let mut two_name_columns = None;
         if let Some(text) = text {
             let lines = if has_new_header {
                 cells::line_count(&text)
@@ -39,7 +54,16 @@ impl Content {
             let no_room = || ContentError::of_fault(Place::line(1), &ParseFault::NoRoom);
             room = room.after(growth as u64).ok_or_else(no_room)?;
             places.extend((0_u32..).take(lines).map(|line| Place::line(line.max(1))));
-            file = text.into_bytes();
+            let original = mem::replace(&mut file, text.into_bytes());
+            if has_full_names {
+                room = room.after(original.len() as u64).ok_or_else(no_room)?;
+                two_name_columns = Some(Box::new(TwoNameColumns {
+                    file: original,
+                    options,
+                    sheet: sheet.clone(),
+                    room,
+                }));
+            }
             parsed = None;
         }
         let explained =
@@ -80,7 +104,30 @@ impl Content {
             short_names,
         };
         content.shifted_lines = has_new_header.then_some(places);
+        content.two_name_columns = two_name_columns;
         Ok(content)
+    }
+
+    /// The same file with its short names, if the `existing` hosts have those.
+    pub(super) fn with_known_names(
+        self,
+        TwoNameColumns {
+            file,
+            options,
+            sheet,
+            room,
+        }: TwoNameColumns,
+        existing: &[Host],
+        mode: ConflictMode,
+    ) -> Result<Self, ContentError> {
+        let Some(sheet) = options_for_short_names(&file, &sheet, existing)? else {
+            return Ok(self);
+        };
+        let mut content = Self::of_csv(file, None, options, &sheet, room)?;
+        content.summary.format = self.summary.format;
+        content.summary.detected = self.summary.detected;
+        content.summary.records = self.summary.records;
+        content.only(self.take).for_mode(mode)
     }
 }
 

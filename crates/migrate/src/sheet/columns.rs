@@ -3,7 +3,7 @@
 use hosts::sort;
 use hosts_formats::cells::{Meaning, excerpt, is_address};
 
-use super::values::{full_name, has_word, is_name, is_no_address, is_no_name, mac, title_key};
+use super::values::{full_name, has_word, is_name, is_no_name, is_remark, mac, title_key};
 use super::{SheetField, SheetOptions, Table, TakenColumn};
 use crate::ContentError;
 
@@ -208,7 +208,7 @@ impl Choice<'_> {
         let mut columns = self.unread_without(OTHER_ADDRESSES);
         columns.retain(|column| {
             let mut values = table.values(*column);
-            values.retain(|cell| !is_no_address(cell));
+            values.retain(|cell| !is_remark(cell));
             are_most(&values, |cell| {
                 is_address(cell) && !cell.starts_with("255.")
             })

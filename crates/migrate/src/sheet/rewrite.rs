@@ -8,7 +8,7 @@ use hosts_formats::{ParseFault, Place};
 
 use super::columns::Layout;
 use super::names::{Claims, RowName, is_exported, name_cell};
-use super::values::{is_no_address, is_placeholder, mac};
+use super::values::{is_no_address, is_placeholder, is_remark, mac};
 use super::{SheetOptions, Table, TakenColumn};
 use crate::{ContentError, Note, Notes};
 
@@ -19,6 +19,8 @@ pub(crate) struct Corrected {
     pub(crate) text: Option<String>,
     /// Whether `text` begins with a line of titles that the file lacks.
     pub(crate) has_new_header: bool,
+    /// Whether full names have replaced the short names of another column.
+    pub(crate) has_full_names: bool,
     pub(crate) columns: Vec<TakenColumn>,
     pub(crate) warnings: Notes,
     /// The rows that were emptied.
@@ -77,6 +79,7 @@ pub(crate) fn correct(
     Ok(Corrected {
         text: copy.finish(),
         has_new_header: table.header.is_none(),
+        has_full_names: layout.full_name.is_some(),
         ..rows.corrected
     })
 }
@@ -118,9 +121,8 @@ impl RowCorrector<'_> {
             return Ok(room);
         }
         for row in table.rows() {
-            if !self.lacks_address(&row)
-                && let Some(name) = RowName::of(&row, self.layout, self.domain)
-            {
+            let has_address = !is_remark(row.cell(self.layout.ip)) || self.has_ipv6(&row);
+            if has_address && let Some(name) = RowName::of(&row, self.layout, self.domain) {
                 self.claims.add(name.name, &row, self.layout);
             }
         }

@@ -55,8 +55,13 @@ pub(super) fn is_no_name(cell: &str) -> bool {
         || word.eq_ignore_ascii_case("none")
 }
 
-/// Whether a cell says that there is no address, as `DHCP` does. A mistyped address does not.
+/// Whether a cell says that the device has no fixed address. Any other text may be the error of a script.
 pub(super) fn is_no_address(cell: &str) -> bool {
+    is_placeholder(cell) || cell.eq_ignore_ascii_case("dhcp")
+}
+
+/// Whether a cell is empty or has words, and so is not even a mistyped address.
+pub(super) fn is_remark(cell: &str) -> bool {
     let is_words = !cell.contains(char::is_numeric) || has_word(cell, &["dhcp"]);
     is_placeholder(cell) || (is_words && !cell.contains(['.', ':', '#']))
 }

@@ -1,8 +1,8 @@
 //! Device lists from spreadsheets, and what a node reads in the file that is sent for them.
 
-use hosts::ConflictMode;
 use hosts::memory::ImportRoom;
-use hosts_formats::{Invalid, parse};
+use hosts::{ConflictMode, Host, HostId, Revision, Timestamp};
+use hosts_formats::{FileFormat, Invalid, parse};
 use migrate::{Content, ContentError, Notes, Options, SheetField, SheetOptions};
 
 fn read(text: &str, sheet: &SheetOptions) -> Result<Content, ContentError> {
@@ -121,6 +121,74 @@ fn a_full_name_is_preferred_unless_the_user_chooses_the_column() {
     );
 }
 
+/// Reads `text` for an exact import into a cluster with the hosts of `hosts_file`.
+fn read_beside(text: &str, hosts_file: &str) -> Result<Content, ContentError> {
+    let parsed = parse(FileFormat::Hosts, hosts_file.as_bytes(), Invalid::Reject).unwrap();
+    let existing = (1..).zip(parsed.rows).map(|(id, row)| Host {
+        id: HostId::from_u128(id),
+        fields: row.host,
+        version: Revision::new(1),
+        created: Timestamp::default(),
+        updated: Timestamp::default(),
+    });
+    let content = read_plain(text).unwrap();
+    assert!(content.needs_hosts(ConflictMode::Exact));
+    content.beside(&Vec::from_iter(existing), ConflictMode::Exact)
+}
+
+#[test]
+fn the_column_whose_names_exist_is_imported() {
+    let short = ["a 10.0.0.1", "b 10.0.0.2"];
+    let full = ["a.corp 10.0.0.1", "b.corp 10.0.0.2"];
+    for text in [
+        "Hostname,FQDN,IP\nA,a.corp,10.0.0.1\nb,b.corp,10.0.0.2\n",
+        "FQDN,Hostname,IP\na.corp,A,10.0.0.1\nb.corp,b,10.0.0.2\n",
+    ] {
+        for (existing, expected) in [
+            ("10.0.0.9 other", full),
+            ("10.0.0.9 a", short),
+            ("10.0.0.1 a a.corp", short),
+            ("10.0.0.1 a.corp a b", full),
+            ("10.0.0.1 a\n10.0.0.1 a.corp", full),
+            ("10.0.0.1 a\n10.0.0.2 b\n10.0.0.1 a.corp", short),
+        ] {
+            let content = read_beside(text, existing).unwrap();
+            assert_eq!(sent(&content), expected, "{text}{existing}");
+            assert_eq!(content.summary.format, "csv");
+        }
+    }
+}
+
+#[test]
+fn an_invalid_short_name_does_not_switch_to_the_full_names() {
+    let text = "Hostname,FQDN,IP\na,a.corp,10.0.0.1\nb!,b.corp,10.0.0.2\n";
+    assert_eq!(lines(&invalid(read_beside(text, "10.0.0.1 a"))), [3]);
+}
+
+#[test]
+fn skipping_is_offered_where_it_helps() {
+    let skip = Options {
+        invalid: Invalid::Skip,
+        ..Options::default()
+    };
+    for (rows, helps) in [
+        ("Den PC,error", true),
+        ("pool,10.0.0.100-200", true),
+        ("VM Host,10.0.0.2\nVM Host,10.0.0.3", true),
+        ("tv,\0,10.0.0.2", false),
+    ] {
+        let text = format!("Name,IP\nDen PC,10.0.0.1\n{rows}\n");
+        let error = Content::read("a.csv", text.clone().into(), Options::default()).unwrap_err();
+        assert_eq!(error.can_be_skipped(), helps, "{rows}");
+        let skipped = Content::read("a.csv", text.into(), skip);
+        assert_eq!(
+            skipped.is_ok_and(|content| content.summary.hosts == 1),
+            helps,
+            "{rows}"
+        );
+    }
+}
+
 #[test]
 fn the_domain_completes_only_short_names_and_is_never_ignored() {
     let text = "Name,IP,Domain\na,10.0.0.1,corp\nb.x,10.0.0.2,\nAl's PC,10.0.0.3,WORKGROUP\n";
@@ -173,6 +241,8 @@ fn rows_without_an_address_are_listed_and_stop_an_exact_import() {
 
     for mistake in [
         "pc,10.0.0.300",
+        "pc,error",
+        "pc,DHCP failed",
         "10.0.0.3,pc",
         "pc;10.0.0.3",
         "a.lan b.lan,10.0.0.3",

@@ -115,6 +115,9 @@ reasons! {
     /// A search without terms.
     EMPTY_QUERY = "INVALID_ARGUMENT": Usage, "`router-hosts host list` lists all of them";
     INVALID_FILE: Usage, "fix these lines; nothing was sent";
+    /// An import has invalid lines that it can skip.
+    INVALID_LINES = "INVALID_FILE": Usage,
+        "fix these lines, or leave them out with `--invalid skip` (with --exact, that deletes their hosts); nothing was sent";
     /// A file to import is read as a hosts file and looks like JSON or CSV.
     OTHER_FORMAT = "INVALID_FILE": Usage,
         "this is not a hosts file: name its format with --from json or --from csv";

@@ -183,6 +183,7 @@ const OWN: &[(FailureReason, &str, u8, &str)] = &[
     (r::QUERY, "INVALID_ARGUMENT", 2, "search --help"),
     (r::EMPTY_QUERY, "INVALID_ARGUMENT", 2, "host list"),
     (r::INVALID_FILE, "INVALID_FILE", 2, "nothing was sent"),
+    (r::INVALID_LINES, "INVALID_FILE", 2, "--invalid skip"),
     (r::OTHER_FORMAT, "INVALID_FILE", 2, "--from json"),
     (r::EDIT_IN_SESSION, "INVALID_ARGUMENT", 2, "session finish"),
     (r::EDIT_OVERTAKEN, "OVERTAKEN", 3, "again"),

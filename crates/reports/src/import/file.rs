@@ -65,9 +65,12 @@ pub fn not_imported(name: &str, error: &ContentError) -> Failure {
             lines,
             is_other_format,
         } => {
-            let row = match is_other_format {
-                true => reasons::OTHER_FORMAT,
-                false => reasons::INVALID_FILE,
+            let row = if *is_other_format {
+                reasons::OTHER_FORMAT
+            } else if error.can_be_skipped() {
+                reasons::INVALID_LINES
+            } else {
+                reasons::INVALID_FILE
             };
             Failure::of(row, format!("{name} is not imported: {why}")).lines(lines.into())
         }

@@ -169,7 +169,7 @@ async fn read(
     let shown = escaped(&name);
     let job = move || Content::read_with(&name, file, reading, &sheet, room)?.for_mode(mode);
     let content = convert(call, &shown, turn, job).await?;
-    if !content.needs_records(mode) {
+    if !content.needs_hosts(mode) && !content.needs_records(mode) {
         return Ok(content);
     }
     let mut existing = Vec::new();
@@ -178,8 +178,10 @@ async fn read(
         room.after_rows(rows).ok_or_else(|| no_room(call))?;
         existing = call.client.list_hosts(&Listing::default()).await?.value;
     }
-    let records = call.client.list_records(None, None, View::default());
-    existing.extend(records.await?.value);
+    if content.needs_records(mode) {
+        let records = call.client.list_records(None, None, View::default());
+        existing.extend(records.await?.value);
+    }
     convert(call, &shown, turn, move || content.beside(&existing, mode)).await
 }
 

@@ -88,7 +88,7 @@ pub(in crate::commands) async fn run(
         &sheet,
         ImportRoom::UNLIMITED,
     )
-    .map_err(refused)?;
+    .map_err(|error| input::with_apply_hint(not_imported(&name, &error), &name, &original))?;
     let mode = match exact {
         true => ConflictMode::Exact,
         false => conflict.into(),
@@ -284,16 +284,16 @@ async fn addresses_of_nodes(client: &mut Client, output: &Output) -> Option<Vec<
     Some(all)
 }
 
-/// The hosts and records that decide what the aliases and reverse names of a file become, and which fields its records keep.
+/// The hosts and records that decide what the names, aliases and reverse names of a file become, and which fields its records keep.
 async fn existing_for(
     content: &Content,
     mode: ConflictMode,
     client: &mut Client,
 ) -> Result<Vec<Host>, Failure> {
-    if !content.needs_records(mode) {
-        return Ok(Vec::new());
+    let mut existing = Vec::new();
+    if content.needs_records(mode) {
+        existing = client.all_records(View::default()).await?;
     }
-    let mut existing = client.all_records(View::default()).await?;
     if content.needs_hosts(mode) {
         existing.extend(all_hosts(None, View::default(), client).await?);
     }

@@ -26,6 +26,7 @@ fn a_file_with_invalid_lines_is_not_sent_and_all_are_listed() {
         ended.stderr
     );
     assert!(ended.stderr.contains("and 21 more"), "{}", ended.stderr);
+    assert!(ended.stderr.contains("--invalid skip"), "{}", ended.stderr);
     assert!(node.calls().is_empty());
     let ended = place.run_with(
         &[&node.address],

@@ -1,5 +1,7 @@
 //! Reads a file to import, or standard input.
 
+use client::output::shell_word;
+use reports::escape_controls;
 use reports::failure::{Failure, reasons};
 use std::fs::{self, File};
 use std::io::{self, Read};
@@ -10,6 +12,9 @@ use std::path::Path;
 const FILE_BYTES_MAX: u64 = hosts::limits::FILE_BYTES_MAX as u64;
 
 const CHUNK_BYTES: usize = 1024 * 1024;
+
+/// A larger file is not read as YAML just for a hint, because that takes many times its size in memory.
+const HINT_BYTES_MAX: usize = 1024 * 1024;
 
 /// Reads the file; `-` is standard input.
 ///
@@ -32,6 +37,17 @@ pub(super) fn read(path: &Path, no_follow_symlinks: bool) -> Result<Vec<u8>, Fai
         let message = format!("{} is larger than {FILE_BYTES_MAX} bytes", path.display());
         Failure::of(reasons::FILE_TOO_LARGE, message)
     })
+}
+
+/// Points to `apply` if the rejected file is meant for that command.
+pub(super) fn with_apply_hint(failure: Failure, name: &str, bytes: &[u8]) -> Failure {
+    if bytes.len() > HINT_BYTES_MAX || !declared::is_apply_file(bytes) {
+        return failure;
+    }
+    let file = escape_controls(&shell_word(name));
+    failure.hint(format!(
+        "this is a file for `apply`: see its plan with `router-hosts apply {file} --dry-run`"
+    ))
 }
 
 /// Reads all input; `None` if it exceeds the limit.
