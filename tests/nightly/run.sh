@@ -8,7 +8,7 @@
 # add to it. Each campaign has a new seed, or that of ROUTER_HOSTS_SEED, and a log in target/nightly/logs.
 #
 # `--without-cgroups` leaves out the trials and the tests of a small node, which need control groups of version 1.
-# ROUTER_HOSTS_RELEASED is the path of the last released program, for the upgrades, and ROUTER_HOSTS_FAULTY the path of version
+# ROUTER_HOSTS_RELEASED is the path of the last released program, for the upgrades and jobs, and ROUTER_HOSTS_FAULTY the path of version
 # 0.3.0 or 0.4.0, whose faults the household must find. ROUTER_HOSTS_PROFILE=dev uses the build of `cargo test`,
 # which runs fewer seeds in the same time.
 #
@@ -17,7 +17,7 @@ set -u
 cd "$(dirname "$0")/../.." || exit
 
 all=(variants planted seeds seeds-failover seeds-recovery seeds-clocks seeds-alarms seeds-two-boxes trials store-cuts cluster-cuts failpoints kills
-    two-boxes copies household debian-12 debian-testing debian-upgrade nas sshfs model full-size dns-clients patroni upgrade
+    two-boxes copies household debian-12 debian-testing debian-upgrade nas sshfs model full-size dns-clients patroni upgrade jobs
     packages arm64 armhf install fuzz page schemathesis soak)
 
 usage() {
@@ -132,6 +132,7 @@ campaign() {
     patroni) needs patroni etcd && tests/interop/patroni.sh "$program" ;;
     upgrade) needs "${ROUTER_HOSTS_RELEASED:-ROUTER_HOSTS_RELEASED}" dig nsupdate &&
         tests/released/upgrade.sh "$ROUTER_HOSTS_RELEASED" "$program" && household upgrades ;;
+    jobs) needs "${ROUTER_HOSTS_RELEASED:-ROUTER_HOSTS_RELEASED}" python3 && tests/released/jobs.py "$ROUTER_HOSTS_RELEASED" "$program" ;;
     packages) tests/packages/run.sh ;;
     arm64 | armhf) tests/packages/arm.sh "$1" ;;
     install) cargo install --debug --locked --force --git "file://$PWD" --root "$work/installed" router-hosts ;;
