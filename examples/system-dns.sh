@@ -4,13 +4,12 @@
 #   router-hosts dev --system-dns --require-faults --run sh examples/system-dns.sh [PORT]
 #
 # It starts two web servers on loopback with python3. It prints every step and stops at the first surprise.
-# MY_PROGRAM is a shell command to test in the second step, which must look db.lan up again after a failure.
+# To test the retry of your own program, use retry/dns-test.sh.
 set -eu
 
 : "${ROUTER_HOSTS_DNS:?run this script with: router-hosts dev --system-dns --run sh examples/system-dns.sh}"
 port=${1:-8080}
 export ROUTER_HOSTS_FORMAT=table no_proxy='*'
-unset RES_OPTIONS
 
 step() {
     printf '\n== %s\n' "$*"
@@ -64,20 +63,14 @@ web_server 127.0.0.3 >/dev/null
 router-hosts failover set www.lan --to 127.0.0.2 --to 127.0.0.3 --check "http:$port/" --interval 500ms --wait
 expect 127.0.0.2
 
-step "a program asks again after a failed lookup"
-router-hosts host add db.lan 127.0.0.3 --wait
-# glibc and musl both send a refused query twice, so exactly one lookup fails.
-router-hosts chaos dns db.lan --refused --times 2
-sh -c "${MY_PROGRAM:-curl -sS db.lan:$port || curl -sS db.lan:$port}"
-router-hosts assert queried db.lan --type A --fault refused
-router-hosts assert queried db.lan --type A --answered --since fault
-
 # One attempt of 2 s, where glibc would make two of 5 s.
 export RES_OPTIONS='timeout:2 attempts:1'
 for kind in --nxdomain --servfail --refused --timeout; do
     fault $kind
     expect 'no address'
     router-hosts assert queried www.lan --fault "${kind#--}"
+    router-hosts chaos heal www.lan
+    expect 127.0.0.2
 done
 
 fault --delay 500ms

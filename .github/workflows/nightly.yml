@@ -34,7 +34,7 @@ jobs:
           apt-get install -qy --no-install-recommends bindfs busybox-static chromium debootstrap dnsmasq-base dnsutils e2fsprogs \
             gcc-aarch64-linux-gnu gcc-arm-linux-gnueabihf libc6-dev-arm64-cross libc6-dev-armhf-cross iproute2 \
             docker-compose dropbear-bin iptables libdevmapper1.02.1 libseccomp2 openssh-client procps \
-            dpkg-dev fish groff-base nettle-dev pkgconf prometheus sudo systemd strace systemd-container zsh \
+            default-jdk-headless dpkg-dev fish golang-go groff-base nettle-dev pkgconf prometheus sudo systemd strace systemd-container zsh \
             isc-dhcp-server kea-dhcp-ddns-server kea-dhcp4-server knot musl-tools openssh-sftp-server pipx \
             etcd-server faketime jq keepalived lego nftables nginx-light patroni pebble postgresql python3-etcd \
             python3-dnspython python3-pip python3-pytest python3-venv qemu-system-x86 qemu-user-static sshfs unbound

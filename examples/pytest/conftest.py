@@ -2,6 +2,8 @@
 
 Copy this file into your tests. It needs `router-hosts` in PATH, or its path in ROUTER_HOSTS_PROGRAM.
 Under `router-hosts dev --chaos --system-dns --run pytest`, the fixture is that cluster, which `getaddrinfo` asks.
+
+A test fails if no query meets one of its DNS faults, or if the C library absorbs the fault.
 """
 
 import json
@@ -32,6 +34,10 @@ class Cluster:
     """A `router-hosts dev`, in the background or around pytest. A change returns when every running node answers it."""
 
     def __init__(self, directory: Path, *options: str) -> None:
+        # A test that expects no query during its fault sets this to False.
+        self.require_faults = True
+        # A sentence for each DNS fault of this test that has tested nothing.
+        self.untested: list[str] = []
         # Variables of the user could select a real cluster.
         self._env = {name: value for name, value in os.environ.items() if not name.startswith("ROUTER_HOSTS_")}
         if IS_SYSTEM_DNS:
@@ -57,7 +63,10 @@ class Cluster:
         for line in ended.stderr.splitlines():
             if warning := line.partition("warning: ")[2]:
                 warnings.warn(warning, stacklevel=2)
-        return json.loads(ended.stdout or "null")
+        report = json.loads(ended.stdout or "null")
+        if isinstance(report, dict):
+            self.untested += report.get("untested", [])
+        return report
 
     def add(self, name: str, address: str) -> None:
         """Adds a host."""
@@ -101,7 +110,7 @@ class Cluster:
         self._since = time.strftime(f"%Y-%m-%dT%H:%M:%S.{nanoseconds:09}Z", time.gmtime(seconds))
 
     def heal(self) -> None:
-        """Ends all faults, and waits until all nodes have all changes. Warns of DNS faults that no query has met."""
+        """Ends all faults, and waits until all nodes have all changes."""
         try:
             self.run("chaos", "heal")
         finally:
@@ -116,6 +125,19 @@ class Cluster:
             time.sleep(0.1)
 
 
+CLUSTER_OF_TEST = pytest.StashKey[Cluster]()
+
+
+@pytest.hookimpl(trylast=True)
+def pytest_runtest_call(item: pytest.Item) -> None:
+    """Checks the faults of a test that has passed. In the fixture's teardown, pytest would still count it as passed."""
+    used = item.stash.get(CLUSTER_OF_TEST, None)
+    if used is not None and used.require_faults:
+        used.heal()
+        if used.untested:
+            pytest.fail("\n".join(used.untested), pytrace=False)
+
+
 @pytest.fixture(scope="session")
 def shared_cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
     """One cluster for all tests. The logs of its nodes stay in pytest's temporary directory."""
@@ -126,10 +148,13 @@ def shared_cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster
 
 
 @pytest.fixture
-def cluster(shared_cluster: Cluster) -> Iterator[Cluster]:
+def cluster(shared_cluster: Cluster, request: pytest.FixtureRequest) -> Iterator[Cluster]:
     """The cluster, without the faults, names and queries of earlier tests."""
     empty = shared_cluster.run("snapshot", "create")
     shared_cluster.forget_queries()
+    shared_cluster.require_faults = True
+    shared_cluster.untested.clear()
+    request.node.stash[CLUSTER_OF_TEST] = shared_cluster
     yield shared_cluster
     try:
         shared_cluster.heal()

@@ -95,9 +95,10 @@ def test_a_known_address_outlasts_a_failure_of_dns(cluster: Cluster, client: Cli
 
 
 def test_the_client_asks_again_only_after_a_failure(cluster: Cluster, client: Client) -> None:
-    cluster.break_dns(NAME, "nxdomain", times=1, type="A")
+    cluster.break_dns(NAME, "nxdomain")
     with pytest.raises(UnavailableError, match="does not exist"):
         client.greeting()
+    cluster.heal()
     assert [client.greeting(), client.greeting()] == [OLD, OLD]
     cluster.assert_queried(NAME, at_least=2, at_most=2)
     assert [query["result"] for query in cluster.queries(NAME)] == ["nxdomain", "noerror"]

@@ -7,14 +7,20 @@ import pytest
 
 from conftest import IS_SYSTEM_DNS, Cluster
 
-COMMAND = os.environ.get("MY_PROGRAM", "getent hosts db.lan || getent hosts db.lan")
+COMMAND = os.environ.get("MY_PROGRAM", "until getent hosts db.lan; do echo cannot resolve db.lan; sleep 0.2; done")
 
 
 @pytest.mark.skipif(not IS_SYSTEM_DNS, reason="needs `router-hosts dev --chaos --system-dns --run pytest`")
-def test_the_program_asks_again_after_a_failed_lookup(cluster: Cluster) -> None:
+def test_the_program_recovers_from_a_failed_lookup(cluster: Cluster) -> None:
     cluster.add("db.lan", "127.0.0.9")
-    # glibc and musl both send a refused query twice, so exactly one lookup fails.
-    cluster.break_dns("db.lan", "refused", times=2)
-    subprocess.run(["sh", "-c", COMMAND], check=True, timeout=60)
-    cluster.assert_queried("db.lan", type="A", fault="refused")
+    cluster.break_dns("db.lan", "servfail")
+    command = ["timeout", "60", "sh", "-c", COMMAND]
+    with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as program:
+        try:
+            assert program.stdout is not None
+            assert any("cannot resolve db.lan" in line for line in program.stdout), "the program has shown no error"
+            cluster.heal()
+            assert any("127.0.0.9" in line for line in program.stdout), "the program has not recovered"
+        finally:
+            program.terminate()
     cluster.assert_queried("db.lan", type="A", answered=True)

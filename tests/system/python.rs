@@ -49,23 +49,28 @@ fn the_python_example_adds_one_host_through_the_nodes_that_run() {
     assert_eq!(log.as_array().unwrap().len(), 1, "{log}");
 }
 
-fn pytest(folder: &Path) -> CommandOutput {
+fn pytest(folder: &Path, options: &[&str]) -> CommandOutput {
     needs::python("python3", "pytest, dns.resolver");
     let _slot = ClusterPermit::take();
     let mut command = Command::new("python3");
     command
         .args(["-B", "-m", "pytest", "-q", "-p", "no:cacheprovider"])
+        .args(options)
         .env("ROUTER_HOSTS_PROGRAM", env!("CARGO_BIN_EXE_router-hosts"))
         .current_dir(folder);
     CommandOutput::of(output_within(&mut command, Duration::from_secs(120)))
 }
 
 #[test]
-fn pytest_shows_a_mistyped_name_and_each_unmet_fault_with_its_test() {
+fn pytest_fails_each_test_with_an_unmet_fault() {
     let folder = tempfile::tempdir().unwrap();
     let fixture = Path::new(REPOSITORY).join("examples/pytest/conftest.py");
     fs::copy(fixture, folder.path().join("conftest.py")).unwrap();
     let tests = r#"
+def test_optional(cluster):
+    cluster.require_faults = False
+    cluster.break_dns("*", "servfail")
+
 def test_typo(cluster):
     cluster.break_dns("bd.lan", "servfail")
 
@@ -83,21 +88,24 @@ def test_nothing(cluster):
     cluster.assert_queried("*", at_most=0, answered=False)
 "#;
     fs::write(folder.path().join("test_it.py"), tests).unwrap();
-    let output = pytest(folder.path());
+    let output = pytest(folder.path(), &["--junit-xml=report.xml"]);
     for text in [
         "UserWarning: without this fault, nothing answers bd.lan",
         "UserWarning: no query has met the fault bd.lan servfail",
         "UserWarning: no query has met the fault db.lan refused",
         "UserWarning: no query has met the fault db.lan timeout",
-        "4 passed, 4 warnings",
+        "2 failed, 3 passed, 5 warnings in",
     ] {
         assert!(output.stdout.contains(text), "{text}: {output:?}");
     }
+    let report = fs::read_to_string(folder.path().join("report.xml")).unwrap();
+    let failure = "<failure message=\"Failed: no query has met the fault";
+    assert_eq!(report.matches(failure).count(), 2, "{report}");
 }
 
 #[test]
 fn the_example_for_pytest_passes() {
-    let output = pytest(&Path::new(REPOSITORY).join("examples/pytest"));
+    let output = pytest(&Path::new(REPOSITORY).join("examples/pytest"), &[]);
     assert!(
         output.status == 0 && output.stdout.contains("7 passed, 1 skipped in"),
         "{output:?}"

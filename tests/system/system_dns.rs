@@ -95,13 +95,23 @@ fn the_script_of_the_guide_fails_without_a_retry() {
 }
 
 #[test]
-fn a_fault_that_the_c_library_absorbs_gives_a_warning() {
+fn a_fault_that_the_c_library_absorbs_gives_a_warning_or_a_failure() {
     run("absorbed_faults", &[]);
 }
 
 #[test]
-fn the_example_fails_without_a_retry() {
-    run("retry_in_the_example", &[]);
+fn the_examples_in_python_and_node_fail_without_their_retry() {
+    assert_eq!(
+        include_str!("../../examples/retry/dns-test.sh"),
+        format!("# dns-test.sh\n{}", block("# dns-test.sh\n"))
+    );
+    run("retry_in_python_and_node", &[]);
+}
+
+#[test]
+fn the_examples_in_java_and_go_fail_without_their_retry() {
+    needs::programs(&["go", "java", "javac"]);
+    run("retry_in_java_and_go", &[]);
 }
 
 #[test]

@@ -5,7 +5,7 @@ set -eu
 [ $$ = 1 ]
 [ "$(ip -o link | wc -l)" = 1 ]
 here=$(dirname "$0")
-examples=$here/../../../examples python=$(command -v python3)
+examples=$here/../../../examples python=$(command -v python3) path_of_caller=$PATH
 
 # The machine: a copy of /etc with the user `tester`, a resolver that does not exist, and shared mounts, as under systemd.
 mkdir bin copy
@@ -152,17 +152,36 @@ client = socket.create_connection(server.getsockname())
 print("the client is", server.accept()[1][0])'
 }
 
-# needs_a_retry COMMAND: the command passes if $MY_PROGRAM asks again, and fails if that tolerates one failed lookup.
-needs_a_retry() {
-    for compiler in cc 'musl-gcc -static'; do
-        $compiler -o lookup "$here/lookup.c"
-        export MY_PROGRAM='./lookup db.lan || ./lookup db.lan'
-        ends 0 '^127.0.0.[39]$' root --require-faults --junit report.xml --run "$@"
+# job STATUS TEXT COMMAND: as `ends`, with the options of the guide. The report agrees with the status.
+job() {
+    expected=$1 text=$2
+    shift 2
+    ends "$expected" "$text" root --require-faults --junit report.xml --run "$@"
+    if [ "$expected" = 0 ]; then
         [ "$(grep -c '<failure' report.xml)" = 0 ]
-        MY_PROGRAM='./lookup db.lan || true'
-        ends 1 '0 queries for db.lan with a record and no fault' root --require-faults --junit report.xml --run "$@"
-        grep '<failure message="the command ended with exit status 1"' report.xml
-    done
+    else
+        grep "<failure .*$text" report.xml
+    fi
+}
+
+# needs_its_retry COMMAND: this program of examples/retry passes, and fails without its retry.
+needs_its_retry() {
+    job 0 '^127.0.0.9$' sh "$examples/retry/dns-test.sh" "$@"
+    job 1 'has not printed: 127.0.0.9' sh "$examples/retry/dns-test.sh" "$@" --no-retry
+}
+
+retry_in_python_and_node() {
+    needs_its_retry python3 "$examples/retry/app.py"
+    needs_its_retry node "$examples/retry/app.mjs"
+    [ "$(grep -c Java log)" = 0 ]
+}
+
+retry_in_java_and_go() {
+    PATH=$PATH:$path_of_caller
+    needs_its_retry java "$examples/retry/App.java"
+    # Without cgo, Go uses its own resolver.
+    GOCACHE=$(realpath -m "$examples/../target/go") CGO_ENABLED=0 go build -o app "$examples/retry/app.go"
+    needs_its_retry ./app
 }
 
 # `dev` warns of each fault that one lookup outlasts, also if the test hides the output of `chaos`.
@@ -178,6 +197,8 @@ fault once.lan --servfail --times 1
 ./glibc once.lan
 fault twice.lan --servfail --times 2
 ./musl twice.lan
+fault ares.lan --timeout --times 2
+node -e 'new dns.promises.Resolver({ timeout: 300 }).resolve4("ares.lan")'
 fault random.lan --refused --probability 30%
 fault short.lan --timeout --for 2s
 fault seen.lan --refused --times 2
@@ -185,41 +206,55 @@ if ./glibc seen.lan; then exit 1; fi
 export RES_OPTIONS=attempts:1
 fault single.lan --refused --times 1
 if ./glibc single.lan; then exit 1; fi
+router-hosts chaos heal 2>>hidden
 END
-    ends 0 'once.lan: .*--refused --times 2' root --quiet --run sh -e absorbed.sh
+    ends 0 'once.lan: .*leave out --times' root --quiet --run sh -e absorbed.sh
     for file in log hidden; do
-        [ "$(sed -n 's/.*despite the fault of \([a-z]*\).*/\1/p' $file | sort | xargs)" = 'once random short twice' ]
+        [ "$(sed -n 's/.*warning: .*despite the fault of \([a-z]*\).*/\1/p' $file | sort | xargs)" = 'ares once random short twice' ]
+    done
+
+    echo 'router-hosts host add db.lan 10.0.0.7 --wait; router-hosts chaos dns db.lan $1; eval "$2"' >counted.sh
+    job 1 'can pass despite the fault of db.lan' sh -e counted.sh '--servfail --times 1' './glibc db.lan'
+    job 1 'no lookup has failed despite' sh -e counted.sh '--servfail --times 2' './musl db.lan'
+    for kind in servfail refused; do
+        job 0 '^10.0.0.7$' sh -e counted.sh "--$kind --times 2" './glibc db.lan || ./glibc db.lan'
     done
 }
 
 retry_in_the_guide() {
-    printf '#!/bin/sh\neval "$MY_PROGRAM"\n' >my-tests
-    chmod 755 my-tests
-    needs_a_retry sh dns-test.sh
+    for compiler in 'musl-gcc -static' cc; do
+        $compiler -o lookup "$here/lookup.c"
+        job 0 '^127.0.0.9$' sh dns-test.sh sh -c 'until ./lookup db.lan; do echo cannot resolve db.lan; sleep 0.1; done'
+        job 1 'has not printed: 127.0.0.9' sh dns-test.sh sh -c './lookup db.lan || echo cannot resolve db.lan'
+    done
 
-    # A lookup before the fault is no retry.
+    # Another program has met the fault. The log of the last run does not count.
+    sed '/chaos dns/a ./lookup db.lan || true' dns-test.sh >other.sh
+    job 1 'has not printed: cannot resolve' sh other.sh echo 127.0.0.9
+
+    # A lookup before the fault is no retry, whatever the program prints.
+    claim='echo cannot resolve db.lan, using 127.0.0.9'
     sed '/host import/a getent hosts db.lan' dns-test.sh >warm.sh
-    MY_PROGRAM='getent hosts db.lan || true'
-    ends 1 '0 queries for db.lan with a record and no fault' root --run sh warm.sh
+    ends 1 '0 queries for db.lan with a record and no fault' root --run sh warm.sh sh -c "./lookup db.lan; $claim"
     [ "$(grep -c '^ *[{"]' log)" = 0 ]
 
     # An alias is imported, too. A failure has its last output in the report, and the hints in the log.
     sed 's/db.lan. |/db.lan db'"'"' |/' dns-test.sh >alias.sh
-    MY_PROGRAM='getent hosts db && echo has the alias; getent hosts example.com; getent hosts db.lan'
-    ends 2 'last query for db.lan has met the fault.*Java' root --junit report.xml --run sh alias.sh
+    job 1 'has the alias' sh alias.sh sh -c 'getent hosts db && echo has the alias; getent hosts example.com db.lan'
+    grep 'last query for db.lan has met the fault.*check that it retries' log
     grep 'asked for example.com.*--dns-upstream' log
-    grep '<failure .*has the alias' report.xml
 
     # The late answer is sent after the client has given up.
-    sed 's/--refused --times 2/--delay 500ms/' dns-test.sh >late.sh
-    MY_PROGRAM='timeout 0.3 getent ahostsv4 db.lan; router-hosts assert queried db.lan --result noerror --within 1s || true'
-    ends 1 '0 queries for db.lan with a record and no fault' root --run sh late.sh
+    sed 's/--servfail/--delay 500ms/' dns-test.sh >late.sh
+    ends 1 '0 queries for db.lan with a record and no fault' root --run sh late.sh sh -c \
+        "timeout 0.3 getent ahostsv4 db.lan; router-hosts assert queried db.lan --result noerror --within 1s; $claim"
 
     # With each of these settings, one lookup of glibc would outlast the fault.
     printf 'search .\noptions attempts:3\n' >>/etc/resolv.conf
-    MY_PROGRAM='getent hosts db.lan || true'
+    sed 's/--servfail/--refused --times 2/' dns-test.sh >counted.sh
+    set -- sh counted.sh sh -c "getent hosts db.lan; $claim"
     for variable in RES_OPTIONS=attempts:3 LOCALDOMAIN=.; do
-        (export "${variable?}" && ends 1 '0 queries for db.lan with a record and no fault' root --run sh dns-test.sh)
+        (export "${variable?}" && ends 1 '0 queries for db.lan with a record and no fault' root --run "$@")
         grep "runs without ${variable%=*}," log
     done
     grep 'runs without .search \.. of /etc/resolv.conf.* set LOCALDOMAIN' log
@@ -227,22 +262,36 @@ retry_in_the_guide() {
 
     # As in a container.
     echo 'nameserver 127.0.0.1' >/etc/resolv.conf
-    RES_OPTIONS=attempts:3 router-hosts dev --nodes 1 --dns 127.0.0.1:53 --run sh dns-test.sh 2>&1 |
+    RES_OPTIONS=attempts:3 router-hosts dev --nodes 1 --dns 127.0.0.1:53 --run "$@" 2>&1 |
         grep '0 queries for db.lan with a record and no fault'
     RES_OPTIONS=attempts:3 router-hosts dev --nodes 1 --dns 127.0.0.1:53 --detach --dir lab --exit-with $$ 2>log
     router-hosts dev stop --dir lab
     grep 'warning: RES_OPTIONS can hide a fault' log
 }
 
-retry_in_the_example() {
-    needs_a_retry sh "$examples/system-dns.sh"
-}
-
 retry_with_pytest() {
     set -- "$python" -B -m pytest -qs -p no:cacheprovider
     router-hosts dev --chaos --system-dns --require-faults --run "$@" "$examples/pytest" >log || { cat log && false; }
     grep '^8 passed in' log
-    needs_a_retry "$@" "$examples/pytest/test_system_dns.py"
+    export MY_PROGRAM="python3 $examples/retry/app.py"
+    job 0 '^1 passed in' "$@" "$examples/pytest/test_system_dns.py"
+    MY_PROGRAM="$MY_PROGRAM --no-retry"
+    job 1 'AssertionError: the program has not recovered' "$@" "$examples/pytest/test_system_dns.py"
+
+    # The fixture fails an absorbed fault by itself, without --require-faults.
+    musl-gcc -static -o musl "$here/lookup.c"
+    cp "$examples/pytest/conftest.py" .
+    cat >test_absorbed.py <<'END'
+import pytest, subprocess
+
+@pytest.mark.parametrize("times", [1, 2])
+def test_absorbed(cluster, times):
+    cluster.add("db.lan", "127.0.0.9")
+    cluster.break_dns("db.lan", "servfail", times=times)
+    subprocess.run(["./musl", "db.lan"], check=True)
+END
+    ends 1 '^2 failed, 2 warnings in' root --run "$@" --junit-xml=pytest.xml test_absorbed.py
+    [ "$(grep -o '<failure message="[^"]*despite the fault' pytest.xml | wc -l)" = 2 ]
 }
 
 other_resolvers() {
@@ -314,8 +363,8 @@ example() {
 
 jobs_of_the_manual() {
     # An application that tries again.
-    printf '#!/bin/sh\ngetent hosts db.lan || getent hosts db.lan || getent hosts db.lan\n' >my-tests
-    chmod 755 my-tests
+    printf '#!/bin/sh\nuntil getent hosts db.lan; do echo cannot resolve db.lan; sleep 0.1; done\n' >my-app
+    chmod 755 my-app
     before=$(state_of_machine)
     for job in "$as_tester bash -e github.sh" "$as_container sh -e gitlab.sh"; do
         # The second run finds the directory and the report of the first.

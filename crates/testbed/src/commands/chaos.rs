@@ -315,13 +315,16 @@ async fn execute(args: ChaosArgs, limit: Option<Duration>, output: &Output) -> R
         queries,
         is_name_unknown,
         unmet,
+        absorbed,
         ..
     } = reply?;
-    output.warn(
-        unmet
-            .iter()
-            .map(|fault| format!("no query has met the fault {fault}")),
-    );
+    let untested: Vec<_> = unmet
+        .iter()
+        .map(|fault| format!("no query has met the fault {fault}"))
+        .chain(absorbed)
+        .chain(request.warning)
+        .collect();
+    output.warn(&untested);
     if request.queries.is_some() {
         if !queries.complete {
             let dropped = queries.dropped;
@@ -331,7 +334,6 @@ async fn execute(args: ChaosArgs, limit: Option<Duration>, output: &Output) -> R
         }
         return output.report(&queries);
     }
-    output.warn(&request.warning);
     if let Some(name) = request.dns.map(|fault| fault.name) {
         if let Some(warning) = dns::hosts_warning(&dir, &name) {
             output.note(&warning);
@@ -347,6 +349,7 @@ async fn execute(args: ChaosArgs, limit: Option<Duration>, output: &Output) -> R
         done,
         nodes,
         faults,
+        untested,
     })
 }
 

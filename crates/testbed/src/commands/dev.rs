@@ -141,7 +141,7 @@ struct StartArgs {
     /// Stop once the cluster is ready; the import and the comparison come first
     #[arg(long, conflicts_with = "run")]
     once: bool,
-    /// Fail if --run sets no fault with `chaos dns`, or one that meets no query
+    /// Fail if --run sets no fault with `chaos dns`, or one that meets no query or that the C library absorbs
     #[arg(long, requires_all = ["run", "dns_server"], conflicts_with_all = ["detach", "once"])]
     require_faults: bool,
     /// Begin this JUnit XML file anew, and add the result of --run, with the last output of a failure

@@ -134,6 +134,9 @@ pub(crate) struct FaultReply {
     /// For `heal`: the DNS faults that have ended since the last one, and that no query has met.
     #[serde(default)]
     pub(crate) unmet: Vec<String>,
+    /// For `heal`: new warnings about ended DNS faults that a C library has absorbed.
+    #[serde(default)]
+    pub(crate) absorbed: Vec<String>,
 }
 
 /// Why a request was rejected.

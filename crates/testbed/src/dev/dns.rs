@@ -3,6 +3,7 @@
 //! The nodes contain no code for these faults. The proxy asks one running node for as long as that answers, so its
 //! answers do not go back to those of a node that is still catching up.
 
+mod absorbed;
 mod fault;
 mod proxy;
 mod queries;

@@ -87,13 +87,15 @@ impl FaultRunner {
         fault: &DnsFault,
         warning: Option<&str>,
     ) -> Result<FaultReply, FaultRejection> {
-        let proxy = &self.dns_ports()?.proxy;
+        let dns = self.dns_ports()?;
+        let proxy = &dns.proxy;
         let is_name_unknown = proxy.is_unknown(&fault.name).await;
         let begun = proxy.begin(fault).await;
         let kind = RejectionKind::Failed;
         let faults = vec![begun.map_err(|message| FaultRejection { kind, message })?];
-        if let Some(warning) = warning {
-            proxy.keep_warning(warning);
+        // Only a proxy on port 53 can be the resolver of the system.
+        if dns.address().port() == 53 {
+            proxy.absorbed().watch(fault, warning);
         }
         Ok(FaultReply {
             faults,
@@ -124,11 +126,12 @@ impl FaultRunner {
             false => FaultReply::default(),
         };
         reply.faults.extend(ended);
-        reply.unmet = self
-            .dns
-            .iter()
-            .flat_map(|dns| dns.proxy.report_unmet())
-            .collect();
+        if let Some(dns) = &self.dns {
+            let active = self.dns_faults().into_iter().map(|fault| fault.node);
+            let active_names: Vec<_> = active.collect();
+            reply.absorbed = dns.proxy.absorbed().report(&active_names);
+            reply.unmet = dns.proxy.report_unmet().into_iter().collect();
+        }
         Ok(reply)
     }
 

@@ -11,8 +11,8 @@ pub(super) fn of_failure(queries: &[QueryReport], has_upstream: bool) -> Vec<Str
     let mut hints = Vec::new();
     if let Some(query) = last.values().find(|query| query.fault.is_some()) {
         hints.push(format!(
-            "the last query for {} has met the fault. If the program tries again, it may keep a failed lookup: Java does for 10 s, \
-             unless its security properties have networkaddress.cache.negative.ttl=0",
+            "the last query for {} has met the fault. If the program should have asked again, \
+             check that it retries, and that it does not cache a failed lookup",
             query.name
         ));
     }

@@ -148,8 +148,11 @@ impl RunningCluster<'_> {
                 if status != 0 {
                     self.explain_lookups(options);
                 }
-                self.repeat_fault_warnings();
-                self.report_unmet_faults(options.require_faults && status == 0)?;
+                if options.require_faults && status == 0 {
+                    self.require_faults()?;
+                } else {
+                    self.warn_of_untested_faults();
+                }
                 if let (0, Some(report)) = (status, &options.junit) {
                     junit::require_passed(report)?;
                 }
@@ -170,32 +173,45 @@ impl RunningCluster<'_> {
         }
     }
 
-    /// Names the faults that the C library may have absorbed, also with `--quiet`: the result of the run is in doubt.
-    fn repeat_fault_warnings(&self) {
-        for warning in self.runner.dns.iter().flat_map(|dns| dns.proxy.warnings()) {
+    /// Names the DNS faults that have tested nothing.
+    fn warn_of_untested_faults(&self) {
+        let Some(dns) = &self.runner.dns else {
+            return;
+        };
+        // Also with `--quiet`: the result of the run is in doubt.
+        let absorbed = dns.proxy.absorbed().warnings();
+        for warning in absorbed {
             client::output::to_stderr(&format!("dev: warning: {warning}\n"));
         }
-    }
-
-    /// Names the DNS faults that no query has met, in warnings or as a failure.
-    fn report_unmet_faults(&self, is_failure: bool) -> Result<(), Failure> {
-        let dns = self.runner.dns.iter();
-        if is_failure && !dns.clone().any(|dns| dns.proxy.had_fault()) {
-            let message = "the command has set no DNS fault, and --require-faults needs one";
-            let hint = "check that `router-hosts chaos dns` runs and succeeds in the command";
-            return Err(Failure::of(reasons::ASSERTION, message).hint(hint));
-        }
-        let unmet: Vec<_> = dns.flat_map(|dns| dns.proxy.unmet_faults()).collect();
-        if is_failure && !unmet.is_empty() {
-            let message = format!("no query has met the fault {}", unmet.join("; nor "));
-            let hint = "compare the name with those in `router-hosts chaos dns --queries`, and check that the program keeps no earlier answer";
-            return Err(Failure::of(reasons::ASSERTION, message).hint(hint));
-        }
-        for fault in unmet {
+        for fault in dns.proxy.unmet_faults() {
             self.output
                 .note(&format!("dev: warning: no query has met the fault {fault}"));
         }
-        Ok(())
+    }
+
+    /// Fails if the command has set no DNS fault, or one that has tested nothing.
+    fn require_faults(&self) -> Result<(), Failure> {
+        let Some(dns) = self.runner.dns.as_ref().filter(|dns| dns.proxy.had_fault()) else {
+            let message = "the command has set no DNS fault, and --require-faults needs one";
+            let hint = "check that `router-hosts chaos dns` runs and succeeds in the command";
+            return Err(Failure::of(reasons::ASSERTION, message).hint(hint));
+        };
+
+        let mut problems = Vec::from_iter(dns.proxy.absorbed().warnings());
+        let unmet = Vec::from_iter(dns.proxy.unmet_faults());
+        let hint = if unmet.is_empty() {
+            "keep the fault until the program has shown its error, as in docs/guides/ci.md"
+        } else {
+            problems.push(format!(
+                "no query has met the fault {}",
+                unmet.join("; nor ")
+            ));
+            "compare the name with those in `router-hosts chaos dns --queries`, and check that the program keeps no earlier answer"
+        };
+        if problems.is_empty() {
+            return Ok(());
+        }
+        Err(Failure::of(reasons::ASSERTION, problems.join("; ")).hint(hint))
     }
 
     /// Runs a program while the nodes run, and returns its exit status. After a signal, the program has [`SCRIPT_LIMIT`]

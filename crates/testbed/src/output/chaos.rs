@@ -15,6 +15,9 @@ pub(crate) struct ChaosReport {
     pub(crate) nodes: Vec<NodeReport>,
     /// The active faults: all for `status`, those of this command for a fault. For `heal`, the faults that it ended.
     pub(crate) faults: Vec<FaultReport>,
+    /// For `dns` and `heal`: a sentence for each DNS fault that no query has met, or that a C library absorbs.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) untested: Vec<String>,
 }
 
 /// An active fault and the evidence that it took effect.
@@ -168,6 +171,7 @@ mod tests {
             done: Some("killed"),
             nodes: vec![node],
             faults: Vec::new(),
+            untested: Vec::new(),
         };
         assert_eq!(acted.table(PIPE), "killed n2 (leader)\n");
         assert_eq!(
@@ -201,6 +205,7 @@ mod tests {
             done: None,
             nodes: Vec::new(),
             faults: vec![cut, late],
+            untested: Vec::new(),
         };
         let text = acted.table(PIPE);
         assert!(

@@ -1,4 +1,6 @@
-//! Finds the DNS faults that the C library hides from a program, because it repeats a failed query within one lookup.
+//! Predicts the DNS faults that the C library hides from a program, because it repeats a failed query within one lookup.
+//!
+//! The proxy observes further cases, but not those of Go: its resolver follows resolv.conf(5), with a new id for each query.
 
 use crate::dev::dns::{DnsFault, DnsFaultKind, Share};
 use crate::ready_file::Ready;
@@ -12,15 +14,15 @@ pub(super) fn warning(dir: &Path, fault: &DnsFault) -> Option<String> {
     let options = env::var("RES_OPTIONS").unwrap_or_default();
     let cause = cause(fault, &options)?;
     Some(format!(
-        "a program without a retry can pass despite the fault of {}: {cause}",
+        "a program without a retry can pass despite the fault of {}: {cause}, \
+         and run `router-hosts chaos heal` when the program has shown its error",
         fault.name
     ))
 }
 
-/// Why the fault is absorbed with these `RES_OPTIONS`, and what to use instead.
+/// Why the fault is absorbed with these `RES_OPTIONS`, and which option to leave out.
 fn cause(fault: &DnsFault, options: &str) -> Option<String> {
-    use DnsFaultKind::{Refused, ServFail, Timeout};
-    if !matches!(fault.kind, ServFail | Refused | Timeout) {
+    if !fault.kind.is_repeated() {
         return None;
     }
     // The defaults and limits are those of resolv.conf(5).
@@ -29,26 +31,19 @@ fn cause(fault: &DnsFault, options: &str) -> Option<String> {
 
     let last_attempt_s = (attempts - 1) * timeout_s;
     let ends_early = |length: Duration| length <= Duration::from_secs(last_attempt_s);
-    if fault.kind == Timeout && fault.length.is_some_and(ends_early) {
+    if fault.kind == DnsFaultKind::Timeout && fault.length.is_some_and(ends_early) {
         return Some(format!(
-            "glibc repeats a query after {last_attempt_s} s, when the fault has ended; use a longer --for"
+            "glibc repeats a query after {last_attempt_s} s, when the fault has ended; leave out --for"
         ));
     }
 
-    let exact = format!("--refused --times {attempts}");
     match fault.share? {
         Share::First(times) if times < attempts => Some(format!(
-            "--times counts queries, and glibc sends {attempts} in one lookup; use `{exact}` to fail one lookup"
+            "--times counts queries, and glibc sends {attempts} in one lookup; leave out --times"
         )),
-        Share::First(times) if fault.kind == ServFail && times < MUSL_SERVFAIL_QUERIES => {
-            Some(format!(
-                "musl, unlike glibc, sends up to {MUSL_SERVFAIL_QUERIES} queries in one lookup after SERVFAIL; \
-             use `{exact}` to fail one lookup"
-            ))
-        }
         Share::Random { thousandths, .. } if thousandths < 1000 && attempts > 1 => Some(format!(
             "--probability counts queries, and a lookup of glibc fails only if {attempts} in a row fail; \
-             export RES_OPTIONS=attempts:1, or use `{exact}`"
+             export RES_OPTIONS=attempts:1, or leave out --probability"
         )),
         _ => None,
     }
@@ -59,6 +54,3 @@ fn option(options: &str, prefix: &str) -> Option<u64> {
     let mut words = options.split_whitespace().rev();
     words.find_map(|word| word.strip_prefix(prefix)?.parse().ok())
 }
-
-/// The most queries that musl sends in one lookup if each gets SERVFAIL.
-const MUSL_SERVFAIL_QUERIES: u64 = 12;

@@ -259,6 +259,11 @@ pub(crate) fn patterns(name: &str) -> impl Iterator<Item = String> {
 }
 
 impl DnsFaultKind {
+    /// Whether a C library repeats a query that has failed in this way, before it fails the lookup.
+    pub(crate) const fn is_repeated(&self) -> bool {
+        matches!(self, Self::ServFail | Self::Refused | Self::Timeout)
+    }
+
     const fn word(&self) -> &'static str {
         match self {
             Self::NxDomain => "nxdomain",

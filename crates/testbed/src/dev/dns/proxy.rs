@@ -18,6 +18,7 @@ use tokio::net::{TcpListener, TcpStream, UdpSocket};
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 
+use super::absorbed::AbsorbedFaults;
 use super::fault::{ActiveFault, DnsFault, DnsFaultKind, Effect, STALE_TYPES, patterns, reply_to};
 use super::queries::{QueryFilter, QueryLog, has_record, is_assertion, name_text, result_of};
 use crate::dns_transport::{ask_by_tcp, ask_by_udp, read_message, write_message};
@@ -41,8 +42,7 @@ struct State {
     unmet: BTreeSet<String>,
     /// Those that it has returned.
     reported: BTreeSet<String>,
-    /// The warnings of `chaos dns`, for the end of the run.
-    warnings: BTreeSet<String>,
+    absorbed: AbsorbedFaults,
     /// Whether a fault has ever begun.
     had_fault: bool,
     queries: QueryLog,
@@ -65,7 +65,7 @@ impl Proxy {
             faults,
             unmet,
             reported,
-            warnings: BTreeSet::new(),
+            absorbed: AbsorbedFaults::default(),
             had_fault: false,
             queries,
         });
@@ -125,16 +125,9 @@ impl Proxy {
         Ok(report)
     }
 
-    /// Keeps a warning for the end of the run, unless there are [`FAULTS_MAX`] already.
-    pub(crate) fn keep_warning(&self, warning: &str) {
-        let mut state = self.state.lock();
-        if state.warnings.len() < FAULTS_MAX {
-            state.warnings.insert(warning.to_owned());
-        }
-    }
-
-    pub(crate) fn warnings(&self) -> BTreeSet<String> {
-        self.state.lock().warnings.clone()
+    /// Locks the record of the faults that a C library absorbs.
+    pub(crate) fn absorbed(&self) -> MappedMutexGuard<'_, AbsorbedFaults> {
+        MutexGuard::map(self.state.lock(), |state| &mut state.absorbed)
     }
 
     /// Whether a fault has ever begun.
@@ -196,6 +189,7 @@ impl Proxy {
     /// Ends the fault of this name, if there is one.
     pub(crate) fn end(&self, name: &str) -> Option<FaultReport> {
         let fault = self.active().remove(name)?;
+        self.absorbed().heal(name);
         self.state.lock().unmet.extend(fault.unmet());
         Some(fault.report())
     }
@@ -297,6 +291,10 @@ impl Proxy {
                 .lock()
                 .queries
                 .end(number, "pending", fault, false);
+        }
+        if !is_assertion && let Some(query) = affected {
+            let fault_name = fault.and(tried.last()).map(String::as_str);
+            self.absorbed().note(query, fault_name);
         }
         let reply = self.reply(bytes, query, transport, effect, forwarded).await;
         if let Some(number) = number {
