@@ -187,6 +187,34 @@ fn a_plan_has_the_warnings_and_the_last_address_needs_force() {
 }
 
 #[test]
+fn a_swap_of_reserved_addresses_needs_an_admin_and_the_file_decides_the_reverse_name() {
+    let cluster = Cluster::of(1);
+    let cli = cluster.via_any();
+    let apply = |[tv, nas]: [u8; 2], flag: &str| {
+        let text = format!(
+            "owner: a\nhosts:\n  tv.lan: {{ip: 10.0.0.{tv}, mac: '00:00:5e:00:53:01'}}\n  \
+             nas.lan: {{ip: 10.0.0.{nas}, mac: '00:00:5e:00:53:02'}}\n  files.lan: 10.0.0.{nas}\n"
+        );
+        cli.run(&["apply", &write(&cluster, &text), flag]).json()
+    };
+    assert_eq!(
+        apply([1, 2], "--wait")["reverse_names"],
+        json!({"10.0.0.2": "nas.lan"})
+    );
+    assert!(
+        cluster
+            .file("n1")
+            .contains("10.0.0.2 nas.lan\n10.0.0.2 files.lan")
+    );
+
+    for flag in ["--dry-run", "--wait"] {
+        let swap = apply([2, 1], flag);
+        assert_eq!(swap["needs_role"], "admin");
+        assert!(!swap.to_string().contains("stays at"), "{swap}");
+    }
+}
+
+#[test]
 fn under_sudo_a_command_in_a_record_is_shown_as_stored() {
     let cluster = Cluster::of(1);
     let text = "see `router-hosts doctor`";

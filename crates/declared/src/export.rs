@@ -1,11 +1,14 @@
 //! Writes the rows of a cluster as a first file.
 
+mod order;
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use hosts::failover::Site;
 use hosts::limits::TAGS_MAX;
 use hosts::{Data, Host, Owner, RecordName, RecordSet, sort};
 
+use self::order::FirstHosts;
 use crate::describe::{list, list_fields, one_or_list, own_fields, scalar};
 use crate::plan::{has_tag, owner_tag};
 
@@ -13,7 +16,7 @@ use crate::plan::{has_tag, owner_tag};
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Export {
     pub text: String,
-    /// Names that expire, belong to another owner, or have no room for the tag of this one.
+    /// Names that expire, belong to a machine of the cluster or to another owner, or have no room for the tag of this one.
     pub left_out: BTreeSet<RecordName>,
 }
 
@@ -42,9 +45,18 @@ pub fn export(owner: &Owner, rows: &[Host]) -> Export {
     if hosts.is_empty() {
         text += "hosts: {}\n";
     }
-    text += &section("hosts", hosts, |rows| entries("ip", rows, "    "));
-    text += &section("records", records, record_types);
-    text += &section("failover", failover, failover_lists);
+    let first = FirstHosts::among(hosts.values().chain(failover.values()).flatten().copied());
+    let mut texts = [
+        section("hosts", first.order(hosts), |rows| {
+            entries("ip", rows, "    ")
+        }),
+        section("records", records.iter().collect(), record_types),
+        section("failover", first.order(failover), failover_lists),
+    ];
+    if first.count_behind_other_section(hosts) > first.count_behind_other_section(failover) {
+        texts.rotate_right(1);
+    }
+    text.extend(texts);
     Export { text, left_out }
 }
 
@@ -56,7 +68,11 @@ fn foreign_sets(owner: &Owner, rows: &[Host]) -> BTreeSet<RecordSet> {
     let mut adoptable = BTreeMap::<RecordSet, Vec<&Host>>::new();
     let mut pending = Vec::new();
     for row in rows.iter().filter(|row| !has_tag(row, &tag)) {
-        if owner_tag(row).is_some() || row.expires.is_some() || row.tags.len() == TAGS_MAX {
+        if owner_tag(row).is_some()
+            || row.is_of_node()
+            || row.expires.is_some()
+            || row.tags.len() == TAGS_MAX
+        {
             pending.push(row);
             continue;
         }
@@ -77,7 +93,11 @@ fn foreign_sets(owner: &Owner, rows: &[Host]) -> BTreeSet<RecordSet> {
 }
 
 /// `value` returns what follows the colon of a name, with its line ends.
-fn section(title: &str, names: &Names<'_>, value: fn(&[&Host]) -> String) -> String {
+fn section(
+    title: &str,
+    names: Vec<(&RecordName, &Vec<&Host>)>,
+    value: fn(&[&Host]) -> String,
+) -> String {
     if names.is_empty() {
         return String::new();
     }

@@ -16,8 +16,9 @@ mod yaml;
 
 pub use describe::describe;
 pub use export::{Export, export};
-pub use parse::{Declaration, DeclaredRow, parse};
-pub use plan::{Action, Conflict, ConflictCause, Plan, Step, plan};
+pub use parse::{Declaration, DeclaredRow, is_apply_file, parse};
+pub use plan::reverse::{DifferingReverseName, ReverseNames};
+pub use plan::{Action, Conflict, ConflictCause, Plan, Step, plan, plan_reordering};
 pub use rehearsal::{Rehearsal, RehearsalError, rehearse};
 pub use yaml::LineError;
 

@@ -3,14 +3,17 @@
 //! A plan touches the rows with the tag of its owner, and the rows in a [`RecordSet`] that the file declares. Rows keep
 //! their ids where possible, and with them their history and their health states.
 
+pub(crate) mod reverse;
+
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use hosts::failover::{Mode, Policy};
 use hosts::{
-    Aliases, Command, Data, Hasher, Host, HostEdit, HostFields, Hostname, Mac, Owner, RecordName,
-    RecordSet, Tag, hex, sort,
+    Aliases, Command, Data, Hasher, Host, HostEdit, HostFields, HostId, Hostname, Mac, Owner,
+    RecordName, RecordSet, Tag, hex, sort,
 };
 
+use self::reverse::{Reorder, ReverseNames};
 use crate::limits::{DELETED_PERCENT_FREE, DELETED_ROWS_FREE};
 use crate::parse::Declaration;
 
@@ -21,6 +24,7 @@ pub struct Plan {
     pub steps: Vec<Step>,
     /// The number of rows that the owner has before the plan.
     pub owned: usize,
+    pub reverse_names: ReverseNames,
 }
 
 /// The change of one host or record.
@@ -29,6 +33,9 @@ pub struct Step {
     action: Action,
     before: Option<Host>,
     after: Option<HostFields>,
+    /// Sorts the steps as the file does; `usize::MAX` for a side effect on another row.
+    position: usize,
+    is_recreated: bool,
 }
 
 /// What a [`Step`] does.
@@ -67,6 +74,15 @@ pub enum ConflictCause {
 /// # Errors
 /// The names of other owners, or else the hosts whose aliases or reservations would be lost; in the order of the file.
 pub fn plan(file: &Declaration, rows: &[Host]) -> Result<Plan, Vec<Conflict>> {
+    plan_with(file, rows, Reorder::OnArrival)
+}
+
+/// As [`plan`], and also corrects the reverse names that [differ](ReverseNames::differing) from the file.
+pub fn plan_reordering(file: &Declaration, rows: &[Host]) -> Result<Plan, Vec<Conflict>> {
+    plan_with(file, rows, Reorder::Everywhere)
+}
+
+fn plan_with(file: &Declaration, rows: &[Host], reorder: Reorder) -> Result<Plan, Vec<Conflict>> {
     let tag = file.owner.tag();
     let mut declared = BTreeMap::new();
     for row in &file.rows {
@@ -113,10 +129,13 @@ pub fn plan(file: &Declaration, rows: &[Host]) -> Result<Plan, Vec<Conflict>> {
             .filter(|row| row.is_drained())
             .map(|row| &row.data),
     );
-    for (before, wanted) in pair(file, replaced) {
+    let pairs = pair(file, replaced);
+    let reverse_names = reverse::arrange(&pairs, rows, reorder);
+    for (position, (before, wanted)) in pairs.into_iter().enumerate() {
+        let is_recreated = before.is_some_and(|old| reverse_names.recreated.contains(&old.id));
         let after = wanted.map(|wanted| with_failover_state(wanted, before, &drained));
         let action = match (before, &after) {
-            (Some(old), Some(new)) if old.fields == *new => continue,
+            (Some(old), Some(new)) if old.fields == *new && !is_recreated => continue,
             (Some(old), Some(_)) if has_tag(old, &tag) => Action::Update,
             (Some(_), Some(_)) => Action::Adopt,
             (Some(_), None) => Action::Delete,
@@ -127,6 +146,8 @@ pub fn plan(file: &Declaration, rows: &[Host]) -> Result<Plan, Vec<Conflict>> {
             action,
             before,
             after,
+            position,
+            is_recreated,
         });
     }
 
@@ -140,7 +161,11 @@ pub fn plan(file: &Declaration, rows: &[Host]) -> Result<Plan, Vec<Conflict>> {
         return Err(losses);
     }
     steps.sort_by(|one, other| one.row().hostname.cmp(&other.row().hostname));
-    Ok(Plan { steps, owned })
+    Ok(Plan {
+        steps,
+        owned,
+        reverse_names,
+    })
 }
 
 impl Plan {
@@ -186,7 +211,7 @@ impl Plan {
             .collect()
     }
 
-    /// 32 hexadecimal digits that identify the steps. Ids, revisions, drains and other names do not count.
+    /// 32 hexadecimal digits that identify the steps and the chosen reverse names. Ids, revisions, drains and other names do not count.
     pub fn checksum(&self) -> String {
         let mut hasher = Hasher::new();
         for step in &self.steps {
@@ -198,17 +223,37 @@ impl Plan {
                 }
             }
         }
+        for (address, name) in &self.reverse_names.chosen {
+            hasher.add(format!("{address} {name}\n").as_bytes());
+        }
         hex(hasher.finish().split_at(16).0)
     }
 
     /// The steps as the edits of one change.
     pub fn edits(&self) -> Vec<HostEdit> {
-        let edit = |step: &Step| match (step.before().map(|row| row.id), step.after.clone()) {
-            (Some(id), Some(fields)) => HostEdit::Replace { id, fields },
-            (Some(id), None) => HostEdit::Delete { id, expected: None },
-            (None, _) => HostEdit::Add(step.row().clone()),
+        let edit = |(id, fields): (Option<HostId>, Option<&HostFields>)| match (id, fields.cloned())
+        {
+            (Some(id), Some(fields)) => Some(HostEdit::Replace { id, fields }),
+            (Some(id), None) => Some(HostEdit::Delete { id, expected: None }),
+            (None, fields) => fields.map(HostEdit::Add),
         };
-        self.steps.iter().map(edit).collect()
+        self.writes().into_iter().filter_map(edit).collect()
+    }
+
+    /// The present id and the new fields of each edit, in the order of the file. New hosts get their ids in that order.
+    pub fn writes(&self) -> Vec<(Option<HostId>, Option<&HostFields>)> {
+        let mut steps = Vec::from_iter(&self.steps);
+        sort::by_key(&mut steps, |step| step.position);
+        let mut writes = Vec::new();
+        for step in steps {
+            let id = step.before().map(|row| row.id);
+            if step.is_recreated {
+                writes.extend([(id, None), (None, step.after())]);
+            } else {
+                writes.push((id, step.after()));
+            }
+        }
+        writes
     }
 }
 
@@ -216,6 +261,11 @@ impl Step {
     /// What it does.
     pub const fn action(&self) -> Action {
         self.action
+    }
+
+    /// Whether the host gets a new id, which puts it behind the reverse name of its address.
+    pub const fn is_recreated(&self) -> bool {
+        self.is_recreated
     }
 
     /// The present row, unless the step creates one.
@@ -272,6 +322,8 @@ fn without_declared_aliases(row: &Host, declared: &BTreeMap<RecordSet, u32>) -> 
             aliases: aliases.expect("the list has not grown"),
             ..row.fields.clone()
         }),
+        position: usize::MAX,
+        is_recreated: false,
     }
 }
 
@@ -288,6 +340,8 @@ fn undeclared_machine_names(row: &Host, declared: &BTreeMap<RecordSet, u32>) -> 
         action: Action::Create,
         before: None,
         after: Some(rest),
+        position: usize::MAX,
+        is_recreated: false,
     })
 }
 
@@ -324,12 +378,12 @@ fn undeclared_loss(
     })
 }
 
+/// A present row, and the declared row that replaces it.
+type Pair<'a> = (Option<&'a Host>, Option<&'a HostFields>);
+
 /// Gives each declared row the present row with the same name and data, or else one with the same name and type.
 /// A row without an owner is not taken from another site: its loss there must show as a deletion.
-fn pair<'a>(
-    file: &'a Declaration,
-    present: Vec<&'a Host>,
-) -> Vec<(Option<&'a Host>, Option<&'a HostFields>)> {
+fn pair<'a>(file: &'a Declaration, present: Vec<&'a Host>) -> Vec<Pair<'a>> {
     let mut present = sort::map(
         present
             .into_iter()

@@ -14,6 +14,8 @@ use crate::plan::Plan;
 pub struct Rehearsal {
     /// Whether the change is small enough for the history to keep its rows, which `undo` needs.
     pub can_be_undone: bool,
+    /// Why an editor cannot apply the plan.
+    pub denied_to_editor: Option<Rejection>,
     /// Whether an editor can apply the plan, but cannot reverse it, because that would add a health check.
     pub undo_needs_admin: bool,
     /// A sentence for each list of a failover name that loses its last address.
@@ -53,7 +55,12 @@ pub fn rehearse(
     let rows = rows.into_iter().map(|row| Row::Host(Arc::new(row)));
     let before = Projection::restore(position, rows)?;
     let command = Command::Edits(plan.edits());
-    let decision = decide(&before, &command, stamp(&before))?;
+    let (decision, denied_to_editor) = match decide(&before, &command, editor_stamp(&before)) {
+        Err(rejection) if is_denied(&rejection) => {
+            (decide(&before, &command, stamp(&before))?, Some(rejection))
+        }
+        decided => (decided?, None),
+    };
     let result = preview(&before, &decision)?;
 
     let mut found = consequences(&&before, &result.hosts, &result.differences, is_leased);
@@ -77,17 +84,25 @@ pub fn rehearse(
     };
     Ok(Rehearsal {
         can_be_undone: change.is_some_and(|change| change.differences.is_some()),
-        undo_needs_admin: needs_admin(&result.hosts, &undo) && !needs_admin(&before, &command),
+        undo_needs_admin: denied_to_editor.is_none() && needs_admin(&result.hosts, &undo),
+        denied_to_editor,
         emptied_lists,
         warnings,
     })
 }
 
 fn needs_admin(hosts: &Projection, command: &Command) -> bool {
-    let mut of_editor = stamp(hosts);
-    of_editor.by.role = Role::Editor;
-    decide(hosts, command, of_editor)
-        .is_err_and(|rejection| rejection.reason() == "PERMISSION_DENIED")
+    decide(hosts, command, editor_stamp(hosts)).is_err_and(|rejection| is_denied(&rejection))
+}
+
+fn is_denied(rejection: &Rejection) -> bool {
+    rejection.reason() == "PERMISSION_DENIED"
+}
+
+fn editor_stamp(hosts: &Projection) -> Stamp {
+    let mut stamp = stamp(hosts);
+    stamp.by.role = Role::Editor;
+    stamp
 }
 
 /// The stamp of an admin's next change of `hosts`.

@@ -1,6 +1,8 @@
 //! A cluster of one projection, which decides commands as a leader does.
 
 mod format;
+mod forms;
+mod order;
 mod plans;
 mod property;
 mod schema;

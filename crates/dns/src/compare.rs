@@ -98,6 +98,8 @@ pub enum Cause {
     Cached,
     /// A resolver that forwards to the DNS port has another address, as it has until an earlier answer expires.
     Unexpired,
+    /// dnsmasq takes a reverse name from the hosts file, and does not ask for the PTR record.
+    HostBeforePtr,
     /// Anything else.
     OwnData,
 }
@@ -421,6 +423,12 @@ impl Compared {
                 _ => Cause::OwnData,
             };
         };
+        if context
+            .reverse_name_before_ptr(name)
+            .is_some_and(|data| further.contains(&data))
+        {
+            return Cause::HostBeforePtr;
+        }
         let end = row.cluster.alias.as_ref().unwrap_or(name);
         if further.is_empty()
             && let Some(cause) = context.unfollowed_cname(name, row)
@@ -626,7 +634,7 @@ impl Cause {
             Self::NoTarget | Self::OtherZone | Self::WildcardTarget => "NO_TARGET",
             Self::AliasAtTop => "ALIAS_AT_TOP",
             Self::Cached | Self::Unexpired => "CACHED",
-            Self::NoWildcards | Self::OwnData => "OWN_DATA",
+            Self::NoWildcards | Self::HostBeforePtr | Self::OwnData => "OWN_DATA",
         }
     }
 
@@ -726,6 +734,10 @@ impl Cause {
             Self::Unexpired => Difference::by_hand(
                 "the resolver may keep the earlier address in its cache until the TTL of that answer ends",
                 "wait, or empty its cache; if the answer stays, look for the name in its settings",
+            ),
+            Self::HostBeforePtr => Difference::by_hand(
+                "dnsmasq answers with the first host of the address, and ignores the PTR record",
+                "delete the record, and make its target the first host: see docs/use/hosts.md, Reverse DNS",
             ),
             Self::OwnData => Difference::by_hand(
                 "the resolver answers from its own data or cache",

@@ -9,9 +9,14 @@ use crate::value::{Aliases, Hostname, Tag};
 pub const NODE_TAG_PREFIX: &str = "address-of-node:";
 
 impl HostFields {
+    /// Whether this host has the tag of a node.
+    pub fn is_of_node(&self) -> bool {
+        self.tags.iter().any(is_node_tag)
+    }
+
     /// Whether commands move this host with its node. A reservation or a file of `apply` fixes its address.
     pub fn follows_node(&self) -> bool {
-        self.tags.iter().any(is_node_tag) && self.mac.is_none() && self.applied_by().is_none()
+        self.is_of_node() && self.mac.is_none() && self.applied_by().is_none()
     }
 
     /// Whether this host has nothing but what `vip add` gave it.

@@ -171,19 +171,23 @@ fn a_plan_has_the_warnings_of_its_apply() {
     let apply = "router-hosts apply /tmp/names.yaml -f table";
     for (names, expected) in [
         (
-            "hosts: {old.lan: 10.0.0.4, git.example.com: 10.0.0.5}, records: {'*.k8s.internal': {A: 10.0.0.9}, tv.lan: {CNAME: git.example.com}}",
-            "*.k8s.internal is not served",
+            "hosts: {old.lan: 10.0.0.4, git.example.com: {ip: 10.0.0.5, ttl: 1d}}, records: {5.0.0.10.in-addr.arpa: {PTR: x.lan}, '*.k8s.internal': {A: 10.0.0.9}, tv.lan: {CNAME: git.example.com}}",
+            &[
+                "*.k8s.internal is not served",
+                "ignores the TTL of git.example.com",
+                "ignores the PTR record",
+            ][..],
         ),
         (
             "records: {tv.lan: {CNAME: gone.lan}}",
-            "add gone.lan as a host",
+            &["add gone.lan as a host"],
         ),
     ] {
         machine.run(&format!("echo \"{{owner: a, {names}}}\" >/tmp/names.yaml"));
         // The node reads the entries of dnsmasq in the background.
         machine.until(&format!("{apply} --dry-run | grep '^warning: old.lan'"));
         let planned = machine.run(&format!("{apply} --dry-run | grep ^warning"));
-        has(&planned, &[expected]);
+        has(&planned, expected);
         assert_eq!(
             planned,
             machine.run(&format!("{apply} 2>&1 | grep ^warning"))

@@ -21,8 +21,11 @@ pub(crate) struct Apply {
     /// Permit deleting many rows, or the last address of a failover name
     #[arg(long)]
     pub(crate) force: bool,
+    /// Also reorder existing hosts, so that reverse names follow the file
+    #[arg(long)]
+    pub(crate) reorder: bool,
     /// Print the JSON Schema of the file, for editors
-    #[arg(long, conflicts_with_all = ["file", "dry_run", "check", "checksum", "force", "wait"])]
+    #[arg(long, conflicts_with_all = ["file", "dry_run", "check", "checksum", "force", "reorder", "wait"])]
     pub(crate) schema: bool,
     #[command(flatten)]
     pub(crate) waits: Waits,

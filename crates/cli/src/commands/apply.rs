@@ -45,7 +45,7 @@ pub(super) async fn run(
     let mut attempts = 1;
     let mut snapshot_id = None;
     loop {
-        let planned = Planned::new(&file, &leased_names, client, output).await?;
+        let planned = Planned::new(&file, arguments, &leased_names, client, output).await?;
         let result = if is_dry_run {
             planned.show(arguments, client, output).await
         } else {
@@ -103,13 +103,19 @@ impl<'a> Planned<'a> {
     /// Only the warnings of a dry run depend on `leased_names`.
     async fn new(
         file: &'a Declaration,
+        arguments: &Apply,
         leased_names: &BTreeSet<String>,
         client: &mut Client,
         output: &Output,
     ) -> Result<Self, Failure> {
         let _spinner = output.waiting("planning");
         let (rows, revision) = client.all_rows(View::default()).await?;
-        let plan = declared::plan(file, &rows).map_err(of_conflicts)?;
+        let planned = if arguments.reorder {
+            declared::plan_reordering(file, &rows)
+        } else {
+            declared::plan(file, &rows)
+        };
+        let plan = planned.map_err(of_conflicts)?;
         let mut warnings = plan_warnings(&plan, &rows);
         let is_leased = |name: &str| leased_names.contains(name);
         let rehearsal = declared::rehearse(&plan, rows, &is_leased).map_err(not_possible)?;
@@ -184,9 +190,7 @@ impl<'a> Planned<'a> {
     }
 
     fn parts(&self) -> Vec<ApplyPlanRequest> {
-        let steps = self.plan.steps.iter();
-        let edits = steps.map(|step| (step.before().map(|row| row.id), step.after()));
-        plan_to_wire(edits, self.revision)
+        plan_to_wire(self.plan.writes().into_iter(), self.revision)
     }
 
     /// All attempts of a run share the snapshot in `snapshot_id`.
@@ -209,7 +213,9 @@ impl<'a> Planned<'a> {
             return Err(Failure::of(reasons::LAST_ADDRESS, message)
                 .hint("nothing was changed; see `router-hosts failover show`, or use --force"));
         }
-        let key = RequestKey::new(request_id(None)?, None);
+        // The history and the log show the request id, and call the change itself only an edit.
+        let id = format!("apply-{}-{}", self.file.owner, request_id(None)?);
+        let key = RequestKey::new(id.parse().expect("an owner fits into a request id"), None);
         let request = wait::request_with(key, arguments.waits)?;
 
         // Without a difference, `--wait` still waits for the revision that equals the file.
@@ -277,7 +283,8 @@ impl<'a> Planned<'a> {
 
     fn report(&self, state: PlanState) -> PlanReport<'_> {
         let needs_force = self.plan.needs_force() || !self.rehearsal.emptied_lists.is_empty();
-        PlanReport::new(&self.file.owner, &self.plan, needs_force, state)
+        let denied = self.rehearsal.denied_to_editor.as_ref();
+        PlanReport::new(&self.file.owner, &self.plan, needs_force, denied, state)
     }
 }
 
@@ -293,6 +300,20 @@ fn plan_warnings(plan: &Plan, rows: &[Host]) -> Vec<String> {
         warnings.push(format!(
             "{} keeps the address {}, which {moved} leaves: to move both, declare it as an alias of {moved}",
             host.hostname, host.data
+        ));
+    }
+    for name in plan.reverse_names.differing.iter().take(LISTED_MAX) {
+        let other_way = if name.can_be_reordered {
+            "to change it, apply the file again with --reorder"
+        } else {
+            "a failover name with `stay` cannot be reordered"
+        };
+        warnings.push(format!(
+            "the reverse name of {} is {answered}, although {first} is first in the file: to keep it, move {answered} \
+             above {first}; {other_way}",
+            name.address,
+            answered = name.answered,
+            first = name.first_in_file
         ));
     }
     warnings

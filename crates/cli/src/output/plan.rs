@@ -1,11 +1,13 @@
 //! The report of `apply`. A dry run and the apply print the same lines, and never omit one.
 
 use declared::{Action, Plan, Step, describe};
-use hosts::{HostFields, Owner};
+use hosts::{HostFields, Owner, Rejection, Role, sort};
 use reports::change::CommitInfo;
+use reports::failure::chain;
 use reports::table::with_header;
 use reports::{Page, Report, escape_controls, user_command};
 use serde::{Serialize, Serializer};
+use std::collections::BTreeMap;
 
 #[derive(Serialize, Debug)]
 pub(crate) struct PlanReport<'a> {
@@ -19,6 +21,13 @@ pub(crate) struct PlanReport<'a> {
     updated: usize,
     deleted: usize,
     needs_force: bool,
+    /// The lowest role that can apply the plan.
+    needs_role: &'static str,
+    /// The first reason why an editor cannot.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    role_reason: Option<String>,
+    /// By address, where the plan chooses among several hosts.
+    reverse_names: BTreeMap<String, &'a str>,
     #[serde(flatten)]
     state: PlanState,
     #[serde(serialize_with = "as_views")]
@@ -43,7 +52,21 @@ pub(crate) enum PlanState {
 }
 
 impl<'a> PlanReport<'a> {
-    pub(crate) fn new(owner: &Owner, plan: &'a Plan, needs_force: bool, state: PlanState) -> Self {
+    pub(crate) fn new(
+        owner: &Owner,
+        plan: &'a Plan,
+        needs_force: bool,
+        denied_to_editor: Option<&Rejection>,
+        state: PlanState,
+    ) -> Self {
+        let role = if plan.steps.is_empty() {
+            Role::Viewer
+        } else if denied_to_editor.is_some() {
+            Role::Admin
+        } else {
+            Role::Editor
+        };
+        let chosen = plan.reverse_names.chosen.iter();
         Self {
             owner: owner.to_string(),
             dry_run: matches!(state, PlanState::DryRun { .. }),
@@ -54,8 +77,20 @@ impl<'a> PlanReport<'a> {
             updated: plan.count(Action::Update),
             deleted: plan.count(Action::Delete),
             needs_force,
+            needs_role: role.as_str(),
+            role_reason: denied_to_editor.map(|rejection| chain(rejection)),
+            reverse_names: sort::map(
+                chosen.map(|(address, name)| (address.to_string(), name.as_str())),
+            ),
             state,
             changes: &plan.steps,
+        }
+    }
+
+    fn role_line(&self) -> String {
+        match &self.role_reason {
+            Some(reason) => format!("required role: {} ({reason})\n", self.needs_role),
+            None => format!("required role: {}\n", self.needs_role),
         }
     }
 
@@ -71,12 +106,16 @@ impl<'a> PlanReport<'a> {
         } = self;
         let equal = format!("no changes: the names of {owner} equal the file");
         match &self.state {
-            PlanState::DryRun { .. } if !self.changed => format!("{equal}\nchecksum: {checksum}\n"),
             PlanState::Applied { commit, .. } if !self.changed => equal + &commit.tail(page),
             PlanState::DryRun { warnings, .. } => {
-                let mut text = format!(
-                    "plan for {owner}: {created} to create, {adopted} to adopt, {updated} to update, {deleted} to delete\n"
-                );
+                let mut text = if self.changed {
+                    format!(
+                        "plan for {owner}: {created} to create, {adopted} to adopt, {updated} to update, {deleted} to delete\n{}",
+                        self.role_line()
+                    )
+                } else {
+                    equal + "\n"
+                };
                 for warning in warnings {
                     text += &format!("warning: {warning}\n");
                 }
@@ -127,6 +166,9 @@ impl Report for PlanReport<'_> {
             } else {
                 text += &format!("{line}\n");
             }
+        }
+        for (address, name) in &self.reverse_names {
+            text += &page.letters(&format!("reverse name of {address}: {name}\n"));
         }
         text + &self.summary(page)
     }
@@ -211,6 +253,13 @@ impl StepView {
         fields.retain(|field| {
             field.before != field.after && (field.key != "owner" || step.action() == Action::Update)
         });
+        if step.is_recreated() {
+            fields.push(FieldChange {
+                key: "id",
+                before: step.before().map(|old| old.id.to_string()),
+                after: Some("new".to_owned()),
+            });
+        }
         Self {
             action: step.action().as_str(),
             name: row.name().to_string(),

@@ -4,7 +4,7 @@ use hosts::failover::{FailoverCommand, Policy};
 use hosts::{Aliases, Command, HostFields, Rejection, Tag, Tags};
 
 use super::{Cluster, EXAMPLE, file, row};
-use crate::{Action, ConflictCause, RehearsalError, plan, rehearse};
+use crate::{Action, ConflictCause, RehearsalError, export, plan, rehearse};
 
 const NAS: &str = "{owner: a, hosts: {nas.lan: 10.0.0.7}}";
 
@@ -190,4 +190,39 @@ fn a_file_adopts_one_name_of_a_machine_and_leaves_it_the_others() {
     let names = rows.iter().flat_map(|row| row.names());
     assert_eq!(Vec::from_iter(names.map(hosts::Hostname::as_str)), ["nas"]);
     assert_eq!(cluster.plan(NAS).steps, []);
+}
+
+#[test]
+fn an_export_leaves_out_the_host_of_a_machine_unless_the_file_owns_it() {
+    let owned = "{owner: a, hosts: {ns1: {ip: 10.0.0.1, tags: 'address-of-node:ns1'}}}";
+    let mut cluster = Cluster::with(owned);
+    let machine = HostFields {
+        tags: Tags::new(vec![Tag::parse("address-of-node:ns2").unwrap()]).unwrap(),
+        ..row("ns2 A 10.0.0.2")
+    };
+    cluster.run(&Command::AddHost(machine)).unwrap();
+    let export = export(&file(owned).owner, &cluster.rows());
+    assert_eq!(cluster.plan(&export.text).steps, []);
+    assert_eq!(
+        Vec::from_iter(export.left_out.iter().map(ToString::to_string)),
+        ["ns2"]
+    );
+}
+
+#[test]
+fn a_rehearsal_tells_whether_an_editor_can_apply_the_plan() {
+    let text = "owner: a\nhosts: {nas.lan: {ip: 10.0.0.7, mac: '00:00:5e:00:53:01', comment: old}}\n\
+                failover: {www.lan: {to: 10.0.0.21, check: 'tcp:80'}}";
+    let cluster = Cluster::with(text);
+    for (old, new, needs_admin) in [
+        ("old", "new", false),
+        ("www.lan", "web.lan", false),
+        ("10.0.0.7", "10.0.0.8", true),
+        ("10.0.0.21", "10.0.0.22", true),
+        ("tcp:80", "tcp:81", true),
+    ] {
+        let plan = cluster.plan(&text.replace(old, new));
+        let rehearsal = rehearse(&plan, cluster.rows(), &|_| false).unwrap();
+        assert_eq!(rehearsal.denied_to_editor.is_some(), needs_admin, "{new}");
+    }
 }

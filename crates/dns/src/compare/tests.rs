@@ -326,3 +326,17 @@ fn no_remedy_for_a_public_answer_hides_a_public_domain() {
     assert!(remedy("music.example.com").contains("--local music.example.com`"));
     assert!(remedy("nas.lan").contains("--local lan`"));
 }
+
+#[test]
+fn a_ptr_record_that_loses_to_a_host_is_not_blamed_on_the_cache() {
+    let name = "5.0.0.10.in-addr.arpa";
+    let hosts = projection(&format!("nas.lan A 10.0.0.5; {name} PTR files.lan"));
+    let view = View::new(
+        &hosts,
+        None,
+        Zones::new(["lan".parse().unwrap()].into(), true),
+    );
+    let cause = |reply| compared_in(&view, name, reply, "").cause;
+    assert_eq!(cause("PTR nas.lan"), Some(Cause::HostBeforePtr));
+    assert_eq!(cause("PTR other.lan"), Some(Cause::OwnData));
+}

@@ -66,6 +66,8 @@ crate::text_enum! {
         /// A name that stays has moved, or has lost its memory of where it stayed.
         StayEnds = "STAY_ENDS",
         TargetInOtherZone = "TARGET_IN_OTHER_ZONE",
+        /// dnsmasq answers a name with another TTL than its own.
+        TtlIgnored = "TTL_IGNORED",
         UnknownSite = "UNKNOWN_SITE",
         /// A CNAME points to a name that the cluster does not have.
         UnknownTarget = "UNKNOWN_TARGET",

@@ -7,6 +7,7 @@
 mod imported;
 mod rewrites;
 mod short_names;
+mod ttl;
 mod wildcard_domains;
 mod zones;
 
@@ -193,6 +194,7 @@ impl HostsApi {
             short_names::warn(&mut found, &hosts, &changed, &status);
             wildcard_domains::warn(&mut found, &hosts, &changed, || status.polled());
             rewrites::warn(&mut found, &changed, || status.polled());
+            ttl::warn(&mut found, &hosts, &changed, || status.polled());
             let limited = status.limited_to_zones();
             if let Some(OfFile { import, add }) = file {
                 zones::warn(

@@ -1,10 +1,12 @@
 //! The warnings about the reservations that a change makes or ends, and about the leases that it renames.
 
 use super::{AtServer, NO_DEVICE, Servers, rival};
-use hosts::{Address, Consequences, Difference, Host, Hostname, Projection, WarningCode, counted};
+use hosts::{
+    Address, Consequences, Data, Difference, Host, Hostname, Projection, WarningCode, counted,
+};
 use leases::{Grant, Names, Outcome, Row, Source, Unused, quoted, until};
 use monitoring::dhcp_servers::DhcpServer;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 use std::sync::Arc;
 
@@ -42,6 +44,7 @@ pub(in crate::api) fn warn(
             .is_some_and(|it| reports.iter().any(|server| server.is_node_at(it.ip())))
     };
     let (mut unserved, mut repeated) = (Vec::new(), Vec::new());
+    let arrived = arrived_names(changed);
     let mut outdated = BTreeMap::new();
     for Difference { before, after: new } in changed.iter().filter(|it| has_mac(it)) {
         if let Some(old) = before.as_ref().filter(|it| it.reservation().is_some()) {
@@ -82,7 +85,7 @@ pub(in crate::api) fn warn(
             );
         }
         if let Some(old) = before {
-            warn_of_left_names(found, old, host, after);
+            warn_of_left_names(found, old, host, after, &arrived);
         }
         for at in all.iter().filter(|it| it.report.needs_restart()) {
             outdated.entry(&at.report.name).or_insert(host);
@@ -217,16 +220,38 @@ fn follows_machine(old: Option<&Host>, host: &Host, machine: &str) -> bool {
         && host.hostname.as_str().split('.').next() == Some(machine)
 }
 
-/// The device moves, and its other names stay at the old address.
-fn warn_of_left_names(found: &mut Consequences, old: &Host, host: &Arc<Host>, after: &Projection) {
+/// The addresses that the change has given to names.
+fn arrived_names(changed: &[Difference]) -> BTreeSet<(&Data, &Hostname)> {
+    let mut arrived = BTreeSet::new();
+    for new in changed.iter().filter_map(|change| change.after.as_ref()) {
+        arrived.extend(new.names().map(|name| (&new.data, name)));
+    }
+    for old in changed.iter().filter_map(|change| change.before.as_ref()) {
+        if old.enabled {
+            for name in old.names() {
+                arrived.remove(&(&old.data, name));
+            }
+        }
+    }
+    arrived
+}
+
+/// The device moves, and its other names stay at the old address. A name that has `arrived` there is of another device.
+fn warn_of_left_names(
+    found: &mut Consequences,
+    old: &Host,
+    host: &Arc<Host>,
+    after: &Projection,
+    arrived: &BTreeSet<(&Data, &Hostname)>,
+) {
     let (Some(from), Some(to)) = (old.address(), host.address()) else {
         return;
     };
-    if let Some(left) = after
-        .enabled_names_at(from)
-        .next()
-        .filter(|_| from != to && old.mac == host.mac)
-    {
+    if from == to || old.mac != host.mac {
+        return;
+    }
+    let mut names = after.enabled_names_at(from);
+    if let Some(left) = names.find(|name| !arrived.contains(&(&old.data, *name))) {
         let message = format!(
             "{left} stays at {from}, which the device leaves: if that is a name of the same device, run `router-hosts host update \
              {left} --ip {to}`"

@@ -21,7 +21,7 @@ pub(super) async fn run(
     super::write(file, export.text.as_bytes(), Some(revision), output)?;
     if !export.left_out.is_empty() {
         output.note(&format!(
-            "left out, because they expire, have another owner than `{owner}`, or have 32 tags: {}",
+            "left out, because they expire, name a machine of the cluster, have another owner than `{owner}`, or have 32 tags: {}",
             listed(&export.left_out)
         ));
     }
@@ -43,7 +43,14 @@ fn difference(text: &str, rows: &[Host]) -> Option<String> {
     let names: BTreeSet<_> = match declared::plan(&file, rows) {
         Ok(plan) => {
             let changes = plan.steps.iter().filter(|step| !changes_only_owner(step));
-            changes.map(|step| step.row().name()).collect()
+            let reverse_names = plan.reverse_names.differing.iter().map(|name| RecordName {
+                hostname: name.answered.clone(),
+                wildcard: false,
+            });
+            changes
+                .map(|step| step.row().name())
+                .chain(reverse_names)
+                .collect()
         }
         Err(conflicts) => conflicts
             .into_iter()
