@@ -1,4 +1,4 @@
-# A file for `router-hosts apply`, with every key. See docs/reference/apply-file.md.
+# A file for `router-hosts apply`, with every key of a name. See docs/reference/apply-file.md.
 owner: office
 hosts:
   nas.lan: 10.0.0.7

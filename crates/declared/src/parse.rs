@@ -1,5 +1,6 @@
 //! Turns a file into the rows that it declares. docs/reference/apply-file.md describes the format.
 
+mod domain;
 mod failover;
 pub(crate) mod keys;
 
@@ -9,6 +10,7 @@ use hosts::failover::{Policy, Site};
 use hosts::limits::{LISTED_MAX, TAGS_MAX};
 use hosts::{Address, HostFields, Hostname, Owner, RecordName, RecordType, Tag, Tags};
 
+use self::domain::Domain;
 use self::keys::{Keys, Seen};
 use crate::limits::{FILE_BYTES_MAX, NODES_MAX, ROWS_MAX};
 use crate::yaml::{self, LineError, Node};
@@ -17,7 +19,7 @@ use crate::yaml::{self, LineError, Node};
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Declaration {
     pub owner: Owner,
-    /// Each has the tag of the owner. No two share a name together with their data.
+    /// In the order of the file. Each has the tag of the owner. No two share a name together with their data.
     pub rows: Vec<DeclaredRow>,
 }
 
@@ -44,20 +46,26 @@ pub fn parse(bytes: &[u8]) -> Result<Declaration, Vec<LineError>> {
     Err(errors)
 }
 
+/// Whether a file is meant for `apply`: it has an owner and a section, even if their content is invalid.
+pub fn is_apply_file(bytes: &[u8]) -> bool {
+    let Ok(root) = read_tree(bytes) else {
+        return false;
+    };
+    let pairs = root.pairs().unwrap_or_default();
+    pairs.iter().any(|[key, _]| key.is_text("owner"))
+        && sections(pairs)
+            .iter()
+            .any(|(_, _, names)| names.is_mapping())
+}
+
 /// Adds the errors of single names to `errors`, and returns one that ends the reading.
 fn declaration(bytes: &[u8], errors: &mut Vec<LineError>) -> Result<Declaration, LineError> {
-    if bytes.len() > FILE_BYTES_MAX {
-        return Err(LineError::new(
-            1,
-            format!("the file is larger than {FILE_BYTES_MAX} bytes: {SPLIT}"),
-        ));
-    }
-    let text =
-        hosts_formats::plain_text(bytes).map_err(|(line, fault)| LineError::new(line, fault))?;
-    let root = yaml::read(&text)?;
+    let root = read_tree(bytes)?;
     let file = Keys::of(&root, keys::FILE)?;
     let owner: Owner = file.required("owner")?.parse(str::parse)?;
-    if root.pairs()?.len() == 1 {
+    let sections = sections(root.pairs()?);
+    // A file that is cut off after `hosts:` must not delete all names.
+    if sections.is_empty() {
         return Err(root.error(
             "the file declares nothing: to delete all names of this owner, write `hosts: {}`",
         ));
@@ -65,21 +73,15 @@ fn declaration(bytes: &[u8], errors: &mut Vec<LineError>) -> Result<Declaration,
 
     let mut rows = Rows {
         tag: owner.tag(),
+        domain: Domain(file.parse("domain", Hostname::parse_domain)?),
         rows: Vec::new(),
         values: 0,
     };
-    let sections: [(&str, ReadName); 3] = [
-        ("hosts", Rows::add_hosts),
-        ("records", Rows::add_records),
-        ("failover", Rows::add_failover),
-    ];
-    for (section, read_name) in sections {
-        let Some(names) = file.get(section) else {
-            continue;
-        };
+    for (section, read_name, names) in sections {
         let mut seen = Seen::default();
         for [key, value] in names.pairs()? {
-            let read = key.parse(str::parse::<RecordName>).and_then(|name| {
+            let name = key.parse(|name| rows.domain.complete(name).parse::<RecordName>());
+            let read = name.and_then(|name| {
                 seen.add(name.to_string(), key)?;
                 if name.wildcard && section != "records" {
                     return Err(key.error(format!("{name} is a wildcard: move it to `records`")));
@@ -102,11 +104,42 @@ fn declaration(bytes: &[u8], errors: &mut Vec<LineError>) -> Result<Declaration,
     })
 }
 
+fn read_tree(bytes: &[u8]) -> Result<Node, LineError> {
+    if bytes.len() > FILE_BYTES_MAX {
+        return Err(LineError::new(
+            1,
+            format!("the file is larger than {FILE_BYTES_MAX} bytes: {SPLIT}"),
+        ));
+    }
+    let text =
+        hosts_formats::plain_text(bytes).map_err(|(line, fault)| LineError::new(line, fault))?;
+    yaml::read(&text)
+}
+
+/// The sections that are not blank, in the order of the file.
+fn sections(file: &[[Node; 2]]) -> Vec<(&str, ReadName, &Node)> {
+    let known: [(&str, ReadName); 3] = [
+        ("hosts", Rows::add_hosts),
+        ("records", Rows::add_records),
+        ("failover", Rows::add_failover),
+    ];
+    let mut sections = Vec::new();
+    for [key, names] in file {
+        for (title, read_name) in known {
+            if key.is_text(title) && !names.is_blank() {
+                sections.push((title, read_name, names));
+            }
+        }
+    }
+    sections
+}
+
 type ReadName = fn(&mut Rows, &RecordName, &Node) -> Result<(), LineError>;
 
 /// The rows that have been read.
 struct Rows {
     tag: Tag,
+    domain: Domain,
     rows: Vec<DeclaredRow>,
     /// Their aliases and tags, which a list of addresses multiplies.
     values: usize,
@@ -114,6 +147,7 @@ struct Rows {
 
 impl Rows {
     fn add_hosts(&mut self, name: &RecordName, entries: &Node) -> Result<(), LineError> {
+        let first = self.rows.len();
         for entry in entries.one_or_more()? {
             let keys = Keys::or_value(entry, "ip", keys::HOST)?;
             let mut previous: Option<HostFields> = None;
@@ -126,14 +160,17 @@ impl Rows {
                     },
                     None => HostFields {
                         policy: Policy::new(keys.parse("site", Site::parse)?, None),
-                        ..keys.fill(HostFields::new(address, name.hostname.clone()))?
+                        ..keys.fill(
+                            HostFields::new(address, name.hostname.clone()),
+                            &self.domain,
+                        )?
                     },
                 };
                 previous = Some(fields.clone());
                 self.add(ip.line, fields)?;
             }
         }
-        Ok(())
+        keep_macs_on_ipv4(self.rows.split_at_mut(first).1)
     }
 
     fn add_records(&mut self, name: &RecordName, types: &Node) -> Result<(), LineError> {
@@ -143,20 +180,23 @@ impl Rows {
         let name = name.to_string();
         let mut seen = Seen::default();
         for [key, entries] in types.pairs()? {
-            let kind = key.parse(str::parse::<RecordType>)?.to_string();
-            seen.add(kind.clone(), key)?;
+            let kind = key.parse(str::parse::<RecordType>)?;
+            seen.add(kind.to_string(), key)?;
             for entry in entries.one_or_more()? {
                 let keys = Keys::or_value(entry, "data", keys::RECORD)?;
                 let data = keys.required("data")?;
-                let record = data.parse(|text| HostFields::parse_record(&name, &kind, text))?;
-                self.add(data.line, keys.fill(record)?)?;
+                let record = data.parse(|text| {
+                    let text = self.domain.complete_target(kind, text);
+                    HostFields::parse_record(&name, &kind.to_string(), &text)
+                })?;
+                self.add(data.line, keys.fill(record, &self.domain)?)?;
             }
         }
         Ok(())
     }
 
     fn add_failover(&mut self, name: &RecordName, lists: &Node) -> Result<(), LineError> {
-        for row in failover::rows(&name.hostname, lists)? {
+        for row in failover::rows(&name.hostname, lists, &self.domain)? {
             self.add(row.line, row.fields)?;
         }
         Ok(())
@@ -193,6 +233,26 @@ impl Rows {
     const fn is_full(&self) -> bool {
         self.rows.len() >= ROWS_MAX || self.values >= NODES_MAX
     }
+}
+
+/// Takes the MAC address off the IPv6 rows of one name, because DHCP reserves only its IPv4 address.
+fn keep_macs_on_ipv4(rows: &mut [DeclaredRow]) -> Result<(), LineError> {
+    let is_ipv4 = |row: &DeclaredRow| row.fields.data.kind() == RecordType::A;
+    let reserved = hosts::sort::set(
+        rows.iter()
+            .filter(|row| is_ipv4(row))
+            .filter_map(|row| row.fields.mac),
+    );
+    for row in rows.iter_mut().filter(|row| !is_ipv4(row)) {
+        if let Some(mac) = row.fields.mac.take()
+            && !reserved.contains(&mac)
+        {
+            let message =
+                format!("{mac} has no IPv4 address to reserve: add one to `ip`, or remove `mac`");
+            return Err(LineError::new(row.line, message));
+        }
+    }
+    Ok(())
 }
 
 fn check_distinct(rows: &[DeclaredRow]) -> Result<(), LineError> {

@@ -2,7 +2,10 @@
 //!
 //! Every scalar stays a text, so `no`, `1.10` and `00:11:22:33:44:55` mean what the user has typed.
 
-use std::collections::BTreeMap;
+mod flow;
+mod surrogates;
+
+use std::collections::BTreeSet;
 use std::error::Error;
 use std::fmt::Display;
 use std::rc::Rc;
@@ -10,7 +13,7 @@ use std::rc::Rc;
 use hosts::shorten;
 use saphyr_parser::{Event, Parser, ScalarStyle, ScanError};
 
-use crate::limits::{DEPTH_MAX, FILE_BYTES_MAX, NODES_MAX};
+use crate::limits::{DEPTH_MAX, FILE_BYTES_MAX, NODES_MAX, READ_AHEAD_MAX};
 
 /// An error in a file.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
@@ -47,9 +50,21 @@ enum Value {
 /// Reads the only document of `text`.
 pub(crate) fn read(text: &str) -> Result<Node, LineError> {
     let mut tree = Tree::default();
-    for event in Parser::new_from_str(text) {
+    let prepared = flow::streamable(&surrogates::mask(text));
+    let read_ahead = flow::ReadAhead::default();
+    let mut line = 1;
+    for event in Parser::new_from_iter(read_ahead.limit(&prepared)) {
+        if read_ahead.is_exceeded() {
+            let message = format!(
+                "the next value is too large, with more than {READ_AHEAD_MAX} punctuation marks: split it, or write it without brackets"
+            );
+            return Err(LineError::new(line, message));
+        }
+        read_ahead.reset();
+
         let (event, span) = event.map_err(|error| invalid(text, &error))?;
-        tree.take(event, line_number(span.start.line()))?;
+        line = line_number(span.start.line());
+        tree.take(event, line)?;
     }
     let empty = "the file is empty: `router-hosts export --to yaml` writes a first one";
     tree.root.ok_or_else(|| LineError::new(1, empty))
@@ -69,6 +84,15 @@ impl Node {
 
     pub(crate) const fn is_mapping(&self) -> bool {
         matches!(self.value, Value::Mapping(_))
+    }
+
+    /// Whether the value is missing, or an empty list.
+    pub(crate) fn is_blank(&self) -> bool {
+        matches!(self.value, Value::Null) || self.items().is_empty()
+    }
+
+    pub(crate) fn is_text(&self, expected: &str) -> bool {
+        matches!(&self.value, Value::Text(text) if **text == *expected)
     }
 
     pub(crate) fn text(&self) -> Result<&str, LineError> {
@@ -124,7 +148,8 @@ impl Node {
 struct Tree {
     root: Option<Node>,
     open: Vec<Collection>,
-    anchors: BTreeMap<usize, (Node, Size)>,
+    /// By their number. A map would need twice the memory.
+    anchors: Vec<Option<(Node, Size)>>,
     total: Size,
 }
 
@@ -170,6 +195,7 @@ impl Tree {
                 "YAML tags are not supported: put a text that begins with `!` in quotes",
             )),
             Event::Scalar(text, style, anchor, None) => {
+                let text = surrogates::unmask(text, style);
                 let size = self.count(Size::of_one(text.len()), line)?;
                 if style == ScalarStyle::Plain && matches!(&*text, "" | "~" | "null") {
                     // The parser places a missing value at the next token, and users look for it beside its key.
@@ -182,7 +208,7 @@ impl Tree {
                 self.add(Node { line, value }, size, anchor)
             }
             Event::Alias(anchor) => {
-                let known = self.anchors.get(&anchor).cloned();
+                let known = self.anchors.get(anchor).cloned().flatten();
                 let (node, size) =
                     known.ok_or_else(|| LineError::new(line, "a YAML alias contains itself"))?;
                 self.count(size, line)?;
@@ -199,7 +225,10 @@ impl Tree {
                 Ok(())
             }
             Event::SequenceEnd => self.close(Value::List),
-            Event::MappingEnd => self.close(Value::Mapping),
+            Event::MappingEnd => {
+                self.expand_merge_key()?;
+                self.close(Value::Mapping)
+            }
             _ => Ok(()),
         }
     }
@@ -211,13 +240,61 @@ impl Tree {
             let message = format!("the file is nested more than {DEPTH_MAX} levels deep");
             return Err(LineError::new(line, message));
         }
+        self.check_total(line)?;
+        Ok(size)
+    }
+
+    fn check_total(&self, line: u32) -> Result<(), LineError> {
         if self.total.nodes > NODES_MAX || self.total.bytes > FILE_BYTES_MAX {
             let message = format!(
                 "with its YAML aliases expanded, the file has more than {NODES_MAX} values or {FILE_BYTES_MAX} bytes"
             );
             return Err(LineError::new(line, message));
         }
-        Ok(size)
+        Ok(())
+    }
+
+    /// Replaces `<<` in the innermost mapping by the pairs of the mappings that it names.
+    /// An own key wins over a merged one, and an earlier mapping over a later one.
+    fn expand_merge_key(&mut self) -> Result<(), LineError> {
+        let Some(mapping) = self.open.last_mut() else {
+            return Ok(());
+        };
+        let own: &[[Node; 2]] = mapping.nodes.as_chunks().0;
+        let mut merges = own
+            .iter()
+            .enumerate()
+            .filter(|(_, [key, _])| key.is_text("<<"));
+        let Some((index, [_, sources])) = merges.next() else {
+            return Ok(());
+        };
+        if let Some((_, [second, _])) = merges.next() {
+            return Err(second.error("duplicate key `<<`: write `<<: [*first, *second]`"));
+        }
+
+        let mut taken = BTreeSet::new();
+        let mut merged = Vec::new();
+        let mut previous = own;
+        for source in sources.items() {
+            // A duplicate key within one mapping stays, so that it is reported.
+            for [key, _] in previous {
+                taken.insert(key.text()?);
+            }
+            previous = source.pairs()?;
+            for pair @ [key, _] in previous {
+                if !taken.contains(key.text()?) {
+                    merged.extend_from_slice(pair);
+                }
+            }
+        }
+
+        // An anchor keeps these copies in memory, even if a further merge copies them again.
+        if mapping.anchor != NO_ANCHOR {
+            self.total.nodes += merged.len();
+        }
+        mapping.nodes.splice(2 * index..2 * index + 2, merged);
+        let line = mapping.line;
+        self.check_total(line)
     }
 
     fn close(&mut self, value: fn(Rc<[Node]>) -> Value) -> Result<(), LineError> {
@@ -233,7 +310,11 @@ impl Tree {
 
     fn add(&mut self, node: Node, size: Size, anchor: usize) -> Result<(), LineError> {
         if anchor != NO_ANCHOR {
-            self.anchors.insert(anchor, (node.clone(), size));
+            if self.anchors.len() <= anchor {
+                self.anchors.resize(anchor + 1, None);
+            }
+            let slot = self.anchors.get_mut(anchor).expect("the list was extended");
+            *slot = Some((node.clone(), size));
         }
         if let Some(parent) = self.open.last_mut() {
             parent.size.add_child(size);
@@ -268,7 +349,8 @@ fn invalid(text: &str, error: &ScanError) -> LineError {
     }
     let line = text.lines().nth(number.saturating_sub(1)).unwrap_or("");
     let advice = match line.trim_start_matches(' ') {
-        rest if rest.starts_with("*.") => "; put a wildcard in quotes",
+        rest if rest.starts_with("*.") || rest.starts_with("*:") => "; put a wildcard in quotes",
+        rest if rest.starts_with('@') => "; put `@` in quotes",
         rest if rest.starts_with('\t') => "; indent with spaces, not tabs",
         _ => "",
     };

@@ -1,6 +1,6 @@
 //! The file of `apply`: an error has a line, and a cluster with the rows of a valid file has no drift from it or from its export.
 
-use declared::{export, parse, plan};
+use declared::{export, is_apply_file, parse, plan};
 use hosts::{Host, HostId, Revision, Timestamp};
 
 /// Takes the input as the file.
@@ -12,6 +12,8 @@ pub fn run(bytes: &[u8]) {
             return;
         }
     };
+    assert!(is_apply_file(bytes));
+
     let rows = (0..).zip(&file.rows).map(|(id, row)| Host {
         id: HostId::from_u128(id),
         fields: row.fields.clone(),

@@ -134,6 +134,21 @@ fn hint(error: &clap::Error, definition: &clap::Command, arguments: &[OsString])
             let form = tips::right_form(definition, &words, &unknown)?;
             Some(format!("use `{form}`"))
         }
+        ErrorKind::InvalidValue if words.contains(&"export") => {
+            if !invalid(ContextKind::InvalidArg)?.starts_with("--to ") {
+                return None;
+            }
+            let format = invalid(ContextKind::InvalidValue)?;
+            let (content, command) = match format.as_str() {
+                "csv" | "hosts" => ("only hosts", "host export"),
+                "zone" => ("only records", "record export"),
+                "yaml" => ("hosts and records", "export"),
+                _ => return None,
+            };
+            Some(format!(
+                "this format has {content}: use `router-hosts {command} --to {format}`"
+            ))
+        }
         ErrorKind::UnknownArgument => {
             let address = Address::parse(&invalid(ContextKind::InvalidArg)?).ok()?;
             let has = |commands: &[&str]| words.iter().any(|word| commands.contains(word));

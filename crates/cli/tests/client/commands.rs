@@ -211,6 +211,15 @@ fn wait_needs_an_equals_sign_before_its_value() {
 }
 
 #[test]
+fn an_export_in_the_format_of_another_command_names_that_command() {
+    let bench = Setup::new();
+    let ended = bench.run("export --to csv -f json");
+    ended.refused(2, "INVALID_ARGUMENT");
+    let hint = "this format has only hosts: use `router-hosts host export --to csv`";
+    assert_eq!(ended.error()["hint"], hint);
+}
+
+#[test]
 fn wait_reports_every_node_and_fails_if_one_cannot_write() {
     let bench = Setup::new();
     let node = |name: &str, result: Outcome, problem: &str| PublishOutcome {

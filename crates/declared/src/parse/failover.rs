@@ -9,6 +9,7 @@ use hosts::limits::POLICY_NAME_HOSTS_MAX;
 use hosts::{Address, HostFields, Hostname};
 
 use super::DeclaredRow;
+use super::domain::Domain;
 use super::keys::{self, Keys};
 use crate::yaml::{LineError, Node};
 
@@ -20,7 +21,11 @@ struct Target {
     priorities: BTreeMap<Option<Site>, u8>,
 }
 
-pub(super) fn rows(name: &Hostname, lists: &Node) -> Result<Vec<DeclaredRow>, LineError> {
+pub(super) fn rows(
+    name: &Hostname,
+    lists: &Node,
+    domain: &Domain,
+) -> Result<Vec<DeclaredRow>, LineError> {
     let mut sites = BTreeMap::new();
     let mut targets = Vec::new();
     for list in lists.one_or_more()? {
@@ -33,7 +38,7 @@ pub(super) fn rows(name: &Hostname, lists: &Node) -> Result<Vec<DeclaredRow>, Li
         }
         let check = check(&keys)?;
         let mode = mode(&keys, list)?;
-        let pools = pools(name, &keys)?;
+        let pools = pools(name, &keys, domain)?;
 
         // The rules for a list are those of the command.
         let addresses =
@@ -57,7 +62,11 @@ pub(super) fn rows(name: &Hostname, lists: &Node) -> Result<Vec<DeclaredRow>, Li
     Ok(targets.into_iter().map(Target::into_row).collect())
 }
 
-fn pools(name: &Hostname, list: &Keys<'_>) -> Result<Vec<Vec<DeclaredRow>>, LineError> {
+fn pools(
+    name: &Hostname,
+    list: &Keys<'_>,
+    domain: &Domain,
+) -> Result<Vec<Vec<DeclaredRow>>, LineError> {
     let mut pools = Vec::new();
     let mut count = 0;
     for pool in list.required("to")?.one_or_more()? {
@@ -73,7 +82,8 @@ fn pools(name: &Hostname, list: &Keys<'_>) -> Result<Vec<Vec<DeclaredRow>>, Line
                 }
                 let address = text.trim().parse::<Address>();
                 let address = address.map_err(|error| ip.invalid(&error))?;
-                let fields = own.fill(list.fill(HostFields::new(address, name.clone()))?)?;
+                let shared = list.fill(HostFields::new(address, name.clone()), domain)?;
+                let fields = own.fill(shared, domain)?;
                 rows.push(DeclaredRow {
                     line: ip.line,
                     fields,

@@ -7,9 +7,10 @@ use hosts::{
     Aliases, Comment, HostFields, Hostname, InvalidTtl, Mac, Owner, Tag, Tags, Ttl, shorten,
 };
 
+use super::domain::Domain;
 use crate::yaml::{LineError, Node};
 
-pub(crate) const FILE: &[&str] = &["owner", "hosts", "records", "failover"];
+pub(crate) const FILE: &[&str] = &["owner", "domain", "hosts", "records", "failover"];
 pub(crate) const HOST: &[&str] = &[
     "ip", "aliases", "mac", "site", "ttl", "tags", "comment", "disabled",
 ];
@@ -35,7 +36,7 @@ pub(crate) const FAILOVER: &[&str] = &[
     "comment",
 ];
 
-/// A mapping in which each key is known, and occurs once.
+/// A mapping in which each key is known, and occurs once. Keys that begin with `x-` are ignored.
 pub(super) struct Keys<'a> {
     node: &'a Node,
     values: BTreeMap<&'a str, &'a Node>,
@@ -47,6 +48,9 @@ impl<'a> Keys<'a> {
         let mut seen = Seen::default();
         for [key, value] in node.pairs()? {
             let name = key.text()?;
+            if name.starts_with("x-") {
+                continue;
+            }
             if !known.contains(&name) {
                 return Err(key.error(unknown(name, known)));
             }
@@ -99,9 +103,14 @@ impl<'a> Keys<'a> {
     }
 
     /// Sets those fields of `row` that the mapping has.
-    pub(super) fn fill(&self, mut row: HostFields) -> Result<HostFields, LineError> {
+    pub(super) fn fill(
+        &self,
+        mut row: HostFields,
+        domain: &Domain,
+    ) -> Result<HostFields, LineError> {
         if let Some(node) = self.get("aliases") {
-            let names = node.items().iter().map(|item| item.parse(Hostname::parse));
+            let full_name = |name: &str| Hostname::parse(&domain.complete(name));
+            let names = node.items().iter().map(|item| item.parse(full_name));
             let aliases = Aliases::new(names.collect::<Result<_, _>>()?);
             let aliases = aliases.map_err(|error| node.invalid(&error))?;
             row.aliases = aliases.without(&row.hostname);

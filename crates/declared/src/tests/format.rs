@@ -46,7 +46,16 @@ fn an_error_has_its_line() {
     }
     for (rest, line, words) in [
         ("", 1, "declares nothing"),
-        ("hosts:\n", 2, "found nothing"),
+        ("hosts:\n", 1, "declares nothing"),
+        ("domain: lan\nx-a: {}\nrecords: []", 1, "declares nothing"),
+        ("domain: '*.lan'\nhosts: {}", 2, "*.lan"),
+        ("domain: b\nhosts:\n a: ::1\n a.b: ::2", 5, "duplicate key"),
+        ("hosts:\n @: ::1", 3, "in quotes"),
+        ("hosts:\n <<: a", 3, "expected a mapping"),
+        ("hosts:\n <<: {}\n <<: {}", 4, "duplicate key `<<`"),
+        ("hosts:\n <<: {a: '::1', a: '::2'}", 3, "duplicate key `a`"),
+        ("hosts:\n a: {ip: 'fd00::1', mac: 00005e005301}", 3, "IPv4"),
+        ("hosts:\n a: \"\\ud83d\"", 3, "Unicode"),
         ("host: {}", 2, "did you mean `hosts`"),
         ("hosts: {}\nhosts: {}", 3, "already on line 2"),
         ("hosts:\n a: ::1\n A.: ::2", 4, "duplicate key `a`"),

@@ -36,6 +36,8 @@ fn the_schema_and_the_parser_agree_on_each_change_of_shape() {
     let schema: Value = serde_json::from_str(SCHEMA).unwrap();
     let file = json!({
         "owner": "a",
+        "domain": "lan",
+        "x-a": 1,
         "hosts": {
             "a.lan": "10.0.0.1",
             "b.lan": [{"ip": ["10.0.0.2"], "aliases": ["c.lan"], "mac": "00:00:5e:00:53:01", "site": "rome",
@@ -50,7 +52,8 @@ fn the_schema_and_the_parser_agree_on_each_change_of_shape() {
         },
     });
     assert!(accepts(&schema, &schema, &file));
-    for variant in variants(&file) {
+    let one_section = json!({"owner": "a", "domain": "lan", "hosts": {}});
+    for variant in [variants(&file), variants(&one_section)].concat() {
         // JSON is YAML.
         let parsed = parse(variant.to_string().as_bytes()).map(drop);
         assert_eq!(
@@ -71,6 +74,7 @@ fn variants(value: &Value) -> Vec<Value> {
     };
     if let Some(object) = value.as_object() {
         edited(&|copy| copy["unknown"] = json!("10.0.0.9"));
+        edited(&|copy| copy["x-b"] = json!("10.0.0.9"));
         for (key, part) in object {
             edited(&|copy| drop(copy.as_object_mut().unwrap().remove(key)));
             for variant in variants(part) {
@@ -114,6 +118,8 @@ fn accepts(root: &Value, schema: &Value, value: &Value) -> bool {
         "anyOf" => items(rule).any(|choice| accepts(root, choice, value)),
         "items" => items(value).all(|item| accepts(root, rule, item)),
         "minItems" => items(value).count() as u64 >= rule.as_u64().unwrap(),
+        "maxItems" => items(value).count() as u64 <= rule.as_u64().unwrap(),
+        "patternProperties" => *rule == json!({"^x-": true}),
         "minProperties" => members().count() as u64 >= rule.as_u64().unwrap(),
         "required" => has_all(rule),
         "dependencies" => members().all(|(key, _)| has_all(&rule[key])),
@@ -122,7 +128,8 @@ fn accepts(root: &Value, schema: &Value, value: &Value) -> bool {
             members().all(|(key, part)| rule.get(key).is_none_or(|rule| accepts(root, rule, part)))
         }
         "additionalProperties" => members().all(|(key, part)| {
-            schema["properties"].get(key).is_some() || accepts(root, rule, part)
+            let is_extension = key.starts_with("x-") && schema.get("patternProperties").is_some();
+            is_extension || schema["properties"].get(key).is_some() || accepts(root, rule, part)
         }),
         other => panic!("this test does not know the keyword {other}"),
     })

@@ -69,6 +69,21 @@ fn standard_input_and_files_with_a_wrong_suffix_are_read_by_their_content() {
     }
 }
 
+#[test]
+fn a_file_for_apply_is_rejected_with_that_command() {
+    let place = ClientDir::new();
+    let node = place.node();
+    for text in [
+        "owner: a\nhosts:\n  a.lan: 10.0.0.1\n",
+        r#"{"owner": "a", "hosts": {"a.lan": "10.0.0.1"}}"#,
+    ] {
+        let ended = place.run_with(&[&node.address], &["import", "-"], text.as_bytes());
+        assert_eq!(ended.status, 2);
+        let command = "`router-hosts apply - --dry-run`";
+        assert!(ended.stderr.contains(command), "{}", ended.stderr);
+    }
+}
+
 /// One host, on line 2, and a record that a hosts file cannot represent.
 const DNSMASQ: &str = "# LAN\nhost-record=nas.lan,10.0.0.7\n\nmx-host=lan,nas.lan,10\n";
 
