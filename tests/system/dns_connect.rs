@@ -260,27 +260,13 @@ fn the_steps_depend_on_the_version_and_the_settings_of_dnsmasq() {
             umount /usr/sbin/dnsmasq"
         ))
     };
-    for (version, has_local_hosts, has_anchor) in [
-        ("UNKNOWN", false, false),
-        ("2.85", false, false),
-        ("2.86", true, false),
-        ("2.90", true, false),
-        ("2.92", true, true),
-    ] {
+    // The tests of the planner have the steps of each version.
+    for (version, is_old) in [("UNKNOWN", false), ("2.85", true)] {
         let steps = steps(version);
-        let has = |words| steps.contains(words);
+        assert!(!steps.contains("local_hosts"), "{steps}");
         assert_eq!(
-            (has("local_hosts"), has("trust-anchor=lan,")),
-            (has_local_hosts, has_anchor),
-            "{steps}"
-        );
-        assert_eq!(
-            has("Wildcards do not resolve"),
-            version == "2.85",
-            "{steps}"
-        );
-        assert!(
-            has("domain=lan,") && !has("trust-anchor=example.com"),
+            steps.contains("Wildcards do not resolve"),
+            is_old,
             "{steps}"
         );
     }

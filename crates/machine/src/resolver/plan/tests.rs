@@ -1,6 +1,8 @@
 //! A user's settings and the expected plan. No test needs root, a file or a socket.
 
+mod dnsmasq_settings;
 mod site;
+mod unbound;
 
 use super::*;
 use crate::resolver::additions::Additions;
@@ -11,6 +13,7 @@ use crate::resolver::line_store::LineEdit;
 use crate::resolver::{DNS_PORT, Kind};
 use crate::system::own_node::OwnNode;
 use findings::connection::{ConnectObstacle, ResolverKind};
+use hosts::{Host, HostFields, Revision, Timestamp};
 use node_config::config::Config;
 use publish::container::Container;
 use std::path::PathBuf;
@@ -142,6 +145,34 @@ impl Home {
 
 fn plan(facts: &Facts<'_>) -> Plan {
     Plan::new(facts, &Connect::default(), &[]).unwrap()
+}
+
+/// The plan with `--zone` for each of these.
+fn plan_with_zones(facts: &Facts<'_>, zones: &[&str]) -> Plan {
+    let wanted = Connect {
+        zone: zones
+            .iter()
+            .map(|zone| Hostname::parse(zone).unwrap())
+            .collect(),
+        ..Connect::default()
+    };
+    Plan::new(facts, &wanted, &[]).unwrap()
+}
+
+fn record(name: &str, kind: &str, data: &str) -> Host {
+    Host {
+        id: "01JD8Q0000000000000000000B".parse().unwrap(),
+        fields: HostFields::parse_record(name, kind, data).unwrap(),
+        version: Revision::default(),
+        created: Timestamp::default(),
+        updated: Timestamp::default(),
+    }
+}
+
+#[track_caller]
+fn assert_notes(plan: &Plan, words: &str) {
+    let notes = plan.report().notes.join("\n");
+    assert!(notes.contains(words), "no {words:?} in {notes}");
 }
 
 fn added(plan: &Plan) -> Vec<String> {
