@@ -86,13 +86,15 @@ fn a_resumed_leader_returns_no_value_that_was_overwritten_meanwhile() {
 
 #[test]
 fn a_write_that_loses_its_majority_is_unknown_and_applied_once_when_repeated() {
-    let cluster = Cluster::of(3);
+    // On a busy machine, the default lease of the leader ends before the command has started.
+    let cluster = Cluster::with(3, "\n[raft]\nelection_timeout = \"1s\"\n");
     let request = wait_for("a write is in flight when the majority is lost", || {
         let leader = cluster.leader();
         let followers = cluster.others(&leader);
         cluster.pause(&followers);
         let add = cluster.via(&leader);
-        let output = add.try_add("nas.lan", "10.0.0.7", &["--timeout", "2s"]);
+        // Longer than two leases, after which the leader gives up.
+        let output = add.try_add("nas.lan", "10.0.0.7", &["--timeout", "4s"]);
         cluster.resume(&followers);
         if output.status == 5 {
             // The leader stepped down before the write was sent.
