@@ -11,7 +11,7 @@ use std::io;
 use std::time::Duration;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::task::JoinSet;
-use tokio::time::Instant;
+use tokio::time::{Instant, interval};
 
 const HALL: &str = "10.0.0.1:53";
 const SHED: &str = "10.0.0.2:53";
@@ -56,7 +56,10 @@ async fn answer(mut connection: Io) -> io::Result<()> {
 
 /// Waits until node `at` sees that `node` alone looks after the router, and finds this state.
 async fn until_found(cluster: &Cluster, at: u64, name: &str, node: u64, state: State) {
+    // With paused time, a wait costs little, and each status costs calls to all nodes.
+    let mut pace = interval(Duration::from_millis(500));
     until(async || {
+        pace.tick().await;
         let status = cluster.status(at).await;
         let reports = status.nodes.iter().flat_map(|it| &it.routers);
         let in_charge = reports.filter(|it| it.name == name && it.looks_after);

@@ -393,9 +393,17 @@ async fn the_file_is_no_dead_node() {
 async fn the_log_is_purged_while_the_third_vote_is_free() {
     let planned = Cluster::planned(2).keeping_leader();
     let cluster = planned.started_with_third_vote().await;
-    let mut client = cluster.editor(1);
-    for n in 0..150 {
-        added(&mut client, "10.0.0.7", &format!("h{n}.lan")).await;
+    let client = cluster.editor(1);
+    let add = async |n: u8| {
+        added(
+            &mut client.clone(),
+            &format!("10.0.0.{n}"),
+            &format!("h{n}.lan"),
+        )
+        .await
+    };
+    for first in (1..=150).step_by(15) {
+        futures::future::join_all((first..first + 15).map(&add)).await;
     }
     for id in [1, 2] {
         until(async || {

@@ -17,7 +17,7 @@ const ADDRESSES: [&str; 4] = ["A 10.0.0.1", "A 10.0.0.2", "A 10.0.1.1", "AAAA fd
 fn the_answers_are_those_of_the_ordered_maps_after_any_changes() {
     let (rng, leases) = (&mut SeededRng::from(seed()), with_leases(""));
     let (mut indexed, mut moved) = (0, 0);
-    for _ in 0..size(20, 100) {
+    for _ in 0..size(8, 100) {
         let (mut hosts, site) = (Projection::new(), site(rng));
         let (mut index, mut settings) = (Index::new(Arc::new(leases.clone())), "");
         for _ in 0..100 {

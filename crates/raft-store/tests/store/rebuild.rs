@@ -126,7 +126,10 @@ fn a_state_with_a_damaged_missing_or_misplaced_row_is_rebuilt() {
     assert_eq!(keys.len(), 1 + history.state_keys());
     for key in &keys {
         for damage in 0..3 {
-            let (machine, history) = closed();
+            let machine = Machine {
+                disk: pristine.disk.fork(),
+                states: pristine.states.fork(),
+            };
             assert!(
                 machine
                     .states

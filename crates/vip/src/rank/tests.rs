@@ -411,7 +411,7 @@ fn any_faults() -> impl Strategy<Value = Faults> {
 }
 
 proptest! {
-    #![proptest_config(test_support::cases(2000))]
+    #![proptest_config(test_support::cases(test_support::size(400, 2000)))]
 
     #[test]
     fn after_the_last_fault_a_machine_that_answers_holds_the_address(

@@ -167,7 +167,7 @@ fn promises(status: &Status) -> Vec<String> {
 }
 
 proptest! {
-    #![proptest_config(test_support::cases(2000))]
+    #![proptest_config(test_support::cases(test_support::size(500, 2000)))]
 
     #[test]
     fn the_status_doctor_and_the_guards_agree(machines in machines()) {

@@ -261,7 +261,9 @@ fn a_flood_of_names_has_a_limit_and_a_summary_and_delays_no_alarm_of_the_cluster
     );
     alarms.extend((0..100).map(|n| cluster.alarm(&format!("node{n}"))));
     cluster.see_all(&alarms);
-    let arrived = cluster.pass(600);
+    // Long enough for one message a second, and then for the turn of each other node.
+    let seconds = test_support::size(240, 600);
+    let arrived = cluster.pass(seconds);
     for (second, line) in (10..).zip(&arrived) {
         assert!(line.starts_with(&format!("{second} n0 ")), "{line}");
         assert_eq!(line.contains(" node"), second < 110, "{line}");
@@ -273,7 +275,7 @@ fn a_flood_of_names_has_a_limit_and_a_summary_and_delays_no_alarm_of_the_cluster
         "{summary}"
     );
     cluster.see(&[]);
-    assert_eq!(cluster.pass(600).len(), 10 + arrived.len());
+    assert_eq!(cluster.pass(seconds).len(), 10 + arrived.len());
 }
 
 #[test]
