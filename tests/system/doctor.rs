@@ -69,6 +69,79 @@ fn the_printed_commands_end_the_risks() {
     first.fails("router-hosts doctor", &["changes have ended already"]);
 }
 
+/// Runs a command in a terminal, and types the value of its placeholder. Returns what the terminal shows.
+#[track_caller]
+fn paste(machine: &Machine, command: &str, value: &str) -> String {
+    let (shown, has_succeeded) = machine.type_keys(command, &format!("{value}\n"));
+    assert!(has_succeeded, "{command}: {shown}");
+    shown
+}
+
+#[test]
+fn a_pasted_command_asks_for_its_placeholder() {
+    let switch = Switch::boot();
+    switch.machine.needs(&["keepalived", "bindfs"]);
+    let upstream = switch.add_machine(2);
+    upstream
+        .run("dnsmasq --user=nobody --no-resolv --no-hosts --local=/#/ --address=/#/198.18.0.1");
+    let dir = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
+    let share = format!("/run/shared/{}", dir.path().file_name().unwrap().display());
+    let first = node(&switch, 11, None);
+    let second = node(&switch, 12, Some(&first));
+    let both = [&first, &second];
+    for machine in both {
+        machine.run(&format!(
+            "mkdir /run/nas; bindfs -o attr_timeout=0,entry_timeout=0 {share} /run/nas"
+        ));
+        paste(
+            machine,
+            "router-hosts dns connect --apply --upstream IP",
+            "192.168.1.2",
+        );
+        machine.until("dig @127.0.0.1 +short www.example.com | grep -x 198.18.0.1");
+    }
+
+    first.run("mkdir \"/run/nas/Ann's backups\"");
+    for (words, machines, value) in [
+        ("vip add IP", &both[..], "192.168.1.53"),
+        ("vote allow FOLDER", &both[..], "/run/nas"),
+        ("vote add FOLDER", &both[..1], "/run/nas"),
+        ("schedule DIR", &both[..1], "/run/nas/Ann's backups"),
+    ] {
+        first.until(r#"router-hosts status | grep '"verdict": *"healthy"'"#);
+        until_line(&first, words);
+        let printed = command(&first, words);
+        for machine in machines {
+            paste(machine, &printed, value);
+        }
+    }
+    until_line(&first, "DNS AT 192.168.1.53 +BACKUPS");
+    until_line(&first, "^n11 +continue +stays +end$");
+
+    // These are in the remedies of problems.
+    paste(&first, "router-hosts backup create FILE", "/run/a.backup");
+    first.run("test -s /run/a.backup; echo 192.168.1.8 nas.lan >/run/saved.hosts");
+    let compared = paste(
+        &first,
+        "router-hosts import --dry-run FILE",
+        "/run/saved.hosts",
+    );
+    assert!(compared.contains("nas.lan"), "{compared}");
+    first.run("router-hosts host add tv.lan 192.168.1.30 --wait=answering");
+    let explained = paste(&first, "router-hosts explain NAME", "tv.lan");
+    assert!(explained.contains("192.168.1.30"), "{explained}");
+    paste(&second, "router-hosts vip remove IP", "192.168.1.53");
+
+    let set_site = "router-hosts config set site SITE --no-service";
+    let (shown, has_succeeded) = second.type_keys(set_site, "\n");
+    assert!(
+        !has_succeeded && shown.contains("SITE needs a value"),
+        "{shown}"
+    );
+    paste(&second, set_site, "paris");
+    second.run(r#"grep -x 'site = "paris"' /etc/router-hosts/node.toml"#);
+}
+
 #[test]
 fn a_setting_restarts_the_node_and_a_failed_start_restores_the_file() {
     const FILE: &str = "/etc/router-hosts/node.toml";

@@ -11,13 +11,20 @@ mod refused_session;
 
 use args::{Cli, errors};
 use clap::{ColorChoice, CommandFactory as _, FromArgMatches as _};
-use reports::failure::Failure;
+use reports::failure::{Exit, Failure};
 use std::ffi::OsString;
 use std::process::ExitCode;
 
 /// Runs a command line. The first argument is the name of the program.
 pub fn run(arguments: &[OsString]) -> ExitCode {
-    let arguments = &*placeholder::filled(arguments);
+    let arguments = match placeholder::filled(arguments) {
+        Ok(filled) => filled,
+        Err(failure) => {
+            client::output::refused(&failure, arguments);
+            return ExitCode::from(Exit::Usage as u8);
+        }
+    };
+    let arguments = arguments.as_slice();
     // Read before parsing, so that it also applies to parse errors.
     let plain = arguments.iter().any(|argument| argument == "--no-color");
     let definition = || {
