@@ -1,8 +1,8 @@
 // The form of one host: a new name for its device, typing during a save, and the host of a node.
 
 import assert from 'node:assert/strict';
-import { button, field, row, scenario, screenshot, sees, signIn } from './browser.js';
-import { addHost, api } from './cluster.js';
+import { button, field, row, scenario, screenshot, sees, signIn, typeNewName } from './browser.js';
+import { addHost, api, hostsNamed } from './cluster.js';
 import { inspect } from './inspect.js';
 
 scenario('a rename takes the short alias and the other address along', async ({ page, allow }) => {
@@ -47,6 +47,36 @@ scenario('what is typed during a save stays in the form', async ({ page }) => {
   await field(page, 'Comment').press('Enter');
   await button(page, 'Discard').waitFor({ state: 'detached' });
   assert.equal((await api('GET', `/hosts/${id}`)).comment, 'second');
+});
+
+scenario('a dialog takes no input during its save, and takes it again after a failure', async ({ page, allow }) => {
+  allow(/status of 409.*hosts/);
+  await addHost('locked', '10.8.2.4');
+  await signIn(page);
+  await typeNewName(page, 'locked', '10.8.2.5');
+  const dialog = page.getByRole('dialog');
+  await button(dialog, 'Keep both').click();
+  await button(dialog, /^Use locked\./).waitFor();
+  await field(dialog, 'Comment').fill('first');
+  let hold;
+  const held = new Promise((resolve) => (hold = resolve));
+  const isHosts = (url) => url.pathname === '/api/v1/hosts';
+  await page.route(isHosts, (route) => (route.request().method() === 'POST' ? hold(route) : route.fallback()));
+  await page.keyboard.press('Enter');
+  const save = await held;
+  await sees(dialog, 'Waiting for the cluster');
+  await page.keyboard.type(' lost');
+  assert.equal(await field(dialog, 'Comment').inputValue(), 'first');
+  assert.deepEqual(await dialog.locator(':read-write, :is(button, select):enabled:not(header *, footer *)').allInnerTexts(), []);
+
+  await save.fulfill({ status: 409, json: { error: { message: 'not now' } } });
+  await sees(dialog, /not now/i);
+  await page.unroute(isHosts);
+  await page.keyboard.type(' second\n');
+  await dialog.waitFor({ state: 'detached' });
+  const hosts = await hostsNamed('locked');
+  for (const { id } of hosts) await api('DELETE', `/hosts/${id}`);
+  assert.equal(hosts.find((host) => host.ip_address === '10.8.2.5').comment, 'first second');
 });
 
 scenario('the host of a machine is marked as a node, and keeps its hidden tag', async ({ page }) => {

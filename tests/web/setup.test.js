@@ -5,6 +5,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { act, button, editStatus, field, link, row, scenario, screenshot, sees, signIn } from './browser.js';
 import { api, cli, healing, members } from './cluster.js';
+import { inspect } from './inspect.js';
 
 scenario('Setup has the cost of each failure and the commands to copy, and follows the loss of a node', async ({ page }) => {
   const { leader, followers: [lost] } = await members();
@@ -38,6 +39,9 @@ scenario('Setup has a column for DHCP if a node serves it', async ({ page }) => 
   await signIn(page, 'setup');
   await sees(row(page, doctor.failures[0].name), 'Ends');
   await sees(row(page, doctor.failures[1].name), 'Stays');
+  assert.deepEqual(await inspect(page, 'setup with DHCP'), []);
+  await page.setViewportSize({ width: 360, height: 844 });
+  assert.equal(await page.getByText('--summary', { exact: true }).evaluate((option) => option.getClientRects().length), 1);
 });
 
 scenario('a destination is added, tested and removed, and a downloaded backup is the last one', async ({ page, allow }) => {

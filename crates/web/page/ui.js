@@ -87,10 +87,10 @@ export function Menu({ label, face, look = 'icon', children }) {
     <div id=${id} class="menu" popover="auto" onbeforetoggle=${place} onClick=${(event) => event.currentTarget.hidePopover()}>${wasOpened && children}</div>`;
 }
 
-/** A choice of one. @param {{ label: string, options: [string, ComponentChildren][], value: string, onChange: (value: string) => void }} props */
-export const Segments = ({ label, options, value, onChange }) => html`
+/** A choice of one. @param {{ label: string, options: [string, ComponentChildren][], value: string, disabled?: boolean, onChange: (value: string) => void }} props */
+export const Segments = ({ label, options, value, disabled, onChange }) => html`
   <div class="segments" role="group" aria-label=${label}>${options.map(([key, text]) => html`
-    <button type="button" key=${key} aria-pressed=${key === value} onClick=${() => onChange(key)}>${text}</button>`)}
+    <button type="button" key=${key} aria-pressed=${key === value} disabled=${disabled} onClick=${() => onChange(key)}>${text}</button>`)}
   </div>`;
 
 /** @param {{ label: string, placeholder: string, value: string, problem?: string, onInput: (value: string) => void }} props */

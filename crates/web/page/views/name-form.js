@@ -69,7 +69,7 @@ export function NewName({ type: firstType = 'Address', name = '', failover }) {
   const isHost = type === 'Address' && !isWildcard;
   return html`
     <${Dialog} sheet title=${failover ? `Edit ${name}` : 'New name'} action=${losses.length ? 'Save all the same' : undefined} form=${form} onSubmit=${onSubmit}>
-      ${!failover && html`<${Segments} label="Type" options=${types.map((it) => [it, it])} value=${type} onChange=${(it) => (setType(it), form.setError(undefined))} />`}
+      ${!failover && html`<${Segments} label="Type" options=${types.map((it) => [it, it])} value=${type} disabled=${form.isLocked} onChange=${(it) => (setType(it), form.setError(undefined))} />`}
       ${type === 'Other' && html`<${Field} form=${form} name="other" label="Record type" options=${Object.keys(OTHER_TYPES).map((it) => [it, it])} />`}
       <${Field} form=${form} name="hostname" label="Name" placeholder=${EXAMPLES[type] ?? nameExample} readonly=${Boolean(failover)} />
       ${type === 'Address' && html`<${Field} form=${form} name="ip_address" label="Address" mono placeholder="192.168.1.20" />`}
@@ -78,8 +78,8 @@ export function NewName({ type: firstType = 'Address', name = '', failover }) {
       ${rivals.length > 0 && html`
         <${SecondAddress} name=${hostname} rivals=${rivals} isReplaced=${Boolean(target)}>
           <div class="actions">
-            ${rivals.length === 1 && html`<button type="button" class="small" aria-pressed=${Boolean(target)} onClick=${() => setReplaced(rivals[0])}>Replace it</button>`}
-            <button type="button" class="small" aria-pressed=${replaced === null} onClick=${() => setReplaced(null)}>Keep ${rivals.length === 1 ? 'both' : 'all'}</button>
+            ${rivals.length === 1 && html`<button type="button" class="small" aria-pressed=${Boolean(target)} disabled=${form.isLocked} onClick=${() => setReplaced(rivals[0])}>Replace it</button>`}
+            <button type="button" class="small" aria-pressed=${replaced === null} disabled=${form.isLocked} onClick=${() => setReplaced(null)}>Keep ${rivals.length === 1 ? 'both' : 'all'}</button>
           </div>
         <//>`}
       ${disabled.length > 0 && html`
@@ -149,7 +149,7 @@ export function NameAdvice({ form }) {
   return html`
     <${Notice} role="status" title=${isBare ? `${hostname} has no domain` : `Many devices will not find ${multicast}`}>
       <p>${isBare ? `Many devices ask only for ${better}.` : 'They do not ask the resolver: .local is reserved for multicast DNS.'}</p>
-      ${hosts && (isBare || multicast === hostname) && html`<div class="actions"><button type="button" class="small" onClick=${() => form.set({ hostname: better })}>Use ${better}</button></div>`}
+      ${hosts && (isBare || multicast === hostname) && html`<div class="actions"><button type="button" class="small" disabled=${form.isLocked} onClick=${() => form.set({ hostname: better })}>Use ${better}</button></div>`}
     <//>`;
 }
 

@@ -15,7 +15,9 @@ export const Secret = ({ title, text, withQr, children }) => html`
 export function Copy({ text }) {
   const [label, setLabel] = useState('Copy');
   const copy = () => navigator.clipboard.writeText(text).then(() => setLabel('Copied'), () => setLabel('Select it manually'));
-  return html`<div class="secret"><code>${text}</code><button type="button" class="small" aria-live="polite" onClick=${copy}><${Icon} name="copy" />${label}</button></div>`;
+  // A browser would wrap an option after its hyphens.
+  const words = text.split(/(\s+)/).map((word) => (word.includes('-') ? html`<span class="word">${word}</span>` : word));
+  return html`<div class="secret"><code>${words}</code><button type="button" class="small" aria-live="polite" onClick=${copy}><${Icon} name="copy" />${label}</button></div>`;
 }
 
 /** @param {{ text: string }} props */
