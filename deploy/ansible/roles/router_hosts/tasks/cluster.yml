@@ -23,9 +23,16 @@
   ansible.builtin.command: router-hosts invite --format=json
   delegate_to: "{{ router_hosts_members | first }}"
   register: router_hosts_invitation
-  changed_when: true
+  changed_when: router_hosts_invitation.rc == 0
+  # no_log hides the token, and would hide an error, too. The next task fails instead.
+  failed_when: false
   no_log: true
   when: inventory_hostname not in router_hosts_members
+
+- name: Show why there is no invitation
+  ansible.builtin.fail:
+    msg: "{{ router_hosts_members | first }}: {{ router_hosts_invitation.stderr | default(router_hosts_invitation.msg, true) }}"
+  when: inventory_hostname not in router_hosts_members and router_hosts_invitation.rc != 0
 
 - name: Join the cluster
   ansible.builtin.command:
