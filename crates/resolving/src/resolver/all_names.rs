@@ -27,7 +27,9 @@ impl ResolverCheck {
         let mut due = self.comparer.queries.all_due.subscribe();
         for turn in 0.. {
             // Without a change, the hour is over.
-            let has_changed = timeout(INTERVAL, due.changed()).await.is_ok();
+            let has_changed = timeout(INTERVAL, due.wait_for(|is_due| *is_due))
+                .await
+                .is_ok();
             self.state
                 .send_modify(|state| state.is_asking_all = has_changed);
             // An editor and a restart of the resolver cause several signals.
@@ -37,9 +39,9 @@ impl ResolverCheck {
             while self.is_silent() {
                 sleep(LIVENESS).await;
             }
-            due.mark_unchanged();
+            self.comparer.queries.all_due.send_replace(false);
             self.ask_for_all(turn).await?;
-            let is_due_again = due.borrow().has_changed();
+            let is_due_again = *due.borrow();
             self.state
                 .send_modify(|state| state.is_asking_all = is_due_again);
         }

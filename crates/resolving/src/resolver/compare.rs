@@ -120,8 +120,8 @@ pub struct Queries {
     pub(super) short_names: parking_lot::Mutex<Option<ShortNames>>,
     /// Whether dnsmasq reaches the DNS port, for the writer of the servers file.
     pub port_reach: watch::Sender<PortReach>,
-    /// Makes the check ask for all names.
-    pub(super) all_due: watch::Sender<()>,
+    /// Whether the check has to ask for all names. It can be set before that task has started.
+    pub(super) all_due: watch::Sender<bool>,
     /// When the last attempt of the check began, and its first wrong answer.
     pub(super) attempt: watch::Sender<Option<(Instant, Option<String>)>>,
     /// Makes the check begin an attempt.
@@ -201,7 +201,7 @@ impl Default for Queries {
 impl Queries {
     /// Has the check ask for all names soon.
     pub(super) fn ask_all(&self) {
-        self.all_due.send_replace(());
+        self.all_due.send_replace(true);
     }
 }
 

@@ -230,9 +230,11 @@ impl Lab {
             test(&mut lab).await;
         };
         tokio::select! {
+            // The first file is written before the check starts.
+            biased;
+            () = test => {}
             ended = check.run() => panic!("{ended:?}"),
             () = sleep(Duration::from_hours(2)) => panic!("a state was not reached"),
-            () = test => {}
         }
     }
 
@@ -676,6 +678,11 @@ async fn an_old_address_beside_the_new_one_is_an_own_entry_and_no_failing_path()
         assert_eq!((&*found.cause, found.is_missing), ("OWN_DATA", false));
     })
     .await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn all_names_are_asked_for_at_the_start() {
+    Lab::run(async |lab| assert!(lab.state.borrow().is_asking_all)).await;
 }
 
 #[tokio::test(start_paused = true)]
