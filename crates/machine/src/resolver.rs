@@ -317,7 +317,7 @@ async fn perform(node: &OwnNode, plan: &Plan, arguments: &Connect) -> Result<Con
     let before = Additions::read(&node.path)?;
     let mut after = before.with(&plan.steps, plan.store);
     if arguments.follows_site {
-        after.set_site_deferred(false);
+        after.set_site_deferred(plan.defers_site);
     }
     let earlier = match plan.steps.is_empty() || plan.is_unreachable {
         true => Answers::default(),

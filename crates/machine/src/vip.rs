@@ -455,6 +455,9 @@ pub fn add<P>(
         Some(_) => in_one_thread(pinning::offer(user))?,
         None => pinning::warn(user),
     }
+    if settings.service.is_some() && settings.has_node() {
+        in_one_thread(pinning::warn_of_loop(user))?;
+    }
     let is_in_lan = |ip| ip == own || interfaces.lan_of(ip).is_some_and(|(_, lan)| lan.ip == own);
     let lacks = |node: &&NodeStatus| {
         other_address.is_none()

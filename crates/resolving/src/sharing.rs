@@ -120,7 +120,12 @@ impl Sharing {
 
         // AdGuard Home stores the marker in lower case.
         let cluster = self.handles.cluster.to_string().to_lowercase();
-        let list = RewriteList::new(table.url.clone(), self.site.clone(), Instant::now());
+        let list = RewriteList::new(
+            table.url.clone(),
+            self.site.clone(),
+            table.short_names.clone(),
+            Instant::now(),
+        );
         let store = Store::new(
             Arc::clone(&self.disk),
             table.state_file(&self.data_dir),

@@ -6,17 +6,23 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
+use dns::ShortNames;
 use hosts::{
     Host, HostEdit, HostFields, Hostname, Lookup, Projection, RecordName, RecordType, Role,
 };
 
 use crate::plan::{holder, management, parse, plan_among, tried};
+use crate::short_names::{Completion, completed};
 use crate::{Edit, Entries, Entry, Plan, Reading, Refusal, Verb};
 
-/// The entries for all `published` hosts, wildcards and CNAMEs. A CNAME becomes the addresses of its target, unless it is
-/// among the `typed` entries, or the cluster lacks that target.
-pub fn listed(published: &Projection, typed: &Entries) -> impl Iterator<Item = Entry> {
-    published.zone_rows("").flat_map(move |(hostname, row)| {
+/// The entries for all `published` hosts, wildcards, CNAMEs and completed names. A CNAME becomes the addresses of its
+/// target, unless it is among the `typed` entries, or the cluster lacks that target.
+pub fn listed<'a>(
+    published: &'a Projection,
+    typed: &Entries,
+    short_names: &'a ShortNames,
+) -> impl Iterator<Item = Entry> {
+    let stored = published.zone_rows("").flat_map(move |(hostname, row)| {
         let hostname = hostname.clone();
         let wildcard = row.data.is_wildcard();
         let name = RecordName { hostname, wildcard }.to_string();
@@ -25,19 +31,28 @@ pub fn listed(published: &Projection, typed: &Entries) -> impl Iterator<Item = E
             value,
         };
 
-        let found = addresses(published, row);
+        let found = addresses(published, row, short_names);
         if let Some(target) = cname_target(row) {
             let cname = entry(target.to_string());
-            if (found.is_empty() || typed.contains(&cname)) && !is_above_names(published, row) {
+            if (found.is_empty() || typed.contains(&cname))
+                && !is_above_names(published, row, short_names)
+            {
                 return vec![cname];
             }
         }
         found.iter().map(ToString::to_string).map(entry).collect()
-    })
+    });
+    stored.chain(completed(published, short_names))
 }
 
 /// Plans the change for a `queue`, as [`plan`](crate::plan()) does. `shown` is the result of [`listed`].
-pub fn plan(hosts: &Projection, queue: &[Edit], reading: &Reading, shown: &Entries) -> Plan {
+pub fn plan(
+    hosts: &Projection,
+    queue: &[Edit],
+    reading: &Reading,
+    shown: &Entries,
+    short_names: &ShortNames,
+) -> Plan {
     let mut refusals = Vec::new();
     let mut others = Vec::new();
     for edit in queue {
@@ -50,7 +65,35 @@ pub fn plan(hosts: &Projection, queue: &[Edit], reading: &Reading, shown: &Entri
             None => others.push(edit.clone()),
         }
     }
-    let mut plan = plan_among(hosts, &others, &BTreeMap::new(), shown.iter().cloned());
+
+    // Completed names do not count in a mass deletion.
+    let is_stored = |entry: &&Entry| {
+        holder(hosts, entry).is_some() || short_names.completed(hosts, &entry.name).is_empty()
+    };
+    let plan_for = |edits: &[Edit]| {
+        plan_among(
+            hosts,
+            edits,
+            &BTreeMap::new(),
+            shown.iter().filter(is_stored).cloned(),
+        )
+    };
+    let mut plan = plan_for(&others);
+    // This first plan shows what becomes of the short names. If it is invalid, its commit reports that.
+    if short_names.domains().next().is_some()
+        && let Ok(after) = tried(hosts, plan.edits.clone(), Role::Admin)
+    {
+        let completion = Completion {
+            short_names,
+            before: hosts,
+            after: &after,
+        };
+        let mut divided = completion.divide(others);
+        divided.others.extend(completion.renamed(&reading.repeated));
+        plan = plan_for(&divided.others);
+        plan.declined.append(&mut divided.declined);
+        refusals.append(&mut divided.refusals);
+    }
 
     refusals.append(&mut plan.refusals);
     for mut refusal in refusals {
@@ -80,7 +123,14 @@ pub fn shareable(reading: &Reading, cluster: &[HostFields]) -> Vec<HostFields> {
     }
     let entries = &reading.list.entries;
     let queue = Vec::from_iter(entries.iter().map(|entry| Edit::new(Verb::Add, entry)));
-    let refused = plan(&hosts, &queue, reading, &Entries::new()).refused();
+    let refused = plan(
+        &hosts,
+        &queue,
+        reading,
+        &Entries::new(),
+        &ShortNames::default(),
+    )
+    .refused();
     entries
         .difference(&refused)
         .filter_map(|entry| parse(entry).ok())
@@ -89,7 +139,7 @@ pub fn shareable(reading: &Reading, cluster: &[HostFields]) -> Vec<HostFields> {
 
 /// Whether an entry leads to no address of the cluster.
 pub fn lacks_target(hosts: &Projection, entry: &Entry) -> bool {
-    parse(entry).is_ok_and(|row| addresses(hosts, &row).is_empty())
+    parse(entry).is_ok_and(|row| addresses(hosts, &row, &ShortNames::default()).is_empty())
 }
 
 /// Why an edit is refused, whatever the other edits of its name are.
@@ -118,13 +168,17 @@ fn obstacle(hosts: &Projection, edit: &Edit, exceptions: &BTreeSet<String>) -> O
 }
 
 /// The addresses to which a row leads inside the cluster.
-pub(crate) fn addresses(hosts: &Projection, row: &HostFields) -> Vec<IpAddr> {
+pub(crate) fn addresses(
+    hosts: &Projection,
+    row: &HostFields,
+    short_names: &ShortNames,
+) -> Vec<IpAddr> {
     let mut rows = vec![row];
     for _ in 0..CNAMES_MAX {
         let Some(target) = rows.iter().find_map(|row| cname_target(row)) else {
             break;
         };
-        rows = match hosts.lookup(target.as_str()) {
+        rows = match short_names.lookup(hosts, target.as_str()) {
             Lookup::Rows(found) | Lookup::Wildcard(found) => {
                 found.into_iter().map(|row| &row.fields).collect()
             }
@@ -146,10 +200,15 @@ fn cname_target(row: &HostFields) -> Option<Hostname> {
 }
 
 /// Whether `row` is a wildcard with other names below it. As a CNAME in a list, it would win over them.
-fn is_above_names(hosts: &Projection, row: &Host) -> bool {
+fn is_above_names(hosts: &Projection, row: &Host, short_names: &ShortNames) -> bool {
+    if !row.data.is_wildcard() {
+        return false;
+    }
     let mut below = hosts.zone_rows(row.hostname.as_str());
-    row.data.is_wildcard()
-        && below.any(|(name, other)| *name != row.hostname && other.data.kind().gives_address())
+    short_names
+        .domains()
+        .any(|domain| dns::is_within(domain, row.hostname.as_str()))
+        || below.any(|(name, other)| *name != row.hostname && other.data.kind().gives_address())
 }
 
 /// The longest chain of CNAMEs that is followed.

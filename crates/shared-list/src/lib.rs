@@ -13,6 +13,7 @@ mod host_edits;
 mod merge;
 mod plan;
 mod record_edits;
+mod short_names;
 mod steps;
 #[cfg(test)]
 mod tests;
@@ -77,4 +78,6 @@ pub struct Reading {
     pub first_names: BTreeMap<Entry, String>,
     /// The names that the resolver sends upstream, also below a wildcard.
     pub exceptions: BTreeSet<String>,
+    /// The entries that are in several rows of a [`complete`] list.
+    pub repeated: Entries,
 }

@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 use std::sync::Arc;
 
+use dns::ShortNames;
 use hosts::error_chain::chain;
 use hosts::{
     Actor, ActorName, Command, Host, HostEdit, HostFields, Hostname, Projection, Rejection,
@@ -197,7 +198,7 @@ fn mass_deletion(shown: impl Iterator<Item = Entry>, queue: &[Edit]) -> Entries 
 }
 
 /// The names that have an address or a CNAME, or had one in the history, each after whether it is a wildcard.
-fn known_names(hosts: &Projection) -> BTreeSet<(bool, &str)> {
+pub(crate) fn known_names(hosts: &Projection) -> BTreeSet<(bool, &str)> {
     let changes = hosts
         .history()
         .filter_map(|change| change.differences.as_deref());
@@ -255,7 +256,7 @@ fn edit_name(
     let mut after = hosts.clone();
     for Edit { verb, entry, .. } in edits {
         let row = parse(entry).map_err(impossible)?;
-        if *verb != Verb::Delete && addresses(&after, &row).is_empty() {
+        if *verb != Verb::Delete && addresses(&after, &row, &ShortNames::default()).is_empty() {
             return Err(impossible(format!(
                 "its target {} is not in the cluster",
                 entry.value

@@ -3,16 +3,17 @@
 use super::advice::{advice, as_root};
 use diagnosis::dns::Machine;
 use diagnosis::wire;
+use dns::local_domain::is_private_server;
 use findings::connection::ResolverKind;
 use hosts::Hostname;
 use proto::cluster::resolver_check::SiteSettings;
 use reports::doctor::{Advice, Level};
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 
 pub(super) fn dangers(machines: &[Machine<'_>]) -> Vec<Advice> {
-    let loops = machines
-        .iter()
-        .filter_map(|machine| forwarding_loop(machine, machines));
+    let loops = machines.iter().filter_map(|machine| {
+        forwarding_loop(machine, machines).or_else(|| untested_loop(machine, machines))
+    });
     let names = machines
         .iter()
         .filter_map(|machine| incomplete_name(machine, machines));
@@ -38,6 +39,26 @@ fn forwarding_loop(machine: &Machine<'_>, all: &[Machine<'_>]) -> Option<Advice>
         &command,
         &[machine],
     ))
+}
+
+/// A rewrite cannot have the TXT record that reveals a loop.
+fn untested_loop(machine: &Machine<'_>, all: &[Machine<'_>]) -> Option<Advice> {
+    if !all
+        .iter()
+        .any(|other| other.site == machine.site && other.has_adguard())
+    {
+        return None;
+    }
+    let is_in_lan = |ip: IpAddr| is_private_server(ip) && !ip.is_loopback();
+    let server = settings(machine)?.upstream_servers.iter().find(|server| {
+        server.parse().is_ok_and(is_in_lan) && !all.iter().any(|member| has_address(member, server))
+    })?;
+    let text = format!(
+        "{} asks {server} for Internet names. Whether that server forwards back to AdGuard Home is unknown. Check that its \
+         settings name neither AdGuard Home nor a virtual IP",
+        machine.name()
+    );
+    Some(Advice::new(Level::Suggestion, text, None))
 }
 
 fn has_address(machine: &Machine<'_>, ip: &str) -> bool {
@@ -73,6 +94,15 @@ fn incomplete_name(machine: &Machine<'_>, all: &[Machine<'_>]) -> Option<Advice>
         "{short}.{domain} does not resolve at {}, because only other resolvers add that domain to short names",
         machine.name()
     );
+    let has_rewrites = machine
+        .node
+        .shared_rewrites
+        .iter()
+        .any(|list| list.is_resolver);
+    if has_rewrites && !own.has_domain() {
+        let command = as_root(&["migrate"], [machine]);
+        return Some(advice(Level::Risk, &text, &command, &[machine]));
+    }
     let takes_domain = matches!(
         kind(machine),
         Some(ResolverKind::Dnsmasq | ResolverKind::PiHole)

@@ -25,6 +25,13 @@ pub struct Machine<'a> {
 }
 
 impl<'a> Machine<'a> {
+    /// Whether its resolver is an AdGuard Home, or its node shares the list of one.
+    pub fn has_adguard(&self) -> bool {
+        let kind = wire::machine(self.node).connection.kind;
+        kind == Some(findings::connection::ResolverKind::AdGuard)
+            || !self.node.shared_rewrites.is_empty()
+    }
+
     pub(super) fn all(reports: &Reports<'a>) -> Vec<Self> {
         let machine = |node: &'a NodeStatus| {
             let row = reports

@@ -127,6 +127,7 @@ fn begun_table(url: String, config: &Config) -> Option<SharedRewrites> {
         url,
         login_file: None,
         is_resolver: false,
+        short_names: dns::ShortNames::default(),
     };
     let is_begun = is_unfinished(&journal_directory(&table))
         && other_tables::refuse_same_id(&table, config).is_ok();
@@ -167,7 +168,7 @@ impl Place for AdGuard {
         let plan = if self.was_shared {
             Plan::default()
         } else {
-            rows::plan(&list, cluster.rows, &self.removed)
+            rows::plan(&list, cluster.rows, &self.removed, &self.table.short_names)
         };
         Ok(Entries {
             plan,

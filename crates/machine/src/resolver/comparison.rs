@@ -26,6 +26,11 @@ pub(crate) async fn with_first(user: &impl User) {
     let Some(own) = config.resolver else { return };
     let site = Site::ask(&config).await;
     let Some(first) = site.peers.first() else {
+        if let Some(cause) = &site.unknown {
+            user.note(&format!(
+                "Whether this machine answers like the others is unknown: {cause}."
+            ));
+        }
         return;
     };
 

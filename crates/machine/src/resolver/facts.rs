@@ -170,10 +170,13 @@ impl<'a> Facts<'a> {
     }
 
     /// Whether this is the first connection of a resolver that serves no DHCP, so that it may take the settings of its site.
-    /// The connection of a migration does not count.
     pub(super) fn is_new(&self) -> bool {
-        (self.node.config.resolver.is_none() || self.additions.defers_site())
-            && !self.resolver.settings.has_dhcp()
+        self.is_first_connection() && !self.resolver.settings.has_dhcp()
+    }
+
+    /// The connection of a migration does not count, nor one while the site was unknown.
+    pub(super) fn is_first_connection(&self) -> bool {
+        self.node.config.resolver.is_none() || self.additions.defers_site()
     }
 
     /// Whether the resolver and the node see the same files.

@@ -90,23 +90,11 @@ pub(crate) async fn pin_if_at_risk(user: &impl User) {
 /// Guards the virtual IP of a setup. `next_step` follows the remedy in the hint.
 ///
 /// # Errors
-/// All upstream servers of dnsmasq forward back to the cluster. A member does not count: it has its own upstream servers.
+/// All upstream servers of dnsmasq forward back to the cluster.
 pub(crate) async fn refuse_loop(next_step: &str) -> Result<(), Failure> {
-    let servers = super::upstream::of(Resolver::find(None).as_ref());
-    let Some(first) = servers.first() else {
+    let Some(first) = looping_server().await? else {
         return Ok(());
     };
-    let network = Environment::real().network;
-    for &server in &servers {
-        if forwards_back(&*network, server).await != Some(true) {
-            return Ok(());
-        }
-    }
-    let members = Site::ask(&OwnNode::find()?.config).await.members;
-    if servers.iter().any(|server| members.contains(server)) {
-        return Ok(());
-    }
-
     let message = format!(
         "the node is set up, but gets no virtual IP: its upstream server {first} forwards queries back to the cluster"
     );
@@ -114,6 +102,39 @@ pub(crate) async fn refuse_loop(next_step: &str) -> Result<(), Failure> {
     Err(Failure::of(reasons::VIP, message).hint(format!(
         "name another DNS server with `{command}`, then {next_step}"
     )))
+}
+
+/// The same as a warning, for `vip add`.
+///
+/// # Errors
+/// The configuration of the node cannot be read.
+pub(crate) async fn warn_of_loop(user: &impl User) -> Result<(), Failure> {
+    if let Some(first) = looping_server().await? {
+        user.warn(&with_remedy(&format!(
+            "the upstream server {first} forwards queries back to the cluster, so Internet names can fail while this machine \
+             holds the virtual IP"
+        )));
+    }
+    Ok(())
+}
+
+/// The first upstream server of dnsmasq, if all forward back. A member does not count: it has its own upstream servers.
+async fn looping_server() -> Result<Option<IpAddr>, Failure> {
+    let servers = super::upstream::of(Resolver::find(None).as_ref());
+    let Some(first) = servers.first() else {
+        return Ok(None);
+    };
+    let network = Environment::real().network;
+    for &server in &servers {
+        if forwards_back(&*network, server).await != Some(true) {
+            return Ok(None);
+        }
+    }
+    let members = Site::ask(&OwnNode::find()?.config).await.members;
+    if servers.iter().any(|server| members.contains(server)) {
+        return Ok(None);
+    }
+    Ok(Some(*first))
 }
 
 /// Asks for an upstream server until one works, or the user gives none. `lack` says why the command has found none.

@@ -40,6 +40,8 @@ pub(super) struct Plan {
     pub(super) upstream: Upstream,
     /// Whether the steps copy settings that only a new resolver takes from its site.
     pub(super) takes_site_settings: bool,
+    /// Whether those settings are unknown, so that the next run must take them.
+    pub(super) defers_site: bool,
 
     /// Where the command asks for a host.
     pub(super) address: SocketAddr,
@@ -115,6 +117,7 @@ impl Plan {
             kept_local: Vec::new(),
             upstream: facts.remote.upstream.clone(),
             takes_site_settings: false,
+            defers_site: false,
             address: facts.access.address,
             is_unreachable: facts.is_apart() && facts.access.is_open == Some(false),
             zones: None,
@@ -141,6 +144,7 @@ impl Plan {
             keeps_hosts_local: false,
         };
         adapter.plan(&mut planner)?;
+        planner.defer_unknown_site();
         planner.plan.left_to_user = container::left_to_user(facts, &planner.plan.steps);
         Ok(planner.plan)
     }

@@ -49,14 +49,18 @@ pub(crate) async fn connect() -> Result<Option<String>, Failure> {
 pub(crate) fn note_deferred_site(user: &impl User) {
     if Additions::read(&config_path()).is_ok_and(|additions| additions.defers_site()) {
         user.note(&format!(
-            "This resolver lacks the upstream servers or domain rules of its site. Take them:\n  {}",
+            "This resolver has not taken the upstream servers or domain rules of its site. Take them:\n  {}",
             user_command::spelled("router-hosts dns connect --apply")
         ));
     }
 }
 
 async fn would_take_site_settings(node: &OwnNode, resolver: &Resolver) -> Result<bool, Failure> {
-    if node.config.resolver.is_some() || Site::ask(&node.config).await.peers.is_empty() {
+    if node.config.resolver.is_some() {
+        return Ok(false);
+    }
+    let site = Site::ask(&node.config).await;
+    if site.peers.is_empty() && site.unknown.is_none() {
         return Ok(false);
     }
     let arguments = Connect {
@@ -64,7 +68,7 @@ async fn would_take_site_settings(node: &OwnNode, resolver: &Resolver) -> Result
         ..Connect::default()
     };
     let plan = make_plan(node, resolver.clone(), &arguments, &[]).await?;
-    Ok(plan.takes_site_settings)
+    Ok(plan.takes_site_settings || plan.defers_site)
 }
 
 /// As [`is_needed`], for the AdGuard Home at `address`, whose rewrites will be shared.

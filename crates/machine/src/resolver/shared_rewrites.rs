@@ -7,11 +7,13 @@ pub(crate) mod login;
 pub(crate) mod web_address;
 
 use super::additions::without_table;
+use super::facts::site::Site;
 use super::files::{self, unusable};
 use super::shared_list::restart;
 use crate::User;
 use crate::system::{Service, own_node::OwnNode, remove_file};
 use crate::toml_text::quoted;
+use dns::ShortNames;
 use node_config::config::{Config, SharedRewrites};
 use node_config::image::system_directory;
 use reports::failure::{Failure, reasons};
@@ -22,6 +24,26 @@ use std::path::PathBuf;
 pub(crate) fn table_of<'a>(config: &'a Config, url: &str) -> Option<&'a SharedRewrites> {
     let mut tables = config.shared_rewrites.iter();
     tables.find(|table| table.url.trim_end_matches('/') == url.trim_end_matches('/'))
+}
+
+/// Gives a table that completes no short names the completion of its site.
+pub(crate) async fn follow_site(table: &mut SharedRewrites, config: &Config, user: &impl User) {
+    if table.short_names != ShortNames::default() {
+        return;
+    }
+    let site = Site::ask(config).await;
+    let domains = site
+        .own_short_name_domains()
+        .or_else(|| site.short_name_domains());
+    if let Some(short_names) = domains.and_then(ShortNames::of_options) {
+        table.short_names = short_names;
+    } else if let Some(cause) = site.unknown {
+        user.warn(&format!(
+            "whether the other resolvers complete short names is unknown: {cause}. When all nodes answer, run \
+             `router-hosts migrate --url {}`",
+            table.url
+        ));
+    }
 }
 
 /// Restarts the node with `table`, which replaces an earlier one for its URL.
@@ -123,6 +145,10 @@ fn text_of(table: &SharedRewrites) -> String {
     }
     if table.is_resolver {
         text += "is_resolver = true\n";
+    }
+    let domains = Vec::from_iter(table.short_names.options().iter().map(quoted));
+    if !domains.is_empty() {
+        text += &format!("short_name_domains = [{}]\n", domains.join(", "));
     }
     text
 }

@@ -55,8 +55,10 @@ impl Check<'_> {
             short_name_domains,
         } = table;
         let Some(short_names) = dns::ShortNames::of_options(&short_name_domains) else {
-            let message = "needs domains such as \"lan\", or with their network, as in \"iot.lan,10.0.1.0/24\"";
-            return Err(self.invalid("unbound.short_name_domains", message.into()));
+            return Err(self.invalid(
+                "unbound.short_name_domains",
+                super::shared_list::NEEDS_DOMAINS.into(),
+            ));
         };
         Ok(Places {
             file: self.resolve(file),

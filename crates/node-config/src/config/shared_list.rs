@@ -3,7 +3,8 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use serde::Deserialize;
+use dns::ShortNames;
+use serde::{Deserialize, Deserializer, de};
 
 use super::{Check, Config, ConfigError};
 use crate::data_dir::SHARED_REWRITES;
@@ -27,6 +28,13 @@ pub struct SharedRewrites {
     /// Whether it is the resolver of the table `[resolver]`.
     #[serde(default)]
     pub is_resolver: bool,
+    /// How its list completes short names.
+    #[serde(
+        default,
+        rename = "short_name_domains",
+        deserialize_with = "short_names"
+    )]
+    pub short_names: ShortNames,
 }
 
 impl SharedRewrites {
@@ -100,12 +108,20 @@ impl Check<'_> {
     }
 }
 
+fn short_names<'de, D: Deserializer<'de>>(value: D) -> Result<ShortNames, D::Error> {
+    ShortNames::of_options(&Vec::<String>::deserialize(value)?)
+        .ok_or_else(|| de::Error::custom(NEEDS_DOMAINS))
+}
+
 /// The status shows the URL, also inside commands.
 fn is_plain_url(url: &str) -> bool {
     let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"-._~:/[]%".contains(&byte);
     let has_host = matches!(url.split_once("://"), Some(("http" | "https", place)) if !place.is_empty() && !place.starts_with('/'));
     has_host && url.len() <= URL_BYTES_MAX && url.bytes().all(is_plain)
 }
+
+pub(super) const NEEDS_DOMAINS: &str =
+    "needs domains such as \"lan\", or with their network, as in \"iot.lan,10.0.1.0/24\"";
 
 const REWRITES_MAX: usize = 8;
 

@@ -110,6 +110,8 @@ pub(super) fn build(
     });
     if let Some(unbound) = &config.unbound {
         comparer.note_short_names(unbound.short_names.clone());
+    } else if let Some(table) = config.resolver_rewrites() {
+        comparer.note_short_names(table.short_names.clone());
     }
     if let Some(servers) = &mut channels.file.options.servers_file
         && config.resolver.is_some()

@@ -36,7 +36,9 @@ pub fn shareable(rows: &[Row], cluster: &[HostFields]) -> Vec<HostFields> {
 pub(crate) fn reading(rows: &[Row]) -> Reading {
     let mut reading = Reading::default();
     for row in rows {
-        reading.list.entries.extend(row.entry());
+        if let Some(entry) = row.entry() {
+            reading.repeated.extend(reading.list.entries.replace(entry));
+        }
         reading.list.markers.extend(row.marker());
         if row.enabled && row.is_exception() && is_name(&row.domain) {
             reading.exceptions.insert(row.domain.clone());

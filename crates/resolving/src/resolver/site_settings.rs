@@ -4,7 +4,7 @@ use super::{LIVENESS, Machine, ResolverCheck, ask};
 use cluster::network::Network;
 use dns::domain_rules::DomainRules;
 use dns::local_domain::is_private_server;
-use dns::loop_marker;
+use dns::{ShortNames, loop_marker};
 use dnsmasq::Settings;
 use hosts::{Hostname, RecordType};
 use proto::cluster::resolver_check::SiteSettings;
@@ -51,9 +51,10 @@ impl ResolverCheck {
             let read = move || {
                 let settings = match places {
                     Some(places) => as_dnsmasq(&places, &mut unbound),
-                    None => found
-                        .map(|found| found.settings.clone())
-                        .unwrap_or_default(),
+                    None => found.map_or_else(
+                        || Settings::of_file(&completing(&short_names).join("\n")),
+                        |found| found.settings.clone(),
+                    ),
                 };
                 let report = SiteSettings {
                     is_unread: false,
@@ -111,14 +112,7 @@ fn as_dnsmasq(places: &Places, known: &mut Option<UnboundSettings>) -> Settings 
         UnboundSettings::read_mounted(&places.settings, &places.mounts, None)
     });
 
-    let mut lines = vec!["no-resolv".to_owned(), "expand-hosts".to_owned()];
-    lines.extend(
-        places
-            .short_names
-            .options()
-            .iter()
-            .map(|domain| format!("domain={domain}")),
-    );
+    let mut lines = completing(&places.short_names);
     lines.extend(own.static_zones().map(|zone| format!("local=/{zone}/")));
     for server in &own.forwarders {
         lines.push(format!("server={}#{}", server.ip(), server.port()));
@@ -127,6 +121,18 @@ fn as_dnsmasq(places: &Places, known: &mut Option<UnboundSettings>) -> Settings 
         lines.push(format!("server=/{zone}/{}#{}", server.ip(), server.port()));
     }
     Settings::of_file(&lines.join("\n"))
+}
+
+/// The options of a dnsmasq that completes short names in this way, and has no upstream servers.
+fn completing(short_names: &ShortNames) -> Vec<String> {
+    let mut lines = vec!["no-resolv".to_owned(), "expand-hosts".to_owned()];
+    lines.extend(
+        short_names
+            .options()
+            .iter()
+            .map(|domain| format!("domain={domain}")),
+    );
+    lines
 }
 
 /// The pause between two reports, unless the settings change.

@@ -2,7 +2,7 @@
 
 use findings::ListFault;
 use hosts::{Actor, ActorName, Projection, Role};
-use shared_list::{Entries, List, Reading};
+use shared_list::{Edit, Entries, List, Plan, Reading};
 use tokio::time::Instant;
 
 /// The list of one resolver. Its calls may block.
@@ -16,6 +16,17 @@ pub(super) trait ListAdapter: Send + 'static {
 
     /// The entries of the cluster; one more than the limit at most. The `typed` CNAMEs keep their form.
     fn listed(&self, hosts: &Projection, typed: &Entries) -> Entries;
+
+    /// The change for the `queue` of a list with this `reading`. `listed` is the result of [`Self::listed`].
+    fn plan(
+        &self,
+        hosts: &Projection,
+        queue: &[Edit],
+        reading: &Reading,
+        _listed: &Entries,
+    ) -> Plan {
+        shared_list::plan(hosts, queue, &reading.first_names)
+    }
 
     /// The list that the resolver uses; `None` if there is nothing new.
     fn read(&mut self, now: Instant) -> Result<Option<Reading>, ListFault>;

@@ -154,11 +154,9 @@ impl<L: ListAdapter> Keeper<L> {
         now: Instant,
     ) -> Result<Option<Command>, ListFault> {
         let merge = &mut self.state.merge;
-        let mut plan = if L::IS_COMPLETE {
-            complete::plan(hosts, merge.queue(), &self.reading, &self.listed)
-        } else {
-            shared_list::plan(hosts, merge.queue(), &self.reading.first_names)
-        };
+        let mut plan = self
+            .list
+            .plan(hosts, merge.queue(), &self.reading, &self.listed);
         self.store.save_replaced(&plan.declined)?;
         self.store.save_replaced(&plan.suspended)?;
         merge.discard(&plan.declined);

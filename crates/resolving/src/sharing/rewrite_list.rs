@@ -5,10 +5,13 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use dns::ShortNames;
 use findings::ListFault;
 use hosts::Projection;
 use hosts::failover::Site;
-use shared_list::{ENTRIES_MAX, Entries, Entry, List, Marker, Reading, Step, complete, steps};
+use shared_list::{
+    ENTRIES_MAX, Edit, Entries, Entry, List, Marker, Plan, Reading, Step, complete, steps,
+};
 use tokio::time::Instant;
 
 use super::adapter::ListAdapter;
@@ -18,6 +21,7 @@ use crate::adguard::{Api, ApiError, Row, rows};
 pub(super) struct RewriteList {
     url: String,
     site: Option<Site>,
+    short_names: ShortNames,
     /// The result of the last poll.
     polled: Result<Vec<Row>, ApiError>,
     /// The first poll with that result.
@@ -53,10 +57,16 @@ struct LastWrite {
 }
 
 impl RewriteList {
-    pub(super) const fn new(url: String, site: Option<Site>, now: Instant) -> Self {
+    pub(super) const fn new(
+        url: String,
+        site: Option<Site>,
+        short_names: ShortNames,
+        now: Instant,
+    ) -> Self {
         Self {
             url,
             site,
+            short_names,
             polled: Err(ApiError::Slow),
             since: now,
             is_settled: false,
@@ -125,8 +135,24 @@ impl ListAdapter for RewriteList {
         let published = hosts.visible(self.site.as_ref());
         // Any other entry would look like a deleted one.
         let is_read_back = |entry: &Entry| Row::from(entry.clone()).entry().as_ref() == Some(entry);
-        let entries = complete::listed(&published, typed).filter(is_read_back);
-        entries.take(ENTRIES_MAX + 1).collect()
+        let mut entries = Entries::new();
+        for entry in complete::listed(&published, typed, &self.short_names).filter(is_read_back) {
+            entries.insert(entry);
+            if entries.len() > ENTRIES_MAX {
+                break;
+            }
+        }
+        entries
+    }
+
+    fn plan(
+        &self,
+        hosts: &Projection,
+        queue: &[Edit],
+        reading: &Reading,
+        listed: &Entries,
+    ) -> Plan {
+        complete::plan(hosts, queue, reading, listed, &self.short_names)
     }
 
     fn read(&mut self, now: Instant) -> Result<Option<Reading>, ListFault> {

@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::plan::parse;
+use dns::ShortNames;
 
 #[test]
 fn a_chain_of_cnames_is_taken_in_any_order_and_shown_as_addresses_elsewhere() {
@@ -76,13 +77,14 @@ fn edit(hosts: &mut Projection, edits: &[impl AsRef<str>]) -> Plan {
         &queue(edits),
         &Reading::default(),
         &shown(hosts, &[]),
+        &ShortNames::default(),
     );
     *hosts = tried(hosts, plan.edits.clone(), Role::Editor).unwrap();
     plan
 }
 
 fn shown(hosts: &Projection, typed: &[&str]) -> Entries {
-    complete::listed(hosts, &entries(typed)).collect()
+    complete::listed(hosts, &entries(typed), &ShortNames::default()).collect()
 }
 
 fn entries(rows: &[&str]) -> Entries {

@@ -97,6 +97,32 @@ fn a_migration_defers_the_site_and_a_named_server_replaces_the_provisional_one()
     );
 }
 
+#[test]
+fn a_connection_without_a_status_leaves_the_site_to_the_next_one() {
+    let lan = Lan::of(&["server=/home/192.168.1.99", ""]);
+    lan.run(A, "router-hosts init --connect");
+    let token = lan.machines[A].json("router-hosts invite")["token"].take();
+    lan.run(B, &format!("router-hosts join {token} --no-connect"));
+    // The node opens its DNS port only after it has applied its own membership.
+    lan.run(A, "router-hosts host add tv.lan 10.0.0.1");
+    until(&lan.machines[B], "grep tv.lan /etc/hosts");
+    for place in [B, A] {
+        lan.run(place, "systemctl stop router-hosts");
+    }
+    let connect = "router-hosts dns connect --apply -f table";
+    let printed = lan.run(B, connect);
+    assert!(printed.contains("resolvers are unknown"), "{printed}");
+
+    lan.run(A, "systemctl restart router-hosts");
+    until(
+        &lan.machines[B],
+        "router-hosts status -f table | grep '^n11 .* right'",
+    );
+    let printed = lan.run(B, connect);
+    let lines = lan.run(B, PINNED);
+    assert!(lines.contains("/home/192.168.1.99"), "{lines}{printed}");
+}
+
 /// C is the gateway.
 #[test]
 fn a_gateway_that_forwards_back_is_no_upstream_server() {
@@ -136,6 +162,11 @@ fn a_gateway_that_forwards_back_is_no_upstream_server() {
     lan.run(B, "systemctl restart router-hosts");
     let dangers = "$(router-hosts doctor | grep -c 'n12 asks 192.168.1.13 for Internet names')";
     until(&lan.machines[A], &format!("[ {dangers} = 1 ]"));
+    let printed = lan.run(B, "router-hosts vip add 192.168.1.53 -f table 2>&1");
+    assert!(
+        printed.contains("192.168.1.13 forwards queries back"),
+        "{printed}"
+    );
     lan.run(B, PIN);
     assert_eq!(lan.run(B, PINNED), "no-resolv server=192.168.1.99\n");
     until(&lan.machines[A], &format!("[ {dangers} = 0 ]"));

@@ -55,3 +55,25 @@ fn a_name_that_only_one_resolver_of_a_site_completes_is_a_danger() {
         assert_eq!(commands, expected);
     }
 }
+
+#[test]
+fn adguard_home_hides_a_loop_and_takes_the_domain_by_a_migration() {
+    let mut first = plain("a");
+    settings(&mut first).domain_rules = vec!["domain=lan".into(), "expand-hosts".into()];
+    settings(&mut first).completed_names = vec!["tv.lan".into()];
+    settings(&mut first).upstream_servers = vec!["203.0.113.1".into(), "192.168.1.1".into()];
+    let mut second = plain("b");
+    settings(&mut second).is_unread = false;
+    assert_eq!(dangers([&first, &second]).len(), 1);
+
+    second.shared_rewrites.push(pb::SharedList {
+        is_resolver: true,
+        ..pb::SharedList::default()
+    });
+    let found = dangers([&first, &second]);
+    assert!(found[0].text.contains("192.168.1.1 for") && found[0].text.contains("unknown"));
+    assert_eq!(
+        found[1].command.as_deref(),
+        Some("sudo router-hosts migrate")
+    );
+}

@@ -7,7 +7,7 @@ use crate::User;
 use crate::migration::Migrate;
 use crate::resolver::Kind;
 use crate::resolver::find::Resolver;
-use crate::resolver::shared_rewrites::{failed_call, login, table_of, web_address};
+use crate::resolver::shared_rewrites::{failed_call, follow_site, login, table_of, web_address};
 use crate::system::own_node::OwnNode;
 use client::Client;
 use dns_compare::{Questions, RecordType, SavedAnswers, Server};
@@ -26,7 +26,7 @@ use vip::Interfaces;
 
 /// An instance that accepts the calls of this command.
 pub struct AdGuard {
-    /// Its present table, or a new one without the login file.
+    /// Its present table, or a new one without the login file. Both complete short names like the site.
     pub(super) table: SharedRewrites,
     /// Whether the node had that table when this command began.
     pub(super) was_shared: bool,
@@ -75,13 +75,18 @@ impl AdGuard {
             removed = RemovedRows::read(client).await?;
         }
         let is_own = arguments.url.is_none() || (is_on_this_machine && may_lead_to(&target, found));
-        let table = present.cloned().unwrap_or_else(|| SharedRewrites {
+        let mut table = present.cloned().unwrap_or_else(|| SharedRewrites {
             url: url.to_owned(),
             login_file: None,
             is_resolver: lacks_own_table && is_own,
+            short_names: dns::ShortNames::default(),
         });
         if present.is_none() {
             refuse_same_id(&table, &node.config)?;
+        }
+        if !arguments.undo {
+            follow_site(&mut table, &node.config, user).await;
+            removed.complete(&table.short_names);
         }
         let session = login::open(
             &table,

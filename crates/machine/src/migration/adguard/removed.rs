@@ -3,6 +3,7 @@
 use super::rows::names_of;
 use crate::migration::cluster::ALL_CHANGES;
 use client::Client;
+use dns::ShortNames;
 use dnsmasq::fallback::MIGRATION_REQUEST_PREFIX;
 use hosts::{HostFields, RecordType};
 use reports::failure::Failure;
@@ -41,6 +42,17 @@ impl RemovedRows {
             }
         }
         Ok(Self(removed))
+    }
+
+    /// Adds the completed form of each short name.
+    pub(super) fn complete(&mut self, short_names: &ShortNames) {
+        for (name, address) in self.0.clone() {
+            self.0.extend(
+                short_names
+                    .full_names(&name)
+                    .map(|full| (full, address.clone())),
+            );
+        }
     }
 
     pub(super) fn has(&self, rewrite: &HostFields) -> bool {

@@ -1,6 +1,7 @@
 //! What a migration and its undo do with DNS rewrites. All functions are pure.
 
 use super::removed::RemovedRows;
+use dns::ShortNames;
 use dns_compare::Source;
 use hosts::{Host, HostFields, RecordType};
 use migrate::entries::{DeletedName, Plan, Remark};
@@ -29,10 +30,15 @@ pub(in crate::migration) struct RewritesStart {
 }
 
 impl RewritesStart {
-    pub(super) fn of(list: &[Row], cluster: &[Host]) -> Self {
+    pub(super) fn of(list: &[Row], cluster: &[Host], short_names: &ShortNames) -> Self {
+        let mut cluster_names = BTreeSet::new();
+        for name in cluster.iter().flat_map(|row| names_of(row)) {
+            cluster_names.extend(short_names.full_names(&name));
+            cluster_names.insert(name);
+        }
         Self {
             rows: rewrites_of(list),
-            cluster_names: cluster.iter().flat_map(|row| names_of(row)).collect(),
+            cluster_names,
             first_written: None,
         }
     }
@@ -53,7 +59,12 @@ impl RewritesStart {
 }
 
 /// The import of the rewrites that the node would share. The node alone would drop a name that an undo has deleted.
-pub(super) fn plan(list: &[Row], cluster: &[Host], removed: &RemovedRows) -> Plan {
+pub(super) fn plan(
+    list: &[Row],
+    cluster: &[Host],
+    removed: &RemovedRows,
+    short_names: &ShortNames,
+) -> Plan {
     let mut plan = Plan::default();
     let shared = shareable(
         &without_removed(list, removed),
@@ -73,6 +84,12 @@ pub(super) fn plan(list: &[Row], cluster: &[Host], removed: &RemovedRows) -> Pla
         if let Some(same) = rivals
             .iter()
             .find(|other| other.enabled && other.data == fields.data)
+            .copied()
+            .or_else(|| {
+                cluster
+                    .iter()
+                    .find(|other| completes_to(other, &fields, short_names))
+            })
         {
             plan.shared.insert(same.id);
         } else if removed.has(&fields) {
@@ -169,6 +186,22 @@ fn are_rivals(row: &HostFields, rewrite: &HostFields) -> bool {
         && (row.data.kind() == rewrite.data.kind() || is_cname(row) || is_cname(rewrite))
 }
 
+/// Whether a rewrite is the completed form of a row of the cluster. The comparison finds a wrong address of a CNAME.
+fn completes_to(row: &HostFields, rewrite: &HostFields, short_names: &ShortNames) -> bool {
+    let (short, domain) = rewrite
+        .hostname
+        .as_str()
+        .split_once('.')
+        .unwrap_or_default();
+    let added = rewrite
+        .address()
+        .and_then(|address| short_names.domain(address));
+    added.is_some_and(|added| added.as_str() == domain)
+        && row.enabled
+        && (row.data == rewrite.data || is_cname(row))
+        && names_of(row).iter().any(|name| name == short)
+}
+
 fn is_cname(row: &HostFields) -> bool {
     row.data.kind() == RecordType::CNAME
 }
@@ -208,6 +241,7 @@ mod tests {
             ),
             &[],
             &RemovedRows::default(),
+            &ShortNames::default(),
         );
         let imported = Vec::from_iter(plan.rows.iter().flat_map(|(_, row)| names_of(row)));
         assert_eq!(imported, ["files.lan", "nas.lan", "*.apps.lan"]);
@@ -215,8 +249,23 @@ mod tests {
     }
 
     #[test]
+    fn a_completed_name_has_the_domain_of_the_site_and_the_address_of_its_host() {
+        let short_names = ShortNames::of_options(&["lan".into()]).unwrap();
+        let host = HostFields::parse_record("tv", "A", "10.0.0.1").unwrap();
+        let rows = list("tv.lan 10.0.0.1, tv.lan 10.0.0.2, tv.home 10.0.0.1, *.tv.lan 10.0.0.1");
+        let found = rows
+            .iter()
+            .map(|row| completes_to(&host, &fields_of(row).unwrap(), &short_names));
+        assert_eq!(Vec::from_iter(found), [true, false, false, false]);
+    }
+
+    #[test]
     fn an_undo_takes_the_first_write_back_and_keeps_later_edits() {
-        let mut start = RewritesStart::of(&list("own 10.0.0.1, replaced 10.0.0.2"), &[]);
+        let mut start = RewritesStart::of(
+            &list("own 10.0.0.1, replaced 10.0.0.2"),
+            &[],
+            &ShortNames::default(),
+        );
         start.cluster_names = ["replaced", "theirs"].map(str::to_owned).into();
         let later = "replaced 10.0.0.3, theirs 10.0.0.4, new 10.0.0.5";
         let all = rewrites_of(&list("own 10.0.0.1, replaced 10.0.0.2, new 10.0.0.5"));

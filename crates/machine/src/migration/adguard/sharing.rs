@@ -19,13 +19,13 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 impl<P: Place, U: User> Migration<'_, P, U> {
-    /// Collects what the user must know. A list that is shared already only gets its new login.
+    /// Collects what the user must know. A list that is shared already only gets its new login and domains.
     pub(in crate::migration) async fn choose_rewrites(
         &mut self,
         adguard: &AdGuard,
     ) -> Result<(), Failure> {
         if adguard.was_shared {
-            return self.renew_login(adguard).await;
+            return self.renew_table(adguard).await;
         }
         if adguard
             .setting("rewrite/settings", "enabled")
@@ -47,15 +47,22 @@ impl<P: Place, U: User> Migration<'_, P, U> {
         Ok(())
     }
 
-    async fn renew_login(&mut self, adguard: &AdGuard) -> Result<(), Failure> {
+    async fn renew_table(&mut self, adguard: &AdGuard) -> Result<(), Failure> {
         if self.arguments.dry_run {
             return Ok(());
         }
         let table = &adguard.table;
-        if adguard.login.is_some()
-            && (table.login_file.is_none() || adguard.login != login::stored(table)?)
-        {
+        let has_new_login = adguard.login.is_some()
+            && (table.login_file.is_none() || adguard.login != login::stored(table)?);
+        let has_new_domains = table_of(&OwnNode::find()?.config, &table.url)
+            .is_some_and(|present| present.short_names != table.short_names);
+        if has_new_login || has_new_domains {
             self.restart_with(adguard).await?;
+        }
+        if has_new_domains {
+            self.report.notes.push(COMPLETES.to_owned());
+        }
+        if has_new_login {
             self.report
                 .notes
                 .push("The node has the new login.".to_owned());
@@ -72,7 +79,11 @@ impl<P: Place, U: User> Migration<'_, P, U> {
     ) -> Result<(), Failure> {
         if record.rewrites_start.is_none() {
             let (cluster_rows, _) = cluster::rows(self.client).await?;
-            record.rewrites_start = Some(RewritesStart::of(&adguard.rows().await?, &cluster_rows));
+            record.rewrites_start = Some(RewritesStart::of(
+                &adguard.rows().await?,
+                &cluster_rows,
+                &adguard.table.short_names,
+            ));
             self.journal.save(record)?;
         }
         let _spinner = self.user.spinner("sharing the list");
@@ -159,3 +170,5 @@ async fn answers(adguard: &AdGuard, name: &str) -> bool {
     let asked = resolving::resolver::ask(&*network, adguard.server.address, &name, RecordType::A);
     asked.await.is_ok_and(|answer| !answer.data.is_empty())
 }
+
+const COMPLETES: &str = "The list now completes short names, like the other resolvers of the site.";

@@ -2,11 +2,11 @@
 
 use super::cluster;
 use client::client_files::ClientFiles;
+use diagnosis::dns::Machine;
 use dns::domain_rules::{DomainRules, Route};
 use node_config::config::Config;
 use node_config::image::system_directory;
 use proto::cluster::NodeStatus;
-use reports::status::Status;
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
@@ -17,9 +17,15 @@ pub(crate) struct Site {
     pub(crate) peers: Vec<Peer>,
     /// The addresses of all machines of the cluster, and their virtual ones.
     pub(crate) members: Vec<IpAddr>,
+    /// Why the settings of the first resolver are unknown. Empty `peers` then prove nothing.
+    pub(crate) unknown: Option<String>,
+    /// Whether a node has an AdGuard Home, which lacks the record that reveals a forwarding loop.
+    pub(crate) has_adguard: bool,
+    /// The resolver of this node.
+    pub(crate) own: Option<Peer>,
 }
 
-/// The resolver of another node.
+/// The resolver of a node.
 #[derive(Default)]
 pub(crate) struct Peer {
     pub(crate) name: String,
@@ -35,37 +41,58 @@ pub(crate) struct Peer {
 }
 
 impl Site {
-    /// Waits for nodes that have just started to read their settings. There are no peers without a status.
+    /// Waits for nodes that have just started to read their settings.
     pub(crate) async fn ask(config: &Config) -> Self {
         let files = ClientFiles::new(system_directory());
         let deadline = Instant::now() + READ_TIME;
         loop {
-            let status = files
-                .status(Vec::new(), Some(cluster::CALL_TIME))
-                .await
-                .ok();
-            let site = Self::of(config, status.as_ref());
+            let status = match files.status(Vec::new(), Some(cluster::CALL_TIME)).await {
+                Ok(status) => status,
+                Err(failure) => {
+                    return Self {
+                        unknown: Some(failure.message.clone()),
+                        members: cluster::addresses(config, None),
+                        ..Self::default()
+                    };
+                }
+            };
+            let name = config.site.as_ref().map(|site| site.as_str());
+            let mut site = Self::of(config.id, name, status.judgement().machines);
             if site.peers.iter().all(|peer| !peer.is_unread) || Instant::now() >= deadline {
+                site.members = cluster::addresses(config, Some(&status));
                 return site;
             }
             sleep(PAUSE).await;
         }
     }
 
-    fn of(config: &Config, status: Option<&Status>) -> Self {
-        let mut machines = status
-            .map(|status| status.judgement().machines)
-            .unwrap_or_default();
-        let site = config.site.as_ref().map(|site| site.as_str());
-        machines.retain(|machine| machine.node.id != config.id && machine.site == site);
+    fn of(own_id: u64, name: Option<&str>, mut machines: Vec<Machine<'_>>) -> Self {
+        // The stored row of a silent machine may still lack its site and its resolver.
+        machines.retain(|machine| {
+            machine.site == name || (machine.site.is_none() && !machine.node.reachable)
+        });
         hosts::sort::by_key(&mut machines, |machine| machine.node.id);
-        Self {
-            peers: machines
-                .iter()
-                .filter_map(|machine| Peer::of(machine.node))
-                .collect(),
-            members: cluster::addresses(config, status),
+        let mut site = Self::default();
+        let mut silent = None;
+        for machine in &machines {
+            let node = machine.node;
+            site.has_adguard |= machine.has_adguard();
+            if node.id == own_id {
+                site.own = Peer::of(node);
+            } else if node.reachable {
+                site.peers.extend(Peer::of(node));
+            } else {
+                silent = Some(format!("{} does not answer", node.name));
+            }
         }
+        site.unknown = match site.peers.first() {
+            Some(first) if first.is_unread => {
+                Some(format!("{} has not read its settings yet", first.name))
+            }
+            Some(_) => None,
+            None => silent,
+        };
+        site
     }
 
     /// The rules of the first resolver, without those that would make this one depend on a member.
@@ -82,6 +109,12 @@ impl Site {
     /// The `domain` values of the first resolver that completes short names.
     pub(crate) fn short_name_domains(&self) -> Option<&[String]> {
         let completing = self.peers.iter().find(|peer| peer.rules.completes)?;
+        Some(&completing.rules.domains)
+    }
+
+    /// The same for the resolver of this node.
+    pub(crate) fn own_short_name_domains(&self) -> Option<&[String]> {
+        let completing = self.own.as_ref().filter(|own| own.rules.completes)?;
         Some(&completing.rules.domains)
     }
 }
@@ -125,3 +158,36 @@ fn lan_address(resolver: &str, node: &str) -> Option<SocketAddr> {
 
 const READ_TIME: Duration = Duration::from_secs(5);
 const PAUSE: Duration = Duration::from_millis(200);
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use diagnosis::dns::{Reports, judge};
+    use proto::cluster::StatusResponse;
+
+    #[test]
+    fn the_settings_of_a_silent_or_starting_node_are_unknown() {
+        for (reachable, is_unread, is_unknown) in [
+            (false, false, true),
+            (true, true, true),
+            (true, false, false),
+        ] {
+            let mut node = NodeStatus {
+                id: 1,
+                reachable,
+                ..NodeStatus::default()
+            };
+            if reachable {
+                let check = node.resolver.get_or_insert_default();
+                check.site_settings.get_or_insert_default().is_unread = is_unread;
+            }
+            let status = StatusResponse {
+                nodes: vec![node],
+                usable_format: hosts::FormatLevel::MACHINES,
+                ..StatusResponse::default()
+            };
+            let site = Site::of(2, None, judge(&Reports::of(&status)).machines);
+            assert_eq!(site.unknown.is_some(), is_unknown);
+        }
+    }
+}

@@ -55,7 +55,12 @@ impl Upstream {
 
         // The installation has given it the gateway, untested.
         let is_provisional = settings.is_on(Switch::NoResolv) && !own.is_on(Switch::NoResolv);
+        // The user may have named servers since the first connection.
+        let is_pinned = facts.additions.defers_site()
+            && is_provisional
+            && !has_only_added_gateway(settings, &own, &gateways());
         let is_fresh = facts.resolver.kind == Kind::Dnsmasq
+            && !is_pinned
             && !names_upstream(&own)
             && (is_provisional || !site.peers.is_empty() || !wanted.inherited_upstream.is_empty());
         let is_at_risk = follows_dhcp(settings);
@@ -103,7 +108,13 @@ fn has_only_added_gateway(settings: &Settings, own: &Settings, gateways: &[IpAdd
 
 /// The note for private servers that may forward to a resolver without the marker.
 fn untested(servers: &[SocketAddr], site: &Site) -> Option<String> {
-    let name = &site.peers.iter().find(|peer| peer.lacks_marker)?.name;
+    let why = if site.has_adguard {
+        "AdGuard Home cannot answer the test. Check that this server does not ask AdGuard Home"
+            .to_owned()
+    } else {
+        let name = &site.peers.iter().find(|peer| peer.lacks_marker)?.name;
+        format!("{name} runs an earlier version. Upgrade it, and run `router-hosts doctor`")
+    };
     let private = servers
         .iter()
         .map(SocketAddr::ip)
@@ -113,8 +124,7 @@ fn untested(servers: &[SocketAddr], site: &Site) -> Option<String> {
         return None;
     }
     Some(format!(
-        "Whether {} forwards queries back to the cluster is unknown, because {name} runs an earlier version. Upgrade it, \
-         and run `router-hosts doctor`.",
+        "Whether {} forwards queries back to the cluster is unknown, because {why}.",
         private.join(" or ")
     ))
 }
@@ -344,6 +354,9 @@ mod tests {
                 lacks_marker,
                 ..Peer::default()
             });
+            assert_eq!(untested(&[(ip, 53).into()], &site).is_some(), expected);
+            site.peers.clear();
+            site.has_adguard = lacks_marker;
             assert_eq!(untested(&[(ip, 53).into()], &site).is_some(), expected);
         }
     }

@@ -27,6 +27,24 @@ impl Planner<'_> {
         self.note_own_upstream();
     }
 
+    /// Says so if a resolver that has yet to take the settings of its site cannot learn them.
+    pub(super) fn defer_unknown_site(&mut self) {
+        let facts = self.facts;
+        let kind = facts.resolver.kind;
+        let takes_settings =
+            self.wanted.follows_site && (kind.has_dnsmasq() || kind == Kind::Unbound);
+        if takes_settings
+            && facts.is_first_connection()
+            && let Some(cause) = &facts.remote.site.unknown
+        {
+            self.plan.defers_site = true;
+            self.note(format!(
+                "The settings of the site's other resolvers are unknown: {cause}. When all nodes answer, take them with \
+                 `router-hosts dns connect --apply`."
+            ));
+        }
+    }
+
     /// Says so if a new resolver has no upstream servers in its settings, and takes none.
     pub(crate) fn note_own_upstream(&mut self) {
         let facts = self.facts;

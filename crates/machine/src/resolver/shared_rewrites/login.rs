@@ -209,6 +209,7 @@ mod tests {
                 url: url.to_owned(),
                 login_file: None,
                 is_resolver: false,
+                short_names: dns::ShortNames::default(),
             })
         };
         assert_ne!(file("https://shed"), file("http://shed"));

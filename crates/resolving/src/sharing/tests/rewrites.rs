@@ -97,6 +97,70 @@ fn above_the_limit_the_rows_stay() {
     assert_eq!(adguard.shown(), [NAS]);
 }
 
+#[test]
+fn a_completed_name_follows_its_short_name() {
+    let mut adguard = AdGuard::with(&CAMERA[..1]);
+    assert_eq!(adguard.shown(), CAMERA);
+    adguard.remove("camera.home");
+    assert_eq!(adguard.settle(), [Code::ListRowReturned]);
+    assert_eq!(adguard.shown(), CAMERA);
+
+    adguard.row("camera.home").answer = "10.0.0.9".into();
+    assert!(adguard.settle().contains(&Code::ListEditRefused));
+    assert_eq!(adguard.shown().len(), 3);
+    adguard.row("camera").answer = "10.0.0.9".into();
+    assert_eq!(adguard.settle(), []);
+    assert_eq!(adguard.shown(), ["10.0.0.9 camera", "10.0.0.9 camera.home"]);
+    assert_eq!(adguard.hostnames(), ["camera"]);
+
+    adguard.remove("camera");
+    adguard.remove("camera.home");
+    assert_eq!(adguard.settle(), []);
+    assert!(adguard.shown().is_empty());
+}
+
+#[test]
+fn no_copy_makes_a_host_of_a_completed_name() {
+    let mut adguard = AdGuard::with(&CAMERA);
+    assert_eq!(adguard.hostnames(), ["camera"]);
+    let backup = adguard.rows.clone();
+    adguard.remove("camera");
+    adguard.settle();
+    adguard.rows = backup;
+    adguard.settle();
+    assert!(adguard.hostnames().is_empty() && adguard.shown().is_empty());
+}
+
+#[test]
+fn a_short_name_can_be_renamed_to_its_completed_form() {
+    let mut adguard = AdGuard::with(&CAMERA);
+    adguard.row("camera").domain = "camera.home".into();
+    assert_eq!(adguard.settle(), []);
+    assert_eq!(adguard.hostnames(), ["camera.home"]);
+}
+
+#[test]
+fn no_wildcard_covers_a_completed_name() {
+    let mut adguard = AdGuard::with(&[CAMERA[0], NAS, "nas.lan *.home"]);
+    let cname = HostFields::parse_record("door.lan", "CNAME", "camera.home").unwrap();
+    adguard.home.as_admin(&Command::AddHost(cname));
+    adguard.settle();
+    assert_eq!(adguard.row("*.home").answer, "10.0.0.1");
+    assert_eq!(adguard.row("door.lan").answer, "10.0.0.8");
+}
+
+#[test]
+fn completed_names_hide_no_mass_deletion() {
+    let lines = Vec::from_iter((0..6).map(|number| format!("10.0.0.1 n{number}")));
+    let mut adguard = AdGuard::with(&Vec::from_iter(lines.iter().map(String::as_str)));
+    adguard.rows.retain(|row| row.domain.contains('.'));
+    adguard.settle();
+    assert_eq!(adguard.shown().len(), 12);
+}
+
+const CAMERA: [&str; 2] = ["10.0.0.8 camera", "10.0.0.8 camera.home"];
+
+/// It completes short names with `home`.
 struct AdGuard {
     home: Home<RewriteList>,
     rows: Vec<Row>,
@@ -114,7 +178,12 @@ impl AdGuard {
             }
         };
         let home = Home::new(|directory| {
-            let list = RewriteList::new("http://127.0.0.1".into(), None, Instant::now());
+            let list = RewriteList::new(
+                "http://127.0.0.1".into(),
+                None,
+                dns::ShortNames::of_options(&["home".into()]).unwrap(),
+                Instant::now(),
+            );
             Keeper::new(list, store(&directory), "c".into(), "attic")
         });
         let mut adguard = Self {
@@ -156,6 +225,22 @@ impl AdGuard {
             self.round();
         }
         codes(&self.round())
+    }
+
+    fn row(&mut self, name: &str) -> &mut Row {
+        self.rows.iter_mut().find(|row| row.domain == name).unwrap()
+    }
+
+    fn remove(&mut self, name: &str) {
+        self.rows.retain(|row| row.domain != name);
+    }
+
+    fn hostnames(&self) -> Vec<&str> {
+        self.home
+            .hosts
+            .hosts()
+            .map(|host| host.hostname.as_str())
+            .collect()
     }
 
     fn shown(&self) -> Vec<String> {

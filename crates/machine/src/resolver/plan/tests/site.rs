@@ -91,3 +91,22 @@ fn a_new_resolver_that_takes_no_upstream_servers_says_so() {
         );
     }
 }
+
+#[test]
+fn a_new_resolver_leaves_the_settings_of_an_unknown_site_to_the_next_run() {
+    let wanted = Connect {
+        follows_site: true,
+        ..Connect::default()
+    };
+    for kind in [Kind::Dnsmasq, Kind::Unbound] {
+        let new = Home::new();
+        let connected = new.after(&plan(&new.native(kind, "")));
+        for (home, expected) in [(&new, true), (&connected, false)] {
+            let mut facts = home.native(kind, "");
+            facts.remote.site.unknown = Some("attic does not answer".into());
+            let plan = Plan::new(&facts, &wanted, &[]).unwrap();
+            assert_eq!(plan.defers_site, expected);
+            assert_eq!(plan.notes.concat().contains("unknown: attic"), expected);
+        }
+    }
+}
