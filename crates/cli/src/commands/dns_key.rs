@@ -1,6 +1,8 @@
 //! Runs `router-hosts dns key` (ADR 37).
 
+mod external_dns;
 mod settings;
+mod virtual_ip;
 
 use super::request_id;
 use crate::args::dns_key::{Key, Program};
@@ -11,7 +13,7 @@ use data_encoding::BASE64;
 use hosts::trust::KeyName;
 use reports::existing::WithChanged;
 use reports::failure::{Failure, reasons};
-use reports::status::AccessState;
+use reports::status::{AccessState, Status};
 use settings::{ALGORITHM, Servers, is_reverse};
 use std::collections::BTreeSet;
 
@@ -27,30 +29,24 @@ pub(super) async fn run(command: Key, client: &mut Client, output: &Output) -> R
             let ports = status.nodes.iter().filter_map(|node| node.dns.as_ref());
             let zones = ports.flat_map(|port| &port.zones).map(String::as_str);
             let name = whole_name(name, domain.as_deref(), zones.collect())?;
-            let servers = Servers::of(&status, &name);
+            let setup = Setup::new(program, &name, &status, client).await?;
             let valid_key = (name.clone(), AccessState::Valid.as_str());
             if if_not_exists && keys(client).await?.contains(&valid_key) {
                 let secret = client.dns_key(&name).await?;
                 output.note(&format!("no change: the key {name} already exists"));
-                return print(&name, &secret, None, program, &servers, output);
+                return print(&name, &secret, None, &setup, output);
             }
             let request = RequestKey::new(request_id(None)?, None);
             let created = client.create_dns_key(&name, &request).await?;
             let revision = required(created.revision)?.get();
-            print(
-                &name,
-                &created.value,
-                Some(revision),
-                program,
-                &servers,
-                output,
-            )
+            print(&name, &created.value, Some(revision), &setup, output)
         }
         Key::Show { name, program } => {
             let name = known_name(&name, client).await?;
             let secret = client.dns_key(&name).await?;
-            let servers = Servers::of(&client.status_without_hashes().await?, &name);
-            print(&name, &secret, None, program, &servers, output)
+            let status = client.status_without_hashes().await?;
+            let setup = Setup::new(program, &name, &status, client).await?;
+            print(&name, &secret, None, &setup, output)
         }
         Key::List => {
             let keys = keys(client).await?.into_iter();
@@ -71,6 +67,37 @@ pub(super) async fn run(command: Key, client: &mut Client, output: &Output) -> R
                 revision: required(revoked.revision)?.get(),
             })
         }
+    }
+}
+
+/// How a program uses a key in this cluster.
+struct Setup {
+    program: Option<Program>,
+    servers: Servers,
+    /// Those that concern only this program.
+    warnings: Vec<String>,
+}
+
+impl Setup {
+    async fn new(
+        program: Option<Program>,
+        name: &KeyName,
+        status: &Status,
+        client: &mut Client,
+    ) -> Result<Self, Failure> {
+        let mut servers = Servers::of(status, name);
+        let mut warnings = Vec::new();
+        if program == Some(Program::ExternalDns) {
+            let keys = keys(client).await?.into_iter();
+            let valid = keys.filter(|(_, state)| *state == AccessState::Valid.as_str());
+            servers.valid_keys = valid.map(|(name, _)| name).collect();
+            warnings = external_dns::warnings(status, &servers, name);
+        }
+        Ok(Self {
+            program,
+            servers,
+            warnings,
+        })
     }
 }
 
@@ -129,8 +156,11 @@ fn print(
     name: &KeyName,
     secret: &[u8],
     revision: Option<u64>,
-    program: Option<Program>,
-    servers: &Servers,
+    Setup {
+        program,
+        servers,
+        warnings,
+    }: &Setup,
     output: &Output,
 ) -> Result<(), Failure> {
     let secret = BASE64.encode(secret);
@@ -164,6 +194,7 @@ fn print(
     if let Some(warning) = &servers.warning {
         output.note(warning);
     }
+    output.warn(warnings);
     Ok(())
 }
 

@@ -25,6 +25,16 @@ pub struct DnsPort {
     pub permitted_domains: Vec<String>,
 }
 
+impl DnsPort {
+    /// The ports that are open at every address of the machine, and so at a virtual IP.
+    pub fn ports_at_all_addresses(&self) -> impl Iterator<Item = u16> {
+        self.listening.iter().filter_map(|text| {
+            let address = text.parse::<SocketAddr>().ok()?;
+            address.ip().is_unspecified().then_some(address.port())
+        })
+    }
+}
+
 impl From<pb::DnsPort> for DnsPort {
     fn from(message: pb::DnsPort) -> Self {
         Self {
@@ -70,9 +80,67 @@ pub(super) fn different_zones(nodes: &[NodeStatus]) -> Option<String> {
     })
 }
 
+/// The warnings for nodes that do not listen at a virtual IP although another of its machines does, as after a replacement.
+pub(super) fn closed_at_vip(nodes: &[NodeStatus]) -> impl Iterator<Item = String> {
+    let mut open = BTreeMap::new();
+    for node in nodes {
+        if let Some(dns) = node.dns.as_ref().filter(|dns| !dns.zones.is_empty())
+            && let Some(port) = dns.ports_at_all_addresses().min()
+        {
+            let known = node.vips.iter().filter(|vip| !vip.address.is_empty());
+            open.extend(known.map(|vip| (&vip.address, (port, &dns.zones))));
+        }
+    }
+
+    nodes.iter().filter_map(move |node| {
+        let (ip, (port, zones)) = node
+            .vips
+            .iter()
+            .find_map(|vip| open.get_key_value(&vip.address))?;
+        // A port that cannot be opened is a problem of its own.
+        if let Some(dns) = &node.dns
+            && (dns.problem.is_some() || dns.ports_at_all_addresses().any(|open| open == *port))
+        {
+            return None;
+        }
+        Some(format!(
+            "dynamic updates to {ip}:{port} fail while {} holds that address: run \
+             `router-hosts dns connect --apply --zone {} --listen 0.0.0.0:{port}` there",
+            node.name,
+            zones.join(" --zone ")
+        ))
+    })
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_machine_gets_a_warning_if_only_others_listen_at_its_virtual_ip() {
+        let node = |address: &str| {
+            let vip = pb::VirtualAddress {
+                address: "10.0.0.53".into(),
+                ..pb::VirtualAddress::default()
+            };
+            NodeStatus {
+                dns: Some(DnsPort {
+                    zones: vec!["lan".into()],
+                    listening: vec![address.into()],
+                    ..DnsPort::default()
+                }),
+                vips: vec![vip.into()],
+                ..NodeStatus::default()
+            }
+        };
+        for (addresses, warnings) in [
+            (["0.0.0.0:5300", "0.0.0.0:5300"], 0),
+            (["10.0.0.1:5300", "127.0.0.1:5300"], 0),
+            (["0.0.0.0:5300", "127.0.0.1:5300"], 1),
+        ] {
+            assert_eq!(closed_at_vip(&addresses.map(node)).count(), warnings);
+        }
+    }
 
     #[test]
     fn the_zones_matter_without_a_servers_file_or_for_other_machines() {

@@ -164,6 +164,7 @@ impl Status {
             .flat_map(|node| problems(node, self))
             .map(|(name, problem)| format!("{name}: {problem}\n"))
             .chain(super::dns_port::different_zones(&self.nodes).map(|line| line + "\n"))
+            .chain(super::dns_port::closed_at_vip(&self.nodes).map(|line| line + "\n"))
             .chain(
                 self.routers
                     .iter()

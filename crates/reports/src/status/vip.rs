@@ -37,6 +37,11 @@ pub struct Vip {
 }
 
 impl Vip {
+    /// Whether the machine passes all tests for the rank, including that of its node.
+    pub fn has_full_rank(&self) -> bool {
+        self.rank.is_some_and(|rank| rank >= FULL.into())
+    }
+
     /// Adds what the reports of all machines show about that of the node `id`.
     pub(super) fn judged(self, id: u64, judgement: &Judgement<'_>) -> Self {
         let member = judgement.member(&self.address, id);

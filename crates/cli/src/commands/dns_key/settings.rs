@@ -3,6 +3,8 @@
 //! ACME clients get a voter as their resolver, and must not look for the authoritative servers: the NS record of a zone is
 //! `localhost.`, and dnsmasq does not forward the query for it.
 
+use super::external_dns;
+use super::virtual_ip::VirtualIp;
 use crate::args::dns_key::Program;
 use hosts::Hostname;
 use hosts::trust::KeyName;
@@ -22,7 +24,11 @@ pub(super) struct Servers {
     /// The DNS ports of the voters that serve the domain of the key: those on the LAN, if there are any.
     pub(super) addresses: Vec<SocketAddr>,
     /// The zones that overlap the domain, without final dots; the root is empty.
-    zones: BTreeSet<String>,
+    pub(super) zones: BTreeSet<String>,
+    /// The best virtual IP, even if it is not usable.
+    pub(super) vip: Option<VirtualIp>,
+    /// The keys to which external-dns may have to leave a zone. The status does not have them.
+    pub(super) valid_keys: Vec<KeyName>,
     /// Why the settings may not work.
     pub(super) warning: Option<String>,
 }
@@ -60,6 +66,10 @@ impl Servers {
             zones.insert(key.domain().to_owned());
         }
         Self {
+            vip: on_lan
+                .first()
+                .and_then(|voter| VirtualIp::best(status, &zones, *voter)),
+            valid_keys: Vec::new(),
             addresses: if on_lan.is_empty() { local } else { on_lan },
             zones,
             warning,
@@ -68,7 +78,7 @@ impl Servers {
 
     /// The settings of `program` for the key `name`, whose secret is in base64.
     pub(super) fn settings(&self, program: Program, name: &KeyName, secret: &str) -> String {
-        let server = self.first();
+        let server = self.best();
         let (ip, port) = (server.ip(), server.port());
         // Traefik contains lego. With the default TTL, a cache would answer a second challenge with the first one.
         let lego = format!(
@@ -80,7 +90,7 @@ impl Servers {
                 "# For nsupdate -k FILE. Begin its input with: server {ip} {port}\n\
                  key \"{name}\" {{\n  algorithm {ALGORITHM};\n  secret \"{secret}\";\n}};\n"
             ),
-            Program::ExternalDns => self.external_dns(name, secret),
+            Program::ExternalDns => external_dns::flags(self, name, secret),
             // Over UDP, the provider repeats a late update without its signature.
             Program::Terraform => format!(
                 "provider \"dns\" {{\n  update {{\n    \
@@ -152,42 +162,25 @@ impl Servers {
         }
     }
 
+    /// The server for a program that takes only one.
+    pub(super) fn best(&self) -> SocketAddr {
+        self.usable_vip()
+            .map_or_else(|| self.first(), |vip| vip.address)
+    }
+
+    /// The virtual IP, if it accepts updates. Several voters are better than one that has it alone.
+    pub(super) fn usable_vip(&self) -> Option<&VirtualIp> {
+        let vip = self.vip.as_ref();
+        vip.filter(|vip| vip.accepts_updates() && (vip.machines > 1 || self.addresses.len() == 1))
+    }
+
     fn first(&self) -> SocketAddr {
         self.addresses.first().copied().unwrap_or(DEFAULT_SERVER)
     }
 
     /// The first server, and the others.
-    fn all(&self) -> impl Iterator<Item = SocketAddr> {
+    pub(super) fn all(&self) -> impl Iterator<Item = SocketAddr> {
         std::iter::once(self.first()).chain(self.addresses.iter().skip(1).copied())
-    }
-
-    fn external_dns(&self, name: &KeyName, secret: &str) -> String {
-        // It has one port for all hosts.
-        let port = self.first().port();
-        let hosts = self.all().filter(|server| server.port() == port);
-        let hosts: Vec<_> = hosts.collect();
-        // After a failure it skips the host that has worked. Of two hosts, it would return to the dead one.
-        let copies = if hosts.len() == 2 { 2 } else { 1 };
-        let mut flags = vec!["provider=rfc2136".to_owned(), "policy=sync".to_owned()];
-        for host in hosts {
-            flags.extend(vec![format!("rfc2136-host={}", host.ip()); copies]);
-        }
-        flags.push(format!("rfc2136-port={port}"));
-        let zones = self.zones.iter();
-        let zones = zones.filter(|zone| !zone.is_empty() && !is_reverse(zone));
-        flags.extend(zones.map(|zone| format!("rfc2136-zone={zone}")));
-        // One name outside the domain would fail its whole batch.
-        let domain = Some(name.domain()).filter(|domain| !domain.is_empty());
-        flags.extend(domain.map(|domain| format!("domain-filter={domain}")));
-        flags.extend([
-            // The name that all versions know.
-            "rfc2136-tsig-axfr".to_owned(),
-            format!("rfc2136-tsig-keyname={name}"),
-            format!("rfc2136-tsig-secret-alg={ALGORITHM}"),
-            format!("rfc2136-tsig-secret={secret}"),
-            "txt-wildcard-replacement=any".to_owned(),
-        ]);
-        flags.iter().map(|flag| format!("--{flag}\n")).collect()
     }
 
     fn kea(&self, name: &KeyName, secret_field: &str, secret: &str) -> String {
@@ -291,18 +284,6 @@ mod tests {
         };
         let name = "key.lan".parse().unwrap();
         Servers::of(&status, &name).settings(program, &name, "c2VjcmV0")
-    }
-
-    #[test]
-    fn external_dns_gets_the_flags_of_all_versions_and_each_of_two_voters_twice() {
-        for (voters, expected) in [(1, "1"), (2, "1122"), (3, "123")] {
-            let text = settings(Program::ExternalDns, voters);
-            let flags: Vec<_> = text.lines().collect();
-            let hosts = flags.iter();
-            let hosts = hosts.filter_map(|flag| flag.strip_prefix("--rfc2136-host=10.0.0."));
-            assert_eq!(hosts.collect::<String>(), expected);
-            assert!(flags.contains(&"--policy=sync") && flags.contains(&"--rfc2136-tsig-axfr"));
-        }
     }
 
     #[test]
