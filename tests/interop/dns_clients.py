@@ -13,6 +13,7 @@ import sys
 import tempfile
 import time
 from contextlib import contextmanager
+from functools import partial
 from pathlib import Path
 from types import SimpleNamespace
 
@@ -23,6 +24,7 @@ import dns.tsig
 import dns.update
 import dns.zone
 from certbot_dns_rfc2136._internal.dns_rfc2136 import Authenticator
+from external_dns import ExternalDns
 
 MANUAL = (Path(__file__).parents[2] / "docs/use/dynamic-dns.md").read_text()
 NODES = {"n1": "127.0.0.11", "n2": "127.0.0.12", "n3": "127.0.0.13"}
@@ -60,15 +62,15 @@ def wait_for(what, condition):
         time.sleep(0.02)
 
 
+def answer(server, name, kind):
+    reply = dns.query.tcp(dns.message.make_query(name, kind), server, timeout=10, port=PORT)
+    return sorted(str(data) for records in reply.answer for data in records)
+
+
 def resolves(name, kind, *expected):
     """Waits until all nodes give this answer."""
-
-    def answer(server):
-        reply = dns.query.tcp(dns.message.make_query(name, kind), server, timeout=10, port=PORT)
-        return sorted(str(data) for records in reply.answer for data in records)
-
     expected = sorted(data for data in expected if data)
-    wait_for(f"{name} {kind} is {expected}", lambda: all(answer(one) == expected for one in NODES.values()))
+    wait_for(f"{name} {kind} is {expected}", lambda: all(answer(one, name, kind) == expected for one in NODES.values()))
 
 
 def revision():
@@ -248,46 +250,55 @@ def kea():
         yield apply
 
 
-def synchronise(server, zone, key, wanted, is_own, batch):
-    """Transfers a zone, and sends the difference between its own records and the wanted ones, without prerequisites."""
+def synchronise(server, zone, key, wanted):
+    """Transfers a zone, and sends the difference between its records and the wanted ones, without prerequisites."""
     messages = dns.query.xfr(server, zone, port=PORT, keyring=key, relativize=False, timeout=10)
     records = dns.zone.from_xfr(messages, relativize=False).iterate_rdatas()
     found = {(str(name), ttl, data.rdtype.name, str(data)) for name, ttl, data in records}
-    found = {record for record in found if is_own(record)}
+    found = {record for record in found if record[2] != "SOA"}
     changes = [(False, record) for record in sorted(found - wanted)] + [(True, one) for one in sorted(wanted - found)]
     if any(kind == "NS" for _, (_, _, kind, _) in changes):
         # DNSControl does not leave a zone without an NS record for a moment.
         temporary = (zone, 3600, "NS", "dnscontrol.invalid.")
         changes = [(True, temporary), *changes, (False, temporary)]
-    for start in range(0, len(changes), batch):
-        update = dns.update.Update(zone, keyring=key)
-        for is_added, (name, ttl, kind, data) in changes[start : start + batch]:
-            if is_added:
-                update.add(name, ttl, kind, data)
-            else:
-                update.delete(name, kind, data)
+    update = dns.update.Update(zone, keyring=key)
+    for is_added, (name, ttl, kind, data) in changes:
+        if is_added:
+            update.add(name, ttl, kind, data)
+        else:
+            update.delete(name, kind, data)
+    if changes:
         assert dns.query.tcp(update, server, timeout=10, port=PORT).rcode() == dns.rcode.NOERROR
 
 
 @contextmanager
 def external_dns():
-    """Only its messages: batches of 50, TTL 0, an owner record for each name, and a transfer of several messages."""
-    lines = [line.partition("=") for line in settings("external-dns").splitlines()]
-    flags = {flag.removeprefix("--"): value for flag, _, value in reversed(lines)}
-    key = dns.tsig.Key(*(flags[f"rfc2136-tsig-{part}"] for part in ["keyname", "secret", "secret-alg"]))
-    assert int(flags["rfc2136-port"]) == PORT
-    owner = '"heritage=external-dns,external-dns/owner=default"'
+    """Its stand-in, with several batches and a transfer of several messages. At the end, each voter dies and hangs in turn."""
+    for zone in ["lab.lan", "control.lan"]:
+        run("router-hosts", "dns", "key", "create", f"other.{zone}")
+    client = ExternalDns(settings("external-dns"))
+    names = [f"web{number}.k8s.lan" for number in range(250)] + ["*.k8s.lan", "gitlab.lan", "git.lab.lan"]
 
     def apply(address):
-        labels = [f"web{number}" for number in range(250)] + ["*"] if address else []
-        wanted = {(f"{label}.k8s.lan.", 0, "A", address) for label in labels}
-        labels = [label.replace("*", flags["txt-wildcard-replacement"]) for label in labels]
-        wanted |= {(f"a-{label}.k8s.lan.", 0, "TXT", owner) for label in labels}
-        synchronise(flags["rfc2136-host"], "lan.", key, wanted, lambda record: ".k8s." in record[0], 50)
-        resolves("web249.k8s.lan", "A", address)
-        resolves("other.k8s.lan", "A", address)
+        assert client.run_round(dict.fromkeys(names, address) if address else {})
+        for name in ["web249.k8s.lan", "other.k8s.lan", "gitlab.lan"]:
+            resolves(name, "A", address)
+        resolves("git.lab.lan", "A")
+
+    def is_applied(address, server):
+        client.run_round({"gitlab.lan": address})
+        return answer(server, "gitlab.lan", "A") == [address]
 
     yield apply
+
+    for node in NODES:
+        survivor = NODES["n2" if node == "n1" else "n1"]
+        for fault, address in [("kill", FIRST), ("pause", SECOND)]:
+            run("router-hosts", "chaos", fault, node)
+            wait_for(f"a change after `{fault} {node}`", partial(is_applied, address, survivor))
+            run("router-hosts", "chaos", "heal")
+            wait_for("the DNS ports", are_open)
+    run("router-hosts", "cluster", "transfer-leader", "n2")
 
 
 @contextmanager
@@ -300,7 +311,7 @@ def dnscontrol():
 
     def apply(address):
         wanted = {("mail.control.lan.", 300, "A", address), ("control.lan.", 300, "MX", "10 mail.control.lan.")}
-        synchronise(server, "control.lan.", key, wanted if address else set(), lambda one: one[2] != "SOA", 1000)
+        synchronise(server, "control.lan.", key, wanted if address else set())
         resolves("mail.control.lan", "A", address)
         resolves("control.lan", "NS", "localhost.")
 
@@ -312,12 +323,12 @@ def open_ports():
         with Path(os.environ["ROUTER_HOSTS_DEV"], node, "config.toml").open("a") as config:
             config.write(f'\n[dns]\nzones = {json.dumps(ZONES)}\nlisten = ["{address}:{PORT}"]\n')
         run("router-hosts", "chaos", "restart", node)
-
-    def are_open():
-        status = ask("cluster", "status")
-        return status["verdict"] == "healthy" and all(node.get("dns", {}).get("listening") for node in status["nodes"])
-
     wait_for("the DNS ports", are_open)
+
+
+def are_open():
+    status = ask("cluster", "status")
+    return status["verdict"] == "healthy" and all(node.get("dns", {}).get("listening") for node in status["nodes"])
 
 
 def main():
