@@ -9,6 +9,7 @@ pub(crate) mod backup;
 pub(crate) mod cert;
 pub(crate) mod cluster;
 pub(crate) mod dns_key;
+pub(crate) mod earlier_cli;
 pub(crate) mod edit;
 pub(crate) mod errors;
 pub(crate) mod failover;
@@ -175,6 +176,9 @@ pub(crate) enum Command {
     Dns(Dns),
     /// Check the node on this machine, by exit status
     Health(health::Health),
+    /// Only from [`earlier_cli::server_check`].
+    #[command(skip)]
+    Server(earlier_cli::ServerCheck),
     /// Show what the next failure would cost, and what to do
     #[command(after_help = DOCTOR_HELP)]
     Doctor,
@@ -196,7 +200,7 @@ pub(crate) enum Command {
     /// Manage REST API tokens
     #[command(subcommand, after_help = login::TOKEN_HELP)]
     Token(login::Token),
-    /// Show and revoke certificates
+    /// Show, renew and revoke certificates
     #[command(subcommand, after_help = "Example:\n  router-hosts cert show")]
     Cert(cert::Cert),
     /// Show and check the configuration; set the site or address of a node

@@ -28,6 +28,7 @@ mod record;
 mod router;
 #[cfg(feature = "node")]
 mod serve;
+mod server_check;
 mod session;
 mod snapshot;
 mod wait;
@@ -77,12 +78,12 @@ pub(crate) fn run(Cli { global, command }: Cli) -> ExitCode {
         }),
         Command::Host(command) => with_client(&global, is_read, async |client, output| {
             host::run(*command, client, output).await?;
-            output.warn(&format_warning);
+            export_format::warn(format_warning, output);
             Ok(())
         }),
         Command::Record(command) => with_client(&global, is_read, async |client, output| {
             record::run(*command, client, output).await?;
-            output.warn(&format_warning);
+            export_format::warn(format_warning, output);
             Ok(())
         }),
         Command::Lease(command) => with_client(&global, is_read, async |client, output| {
@@ -98,7 +99,7 @@ pub(crate) fn run(Cli { global, command }: Cli) -> ExitCode {
         }),
         Command::Export(arguments) => with_client(&global, is_read, async |client, output| {
             host::export::all(arguments, client, output).await?;
-            output.warn(&format_warning);
+            export_format::warn(format_warning, output);
             Ok(())
         }),
         Command::Apply(arguments) => match &arguments.file {
@@ -150,6 +151,11 @@ pub(crate) fn run(Cli { global, command }: Cli) -> ExitCode {
                 cert::list(client, &output.wide(all)).await
             })
         }
+        Command::Cert(Cert::Renew { client: expected }) => {
+            with_client(&global, is_read, async |client, output| {
+                cert::renew(expected, client, output).await
+            })
+        }
         Command::Cert(Cert::Revoke { who }) => {
             with_client(&global, is_read, async |client, output| {
                 cert::revoke(who, client, output).await
@@ -162,6 +168,9 @@ pub(crate) fn run(Cli { global, command }: Cli) -> ExitCode {
         Command::Vip(Vip::Change(command)) => own_node::vip::change(command, &global),
         #[cfg(feature = "node")]
         Command::Vip(Vip::Keepalived(command)) => own_node::vip::keepalived(command, &global),
+        Command::Server(check) => with_client(&global, is_read, async |client, _| {
+            server_check::run(check, client).await
+        }),
         Command::Health(args) => {
             log(&global);
             let output = output_without_settings(&global);

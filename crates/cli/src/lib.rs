@@ -9,7 +9,7 @@ mod output;
 mod placeholder;
 mod refused_session;
 
-use args::{Cli, errors};
+use args::{Cli, earlier_cli, errors};
 use clap::{ColorChoice, CommandFactory as _, FromArgMatches as _};
 use reports::failure::{Exit, Failure};
 use std::ffi::OsString;
@@ -51,18 +51,32 @@ pub fn usage_error(arguments: &[OsString]) -> Option<Failure> {
     is_invalid.then(|| errors::failure(error, &Cli::command(), &arguments))
 }
 
-/// As [`parse`], with hidden aliases and the word `help` as commands. An error has the arguments that it is about.
+/// As [`parse`], with hidden aliases, the lines of the earlier CLI, and the word `help` as a command.
+/// An error has the arguments that it is about.
 fn parse_or_help(
     definition: impl Fn() -> clap::Command,
     arguments: &[OsString],
 ) -> Result<Cli, (clap::Error, Vec<OsString>)> {
     let expanded = args::hidden_aliases::expanded(arguments);
     let arguments = expanded.as_slice();
-    parse(definition(), arguments).map_err(|error| {
-        let line = errors::with_help_flag(&definition(), arguments);
-        let help = line.and_then(|line| Some((parse(definition(), &line).err()?, line)));
-        help.unwrap_or_else(|| (error, arguments.to_vec()))
-    })
+    let error = match parse(definition(), arguments) {
+        Ok(cli) => return Ok(cli),
+        Err(error) => error,
+    };
+
+    if let Some(cli) = earlier_cli::server_check(arguments) {
+        return Ok(cli);
+    }
+    if let Some(line) = earlier_cli::translated(&definition(), arguments) {
+        let cli = parse(definition(), &line).map_err(|error| (error, line))?;
+        // This check needs the words in the order in which they were typed.
+        errors::check_new_host(&cli, arguments).map_err(|error| (error, arguments.to_vec()))?;
+        return Ok(cli);
+    }
+
+    let line = errors::with_help_flag(&definition(), arguments);
+    let help = line.and_then(|line| Some((parse(definition(), &line).err()?, line)));
+    Err(help.unwrap_or_else(|| (error, arguments.to_vec())))
 }
 
 fn parse(mut definition: clap::Command, arguments: &[OsString]) -> Result<Cli, clap::Error> {

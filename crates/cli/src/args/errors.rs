@@ -3,7 +3,7 @@
 use super::help::{self, Length};
 use super::host::Host;
 use super::session::Session;
-use super::{Cli, Command, tips};
+use super::{Cli, Command, earlier_cli, tips};
 use clap::ValueEnum as _;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use client::choices::Wait;
@@ -17,10 +17,6 @@ use std::process::ExitCode;
 
 /// Longer than any message about arguments of a usual length.
 const MESSAGE_BYTES_MAX: usize = 2000;
-
-/// For the command of the earlier single server.
-const SERVER: &str = "use `router-hosts serve`, with the configuration that `router-hosts cluster init` writes; \
-                      see docs/reference/earlier-clients.md";
 
 /// Prints the error, or the requested help, and returns the exit status.
 pub(crate) fn report(
@@ -82,6 +78,7 @@ pub(crate) fn failure(
     if hint.is_some() {
         // These are guesses from the spelling.
         error.remove(ContextKind::SuggestedSubcommand);
+        error.remove(ContextKind::SuggestedArg);
         error.remove(ContextKind::Suggested);
     }
     let is_help = is_help(&error);
@@ -122,15 +119,15 @@ fn hint(error: &clap::Error, definition: &clap::Command, arguments: &[OsString])
     if let Some(state) = wait_without_equals(arguments) {
         return Some(format!("write it as --wait={state}"));
     }
+    if let Some(advice) = earlier_cli::hint(definition, arguments) {
+        return Some(advice);
+    }
     let words = arguments.iter().skip(1);
     let words: Vec<_> = words.filter_map(|word| word.to_str()).collect();
     let invalid = |kind| error.get(kind).map(ToString::to_string);
     match error.kind() {
         ErrorKind::InvalidSubcommand => {
             let unknown = invalid(ContextKind::InvalidSubcommand)?;
-            if unknown == "server" {
-                return Some(SERVER.to_owned());
-            }
             let form = tips::right_form(definition, &words, &unknown)?;
             Some(format!("use `{form}`"))
         }

@@ -26,7 +26,7 @@ fn invalid_values_are_usage_errors() {
         "host add --ip 10.0.0.7 --hostname *.lan",
         "host add --ip 10.0.0.7 --hostname nas.lan --tag a*b",
         "host get 10.0.0.7",
-        "host list --limit 0",
+        "host list --limit=-1",
         "host list --offset -1",
         "host list --timeout soon",
         "host list --timeout 0s",

@@ -3,21 +3,30 @@
 use crate::args::Command;
 use crate::args::host::{ExportKind, FileKind, Host};
 use crate::args::record::{Record, RecordFile};
-use client::output::Format;
+use client::output::{Format, Output, to_stderr};
 use hosts_formats::FileFormat;
 use reports::failure::escaped;
+use reports::user_command;
 use std::path::Path;
 
+/// The warning about such an export.
+pub(super) struct Mismatch {
+    text: String,
+    /// The earlier CLI wrote the suggested format for this line, so a backup script may lose tags.
+    is_earlier_line: bool,
+}
+
 /// The warning for `command`, if it is such an export. `flag` is the value of `-f`.
-pub(super) fn mismatch(command: &Command, flag: Option<Format>) -> Option<String> {
+pub(super) fn mismatch(command: &Command, flag: Option<Format>) -> Option<Mismatch> {
     let (written, file) = written(command)?;
-    // With a file, `-f` is the format of the report about that file.
-    let (cause, suggested) = match file.filter(|path| *path != Path::new("-")) {
-        Some(path) => (
-            escaped(&path.display().to_string()),
-            Syntax::of_suffix(path)?,
-        ),
-        None => match flag? {
+    let is_earlier_line =
+        matches!(command, Command::Host(host) if matches!(**host, Host::Export { to: None, .. }));
+    let file = file.filter(|path| *path != Path::new("-"));
+    let (cause, suggested) = match (file, file.and_then(Syntax::of_suffix)) {
+        (Some(path), Some(syntax)) => (escaped(&path.display().to_string()), syntax),
+        // With a file, `-f` is the format of the report about that file.
+        (Some(_), None) if !is_earlier_line => return None,
+        _ => match flag? {
             Format::Json => ("-f".to_owned(), Syntax::Json),
             Format::Csv => ("-f".to_owned(), Syntax::Csv),
             Format::Table => return None,
@@ -26,12 +35,32 @@ pub(super) fn mismatch(command: &Command, flag: Option<Format>) -> Option<String
     if suggested == written {
         return None;
     }
-    Some(format!(
+    let text = format!(
         "the export is {}, although {cause} suggests {}: for that, use {}",
         written.name(),
         suggested.name(),
         suggested.how_to_export()
-    ))
+    );
+    Some(Mismatch {
+        text,
+        is_earlier_line,
+    })
+}
+
+/// Prints the warning; for a line of the earlier CLI also with `--quiet`.
+pub(super) fn warn(mismatch: Option<Mismatch>, output: &Output) {
+    let Some(Mismatch {
+        text,
+        is_earlier_line,
+    }) = mismatch
+    else {
+        return;
+    };
+    if is_earlier_line {
+        to_stderr(&user_command::in_message(format!("warning: {text}\n")));
+    } else {
+        output.warn([text]);
+    }
 }
 
 fn written(command: &Command) -> Option<(Syntax, Option<&Path>)> {

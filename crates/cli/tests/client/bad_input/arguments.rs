@@ -19,7 +19,7 @@ pub(super) const ARGUMENTS: &[(&str, i32, &str)] = &[
         2,
         "it is empty",
     ),
-    ("snapshot list --limit 0", 2, "0 is not in 1..="),
+    ("snapshot list --limit=-1", 2, "-1 is not in 1..="),
     ("snapshot list --limit -1", 2, "unexpected argument '-1'"),
     ("snapshot list --offset=-1", 2, "-1 is not in 0..="),
     (
@@ -32,7 +32,7 @@ pub(super) const ARGUMENTS: &[(&str, i32, &str)] = &[
         2,
         "a value is required for '--name",
     ),
-    ("snapshot create --name={empty}", 2, "it is empty"),
+    ("snapshot show {empty}", 2, "it is empty"),
     (
         "snapshot rollback 01JD8Q3Z5V7N0W6T4R2M9K1XAE --dry-run --wait",
         2,
@@ -303,7 +303,7 @@ pub(super) const ARGUMENTS: &[(&str, i32, &str)] = &[
         2,
         "a similar argument exists: '--missing-ok'",
     ),
-    ("host list --limit 0", 2, "0 is not in 1.."),
+    ("host list --limit=-1", 2, "-1 is not in 1.."),
     ("host list --limit -1", 2, "unexpected argument '-1'"),
     ("host list --limit 3000000000", 2, "--limit"),
     ("host list --limit many", 2, "invalid digit"),

@@ -249,21 +249,24 @@ impl HostsService for Service {
         &self,
         _: Request<v1::LivenessRequest>,
     ) -> Result<Response<v1::LivenessResponse>, Status> {
-        Err(Status::unimplemented("no client calls it yet"))
+        Ok(Response::new(v1::LivenessResponse { alive: true }))
     }
 
     async fn readiness(
         &self,
         _: Request<v1::ReadinessRequest>,
     ) -> Result<Response<v1::ReadinessResponse>, Status> {
-        Err(Status::unimplemented("no client calls it yet"))
+        Ok(Response::new(v1::ReadinessResponse {
+            ready: false,
+            reason: "no leader".to_owned(),
+        }))
     }
 
     async fn health(
         &self,
         _: Request<v1::HealthRequest>,
     ) -> Result<Response<v1::HealthResponse>, Status> {
-        Err(Status::unimplemented("no client calls it yet"))
+        Ok(Response::new(v1::HealthResponse::default()))
     }
 }
 
