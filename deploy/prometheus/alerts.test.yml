@@ -110,7 +110,7 @@ tests:
         alertname: RouterHostsCertificateEnds
         exp_alerts:
           - exp_labels: { severity: warning, instance: attic, which: node }
-            exp_annotations: { summary: "The certificate of attic expires in less than 14 days" }
+            exp_annotations: { summary: "The certificate of attic expires in less than 30 days" }
       - eval_time: 30m
         alertname: RouterHostsSlowDisk
         exp_alerts:

@@ -74,10 +74,10 @@ groups:
         annotations:
           summary: "The clock of {{ $labels.node }} differs from another one by more than 5 minutes"
       - alert: RouterHostsCertificateEnds
-        expr: router_hosts_certificate_end_timestamp_seconds - time() < 14 * 24 * 3600
+        expr: router_hosts_certificate_end_timestamp_seconds - time() < 30 * 24 * 3600
         labels: { severity: warning }
         annotations:
-          summary: "The certificate of {{ $labels.instance }} expires in less than 14 days"
+          summary: "The certificate of {{ $labels.instance }} expires in less than 30 days"
       - alert: RouterHostsSlowDisk
         expr: histogram_quantile(0.99, rate(router_hosts_flush_seconds_bucket[10m])) > 0.5
         for: 10m

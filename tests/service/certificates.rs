@@ -11,7 +11,7 @@ use identity::x509::Certificate;
 use membership::join::AuthorityKeys;
 use node_config::Environment;
 use proto::certificates::certificate_service_client::CertificateServiceClient;
-use proto::certificates::{RenewRequest, RevokeRequest};
+use proto::certificates::{DiscoverRequest, RenewRequest, RevokeRequest};
 use proto::cluster::StatusRequest;
 use proto::history::WatchChangesRequest;
 use proto::history::history_service_client::HistoryServiceClient;
@@ -314,6 +314,46 @@ async fn a_node_uses_its_new_certificate_when_it_is_told_to() {
     // The connection of these calls stays open.
     until(async || ends().await > before).await;
     added(&mut cluster.editor(1), "10.0.0.7", "nas.lan").await;
+    cluster.end().await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_status_names_an_ending_certificate_until_it_is_replaced_at_any_node_or_revoked() {
+    let mut cluster = Cluster::of(3).await;
+    let call = async |cluster: &Cluster, to, name, days: u64| {
+        let valid = Duration::from_hours(24 * days);
+        let issued = cluster
+            .authority
+            .issue_client(Role::Viewer, name, cluster.created, valid);
+        let channel = cluster.channel_with(to, Some(&issued.unwrap()));
+        CertificateServiceClient::new(channel)
+            .discover(DiscoverRequest {})
+            .await
+            .unwrap();
+    };
+    let named = async |cluster: &Cluster| -> Vec<String> {
+        let problems = cluster.status(3).await.overview.unwrap().problems;
+        let ending = problems
+            .into_iter()
+            .filter(|problem| problem.code == "CLIENT_CERTIFICATE_ENDS");
+        ending
+            .map(|problem| problem.subject.unwrap().name)
+            .collect()
+    };
+    for (name, days) in [(GONE, 28), ("sink", 29), ("other", 31)] {
+        call(&cluster, 1, name, days).await;
+    }
+    cluster.stop(1).await.unwrap();
+    cluster.start(1);
+    cluster.until_ready(1).await;
+    until(async || named(&cluster).await == ["viewer:gone", "viewer:sink"]).await;
+
+    call(&cluster, 2, "sink", 400).await;
+    until(async || named(&cluster).await == ["viewer:gone"]).await;
+    revoke(&cluster, cluster.leader().await, "viewer:gone")
+        .await
+        .unwrap();
+    until(async || named(&cluster).await.is_empty()).await;
     cluster.end().await;
 }
 

@@ -83,6 +83,30 @@ fn nsupdate_changes_only_the_names_of_its_key_through_a_follower() {
     assert_eq!(dig(&["+short", "app.lan"]), "10.0.0.2\n");
     assert_has(&admin.run(&["log"]).stdout, "tsig.laptop.lan");
 
+    // An alias takes the host from its key. Updates of other names do not end that problem.
+    let status = || admin.line("status -f json").stdout;
+    let aliased = admin.line("host update app.lan --add-alias www.lan -f table");
+    assert_has(&aliased.stderr, "laptop.lan can no longer change it");
+    for _ in 0..3 {
+        assert_has(
+            &update("prereq nxdomain nas.lan\nupdate delete b.lan"),
+            "YXDOMAIN",
+        );
+        assert!(!status().contains("KEY_REFUSED"));
+        assert_has(&update(&replace("10.0.0.3")), "REFUSED");
+        assert_eq!(update("update delete b.lan"), "");
+    }
+    assert_has(&status(), "because app.lan has a host with an alias");
+    admin
+        .line("host update app.lan --remove-alias www.lan")
+        .json();
+    wait_for("the end of the problem", || {
+        let status = status();
+        (!status.contains("KEY_REFUSED"))
+            .then_some(())
+            .ok_or(status)
+    });
+
     // With its signature, the answer is too long for UDP. The transfer has several messages.
     let text = |name, len| format!("update add {name}.lan 5 TXT {0} {0}\n", "x".repeat(len));
     let texts: String = (0..40).map(|number| text(number, 220)).collect();

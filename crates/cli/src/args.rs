@@ -38,7 +38,7 @@ use host::Host;
 use snapshot::Snapshot;
 use std::path::PathBuf;
 
-/// Replicated host names for routers: DNS, failover, DHCP names, a page and an API.
+/// Highly available local DNS for home and small-site networks.
 #[derive(Parser, Debug)]
 #[command(
     name = "router-hosts",

@@ -14,7 +14,7 @@ pub(crate) use stream::{NodeStream, TlsOutcome, tls_error};
 
 use super::endpoint::Endpoint;
 use super::learned::Learned;
-use hosts::{Sha256, Timestamp};
+use hosts::{Actor, Sha256, Timestamp};
 use identity::InvalidCertificate;
 use identity::clock::{Clock, SystemClock};
 use identity::pem_files::{FILE_BYTES_MAX, PemFileError, read_certificates, read_key};
@@ -56,6 +56,8 @@ pub struct Authority {
     pub not_before: Timestamp,
     /// End of its validity.
     pub not_after: Timestamp,
+    /// Whether its path length is 0.
+    pub forbids_intermediates: bool,
 }
 
 /// The client certificate.
@@ -314,6 +316,7 @@ impl Authority {
             fingerprint: Sha256::of(certificate),
             not_before: parsed.not_before,
             not_after: parsed.not_after,
+            forbids_intermediates: parsed.forbids_intermediates,
         }
     }
 }
@@ -334,6 +337,11 @@ impl OwnCertificate {
             not_after: certificate.not_after,
             chain: chain.to_vec(),
         })
+    }
+
+    /// Its role and name; `None` if it has no identity.
+    pub(crate) fn actor(&self) -> Option<Actor> {
+        Some(Caller::of(&self.parsed()?).ok()?.actor())
     }
 
     /// Whether the cluster has issued it, and renews it.

@@ -59,8 +59,10 @@ pub struct Connection {
     pub chain: Arc<[CertificateDer<'static>]>,
     /// The hash of the public key in the certificate; `None` for a caller with a password or a token.
     pub key: Option<Sha256>,
-    /// The end of the certificate, if the cluster has issued it.
-    pub issued_until: Option<hosts::Timestamp>,
+    /// The end of the certificate.
+    pub valid_until: Option<hosts::Timestamp>,
+    /// Whether the cluster has issued the certificate.
+    pub is_issued: bool,
     /// The remote address.
     pub remote: SocketAddr,
     /// Tells which identities are revoked, also of clients whose calls a node forwards.
@@ -247,11 +249,11 @@ fn member(
     let revoked_later = RevokedLater::default();
     let closing = revoked_later.closing(&caller.principal, revoked);
     let parsed = Certificate::parse(&certificate).ok();
-    let issued = parsed.filter(|parsed| parsed.is_renewable);
     Ok(Accepted {
         stream: RevocableStream::new(stream, closing),
         connection: Connection {
-            issued_until: issued.map(|issued| issued.not_after),
+            valid_until: parsed.as_ref().map(|parsed| parsed.not_after),
+            is_issued: parsed.is_some_and(|parsed| parsed.is_renewable),
             caller: Arc::new(caller),
             certificate: Some(Arc::new(certificate)),
             chain,

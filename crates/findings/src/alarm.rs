@@ -73,6 +73,10 @@ pub enum AlarmKind {
     Vip,
     /// A router is wrong or silent, or no node looks after it.
     Router,
+    /// The certificate of a client has expired, or expires soon.
+    ClientCertificate,
+    /// The updates of a DNS key are refused again and again.
+    KeyRefused,
 }
 
 impl AlarmKind {
@@ -99,6 +103,8 @@ impl AlarmKind {
             Self::BackupMissing => "BACKUP_MISSING",
             Self::Vip => "VIP",
             Self::Router => "ROUTER",
+            Self::ClientCertificate => "CLIENT_CERTIFICATE",
+            Self::KeyRefused => "KEY_REFUSED",
         }
     }
 
@@ -126,6 +132,8 @@ impl AlarmKind {
             BackupMissing,
             Vip,
             Router,
+            ClientCertificate,
+            KeyRefused,
         ];
         all.into_iter().find(|kind| kind.as_str() == text)
     }

@@ -207,7 +207,7 @@ codes! {
     }
     "Machines, clocks and data" {
         CertificateEnds "CERTIFICATE_ENDS" Other
-            "A certificate expires within 14 days, or has expired."
+            "The certificate of a node expires within 30 days, or has expired."
             "When the certificate has expired, this machine gets no more changes."
         Suspended "SUSPENDED" Majority
             "The hosts exceed the memory of a node, so the node has not loaded them."
@@ -413,6 +413,14 @@ codes! {
         DestinationFails "DESTINATION_FAILS" Other
             "No node can send to a destination of alarms."
             "Devices notice nothing, but alarms do not arrive."
+    }
+    "Clients and DNS keys" {
+        ClientCertificateEnds "CLIENT_CERTIFICATE_ENDS" Other
+            "A client uses a certificate that expires within 30 days, or has expired."
+            "When the certificate has expired, the names that this client writes or copies go out of date."
+        KeyRefused "KEY_REFUSED" Other
+            "A node has refused three or more recent dynamic updates of a valid DNS key."
+            "Devices get the old answers for all names in these updates."
     }
     "Routers and reservations" {
         AnnouncedDnsWrong "ANNOUNCED_DNS_WRONG" Other

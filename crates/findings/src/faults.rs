@@ -3,6 +3,7 @@
 //! `describe` gets the name of the subject. Where a topic has several kinds of subjects, a variant says which it has.
 
 pub mod announced;
+pub mod clients;
 pub mod failover;
 pub mod files;
 pub mod lan;
@@ -60,6 +61,7 @@ topics! {
     VipMachine vip_machine::VipMachineFault,
     Site sites::SiteFault,
     Setting settings::SettingFault,
+    Client clients::ClientFault,
     Router routers::RouterFault,
     Reservation reservations::ReservationFault,
     Failover failover::FailoverFault,

@@ -29,6 +29,10 @@ pub enum SubjectKind {
     Router,
     /// A destination of alarms.
     Destination,
+    /// A client, by the role and the name in its certificate.
+    Client,
+    /// A DNS key.
+    Key,
 }
 
 impl Subject {
@@ -75,13 +79,25 @@ impl SubjectKind {
             Self::Site => "site",
             Self::Router => "router",
             Self::Destination => "destination",
+            Self::Client => "client",
+            Self::Key => "key",
         }
     }
 
     /// The kind with this [`Self::as_str`]; `None` for a kind of a later version.
     pub fn parse(text: &str) -> Option<Self> {
         use SubjectKind::*;
-        let all = [Cluster, Node, Address, Name, Site, Router, Destination];
+        let all = [
+            Cluster,
+            Node,
+            Address,
+            Name,
+            Site,
+            Router,
+            Destination,
+            Client,
+            Key,
+        ];
         all.into_iter().find(|kind| kind.as_str() == text)
     }
 }

@@ -6,6 +6,7 @@
 mod code;
 mod failover;
 mod file;
+mod keys;
 mod owned;
 mod records;
 mod rows;
@@ -80,6 +81,7 @@ pub fn consequences(
     };
     let mut found = Consequences::default();
     owned::find(step, &mut found);
+    keys::find(step, &mut found);
     rows::find(step, &mut found);
     failover::find(step, &mut found);
     records::find(step, &mut found);

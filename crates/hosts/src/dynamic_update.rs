@@ -4,12 +4,14 @@
 //! Its change is the net difference of its operations, and only that needs ownership.
 
 mod decide;
+mod ownership;
 
 use std::collections::BTreeSet;
 
 use thiserror::Error;
 
 pub(crate) use self::decide::draft;
+pub use self::ownership::KeyObstacle;
 use crate::digest::CanonicalEncoder;
 use crate::projection::Projection;
 use crate::record::{Data, RecordName, RecordType, Ttl};
@@ -53,6 +55,16 @@ pub enum Operation {
     Delete(Hostname, Data),
     /// Deletes the rows of a set.
     DeleteSet(NameSet),
+}
+
+impl Operation {
+    /// The set that it changes.
+    fn set(&self) -> NameSet {
+        match self {
+            Self::Add(name, data, _) | Self::Delete(name, data) => NameSet::of(name, data),
+            Self::DeleteSet(set) => set.clone(),
+        }
+    }
 }
 
 /// Why an update is rejected.
@@ -137,6 +149,14 @@ impl NameUpdate {
             addresses: added.clone().filter_map(Data::address).collect(),
             adds_cname: added.map(Data::kind).any(|kind| kind == RecordType::CNAME),
         }
+    }
+
+    /// The sets of `name` that its operations change.
+    pub fn sets_at(&self, name: &RecordName) -> Vec<NameSet> {
+        let sets = self.operations.iter().map(Operation::set);
+        let mut sets: Vec<_> = sets.filter(|set| set.name == *name).collect();
+        sets.dedup();
+        sets
     }
 
     /// The number of its prerequisites and operations.

@@ -1,7 +1,9 @@
 //! The inputs of a node's status: the facts that never change, and what the parts of the node report.
 
 use crate::alarms::Seen;
+use crate::client_certificates::ClientCertificates;
 use crate::cluster_view::ClusterView;
+use crate::key_refusals::KeyRefusals;
 use crate::resolver::ResolverState;
 use crate::routers::Watched;
 use crate::watchers::Watchers;
@@ -90,6 +92,10 @@ pub struct StatusBoard {
     pub services: watch::Receiver<Option<Services>>,
     /// Hosts API: the clients that watch this node.
     pub sinks: Watchers,
+    /// Port: the certificates with which clients call this node.
+    pub client_certificates: Arc<ClientCertificates>,
+    /// DNS port: the refused updates of valid keys.
+    pub key_refusals: Arc<KeyRefusals>,
     /// Store: the sizes on this node's disk, and the duration of flushes.
     pub stats: StoreStats,
 }

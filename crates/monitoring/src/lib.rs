@@ -9,11 +9,13 @@
 pub mod alarms;
 mod board;
 pub mod change_log;
+pub mod client_certificates;
 pub mod cluster_status;
 pub mod cluster_view;
 pub mod dhcp_servers;
 mod events;
 pub mod http;
+pub mod key_refusals;
 mod leader_contact;
 pub mod limits;
 pub mod peer_monitor;

@@ -18,8 +18,8 @@ pub(crate) const SINKS_LISTED: usize = 50;
 /// The failing answers that a status lists.
 pub(crate) const FAILING_MAX: usize = 8;
 
-/// How long before its expiry a certificate appears in every status, 14 days: two weekends for the renewal.
-pub(crate) const CERTIFICATE_ENDS_SOON: Duration = Duration::from_secs(14 * 24 * 60 * 60);
+/// How long before its expiry a certificate appears in every status, 30 days: longer than a holiday.
+pub(crate) const CERTIFICATE_ENDS_SOON: Duration = Duration::from_secs(30 * 24 * 60 * 60);
 
 /// How long a problem must be over before its alarm ends, because a problem that returns within seconds is the same
 /// one. A hook or a destination with a shorter `after` uses that time.

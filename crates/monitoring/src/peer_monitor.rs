@@ -154,6 +154,10 @@ impl PeerMonitor {
         let mut survey = self.cluster.survey(nodes.collect());
         survey.confirmed = derive::reaching_majority(&survey);
         survey.starting = starting;
+        let applied = Arc::clone(&self.handles.applied.borrow());
+        let certificates = &self.cluster.board.client_certificates;
+        certificates.review(&survey.nodes, &applied.projection, survey.tls_time);
+
         let (survey, before) = (
             Arc::new(survey),
             self.alarms.borrow().clone().unwrap_or_default(),

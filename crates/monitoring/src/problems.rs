@@ -10,6 +10,7 @@
 
 mod better_names;
 mod certificates;
+mod clients;
 mod clocks;
 mod data;
 mod ends;

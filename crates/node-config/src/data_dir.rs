@@ -16,6 +16,7 @@
 //! | `TOLD` | hashes of the file that the hooks last ran for, and of the hooks | `publish::hooks` |
 //! | `ALARMS` | the alarms that hooks have reported as begun | `alarms::hook_task` |
 //! | `OBSERVED` | the gossip: delivered alarms and the last backup, as all nodes know them | `alarms` |
+//! | `CLIENTS` | the client certificates that are in use near their end | `monitoring::client_certificates` |
 //! | `REPLACED/` | the data of a former node while it joins again | `setup::leaving` |
 //! | `ALONE` | the own verdicts, while the node decides alone | `probes::alone` |
 //! | `SITE` | the site whose answers the secondaries of the DNS port have | `probes::alone` |
@@ -95,6 +96,9 @@ pub const REACHED: &str = "REACHED";
 /// Name of the file with the address that the machine has had.
 pub const ADDRESS: &str = "ADDRESS";
 
+/// Name of the file with the client certificates that are in use near their end.
+pub const CLIENTS: &str = "CLIENTS";
+
 /// Name of the file with the gossip.
 pub const GOSSIP: &str = "OBSERVED";
 
@@ -126,7 +130,7 @@ pub const REPLACED_ROWS: &str = "replaced-rows.hosts";
 pub const SSH: &str = "ssh";
 
 /// What a node deletes when it leaves its cluster. Saved hosts stay, and the directory may have files of others, too.
-pub const ENTRIES: [&str; 22] = [
+pub const ENTRIES: [&str; 23] = [
     REPLACED,
     MEMBER,
     "raft",
@@ -136,6 +140,7 @@ pub const ENTRIES: [&str; 22] = [
     "TOLD",
     ALARMS,
     GOSSIP,
+    CLIENTS,
     ALONE,
     SITE,
     REACHED,

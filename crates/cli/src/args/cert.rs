@@ -17,6 +17,13 @@ pub(crate) enum Cert {
         #[arg(long)]
         all: bool,
     },
+    /// Renew the certificate of a program that cannot do that itself
+    #[command(after_help = RENEW_HELP)]
+    Renew {
+        /// Fail if the configuration is that of another client
+        #[arg(value_name = "ROLE:NAME")]
+        client: Option<Actor>,
+    },
     /// Revoke all certificates of a person or program (admin role)
     #[command(after_help = REVOKE_HELP)]
     Revoke {
@@ -33,6 +40,14 @@ clients with external certificates.
 
 Example:
   router-hosts cert list";
+
+const RENEW_HELP: &str = "\
+The command replaces the certificate file of the configuration, also up to 400 days
+after its expiry. The key stays the same. Then restart the program with the new
+file. A certificate that only router-hosts commands use is renewed automatically.
+
+Example:
+  router-hosts cert renew viewer:sink --config sink/client.toml";
 
 const REVOKE_HELP: &str = "\
 Every node that can be reached refuses the certificates at once, and closes the

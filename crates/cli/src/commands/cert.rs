@@ -5,6 +5,7 @@ use crate::commands::new_request;
 use crate::output::{AccessList, CertificateView, Certificates};
 use client::output::{Output, shell_word};
 use client::settings::Settings;
+use client::tls::Tls;
 use client::{Access, AddedAuthority, Client, load_tls, required};
 use hosts::Actor;
 use reports::failure::{Failure, reasons};
@@ -13,7 +14,30 @@ use reports::members::OpenInvitation;
 
 /// Shows the certificates that the settings name.
 pub(super) fn show(settings: &Settings, output: &Output) -> Result<(), Failure> {
-    let tls = load_tls(settings)?;
+    report(&load_tls(settings)?, output)
+}
+
+/// Renews the certificate that the settings name, unless another client is `expected`.
+pub(super) async fn renew(
+    expected: Option<Actor>,
+    client: &mut Client,
+    output: &Output,
+) -> Result<(), Failure> {
+    if let (Some(expected), Some(actual)) = (expected, client.identity())
+        && expected != actual
+    {
+        let message = format!("this is the configuration of {actual}, not of {expected}");
+        let hint = format!(
+            "add --config with the client.toml of {expected}, or name its files with --cert, --key and --ca"
+        );
+        return Err(Failure::of(reasons::TLS_FILES, message).hint(hint));
+    }
+    report(client.renew_on_request().await?, output)?;
+    output.note("renewed the certificate: give the new file to each program that uses it, and restart that program");
+    Ok(())
+}
+
+fn report(tls: &Tls, output: &Output) -> Result<(), Failure> {
     output.report(&Certificates {
         certificate: tls.own().map(CertificateView::from),
         authorities: tls.authorities().iter().map(Into::into).collect(),

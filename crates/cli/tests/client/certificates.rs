@@ -107,4 +107,29 @@ fn a_certificate_that_the_cluster_has_issued_is_renewed_by_the_next_command() {
     let renewals = node.calls();
     let renewals = renewals.iter().filter(|(method, _)| *method == "Renew");
     assert_eq!(renewals.count(), 2);
+
+    // On request it is renewed before it is due, and a failure is an error.
+    let renew = |client| place.run(&[&node.address], &["cert", "renew", client]);
+    let other = renew("viewer:sink").stderr;
+    assert!(
+        other.contains("of admin:alice, not of viewer:sink"),
+        "{other}"
+    );
+    node.renews("no certificate");
+    assert!(renew("admin:alice").stderr.contains("the old one stays"));
+    assert_eq!(stored(), new);
+    let requested = signed(1);
+    node.renews(&requested);
+    let shown = renew("admin:alice").json();
+    assert_eq!(
+        shown["certificate"]["valid_until"],
+        parsed(&requested).not_after.to_string()
+    );
+    assert_eq!(stored(), requested);
+}
+
+#[test]
+fn an_external_certificate_is_not_renewed() {
+    let refusal = Setup::new().run("cert renew").stderr;
+    assert!(refusal.contains("renew it with your CA"), "{refusal}");
 }

@@ -5,7 +5,8 @@ use super::{Certificates, if_unknown};
 use crate::atomic_file;
 use crate::join::{JoinTarget, Known, greet, renew};
 use crate::network::Network;
-use crate::{Answer, CHANGE, Call, Client, READ, RequestKey};
+use crate::tls::Tls;
+use crate::{Answer, CHANGE, Call, Client, READ, RequestKey, load_tls};
 use hosts::Actor;
 use hosts::trust::KeyName;
 use identity::issue::OwnKey;
@@ -94,6 +95,36 @@ impl Client {
         }
     }
 
+    /// Renews the client certificate, however long it is still valid.
+    ///
+    /// # Errors
+    /// The cluster has not issued it, no node signs it, or its file cannot be replaced.
+    pub async fn renew_on_request(&mut self) -> Result<&Tls, Failure> {
+        let missing = || Failure::of(reasons::NO_CERTIFICATE, "no client certificate");
+        let own = self
+            .network()
+            .and_then(|network| network.tls.own().cloned());
+        let own = own.ok_or_else(missing)?;
+        if !own.is_renewable() {
+            let message = format!("the cluster has not issued {}", own.path.display());
+            let hint = "renew it with your CA: see docs/reference/external-ca.md, Renewal";
+            return Err(Failure::of(reasons::TLS_FILES, message).hint(hint));
+        }
+
+        let what = "renew the client certificate";
+        let answer = self.read(what, READ, pb::RenewRequest {}, Certificates::renew);
+        let renewed = answer.await?.certificate;
+        let network = self.network().ok_or_else(missing)?;
+        network.replace_certificate(&own.path, &renewed)?;
+        network.tls = load_tls(&network.settings)?;
+        Ok(&network.tls)
+    }
+
+    /// The identity in the client certificate.
+    pub fn identity(&mut self) -> Option<Actor> {
+        self.network()?.tls.own()?.actor()
+    }
+
     /// Has the cluster sign the client certificate, at `path`, again. Returns whether it is replaced.
     pub(super) async fn renew_now(&mut self, path: &Path) -> bool {
         let call = Call::read("renew the client certificate", RENEWAL_TIME);
@@ -172,19 +203,34 @@ impl Network {
 
     /// Replaces the client certificate, if nodes accept the new one. Returns whether it did.
     fn store_renewed(&self, path: &Path, renewed: &str) -> bool {
-        if !self.tls.accepts_renewed(renewed) {
-            tracing::warn!("the renewed client certificate cannot be used: the old one stays");
-            return false;
-        }
-        match atomic_file::replace(path, renewed.as_bytes()) {
-            Ok(_) => {
+        match self.replace_certificate(path, renewed) {
+            Ok(()) => {
                 tracing::info!(path = %path.display(), "the client certificate is renewed");
                 true
             }
-            Err(error) => {
-                tracing::warn!(path = %path.display(), %error, "cannot store the renewed certificate");
+            Err(failure) => {
+                tracing::warn!("{}", failure.message);
                 false
             }
         }
+    }
+
+    fn replace_certificate(&self, path: &Path, renewed: &str) -> Result<(), Failure> {
+        if !self.tls.accepts_renewed(renewed) {
+            let message = "the renewed client certificate cannot be used: the old one stays";
+            return Err(Failure::of(reasons::TLS_FILES, message));
+        }
+        let flushed = atomic_file::replace(path, renewed.as_bytes()).map_err(|error| {
+            let message = format!(
+                "cannot store the renewed certificate in {}: {error}",
+                path.display()
+            );
+            Failure::of(reasons::TLS_FILES, message)
+                .hint("run the command as a user who may replace that file")
+        })?;
+        if let Err(error) = flushed {
+            tracing::warn!(%error, "a power cut may bring back the old certificate");
+        }
+        Ok(())
     }
 }

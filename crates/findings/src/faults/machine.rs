@@ -259,7 +259,7 @@ fn certificate_ends(node: &str, at: Timestamp, left: Option<Duration>) -> Descri
 }
 
 /// Formats a duration in the largest unit of which there are at least two, rounded down.
-fn rounded(time: Duration) -> String {
+pub(super) fn rounded(time: Duration) -> String {
     let seconds = time.as_secs();
     let (minute, hour, day) = (60, 60 * 60, 24 * 60 * 60);
     for (unit, name) in [(day, "days"), (hour, "hours"), (minute, "minutes")] {

@@ -18,6 +18,8 @@ crate::text_enum! {
         HidesName = "HIDES_NAME",
         HidesPublicRecords = "HIDES_PUBLIC_RECORDS",
         HidesWildcard = "HIDES_WILDCARD",
+        /// A DNS key can no longer update one of its names.
+        KeyLosesName = "KEY_LOSES_NAME",
         LeaseKeepsName = "LEASE_KEEPS_NAME",
         LeaseRenamed = "LEASE_RENAMED",
         LinkLocal = "LINK_LOCAL",

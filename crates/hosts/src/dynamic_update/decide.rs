@@ -4,7 +4,9 @@ use crate::sort;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use super::{NameSet, NameUpdate, Operation, Prerequisite, UpdateFault, UpdateRejection};
+use super::{
+    KeyObstacle, NameSet, NameUpdate, Operation, Prerequisite, UpdateFault, UpdateRejection,
+};
 use crate::change::decide::{Drafted, NewIds, unconditional, update_events};
 use crate::change::{DeleteReason, EditCounts, Event, Outcome, Rejection, Reply};
 use crate::host::{Host, HostFields};
@@ -44,7 +46,9 @@ pub(crate) fn draft(
         for (kind, set) in sets {
             let events_before = edit.events.len();
             edit.change(name, stored, *kind, set);
-            if edit.events.len() > events_before && !edit.owns(stored, *kind) {
+            if edit.events.len() > events_before
+                && KeyObstacle::of_set(stored, Some(*kind), &edit.tag).is_some()
+            {
                 return Err(rejected(name, UpdateFault::NotOwned));
             }
         }
@@ -122,12 +126,7 @@ impl<'a> Names<'a> {
     }
 
     fn apply(&mut self, operation: &Operation, key: &KeyName) -> Result<(), Rejection> {
-        let NameSet { name, kind } = match operation {
-            Operation::Add(name, data, _) | Operation::Delete(name, data) => {
-                NameSet::of(name, data)
-            }
-            Operation::DeleteSet(set) => set.clone(),
-        };
+        let NameSet { name, kind } = operation.set();
         if !key.covers(name.hostname.as_str()) {
             return Err(rejected(&name, UpdateFault::OutsideDomain));
         }
@@ -258,21 +257,6 @@ impl Edit<'_> {
             true => self.counts.records.deleted += 1,
             false => self.counts.deleted += 1,
         }
-    }
-
-    /// Whether the key owns all `stored` rows of this type. A and AAAA count as one: either decides where a name leads.
-    fn owns(&self, stored: &[&Arc<Host>], kind: RecordType) -> bool {
-        let merged = |kind| match kind {
-            RecordType::AAAA => RecordType::A,
-            other => other,
-        };
-        let rows = stored.iter();
-        let mut rows = rows.filter(|row| merged(row.data.kind()) == merged(kind));
-        rows.all(|row| {
-            row.tags.as_slice().contains(&self.tag)
-                && row.aliases.is_empty()
-                && row.policy.is_none()
-        })
     }
 }
 

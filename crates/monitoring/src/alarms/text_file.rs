@@ -7,7 +7,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-/// The file of the gossip, or the file of the alarms that hooks have reported.
+/// The file of the gossip, of the alarms that hooks have reported, or of the client certificates.
 #[derive(Clone, Debug)]
 pub struct TextFile {
     pub(super) disk: Arc<dyn Disk>,
@@ -27,12 +27,12 @@ impl TextFile {
         }
     }
 
-    pub(super) fn path(&self) -> PathBuf {
+    pub(crate) fn path(&self) -> PathBuf {
         self.directory.join(self.name)
     }
 
     /// The text; empty if the file is missing. Blocks.
-    pub(super) fn read(&self, bytes_max: usize) -> io::Result<String> {
+    pub(crate) fn read(&self, bytes_max: usize) -> io::Result<String> {
         let bytes = match self.disk.len(&self.path())? {
             Some(_) => read_to_end(&*self.disk, &self.path(), bytes_max)?,
             None => Vec::new(),
@@ -47,7 +47,7 @@ impl TextFile {
     }
 
     /// Replaces the file, on a thread that may block.
-    pub(super) async fn write(&self, text: String) -> io::Result<()> {
+    pub(crate) async fn write(&self, text: String) -> io::Result<()> {
         let (disk, path) = (Arc::clone(&self.disk), self.path());
         let write = move || replace(&*disk, &path, text.as_bytes()).map(drop);
         run_blocking(self.work, write).await?

@@ -74,7 +74,17 @@ impl StatusCollector {
         };
         let leads = metrics.state == ServerState::Leader;
         let vips = self.vips_to_wire();
+        let tls_time = self.handles.tls.borrow().now();
+        let client_certificates = self
+            .board
+            .client_certificates
+            .report(&applied.projection, tls_time);
+        let refused_keys = self.board.key_refusals.report(&applied.projection);
+        let has_dns_port = self.board.dns_port.borrow().is_some();
         let mut status = NodeStatus {
+            client_certificates,
+            refused_keys,
+            may_miss_refused_keys: has_dns_port && self.board.key_refusals.is_new(),
             web_url,
             web_problem,
             leader_since: leads.then(|| timestamp_to_wire(self.leader_since(metrics.current_term))),

@@ -11,14 +11,17 @@ use std::time::Duration;
 pub(super) fn ending(node: &NodeStatus, now: Timestamp) -> Option<Finding> {
     let seconds = u64::try_from(node.certificate_expires_at?.seconds).ok()?;
     let at = Timestamp::from_millis(seconds.saturating_mul(1000));
-    let left = Duration::from_millis(at.as_millis().saturating_sub(now.as_millis()));
-    if left > limits::CERTIFICATE_ENDS_SOON {
+    if at > now.plus(limits::CERTIFICATE_ENDS_SOON) {
         return None;
     }
-    // It is valid until the end of its last second, as in TLS.
-    let is_valid = now.as_millis() / 1000 <= seconds;
-    let left = is_valid.then_some(left);
+    let left = time_left(at, now);
     Some(Subject::node(&node.name).has(MachineFault::CertificateEnds { at, left }))
+}
+
+/// `None` if a certificate with this `end` has expired. It is valid until the end of its last second, as in TLS.
+pub(super) fn time_left(end: Timestamp, now: Timestamp) -> Option<Duration> {
+    let is_valid = now.as_millis() / 1000 <= end.as_millis() / 1000;
+    is_valid.then(|| Duration::from_millis(end.as_millis().saturating_sub(now.as_millis())))
 }
 
 #[cfg(test)]
@@ -48,7 +51,7 @@ mod tests {
         let soon = limits::CERTIFICATE_ENDS_SOON;
         assert_eq!(before(soon + Duration::from_millis(1)), None);
         for (left, words) in [
-            (soon, "in 14 days"),
+            (soon, "in 30 days"),
             (Duration::from_secs(26 * 3600), "in 26 hours"),
             (Duration::from_secs(3600), "in 60 minutes"),
             (Duration::from_secs(119), "in 119 s"),

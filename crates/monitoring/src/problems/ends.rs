@@ -81,10 +81,14 @@ impl<'a> Case<'a> {
                 let own = self.survey.own;
                 self.agreeing_clocks(own) == self.survey.nodes.len()
             }
+            Some(AlarmKind::KeyRefused) => {
+                let mut nodes = self.survey.nodes.iter();
+                self.all_report() && nodes.all(|node| !node.may_miss_refused_keys)
+            }
             Some(AlarmKind::SlowLinks | AlarmKind::BackupMissing) => true,
+            // `None` is a kind of a later version.
+            Some(AlarmKind::ClientCertificate) | None => self.all_report(),
             Some(kind) => return self.end_on_node(kind),
-            // A kind of a later version.
-            None => self.all_report(),
         };
         self.stored_if(is_over && self.leader.is_some())
     }

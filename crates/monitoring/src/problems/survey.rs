@@ -1,8 +1,8 @@
 //! What one node knows of the cluster at one moment, and the list of problems that follows from it: a pure function.
 
 use super::{
-    Outages, certificates, clocks, data, failover, files, leader, machine, members, reservations,
-    resolver, routers, settings, third_vote, vacancies, vip,
+    Outages, certificates, clients, clocks, data, failover, files, leader, machine, members,
+    reservations, resolver, routers, settings, third_vote, vacancies, vip,
 };
 use cluster::clock_skew::TOLERANCE_MS;
 use diagnosis::dns::{Judgement, Outage, Reports, judge};
@@ -124,6 +124,8 @@ impl Survey {
         all.extend(failover::failing_answers(&self.nodes));
         all.extend(vip::findings(self));
         all.extend(vacancies::findings(self));
+        all.extend(clients::ending_certificates(self));
+        all.extend(clients::refused_keys(self));
         all.extend(settings::missing_backup(self));
         all.extend(self.destinations.iter().filter_map(settings::failing));
         all.extend(

@@ -1,6 +1,7 @@
 //! The table of all problems: each row has a state of a cluster, with the verdict, the explanation and the alarms.
 
 mod causes;
+mod clients;
 mod codes;
 mod files;
 mod machines;
@@ -47,6 +48,7 @@ fn rows() -> impl Iterator<Item = &'static Row> {
         machines::ROWS,
         services::ROWS,
         routers::ROWS,
+        clients::ROWS,
     ];
     all.into_iter().flatten()
 }

@@ -29,6 +29,7 @@ pub(super) fn build(
         core.reads.clone(),
         Arc::clone(&enrolment.authorities),
         Arc::clone(&core.handles.clock),
+        Arc::clone(&sources.cluster.board().key_refusals),
     );
     let port = Port::new(
         config,

@@ -8,6 +8,7 @@ use findings::connection::{ConnectObstacle, Connection, ResolverKind};
 use hosts::failover::Target;
 use hosts::shell::Shell;
 use monitoring::alarms::{Alarms, Courier, SharedGossip, TextFile};
+use monitoring::client_certificates::ClientCertificates;
 use monitoring::cluster_status::StatusCollector;
 use monitoring::cluster_view::ClusterView;
 use monitoring::http::{self, Calls, Sources};
@@ -17,7 +18,7 @@ use monitoring::watchers::Watchers;
 use monitoring::{NodeFacts, StatusBoard, WebState};
 use node_config::Environment;
 use node_config::config::{Config, is_loopback};
-use node_config::data_dir::GOSSIP;
+use node_config::data_dir::{CLIENTS, GOSSIP};
 use node_config::image::{is_image, system_directory};
 use proto::cluster::NodeShell;
 use proto::cluster::{DnsPort, LeaseStatus, ReservationFile, Services, VirtualAddress};
@@ -72,6 +73,7 @@ pub(super) fn build(
             .map(|root| shell(root, config))
             .unwrap_or_default(),
     };
+    let clients = TextFile::new(&environment.store, &config.data_dir, CLIENTS);
     let board = StatusBoard {
         published: channels.file.published.subscribe(),
         hooks: channels.hooks.reports.subscribe(),
@@ -102,6 +104,8 @@ pub(super) fn build(
         start_fault: senders.start_fault.subscribe(),
         services: senders.services.subscribe(),
         sinks: Watchers::default(),
+        client_certificates: Arc::new(ClientCertificates::open(clients)),
+        key_refusals: Arc::default(),
         stats: core.stats.clone(),
     };
     let cluster = StatusCollector::new(core.handles.clone(), facts, board, gossip.clone());

@@ -254,11 +254,19 @@ impl Apis {
             .max_decoding_message_size(limits::SMALL_REQUEST_BYTES_MAX);
         let membership = Arc::clone(&self.peer.membership);
         let seen = Arc::clone(&self.certificates.seen);
+        let clients = Arc::clone(&self.cluster.cluster.board().client_certificates);
+        let own_tls = tls.clone();
         let still_valid = InterceptorLayer::new(move |call: Request<()>| {
             let connection = auth::connection(&call)?;
             auth::refuse_revoked(connection, |node| membership.has_removed(node, 0))?;
-            if let Some(end) = connection.issued_until {
+            if connection.is_issued
+                && let Some(end) = connection.valid_until
+            {
                 seen.note(connection.caller.actor(), end);
+            }
+            if connection.caller.peer().is_none() {
+                let now = own_tls.borrow().now();
+                clients.note_call(connection, is_of_cli(&call), now);
             }
             Ok::<_, Status>(call)
         });
@@ -311,6 +319,12 @@ impl Apis {
         tokio::try_join!(members, joining)?;
         Ok(())
     }
+}
+
+/// Whether our CLI makes the call. The CLI of the earlier server sends only the name of its gRPC library.
+fn is_of_cli(call: &Request<()>) -> bool {
+    let agent = call.metadata().get("user-agent");
+    agent.is_some_and(|agent| agent.as_bytes().starts_with(b"router-hosts/"))
 }
 
 /// A server that limits the calls of a connection, and closes connections that no longer answer.

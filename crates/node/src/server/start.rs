@@ -163,6 +163,7 @@ impl Node {
         // A new task comes last: with another order, the seeds of the simulation are other runs.
         let mut tasks = Tasks::default();
         let collector = Arc::clone(&sources.cluster);
+        let clients = Arc::clone(&collector.board().client_certificates);
         let (port, port_closed) = apis.spawn(&mut tasks, &core, listener);
         let file_check = certificates.file_check();
         members::spawn_certificates(
@@ -222,6 +223,7 @@ impl Node {
             change_log.run(stop).await;
             Ok(())
         });
+        tasks.spawn("client-certificates", |stop| clients.save(stop));
 
         let serving = Serving {
             name: config.name,

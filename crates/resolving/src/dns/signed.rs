@@ -12,10 +12,12 @@ use dns::update::{Code, Failure, is_update};
 use dns::{Asker, Zones};
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
+use hosts::dynamic_update::{NameSet, UpdateFault};
 use hosts::error_chain::chain;
-use hosts::{Command, Projection, RequestId, Revision, Sha256};
+use hosts::{Command, Projection, Rejection, RequestId, Revision, Sha256};
 use identity::clock::Clock;
 use membership::certificates::Authorities;
+use monitoring::key_refusals::KeyRefusals;
 use parking_lot::Mutex;
 use raft_store::Applied;
 use std::io;
@@ -32,6 +34,7 @@ pub struct Signed {
     pub(super) reads: Reads,
     keys: Keys,
     clock: Arc<dyn Clock>,
+    refusals: Arc<KeyRefusals>,
     runtime: Handle,
     updates: Semaphore,
     key_reads: Semaphore,
@@ -56,12 +59,14 @@ impl Signed {
         reads: Reads,
         authorities: Arc<Authorities>,
         clock: Arc<dyn Clock>,
+        refusals: Arc<KeyRefusals>,
     ) -> Self {
         Self {
             forwarder,
             reads,
             keys: Keys::new(authorities),
             clock,
+            refusals,
             runtime: Handle::current(),
             updates: Semaphore::new(UPDATES_MAX),
             key_reads: Semaphore::new(KEY_READS_MAX),
@@ -196,10 +201,13 @@ impl Signed {
             let reason = format!("{UPDATES_MAX} other updates are in flight on this node");
             return Err(Failure::new(Code::ServFail, reason));
         };
+        let update = dns::update::parse(bytes, zones)
+            .inspect_err(|failure| self.note_failure(key, failure, Vec::new()))?;
+        let command = Arc::new(Command::UpdateNames(update));
         // Never the id of the message: clients use one for different updates.
         let request = RequestId::parse(&format!("tsig-{}", Sha256::of(signature.mac())));
         let write = WriteRequest {
-            command: Arc::new(Command::UpdateNames(dns::update::parse(bytes, zones)?)),
+            command: Arc::clone(&command),
             by: key.name.identity(),
             from: Some(source),
             key: Some(key.salt),
@@ -209,13 +217,23 @@ impl Signed {
         };
         let (forwarder, mut applied) = (Arc::clone(&self.forwarder), self.reads.follow());
         let write = async move {
-            let answer = forwarder.write(write, deadline).await;
-            let revision = answer.map_err(|error| failure_of(&error))?.revision;
+            let revision = forwarder.write(write, deadline).await?.revision;
             let applied = applied.wait_for(|applied| applied.projection.revision() >= revision);
-            let applied = applied.await.map(drop);
-            applied.map_err(|_| failure_of(&WriteError::Stopped))
+            applied.await.map(drop).map_err(|_| WriteError::Stopped)
         };
-        self.in_node(write.boxed(), deadline).await
+        let written = self.in_node(write.map(Ok).boxed(), deadline).await?;
+        written.map_err(|error| {
+            let failure = failure_of(&error);
+            self.note_failure(key, &failure, sets_not_owned(&command, &error));
+            failure
+        })
+    }
+
+    /// Notes a failed update for the status. Failed prerequisites are normal, and a failing cluster is a problem of its own.
+    fn note_failure(&self, key: &Key, failure: &Failure, not_owned: Vec<NameSet>) {
+        if failure.code != Code::ServFail && !failure.code.is_of_prerequisite() {
+            self.refusals.note(&key.name, &failure.reason, not_owned);
+        }
     }
 
     /// Runs `work` on the runtime of the node, until `deadline` at the latest.
@@ -272,6 +290,18 @@ impl Signed {
             false => exchange.counts().query(code as u16),
         }
         exchange.send(&message).await
+    }
+}
+
+/// The sets that `command` changes at the name that its key does not own; none after another `error`.
+fn sets_not_owned(command: &Command, error: &WriteError) -> Vec<NameSet> {
+    match (command, error) {
+        (Command::UpdateNames(update), WriteError::Rejected(Rejection::Update(rejection)))
+            if rejection.fault == UpdateFault::NotOwned =>
+        {
+            update.sets_at(&rejection.name)
+        }
+        _ => Vec::new(),
     }
 }
 

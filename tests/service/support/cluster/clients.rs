@@ -7,6 +7,7 @@ use hosts::{Command, Role, Timestamp};
 use hyper_util::rt::TokioIo;
 use identity::clock::{Clock as _, SystemClock};
 use identity::issue::{Authority, Issued};
+use identity::renewal::ISSUED_VALID;
 use proto::cluster::{NodeStatus, StatusRequest, StatusResponse, cluster_service_client as ops};
 use proto::peer::peer_service_client::PeerServiceClient;
 use proto::peer::{ForwardHead, ForwardRequest, Reply, Route, StatusPeer};
@@ -39,11 +40,14 @@ pub(crate) const EDITOR: CallerIdentity = CallerIdentity::Client(Role::Editor);
 impl Cluster {
     /// A connection to node `to` with a new certificate.
     pub(crate) fn channel(&self, to: u64, from: CallerIdentity) -> Channel {
-        let name = match from {
-            CallerIdentity::Client(role) => format!("some-{role}"),
-            CallerIdentity::Node(_) => String::new(),
+        let issued = match from {
+            // With a shorter validity, each status would name the client.
+            CallerIdentity::Client(role) => self
+                .authority
+                .issue_client(role, &format!("some-{role}"), self.created, ISSUED_VALID)
+                .unwrap(),
+            CallerIdentity::Node(id) => issue_node_at(&self.authority, id, self.created),
         };
-        let issued = self.issue(&self.authority, from, &name, self.created);
         self.channel_with(to, Some(&issued))
     }
 
