@@ -212,6 +212,21 @@ fn a_swap_of_reserved_addresses_needs_an_admin_and_the_file_decides_the_reverse_
         assert_eq!(swap["needs_role"], "admin");
         assert!(!swap.to_string().contains("stays at"), "{swap}");
     }
+
+    // Another order of the same lines changes the reverse name only on request.
+    let file = write(
+        &cluster,
+        "owner: b\nhosts: {a.lan: 10.0.0.3, b.lan: 10.0.0.3}",
+    );
+    cli.run(&["apply", &file]).json();
+    let file = write(
+        &cluster,
+        "owner: b\nhosts: {b.lan: 10.0.0.3, a.lan: 10.0.0.3}",
+    );
+    assert_eq!(cli.run(&["apply", &file]).json()["changed"], false);
+    cli.run(&["apply", &file, "--reorder", "--wait"]).json();
+    let hosts = cluster.file("n1");
+    assert!(hosts.contains("10.0.0.3 b.lan\n10.0.0.3 a.lan"), "{hosts}");
 }
 
 #[test]

@@ -1,5 +1,7 @@
 //! The sentence about a change in the log. It is one line, and its length does not grow with the change.
 
+use std::collections::BTreeMap;
+
 use hosts::{
     Difference, HistoryEntry, HostFields, Labels, Outcome, RequestRow, counted, shorten_to,
 };
@@ -30,25 +32,49 @@ pub(super) fn of_change(
 
 /// Describes some rows, and counts the others. Deletions and updates come first, because they can cause an outage.
 fn first_rows(differences: &[Difference]) -> Vec<String> {
-    let rows = || {
-        differences
-            .iter()
-            .map(|row| (row.before.as_deref(), row.after.as_deref()))
-    };
-    let deleted = rows().filter_map(|row| match row {
-        (Some(before), None) => Some(format!("deleted {}", name_and_data(before))),
-        _ => None,
-    });
-    let updated =
-        rows().filter_map(|(before, after)| Some(update(&before?.fields, &after?.fields)));
-    let added = rows().filter_map(|row| match row {
-        (None, Some(after)) => Some(format!("added {}", name_and_data(after))),
-        _ => None,
-    });
+    let mut deleted = BTreeMap::new();
+    let mut updated = Vec::new();
+    let mut created = Vec::new();
+    for Difference { before, after } in differences {
+        match (before, after) {
+            (Some(old), Some(new)) => updated.push((old, new)),
+            (Some(old), None) => {
+                deleted.insert((&old.hostname, &old.data), old);
+            }
+            (None, new) => created.extend(new),
+        }
+    }
 
-    let mut parts: Vec<String> = deleted.chain(updated).chain(added).take(ROWS_MAX).collect();
-    if differences.len() > parts.len() {
-        parts.push(format!("{} more", differences.len() - parts.len()));
+    // `apply` gives a host a new id to change a reverse name. Its name still resolves.
+    let mut added = Vec::new();
+    let mut recreated = Vec::new();
+    for new in created {
+        match deleted.remove(&(&new.hostname, &new.data)) {
+            Some(old) if old.fields == new.fields => recreated.push(new),
+            Some(old) => updated.push((old, new)),
+            None => added.push(new),
+        }
+    }
+
+    let total = deleted.len() + updated.len() + added.len() + recreated.len();
+    let mut parts: Vec<String> = deleted
+        .values()
+        .map(|row| format!("deleted {}", name_and_data(row)))
+        .chain(updated.iter().map(|(old, new)| update(old, new)))
+        .chain(
+            added
+                .iter()
+                .map(|row| format!("added {}", name_and_data(row))),
+        )
+        .chain(
+            recreated
+                .iter()
+                .map(|row| format!("recreated {}", name_and_data(row))),
+        )
+        .take(ROWS_MAX)
+        .collect();
+    if total > parts.len() {
+        parts.push(format!("{} more", total - parts.len()));
     }
     parts
 }

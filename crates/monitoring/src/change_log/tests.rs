@@ -113,6 +113,25 @@ fn deletions_and_updates_are_named_before_additions() {
 }
 
 #[test]
+fn a_host_with_a_new_id_is_not_called_deleted() {
+    let disabled = HostFields {
+        enabled: false,
+        ..host("b")
+    };
+    let rows = vec![
+        [None, Some(host("a"))],
+        [Some(host("a")), None],
+        [Some(host("b")), None],
+        [Some(host("c")), None],
+        [None, Some(disabled)],
+    ];
+    assert_eq!(
+        summary_of(rows),
+        "add by editor:alice: deleted c 10.0.0.7; disabled b 10.0.0.7; recreated a 10.0.0.7"
+    );
+}
+
+#[test]
 fn the_text_of_a_user_stays_one_bounded_line() {
     let text = "a\r\n<3>\u{1b}[2J\u{2028}".repeat(19);
     let rdata = [&[u8::try_from(text.len()).unwrap()][..], text.as_bytes()].concat();
