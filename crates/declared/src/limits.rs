@@ -9,9 +9,6 @@ pub const ROWS_MAX: usize = hosts::limits::IMPORT_ROWS_MAX / 2;
 /// Keys and values of a file, with its YAML aliases expanded. Each takes about 100 bytes of memory.
 pub const NODES_MAX: usize = 20 * ROWS_MAX;
 
-/// Punctuation marks that the YAML parser may read for one event. Each takes up to 500 bytes of memory.
-pub const READ_AHEAD_MAX: usize = 250_000;
-
 /// Nested lists and mappings, with YAML aliases expanded. The format needs eight.
 pub const DEPTH_MAX: usize = 16;
 

@@ -170,7 +170,8 @@ impl Rows {
                 self.add(ip.line, fields)?;
             }
         }
-        keep_macs_on_ipv4(self.rows.split_at_mut(first).1)
+        keep_macs_on_ipv4(self.rows.split_at_mut(first).1);
+        Ok(())
     }
 
     fn add_records(&mut self, name: &RecordName, types: &Node) -> Result<(), LineError> {
@@ -236,7 +237,8 @@ impl Rows {
 }
 
 /// Takes the MAC address off the IPv6 rows of one name, because DHCP reserves only its IPv4 address.
-fn keep_macs_on_ipv4(rows: &mut [DeclaredRow]) -> Result<(), LineError> {
+/// One without an IPv4 row stays, so that the plan is rejected as `host add` is.
+fn keep_macs_on_ipv4(rows: &mut [DeclaredRow]) {
     let is_ipv4 = |row: &DeclaredRow| row.fields.data.kind() == RecordType::A;
     let reserved = hosts::sort::set(
         rows.iter()
@@ -244,15 +246,8 @@ fn keep_macs_on_ipv4(rows: &mut [DeclaredRow]) -> Result<(), LineError> {
             .filter_map(|row| row.fields.mac),
     );
     for row in rows.iter_mut().filter(|row| !is_ipv4(row)) {
-        if let Some(mac) = row.fields.mac.take()
-            && !reserved.contains(&mac)
-        {
-            let message =
-                format!("{mac} has no IPv4 address to reserve: add one to `ip`, or remove `mac`");
-            return Err(LineError::new(row.line, message));
-        }
+        row.fields.mac = row.fields.mac.filter(|mac| !reserved.contains(mac));
     }
-    Ok(())
 }
 
 fn check_distinct(rows: &[DeclaredRow]) -> Result<(), LineError> {

@@ -2,7 +2,6 @@
 //!
 //! Every scalar stays a text, so `no`, `1.10` and `00:11:22:33:44:55` mean what the user has typed.
 
-mod flow;
 mod surrogates;
 
 use std::collections::BTreeSet;
@@ -11,9 +10,10 @@ use std::fmt::Display;
 use std::rc::Rc;
 
 use hosts::shorten;
+use hosts_formats::yaml_flow::{ReadAhead, streamable};
 use saphyr_parser::{Event, Parser, ScalarStyle, ScanError};
 
-use crate::limits::{DEPTH_MAX, FILE_BYTES_MAX, NODES_MAX, READ_AHEAD_MAX};
+use crate::limits::{DEPTH_MAX, FILE_BYTES_MAX, NODES_MAX};
 
 /// An error in a file.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
@@ -50,18 +50,16 @@ enum Value {
 /// Reads the only document of `text`.
 pub(crate) fn read(text: &str) -> Result<Node, LineError> {
     let mut tree = Tree::default();
-    let prepared = flow::streamable(&surrogates::mask(text));
-    let read_ahead = flow::ReadAhead::default();
+    let prepared = streamable(
+        &surrogates::mask(text),
+        &["hosts:", "records:", "failover:"],
+    );
+    let read_ahead = ReadAhead::default();
     let mut line = 1;
     for event in Parser::new_from_iter(read_ahead.limit(&prepared)) {
-        if read_ahead.is_exceeded() {
-            let message = format!(
-                "the next value is too large, with more than {READ_AHEAD_MAX} punctuation marks: split it, or write it without brackets"
-            );
-            return Err(LineError::new(line, message));
-        }
-        read_ahead.reset();
-
+        read_ahead
+            .restart()
+            .map_err(|error| LineError::new(line, error))?;
         let (event, span) = event.map_err(|error| invalid(text, &error))?;
         line = line_number(span.start.line());
         tree.take(event, line)?;

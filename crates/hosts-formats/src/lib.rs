@@ -7,6 +7,7 @@ pub mod block;
 mod columns;
 mod conflict_code;
 mod csv;
+pub mod earlier_server;
 pub mod editor_text;
 mod export;
 mod file_format;
@@ -24,6 +25,7 @@ mod rendering;
 mod text;
 mod toml_text;
 pub mod unbound;
+pub mod yaml_flow;
 
 pub use conflict_code::ConflictCode;
 pub use csv::{cells, escape_formula};

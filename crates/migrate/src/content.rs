@@ -6,6 +6,7 @@
 
 mod convert;
 mod csv;
+mod earlier_server;
 mod error;
 mod fence;
 mod format;
@@ -18,9 +19,7 @@ use std::path::Path;
 
 use hosts::error_chain::chain;
 use hosts::memory::ImportRoom;
-use hosts::{
-    Absent, Comment, ConflictMode, Host, HostFields, HostId, Hostname, Mac, RecordImport, Tag, sort,
-};
+use hosts::{Absent, ConflictMode, Host, HostFields, RecordImport, sort};
 use hosts_formats::{
     FileFormat, Invalid, ParseError, ParseErrors, ParseFault, Parsed, Place, parse_within,
 };
@@ -34,6 +33,7 @@ use crate::{
 pub use error::ContentError;
 pub use format::ImportFormat;
 use format::detect;
+pub(crate) use json::json_object;
 use notes::Origin;
 pub use notes::{Note, Notes};
 use wording::{invalid, mac_as_alias, rejected, skipped};
@@ -105,8 +105,8 @@ pub struct Content {
     shifted_lines: Option<Vec<Place>>,
     /// The original file, if it has aliases, reverse names or MACs: what they become depends on the existing hosts and records.
     unresolved: Option<(Program, Vec<u8>, Options)>,
-    /// The original CSV file, if it has both short and full names.
-    two_name_columns: Option<Box<csv::TwoNameColumns>>,
+    /// The original CSV file, if its names depend on the existing hosts.
+    undecided_names: Option<Box<csv::UndecidedNames>>,
     /// The number of sent rows whose host is sent again with its id. A node counts them as further, skipped hosts.
     pub doubled: usize,
     /// The program of a converted file, and what became of its lines.
@@ -175,6 +175,16 @@ impl Content {
             return Err(ContentError::Spreadsheet);
         }
         fence::remove(&mut file);
+        if options.from.is_none()
+            && options.take != Take::Records
+            && room.after_file(&file, FILE_COPIES).is_some()
+            && let Some(hosts) = earlier_server::as_hosts_file(&file)
+        {
+            drop(file);
+            options.from = Some(ImportFormat::File(FileFormat::Hosts));
+            return Self::read_unfenced(name, hosts, options, sheet, room)
+                .map(Self::with_zone_warnings);
+        }
         let as_csv = ImportFormat::File(FileFormat::Csv);
         if options.from.is_none_or(|from| from == as_csv)
             && room.after_file(&file, FILE_COPIES).is_some()
@@ -358,7 +368,7 @@ impl Content {
         };
         let mut content = match format {
             ImportFormat::File(FileFormat::Csv) => {
-                Self::of_csv(file, parsed, options, sheet, room)?
+                Self::of_csv(file, parsed, options, sheet, &[], room)?
             }
             _ if !sheet.is_empty() => return Err(ContentError::NotCsv(format)),
             ImportFormat::Program(program) => {
@@ -406,7 +416,7 @@ impl Content {
             lines: None,
             shifted_lines: None,
             unresolved: None,
-            two_name_columns: None,
+            undecided_names: None,
             doubled: 0,
             fates: None,
             exact_error: None,
@@ -440,6 +450,7 @@ impl Content {
                 ..Summary::default()
             },
         }
+        .with_reverse_name_warning(&parsed.rows)
     }
 
     /// The same file, if it can be imported in this mode.
@@ -449,6 +460,9 @@ impl Content {
     /// their hosts and records. The same holds for statements that may hold names and are not understood. Or it is exact, and the file is one page of a list.
     pub fn for_mode(mut self, mode: ConflictMode) -> Result<Self, ContentError> {
         self.lists_macs &= mode.is_exact();
+        if mode == ConflictMode::Replace {
+            self = self.with_replacing_tags()?;
+        }
         if mode.is_exact() && self.format == FileFormat::Json && json::is_page(&self.bytes) {
             return Err(ContentError::OnePage);
         }
@@ -484,7 +498,7 @@ impl Content {
     pub fn needs_hosts(&self, mode: ConflictMode) -> bool {
         // An exact import of hosts deletes those that are not in the file.
         let keeps_hosts = self.take == Take::Records || !mode.is_exact();
-        self.two_name_columns.is_some() || (self.unresolved.is_some() && keeps_hosts)
+        self.undecided_names.is_some() || (self.unresolved.is_some() && keeps_hosts)
     }
 
     /// The fields that existing hosts keep, and that an earlier version would clear.
@@ -510,8 +524,8 @@ impl Content {
     /// # Errors
     /// It has too many names with them, or that column has invalid names.
     pub fn beside(mut self, existing: &[Host], mode: ConflictMode) -> Result<Self, ContentError> {
-        if let Some(columns) = self.two_name_columns.take() {
-            return self.with_known_names(*columns, existing, mode);
+        if let Some(names) = self.undecided_names.take() {
+            return self.with_known_names(*names, existing, mode);
         }
         if let Some(absent) = self.absent_of_records {
             // A CNAME keeps its fields when it gets a new target.
@@ -572,30 +586,6 @@ impl Content {
 fn has_too_many_hosts(errors: &ParseErrors) -> bool {
     let last = errors.shown.last();
     last.is_some_and(|last| matches!(last.fault, ParseFault::TooManyRows | ParseFault::NoRoom))
-}
-
-/// A host as an object of JSON.
-pub(crate) fn json_object(
-    id: Option<HostId>,
-    host: &HostFields,
-    mac: Option<Mac>,
-) -> serde_json::Value {
-    let mut object = serde_json::json!({
-        "hostname": host.hostname.as_str(),
-        "ip_address": host.data.to_string(),
-        "aliases": host.aliases.iter().map(Hostname::as_str).collect::<Vec<_>>(),
-        "tags": host.tags.iter().map(Tag::as_str).collect::<Vec<_>>(),
-        "comment": host.comment.as_ref().map(Comment::as_str),
-        "id": id.map(|id| id.to_string()),
-        "disabled": !host.enabled,
-    });
-    if let (Some(ttl), Some(keys)) = (host.ttl, object.as_object_mut()) {
-        keys.insert("ttl".to_owned(), ttl.seconds().into());
-    }
-    if let (Some(mac), Some(keys)) = (mac, object.as_object_mut()) {
-        keys.insert("mac".to_owned(), mac.to_string().into());
-    }
-    object
 }
 
 #[cfg(test)]

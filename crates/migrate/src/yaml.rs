@@ -1,6 +1,7 @@
 //! Reads YAML as a stream of events. References are not followed, so that no small file becomes a large one.
 
 use hosts_formats::ParseFault;
+use hosts_formats::yaml_flow::{ReadAhead, streamable};
 use saphyr_parser::{Event, Parser, ScanError};
 
 use crate::limits::YAML_DEPTH_MAX;
@@ -21,9 +22,15 @@ pub(crate) fn walk(
 ) -> Result<(), (u32, ParseFault)> {
     check_config_size(text.len())?;
     let mut levels = Vec::new();
-    for event in Parser::new_from_str(text) {
+    let prepared = streamable(text, &[]);
+    let read_ahead = ReadAhead::default();
+    let mut line = 1;
+    for event in Parser::new_from_iter(read_ahead.limit(&prepared)) {
+        read_ahead
+            .restart()
+            .map_err(|error| unreadable(line, &error.to_string()))?;
         let (event, span) = event.map_err(|error| invalid(text, &error))?;
-        let line = line(span.start.line());
+        line = line_number(span.start.line());
         if levels.len() > YAML_DEPTH_MAX {
             let why = format!("it is nested more than {YAML_DEPTH_MAX} levels deep");
             return Err(unreadable(line, &why));
@@ -66,12 +73,12 @@ fn invalid(text: &str, error: &ScanError) -> (u32, ParseFault) {
         ),
         None => {
             let why = format!("it is not valid YAML: {}", error.info());
-            unreadable(line(at), &why)
+            unreadable(line_number(at), &why)
         }
     }
 }
 
-fn line(line: usize) -> u32 {
+fn line_number(line: usize) -> u32 {
     u32::try_from(line).unwrap_or(u32::MAX)
 }
 

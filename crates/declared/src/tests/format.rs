@@ -54,7 +54,6 @@ fn an_error_has_its_line() {
         ("hosts:\n <<: a", 3, "expected a mapping"),
         ("hosts:\n <<: {}\n <<: {}", 4, "duplicate key `<<`"),
         ("hosts:\n <<: {a: '::1', a: '::2'}", 3, "duplicate key `a`"),
-        ("hosts:\n a: {ip: 'fd00::1', mac: 00005e005301}", 3, "IPv4"),
         ("hosts:\n a: \"\\ud83d\"", 3, "Unicode"),
         ("host: {}", 2, "did you mean `hosts`"),
         ("hosts: {}\nhosts: {}", 3, "already on line 2"),

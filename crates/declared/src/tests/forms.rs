@@ -1,11 +1,11 @@
 //! The short forms and styles of a file mean the same as its plain form.
 
 use hosts::HostFields;
+use hosts_formats::yaml_flow::READ_AHEAD_MAX;
 use proptest::prelude::*;
 use saphyr_parser::Parser;
 
 use super::{Cluster, EXAMPLE, file};
-use crate::limits::READ_AHEAD_MAX;
 use crate::{is_apply_file, parse};
 
 fn rows(text: &str) -> Vec<HostFields> {
@@ -98,6 +98,13 @@ fn the_mac_of_a_host_with_both_families_reserves_the_ipv4_address() {
 }
 
 #[test]
+fn a_mac_without_an_ipv4_address_is_a_valid_file_with_a_rejected_plan() {
+    let file = file("owner: a\nhosts: {a: {ip: 'fd00::1', mac: 00005e005301}}");
+    let plan = crate::plan(&file, &[]).unwrap();
+    assert!(crate::rehearse(&plan, Vec::new(), &|_| false).is_err());
+}
+
+#[test]
 fn an_escaped_pair_is_one_character_only_in_double_quotes() {
     for (written, meant) in [
         (r#""\u00e9\ud83d\uDE00\\\ud83d\ude00""#, r"é😀\😀"),
@@ -114,7 +121,7 @@ fn an_escaped_pair_is_one_character_only_in_double_quotes() {
 
 #[test]
 fn only_a_list_item_in_flow_style_has_a_limit_of_its_own() {
-    let half = ".".repeat(READ_AHEAD_MAX / 2);
+    let half = ",".repeat(READ_AHEAD_MAX / 2);
     let host = format!("{{ip: 10.0.0.1, x-a: '{half}', x-b: '{half}'}}");
     for text in [
         format!("# JSON\n\n{{owner: a, hosts: {{a: {host}}}}}"),
@@ -155,9 +162,9 @@ proptest! {
         text in r#"(hosts:\n|---|a: |- |\n|\r\n| | {17}|\{a: b\}|\\ud83d\\ude00|a{17}|[\]\[{},:#"'\\|>&*?%!\té]){0,12}"#
     ) {
         let result = crate::yaml::read(&text);
-        // A mapping as a key is valid YAML, but is never valid in this format.
-        let has_mapping_key = text.replace([' ', '\t'], "").contains("}:");
-        if !has_mapping_key && Parser::new_from_str(&text).all(|event| event.is_ok()) {
+        // A collection as a key is valid YAML, but is never valid in this format.
+        let has_collection_key = text.replace([' ', '\t'], "").replace(']', "}").contains("}:");
+        if !has_collection_key && Parser::new_from_str(&text).all(|event| event.is_ok()) {
             prop_assert!(!result.is_err_and(|error| error.message.starts_with("not valid YAML")));
         }
     }

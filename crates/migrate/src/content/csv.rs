@@ -15,12 +15,13 @@ use crate::sheet::{
 };
 use crate::{Existing, Program};
 
-/// A file with short and full names, and how it was read. The existing hosts decide which names are imported.
+/// A file with short and full names, or with doubtful ones, and how it was read. The existing hosts decide its names.
 #[derive(Debug)]
-pub(super) struct TwoNameColumns {
+pub(super) struct UndecidedNames {
     file: Vec<u8>,
     options: Options,
     sheet: SheetOptions,
+    has_doubtful_names: bool,
     room: ImportRoom,
 }
 
@@ -31,19 +32,21 @@ impl Content {
         mut parsed: Option<Parsed>,
         options: Options,
         sheet: &SheetOptions,
+        existing: &[Host],
         mut room: ImportRoom,
     ) -> Result<Self, ContentError> {
         let Corrected {
             text,
             has_new_header,
             has_full_names,
+            has_doubtful_names,
             columns,
             mut warnings,
             without_address,
             collisions,
-        } = correct(&file, sheet, room)?;
+        } = correct(&file, sheet, existing, room)?;
         let mut places = Vec::new();
-        let mut two_name_columns = None;
+        let mut undecided_names = None;
         if let Some(text) = text {
             let lines = if has_new_header {
                 cells::line_count(&text)
@@ -55,12 +58,13 @@ impl Content {
             room = room.after(growth as u64).ok_or_else(no_room)?;
             places.extend((0_u32..).take(lines).map(|line| Place::line(line.max(1))));
             let original = mem::replace(&mut file, text.into_bytes());
-            if has_full_names {
+            if has_full_names || has_doubtful_names {
                 room = room.after(original.len() as u64).ok_or_else(no_room)?;
-                two_name_columns = Some(Box::new(TwoNameColumns {
+                undecided_names = Some(Box::new(UndecidedNames {
                     file: original,
                     options,
                     sheet: sheet.clone(),
+                    has_doubtful_names,
                     room,
                 }));
             }
@@ -104,26 +108,30 @@ impl Content {
             short_names,
         };
         content.shifted_lines = has_new_header.then_some(places);
-        content.two_name_columns = two_name_columns;
+        content.undecided_names = undecided_names;
         Ok(content)
     }
 
-    /// The same file with its short names, if the `existing` hosts have those.
+    /// The same file with its short or doubtful names, if the `existing` hosts have those.
     pub(super) fn with_known_names(
         self,
-        TwoNameColumns {
+        UndecidedNames {
             file,
             options,
             sheet,
+            has_doubtful_names,
             room,
-        }: TwoNameColumns,
+        }: UndecidedNames,
         existing: &[Host],
         mode: ConflictMode,
     ) -> Result<Self, ContentError> {
-        let Some(sheet) = options_for_short_names(&file, &sheet, existing)? else {
-            return Ok(self);
+        let sheet = match options_for_short_names(&file, &sheet, existing)? {
+            Some(short) => short,
+            None if has_doubtful_names => sheet,
+            None => return Ok(self),
         };
-        let mut content = Self::of_csv(file, None, options, &sheet, room)?;
+        let mut content = Self::of_csv(file, None, options, &sheet, existing, room)?;
+        content.undecided_names = None;
         content.summary.format = self.summary.format;
         content.summary.detected = self.summary.detected;
         content.summary.records = self.summary.records;
@@ -168,7 +176,14 @@ pub(super) fn is_table(
     // Two columns are also a list of names before addresses, whose reader leaves out `Office PC`.
     let hosts =
         |read: Result<Content, ContentError>| read.map_or(0, |content| content.summary.hosts);
-    let as_table = hosts(Content::of_csv(file.to_vec(), None, options, sheet, room));
+    let as_table = hosts(Content::of_csv(
+        file.to_vec(),
+        None,
+        options,
+        sheet,
+        &[],
+        room,
+    ));
     let as_list = Content::convert(
         file.to_vec(),
         Program::NamesFirst,

@@ -1,5 +1,7 @@
 //! Chooses the columns of a table: by the user's option, else by a known title, else by their values.
 
+use std::collections::BTreeSet;
+
 use hosts::sort;
 use hosts_formats::cells::{Meaning, excerpt, is_address};
 
@@ -14,6 +16,8 @@ pub(super) struct Layout {
     pub(super) full_name: Option<usize>,
     /// Its cell replaces a missing name, as that of `Name` beside `Hostname`.
     pub(super) spare_name: Option<usize>,
+    /// The lines in which a word such as `unknown` is the name of an existing host.
+    pub(super) literal_lines: BTreeSet<u32>,
     pub(super) ip: usize,
     /// The titles with which the parser reads these columns.
     pub(super) titles: Vec<String>,
@@ -65,6 +69,7 @@ impl Layout {
             name,
             full_name,
             spare_name,
+            literal_lines: BTreeSet::new(),
             ip,
             titles,
             meanings,

@@ -23,7 +23,16 @@ pub(super) struct RowName {
 impl RowName {
     /// `None` if the row has no name, or an invalid one.
     pub(super) fn of(row: &CellRow, layout: &Layout, domain: Option<&Hostname>) -> Option<Self> {
-        let cell = name_cell(row, layout);
+        Self::of_cell(name_cell(row, layout), row, layout, domain)
+    }
+
+    /// As [`Self::of`], if `cell` names the device.
+    pub(super) fn of_cell(
+        cell: &str,
+        row: &CellRow,
+        layout: &Layout,
+        domain: Option<&Hostname>,
+    ) -> Option<Self> {
         let written = Hostname::parse(cell).ok();
         let mut name = written.clone();
         if !written.as_ref().is_some_and(has_domain)
@@ -65,7 +74,10 @@ impl RowName {
 /// The cell that names the device of a row; empty if none does.
 pub(super) fn name_cell<'a>(row: &'a CellRow, layout: &Layout) -> &'a str {
     let cell = row.cell(layout.name);
-    if !is_no_name(cell) || is_exported(row, layout) {
+    if !is_no_name(cell)
+        || is_exported(row, layout)
+        || layout.literal_lines.contains(&row.place.line)
+    {
         return cell;
     }
     match layout.spare_name.map(|column| row.cell(column)) {

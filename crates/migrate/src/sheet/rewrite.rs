@@ -2,11 +2,12 @@
 
 use hosts::limits::{FILE_BYTES_MAX, IMPORT_ROWS_MAX};
 use hosts::memory::ImportRoom;
-use hosts::{Hostname, Mac, counted};
+use hosts::{Host, Hostname, Mac, counted};
 use hosts_formats::cells::{self, CellRow, Meaning, excerpt, is_address};
 use hosts_formats::{ParseFault, Place};
 
 use super::columns::Layout;
+use super::known_names::{has_doubtful_name, literal_lines};
 use super::names::{Claims, RowName, is_exported, name_cell};
 use super::values::{is_no_address, is_placeholder, is_remark, mac};
 use super::{SheetOptions, Table, TakenColumn};
@@ -21,6 +22,8 @@ pub(crate) struct Corrected {
     pub(crate) has_new_header: bool,
     /// Whether full names have replaced the short names of another column.
     pub(crate) has_full_names: bool,
+    /// Whether a row has a name such as `unknown`, which counts only if that host exists.
+    pub(crate) has_doubtful_names: bool,
     pub(crate) columns: Vec<TakenColumn>,
     pub(crate) warnings: Notes,
     /// The rows that were emptied.
@@ -36,13 +39,15 @@ pub(crate) struct Corrected {
 pub(crate) fn correct(
     file: &[u8],
     options: &SheetOptions,
+    existing: &[Host],
     room: ImportRoom,
 ) -> Result<Corrected, ContentError> {
     let text = cells::decode(file).unwrap_or_default();
     let Some(table) = Table::find(&text) else {
         return Ok(Corrected::default());
     };
-    let layout = Layout::choose(&table, options)?;
+    let mut layout = Layout::choose(&table, options)?;
+    layout.literal_lines = literal_lines(&table, &layout, options.domain.as_ref(), existing);
     let mut rows = RowCorrector {
         layout: &layout,
         domain: options.domain.as_ref(),
@@ -108,6 +113,7 @@ impl RowCorrector<'_> {
             if count == ROWS_MAX {
                 return Err(ContentError::of_fault(row.place, &ParseFault::TooManyRows));
             }
+            self.corrected.has_doubtful_names |= has_doubtful_name(&row, self.layout);
             self.has_addresses |= !self.lacks_address(&row);
             if let Some(name) = RowName::of(&row, self.layout, self.domain)
                 && (name.is_converted || name.is_spare)

@@ -41,6 +41,23 @@ fn entities_and_references_are_rejected() {
 }
 
 #[test]
+fn yaml_in_brackets_is_streamed_or_rejected() {
+    let marks = hosts_formats::yaml_flow::READ_AHEAD_MAX;
+    let rewrite = |text: &str| format!("{{domain: a.lan, answer: 10.0.0.1, x: '{text}'}}");
+    let half = rewrite(&",".repeat(marks / 2));
+    for text in [
+        format!("[{half}, {half}]"),
+        format!("{{filtering: {{rewrites: [{half}, {half}]}}}}"),
+        format!("[{}]", rewrite(&".".repeat(marks))),
+    ] {
+        let migrated = migrate::read(Program::AdGuardHome, text.as_bytes()).unwrap();
+        assert_eq!(migrated.hosts[0].host.hostname.as_str(), "a.lan");
+    }
+    let (_, message) = rejected(Program::AdGuardHome, format!("x: [[{half}, {half}]]"));
+    assert!(message.contains("the next value is too large"), "{message}");
+}
+
+#[test]
 fn large_or_nested_files_are_rejected() {
     const DEPTH: usize = 1_000_000;
     let nodes = usize::try_from(XML_NODES_MAX).unwrap();

@@ -160,6 +160,17 @@ fn the_column_whose_names_exist_is_imported() {
 }
 
 #[test]
+fn unknown_is_a_name_only_if_that_host_exists() {
+    let text = "Name,IP\nUnknown,10.0.0.1\nnone,10.0.0.2\nnas,10.0.0.3\n";
+    let beside = |existing| sent(&read_beside(text, existing).unwrap());
+    assert_eq!(beside("10.0.0.3 nas"), ["nas 10.0.0.3"]);
+    assert_eq!(
+        beside("10.0.0.9 unknown"),
+        ["unknown 10.0.0.1", "nas 10.0.0.3"]
+    );
+}
+
+#[test]
 fn an_invalid_short_name_does_not_switch_to_the_full_names() {
     let text = "Hostname,FQDN,IP\na,a.corp,10.0.0.1\nb!,b.corp,10.0.0.2\n";
     assert_eq!(lines(&invalid(read_beside(text, "10.0.0.1 a"))), [3]);
