@@ -76,6 +76,7 @@ pub fn plan(
             edits,
             &BTreeMap::new(),
             shown.iter().filter(is_stored).cloned(),
+            short_names,
         )
     };
     let mut plan = plan_for(&others);
@@ -205,10 +206,10 @@ fn is_above_names(hosts: &Projection, row: &Host, short_names: &ShortNames) -> b
         return false;
     }
     let mut below = hosts.zone_rows(row.hostname.as_str());
-    short_names
-        .domains()
-        .any(|domain| dns::is_within(domain, row.hostname.as_str()))
-        || below.any(|(name, other)| *name != row.hostname && other.data.kind().gives_address())
+    let is_within = |name: &str| dns::is_within(name, row.hostname.as_str());
+    below.any(|(name, other)| *name != row.hostname && other.data.kind().gives_address())
+        || (short_names.domains().any(is_within)
+            && completed(hosts, short_names).any(|entry| is_within(&entry.name)))
 }
 
 /// The longest chain of CNAMEs that is followed.

@@ -76,7 +76,13 @@ pub fn listed(hosts: &Projection) -> impl Iterator<Item = Entry> {
 
 /// Plans the change for a `queue`. `first_names` are those of the last [`Reading`](crate::Reading).
 pub fn plan(hosts: &Projection, queue: &[Edit], first_names: &BTreeMap<Entry, String>) -> Plan {
-    plan_among(hosts, queue, first_names, listed(hosts))
+    plan_among(
+        hosts,
+        queue,
+        first_names,
+        listed(hosts),
+        &ShortNames::default(),
+    )
 }
 
 /// Whether an enabled host or record has this entry.
@@ -90,6 +96,7 @@ pub(crate) fn plan_among(
     queue: &[Edit],
     first_names: &BTreeMap<Entry, String>,
     shown: impl Iterator<Item = Entry>,
+    short_names: &ShortNames,
 ) -> Plan {
     let mut plan = Plan {
         restored: mass_deletion(shown, queue),
@@ -120,7 +127,7 @@ pub(crate) fn plan_among(
     for pass in 1..=CNAMES_MAX {
         for mut edits in std::mem::take(&mut groups) {
             edits.sort_by_key(|edit| edit.verb);
-            match edit_name(&after, &edits, first_names) {
+            match edit_name(&after, &edits, first_names, short_names) {
                 Ok(edited) => after = edited,
                 // A later name may be its target.
                 Err(_) if pass < CNAMES_MAX && edits.iter().any(|edit| edit.entry.is_cname()) => {
@@ -244,6 +251,7 @@ fn edit_name(
     hosts: &Projection,
     edits: &[Edit],
     first_names: &BTreeMap<Entry, String>,
+    short_names: &ShortNames,
 ) -> Result<Projection, Refusal> {
     let refusal = |why, command| Refusal {
         edits: edits.to_vec(),
@@ -256,7 +264,13 @@ fn edit_name(
     let mut after = hosts.clone();
     for Edit { verb, entry, .. } in edits {
         let row = parse(entry).map_err(impossible)?;
-        if *verb != Verb::Delete && addresses(&after, &row, &ShortNames::default()).is_empty() {
+        let lacks_target = match verb {
+            Verb::Delete => false,
+            Verb::Add => addresses(&after, &row, short_names).is_empty(),
+            // `migrate` has said that a row without a stored target stays local.
+            Verb::Offer => addresses(&after, &row, &ShortNames::default()).is_empty(),
+        };
+        if lacks_target {
             return Err(impossible(format!(
                 "its target {} is not in the cluster",
                 entry.value

@@ -54,19 +54,19 @@ impl Completion<'_> {
             }
 
             let is_completed = self.is_completed(self.after, entry);
+            let has_short_name = !self.short_names.completed(self.after, name).is_empty();
             let is_refused = match edit.verb {
                 Verb::Delete => is_completed,
                 Verb::Add | Verb::Offer if is_completed => continue,
+                // A completed row has an address, so this one is the user's own.
+                Verb::Offer if entry.is_cname() && !has_short_name => false,
                 Verb::Offer if known.contains(&(false, short)) => {
                     divided.declined.insert(edit.entry);
                     continue;
                 }
                 Verb::Offer => false,
                 // As a host, it would give the name a second address instead of another one.
-                Verb::Add => {
-                    !self.is_stored(name)
-                        && !self.short_names.completed(self.after, name).is_empty()
-                }
+                Verb::Add => has_short_name && !self.is_stored(name),
             };
             if is_refused {
                 divided.refusals.push(Refusal {

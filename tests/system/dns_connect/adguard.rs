@@ -59,6 +59,21 @@ impl<'a> AdGuard<'a> {
         adguard
     }
 
+    /// Starts it at 192.168.1.3, in a network namespace beside the machine.
+    fn in_shed(machine: &'a Machine) -> Self {
+        machine.run(
+        "ip netns add shed; ip link add lan type veth peer eth0 netns shed
+            ip address add 192.168.1.2/24 dev lan; ip link set lan up
+            ip -n shed address add 192.168.1.3/24 dev eth0; ip -n shed link set eth0 up; ip -n shed link set lo up",
+    );
+        Self::start(
+            machine,
+            "192.168.1.3",
+            "nsenter --net=/run/netns/shed",
+            true,
+        )
+    }
+
     fn call(&self, verb: &str) -> String {
         format!(
             "curl -fsS --noproxy '*' -u admin:{PASSWORD} http://{}:8081/control/rewrite/{verb}",
@@ -208,18 +223,8 @@ fn a_rollback_an_undo_and_a_removal_leave_ordinary_rewrites() {
 #[test]
 fn another_machine_is_shared_once_by_its_url_and_wrong_passwords_block_nobody() {
     let machine = Machine::boot();
-    machine.run(
-        "ip netns add shed; ip link add lan type veth peer eth0 netns shed
-        ip address add 192.168.1.2/24 dev lan; ip link set lan up
-        ip -n shed address add 192.168.1.3/24 dev eth0; ip -n shed link set eth0 up; ip -n shed link set lo up
-        echo 192.168.1.3 shed >>/etc/hosts; echo admin:wrong >/run/wrong",
-    );
-    let adguard = AdGuard::start(
-        &machine,
-        "192.168.1.3",
-        "nsenter --net=/run/netns/shed",
-        true,
-    );
+    machine.run("echo 192.168.1.3 shed >>/etc/hosts; echo admin:wrong >/run/wrong");
+    let adguard = AdGuard::in_shed(&machine);
     machine.run(&format!("{INIT} --no-connect; {ADD}"));
     let config = machine.run(CONFIG);
     let share = format!("{MIGRATE} --url http://192.168.1.3:8081");
@@ -257,4 +262,28 @@ fn another_machine_is_shared_once_by_its_url_and_wrong_passwords_block_nobody() 
         machine.fails(&format!("{share} --login-file /run/wrong"), &["login"]);
     }
     assert!(adguard.rows().is_empty());
+}
+
+#[test]
+fn a_shared_list_completes_short_names_only_if_they_fit() {
+    let machine = super::with_dnsmasq("no-resolv\ndomain=lan\nexpand-hosts", "");
+    let adguard = AdGuard::in_shed(&machine);
+    let share = format!("{MIGRATE} --url http://192.168.1.3:8081 {LOGIN}");
+    machine.run(&format!(
+        "{share}; {APPLY}; router-hosts host add nas 10.0.0.8
+        seq -f '10.0.0.9 n%g' 500 >/run/many.hosts"
+    ));
+    let import = machine.json("router-hosts import /run/many.hosts");
+    adguard.answers("n99", "10.0.0.9");
+    machine.fails(&share, &["1000 rows", "completes no short names"]);
+    machine.run("router-hosts host add late.lan 10.0.0.7");
+    adguard.answers("late.lan", "10.0.0.7");
+
+    machine.run(&format!("router-hosts undo {}", import["revision"]));
+    has(&machine.run(&share), &["now completes short names"]);
+    adguard.answers("nas.lan", "10.0.0.8");
+    adguard.edit("add", &["nas.lan 10.0.0.8"]);
+    adguard.edit("delete", &["nas 10.0.0.8"]);
+    machine.until("router-hosts host list | grep nas.lan");
+    machine.until("dig @192.168.1.3 +tcp +short nas.lan | xargs | grep -x 10.0.0.8");
 }

@@ -3,17 +3,16 @@
 use super::advice::{advice, as_root};
 use diagnosis::dns::Machine;
 use diagnosis::wire;
-use dns::local_domain::is_private_server;
 use findings::connection::ResolverKind;
 use hosts::Hostname;
 use proto::cluster::resolver_check::SiteSettings;
 use reports::doctor::{Advice, Level};
-use std::net::{IpAddr, SocketAddr};
+use std::net::SocketAddr;
 
 pub(super) fn dangers(machines: &[Machine<'_>]) -> Vec<Advice> {
-    let loops = machines.iter().filter_map(|machine| {
-        forwarding_loop(machine, machines).or_else(|| untested_loop(machine, machines))
-    });
+    let loops = machines
+        .iter()
+        .filter_map(|machine| forwarding_loop(machine, machines));
     let names = machines
         .iter()
         .filter_map(|machine| incomplete_name(machine, machines));
@@ -39,26 +38,6 @@ fn forwarding_loop(machine: &Machine<'_>, all: &[Machine<'_>]) -> Option<Advice>
         &command,
         &[machine],
     ))
-}
-
-/// A rewrite cannot have the TXT record that reveals a loop.
-fn untested_loop(machine: &Machine<'_>, all: &[Machine<'_>]) -> Option<Advice> {
-    if !all
-        .iter()
-        .any(|other| other.site == machine.site && other.has_adguard())
-    {
-        return None;
-    }
-    let is_in_lan = |ip: IpAddr| is_private_server(ip) && !ip.is_loopback();
-    let server = settings(machine)?.upstream_servers.iter().find(|server| {
-        server.parse().is_ok_and(is_in_lan) && !all.iter().any(|member| has_address(member, server))
-    })?;
-    let text = format!(
-        "{} asks {server} for Internet names. Whether that server forwards back to AdGuard Home is unknown. Check that its \
-         settings name neither AdGuard Home nor a virtual IP",
-        machine.name()
-    );
-    Some(Advice::new(Level::Suggestion, text, None))
 }
 
 fn has_address(machine: &Machine<'_>, ip: &str) -> bool {

@@ -265,7 +265,7 @@ fn list_of<'a>(node: &'a pb::NodeStatus, url: Option<&str>) -> Option<&'a pb::Sh
     }
 }
 
-fn not_current(url: Option<&str>, cause: &str) -> Failure {
+pub(super) fn not_current(url: Option<&str>, cause: &str) -> Failure {
     if let Some(url) = url {
         let message = format!("cannot share the DNS rewrites of AdGuard Home at {url}: {cause}");
         return Failure::of(reasons::RESOLVER_SETUP, message)

@@ -119,6 +119,16 @@ impl RewriteList {
         0
     }
 
+    /// Whether an entry has equal `rows`, as after a short name was renamed to its completed form. Until the cluster
+    /// has the entry, the second row is the only trace of that edit.
+    fn is_left_by_rename(&self, entry: &Entry, rows: &[Row], hosts: &Projection) -> bool {
+        let (_, domain) = entry.name.split_once('.').unwrap_or_default();
+        let written = Row::from(entry.clone());
+        self.short_names.domains().any(|own| own == domain)
+            && shared_list::is_in_cluster(hosts, entry)
+            && rows.iter().filter(|row| **row == written).count() > 1
+    }
+
     fn rows(&self) -> Result<&[Row], ListFault> {
         self.polled
             .as_deref()
@@ -178,9 +188,13 @@ impl ListAdapter for RewriteList {
         self.is_read
     }
 
-    fn write(&mut self, list: &List, _: &Projection, now: Instant) -> Result<(), ListFault> {
+    fn write(&mut self, list: &List, hosts: &Projection, now: Instant) -> Result<(), ListFault> {
         let expected = self.rows()?.to_vec();
-        let present = rows::reading(&expected).list;
+        let Reading {
+            list: mut present,
+            repeated,
+            ..
+        } = rows::reading(&expected);
         let undone = self.count_undone(&present, list, now);
         if undone == UNDONE_MAX {
             let fault = ListFault::Contested {
@@ -190,6 +204,12 @@ impl ListAdapter for RewriteList {
             return Err(fault);
         }
 
+        // AdGuard Home answers once for each row. An addition replaces all equal rows.
+        for entry in repeated.intersection(&list.entries) {
+            if self.is_left_by_rename(entry, &expected, hosts) {
+                present.entries.remove(entry);
+            }
+        }
         let calls = steps(&present, list)
             .into_iter()
             .flat_map(|step| calls(step, &expected))

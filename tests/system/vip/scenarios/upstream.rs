@@ -99,7 +99,8 @@ fn a_migration_defers_the_site_and_a_named_server_replaces_the_provisional_one()
 
 #[test]
 fn a_connection_without_a_status_leaves_the_site_to_the_next_one() {
-    let lan = Lan::of(&["server=/home/192.168.1.99", ""]);
+    let lan = Lan::of(&["server=/home/192.168.1.99", "", ""]);
+    lan.lease(B, "192.168.1.99");
     lan.run(A, "router-hosts init --connect");
     let token = lan.machines[A].json("router-hosts invite")["token"].take();
     lan.run(B, &format!("router-hosts join {token} --no-connect"));
@@ -112,6 +113,8 @@ fn a_connection_without_a_status_leaves_the_site_to_the_next_one() {
     let connect = "router-hosts dns connect --apply -f table";
     let printed = lan.run(B, connect);
     assert!(printed.contains("resolvers are unknown"), "{printed}");
+    // A server that the user names meanwhile stays.
+    lan.run(B, &format!("{connect} --upstream 192.168.1.13"));
 
     lan.run(A, "systemctl restart router-hosts");
     until(
@@ -121,6 +124,7 @@ fn a_connection_without_a_status_leaves_the_site_to_the_next_one() {
     let printed = lan.run(B, connect);
     let lines = lan.run(B, PINNED);
     assert!(lines.contains("/home/192.168.1.99"), "{lines}{printed}");
+    assert!(lines.contains("server=192.168.1.13"), "{lines}{printed}");
 }
 
 /// C is the gateway.

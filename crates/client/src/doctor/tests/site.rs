@@ -57,7 +57,7 @@ fn a_name_that_only_one_resolver_of_a_site_completes_is_a_danger() {
 }
 
 #[test]
-fn adguard_home_hides_a_loop_and_takes_the_domain_by_a_migration() {
+fn a_migration_ends_all_advice_about_adguard_home() {
     let mut first = plain("a");
     settings(&mut first).domain_rules = vec!["domain=lan".into(), "expand-hosts".into()];
     settings(&mut first).completed_names = vec!["tv.lan".into()];
@@ -71,9 +71,10 @@ fn adguard_home_hides_a_loop_and_takes_the_domain_by_a_migration() {
         ..pb::SharedList::default()
     });
     let found = dangers([&first, &second]);
-    assert!(found[0].text.contains("192.168.1.1 for") && found[0].text.contains("unknown"));
     assert_eq!(
-        found[1].command.as_deref(),
+        found[0].command.as_deref(),
         Some("sudo router-hosts migrate")
     );
+    settings(&mut second).domain_rules = settings(&mut first).domain_rules.clone();
+    assert!(dangers([&first, &second]).is_empty());
 }

@@ -4,7 +4,7 @@ use super::rows::{Rewrites, RewritesStart, rewrites_of};
 use super::{AdGuard, limits, other_tables};
 use crate::User;
 use crate::migration::journal::Move;
-use crate::migration::sharing::require_current;
+use crate::migration::sharing::{not_current, require_current, until_at_rest};
 use crate::migration::{Migration, Place, cluster, steps};
 use crate::resolver::files;
 use crate::resolver::shared_rewrites::{login, start_sharing, stop_sharing, table_of};
@@ -67,7 +67,25 @@ impl<P: Place, U: User> Migration<'_, P, U> {
                 .notes
                 .push("The node has the new login.".to_owned());
         }
-        require_current(self.client, Some(&table.url), 0).await
+        let Some(fault) = until_at_rest(self.client, Some(&table.url), 0).await? else {
+            return Ok(());
+        };
+        let failure = not_current(Some(&table.url), &fault);
+        if has_new_domains {
+            self.end_completion(&table.url).await?;
+            return Err(failure.hint(NOT_COMPLETED));
+        }
+        Err(failure)
+    }
+
+    /// Takes the domains back. Their rows can exceed the limit, and the list would then follow no change.
+    async fn end_completion(&mut self, url: &str) -> Result<(), Failure> {
+        let Some(mut table) = table_of(&OwnNode::find()?.config, url).cloned() else {
+            return Ok(());
+        };
+        table.short_names = dns::ShortNames::default();
+        self.client.disconnect();
+        start_sharing(&table).await
     }
 
     /// Returns when AdGuard Home has the node's list.
@@ -171,4 +189,6 @@ async fn answers(adguard: &AdGuard, name: &str) -> bool {
     asked.await.is_ok_and(|answer| !answer.data.is_empty())
 }
 
+const NOT_COMPLETED: &str = "the list still completes no short names, which takes a second row for each. Correct the cause \
+                             (docs/guides/adguard-home.md), then run the command again";
 const COMPLETES: &str = "The list now completes short names, like the other resolvers of the site.";

@@ -137,6 +137,41 @@ fn a_short_name_can_be_renamed_to_its_completed_form() {
     adguard.row("camera").domain = "camera.home".into();
     assert_eq!(adguard.settle(), []);
     assert_eq!(adguard.hostnames(), ["camera.home"]);
+    assert_eq!(adguard.shown(), CAMERA[1..]);
+
+    let calls = adguard.calls;
+    adguard.settle();
+    assert_eq!(adguard.calls, calls);
+}
+
+#[test]
+fn a_typed_cname_may_lead_to_a_completed_name() {
+    let mut adguard = AdGuard::with(&[CAMERA[0], "example.com door.lan"]);
+    adguard.row("door.lan").answer = "camera.home".into();
+    assert_eq!(adguard.settle(), []);
+    assert_eq!(adguard.home.hosts.records_len(), 1);
+    assert_eq!(adguard.row("door.lan").answer, "camera.home");
+}
+
+#[test]
+fn a_former_short_name_removes_no_local_cname() {
+    let mut adguard = AdGuard::with(&CAMERA);
+    let mut local = adguard.row("camera.home").clone();
+    local.answer = "example.com".into();
+    adguard.remove("camera");
+    adguard.settle();
+    adguard.rows = vec![local];
+    assert_eq!(adguard.settle(), []);
+    assert_eq!(adguard.shown(), ["example.com camera.home"]);
+}
+
+#[test]
+fn a_wildcard_above_no_completed_name_stays_a_cname() {
+    let mut adguard = AdGuard::with(&[NAS]);
+    let cname = HostFields::parse_record("*.home", "CNAME", "example.com").unwrap();
+    adguard.home.as_admin(&Command::AddHost(cname));
+    adguard.settle();
+    assert_eq!(adguard.shown(), [NAS, "example.com *.home"]);
 }
 
 #[test]
