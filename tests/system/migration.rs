@@ -1,6 +1,7 @@
 //! `migrate` as root on a machine with a real dnsmasq. `dig` and the bytes of the files are the judges.
 
 mod connecting;
+mod earlier_server;
 mod interruptions;
 mod released;
 mod without_history;

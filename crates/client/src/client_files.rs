@@ -1,8 +1,11 @@
 //! The files of a client that has joined its cluster: `client.toml`, and beside it the directory `client` with
 //! certificate, key and authorities.
+//!
+//! A `client.toml` of the earlier server's CLI stays as it is, because that CLI cannot read ours. Ours then has the name
+//! `cluster-client.toml`.
 
 use crate::endpoint::Endpoint;
-use crate::settings::Settings;
+use crate::settings::{BESIDE_EARLIER_FILE, Settings, earlier_file, file_in};
 use crate::toml_text::with_marked_list;
 use crate::{Client, flags::Global};
 use hosts::Actor;
@@ -36,7 +39,29 @@ impl ClientFiles {
 
     /// The configuration. It is written last.
     pub fn config(&self) -> PathBuf {
-        self.directory.join("client.toml")
+        let path = file_in(&self.directory);
+        let is_foreign = earlier_file::is_at(&path)
+            && fs::read(&path).is_ok_and(|content| !self.are_named_in(&content));
+        if is_foreign {
+            return self.directory.join(BESIDE_EARLIER_FILE);
+        }
+        path
+    }
+
+    /// How the earlier CLI can use these files with the node at `address`, if it has a configuration beside them.
+    pub fn advice_for_earlier_cli(&self, address: &str) -> Option<String> {
+        let path = self.directory.join("client.toml");
+        if !earlier_file::is_at(&path) {
+            return None;
+        }
+        let [cert, key, ca] = [CERTIFICATE, KEY, AUTHORITIES]
+            .map(|name| Value::from(self.directory.join(name).display().to_string()));
+        Some(format!(
+            "{} belongs to the earlier CLI, and is unchanged. To use that CLI with the cluster, set these values there:\n  \
+             [server]\n  address = {}\n  [tls]\n  cert_path = {cert}\n  key_path = {key}\n  ca_cert_path = {ca}",
+            path.display(),
+            Value::from(address)
+        ))
     }
 
     /// The settings in these files, whatever the environment says. `nodes` replace the configured ones, unless empty.
@@ -209,10 +234,11 @@ impl ClientFiles {
         if let Err(cause) = fs::remove_dir(self.directory.join(FILES)) {
             tracing::debug!(%cause, "the directory of the client stays");
         }
-        match self.are_in_use() {
-            true => self.remove(&["client.toml"]),
-            false => Ok(()),
+        if !self.are_in_use() {
+            return Ok(());
         }
+        let path = self.config();
+        fs::remove_file(&path).map_err(|cause| unusable(&path, &cause))
     }
 
     fn remove(&self, names: &[&str]) -> Result<(), Failure> {
@@ -225,7 +251,7 @@ impl ClientFiles {
 
     /// Whether a configuration with this content names these files.
     fn are_named_in(&self, content: &[u8]) -> bool {
-        Settings::parse(&self.config(), content).is_ok_and(|settings| {
+        Settings::parse(&file_in(&self.directory), content).is_ok_and(|settings| {
             let named = [settings.cert.value, settings.key.value, settings.ca.value];
             named == [CERTIFICATE, KEY, AUTHORITIES].map(|name| Some(self.directory.join(name)))
         })
@@ -316,6 +342,32 @@ mod tests {
         assert_eq!(read(&settings.cert.value), "certificate");
         assert_eq!(read(&settings.ca.value), "authorities");
         assert_eq!(read(&settings.key.value), key.pem());
+    }
+
+    #[test]
+    fn the_configuration_of_the_earlier_cli_stays_and_can_use_the_new_files() {
+        let home = tempfile::tempdir().unwrap();
+        let files = ClientFiles::new(home.path().join("router-hosts"));
+        files.key().unwrap();
+        let earlier = files.config();
+        let text = "[server]\naddress = 'old.lan:1'\n";
+        fs::write(&earlier, text).unwrap();
+        assert!(!files.config().exists());
+
+        let renamed = files.write(["new.lan:1".to_owned()], "certificate", "authorities");
+        assert_eq!(renamed.unwrap(), None);
+        assert_eq!(fs::read_to_string(&earlier).unwrap(), text);
+        let environment =
+            |name: &str| (name == "XDG_CONFIG_HOME").then(|| home.path().display().to_string());
+        let found = Settings::load(&Global::default(), &environment).unwrap();
+        assert_eq!(found.server.value[0].to_string(), "new.lan:1");
+
+        let advice = files.advice_for_earlier_cli("new.lan:1").unwrap();
+        let (_, settings) = advice.split_once('\n').unwrap();
+        assert!(files.are_named_in(settings.as_bytes()), "{advice}");
+        fs::write(&earlier, settings).unwrap();
+        files.delete().unwrap();
+        assert!(earlier.exists() && !found.file.unwrap().exists());
     }
 
     #[test]

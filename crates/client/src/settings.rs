@@ -3,9 +3,10 @@
 //! Each setting has its source, for `config show` and for errors. This module reads no certificates and makes no
 //! connections.
 
-mod earlier_file;
+pub(crate) mod earlier_file;
 mod file;
 
+use crate::client_files::ClientFiles;
 use crate::endpoint::{Endpoint, InvalidEndpoint};
 use crate::flags::Global;
 use crate::output::Format;
@@ -141,12 +142,12 @@ impl Settings {
 
     /// The failure for settings without a node, which tells why there is none.
     pub fn no_server(&self) -> Failure {
-        let find = |name| std::fs::File::open(Path::new(SYSTEM_DIRECTORY).join(name));
+        let find = |name: PathBuf| std::fs::File::open(Path::new(SYSTEM_DIRECTORY).join(name));
         let missing = |name| find(name).err().map(|cause| cause.kind());
         no_server(
             self.file.is_some(),
-            missing("client.toml"),
-            missing("node.toml"),
+            missing(file_in(Path::new(SYSTEM_DIRECTORY))),
+            missing("node.toml".into()),
         )
     }
 
@@ -224,9 +225,17 @@ fn read(flags: &Global, set: Environment<'_>) -> Result<(Option<PathBuf>, File),
     let own = usual_directory(set).map(|directory| (directory, false));
     // Other users cannot read that of root.
     for (directory, is_system) in own.into_iter().chain([(SYSTEM_DIRECTORY.into(), true)]) {
-        let path = directory.join("client.toml");
+        let path = file_in(&directory);
         match File::read(&path) {
-            Ok(file) => return Ok((Some(path), file)),
+            Ok(mut file) => {
+                if let Some(note) = &mut file.note
+                    && !is_system
+                    && ClientFiles::new(SYSTEM_DIRECTORY).are_in_use()
+                {
+                    note.push_str(HIDES_NODE);
+                }
+                return Ok((Some(path), file));
+            }
             Err(cause) if cause.is_not_found() => {}
             Err(FileError::Read(cause))
                 if is_system && cause.kind() == io::ErrorKind::PermissionDenied => {}
@@ -235,6 +244,20 @@ fn read(flags: &Global, set: Environment<'_>) -> Result<(Option<PathBuf>, File),
     }
     Ok((None, File::default()))
 }
+
+const HIDES_NODE: &str = ". To use the node of this machine instead, rename the file to config.toml, which only the earlier client reads";
+
+/// The configuration that commands read in `directory`.
+pub(crate) fn file_in(directory: &Path) -> PathBuf {
+    let beside = directory.join(BESIDE_EARLIER_FILE);
+    if beside.exists() {
+        return beside;
+    }
+    directory.join("client.toml")
+}
+
+/// The name of the configuration where `client.toml` belongs to the earlier CLI.
+pub(crate) const BESIDE_EARLIER_FILE: &str = "cluster-client.toml";
 
 /// The directory of `client.toml` for this user: `$XDG_CONFIG_HOME/router-hosts`, else `~/.config/router-hosts`.
 /// Relative values are ignored, as the XDG Base Directory Specification requires.

@@ -6,6 +6,7 @@ use std::net::IpAddr;
 
 use serde::Serialize;
 
+use super::earlier_server::respelling;
 use super::parsed::{ParseFault, ParsedRecord, WarningKind};
 use super::policy_fields::{PolicyColumns, PolicyFields, PolicyRecord};
 use super::text::{self, is_legacy};
@@ -41,6 +42,8 @@ pub(super) struct FieldTexts<'a> {
     pub(super) aliases: Vec<&'a str>,
     /// Texts with one or more tags each.
     pub(super) tags: Vec<&'a str>,
+    /// Whether these texts are the items of a list, so that each is meant as one tag.
+    pub(super) has_tag_list: bool,
     pub(super) comment: &'a str,
     /// Further fields with comments, and their names. The first comment with text counts.
     pub(super) other_comments: Vec<(&'static str, Cow<'a, str>)>,
@@ -69,6 +72,7 @@ impl FieldTexts<'_> {
             domain,
             aliases,
             tags,
+            has_tag_list,
             comment,
             other_comments,
             disabled,
@@ -80,6 +84,13 @@ impl FieldTexts<'_> {
             macs,
         } = self;
         let mut warnings = Vec::new();
+        // The exports of the earlier server have ids without versions.
+        if version.is_empty() && matches!(parse_id(id), Ok(Some(_))) {
+            let texts = [&address, &hostname].into_iter().chain(&aliases);
+            let words = texts.flat_map(|text| text.split(separates_names));
+            warnings.extend(words.filter_map(respelling));
+        }
+
         let mac = parse_mac(&macs).map_err(|warning| warnings.push(warning));
         let mut skipped = Vec::new();
         let mut further = parse_ipv6(&ipv6, &mut skipped).map_err(in_field(IPV6))?;
@@ -103,7 +114,7 @@ impl FieldTexts<'_> {
         let names = names.map(trim).filter(|name| !name.is_empty());
         let names: Result<Vec<Hostname>, _> = names.map(parse_name).collect();
         let aliases = names.and_then(|names| Ok(aliases_beside(&hostname, names)?));
-        let tags = parse_tags(&tags, &mut warnings).map_err(in_field(TAGS))?;
+        let tags = parse_tags(&tags, has_tag_list, &mut warnings).map_err(in_field(TAGS))?;
         let mut comment = comment;
         for (field, other) in &other_comments {
             if trim(comment).is_empty() {
@@ -321,14 +332,18 @@ fn separates_names(c: char) -> bool {
 }
 
 /// Parses tags. They contain no blanks, so blanks separate them, too; `host list` writes them like this. If there are
-/// other separators, several words may be meant as one tag, which is worth a warning.
-fn parse_tags(texts: &[&str], warnings: &mut Vec<WarningKind>) -> Result<Tags, ParseFault> {
+/// other separators, or the texts `are_items` of a list, several words may be meant as one tag, which is worth a warning.
+pub(super) fn parse_tags(
+    texts: &[&str],
+    are_items: bool,
+    warnings: &mut Vec<WarningKind>,
+) -> Result<Tags, ParseFault> {
     let mut tags = Vec::new();
     for text in texts {
         let (text, legacy) = text::comment(text);
         warnings.extend(legacy.map(|_| WarningKind::LegacyTag));
         let items = text.split([';', ',', '\n', '\r']).map(trim);
-        let is_list = texts.len() > 1 || text.contains([';', ',', '\n', '\r']);
+        let is_list = are_items || texts.len() > 1 || text.contains([';', ',', '\n', '\r']);
         for item in items {
             if is_list && item.contains(char::is_whitespace) {
                 warnings.push(WarningKind::SplitTag(shorten(item)));

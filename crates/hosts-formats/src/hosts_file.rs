@@ -8,9 +8,11 @@
 //! - Names that only concern the machine that the file is from are left out: see `local_lines`.
 //! - A line with more names than a host may have becomes several hosts.
 //! - In a rendering of this crate, several lines of one host become one host again, and all names are kept.
+//! - Below the header of the earlier server, a comment may end with tags: see `earlier_server`.
 
 use std::collections::BTreeSet;
 
+use super::earlier_server::{self, respelling, split_tags};
 use super::host_fields::aliases_beside;
 use super::local_lines::{is_local_line, is_local_name, is_own_name, own_names};
 use super::merge_lines::NameHashes;
@@ -44,6 +46,7 @@ pub(super) fn parse_lines(
         rendered: RenderedLines::default(),
         names: NameHashes::default(),
         has_legacy: is_legacy(&text),
+        is_of_earlier_server: false,
     };
     let mut words = Vec::new();
     for (line, text) in lines(&text) {
@@ -78,6 +81,7 @@ struct Parser {
     names: NameHashes,
     /// Whether the file has characters that were not UTF-8.
     has_legacy: bool,
+    is_of_earlier_server: bool,
 }
 
 impl Parser {
@@ -88,7 +92,7 @@ impl Parser {
         line: &'a str,
         words: &mut Vec<&'a str>,
     ) -> Result<(), ParseFault> {
-        let (text, remark) = split_comment(line)?;
+        let (text, mut remark) = split_comment(line)?;
         if self.has_legacy && is_legacy(text) {
             return Err(ParseFault::NotUtf8);
         }
@@ -106,6 +110,7 @@ impl Parser {
         }
         let Some((word, names)) = words.split_first() else {
             self.rendered.read_comment(line);
+            self.is_of_earlier_server |= line == earlier_server::HEADER;
             // The comment is not stored, but a file in another encoding than expected is worth a warning.
             if self.has_legacy && is_legacy(line) {
                 self.collector.warn(place, WarningKind::LegacyComment);
@@ -134,7 +139,17 @@ impl Parser {
         if has_local {
             self.collector.skip_local(place);
         }
+
+        let mut tags = Tags::default();
+        if self.is_of_earlier_server && !self.rendered.is_inside() {
+            let mut warnings = Vec::from_iter(words.iter().copied().filter_map(respelling));
+            (remark, tags) = split_tags(remark, &mut warnings);
+            for warning in warnings {
+                self.collector.warn(place, warning);
+            }
+        }
         let (comment, warning) = parse_comment(remark);
+
         let continued = self
             .rendered
             .continued_host(address, &hostname, &aliases, &comment);
@@ -152,9 +167,15 @@ impl Parser {
         let further: Vec<_> = further
             .map(|names| (hostname.clone(), names.to_vec()))
             .collect();
-        self.add(place, address, (hostname, aliases), (comment, warning))?;
+        self.add(
+            place,
+            address,
+            (hostname, aliases),
+            (comment, warning),
+            tags,
+        )?;
         for names in further {
-            self.add(place, address, names, (None, None))?;
+            self.add(place, address, names, (None, None), Tags::default())?;
         }
         Ok(())
     }
@@ -165,12 +186,13 @@ impl Parser {
         address: Address,
         (hostname, aliases): (Hostname, Vec<Hostname>),
         (comment, warning): (Option<Comment>, Option<WarningKind>),
+        tags: Tags,
     ) -> Result<(), ParseFault> {
         let host = HostFields {
             data: address.into(),
             aliases: aliases_beside(&hostname, aliases)?,
             hostname,
-            tags: Tags::default(),
+            tags,
             comment,
             enabled: true,
             policy: None,

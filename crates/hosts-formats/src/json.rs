@@ -296,7 +296,10 @@ impl<'a> Records<'a> {
                     let text = value.text().unwrap_or_default();
                     host.other_comments.push((*name, text.into()));
                 }
-                Some(Column::Tags) => host.tags = list()?,
+                Some(Column::Tags) => {
+                    host.tags = list()?;
+                    host.has_tag_list = matches!(value, Field::List(_));
+                }
                 Some(Column::Aliases) => host.aliases = list()?,
                 Some(Column::Disabled) => host.disabled = text()?,
                 Some(Column::Enabled) => host.enabled = text()?,

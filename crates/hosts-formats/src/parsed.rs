@@ -152,6 +152,14 @@ pub enum WarningKind {
     /// Several words in a list of tags, which may be meant as one tag.
     #[error("`{0}` was read as several tags, because a tag is one word")]
     SplitTag(String),
+    /// Invalid tags in a file of the earlier server, with the reason.
+    #[error("the tags stay in the comment: {0}")]
+    TagsInComment(String),
+    /// A name or an address of the earlier server. Its operator finds a host only by the exact text.
+    #[error(
+        "`{written}` becomes `{stored}`: if a Kubernetes object manages this host, change the spelling there, too"
+    )]
+    Respelled { written: String, stored: String },
     /// Columns or keys with unknown names, or with the same meaning as another one.
     #[error("these fields are not imported: {0}")]
     SkippedFields(String),

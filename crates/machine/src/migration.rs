@@ -389,9 +389,7 @@ impl<P: Place, U: User> Migration<'_, P, U> {
             }
             answers.allow(connecting);
         }
-        for deleted in &entries.plan.deleted_names {
-            answers.forget(deleted.address, |name| deleted.matches(name));
-        }
+        entries.forget_ended(&mut answers);
 
         let record = Move {
             leases,

@@ -13,6 +13,7 @@ mod counts;
 mod definition;
 mod device_names;
 mod fallbacks;
+mod generated;
 mod holding;
 mod item;
 mod local_rules;
@@ -37,8 +38,10 @@ use thiserror::Error;
 use crate::content::json_object;
 use crate::limits::RECORD_CHARS_MAX;
 use crate::{Content, ContentError, ImportFormat, Options, Take};
+pub(crate) use commenting::{MARK, is_statement};
 pub use counts::Counts;
 pub use fallbacks::DeletedName;
+pub use generated::EndedZones;
 use item::{Item, Items};
 pub use newer_entries::{NewerEntries, Returned};
 use reading::Reading;
@@ -127,6 +130,10 @@ pub struct Plan {
     pub deleted_names: Vec<DeletedName>,
     /// The names of the records that repeat a wildcard below a host.
     pub repeated_wildcards: Vec<String>,
+    /// The zones of the earlier server that are disabled with their hosts.
+    pub ended_zones: EndedZones,
+    /// What the import changes in the hosts of that server, as sentences.
+    pub warnings: Vec<String>,
     /// One edit for each file. That of pihole.toml is the last, because Pi-hole restarts when it is written.
     pub edits: Vec<Edit>,
     /// The entries in the other files, which [`NewerEntries`] must not take for newer ones.
@@ -210,12 +217,14 @@ pub fn plan(files: &[SettingsFile], cluster: Cluster<'_>) -> Result<Plan, Unread
     plan.rows = missing.rows;
     plan.shared = missing.shared;
     plan.kept = remarks(&items, &reading.kept);
+    plan.add_warnings(&items, &missing.sources);
     let fallbacks = plan.add_fallbacks(&items, &reading, cluster);
     let imported_earlier = &fallbacks - &missing.sources;
     plan.counts = Counts::of(&items, &reading, &imported_earlier);
 
     let mut replaced = &reading.whole - &fallbacks;
     replaced.extend(outdated);
+    replaced.extend(plan.end_zones(&items, &reading.whole));
     replaced.extend(local_rules::of_moved_records(&items, &reading));
     for file in files {
         let whole = replaced.iter().filter_map(|number| items.get(*number));
@@ -385,6 +394,10 @@ impl SettingsFile {
 
     /// Whether router-hosts writes the whole file.
     pub fn is_ours(&self) -> bool {
+        // The files of the earlier server often have similar paths.
+        if hosts_formats::earlier_server::has_header(self.text.as_bytes()) {
+            return false;
+        }
         crate::left_out::is_of_node(&self.path)
             || self.path.ends_with("/router-hosts-connect.conf")
             || self.path.ends_with("/lines.router-hosts")

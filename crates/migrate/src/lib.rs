@@ -18,6 +18,7 @@ mod config_xml;
 mod content;
 mod corefile;
 mod dnsmasq;
+mod earlier_server;
 pub mod entries;
 mod existing;
 mod journals;

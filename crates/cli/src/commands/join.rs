@@ -104,8 +104,13 @@ async fn join(setup: &SetupArgs, token: &JoinToken, output: &Output) -> Result<(
         node: None,
     };
     let enrolled = enrol(&target, greeted, &applicant).await?;
+    let first_node = enrolled.members.first();
+    let advice = first_node.and_then(|node| files.advice_for_earlier_cli(&node.address));
     let nodes = enrolled.members.into_iter().map(|member| member.address);
     files.write(nodes, &enrolled.certificate, &enrolled.authorities)?;
+    if let Some(advice) = advice {
+        output.note(&advice);
+    }
     output.report(&WithChanged::created(Joined {
         identity: enrolled.identity.to_string(),
         name: enrolled.name,

@@ -2,7 +2,13 @@
 
 use super::file::{File, KEYS};
 use reports::failure::escaped;
+use std::path::Path;
 use toml::{Table, Value};
+
+/// Whether there is such a file at `path`.
+pub(crate) fn is_at(path: &Path) -> bool {
+    File::read(path).is_ok_and(|file| file.note.is_some())
+}
 
 /// The settings that still apply. Paths stay as they are: that client resolves them from the working directory.
 ///

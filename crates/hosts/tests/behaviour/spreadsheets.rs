@@ -426,7 +426,8 @@ fn a_quoted_text_without_an_end_does_not_swallow_the_next_hosts() {
 #[test]
 fn lists_are_the_same_in_csv_and_json() {
     for (csv_list, json_list, words, warned) in [
-        ("home lab", "[\"home lab\"]", "home lab", 0),
+        ("home lab", "\"home lab\"", "home lab", 0),
+        ("home lab;", "[\"home lab\"]", "home lab", 1),
         ("home;lab", "[\"home\",\"lab\"]", "home lab", 0),
         (
             "Living Room;lab",

@@ -1,7 +1,7 @@
 //! The resolver whose entries a migration moves: that of this machine, or that of a router.
 
 use super::adguard::AdGuard;
-use dns_compare::{Server, Source};
+use dns_compare::{SavedAnswers, Server, Source};
 use migrate::entries::{self, Cluster, Plan, SettingsFile};
 use reports::failure::{Failure, reasons};
 use resolver_control::Target;
@@ -132,5 +132,16 @@ impl Entries {
     /// Whether there is anything to import or to disable. Contradicting entries are neither.
     pub(super) fn are_movable(&self) -> bool {
         !(self.plan.rows.is_empty() && self.plan.edits.is_empty() && self.plan.manual.is_empty())
+    }
+
+    /// Drops the answers that the plan is meant to end.
+    pub(super) fn forget_ended(&self, answers: &mut SavedAnswers) {
+        for deleted in &self.plan.deleted_names {
+            answers.forget(deleted.address, |name| deleted.matches(name));
+        }
+        let zones = &self.plan.ended_zones;
+        if !zones.is_empty() {
+            answers.retain_names(|name, answer| !zones.have_answered(name, answer.addresses()));
+        }
     }
 }

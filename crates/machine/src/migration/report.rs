@@ -39,6 +39,12 @@ pub(super) struct MigrationReport {
     outdated: Vec<Remark>,
     /// The names of the records that repeat a wildcard below a host.
     repeated_wildcards: Vec<String>,
+    /// The hosts of the earlier server whose zone lines are disabled.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    ended_zones: Vec<String>,
+    /// What the import changes in the hosts of that server.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    import_warnings: Vec<String>,
     /// How many hosts and records the cluster lacked then.
     new_rows: usize,
     /// The revision of the cluster after the import, or after its undo.
@@ -107,6 +113,8 @@ impl MigrationReport {
             self.need_node = plan.record_names.iter().cloned().collect();
         }
         self.repeated_wildcards.clone_from(&plan.repeated_wildcards);
+        self.ended_zones = plan.ended_zones.names();
+        self.import_warnings.clone_from(&plan.warnings);
         self.empties_list = removes_rows(plan);
         self.fallbacks.clone_from(&plan.fallbacks);
         self.outdated.clone_from(&plan.outdated);
@@ -150,6 +158,11 @@ impl MigrationReport {
             &self.outdated,
             usize::MAX,
         );
+        text += &list(
+            "The import changes these entries of the earlier server:",
+            &self.import_warnings,
+            usize::MAX,
+        );
         if self.is_only_outdated() {
             return text + &self.without_node();
         }
@@ -174,6 +187,13 @@ impl MigrationReport {
             } else {
                 "The cluster has all of them, so they are only disabled.\n"
             };
+        }
+        if !self.ended_zones.is_empty() {
+            text += &format!(
+                "The earlier server's lines also answer for all names below {}. That ends, and is not compared. If you use such \
+                 names, add a wildcard (docs/guides/earlier-server.md).\n",
+                first_names(&self.ended_zones)
+            );
         }
         if !self.repeated_wildcards.is_empty() {
             text += &format!(

@@ -2,7 +2,7 @@
 
 use hosts::error_chain::chain;
 use hosts::limits::{FILE_RECORD_BYTES_MAX, LISTED_MAX, RECORDS_MAX};
-use hosts::{Absent, Comment, HostFields, Tag, Tags, Ttl};
+use hosts::{Absent, Comment, HostFields, HostId, Hostname, Mac, Tag, Tags, Ttl};
 use hosts_formats::{Export, Place, on_one_line, plain_text};
 use serde::Deserialize;
 use serde::de::IgnoredAny;
@@ -170,9 +170,29 @@ fn object(raw: &str) -> Value {
     serde_json::from_str(raw).unwrap_or_default()
 }
 
+/// A host as an object of JSON.
+pub(crate) fn json_object(id: Option<HostId>, host: &HostFields, mac: Option<Mac>) -> Value {
+    let mut object = serde_json::json!({
+        "hostname": host.hostname.as_str(),
+        "ip_address": host.data.to_string(),
+        "aliases": host.aliases.iter().map(Hostname::as_str).collect::<Vec<_>>(),
+        "tags": host.tags.iter().map(Tag::as_str).collect::<Vec<_>>(),
+        "comment": host.comment.as_ref().map(Comment::as_str),
+        "id": id.map(|id| id.to_string()),
+        "disabled": !host.enabled,
+    });
+    if let (Some(ttl), Some(keys)) = (host.ttl, object.as_object_mut()) {
+        keys.insert("ttl".to_owned(), ttl.seconds().into());
+    }
+    if let (Some(mac), Some(keys)) = (mac, object.as_object_mut()) {
+        keys.insert("mac".to_owned(), mac.to_string().into());
+    }
+    object
+}
+
 /// An A or AAAA record as the object of a host, without the keys that the record lacks.
 fn as_host(raw: &str, host: &HostFields) -> String {
-    let (given, mut written) = (object(raw), super::json_object(None, host, None));
+    let (given, mut written) = (object(raw), json_object(None, host, None));
     let has = |key: &str| given.get(key).is_some();
     if let Some(keys) = written.as_object_mut() {
         keys.retain(|key, _| match key.as_str() {

@@ -7,7 +7,7 @@ use hosts_formats::block;
 use super::{Edit, shown};
 
 /// The beginning of each disabled line.
-pub(super) const MARK: &str = "# moved to router-hosts: ";
+pub(crate) const MARK: &str = "# moved to router-hosts: ";
 
 /// The text with these lines as comments. Lines are counted from 1.
 pub(super) fn disabled(text: &str, numbers: &BTreeSet<u32>) -> String {
@@ -99,6 +99,6 @@ fn user_lines(text: &str) -> impl Iterator<Item = (u32, &str)> {
 }
 
 /// Whether a line is neither blank nor a comment.
-pub(super) fn is_statement(line: &str) -> bool {
+pub(crate) fn is_statement(line: &str) -> bool {
     line.trim_start().starts_with(|first| first != '#')
 }

@@ -12,6 +12,7 @@ use hosts_formats::block;
 use hosts_formats::unbound::{self, Clause, Directive, ZoneType};
 
 use super::commenting::{MARK, is_statement};
+use super::generated::{self, GeneratedHost};
 use super::{SettingsFile, Syntax, Unreadable, holding, pihole_lists, uci_sections};
 use crate::limits::NAMES_MAX;
 use crate::records::{one_line, reverse_address};
@@ -29,6 +30,8 @@ pub(super) struct Item<'a> {
     /// `None` unless it is an entry.
     pub(super) kind: Option<EntryKind>,
     pub(super) comment: Option<Comment>,
+    /// Its host, if the earlier server has written it.
+    pub(super) generated: Option<Box<GeneratedHost>>,
     /// Why it cannot be disabled even if it is imported.
     pub(super) pinned: Option<&'static str>,
     /// Why it is neither imported nor disabled.
@@ -69,6 +72,7 @@ impl<'a> Items<'a> {
                 _ => line_items(file),
             };
             holding::remove_block_lists(&mut found);
+            generated::mark(file, &mut found);
             items.append(&mut found);
             if items.len() > NAMES_MAX {
                 return Err(unreadable(format!(
@@ -108,6 +112,7 @@ impl<'a> Item<'a> {
             text: statement.trim().to_owned(),
             kind,
             comment: one_line(comment.trim_start_matches('#')),
+            generated: None,
             pinned: None,
             held: None,
         }

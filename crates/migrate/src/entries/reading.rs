@@ -117,6 +117,7 @@ impl Reading {
         reading.keep_needed(items, &migrated.fates.reserved, cluster);
         reading.withhold_cnames_of_unbound(items);
         reading.add_comments(items);
+        super::generated::add_tags(items, &mut reading.hosts);
         let below_hosts = super::below_hosts::wildcards(items, &reading);
         let names = below_hosts
             .iter()
@@ -138,6 +139,8 @@ impl Reading {
         }
 
         let mut lines = Vec::new();
+        // An `address=` line has given no reverse name, so its host comes last.
+        let mut last_lines = Vec::new();
         for (number, item) in items
             .numbered()
             .filter(|(number, _)| !excluded.contains(number))
@@ -151,6 +154,9 @@ impl Reading {
                     number,
                     "it has several IPv4 addresses, of which dnsmasq uses one",
                 );
+            } else if let (Form::Option, Some(host)) = (item.form, &item.generated) {
+                let HostFields { hostname, data, .. } = &host.fields;
+                last_lines.push((number, format!("host-record={hostname},{data}")));
             } else if item.form == Form::Option {
                 lines.push((number, item.text.clone()));
             } else if let Some(record) = host_record(item, &expansion) {
@@ -162,6 +168,8 @@ impl Reading {
                 );
             }
         }
+        lines.append(&mut last_lines);
+
         let mut records = Records::default();
         records.is_literal = true;
         dnsmasq::add(

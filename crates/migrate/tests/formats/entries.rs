@@ -10,7 +10,7 @@ use migrate::entries::{
 const MARK: &str = "# moved to router-hosts: ";
 const DHCP: &str = "domain=lan\ndhcp-range=10.0.0.100,10.0.0.200\n";
 
-fn files(texts: &[(Syntax, &str)]) -> Vec<SettingsFile> {
+pub(crate) fn files(texts: &[(Syntax, &str)]) -> Vec<SettingsFile> {
     let file = |(number, (syntax, text)): (usize, &(Syntax, &str))| SettingsFile {
         path: format!("/etc/{number}"),
         syntax: *syntax,
@@ -21,7 +21,7 @@ fn files(texts: &[(Syntax, &str)]) -> Vec<SettingsFile> {
 }
 
 /// Plans for a cluster with a node at 10.0.0.2.
-fn planned(files: &[SettingsFile], rows: &[Host]) -> Plan {
+pub(crate) fn planned(files: &[SettingsFile], rows: &[Host]) -> Plan {
     let node_addresses = &[Address::parse("10.0.0.2").unwrap()];
     plan(
         files,
@@ -36,7 +36,7 @@ fn planned(files: &[SettingsFile], rows: &[Host]) -> Plan {
 
 /// Migrates into `cluster`, and checks that the import leaves only the edits to do, and the edits nothing.
 #[track_caller]
-fn migrated(texts: &[(Syntax, &str)], cluster: &mut Vec<Host>) -> Plan {
+pub(crate) fn migrated(texts: &[(Syntax, &str)], cluster: &mut Vec<Host>) -> Plan {
     let mut files = files(texts);
     let first = planned(&files, cluster);
     let content = first.content().unwrap();
@@ -76,7 +76,7 @@ fn migrated(texts: &[(Syntax, &str)], cluster: &mut Vec<Host>) -> Plan {
     first
 }
 
-fn rows(plan: &Plan) -> Vec<String> {
+pub(crate) fn rows(plan: &Plan) -> Vec<String> {
     let mut lines = Vec::new();
     for (_, row) in &plan.rows {
         let mut words = vec![row.data.to_string(), row.name().to_string()];
@@ -92,7 +92,7 @@ fn rows(plan: &Plan) -> Vec<String> {
     lines
 }
 
-fn disabled(plan: &Plan) -> Vec<&str> {
+pub(crate) fn disabled(plan: &Plan) -> Vec<&str> {
     let lines = plan.edits.iter().flat_map(|edit| edit.after.lines());
     lines.filter_map(|line| line.strip_prefix(MARK)).collect()
 }

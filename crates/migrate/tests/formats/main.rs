@@ -7,6 +7,7 @@ mod adguard_rules;
 mod archives;
 mod config_xml;
 mod dnsmasq;
+mod earlier_server;
 mod entries;
 mod everyday;
 mod existing;

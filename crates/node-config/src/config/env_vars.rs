@@ -20,6 +20,10 @@ pub(super) fn read<T: DeserializeOwned>(
             .and_then(|at| TomlCharacter::at(text, at.start));
         character.map_or_else(|| explain(&error), |character| character.to_string())
     })?;
+    let server = table.get_ref().get("server");
+    if server.is_some_and(|server| server.get_ref().get("bind_address").is_some()) {
+        return Err(OF_EARLIER_SERVER.to_owned());
+    }
     for (_, value) in table.get_mut().iter_mut() {
         expand(value.get_mut(), &variable)?;
     }
@@ -29,6 +33,9 @@ pub(super) fn read<T: DeserializeOwned>(
         explain(&error)
     })
 }
+
+const OF_EARLIER_SERVER: &str = "this is the configuration of the earlier single server. A node needs the one that \
+    `router-hosts cluster init` writes: see docs/guides/earlier-server.md";
 
 /// The key whose value the shell expands.
 const SHELL_KEY: &str = "command";
@@ -129,6 +136,15 @@ fn explain(error: &toml::de::Error) -> String {
 mod tests {
     use super::*;
     use toml::Table;
+
+    #[test]
+    fn the_configuration_of_the_earlier_server_is_recognised() {
+        let text = "[server]\nbind_address = '0.0.0.0:50051'\n[database]\npath = '${UNSET}'\n";
+        assert_eq!(
+            read::<Table>(text, |_| None).unwrap_err(),
+            OF_EARLIER_SERVER
+        );
+    }
 
     #[test]
     fn a_message_shortens_a_long_line() {
