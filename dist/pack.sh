@@ -35,8 +35,7 @@ maintainer=${MAINTAINER:-router-hosts developers <root@localhost>}
 SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(git log -1 --format=%ct)}
 export SOURCE_DATE_EPOCH
 # Debian permits 80 characters for a summary.
-short_summary="Replicated host names for networks with several routers"
-summary="$short_summary: DNS, failover, DHCP names, a web UI and a REST API"
+summary="Highly available local DNS for home and small-site networks"
 case $arch in
 amd64 | arm64 | armhf) ;;
 *)
@@ -169,7 +168,7 @@ Recommends: ca-certificates, openssh-client
 Suggests: dnsmasq, keepalived
 Section: net
 Priority: optional
-Description: $short_summary
+Description: $summary
  Each router runs one node. The nodes replicate host names with Raft, and serve
  them through dnsmasq, another resolver or their built-in DNS server. They provide
  failover by health checks, names of DHCP devices, a web UI and a REST API.
