@@ -13,10 +13,12 @@ use tempfile::TempDir;
 /// The releases that have files of this kind.
 pub(crate) fn releases_with(kind: &str) -> Vec<Release> {
     let here = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/released");
-    let found: Vec<_> = fs::read_dir(here)
+    let archives = fs::read_dir(here)
         .unwrap()
         .map(|entry| entry.unwrap().path())
-        .filter(|path| path.extension().is_some_and(|extension| extension == "gz"))
+        .filter(|path| path.extension().is_some_and(|extension| extension == "gz"));
+    let found: Vec<_> = hosts::sort::set(archives)
+        .into_iter()
         .map(|archive| Release::unpack(&archive))
         .filter(|release| release.join(kind).is_dir())
         .collect();

@@ -98,6 +98,27 @@ fn the_first_change_after_an_upgrade_can_be_a_new_authority() {
     }
 }
 
+#[test]
+fn the_first_rotation_of_an_old_cluster_asks_before_it_locks_out_programs_in_go() {
+    let oldest = releases_with("pair").into_iter().next().unwrap();
+    let copy = pair_of(&oldest);
+    let nodes = started(&oldest, "pair", &copy, &["attic", "cellar"]);
+    let attic = nodes.first().unwrap();
+    attic
+        .ask(&["token", "create", "script", "--role", "viewer"])
+        .unwrap();
+
+    let asked = attic.ask(&["cluster", "rotate-ca"]).unwrap_err();
+    assert!(
+        asked.contains("Programs in Go") && asked.contains("viewer:script"),
+        "{asked}"
+    );
+    for is_first in [true, false] {
+        let rotated = attic.ask(&["cluster", "rotate-ca", "--yes"]).unwrap();
+        assert_eq!(rotated.get("go_needs_new_ca"), Some(&Value::Bool(is_first)));
+    }
+}
+
 /// A copy of the two nodes of a release, with their vote folder.
 fn pair_of(release: &Release) -> Copy {
     let copy = Copy::of(&release.join("pair"));

@@ -50,7 +50,7 @@ pub use calls::changes::{Changes, PartialChange};
 pub use calls::hosts::{ChangedHost, Listing, View, required};
 pub use calls::import::{Import, ImportFile, ImportRun};
 pub use calls::members::Invitee;
-pub use calls::rotation::Rotation;
+pub use calls::rotation::{Lockouts, Rotation};
 pub use calls::routers::StoredRouter;
 pub use calls::vote_folders::{FolderTest, InvalidVoteFolder, NodeFolder, VoteFolder};
 pub use calls::{Method, MethodOf, Service, services};

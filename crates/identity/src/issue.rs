@@ -65,14 +65,15 @@ pub struct Subject {
 }
 
 impl Authority {
-    /// Creates a CA for `cluster`, valid for ten years from `now`. It can sign certificates, but no further CAs.
+    /// Creates a CA for `cluster`, valid for ten years from `now`.
     ///
     /// # Errors
     /// The key cannot be generated, or the end of the validity is after the year 9999.
     pub fn new(cluster: ClusterId, now: Timestamp) -> Result<Self, PkiError> {
         let subject = format!("router-hosts {cluster}");
         let mut params = params(&subject, now, AUTHORITY_VALID)?;
-        params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
+        // Go would count the links to its successors against a path length.
+        params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
         params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
         let failed = |cause| PkiError::Issue {
             subject: subject.clone(),

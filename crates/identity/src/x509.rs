@@ -7,7 +7,7 @@ use std::net::IpAddr;
 use hosts::{Sha256, Timestamp};
 use rustls_pki_types::CertificateDer;
 use thiserror::Error;
-use x509_parser::extensions::GeneralName;
+use x509_parser::extensions::{GeneralName, ParsedExtension};
 use x509_parser::prelude::{FromDer, X509Certificate};
 use x509_parser::time::ASN1Time;
 
@@ -26,6 +26,8 @@ pub struct Certificate {
     pub public_key: Vec<u8>,
     /// Whether the cluster has issued it and renews it. Others were created by hand, and are never replaced.
     pub is_renewable: bool,
+    /// Whether it is a CA with a path length of 0, as the first CA of a cluster up to version 0.7.
+    pub forbids_intermediates: bool,
     /// The subject, DER.
     pub(crate) subject: Vec<u8>,
     /// The issuer, DER.
@@ -71,6 +73,12 @@ impl Certificate {
             }
         }
         let mut units = parsed.subject().iter_organizational_unit();
+        let forbids_intermediates = parsed.iter_extensions().any(|extension| {
+            matches!(
+                extension.parsed_extension(),
+                ParsedExtension::BasicConstraints(limits) if limits.path_len_constraint == Some(0)
+            )
+        });
         let validity = parsed.validity();
         Ok(Self {
             not_before: timestamp(validity.not_before),
@@ -79,6 +87,7 @@ impl Certificate {
             addresses,
             public_key: parsed.public_key().raw.to_owned(),
             is_renewable: units.any(|unit| unit.as_str().is_ok_and(|unit| unit == RENEWABLE)),
+            forbids_intermediates,
             subject: parsed.subject().as_raw().to_owned(),
             issuer: parsed.issuer().as_raw().to_owned(),
         })

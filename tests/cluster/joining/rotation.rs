@@ -196,6 +196,7 @@ fn a_single_node_that_has_never_invited_replaces_its_authority() {
     until_voters(&[&attic]);
     let rotated = attic.client().run(&["cluster", "rotate-ca"]).json();
     assert_eq!(rotated["clients"], json!(["admin:root@attic.1"]));
+    assert_eq!(rotated["go_needs_new_ca"], false);
     let log = attic.client().run(&["log", "-f", "csv"]).stdout;
     let line = log.lines().find(|line| line.contains("replace authority"));
     assert!(
@@ -219,11 +220,11 @@ fn a_node_with_its_data_in_memory_returns_after_four_rotations() {
     first.client().add("nas.lan", "10.0.0.7");
     router.start(&["join", &first.invitation(&[]), "--in-memory"]);
     until_in_all_files(&[&router], "nas.lan");
-    for _ in 0..4 {
-        let rotated = first
-            .client()
-            .run(&["cluster", "rotate-ca", "--yes"])
-            .json();
+    for earlier in 0..4 {
+        let rotated = first.client().run(&["cluster", "rotate-ca", "--yes"]);
+        let warns = rotated.stderr.contains("missed the three rotations");
+        assert_eq!(warns, earlier == 3, "{rotated:?}");
+        let rotated = rotated.json();
         for pki in [
             first.dir.join("data/pki"),
             router.dir.join("node.ticket/pki"),

@@ -20,6 +20,10 @@ pub(crate) struct Rotated {
     pub(crate) pending: Vec<String>,
     /// The clients with a pass.
     pub(crate) clients: Vec<String>,
+    /// Whether programs in Go reject the nodes until they have the new CA file.
+    pub(crate) go_needs_new_ca: bool,
+    /// Whether the files of the oldest replaced authority have stopped working.
+    pub(crate) forgets_oldest_ca: bool,
 }
 
 impl Report for Rotated {
@@ -38,6 +42,13 @@ impl Report for Rotated {
             format!("SHA-256: {}", self.fingerprint),
         ];
         let clients = self.clients.iter().map(|it| label(it)).collect();
+        let access = if self.go_needs_new_ca {
+            "these clients keep their access, but programs in Go only with the new ca.pem"
+        } else if self.forgets_oldest_ca {
+            "these clients keep their access, unless their files have missed four rotations"
+        } else {
+            "these clients keep their access"
+        };
         for (names, text) in [
             (
                 &self.renewed,
@@ -47,7 +58,7 @@ impl Report for Rotated {
                 &self.pending,
                 "these nodes may accept them until they have caught up",
             ),
-            (&clients, "these clients keep their access"),
+            (&clients, access),
         ] {
             if !names.is_empty() {
                 lines.push(format!("{text}: {}", names.join(", ")));

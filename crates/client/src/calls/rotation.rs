@@ -1,9 +1,13 @@
 //! Replaces the authority of the cluster, and follows such a replacement (ADR 25).
 
-use super::Cluster;
-use crate::Client;
+use super::{Certificates, Cluster};
 use crate::atomic_file;
+use crate::tls::OwnCertificate;
+use crate::{Client, READ};
+use hosts::limits::REPLACED_AUTHORITIES_KEPT;
 use identity::pem_files::{read_certificates, to_pem};
+use identity::x509::Certificate;
+use proto::certificates::DiscoverRequest;
 use proto::cluster::RotateAuthorityRequest;
 use reports::failure::{Failure, chain};
 use rustls_pki_types::CertificateDer;
@@ -12,6 +16,15 @@ use std::path::Path;
 use std::time::Duration;
 
 pub use proto::cluster::RotateAuthorityResponse as Rotation;
+
+/// Which clients the next rotation locks out, unless they get new files.
+#[derive(Copy, Clone, PartialEq, Eq, Debug, Default)]
+pub struct Lockouts {
+    /// Programs in Go: they count the link to the new authority against the path length of the present one.
+    pub go_programs: bool,
+    /// Those with the files of the oldest authority, which the cluster forgets.
+    pub oldest_authority: bool,
+}
 
 /// Timeout of a rotation, which waits for the nodes.
 const ROTATE: Duration = Duration::from_secs(40);
@@ -27,6 +40,36 @@ impl Client {
             generation: 0,
         })
         .await
+    }
+
+    /// Whom a rotation would lock out. The client judges that, so that the nodes may be of an earlier version.
+    ///
+    /// # Errors
+    /// A node refuses it, or none answers.
+    pub async fn lockouts(&mut self) -> Result<Lockouts, Failure> {
+        let operation = "read the certificate authorities";
+        let found = self
+            .read(operation, READ, DiscoverRequest {}, Certificates::discover)
+            .await?;
+        let go_programs = match found.authorities.last() {
+            Some(signing) => Certificate::parse(&signing.to_vec().into())
+                .is_ok_and(|ca| ca.forbids_intermediates),
+            // Before the first invitation, only the files from `cluster init` have the authority.
+            None => self.network().is_some_and(|network| {
+                network.tls.own().is_some_and(OwnCertificate::is_renewable)
+                    && network
+                        .tls
+                        .authorities()
+                        .iter()
+                        .any(|ca| ca.forbids_intermediates)
+            }),
+        };
+        let open = found.open_authorities.len();
+        Ok(Lockouts {
+            go_programs,
+            oldest_authority: open > 0
+                && found.authorities.len() >= open + REPLACED_AUTHORITIES_KEPT,
+        })
     }
 
     /// Replaces the authority of this generation, unless that has happened. Needs the role admin.

@@ -20,10 +20,10 @@ impl Authority {
     /// # Errors
     /// As [`Authority::new`].
     pub fn successor(&self, now: Timestamp) -> Result<Self, PkiError> {
-        // The first CA permits no CA below it. OpenSSL does not count one with the same name (RFC 5280, 4.2.1.9).
+        // A first CA of version 0.7 permits no CA below it. OpenSSL does not count one with the same name (RFC 5280, 4.2.1.9).
         let subject = format!("router-hosts {}", self.cluster);
         let mut params = self.params_from_start(&subject, now, AUTHORITY_VALID)?;
-        // rustls counts all CAs below a link.
+        // Go and rustls count all CAs below a link.
         params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
         params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
         let failed = |cause| PkiError::Issue {
@@ -103,6 +103,17 @@ mod tests {
                 let found = leads_to(&chain, &[root.certificate().clone()]);
                 let expected = (known..=known + 3).contains(&signer);
                 assert_eq!(found, expected, "signed by {signer}, known is {known}");
+            }
+        }
+    }
+
+    #[test]
+    fn no_ca_and_no_link_has_a_path_length_that_go_would_enforce() {
+        for authority in generations() {
+            for der in authority.links().iter().chain([authority.certificate()]) {
+                let (_, parsed) = x509_parser::parse_x509_certificate(der).unwrap();
+                let limits = parsed.basic_constraints().unwrap().unwrap().value;
+                assert_eq!(limits.path_len_constraint, None);
             }
         }
     }

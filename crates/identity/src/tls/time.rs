@@ -87,6 +87,7 @@ mod tests {
             addresses: Vec::new(),
             public_key: Vec::new(),
             is_renewable: false,
+            forbids_intermediates: false,
             subject: subject.into(),
             issuer: issuer.into(),
         }

@@ -3,9 +3,10 @@
 use super::remove_node;
 use crate::commands::prompt::{self, Confirmation};
 use crate::output::Rotated;
-use client::output::Output;
+use client::output::{Format, Output};
 use client::signals::Interrupt;
-use client::{Client, Rotation};
+use client::{Client, Lockouts, Rotation};
+use hosts::Actor;
 use hosts::trust::RouterKind;
 use proto::Reason;
 use reports::escape_controls;
@@ -13,9 +14,11 @@ use reports::failure::{Exit, Failure, reasons};
 use reports::member_changes::NodeRemoved;
 
 pub(super) async fn rotate(yes: bool, client: &mut Client, output: &Output) -> Result<(), Failure> {
-    let before = confirmed(client.check_rotation().await?, None, yes).await?;
+    let before = client.check_rotation().await?;
+    let lockouts = client.lockouts().await?;
+    confirm(&before, lockouts, None, yes, output).await?;
     let after = client.rotate_authority(before.generation).await?;
-    report(None, &before, &after, output)
+    report(None, &before, &after, lockouts, output)
 }
 
 /// The removal comes first: the node must not get the new key, and may be of a version that would prevent the change.
@@ -35,9 +38,11 @@ pub(super) async fn remove_stolen(
             _ => failure,
         })?;
     let was_confirmed = match client.check_rotation().await {
-        Ok(before) => confirmed(before, Some(&removed.name), yes)
-            .await
-            .map(|_| true)?,
+        Ok(before) => {
+            let lockouts = client.lockouts().await?;
+            confirm(&before, lockouts, Some(&removed.name), yes, output).await?;
+            true
+        }
         // The stolen node may lead, with a version that lacks the call.
         Err(failure) if [Reason::OldLeader, Reason::Unimplemented].contains(&failure.reason) => {
             false
@@ -47,11 +52,15 @@ pub(super) async fn remove_stolen(
     let voters = remove_node(client, &removed, yes).await?;
     let rotated = async {
         // Again: the node may have got the key of an authority that is newer than the first answer.
-        let before = confirmed(client.check_rotation().await?, None, yes || was_confirmed).await?;
+        let before = client.check_rotation().await?;
+        let lockouts = client.lockouts().await?;
+        if !was_confirmed {
+            confirm(&before, lockouts, None, yes, output).await?;
+        }
         let after = client.rotate_authority(before.generation).await?;
-        Ok((before, after))
+        Ok((before, after, lockouts))
     };
-    let (before, after) = rotated.await.map_err(|failure: Failure| {
+    let (before, after, lockouts) = rotated.await.map_err(|failure: Failure| {
         failure.hint(format!(
             "{} is removed, but its key can still give access: run `router-hosts cluster rotate-ca` until it succeeds",
             removed.name
@@ -61,6 +70,7 @@ pub(super) async fn remove_stolen(
         Some(NodeRemoved { removed, voters }),
         &before,
         &after,
+        lockouts,
         output,
     )?;
     let status = client.status_without_hashes().await;
@@ -87,11 +97,25 @@ pub(super) async fn remove_stolen(
 }
 
 /// Asks if the rotation has consequences that the user must know of.
-async fn confirmed(before: Rotation, stolen: Option<&str>, yes: bool) -> Result<Rotation, Failure> {
-    let text = consequences(&before, stolen).join("\n");
-    if yes || text.is_empty() {
-        return Ok(before);
+async fn confirm(
+    before: &Rotation,
+    lockouts: Lockouts,
+    stolen: Option<&str>,
+    yes: bool,
+    output: &Output,
+) -> Result<(), Failure> {
+    let consequences = consequences(before, stolen);
+    let warnings = lockout_warnings(before, lockouts);
+    let may_stop_programs = lockouts.go_programs && !possible_programs(before).is_empty();
+    if yes || (consequences.is_empty() && !may_stop_programs) {
+        // A script may still have to read a failure from standard error, so it gets the warnings with the report.
+        if output.format() != Format::Json {
+            output.warn(&warnings);
+        }
+        return Ok(());
     }
+
+    let text = [consequences, warnings].concat().join("\n");
     if !Confirmation::given().has_terminal() {
         let failure = Failure::of(reasons::NO_TERMINAL, text.replace('\n', " "));
         return Err(failure.hint("use --yes to replace the certificate authority all the same"));
@@ -100,13 +124,13 @@ async fn confirmed(before: Rotation, stolen: Option<&str>, yes: bool) -> Result<
         Some(name) => format!("{text}\nRemove {name}, and replace the certificate authority?"),
         None => format!("{text}\nReplace the certificate authority?"),
     };
-    match prompt::affirms(&question, &mut Interrupt::watch()).await? {
-        true => Ok(before),
-        false => Err(Failure::of(
-            reasons::DECLINED,
-            "the certificate authority is not replaced",
-        )),
+    if prompt::affirms(&question, &mut Interrupt::watch()).await? {
+        return Ok(());
     }
+    Err(Failure::of(
+        reasons::DECLINED,
+        "the certificate authority is not replaced",
+    ))
 }
 
 fn consequences(before: &Rotation, stolen: Option<&str>) -> Vec<String> {
@@ -133,10 +157,50 @@ fn consequences(before: &Rotation, stolen: Option<&str>) -> Vec<String> {
     lines.iter().map(|line| escape_controls(line)).collect()
 }
 
+fn lockout_warnings(before: &Rotation, lockouts: Lockouts) -> Vec<String> {
+    let mut warnings = Vec::new();
+    if lockouts.go_programs {
+        let mut warning = "Programs in Go, such as the earlier server's CLI, operator and sinks, lose their access until \
+            they have the new ca.pem, because the old CA is from version 0.7 or earlier."
+            .to_owned();
+        let programs = possible_programs(before);
+        if !programs.is_empty() {
+            warning += &format!(
+                " Check these clients: {}.",
+                escape_controls(&programs.join(", "))
+            );
+        }
+        warnings.push(warning);
+    }
+    if lockouts.oldest_authority {
+        warnings.push(
+            "A client whose files have missed the three rotations before this one loses its access, and needs a new invitation."
+                .to_owned(),
+        );
+    }
+    warnings
+}
+
+/// The clients and tokens that another program than this CLI may use: all but root on the nodes.
+fn possible_programs(before: &Rotation) -> Vec<&str> {
+    let is_root = |identity: &str| {
+        identity
+            .parse()
+            .is_ok_and(|actor: Actor| actor.root_of().is_some())
+    };
+    let all = before
+        .clients
+        .iter()
+        .chain(&before.tokens)
+        .map(String::as_str);
+    all.filter(|identity| !is_root(identity)).collect()
+}
+
 fn report(
     removal: Option<NodeRemoved>,
     before: &Rotation,
     after: &Rotation,
+    lockouts: Lockouts,
     output: &Output,
 ) -> Result<(), Failure> {
     let steps = next_steps(after, before.has_web_root, removal.is_some());
@@ -147,7 +211,17 @@ fn report(
         renewed: after.renewed.clone(),
         pending: after.pending.clone(),
         clients: after.clients.clone(),
+        go_needs_new_ca: lockouts.go_programs,
+        forgets_oldest_ca: lockouts.oldest_authority,
     })?;
+    if output.format() == Format::Json {
+        output.warn(lockout_warnings(before, lockouts));
+    }
+    if lockouts.go_programs {
+        output.note(
+            "Give each program in Go the new ca.pem now, and restart it: see docs/reference/grpc-api.md, CA rotation.",
+        );
+    }
     for step in steps {
         output.note(&escape_controls(&step));
     }
@@ -215,6 +289,23 @@ mod tests {
         {
             assert!(line.contains(words), "{line}");
         }
+    }
+
+    #[test]
+    fn a_ca_that_locks_out_go_is_announced_with_the_clients_that_may_be_programs() {
+        let before = Rotation {
+            clients: vec!["admin:root@attic.1".into(), "editor:operator".into()],
+            tokens: vec!["viewer:script".into()],
+            ..Rotation::default()
+        };
+        let mut lockouts = Lockouts::default();
+        assert_eq!(lockout_warnings(&before, lockouts), [""; 0]);
+        lockouts.go_programs = true;
+        let text = lockout_warnings(&before, lockouts).concat();
+        assert!(
+            text.ends_with("clients: editor:operator, viewer:script."),
+            "{text}"
+        );
     }
 
     #[test]
