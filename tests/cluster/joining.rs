@@ -29,6 +29,7 @@ use crate::support::{
     Cli, ClusterPermit, CommandOutput, binary, free_ports, output_within, wait_for,
 };
 
+mod certified_names;
 mod former;
 mod leaving;
 mod receivers;

@@ -4,13 +4,14 @@
 //! (SIGHUP). New files are checked as at the start of the node before they are used, and the old certificates stay if
 //! they are invalid. New connections use the new certificates; no open one is closed.
 //!
-//! Certificates that the cluster has issued are renewed, at once if it has replaced their authority or the node has
-//! moved. Connections of revoked ones are refused, and open ones are closed.
+//! Certificates that the cluster has issued are renewed, at once if it has replaced their authority, or the node has
+//! a new address or name. Connections of revoked ones are refused, and open ones are closed.
 
 mod authorities;
 mod authority_keys;
 mod ca_file;
 mod corrected_clock;
+mod names;
 mod pinned_keys;
 mod renewal;
 mod seen;
@@ -19,6 +20,7 @@ pub use authorities::{
     Authorities, AuthorityError, certificates, open_certificates, signing_certificate,
 };
 pub use authority_keys::{AuthorityKeyError, AuthorityKeys};
+pub use names::{certified_names, member_names, wanted_names};
 pub use pinned_keys::{PinnedKeys, authorities_after_rotation, pinned_keys_to_wire};
 pub use seen::{Ends, SeenCertificates, keep_later};
 
@@ -32,12 +34,14 @@ use identity::TlsFiles;
 use identity::clock::Clock;
 use identity::tls::{Tls, TlsError};
 use identity::uri_name::Peer;
+use identity::x509::Certificate;
 use node_config::Environment;
 use node_config::config::Config;
+use raft_store::Applied;
 use raft_store::blocking::run_blocking;
 use raft_store::disk::Work;
+use raft_store::raft::Member;
 use std::fs;
-use std::net::SocketAddr;
 use std::os::unix::fs::MetadataExt as _;
 use std::path::Path;
 use std::sync::Arc;
@@ -54,8 +58,10 @@ pub struct Certificates {
     others: OtherNodes,
     pinned_keys: Arc<PinnedKeys>,
     keys: AuthorityKeys,
-    /// The names for the present address of this node.
-    names: [String; 2],
+    /// The name and the present address of this node.
+    member: Member,
+    /// The state with its further names; `None` if the certificate does not follow them.
+    applied: Option<watch::Receiver<Arc<Applied>>>,
     current: watch::Sender<Arc<Tls>>,
     /// The files as they were before they were last read.
     seen: FileMarks,
@@ -67,6 +73,10 @@ pub struct Certificates {
     rotation_pause: Duration,
     /// The pause after the last attempt to get a certificate for a new address.
     move_pause: Duration,
+    /// When the node may ask for missing names next.
+    next_names_attempt: Instant,
+    /// The pause after the last such attempt.
+    names_pause: Duration,
     /// `None` if the CA file is that of the user.
     ca_file: Option<CaFile>,
     reload: Arc<Notify>,
@@ -111,17 +121,28 @@ impl Certificates {
             others,
             pinned_keys,
             keys: AuthorityKeys::new(&config.data_dir, config.cluster),
-            names: certified_names(config.peer_address()),
+            member: Member {
+                name: config.name.clone(),
+                address: config.peer_address().to_owned(),
+            },
+            applied: None,
             current: watch::Sender::new(Arc::new(tls)),
             seen,
             waits_for_date: false,
             next_renewal: Instant::now(),
             rotation_pause: Duration::ZERO,
             move_pause: Duration::ZERO,
+            next_names_attempt: Instant::now(),
+            names_pause: Duration::ZERO,
             ca_file: CaFile::of(config),
             reload: Arc::clone(&environment.reload),
             work: environment.store.work,
         })
+    }
+
+    /// Renews the certificate from now on whenever it lacks one of the [`wanted_names`] in this state.
+    pub fn follow_names(&mut self, applied: watch::Receiver<Arc<Applied>>) {
+        self.applied = Some(applied);
     }
 
     /// The newest valid certificates.
@@ -161,7 +182,8 @@ impl Certificates {
             let rotated = self.pinned_keys.next_rotation();
             let tls = Arc::clone(&self.current.borrow());
             let is_behind = tls.has_replaced_issuer();
-            let has_moved = self.has_moved(&tls);
+            let own = Certificate::parse(tls.certificate())?;
+            let has_moved = self.has_moved(&own);
             let retry = match is_behind {
                 true => Instant::now() + self.rotation_pause,
                 false => self.next_renewal,
@@ -170,12 +192,14 @@ impl Certificates {
                 biased;
                 () = rotated => false,
                 () = sleep_until(retry), if is_behind || has_moved => false,
+                () = self.until_names_are_due(&own) => false,
                 _ = ticks.tick() => false,
                 () = self.reload.notified() => true,
             };
             self.others.set_members(peers.members());
             self.check(requested).await?;
             self.renew_if_due().await?;
+            self.add_missing_names().await?;
             if let Some(file) = self.ca_file.clone() {
                 let tls = Arc::clone(&self.current.borrow());
                 run_blocking(self.work, move || file.follow(&tls)).await?;
@@ -276,26 +300,11 @@ fn mark(path: &Path) -> Option<FileMark> {
     })
 }
 
-/// The names in the certificate of a node at `address`, `HOST:PORT`. Clients compare them with the host that they call.
-pub fn certified_names(address: &str) -> [String; 2] {
-    let host = match address.parse::<SocketAddr>() {
-        Ok(address) => address.ip().to_string(),
-        Err(_) => {
-            let host = address.rsplit_once(':').map(|(host, _)| host);
-            host.unwrap_or(address).to_owned()
-        }
-    };
-    [host, SHARED_NAME.to_owned()]
-}
-
 /// The id of a node, from its identity.
 pub fn node_id(identity: &Actor) -> Option<u64> {
     let is_node = identity.role == Role::Node;
     identity.name.as_str().parse().ok().filter(|_| is_node)
 }
-
-/// A DNS name of all nodes: one gRPC channel can use several nodes.
-const SHARED_NAME: &str = "router-hosts";
 
 #[cfg(test)]
 mod tests;

@@ -3,8 +3,8 @@
 //! The file MEMBER is written last. Until then the machine is no node, and everything can be repeated: a machine that
 //! asks again to join, with the same key, gets the same answer.
 
-use crate::certificates::{AuthorityKeyError, AuthorityKeys};
-use crate::join::{administrator, certified_names};
+use crate::certificates::{AuthorityKeyError, AuthorityKeys, member_names};
+use crate::join::administrator;
 use hosts_formats::render;
 use identity::clock::Clock;
 use identity::issue::{Authority, OwnKey, PkiError, Subject, WriteError, write_private};
@@ -15,6 +15,7 @@ use node_config::config::{
 };
 use node_config::data_dir::{FORMED, FormationError, PKI, has_marker, refuse_removed};
 use raft_store::disk::RealDisk;
+use raft_store::raft::Member;
 use raft_store::{Identity, IdentityError};
 use std::env;
 use std::fmt::Write as _;
@@ -307,7 +308,10 @@ impl NewNode {
         };
         let node = Subject {
             identity: node.into(),
-            addresses: certified_names(address).into(),
+            addresses: member_names(&Member {
+                name: name.clone(),
+                address: address.to_owned(),
+            }),
         };
         let key = self.key()?;
         let authority = Authority::new(cluster, now)?;

@@ -1,8 +1,9 @@
+mod names;
+
 use super::*;
 use hosts::{Role, Timestamp};
 use identity::issue::{Authority, Issued, Subject, write_private};
 use identity::uri_name::ClusterId;
-use identity::x509::Certificate;
 use std::fs;
 use std::os::unix::fs::{PermissionsExt as _, symlink};
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -59,6 +60,10 @@ impl Node {
             authority,
             clock,
         }
+    }
+
+    fn store_authority_key(&self) {
+        self.certificates.keys.write(&self.authority).unwrap();
     }
 
     /// Checks the files, and returns how many days the certificate in use is valid from [`NOW`] on.
@@ -161,8 +166,7 @@ async fn a_certificate_that_the_cluster_has_issued_is_renewed_after_half_of_its_
     node_1.certificates.renew_if_due().await.unwrap();
     assert_eq!(node_1.days_after_check(true).await, 400);
 
-    let keys = AuthorityKeys::new(&home.join("data"), node_1.authority.cluster());
-    keys.write(&node_1.authority).unwrap();
+    node_1.store_authority_key();
     node_1.certificates.renew_if_due().await.unwrap();
     assert_eq!(node_1.days_after_check(false).await, 400, "too soon");
     node_1.certificates.next_renewal = Instant::now();
@@ -174,8 +178,7 @@ async fn a_certificate_that_the_cluster_has_issued_is_renewed_after_half_of_its_
 async fn a_node_that_has_moved_gets_a_certificate_with_its_address() {
     let mut node_1 = Node::start().await;
     let home = node_1.directory.path().to_owned();
-    let keys = AuthorityKeys::new(&home.join("data"), node_1.authority.cluster());
-    keys.write(&node_1.authority).unwrap();
+    node_1.store_authority_key();
     let own = Peer {
         cluster: node_1.authority.cluster(),
         node: 1,
@@ -191,7 +194,17 @@ async fn a_node_that_has_moved_gets_a_certificate_with_its_address() {
 
     node_1.certificates.renew_if_due().await.unwrap();
     let renewed = Certificate::parse(node_1.certificates.current().borrow().certificate()).unwrap();
-    assert_eq!(renewed.addresses, ["n1.test", "router-hosts"]);
+    assert_eq!(
+        renewed.addresses,
+        [
+            "n1.test",
+            "router-hosts",
+            "n1",
+            "n1.lan",
+            "n1.home.arpa",
+            "n1.internal"
+        ]
+    );
     assert_eq!(renewed.public_key, before.public_key);
 }
 
@@ -200,7 +213,12 @@ async fn a_certificate_made_by_hand_is_never_replaced() {
     let mut node_1 = Node::start().await;
     let path = node_1.directory.path().join("cert.pem");
     let before = fs::read(&path).unwrap();
+    node_1.store_authority_key();
+    node_1
+        .certificates
+        .follow_names(watch::channel(Arc::default()).1);
     node_1.certificates.renew_if_due().await.unwrap();
+    node_1.certificates.add_missing_names().await.unwrap();
     assert_eq!(fs::read(&path).unwrap(), before);
 }
 
@@ -248,7 +266,7 @@ fn a_certificate_has_the_host_without_port_and_brackets() {
         ("[fd00::1]:50051", "fd00::1"),
         ("attic.lan:50051", "attic.lan"),
     ] {
-        assert_eq!(certified_names(address), [host, SHARED_NAME]);
+        assert_eq!(certified_names(address), [host, "router-hosts"]);
     }
 }
 

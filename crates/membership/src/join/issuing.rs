@@ -1,14 +1,13 @@
 //! Issues the certificates of new members.
 
-use super::{
-    EnrolError, Enrolment, Joined, Joining, administrator, certified_names, node_id,
-    open_certificates,
-};
+use super::{EnrolError, Enrolment, Joined, Joining, administrator, node_id, open_certificates};
+use crate::certificates::wanted_names;
 use hosts::trust::TrustCommand;
-use hosts::{Actor, ActorName};
+use hosts::{Actor, ActorName, Projection};
 use identity::issue::{RequestedKey, Subject};
 use identity::pem_files::to_pem;
 use identity::uri_name::{Caller, Peer, Principal};
+use raft_store::raft::Member;
 use tokio::time::Instant;
 
 impl Enrolment {
@@ -41,8 +40,15 @@ impl Enrolment {
                     self.change_as_node(pinned_key, None, deadline).await?;
                 }
                 let administrator = self.client_subject(administrator);
+                let member = Member {
+                    name: name.as_str().to_owned(),
+                    address: node.address.clone(),
+                };
                 (
-                    sign(self.node_subject(id, &node.address), &joining.key)?,
+                    sign(
+                        self.node_subject(id, &member, &view.projection),
+                        &joining.key,
+                    )?,
                     sign(administrator, &node.administrator)?,
                 )
             }
@@ -61,14 +67,14 @@ impl Enrolment {
         })
     }
 
-    pub(super) fn node_subject(&self, id: u64, address: &str) -> Subject {
+    pub(super) fn node_subject(&self, id: u64, member: &Member, hosts: &Projection) -> Subject {
         let node = Peer {
             cluster: self.own.cluster,
             node: id,
         };
         Subject {
             identity: node.into(),
-            addresses: certified_names(address).into(),
+            addresses: wanted_names(id, member, hosts, &[]),
         }
     }
 

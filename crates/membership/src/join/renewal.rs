@@ -36,7 +36,7 @@ impl Enrolment {
         let node =
             node_id(&identity).map(|id| members.get_key_value(&id).ok_or(EnrolError::NotAMember));
         let (subject, root) = match (node.transpose()?, is_for_root) {
-            (Some((id, member)), false) => (self.node_subject(*id, &member.address), None),
+            (Some((id, member)), false) => (self.node_subject(*id, member, &view.projection), None),
             (Some((id, member)), true)
                 if view
                     .projection

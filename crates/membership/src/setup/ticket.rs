@@ -1,7 +1,7 @@
 //! The ticket of a node that keeps its data in memory: copies of the files with which it joins again after a reboot.
 //!
 //! It is a directory beside the configuration, on a disk or flash memory, and is written twice after each reboot, and for
-//! a new authority. The node never votes, because it would lose its votes with its data.
+//! a new authority or name. The node never votes, because it would lose its votes with its data.
 
 use super::{NewNode, SetupError};
 use identity::issue::write_private;

@@ -12,8 +12,11 @@ use hosts::error_chain::chain;
 use hosts::trust::{TrustCommand, node_identity};
 use hosts::{Actor, Answer, Command};
 use identity::tls::is_of_cluster;
-use membership::certificates::{AuthorityKeys, SeenCertificates, authorities_after_rotation};
-use membership::join::{Enrolment, administrator, certificates, certified_names};
+use identity::x509::Certificate;
+use membership::certificates::{
+    AuthorityKeys, SeenCertificates, authorities_after_rotation, wanted_names,
+};
+use membership::join::{Enrolment, administrator, certificates};
 use monitoring::cluster_status::StatusCollector;
 use proto::Reason;
 use proto::certificates::certificate_service_server::CertificateService;
@@ -129,16 +132,17 @@ impl CertificateService for CertificateApi {
             // The connection is that of the node that forwards the call.
             return Err(no_authority_key());
         }
-        let names: Vec<String> = match node {
+        let state = self.hosts.reads.local();
+        let names = match node {
             Some(id) => {
                 let members = self.handles.members.nodes();
                 let member = members.get(&id).ok_or_else(|| grpc_status::removed(id))?;
-                certified_names(&member.address).into()
+                let old = Certificate::parse(&certificate).map_err(grpc_status::internal)?;
+                wanted_names(id, member, &state.projection, &old.addresses)
             }
             None => Vec::new(),
         };
         let (keys, now) = (self.keys.clone(), self.handles.tls.borrow().now());
-        let state = self.hosts.reads.local();
         check_certificate(connection, &state.projection)?;
         let open = authorities_after_rotation(&state.projection);
         drop(state);

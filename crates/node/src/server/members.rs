@@ -66,12 +66,16 @@ pub(super) fn spawn_certificates(
     core: &Core,
     config: &Config,
     environment: &Environment,
-    certificates: Certificates,
+    mut certificates: Certificates,
     enrolment: &Arc<Enrolment>,
 ) {
     let pinned_keys = certificates.pinned_keys();
     let own_files = OwnFiles::new(config, Arc::clone(&environment.reload), core.handles.work);
     let (peers, applied) = (&core.handles.peers, &core.handles.applied);
+    // Other nodes have their certificates from `dev` or from an external CA.
+    if config.stage.is_some() {
+        certificates.follow_names(applied.clone());
+    }
     tasks.try_until_stop("certificates", certificates.run(Arc::clone(peers)));
     tasks.until_stop("own-files", own_files.run(applied.clone()));
     tasks.until_stop("removed-nodes", Arc::clone(enrolment).complete_removals());
