@@ -189,7 +189,9 @@ fn config_check_on_a_node_also_checks_the_node() {
         "{}",
         moved.stderr
     );
-    let named = check("advertise = 'attic.lan:50051'");
+    // The certificate has the name of its own machine, and no other.
+    check("advertise = 'attic.lan:50051'").json();
+    let named = check("advertise = 'garage.lan:50051'");
     named.refused(6, "TLS_WRONG_NAME");
     assert_eq!(named.error()["hint"], "write an IP address as `advertise`");
 }

@@ -92,7 +92,7 @@ pub(super) const ARGUMENTS: &[(&str, i32, &str)] = &[
         2,
         "a value is required for '--format <FORMAT>'",
     ),
-    ("host list --format=JSON", 2, "invalid value 'JSON'"),
+    ("status --format=JSON", 2, "invalid value 'JSON'"),
     ("host list -q -v", 2, "cannot be used with"),
     ("host list --no-color=yes", 2, "unexpected value 'yes'"),
     (
