@@ -99,7 +99,7 @@ fn the_first_change_after_an_upgrade_can_be_a_new_authority() {
 }
 
 #[test]
-fn the_first_rotation_of_an_old_cluster_asks_before_it_locks_out_programs_in_go() {
+fn the_first_rotation_of_an_old_cluster_warns_about_programs_in_go_and_stops_no_script() {
     let oldest = releases_with("pair").into_iter().next().unwrap();
     let copy = pair_of(&oldest);
     let nodes = started(&oldest, "pair", &copy, &["attic", "cellar"]);
@@ -108,13 +108,22 @@ fn the_first_rotation_of_an_old_cluster_asks_before_it_locks_out_programs_in_go(
         .ask(&["token", "create", "script", "--role", "viewer"])
         .unwrap();
 
-    let asked = attic.ask(&["cluster", "rotate-ca"]).unwrap_err();
-    assert!(
-        asked.contains("Programs in Go") && asked.contains("viewer:script"),
-        "{asked}"
-    );
     for is_first in [true, false] {
-        let rotated = attic.ask(&["cluster", "rotate-ca", "--yes"]).unwrap();
+        let words = [
+            "--config",
+            &attic.client,
+            "cluster",
+            "rotate-ca",
+            "-f",
+            "json",
+        ];
+        let output = program(&words).output().unwrap();
+        let stderr = String::from_utf8(output.stderr).unwrap();
+        assert!(output.status.success(), "{stderr}");
+        let warns =
+            stderr.starts_with("warning: Programs in Go") && stderr.contains("viewer:script");
+        assert_eq!(warns, is_first, "{stderr}");
+        let rotated: Value = serde_json::from_slice(&output.stdout).unwrap();
         assert_eq!(rotated.get("go_needs_new_ca"), Some(&Value::Bool(is_first)));
     }
 }

@@ -177,11 +177,10 @@ get new certificates by themselves, also those that are off now. Open invitation
 browser sessions end, DNS keys get new secrets, and browsers need a new root.
 
 If version 0.7 or earlier has created the cluster, programs in Go need the new ca.pem
-after the first rotation.
+after the first rotation. The command warns of that first, and asks only on a terminal.
 
-The command asks if a node does not answer, if there are DNS keys or a root for browsers,
-or if programs in Go may lose their access. For a stolen node, use
-`router-hosts cluster remove NODE --stolen`.
+The command asks if a node does not answer, or if there are DNS keys or a root for
+browsers. For a stolen node, use `router-hosts cluster remove NODE --stolen`.
 
 Example:
   router-hosts cluster rotate-ca --yes";

@@ -38,6 +38,10 @@ const NOT_RUN: &[(&str, &str)] = &[
         "router-hosts health",
         "it checks the node of this machine; tests/cluster/monitoring.rs runs it",
     ),
+    (
+        "router-hosts cert renew",
+        "it needs an invited client; crates/cli/tests/client/certificates.rs runs it",
+    ),
     ("router-hosts doctor", DOCTOR),
     ("router-hosts config set", RESTARTS),
     ("router-hosts config set site", RESTARTS),

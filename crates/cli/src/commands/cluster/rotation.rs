@@ -3,7 +3,7 @@
 use super::remove_node;
 use crate::commands::prompt::{self, Confirmation};
 use crate::output::Rotated;
-use client::output::{Format, Output};
+use client::output::Output;
 use client::signals::Interrupt;
 use client::{Client, Lockouts, Rotation};
 use hosts::Actor;
@@ -107,16 +107,16 @@ async fn confirm(
     let consequences = consequences(before, stolen);
     let warnings = lockout_warnings(before, lockouts);
     let may_stop_programs = lockouts.go_programs && !possible_programs(before).is_empty();
-    if yes || (consequences.is_empty() && !may_stop_programs) {
-        // A script may still have to read a failure from standard error, so it gets the warnings with the report.
-        if output.format() != Format::Json {
-            output.warn(&warnings);
-        }
+    let has_terminal = Confirmation::given().has_terminal();
+    // A lockout alone stops no script: those for version 0.7 have no --yes for it.
+    let needs_consent = !consequences.is_empty() || (may_stop_programs && has_terminal);
+    if yes || !needs_consent {
+        output.warn(&warnings);
         return Ok(());
     }
 
     let text = [consequences, warnings].concat().join("\n");
-    if !Confirmation::given().has_terminal() {
+    if !has_terminal {
         let failure = Failure::of(reasons::NO_TERMINAL, text.replace('\n', " "));
         return Err(failure.hint("use --yes to replace the certificate authority all the same"));
     }
@@ -214,9 +214,6 @@ fn report(
         go_needs_new_ca: lockouts.go_programs,
         forgets_oldest_ca: lockouts.oldest_authority,
     })?;
-    if output.format() == Format::Json {
-        output.warn(lockout_warnings(before, lockouts));
-    }
     if lockouts.go_programs {
         output.note(
             "Give each program in Go the new ca.pem now, and restart it: see docs/reference/grpc-api.md, CA rotation.",
