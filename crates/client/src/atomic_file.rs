@@ -32,7 +32,9 @@ pub fn replace(path: &Path, bytes: &[u8]) -> io::Result<io::Result<()>> {
     };
     let temporary = hidden_beside(&target, &format!("{}.tmp", std::process::id()))
         .ok_or_else(|| io::Error::new(io::ErrorKind::InvalidInput, "the path has no file name"))?;
-    let new = NewFile::create(temporary, 0o666)?;
+    // The old file may be private, so nobody may open the new one before it has that mode.
+    let mode = if old.is_some() { 0o600 } else { 0o666 };
+    let new = NewFile::create(temporary, mode)?;
     if let Some(old) = old {
         // Only root can give a file away, and only root may have to.
         fchown(new.file(), Some(old.uid()), Some(old.gid())).ok();

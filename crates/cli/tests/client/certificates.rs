@@ -94,7 +94,7 @@ fn a_certificate_that_the_cluster_has_issued_is_renewed_by_the_next_command() {
     let old = signed(250);
     place.become_client(&Pair {
         cert: old.clone(),
-        key: client.key_pem,
+        key: client.key_pem.clone(),
     });
     node.renews("no certificate");
     list();
@@ -126,6 +126,20 @@ fn a_certificate_that_the_cluster_has_issued_is_renewed_by_the_next_command() {
         parsed(&requested).not_after.to_string()
     );
     assert_eq!(stored(), requested);
+
+    let piped = ["--cert", "/dev/stdin", "cert", "renew"];
+    let refusal = place
+        .run_with(&[&node.address], &piped, new.as_bytes())
+        .stderr;
+    assert!(refusal.contains("/dev/stdin is no file"), "{refusal}");
+
+    // A key in the same file stays.
+    let key = &client.key_pem;
+    for combined in [format!("{new}{key}"), format!("{key}{new}")] {
+        fs::write(place.path("client.pem"), combined).unwrap();
+        renew("admin:alice").json();
+        assert_eq!(stored(), format!("{requested}{key}"));
+    }
 }
 
 #[test]

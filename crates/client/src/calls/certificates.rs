@@ -17,6 +17,7 @@ use proto::certificates as pb;
 use reports::failure::{Exit, Failure, chain, reasons};
 use std::error::Error;
 use std::fs;
+use std::io;
 use std::path::Path;
 use std::time::Duration;
 use tokio::time::timeout;
@@ -108,6 +109,14 @@ impl Client {
         if !own.is_renewable() {
             let message = format!("the cluster has not issued {}", own.path.display());
             let hint = "renew it with your CA: see docs/reference/external-ca.md, Renewal";
+            return Err(Failure::of(reasons::TLS_FILES, message).hint(hint));
+        }
+        if !own.path.is_file() {
+            let message = format!(
+                "{} is no file, so it cannot keep a new certificate",
+                own.path.display()
+            );
+            let hint = "save the certificate in a file, and name that with --cert";
             return Err(Failure::of(reasons::TLS_FILES, message).hint(hint));
         }
 
@@ -220,7 +229,9 @@ impl Network {
             let message = "the renewed client certificate cannot be used: the old one stays";
             return Err(Failure::of(reasons::TLS_FILES, message));
         }
-        let flushed = atomic_file::replace(path, renewed.as_bytes()).map_err(|error| {
+        let replaced = private_keys_in(path)
+            .and_then(|keys| atomic_file::replace(path, format!("{renewed}{keys}").as_bytes()));
+        let flushed = replaced.map_err(|error| {
             let message = format!(
                 "cannot store the renewed certificate in {}: {error}",
                 path.display()
@@ -233,4 +244,23 @@ impl Network {
         }
         Ok(())
     }
+}
+
+/// The PEM blocks with private keys in a certificate file: some programs take both from one file.
+fn private_keys_in(path: &Path) -> io::Result<String> {
+    let mut keys = String::new();
+    // A pipe can be read only once.
+    if !path.is_file() {
+        return Ok(keys);
+    }
+    let mut is_in_key = false;
+    for line in String::from_utf8_lossy(&fs::read(path)?).lines() {
+        if line.starts_with("-----BEGIN ") {
+            is_in_key = line.contains("PRIVATE KEY");
+        }
+        if is_in_key {
+            keys.extend([line, "\n"]);
+        }
+    }
+    Ok(keys)
 }
