@@ -105,6 +105,8 @@ pub struct Content {
     shifted_lines: Option<Vec<Place>>,
     /// The original file, if it has aliases, reverse names or MACs: what they become depends on the existing hosts and records.
     unresolved: Option<(Program, Vec<u8>, Options)>,
+    /// The hosts file of the earlier server, if it is sent as JSON.
+    earlier_hosts_file: Option<Vec<u8>>,
     /// The original CSV file, if its names depend on the existing hosts.
     undecided_names: Option<Box<csv::UndecidedNames>>,
     /// The number of sent rows whose host is sent again with its id. A node counts them as further, skipped hosts.
@@ -416,6 +418,7 @@ impl Content {
             lines: None,
             shifted_lines: None,
             unresolved: None,
+            earlier_hosts_file: None,
             undecided_names: None,
             doubled: 0,
             fates: None,
@@ -460,14 +463,23 @@ impl Content {
     /// their hosts and records. The same holds for statements that may hold names and are not understood. Or it is exact, and the file is one page of a list.
     pub fn for_mode(mut self, mode: ConflictMode) -> Result<Self, ContentError> {
         self.lists_macs &= mode.is_exact();
-        if mode == ConflictMode::Replace {
-            self = self.with_replacing_tags()?;
+        // An exact import of JSON would also delete the disabled hosts.
+        if !mode.is_exact() {
+            self = self.with_tags_as_json()?;
         }
         if mode.is_exact() && self.format == FileFormat::Json && json::is_page(&self.bytes) {
             return Err(ContentError::OnePage);
         }
         let error = self.exact_error.take().filter(|_| mode.is_exact());
         error.map_or(Ok(self), Err)
+    }
+
+    /// The file, if the user has given a hosts file.
+    pub fn hosts_file(&self) -> Option<&[u8]> {
+        if self.format == FileFormat::Hosts && !self.is_converted() {
+            return Some(&self.bytes);
+        }
+        self.earlier_hosts_file.as_deref()
     }
 
     /// Whether it is the file of another program.

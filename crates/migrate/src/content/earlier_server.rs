@@ -1,10 +1,11 @@
 //! Imports the generated files and the exports of the earlier single server.
 
 use std::collections::BTreeMap;
+use std::mem;
 
 use hosts::{Absent, Revision, sort};
 use hosts_formats::earlier_server::{HEADER, has_header};
-use hosts_formats::{FileFormat, Invalid, Place, Row, parse};
+use hosts_formats::{FileFormat, Invalid, Parsed, Place, Row, parse};
 
 use super::{Content, ContentError, Note, json_object, rejected};
 use crate::earlier_server::{LACKS_ALIASES, zone_entries};
@@ -76,13 +77,18 @@ impl Content {
         self
     }
 
-    /// Makes JSON of its hosts file, with the same line numbers: a line never replaces the tags of a host.
-    pub(super) fn with_replacing_tags(mut self) -> Result<Self, ContentError> {
+    /// Makes JSON of its hosts file, with the same line numbers: a line never replaces the tags of a host, and a node
+    /// of version 0.7 takes them for a part of the comment.
+    pub(super) fn with_tags_as_json(mut self) -> Result<Self, ContentError> {
         if self.format != FileFormat::Hosts || !has_header(&self.bytes) || self.summary.hosts == 0 {
             return Ok(self);
         }
         let parsed = parse(FileFormat::Hosts, &self.bytes, Invalid::Skip)
             .map_err(|errors| rejected(FileFormat::Hosts, &self.bytes, &errors))?;
+        if parsed.repeated > 0 {
+            self.warn_of_repeated_lines(&parsed);
+        }
+
         let mut text = String::new();
         let mut line = 1;
         for row in &parsed.rows {
@@ -94,10 +100,28 @@ impl Content {
             text += &object.to_string();
             line = row.place.line;
         }
-        self.bytes = text.into_bytes();
+        self.earlier_hosts_file = Some(mem::replace(&mut self.bytes, text.into_bytes()));
         self.format = FileFormat::Json;
         self.absent = Absent(Absent::STATE);
         Ok(self)
+    }
+
+    /// Warns of each valid line without a row. That server has let a host have the name of another one at its address.
+    fn warn_of_repeated_lines(&mut self, parsed: &Parsed) {
+        let imported = sort::set(parsed.rows.iter().map(|row| row.place.line));
+        for (number, line) in (1..).zip(self.bytes.split(|byte| *byte == b'\n')) {
+            if !imported.contains(&number)
+                && let Ok(alone) = parse(FileFormat::Hosts, line, Invalid::Reject)
+                && let Some(row) = alone.rows.first()
+            {
+                let message = format!(
+                    "`{}` gets no host of its own, and loses its tags: an earlier line has this name and address",
+                    row.host.hostname
+                );
+                let note = Note::new(Place::line(number), "WARNING", message);
+                self.warnings.push(note);
+            }
+        }
     }
 
     fn warn_first(&mut self, place: Place, message: String) {

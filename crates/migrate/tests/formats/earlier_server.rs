@@ -69,9 +69,18 @@ fn each_file_gives_the_same_hosts_by_migration_and_import_and_no_line_stays() {
         let content = read(&text);
         assert_eq!(sent(&content), hosts);
         assert_warns(&content, RESPELLED);
-        let replacing = content.for_mode(ConflictMode::Replace).unwrap();
-        assert_eq!(replacing.format, FileFormat::Json);
-        assert_eq!(sent(&replacing), hosts);
+
+        // A node of version 0.7 reads no tags in a hosts file.
+        for mode in [
+            ConflictMode::Skip,
+            ConflictMode::Strict,
+            ConflictMode::Replace,
+        ] {
+            let converted = read(&text).for_mode(mode).unwrap();
+            assert_eq!(converted.format, FileFormat::Json);
+            assert_eq!(sent(&converted), hosts);
+            assert_eq!(converted.hosts_file(), content.hosts_file());
+        }
     }
 }
 
@@ -160,4 +169,14 @@ fn an_export_with_ids_lists_changed_spellings_tags_and_reverse_names() {
         assert_warns(&content, "`living room` was read as several tags");
         assert_warns(&content, "from `backup.lan` to `nas.lan`");
     }
+}
+
+#[test]
+fn a_host_that_is_the_alias_of_another_one_is_left_out_with_a_warning() {
+    let lines = "10.0.0.7 a.lan www.lan\n10.0.0.7 www.lan # [web]\n127.0.0.1 localhost\n";
+    let content = read(&format!("{HEADER}{lines}"));
+    let before = content.warnings.total;
+    let content = content.for_mode(ConflictMode::Skip).unwrap();
+    assert_warns(&content, "`www.lan` gets no host of its own");
+    assert_eq!(content.warnings.total, before + 1);
 }

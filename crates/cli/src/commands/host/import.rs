@@ -242,9 +242,9 @@ pub(in crate::commands) async fn run(
         not_compared: Vec::new(),
     })?;
     note_other();
-    let file = &import.content.bytes;
-    let is_plain = import.content.format == FileFormat::Hosts && !import.content.is_converted();
-    if is_plain && take != Take::Records {
+    if let Some(file) = import.content.hosts_file()
+        && take != Take::Records
+    {
         if output.format() == Format::Table
             && let Some(note) = note_on_names(file, report.processed)
         {
