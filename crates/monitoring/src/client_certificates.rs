@@ -17,6 +17,7 @@ use std::io;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 use tokio::sync::Notify;
+use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 
 /// The notes of one node.
@@ -114,10 +115,10 @@ impl ClientCertificates {
         self.table.lock().report(hosts, now)
     }
 
-    /// Writes the ending certificates whenever they have changed, until `stop`.
+    /// Writes the ending certificates after a change, at most once in ten minutes, and at `stop`.
     ///
     /// # Errors
-    /// None of the disk: such an error is logged, and the next change writes all notes.
+    /// None of the disk: such an error is logged, and the write is repeated.
     pub async fn save(self: Arc<Self>, stop: CancellationToken) -> PartResult {
         loop {
             tokio::select! {
@@ -130,7 +131,11 @@ impl ClientCertificates {
             let text = serde_json::to_string(&ending)?;
             if let Err(error) = self.file.write(text).await {
                 tracing::warn!(%error, "cannot save which client certificates expire soon");
+                if !stop.is_cancelled() {
+                    self.unsaved.notify_one();
+                }
             }
+            stop.run_until_cancelled(sleep(SAVE_PAUSE)).await;
         }
     }
 }
@@ -261,6 +266,9 @@ const OWN_RENEWAL_TIME: Duration = Duration::from_hours(1);
 
 /// How long the status names an expired certificate without a connection.
 const REPORTED_AFTER_END: Duration = Duration::from_hours(90 * 24);
+
+/// Spares flash memory: two programs with one identity and different certificates change the notes with each connection.
+const SAVE_PAUSE: Duration = Duration::from_mins(10);
 
 /// The uses that a node remembers.
 const USES_MAX: usize = 256;

@@ -1,4 +1,9 @@
 use super::*;
+use raft_store::Environment;
+use raft_store::disk::Work;
+use raft_store::disk::memory::MemoryDisk;
+use std::path::Path;
+use tokio::time::timeout;
 
 fn day(number: u64) -> Timestamp {
     Timestamp::from_millis(number * 86_400_000)
@@ -103,4 +108,45 @@ fn many_other_clients_do_not_displace_an_ending_certificate() {
         connect(table, other, 381);
     }
     assert_eq!((reported(table, 381), table.uses.len()), (1, USES_MAX));
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_notes_are_written_again_after_a_failure_then_rarely_and_at_the_stop() {
+    let store = Environment {
+        disk: Arc::new(MemoryDisk::new()),
+        work: Work::Inline,
+        ..Environment::real()
+    };
+    let directory = Path::new("/data");
+    let file = TextFile::new(&store, directory, "CLIENTS");
+    let notes = Arc::new(ClientCertificates::open(file.clone()));
+    let note = |end| {
+        connect(&mut notes.table.lock(), program(end), 380);
+        notes.unsaved.notify_one();
+    };
+    let saved = || {
+        ClientCertificates::open(file.clone())
+            .table
+            .into_inner()
+            .uses
+            .len()
+    };
+    let stop = CancellationToken::new();
+    let mut saving = Box::pin(Arc::clone(&notes).save(stop.clone()));
+
+    // The first write fails, because the directory is missing.
+    note(400);
+    timeout(SAVE_PAUSE / 2, &mut saving).await.unwrap_err();
+    store.disk.create_dir_all(directory).unwrap();
+    file.write("[{damaged".into()).await.unwrap();
+    assert_eq!(saved(), 0);
+    timeout(SAVE_PAUSE, &mut saving).await.unwrap_err();
+    assert_eq!(saved(), 1);
+
+    note(401);
+    timeout(SAVE_PAUSE / 4, &mut saving).await.unwrap_err();
+    assert_eq!(saved(), 1);
+    stop.cancel();
+    saving.await.unwrap();
+    assert_eq!(saved(), 2);
 }
