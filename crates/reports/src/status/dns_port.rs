@@ -104,7 +104,7 @@ pub(super) fn closed_at_vip(nodes: &[NodeStatus]) -> impl Iterator<Item = String
             return None;
         }
         Some(format!(
-            "dynamic updates to {ip}:{port} fail while {} holds that address: run \
+            "dynamic updates to {ip}:{port} fail while {} holds that address. If a program sends any, run \
              `router-hosts dns connect --apply --zone {} --listen 0.0.0.0:{port}` there",
             node.name,
             zones.join(" --zone ")
