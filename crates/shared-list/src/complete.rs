@@ -97,18 +97,41 @@ pub fn plan(
     }
 
     refusals.append(&mut plan.refusals);
+    divide_refusals(&mut plan, refusals, shown);
+    plan
+}
+
+/// Decides which refused edits stay in the list, and which the node reverts.
+fn divide_refusals(plan: &mut Plan, refusals: Vec<Refusal>, shown: &Entries) {
+    let mut with_additions = Vec::new();
     for mut refusal in refusals {
         // The list has these rows anyway.
         refusal
             .edits
             .retain(|edit| edit.verb == Verb::Delete || !shown.contains(&edit.entry));
         if refusal.edits.iter().any(|edit| edit.verb != Verb::Delete) {
-            plan.refusals.push(refusal);
-        } else if !refusal.edits.is_empty() {
+            with_additions.push(refusal);
+            continue;
+        }
+        // A row that only this list had does not return.
+        refusal.edits.retain(|edit| shown.contains(&edit.entry));
+        if !refusal.edits.is_empty() {
             plan.returned.push(refusal);
         }
     }
-    plan
+
+    // Beside a row that returns, its replacement would be a second answer.
+    for refusal in with_additions {
+        let is_replaced = |old: &Edit| {
+            let replaces = |new: &Edit| new.verb == Verb::Add && new.entry.name == old.entry.name;
+            refusal.edits.iter().all(replaces)
+        };
+        let mut returned = plan.returned.iter_mut();
+        match returned.rfind(|deletion| deletion.edits.iter().any(is_replaced)) {
+            Some(deletion) => deletion.edits.extend(refusal.edits),
+            None => plan.refusals.push(refusal),
+        }
+    }
 }
 
 /// The hosts and records in a list that a cluster with these rows has or could take, whatever its history.

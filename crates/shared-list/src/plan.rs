@@ -26,7 +26,8 @@ pub struct Plan {
     pub edits: Vec<HostEdit>,
     /// These edits stay in the queue.
     pub refusals: Vec<Refusal>,
-    /// Refused deletions in a [complete](crate::complete) list. They leave the queue, so that their rows return.
+    /// Refused deletions in a [complete](crate::complete) list, with the additions that replace them. They leave the
+    /// queue, so that the former rows return.
     pub returned: Vec<Refusal>,
     /// Offers of names that the cluster has or had. The caller saves and discards them.
     pub declined: Entries,

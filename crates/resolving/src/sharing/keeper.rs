@@ -40,6 +40,8 @@ pub(super) struct Keeper<L> {
     no_contact: Option<Lasting>,
     /// Why deleted rows have returned.
     undone_deletion: Option<Lasting>,
+    /// The returned rows that this fault names. It ends when the cluster changes one of them.
+    returned: Entries,
 }
 
 /// A fault, and when the node tries again or forgets it.
@@ -69,6 +71,7 @@ impl<L: ListAdapter> Keeper<L> {
             failure: None,
             no_contact: None,
             undone_deletion: None,
+            returned: Entries::new(),
         }
     }
 
@@ -167,6 +170,8 @@ impl<L: ListAdapter> Keeper<L> {
         }
 
         if let Some(Refusal { edits, why, .. }) = plan.returned.pop() {
+            let deletions = edits.iter().filter(|edit| edit.verb == Verb::Delete);
+            self.returned = deletions.map(|edit| edit.entry.clone()).collect();
             let edit = described(&edits);
             self.undone_deletion = Some(Lasting {
                 fault: ListFault::RowReturned { edit, why },
@@ -174,6 +179,7 @@ impl<L: ListAdapter> Keeper<L> {
             });
         }
         if !plan.restored.is_empty() {
+            self.returned.clear();
             let names = BTreeSet::from_iter(plan.restored.iter().map(|entry| &entry.name));
             let names = names.len().to_string();
             self.undone_deletion = Some(Lasting {
@@ -217,7 +223,8 @@ impl<L: ListAdapter> Keeper<L> {
         if !self.is_at_rest && self.has_caught_up() && self.list.is_quiet(now) {
             self.attempt(now, |keeper| keeper.write_list(hosts, random, now));
         }
-        self.undone_deletion.take_if(|shown| now >= shown.until);
+        self.undone_deletion
+            .take_if(|shown| now >= shown.until || !self.returned.is_subset(&self.listed));
         self.report()
     }
 

@@ -51,8 +51,24 @@ fn the_rows_of_managed_names_and_the_addresses_of_a_cname_return() {
     for name in ["nas", "*.apps", "www"] {
         let plan = edit(&mut hosts, &[&format!("-1 {name}"), &format!("+2 {name}")]);
         assert_eq!((plan.edits.len(), plan.returned.len()), (0, 1), "{name}");
-        assert_eq!(plan.refused(), entries(&[&format!("2 {name}")]));
+        assert_eq!(plan.returned[0].edits.len(), 2, "{name}");
+        assert_eq!(plan.refused(), Entries::new());
     }
+}
+
+#[test]
+fn a_returning_row_removes_no_unrelated_local_row() {
+    let mut hosts = cluster(["1 nas", "nas www"].map(record));
+    let plan = edit(&mut hosts, &["-1 www", "+example.com out"]);
+    assert_eq!(plan.refused(), entries(&["example.com out"]));
+}
+
+#[test]
+fn a_refused_address_of_a_cname_can_be_taken_back() {
+    let mut hosts = cluster(["1 nas", "nas www"].map(record));
+    assert_eq!(edit(&mut hosts, &["+2 www"]).refused(), entries(&["2 www"]));
+    let plan = edit(&mut hosts, &["-2 www"]);
+    assert_eq!((plan.refusals.len(), plan.returned.len()), (0, 0));
 }
 
 #[test]

@@ -54,6 +54,22 @@ fn a_cname_stays_flattened_when_its_target_is_unticked_and_restored() {
 }
 
 #[test]
+fn an_edited_address_of_a_cname_is_reverted_and_reported_until_the_cluster_changes_it() {
+    let mut adguard = AdGuard::with(&[NAS]);
+    let cname = HostFields::parse_record("www.lan", "CNAME", "nas.lan").unwrap();
+    adguard.home.as_admin(&Command::AddHost(cname));
+    adguard.settle();
+
+    adguard.row("www.lan").answer = "10.0.0.9".into();
+    assert_eq!(adguard.settle(), [Code::ListRowReturned]);
+    assert_eq!(adguard.shown(), [NAS, "10.0.0.1 www.lan"]);
+
+    adguard.home.undo();
+    assert_eq!(adguard.settle(), []);
+    assert_eq!(adguard.shown(), [NAS]);
+}
+
+#[test]
 fn a_wildcard_is_shared_when_its_exception_ends() {
     let mut adguard = AdGuard::with(&["www.lan www.lan", NAS, "nas.lan *.lan"]);
     assert_eq!(adguard.home.hosts.records_len(), 0);
@@ -106,8 +122,8 @@ fn a_completed_name_follows_its_short_name() {
     assert_eq!(adguard.shown(), CAMERA);
 
     adguard.row("camera.home").answer = "10.0.0.9".into();
-    assert!(adguard.settle().contains(&Code::ListEditRefused));
-    assert_eq!(adguard.shown().len(), 3);
+    assert_eq!(adguard.settle(), [Code::ListRowReturned]);
+    assert_eq!(adguard.shown(), CAMERA);
     adguard.row("camera").answer = "10.0.0.9".into();
     assert_eq!(adguard.settle(), []);
     assert_eq!(adguard.shown(), ["10.0.0.9 camera", "10.0.0.9 camera.home"]);
