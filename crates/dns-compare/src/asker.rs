@@ -41,7 +41,7 @@ impl RateLimit {
 }
 
 pub(crate) struct Asker {
-    server: Server,
+    pub(crate) server: Server,
     /// When the latest queries were sent or will be sent, under a rate limit.
     turns: RefCell<VecDeque<Instant>>,
     /// `None` until the resolver was examined.
@@ -55,6 +55,14 @@ impl Asker {
             turns: RefCell::default(),
             // Such a limit is that of Pi-hole.
             transport: Cell::new(server.rate_limit.map(|_| Transport::Udp)),
+        }
+    }
+
+    /// An asker for a server whose rate limit may be a guess, and so does not tell its kind.
+    pub(crate) fn for_unknown_kind(server: Server) -> Self {
+        Self {
+            transport: Cell::new(None),
+            ..Self::new(server)
         }
     }
 

@@ -82,10 +82,10 @@ impl SavedAnswers {
         questions: Questions,
         progress: Progress<'_>,
     ) -> Result<Self, NoReply> {
-        Self::ask_up_to(DEFINED_PERCENT, server, questions, progress).await
+        Self::ask_up_to(DEFINED_PERCENT, Asker::new(server), questions, progress).await
     }
 
-    /// As [`Self::ask`], with a sample that never has to wait for the rate limit.
+    /// As [`Self::ask`], with a sample that never has to wait for the rate limit. That limit may be a guess.
     ///
     /// # Errors
     /// No question has got an answer.
@@ -94,22 +94,23 @@ impl SavedAnswers {
         questions: Questions,
         progress: Progress<'_>,
     ) -> Result<Self, NoReply> {
-        Self::ask_up_to(SAMPLE_PERCENT, server, questions, progress).await
+        let asker = Asker::for_unknown_kind(server);
+        Self::ask_up_to(SAMPLE_PERCENT, asker, questions, progress).await
     }
 
     async fn ask_up_to(
         defined_percent: usize,
-        server: Server,
+        asker: Asker,
         questions: Questions,
         progress: Progress<'_>,
     ) -> Result<Self, NoReply> {
+        let server = asker.server;
         let share = |percent| match server.rate_limit {
             Some(limit) => limit.percent(percent).min(QUESTIONS_MAX),
             None => QUESTIONS_MAX,
         };
         let (chosen, sample) = questions.choose(share(SAMPLE_PERCENT), share(defined_percent));
         let asked = Vec::from_iter(chosen.iter().map(|(question, _)| question));
-        let asker = Asker::new(server);
         let answers = asker.ask_all(&asked, progress).await;
         if answers.iter().all(Answer::is_failure) {
             return Err(NoReply {
@@ -234,6 +235,12 @@ impl SavedAnswers {
     /// The number of questions that were asked.
     pub const fn len(&self) -> usize {
         self.answers.len()
+    }
+
+    /// The number of questions that have got no reply.
+    pub fn unanswered(&self) -> usize {
+        let codes = self.answers.iter().map(|saved| saved.answer.code);
+        codes.filter(Option::is_none).count()
     }
 
     /// Whether no question was asked.

@@ -9,8 +9,6 @@ use hickory_proto::op::{Message, MessageType, ResponseCode};
 use hickory_proto::rr::{RData, Record, RecordType};
 
 use super::questions_of;
-use crate::asker::Asker;
-use crate::questions::Question;
 use crate::{Connecting, RateLimit, SavedAnswers, Server};
 
 /// A server that completes each reply with `fill`, and never sets the AA flag. It ends after 10 s without a query.
@@ -195,24 +193,19 @@ async fn the_questions_before_and_after_a_change_share_the_rate_limit() {
 }
 
 /// Asks a server that replies over TCP, and to its first datagrams. Returns the number of datagrams that have arrived.
-async fn datagrams_for_all_answers(replies_max: usize) -> usize {
+async fn datagrams_for_all_answers(replies_max: usize, rate_limit: Option<RateLimit>) -> usize {
     let (listener, socket) = loop {
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
         if let Ok(socket) = tokio::net::UdpSocket::bind(listener.local_addr().unwrap()).await {
             break (listener, socket);
         }
     };
-    let asker = Asker::new(Server {
+    let server = Server {
         address: socket.local_addr().unwrap(),
-        rate_limit: None,
-    });
-    let question = Question {
-        name: "nas.lan".into(),
-        record_type: crate::answer::RecordType::A,
+        rate_limit,
     };
-    let questions = [&question; 8];
     let progress = |_, _| ();
-    let asked = asker.ask_all(&questions, &progress);
+    let asked = SavedAnswers::ask_briefly(server, questions_of("10.0.0.7 nas.lan"), &progress);
 
     let reply = |query: &[u8]| [&query[..2], &[0x81], &query[3..]].concat();
     let serve_tcp = async {
@@ -238,7 +231,7 @@ async fn datagrams_for_all_answers(replies_max: usize) -> usize {
         }
     };
     tokio::select! {
-        answers = asked => assert!(answers.iter().all(|answer| !answer.is_failure())),
+        saved = asked => assert_eq!(saved.unwrap().unanswered(), 0),
         () = serve_tcp => panic!("the TCP port has failed"),
         () = serve_udp => panic!("the UDP port has failed"),
     }
@@ -247,10 +240,16 @@ async fn datagrams_for_all_answers(replies_max: usize) -> usize {
 
 #[tokio::test]
 async fn a_dropped_question_is_repeated_over_tcp() {
-    datagrams_for_all_answers(3).await;
+    datagrams_for_all_answers(3, None).await;
 }
 
 #[tokio::test]
 async fn a_server_that_drops_the_query_for_its_version_gets_no_further_datagram() {
-    assert_eq!(datagrams_for_all_answers(0).await, 1);
+    let guessed = RateLimit {
+        queries: 500,
+        interval: Duration::from_mins(1),
+    };
+    for limit in [None, Some(guessed)] {
+        assert_eq!(datagrams_for_all_answers(0, limit).await, 1);
+    }
 }

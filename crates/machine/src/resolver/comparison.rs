@@ -41,7 +41,7 @@ pub(crate) async fn with_first(user: &impl User) {
         )
     };
     let text = match timeout(TIME_MAX, compare(&config, own, first, user)).await {
-        Ok(Ok(comparison)) => summary(&comparison, first),
+        Ok(Ok(comparison)) => summary(&comparison, &first.name),
         Ok(Err(failure)) => unknown(&failure.message),
         Err(_) => unknown("the answers take too long"),
     };
@@ -69,13 +69,16 @@ async fn compare(
     };
     let saved = SavedAnswers::ask_briefly(theirs, questions, &progress).await;
     let mut saved = saved.map_err(|cause| Failure::of(reasons::RESOLVER_SILENT, cause))?;
+    let unanswered = saved.unanswered();
     // Each resolver answers these names with its own machine.
     saved.retain_names(|name, _| !matches!(name, "localhost" | "pi.hole"));
     let ours = Server {
         address: own,
         rate_limit: resolver.and_then(|resolver| resolver.server(own).rate_limit),
     };
-    Ok(saved.compare(ours, &progress).await)
+    let mut comparison = saved.compare(ours, &progress).await;
+    comparison.unanswered += unanswered;
+    Ok(comparison)
 }
 
 /// The rules of both resolvers and the names of the cluster, as settings of dnsmasq. A sample prefers the first lines.
@@ -113,8 +116,7 @@ async fn source(config: &Config, own: Option<&Resolver>, first: &Peer) -> Result
     })
 }
 
-fn summary(comparison: &Comparison, first: &Peer) -> String {
-    let name = &first.name;
+fn summary(comparison: &Comparison, name: &str) -> String {
     let mut lacks_blocking = false;
     let mut differing = BTreeSet::new();
     let mut lines = Vec::new();
@@ -152,6 +154,12 @@ fn summary(comparison: &Comparison, first: &Peer) -> String {
             counted(comparison.compared, "answer")
         ),
     );
+    if comparison.unanswered > 0 {
+        let questions = counted(comparison.unanswered, "question");
+        lines.push(format!(
+            "{questions} had no answer from {name}, and could not be compared."
+        ));
+    }
     if lacks_blocking {
         lines.push(format!("Only {name} blocks ads. So that it holds the virtual IP whenever it can, use --prefer with `vip add` there."));
     }
@@ -201,6 +209,19 @@ const SHOWN_MAX: usize = 5;
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_summary_counts_the_unanswered_questions() {
+        let comparison = Comparison {
+            unanswered: 2,
+            ..Comparison::default()
+        };
+        let text = summary(&comparison, "attic");
+        assert!(
+            text.contains("2 questions had no answer from attic"),
+            "{text}"
+        );
+    }
 
     #[test]
     fn only_a_null_address_shows_blocking() {
