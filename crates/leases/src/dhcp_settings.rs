@@ -67,6 +67,7 @@ impl<'a> DhcpSettings<'a> {
                     ..
                 } => all.lease_file = line.split_once('=').map(|(_, path)| path),
                 Value::Port(port) => all.lacks_dns = port == 0,
+                _ if line == ODHCPD => all.odhcpd_serves_dhcpv6 = true,
                 _ if key == Key::DhcpHost => all.add(line),
                 // A line of a file with reservations.
                 _ if value.is_empty() && name.contains([',', ' ', '\t']) => {
@@ -91,6 +92,11 @@ impl<'a> DhcpSettings<'a> {
     pub const fn beside_odhcpd(mut self, serves_dhcpv6: bool) -> Self {
         self.odhcpd_serves_dhcpv6 = serves_dhcpv6;
         self
+    }
+
+    /// Whether odhcpd derives IPv6 addresses and names from the server's own entries, so that they must not be deleted.
+    pub const fn is_beside_odhcpd(&self) -> bool {
+        self.odhcpd_serves_dhcpv6
     }
 
     /// Whether `entry` is an option that a migration leaves on OpenWrt. A reservation replaces only one MAC, one address
@@ -143,6 +149,7 @@ impl<'a> DhcpSettings<'a> {
             .map(|option| format!("{NAMED}{option}\n"));
         let file = self.lease_file.map(|it| format!("dhcp-leasefile={it}\n"));
         let port = self.lacks_dns.then(|| "port=0\n".to_owned());
+        let odhcpd = self.odhcpd_serves_dhcpv6.then(|| format!("{ODHCPD}\n"));
         let entries = self.entries.iter().map(|it| format!("{it}\n"));
         let mut bytes = 0;
         let fits = |line: &String| {
@@ -153,6 +160,7 @@ impl<'a> DhcpSettings<'a> {
             .chain(named)
             .chain(file)
             .chain(port)
+            .chain(odhcpd)
             .chain(entries)
             .take_while(fits)
             .collect()
@@ -327,6 +335,9 @@ fn network(Range { start, mask, .. }: Range, routes: &str) -> Option<Ipv4Net> {
 
 /// In [`DhcpSettings::text`], the beginning of a line with an option that is only named. Version 0.5 reads it, too.
 const NAMED: &str = "limited-by=";
+
+/// In [`DhcpSettings::text`], the line for the DHCPv6 of odhcpd. Version 0.7 and earlier ignore it.
+const ODHCPD: &str = "beside=odhcpd";
 
 const NAMED_MAX: usize = 3;
 

@@ -142,12 +142,12 @@ impl<'a> Server<'a> {
                 outcome,
                 Outcome::Written | Outcome::Own(_) | Outcome::OtherNetwork
             );
+            let lag = |lease: &Grant| Lag {
+                host: name.clone(),
+                reserved: address,
+                leased: lease.address,
+            };
             if is_unexplained && all.lags.len() < DIFFERENCES_MAX && leased.contains(&mac) {
-                let lag = |lease: &Grant| Lag {
-                    host: name.clone(),
-                    reserved: address,
-                    leased: lease.address,
-                };
                 all.lags.extend(self.other_lease(mac, address).map(lag));
             }
             match outcome {
@@ -158,6 +158,13 @@ impl<'a> Server<'a> {
                         let entry = quoted(entry);
                         let words = format!("{entry} instead of {mac},{address} for {name}");
                         all.differences.push(words);
+                    }
+                    if all.moved.len() < DIFFERENCES_MAX
+                        && leased.contains(&mac)
+                        && let Some(lease) = self.other_lease(mac, address)
+                        && self.settings.same_entry(mac, lease.address).is_some()
+                    {
+                        all.moved.push(lag(lease));
                     }
                 }
                 // A dnsmasq reports its leases itself: only it knows the devices with several MACs.
@@ -185,6 +192,8 @@ pub struct Reservations {
     pub overridden: Vec<u8>,
     /// The first of these, each with both reservations in words.
     pub differences: Vec<String>,
+    /// The first of these devices that have leased the address in the server's own entry.
+    pub moved: Vec<Lag>,
     /// The first reserved address that another device has, and the remedy.
     pub taken: Option<(String, String)>,
     /// The first devices that have another address from this server than their reserved one.

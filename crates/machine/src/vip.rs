@@ -619,17 +619,25 @@ fn is_own_node(node: &NodeStatus, interfaces: &Interfaces) -> bool {
 }
 
 /// Hands an address over, and stops sharing it. Without `force`, another node must be able to take it.
-pub fn remove(settings: &Settings, address: Ipv4Addr, force: bool) -> Result<VipRemoved, Failure> {
+pub fn remove(
+    settings: &Settings,
+    address: Ipv4Addr,
+    force: bool,
+    user: &impl User,
+) -> Result<VipRemoved, Failure> {
     let rest = settings.without(address);
     if rest.len() == settings.all.len() {
         let message = format!("{address} is not a virtual IP of this machine");
         return Err(Failure::of(reasons::NOT_FOUND, message).hint("see `router-hosts vip list`"));
     }
-    let hint = |_| "give the devices other DNS servers first, then add --force".to_owned();
-    let _leaving = match force {
-        true => None,
-        false => in_one_thread(last::begin_leaving(settings, &[address], &hint))?,
-    };
+    let hint = |_| format!("{}; then add --force", last::MOVE_DEVICES);
+    let _leaving = in_one_thread(async {
+        if force {
+            last::warn_of_leases(settings, address, user).await;
+            return Ok(None);
+        }
+        last::begin_leaving(settings, &[address], &hint).await
+    })?;
     settings.replace(&rest)?;
     in_one_thread(last::until_unreported(settings, address))?;
     Ok(VipRemoved {

@@ -155,6 +155,13 @@ pub(crate) fn report(server: &Server<'_>, all: Reservations, applied: &Applied) 
         .settings
         .serves()
         .then(|| server.report(&all.addresses));
+    let [lags, moved] = [all.lags, all.moved].map(|devices| {
+        Vec::from_iter(devices.iter().map(|lag| ReservationLag {
+            host: lag.host.to_string(),
+            reserved: lag.reserved.to_string(),
+            leased: lag.leased.to_string(),
+        }))
+    });
     ReservationFile {
         overridden: all.overridden.into(),
         differences: all.differences,
@@ -162,11 +169,8 @@ pub(crate) fn report(server: &Server<'_>, all: Reservations, applied: &Applied) 
         needed: all.needed,
         taken,
         taken_remedy,
-        lags: Vec::from_iter(all.lags.iter().map(|lag| ReservationLag {
-            host: lag.host.to_string(),
-            reserved: lag.reserved.to_string(),
-            leased: lag.leased.to_string(),
-        })),
+        lags,
+        moved,
         node_leases: node_leases(server, applied),
         ..ReservationFile::default()
     }

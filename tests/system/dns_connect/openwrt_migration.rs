@@ -40,7 +40,34 @@ printf '%s\n' 'config dnsmasq' 'option domain home' 'list address /apps.lan/192.
     'config domain' 'option ip 192.168.1.8' 'option name nas.lan' \
     'config host' 'option name tv' 'option mac 00:00:5e:00:53:01' 'option ip 192.168.1.7' >/etc/config/dhcp
 printf '%s\n' no-resolv dhcp-leasefile=/run/leases dhcp-range=192.168.1.50,192.168.1.99 >/etc/dnsmasq.conf
+touch /etc/init.d/odhcpd
 /etc/init.d/dnsmasq restart";
+
+#[test]
+fn after_a_restore_the_package_advises_a_rejoin_only_if_the_others_can_have_a_quorum() {
+    let machine = Machine::boot();
+    let postinst = include_str!("../../../dist/openwrt/postinst");
+    machine.run(&format!(
+        "cat >/run/postinst <<'END'\nreplace_old_hook() {{ :; }}\n{postinst}END"
+    ));
+    for (members, vote_folder, next) in [
+        (
+            2,
+            "",
+            "Next, on the other node: router-hosts cluster recover",
+        ),
+        (2, "/mnt/nas", "Next: router-hosts cluster rejoin"),
+        (3, "", "Next: router-hosts cluster rejoin"),
+    ] {
+        let printed = machine.run(&format!(
+            "data=/run/restored/etc/router-hosts/data; mkdir -p $data
+            printf '{}' >$data/MEMBER; printf '{vote_folder}' >$data/VOTE_FOLDER
+            IPKG_INSTROOT=/run/restored sh /run/postinst",
+            "[[members]]\n".repeat(members)
+        ));
+        has(&printed, &[next]);
+    }
+}
 
 /// A backup, a reset, a restore, and a boot in which only dnsmasq starts.
 const RESTORE: &str = r#"
@@ -107,6 +134,15 @@ fn the_names_outlast_a_restore_of_openwrt_and_return_to_its_sections() {
     ));
     let odhcpd = "awk -v output=odhcpd -f /run/sections.awk /etc/config/dhcp";
     assert_eq!(machine.run(odhcpd), "fd00::7 tv\n");
+    machine.until("router-hosts host get tv.home | grep 'its own entry'");
+    let advice = machine.run(
+        "for last in 17 7; do router-hosts host update tv.home --ip 192.168.1.$last --wait -f table; done 2>&1",
+    );
+    has(&advice, &["wins: change that entry"]);
+    assert!(
+        !advice.contains("delete"),
+        "odhcpd needs the entry: {advice}"
+    );
 
     let answers = "dig @127.0.0.1 +short nas.lan radio.lan wiki.apps.lan note.lan TXT";
     let expected = "192.168.1.8\n192.168.1.9\n192.168.1.6\n\"kept\"\n";

@@ -182,8 +182,9 @@ fn a_router_is_added_before_the_first_host_and_cleaned_by_the_last_node() {
     until_answers(&node, 2, "nas.lan", "192.168.1.8");
 
     let advice = node.run(
-        "router-hosts vip add 192.168.1.53 -f table; router-hosts vip remove 192.168.1.53 --force",
+        "router-hosts vip add 192.168.1.53 -f table; router-hosts vip remove 192.168.1.53 --force -f table 2>&1",
     );
+    assert!(advice.contains("reconnect those devices"), "{advice}");
     assert!(
         advice.contains("uci add_list dhcp.lan.dhcp_option=6,192.168.1.53")
             && advice.contains("do not need this address"),

@@ -85,7 +85,10 @@ fn the_address_moves_to_the_machine_that_answers() {
     let invitation = first.json("router-hosts cluster invite")["token"].to_string();
     second.run(&format!("router-hosts cluster join {invitation} --connect"));
     assert_eq!(first.json(ADD)["missing_on"], json!(["n12"]));
-    first.fails("router-hosts vip remove 192.168.1.53", &["--force"]);
+    first.fails(
+        "router-hosts vip remove 192.168.1.53",
+        &["reconnect them", "--force"],
+    );
     first.fails(
         "router-hosts cluster leave --yes",
         &["no other node", "vip remove 192.168.1.53 --force"],

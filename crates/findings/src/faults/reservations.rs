@@ -20,6 +20,14 @@ pub enum ReservationFault {
     Overridden {
         differences: Vec<String>,
         more: usize,
+        /// Whether a device would lose its IPv6 address and name with its entry.
+        is_beside_odhcpd: bool,
+    },
+    /// A device has leased the address in the server's own entry, so its name stays wrong until the user acts.
+    Moved {
+        host: String,
+        reserved: String,
+        leased: String,
     },
     /// A device has a lease for another address than its reserved one.
     Lags(Lag),
@@ -120,16 +128,16 @@ impl ReservationFault {
                     .remarks(fact, Remedy::ByHand(remedy))
                     .advised(": ")
             }
-            Self::Overridden { differences, more } => {
-                let mut fact = format!("{server} uses its own {}", differences.join(", and "));
-                if *more > 0 {
-                    fact += &format!(", and {}", counted(*more, "more difference"));
-                }
-                let remedy = "correct or delete that entry in its settings and restart it, or change the host";
-                Code::ReservationDiffers
-                    .remarks(fact, Remedy::by_hand(remedy))
-                    .advised(": ")
-            }
+            Self::Overridden {
+                differences,
+                more,
+                is_beside_odhcpd,
+            } => overridden(&server, differences, *more, *is_beside_odhcpd),
+            Self::Moved {
+                host,
+                reserved,
+                leased,
+            } => moved(&server, host, reserved, leased),
             Self::Lags(lag) => Code::ReservationLags
                 .remarks(lag.fact(), Remedy::ByHand(lag.remedy()))
                 .advised(": "),
@@ -206,6 +214,39 @@ impl ReservationFault {
                 .advised(": "),
         }
     }
+}
+
+fn overridden(
+    server: &str,
+    differences: &[String],
+    more: usize,
+    is_beside_odhcpd: bool,
+) -> Description {
+    let mut fact = format!("{server} uses its own {}", differences.join(", and "));
+    if more > 0 {
+        fact += &format!(", and {}", counted(more, "more difference"));
+    }
+    let action = if is_beside_odhcpd {
+        "correct"
+    } else {
+        "correct or delete"
+    };
+    let remedy = format!("{action} that entry in its settings and restart it, or change the host");
+    Code::ReservationDiffers
+        .remarks(fact, Remedy::ByHand(remedy))
+        .advised(": ")
+}
+
+fn moved(server: &str, host: &str, reserved: &str, leased: &str) -> Description {
+    let fact = format!(
+        "{server} uses its own static lease for {host}, so the device has {leased}, but its name resolves to {reserved}"
+    );
+    let remedy = format!(
+        "run `router-hosts host update {host} --ip {leased}`, or change that static lease to {reserved} and restart the server"
+    );
+    Code::ReservationDiffers
+        .degrades(fact, Remedy::ByHand(remedy))
+        .advised(": ")
 }
 
 fn overlap(fact: String, remedy: String) -> Description {

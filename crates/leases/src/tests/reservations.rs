@@ -120,6 +120,28 @@ fn only_a_lease_for_another_address_in_the_network_is_a_finding() {
 }
 
 #[test]
+fn a_device_has_moved_once_it_leases_the_address_of_an_edited_entry() {
+    let edited = "dhcp-host=02:00:00:00:00:01,nas,10.0.0.60";
+    for (leased, expected) in [(20, None), (120, None), (60, Some(ip(60)))] {
+        let mut house = house();
+        house.write(ATTIC, &house.line(ATTIC, 1, leased, "nas", HOUR));
+        let moved = at(&house, ATTIC, edited).2.moved;
+        assert_eq!(moved.first().map(|lag| lag.leased), expected);
+        assert_eq!(at(&house, CELLAR, edited).2.moved, []);
+    }
+}
+
+#[test]
+fn another_node_learns_of_odhcpd() {
+    for serves in [false, true] {
+        let text = DhcpSettings::parse(RANGE, "").beside_odhcpd(serves).text();
+        let received = DhcpSettings::parse(&text, "");
+        assert_eq!(received.is_beside_odhcpd(), serves);
+        assert_eq!(received.uninterpreted(), "");
+    }
+}
+
+#[test]
 fn the_routes_of_a_router_are_read_in_both_byte_orders() {
     for route in [
         "0001A8C0 00000000 0001 0 0 0 00FFFFFF",

@@ -310,7 +310,8 @@ impl MigrationReport {
         let heading = match self.copied {
             0 => "These entries stay where they are:".to_owned(),
             count => format!(
-                "These entries stay where they are; the cluster copies the names of {count} of them:"
+                "These entries stay where they are; the cluster copies the names of {count} of them. From now on, change \
+                 or delete those in both places:"
             ),
         };
         list(&heading, &self.kept, KEPT_SHOWN_MAX)

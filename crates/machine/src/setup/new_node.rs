@@ -118,9 +118,14 @@ pub async fn rejoin(setup: &Options, user: &impl User) -> Result<(), Failure> {
     {
         return Err(no_other_node(&command));
     }
+    let hint = if target.addresses.len() == 1 && config.vote_folder.is_none() {
+        NO_MAJORITY_OF_TWO
+    } else {
+        NO_MAJORITY
+    };
     let joined = join_again(&machine, config, target, user).await;
     let (config, taken) = joined.map_err(|failure| match failure.exit {
-        Exit::Unavailable => failure.hint(NO_MAJORITY),
+        Exit::Unavailable => failure.hint(hint),
         _ => failure,
     })?;
     let origin = Origin {
@@ -142,6 +147,10 @@ fn no_other_node(command: &str) -> Failure {
 /// The hint if the cluster does not admit a node again.
 const NO_MAJORITY: &str = "start the other nodes, and run the command again. If they have no quorum without this one, or \
     it held the tiebreaker, run `router-hosts cluster recover` on one of them, and invite this machine again";
+
+/// The same for two nodes without a third vote.
+const NO_MAJORITY_OF_TWO: &str = "one of two voting nodes has no quorum: run `router-hosts cluster recover` on the other \
+    node, which prints a `cluster join` command for this machine";
 
 /// The failure for a configuration with which a node cannot join again.
 fn cannot_rejoin(error: ConfigError) -> Failure {

@@ -26,9 +26,7 @@ pub(crate) async fn refuse_last(
     let all = Vec::from_iter(settings.all.iter().map(|it| it.address));
     let hint = |address| {
         let command = settings.forced_removal(address);
-        format!(
-            "give the devices other DNS servers first, then run `{command}`, and this command again"
-        )
+        format!("{MOVE_DEVICES}; then run `{command}`, and this command again")
     };
     begin_leaving(&settings, &all, &hint).await
 }
@@ -37,6 +35,16 @@ pub(crate) async fn refuse_last(
 pub(crate) async fn warn_of_last(directory: &Path, user: &impl User) {
     if let Err(failure) = refuse_last(directory, None).await {
         user.warn(&failure.message);
+    }
+}
+
+/// Warns unless another machine can take `address`: a change of the DHCP settings does not reach running leases.
+pub(super) async fn warn_of_leases(settings: &Settings, address: Ipv4Addr, user: &impl User) {
+    if !matches!(after_leaving(settings, address).await, Some(Evidence::Seen)) {
+        user.warn(&format!(
+            "no other node is known to take {address}, and devices that got it by DHCP keep asking it until they renew their \
+             leases, which can take hours: set another DNS server in the DHCP settings, and reconnect those devices"
+        ));
     }
 }
 
@@ -178,6 +186,10 @@ async fn until_none(
     }
     false
 }
+
+/// What must precede the end of an address.
+pub(super) const MOVE_DEVICES: &str =
+    "give the devices other DNS servers first, and reconnect them or wait for one DHCP lease time";
 
 const RESTART: &str = "restart the router-hosts service";
 

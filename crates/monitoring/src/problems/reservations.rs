@@ -115,6 +115,11 @@ fn faults(survey: &Survey) -> Vec<(Subject, ReservationFault)> {
         {
             faults.extend(lags(file, &files, &survey.nodes));
         }
+        faults.extend(file.moved.iter().map(|lag| ReservationFault::Moved {
+            host: lag.host.clone(),
+            reserved: lag.reserved.clone(),
+            leased: lag.leased.clone(),
+        }));
         faults.extend(taken(file));
         findings.extend(faults.into_iter().map(|fault| (subject.clone(), fault)));
     }
@@ -176,12 +181,15 @@ fn of_server(file: &ReservationFile, machine: Option<Machine>) -> Option<Reserva
     if file.needs_restart && (needed > 0 || !file.overridden.is_empty()) {
         return Some(ReservationFault::Outdated);
     }
-    if file.differences.is_empty() {
+    // Each device that has moved is a fault of its own.
+    let overridden = file.overridden.len() / MAC_BYTES;
+    if overridden == file.moved.len() {
         return None;
     }
     Some(ReservationFault::Overridden {
         differences: file.differences.clone(),
-        more: (file.overridden.len() / MAC_BYTES).saturating_sub(file.differences.len()),
+        more: overridden.saturating_sub(file.differences.len()),
+        is_beside_odhcpd: DhcpSettings::parse(&file.settings, "").is_beside_odhcpd(),
     })
 }
 

@@ -46,7 +46,8 @@ pub(in crate::commands) fn change(command: Change, global: &Global) -> ExitCode 
             address,
             force,
             place,
-        } => settings(place).and_then(|all| output.report(&vip::remove(&all, address, force)?)),
+        } => settings(place)
+            .and_then(|all| output.report(&vip::remove(&all, address, force, &Terminal(&output))?)),
     };
     ended(&output, result)
 }

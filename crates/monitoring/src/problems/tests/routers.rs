@@ -106,6 +106,25 @@ pub(super) const ROWS: &[Row] = &[
         alarms: &[],
     },
     Row {
+        code: Code::ReservationDiffers,
+        cause: |s| {
+            node(s, 2).reservations = Some(ReservationFile {
+                overridden: vec![2; 6].into(),
+                differences: vec!["`dhcp-host=tv,10.0.0.9` instead of 10.0.0.7 for tv.lan".into()],
+                moved: vec![ReservationLag {
+                    host: "tv.lan".into(),
+                    reserved: "10.0.0.7".into(),
+                    leased: "10.0.0.9".into(),
+                }],
+                ..ReservationFile::default()
+            });
+        },
+        verdict: "degraded",
+        explanation: "the DHCP server of n2 uses its own static lease for tv.lan, so the device has 10.0.0.9, but its name resolves to \
+            10.0.0.7: run `router-hosts host update tv.lan --ip 10.0.0.9`, or change that static lease to 10.0.0.7 and restart the server",
+        alarms: &[],
+    },
+    Row {
         code: Code::ReservationsUnread,
         cause: |s| {
             node(s, 2).reservations = Some(ReservationFile {

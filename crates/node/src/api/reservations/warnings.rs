@@ -90,9 +90,12 @@ pub(in crate::api) fn warn(
         for at in all.iter().filter(|it| it.report.needs_restart()) {
             outdated.entry(&at.report.name).or_insert(host);
         }
-        let is_own =
-            |it: &&AtServer<'_>| matches!(it.outcome, Outcome::Own(_)) && !is_of_node(host);
-        repeated.extend(all.iter().find(is_own).map(|it| (host, it.report)));
+        let is_needless = |at: &&AtServer<'_>| {
+            matches!(at.outcome, Outcome::Own(_))
+                && !is_of_node(host)
+                && !at.server.settings.is_beside_odhcpd()
+        };
+        repeated.extend(all.iter().find(is_needless).map(|it| (host, it.report)));
         let lacking = all
             .iter()
             .find(|it| it.report.is_unconnected() && it.outcome == Outcome::Written);
@@ -267,8 +270,13 @@ fn warn_of_servers(found: &mut Consequences, host: &Arc<Host>, all: &[AtServer<'
     };
     for at in all {
         if let Outcome::Overridden(entry) = at.outcome {
+            let action = if at.server.settings.is_beside_odhcpd() {
+                "change"
+            } else {
+                "delete or change"
+            };
             let message = format!(
-                "{} does not give {address} to {name}, because its own entry {} wins: delete or change that entry, and \
+                "{} does not give {address} to {name}, because its own entry {} wins: {action} that entry, and \
                  restart dnsmasq",
                 at.report.name,
                 quoted(entry)
