@@ -46,12 +46,14 @@ fn is_in_memory(path: &Path) -> bool {
 
 /// The keys in which a dnsmasq with these settings differs from the defaults.
 pub(super) fn keys_for(dnsmasq: &Settings, on_openwrt: bool) -> Vec<Key> {
-    // A domain with a range is that of one network only.
+    // A domain with a range is that of one network only. Of the others, dnsmasq takes the last.
     let general = dnsmasq
         .scoped_domains()
         .filter(|domain| domain.scope == Scope::All)
-        .map(|domain| domain.name);
+        .map(|domain| domain.name)
+        .last();
     let domain = general
+        .into_iter()
         .chain(dnsmasq.domains())
         .find_map(|domain| Hostname::parse(domain).ok());
     let domain = domain.filter(|domain| domain.as_str() != "lan");
@@ -161,6 +163,8 @@ mod tests {
         for (settings, keys) in [
             ("domain=lan\ndhcp-leasefile=/tmp/dhcp.leases", ""),
             ("domain=#", ""),
+            ("domain=local\ndomain=home", "domain = \"home\"\n"),
+            ("domain=home\ndomain=lan\ndomain=guest,10.3.0.0/24", ""),
             (
                 "domain=guest,10.3.0.0/24\ndomain=Home.arpa",
                 "domain = \"home.arpa\"\n",
