@@ -525,10 +525,13 @@ impl<S: Source> Writer<S> {
                 &self.redirects,
                 version,
             );
-            if let Some(data) = &self.data
-                && self.redirects.ended.contains(*name)
-            {
+            let Some(data) = &self.data else {
+                continue;
+            };
+            if self.redirects.ended.contains(*name) {
                 batch.end_redirect(name, declared_type(name, data, &self.settings));
+            } else if !self.redirects.has(name) && !data.is_transferred(name) {
+                batch.restore_zone(name, &self.settings);
             }
         }
         batch

@@ -135,6 +135,16 @@ impl Batch {
         }
     }
 
+    /// After [`Self::add`], gives a zone of the user at `name` its type back. Unbound may have read that line together with
+    /// an older file, and kept the transparent zone of the file instead.
+    pub(super) fn restore_zone(&mut self, name: &str, settings: &Settings) {
+        match settings.zone_at(name) {
+            Some(ZoneType::Redirect) => self.set_zone(name, REDIRECT, false),
+            Some(ZoneType::Static) => self.set_zone(name, "static", false),
+            _ => {}
+        }
+    }
+
     /// Names arrive from the top. The zones are sent from the bottom, because an old Unbound links a new zone only to those below it.
     fn set_zone(&mut self, name: &str, kind: &str, has_gap: bool) {
         if has_gap {

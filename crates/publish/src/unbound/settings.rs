@@ -194,7 +194,12 @@ impl Settings {
 
     /// The type of the user's zone that has `name`.
     pub(super) fn closest_zone(&self, name: &str) -> Option<ZoneType> {
-        domains_of(name).find_map(|domain| self.zones.get(domain).copied())
+        domains_of(name).find_map(|domain| self.zone_at(domain))
+    }
+
+    /// The type of the user's zone with exactly this name.
+    pub(super) fn zone_at(&self, name: &str) -> Option<ZoneType> {
+        self.zones.get(name).copied()
     }
 
     /// The local data that belong into a zone at `name`: those at and below it, apart from those in deeper zones.
