@@ -135,7 +135,8 @@ fn addressed_names(row: &Host) -> Vec<(RecordName, IpAddr)> {
     }
 }
 
-fn address_of(row: &HostFields) -> Option<IpAddr> {
+/// The address of a host or a wildcard.
+pub fn address_of(row: &HostFields) -> Option<IpAddr> {
     match row.address() {
         Some(address) => Some(address.ip()),
         None => row.record()?.ip(),

@@ -145,6 +145,9 @@ codes! {
         DeletedNameAnswered "DELETED_NAME_ANSWERED" Other
             "A wildcard or host was deleted in the cluster, and the resolver still has the `address=` line for it."
             "Devices that ask this resolver still get the address."
+        AddressLineIgnored "ADDRESS_LINE_IGNORED" Other
+            "An `address=` line of a resolver and the wildcard for its domain have different addresses, as after a change of only one of them."
+            "Devices get the address of the cluster, and none while the node is stopped."
         NamesUnshared "NAMES_UNSHARED" Other
             "A resolver has names in its own files that the cluster lacks, as does another resolver of its site or its virtual IP."
             "Devices can lose these names when they ask another machine, or when the virtual IP moves."
@@ -164,7 +167,7 @@ codes! {
             "The node cannot read a file with settings of dnsmasq."
             "Devices notice nothing, but the cause of a wrong answer may stay unknown."
         StepMissing "STEP_MISSING" Other
-            "`/etc/hosts` gives a machine another address than its node has."
+            "`/etc/hosts` gives a machine another address than its node has, or only other resolvers complete short names."
             "Devices that ask this machine get a wrong answer for some name."
         ResolverUnchecked "RESOLVER_UNCHECKED" Other
             "Some nodes check a resolver, and another node with a hosts file does not, although its machine may have one; or a node cannot reach its resolver."

@@ -1,7 +1,7 @@
 //! The remedy for an entry of a resolver that contradicts the cluster. Only the user knows which of the two is right.
 
 use crate::remedy::command;
-use hosts::{Data, Host, RecordName};
+use hosts::{Address, Data, Host, RecordName};
 
 /// An entry that gives a name other data than the cluster has.
 #[derive(Debug)]
@@ -16,11 +16,37 @@ pub struct Contradiction<'a> {
 impl Contradiction<'_> {
     /// Both ways out. `removal` is the order that deletes the entry.
     pub fn remedy(&self, removal: &str) -> String {
-        let adoption = self.adoption();
-        let adoption = adoption
-            .as_deref()
-            .unwrap_or("give the cluster the same data");
+        self.remedy_with_domain(&[], removal)
+    }
+
+    /// The same for a wildcard whose entry also answers the domain itself, as an `address=` line does. A host among the
+    /// `domain_rows` changes too, if it has the present address of the wildcard.
+    pub fn remedy_with_domain(&self, domain_rows: &[&Host], removal: &str) -> String {
+        let adoption = match (self.adoption(), self.adoption_by_domain(domain_rows)) {
+            (Some(first), Some(second)) => format!("{first}, and {second}"),
+            (Some(only), None) => only,
+            (None, _) => "give the cluster the same data".to_owned(),
+        };
         format!("if the entry is right, {adoption}; otherwise {removal}")
+    }
+
+    fn adoption_by_domain(&self, rows: &[&Host]) -> Option<String> {
+        let data = self.data?;
+        let old = self
+            .rows
+            .iter()
+            .find(|row| row.data.kind() == data.kind())?;
+        let old = Data::from(Address::new(old.record()?.ip()?));
+        if rows.iter().all(|row| row.data != old) {
+            return None;
+        }
+        let new = Data::from(Address::parse(&data.to_string()).ok()?);
+        let of_domain = Contradiction {
+            name: &RecordName::from(self.name.hostname.clone()),
+            data: Some(&new),
+            rows,
+        };
+        of_domain.adoption()
     }
 
     /// The order that makes the cluster agree with the entry; `None` if no command does that safely.

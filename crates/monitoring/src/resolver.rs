@@ -52,6 +52,8 @@ pub struct ResolverState {
     pub has_unread_names: bool,
     /// The first `address=` lines that answer a name that was deleted in the cluster.
     pub lines_of_deleted_names: Vec<String>,
+    /// The first `address=` lines whose address the wildcard of the cluster lacks.
+    pub ignored_lines: Vec<Difference>,
     /// The IP addresses to which dnsmasq forwards.
     pub upstream_servers: Vec<String>,
     /// Whether dnsmasq serves no DHCP, and takes upstream servers from resolv.conf.
@@ -115,6 +117,7 @@ impl ResolverState {
             machine_names: Vec::new(),
             has_unread_names: true,
             lines_of_deleted_names: Vec::new(),
+            ignored_lines: Vec::new(),
             upstream_servers: Vec::new(),
             follows_resolv_conf: false,
             lacks_upstream: false,
@@ -160,11 +163,14 @@ impl ResolverState {
             (None, true) => resolver_check::State::Checking,
             (None, false) => resolver_check::State::Right,
         };
-        let cause = path.and_then(|path| self.causes.get(path)).map(|cause| {
+        let cause_to_wire = |cause: &Difference| {
             let mut wire = ComparedName::default();
             set_difference(&mut wire, cause.clone());
             wire
-        });
+        };
+        let cause = path
+            .and_then(|path| self.causes.get(path))
+            .map(cause_to_wire);
         let (engine, container_id) = self.container.clone().unwrap_or_default();
         ResolverCheck {
             container_engine: engine.to_owned(),
@@ -192,6 +198,7 @@ impl ResolverState {
             machine_names: self.machine_names.clone(),
             has_unread_names: self.has_unread_names,
             lines_of_deleted_names: self.lines_of_deleted_names.clone(),
+            ignored_lines: self.ignored_lines.iter().map(cause_to_wire).collect(),
             upstream_servers: self.upstream_servers.clone(),
             follows_resolv_conf: self.follows_resolv_conf,
             lacks_upstream: self.lacks_upstream,

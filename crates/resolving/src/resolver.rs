@@ -6,10 +6,10 @@
 //! name that is wrong for 5 s ends its round instead, and fails only the waits for its own change. A long delivery
 //! to Unbound prolongs both times.
 
+mod address_lines;
 mod all_names;
 mod ask;
 pub mod compare;
-mod deleted_names;
 mod delivery;
 mod differences;
 mod examine;

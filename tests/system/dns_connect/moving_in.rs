@@ -213,10 +213,38 @@ fn the_printed_commands_take_the_wildcard_of_an_address_line_along() {
     };
     change_host("update nas.lan --ip 10.0.0.7");
     answers(&machine, "x.nas.lan", "10.0.0.7");
+    status_with(&machine, "otherwise give the entry the address 10.0.0.7");
+
+    machine.run("sed -i s/10.0.0.5/10.0.0.8/ /etc/dnsmasq.conf; systemctl restart dnsmasq");
+    status_with(&machine, "dnsmasq.conf:3 (address=/nas.lan/10.0.0.8)");
+    machine.run("grep -o 'router-hosts [a-z]* update [^`]*' /run/status.json | sort -u | sh -e");
+    answers(&machine, "nas.lan x.nas.lan", "10.0.0.8 10.0.0.8");
+    machine.until(&script::lacks(
+        "router-hosts status -f json",
+        "ADDRESS_LINE_IGNORED",
+    ));
+
     change_host("delete nas.lan");
-    status_with(&machine, "dnsmasq.conf:3: address=/nas.lan/10.0.0.5");
+    status_with(&machine, "dnsmasq.conf:3: address=/nas.lan/10.0.0.8");
     machine.run("router-hosts migrate --yes");
     answers(&machine, "x.nas.lan", "NXDOMAIN");
+}
+
+#[test]
+fn a_zone_that_unbound_reads_beside_an_older_file_of_the_node_keeps_its_type() {
+    let machine = with_unbound("");
+    machine.run(&format!(
+        r#"{INIT} --connect
+        router-hosts host add apps.example.com 10.0.0.5 --alias nas.example.com --wait=answering
+        systemctl stop router-hosts
+        echo 'server: local-zone: "apps.example.com" redirect
+            local-zone: "nas.example.com" static' >/etc/unbound/unbound.conf.d/local.conf
+        systemctl restart unbound"#
+    ));
+    answers(&machine, "x.apps.example.com", "198.18.0.1");
+    machine.run("systemctl restart router-hosts");
+    answers(&machine, "x.apps.example.com", "10.0.0.5");
+    answers(&machine, "x.nas.example.com", "NXDOMAIN");
 }
 
 #[test]

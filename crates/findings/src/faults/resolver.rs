@@ -46,6 +46,8 @@ pub enum ResolverFault {
         lines: Vec<String>,
         machine: Machine,
     },
+    /// A wildcard of the cluster overrides an `address=` line with another address.
+    AddressLineIgnored(Difference),
     /// The resolver has `names` by its own files, and another resolver lacks them.
     NamesUnshared {
         names: Vec<String>,
@@ -198,6 +200,7 @@ impl ResolverFault {
                 )
                 .capitalized(),
             Self::DeletedNameAnswered { lines, machine } => deleted_name_answered(lines, machine),
+            Self::AddressLineIgnored(difference) => address_line_ignored(node, difference),
             Self::NamesUnshared {
                 names,
                 address,
@@ -278,6 +281,16 @@ fn deleted_name_answered(lines: &[String], machine: &Machine) -> Description {
     );
     Code::DeletedNameAnswered
         .remarks(fact, remedy)
+        .advised(": ")
+}
+
+fn address_line_ignored(node: &str, difference: &Difference) -> Description {
+    let fact = format!(
+        "{}, so the resolver of {node} ignores that entry, and the wildcard fails while router-hosts is stopped",
+        difference.fact
+    );
+    Code::AddressLineIgnored
+        .remarks(fact, Remedy::ByHand(difference.by_hand.clone()))
         .advised(": ")
 }
 

@@ -4,6 +4,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use dnsmasq::fallback::AddressLine;
 use findings::contradiction::Contradiction;
 use hosts::{
     Address, Aliases, Data, Host, HostFields, HostId, Hostname, Mac, RecordName, RecordType, sort,
@@ -38,7 +39,7 @@ pub(super) fn missing(reading: &Reading, items: &Items<'_>, cluster: Cluster<'_>
             .get(*number)
             .and_then(|item| item.words().nth(1)?.parse::<RecordName>().ok());
         if let Some(alias) = alias {
-            why += &format!("; {}", index.ways_out(&alias, None));
+            why += &format!("; {}", index.ways_out(&alias, None, &[]));
         }
         missing.conflicts.insert(*number, why);
     }
@@ -60,7 +61,7 @@ pub(super) fn missing(reading: &Reading, items: &Items<'_>, cluster: Cluster<'_>
     for row in &reading.hosts {
         let number = row.place.line;
         let of_name = row.host.names().find_map(|name| {
-            let why = index.contradiction(&name.clone().into(), &row.host)?;
+            let why = index.contradiction(&name.clone().into(), &row.host, &[])?;
             Some((aliases.get(name).copied().unwrap_or(number), why))
         });
         let conflict = of_name
@@ -75,7 +76,16 @@ pub(super) fn missing(reading: &Reading, items: &Items<'_>, cluster: Cluster<'_>
     let mut seen = BTreeSet::new();
     for (number, record) in &reading.records {
         let name = record.name();
-        if let Some(why) = index.contradiction(&name, record) {
+        let line = items
+            .get(*number)
+            .and_then(|item| AddressLine::parse(&item.text));
+        let domain_rows = match line {
+            Some(line) if line.domains.contains(&name.hostname) => {
+                index.rows_of(&name.hostname.clone().into())
+            }
+            _ => &[],
+        };
+        if let Some(why) = index.contradiction(&name, record, domain_rows) {
             missing.conflicts.insert(*number, why);
         } else if let Some(equal) = index.equal(&name, record) {
             missing.shared.insert(equal.id);
@@ -175,8 +185,14 @@ impl<'a> RowIndex<'a> {
             .find(|row| row.data == new.data)
     }
 
-    /// What the cluster answers for `name` instead of the data of `new`.
-    fn contradiction(&self, name: &RecordName, new: &HostFields) -> Option<String> {
+    /// What the cluster answers for `name` instead of the data of `new`. `domain_rows` are the rows at the domain of a
+    /// wildcard, if its entry answers that name, too.
+    fn contradiction(
+        &self,
+        name: &RecordName,
+        new: &HostFields,
+        domain_rows: &[&Host],
+    ) -> Option<String> {
         if let Some(equal) = self.equal(name, new) {
             return (!equal.enabled).then(|| format!("{name} is disabled in the cluster"));
         }
@@ -202,18 +218,21 @@ impl<'a> RowIndex<'a> {
             "the cluster has {name} {} {}; {}",
             other.data.kind(),
             other.data,
-            self.ways_out(name, Some(&new.data))
+            self.ways_out(name, Some(&new.data), domain_rows)
         ))
     }
 
     /// The remedy for an entry that gives `name` other `data` than the cluster.
-    fn ways_out(&self, name: &RecordName, data: Option<&Data>) -> String {
-        let rows = self
-            .by_name
+    fn ways_out(&self, name: &RecordName, data: Option<&Data>, domain_rows: &[&Host]) -> String {
+        let rows = self.rows_of(name);
+        Contradiction { name, data, rows }.remedy_with_domain(domain_rows, "delete that entry")
+    }
+
+    fn rows_of(&self, name: &RecordName) -> &[&'a Host] {
+        self.by_name
             .get(name)
             .map(Vec::as_slice)
-            .unwrap_or_default();
-        Contradiction { name, data, rows }.remedy("delete that entry")
+            .unwrap_or_default()
     }
 
     /// What `new` adds to a declared host, if no separate host can have it: a MAC, or a name that follows a policy.

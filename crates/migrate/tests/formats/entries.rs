@@ -205,6 +205,35 @@ fn a_second_resolver_disables_equal_entries_and_lists_contradictions() {
 }
 
 #[test]
+fn the_commands_for_an_edited_address_line_change_the_host_that_follows_its_wildcard() {
+    let wildcard = "run `router-hosts record update '*.apps.lan' A 10.0.0.8`";
+    let host = ", and run `router-hosts host update apps.lan --ip 10.0.0.8`";
+    for (first, edited, further) in [
+        (
+            "address=/apps.lan/10.0.0.9",
+            "address=/apps.lan/10.0.0.8",
+            host,
+        ),
+        (
+            "address=/apps.lan/10.0.0.9",
+            "address=/*.apps.lan/10.0.0.8",
+            "",
+        ),
+        (
+            "address=/*.apps.lan/10.0.0.9\nhost-record=apps.lan,10.0.0.5",
+            "address=/apps.lan/10.0.0.8",
+            "",
+        ),
+    ] {
+        let mut cluster = Vec::new();
+        migrated(&[(Syntax::Dnsmasq, first)], &mut cluster);
+        let plan = migrated(&[(Syntax::Dnsmasq, edited)], &mut cluster);
+        let why = &plan.conflicts[0].why;
+        assert!(why.contains(&format!("{wildcard}{further};")), "{why}");
+    }
+}
+
+#[test]
 fn the_command_for_a_contradiction_changes_only_the_name_of_the_entry() {
     let first = "host-record=nas.lan,10.0.0.7\nhost-record=tv.lan,10.0.0.8,fd00::8\nhost-record=pc.lan,10.0.0.9\n\
                  cname=files.lan,nas.lan\n";

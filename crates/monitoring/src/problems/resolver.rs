@@ -2,7 +2,7 @@
 
 use crate::resolver::closed_port;
 use cluster::members::is_suspended;
-use diagnosis::dns::{Evidence, Judgement, OwnNames, is_wrong};
+use diagnosis::dns::{Completion, Evidence, Judgement, OwnNames, is_wrong};
 use diagnosis::wire::{difference, lan_failure, machine, symptom};
 use findings::connection::ResolverKind;
 use findings::faults::lan::{LanFault, SettingsSyntax};
@@ -83,6 +83,9 @@ fn settings(node: &NodeStatus, check: &ResolverCheck) -> Vec<ResolverFault> {
             lines: check.lines_of_deleted_names.clone(),
             machine: machine(node),
         });
+    }
+    for line in &check.ignored_lines {
+        faults.push(ResolverFault::AddressLineIgnored(difference(line)));
     }
     // A resolver that forwards to its virtual address has a problem of its own.
     let mut shared = node.vips.iter().flat_map(|it| [&it.address, &it.ipv6]);
@@ -291,6 +294,27 @@ fn shared_address<'a>(judgement: &'a Judgement<'_>, ids: [u64; 2]) -> Option<&'a
         ids.into_iter().all(is_member)
     });
     common.find_map(|service| service.virtual_address())
+}
+
+/// The resolvers that lack the domain which another one of their site adds to short names, as after an upgrade.
+pub(super) fn incomplete_names(judgement: &Judgement<'_>) -> Vec<Finding> {
+    let mut all = Vec::new();
+    for lacking in &judgement.machines {
+        if let Some(incomplete) = lacking.incomplete_name(&judgement.machines)
+            && incomplete.completion == Completion::Connect
+        {
+            all.push(
+                Subject::node(&lacking.node.name).has(ResolverFault::StepMissing {
+                    fault: format!(
+                        "lacks {}, because only other resolvers add that domain to short names",
+                        incomplete.name
+                    ),
+                    machine: machine(lacking.node),
+                }),
+            );
+        }
+    }
+    all
 }
 
 /// The machines whose own names come and go as a virtual IP moves.

@@ -42,7 +42,7 @@ impl ResolverCheck {
                 continue;
             }
             examined = Some((Arc::clone(&lines), written.names.clone()));
-            self.note_deleted_names().await?;
+            self.note_address_lines().await?;
 
             let (applied, view) = comparer.view().await?;
             let found = comparer.settings.borrow().clone();

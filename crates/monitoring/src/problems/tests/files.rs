@@ -4,6 +4,28 @@ use super::*;
 use proto::cluster::{LanTest, lan_test::Outcome};
 
 #[test]
+fn a_resolver_that_lacks_the_domain_of_short_names_is_reported() {
+    let completing = "domain=lan\nexpand-hosts";
+    for (rules, expected) in [("", true), (completing, false), ("domain=home", false)] {
+        let survey = survey(|survey| {
+            for (id, rules) in [(1, completing), (2, rules), (3, completing)] {
+                let check = node(survey, id).resolver.get_or_insert_default();
+                check.is_unbound = true;
+                let settings = check.site_settings.get_or_insert_default();
+                settings.domain_rules = vec![rules.into()];
+                if rules == completing {
+                    settings.completed_names = vec!["tv.lan".into()];
+                }
+            }
+        });
+        let (_, text) = status(&survey);
+        for words in ["n2 lacks tv.lan", "dns connect --apply"] {
+            assert_eq!(text.contains(words), expected, "{text}");
+        }
+    }
+}
+
+#[test]
 fn a_closed_resolver_beside_the_machines_of_a_virtual_ip_is_reported() {
     let survey = survey(|survey| {
         vips(survey, &[State::Holds, State::Standby]);
@@ -266,6 +288,23 @@ pub(super) const ROWS: &[Row] = &[
         verdict: "healthy",
         explanation: "all 3 nodes answer; the resolver of n1 still has a deleted name in its own settings \
                       (/etc/dnsmasq.conf:6: address=/apps.lan/10.0.0.9): run `router-hosts migrate` on n1",
+        alarms: &[],
+    },
+    Row {
+        code: Code::AddressLineIgnored,
+        cause: |s| {
+            let check = node(s, 1).resolver.get_or_insert_default();
+            check.ignored_lines = vec![proto::cluster::ComparedName {
+                fact: "the cluster has *.apps.lan A 10.0.0.8, unlike /etc/dnsmasq.conf:6".into(),
+                by_hand: "give the entry the address of the cluster, and restart the resolver"
+                    .into(),
+                ..proto::cluster::ComparedName::default()
+            }];
+        },
+        verdict: "healthy",
+        explanation: "all 3 nodes answer; the cluster has *.apps.lan A 10.0.0.8, unlike /etc/dnsmasq.conf:6, so the resolver of n1 \
+                      ignores that entry, and the wildcard fails while router-hosts is stopped: give the entry the address of \
+                      the cluster, and restart the resolver",
         alarms: &[],
     },
     Row {
