@@ -1,5 +1,7 @@
 //! `cluster init --restore`: creates a cluster with the state of a backup.
 
+mod resolver_settings;
+
 use super::machine::{Machine, refused};
 use super::new_node::{start_first, write_client};
 use super::take_over::{Choice, Remembered};
@@ -73,6 +75,7 @@ async fn restore_on(
     let (backup_revision, clients_kept) = (backup.trailer.revision, backup.authority.is_some());
     let remembered = Remembered::in_backup(&backup.state.projection);
     let mut sites = hosts_by_site(&backup.state.projection);
+    let lost_settings = resolver_settings::warnings(&backup.state.projection);
     let restore = Restore::plan(new, backup, &SystemClock).map_err(refused)?;
     let environment = Environment::real();
     let answering = restore.answering(&*environment.network).await;
@@ -103,6 +106,9 @@ async fn restore_on(
         user.warn(&format!(
             "no node has the site {site} (hosts: {count}): run `router-hosts config set site {site}` on a machine there"
         ));
+    }
+    for warning in lost_settings {
+        user.warn(&warning);
     }
 
     readers::create_directory(&machine.config, &restore.config().hosts_path)?;
