@@ -15,6 +15,7 @@ mod machines;
 mod outages;
 mod service;
 mod settings;
+mod short_names;
 mod unshared;
 mod upstream;
 
@@ -25,6 +26,7 @@ pub use machines::Machine;
 pub use outages::Outage;
 pub use service::{Kind, Member, Service, router_now};
 pub use settings::{forwarding_loop, narrowness};
+pub use short_names::{Completion, IncompleteName};
 pub use unshared::{OwnNames, UNMIGRATED_NAMES_MAX, Unshared};
 pub use upstream::UpstreamLoss;
 

@@ -1,4 +1,4 @@
-//! Keeps the names of the machines of a virtual IP in the cluster. Otherwise each resolver knows only its own machine.
+//! Keeps the names of the machines of a virtual IP or a site in the cluster. Otherwise each resolver knows only its own machine.
 //!
 //! A machine has one host, with aliases. Its tag names the node whose address it follows (ADR 75).
 
@@ -37,12 +37,23 @@ pub(crate) struct MachineNames {
 impl MachineNames {
     /// Plans for the node with the id `own`, and for the other machines of `vip`.
     pub(crate) async fn plan(client: &mut Client, own: u64, vip: &str) -> Result<Self, Failure> {
-        let status = status_with_names(client, own, vip).await?;
+        let shares_vip = |node: &NodeStatus| {
+            node.id == own || node.vips.iter().any(|report| report.address == vip)
+        };
+        let status = status_with_names(client, &shares_vip).await?;
+        Self::of_machines(client, own, &status, &machines_of(&status, &shares_vip)).await
+    }
+
+    async fn of_machines(
+        client: &mut Client,
+        own: u64,
+        status: &StatusResponse,
+        machines: &[&NodeStatus],
+    ) -> Result<Self, Failure> {
         let tagged = tagged_hosts(client).await?;
         let mut plan = Self::following(&tagged, &status.nodes);
 
-        let machines = machines_of(&status, own, vip);
-        for node in &machines {
+        for node in machines {
             let Some(address) = address_of(node) else {
                 continue;
             };
@@ -58,8 +69,8 @@ impl MachineNames {
             if node.id == own {
                 known.extend(wanted::in_system_hosts(&node.name)?);
             }
-            let domains = wanted::domains(&machines, &status.routers, address);
-            let names = wanted::names(node, &machines, known, &domains);
+            let domains = wanted::domains(machines, &status.routers, address);
+            let names = wanted::names(node, machines, known, &domains);
             let missing = plan.missing(client, node, address, names).await?;
             let automatic = stored.filter(|host| host.is_automatic()).collect();
             plan.unite(node, address, automatic, missing)?;
@@ -222,6 +233,28 @@ impl MachineNames {
     }
 }
 
+/// Adds the hosts for the machines in the site of `config`, if it has several resolvers. A failure is a warning.
+pub(crate) async fn share_in_site(config: &Config, user: &impl User) {
+    let files = ClientFiles::new(atomic_file::directory(&config.path));
+    let site = config.site.as_ref().map_or("", |site| site.as_str());
+    let is_in_site = |node: &NodeStatus| node.site == site;
+    let share = async {
+        let mut client = client_of_node(&files, Some(CALL_TIME)).await?;
+        let status = status_with_names(&mut client, &is_in_site).await?;
+        let machines = machines_of(&status, &is_in_site);
+        if machines.len() < 2 {
+            return Ok(());
+        }
+        let names = MachineNames::of_machines(&mut client, config.id, &status, &machines).await?;
+        names.apply(&mut client, user).await
+    };
+    if let Err(Failure { message, .. }) = Box::pin(share).await {
+        user.warn(&format!(
+            "some resolvers may lack the names of the machines: {message}; see `router-hosts doctor`"
+        ));
+    }
+}
+
 /// Gives the machines' hosts the addresses of their nodes, after the node of `config` has moved or replaced another one.
 pub(crate) async fn follow_addresses(config: &Config, user: &impl User) {
     let files = ClientFiles::new(atomic_file::directory(&config.path));
@@ -255,13 +288,12 @@ pub(crate) async fn follow_addresses(config: &Config, user: &impl User) {
 /// Waits for nodes that have just started, as after `dns connect`. The status warns of the names of a slower one.
 async fn status_with_names(
     client: &mut Client,
-    own: u64,
-    vip: &str,
+    is_wanted: &Selection<'_>,
 ) -> Result<StatusResponse, Failure> {
     let deadline = Instant::now() + READING_TIME;
     loop {
         let status = client.status_without_hashes().await?.answer;
-        let is_reading = machines_of(&status, own, vip)
+        let is_reading = machines_of(&status, is_wanted)
             .iter()
             .flat_map(|node| &node.resolver)
             .any(|check| check.has_unread_names);
@@ -272,13 +304,15 @@ async fn status_with_names(
     }
 }
 
-/// The nodes with a connected resolver that share `vip`, or are about to.
-fn machines_of<'a>(status: &'a StatusResponse, own: u64, vip: &str) -> Vec<&'a NodeStatus> {
+/// Selects the machines whose resolvers should know each other's names.
+type Selection<'a> = dyn Fn(&NodeStatus) -> bool + Sync + 'a;
+
+/// The wanted nodes that answer, and have a connected resolver.
+fn machines_of<'a>(status: &'a StatusResponse, is_wanted: &Selection<'_>) -> Vec<&'a NodeStatus> {
     status
         .nodes
         .iter()
-        .filter(|node| node.reachable && node.resolver.is_some())
-        .filter(|node| node.id == own || node.vips.iter().any(|report| report.address == vip))
+        .filter(|node| node.reachable && node.resolver.is_some() && is_wanted(node))
         .collect()
 }
 

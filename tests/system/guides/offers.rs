@@ -74,6 +74,30 @@ fn enter_migrates_the_entries_and_a_second_run_finishes_the_setup() {
 }
 
 #[test]
+fn without_a_virtual_ip_only_a_guided_setup_adds_the_names_of_the_machines() {
+    let switch = lan();
+    let [attic, cellar] = [("attic", 11), ("cellar", 12)].map(|(name, number)| {
+        let machine = machine(&switch, name, number);
+        machine.run(&format!(
+            "echo 127.0.1.1 {name} >>/etc/hosts; printf 'domain=lan\\nexpand-hosts\\n' >>/etc/dnsmasq.conf
+            systemctl restart dnsmasq"
+        ));
+        machine
+    });
+    let token = attic.json(&format!("{INIT} --connect"))["next"]["token"].take();
+    let join = format!("router-hosts cluster join {token}");
+    typed(&cellar, &format!("{join} --connect"), "\n\n");
+    assert_eq!(attic.json("router-hosts host list").to_string(), "[]");
+    for name in ["attic", "cellar"] {
+        attic.until(&format!("router-hosts doctor | grep 'host add {name}'"));
+    }
+
+    typed(&cellar, &join, "\n\n");
+    attic.until("dig @127.0.0.1 +short cellar.lan | grep -x 192.168.1.12");
+    cellar.until("dig @127.0.0.1 +short attic.lan | grep -x 192.168.1.11");
+}
+
+#[test]
 fn the_entries_stay_unless_the_user_agrees() {
     let switch = lan();
     for (number, flags, keys, questions) in [

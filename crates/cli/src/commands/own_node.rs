@@ -92,6 +92,8 @@ fn options(setup: SetupArgs, mode: NodeMode, output: &Output) -> Options {
     let migrate =
         node.migrate || node.share || (node.vip.is_some() && (!is_guided || if_not_exists));
     let connect = node.connect || node.install || node.vip.is_some() || migrate;
+    // With these options, a script of version 0.7 can run in a terminal. It must get no further hosts.
+    let may_be_script = node.connect || node.take_over.is_some() || if_not_exists;
     Options {
         if_not_exists,
         dir,
@@ -114,6 +116,7 @@ fn options(setup: SetupArgs, mode: NodeMode, output: &Output) -> Options {
         in_memory: mode.in_memory,
         wants_link: false,
         is_guided,
+        adds_machine_names: is_guided && !may_be_script,
         install: node.install,
         migrate,
         share: node.share,

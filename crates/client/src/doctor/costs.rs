@@ -73,8 +73,16 @@ pub(super) fn all(status: &Status, names: Option<&[Name]>, judgement: &Judgement
 
 /// Whether the failure takes a resolver with names that the others may lack.
 fn loses_names(service: &Service<'_>, lost: Lost<'_>) -> bool {
+    if matches!(service.kind, Kind::Router(_)) {
+        return false;
+    }
+    let machines = service.members.iter().map(|member| member.machine.clone());
+    let (gone, left): (Vec<_>, Vec<_>) = machines.partition(|machine| lost(machine));
     let unshared = service.unshared_names();
     unshared.iter().any(|names| lost(names.machine))
+        || left
+            .iter()
+            .any(|machine| machine.incomplete_name(&gone).is_some())
 }
 
 fn address(service: &Service<'_>) -> Option<String> {

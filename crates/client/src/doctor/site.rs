@@ -1,11 +1,11 @@
-//! The dangers in the settings of a site's resolvers: a forwarding loop, and short names that only some complete.
+//! The dangers in the settings of a site's resolvers: a forwarding loop, and names that only some of them have.
 
 use super::advice::{advice, as_root};
-use diagnosis::dns::Machine;
+use crate::output::shell_word;
+use diagnosis::dns::{Completion, IncompleteName, Kind, Machine, Service, is_wrong};
 use diagnosis::wire;
 use findings::connection::ResolverKind;
-use hosts::Hostname;
-use proto::cluster::resolver_check::SiteSettings;
+use hosts::{Hostname, NODE_TAG_PREFIX, Tag, sort};
 use reports::doctor::{Advice, Level};
 use std::net::SocketAddr;
 
@@ -21,7 +21,7 @@ pub(super) fn dangers(machines: &[Machine<'_>]) -> Vec<Advice> {
 
 /// An upstream server that is a member has its own advice.
 fn forwarding_loop(machine: &Machine<'_>, all: &[Machine<'_>]) -> Option<Advice> {
-    let mut servers = settings(machine)?.forwarding_back.iter();
+    let mut servers = machine.site_settings()?.forwarding_back.iter();
     let server = servers.find(|server| !all.iter().any(|member| has_address(member, server)))?;
     let name = machine.name();
     let fact = format!(
@@ -52,51 +52,67 @@ fn has_address(machine: &Machine<'_>, ip: &str) -> bool {
         || of_vips.any(|own| own == ip)
 }
 
-/// The first name that another resolver of the site makes of a short one, and that this one lacks.
+/// The status reports a name that `dns connect` would complete.
 fn incomplete_name(machine: &Machine<'_>, all: &[Machine<'_>]) -> Option<Advice> {
-    let own = dnsmasq::Settings::of_file(&settings(machine)?.domain_rules.join("\n"));
-    let completes = own.is_on(dnsmasq::Switch::ExpandHosts);
-    let has_domain = |domain: &str| own.domains().any(|own| own == domain);
-
-    let of_site = all.iter().filter(|other| other.site == machine.site);
-    let names: Vec<_> = of_site
-        .filter_map(settings)
-        .flat_map(|other| &other.completed_names)
-        .filter_map(|name| Hostname::parse(name).ok())
-        .collect();
-    let (short, domain) = names
-        .iter()
-        .filter_map(|name| name.as_str().split_once('.'))
-        .find(|(_, domain)| !completes || !has_domain(domain))?;
-
+    let IncompleteName { name, completion } = machine.incomplete_name(all)?;
     let text = format!(
-        "{short}.{domain} does not resolve at {}, because only other resolvers add that domain to short names",
+        "{name} does not resolve at {}, because only other resolvers add that domain to short names",
         machine.name()
     );
-    let has_rewrites = machine
-        .node
-        .shared_rewrites
-        .iter()
-        .any(|list| list.is_resolver);
-    if has_rewrites && !own.has_domain() {
-        let command = as_root(&["migrate"], [machine]);
-        return Some(advice(Level::Risk, &text, &command, &[machine]));
+    match completion {
+        Completion::Connect => None,
+        Completion::Migrate => {
+            let command = as_root(&["migrate"], [machine]);
+            Some(advice(Level::Risk, &text, &command, &[machine]))
+        }
+        Completion::Alias => {
+            let short = name.first_label();
+            let command = format!("router-hosts host update {short} --add-alias {name}");
+            Some(advice(Level::Risk, &text, &command, &[]))
+        }
     }
-    let takes_domain = matches!(
-        kind(machine),
-        Some(ResolverKind::Dnsmasq | ResolverKind::PiHole)
-    ) || machine.node.resolver.iter().any(|check| check.is_unbound);
-    if takes_domain && (!own.has_domain() || has_domain(domain)) {
-        let command = as_root(&["dns", "connect", "--apply"], [machine]);
-        return Some(advice(Level::Risk, &text, &command, &[machine]));
-    }
-    let command = format!("router-hosts host update {short} --add-alias {short}.{domain}");
-    Some(advice(Level::Risk, &text, &command, &[]))
 }
 
-fn settings<'a>(machine: &Machine<'a>) -> Option<&'a SiteSettings> {
-    let settings = machine.node.resolver.as_ref()?.site_settings.as_ref();
-    settings.filter(|settings| !settings.is_unread)
+/// The hosts that would give all resolvers the names of their machines. At a virtual IP, the status reports that lack.
+pub(super) fn machine_names(service: &Service<'_>) -> Vec<Advice> {
+    if !matches!(service.kind, Kind::Resolvers) {
+        return Vec::new();
+    }
+    let members = service.members.iter();
+    members
+        .filter_map(|member| machine_host(service, &member.machine))
+        .collect()
+}
+
+fn machine_host(service: &Service<'_>, machine: &Machine<'_>) -> Option<Advice> {
+    let address: SocketAddr = machine.node.address.parse().ok()?;
+    let mut names = service.unshared_machine_names(machine);
+    names.retain(|name| Hostname::parse(name).is_ok());
+    // A host with an old address is a problem of the status. A second host would not end it.
+    let differences = &machine.node.resolver.as_ref()?.differences;
+    if differences
+        .iter()
+        .any(|compared| is_wrong(compared) && names.contains(&compared.name.as_str()))
+    {
+        return None;
+    }
+
+    // The first name of a host is its reverse name.
+    sort::by_key(&mut names, |name| !name.contains('.'));
+    let (hostname, aliases) = names.split_first()?;
+
+    let mut command = format!("router-hosts host add {hostname} {}", address.ip());
+    for alias in aliases {
+        command += &format!(" --alias {alias}");
+    }
+    if let Ok(tag) = Tag::parse(&format!("{NODE_TAG_PREFIX}{}", machine.name())) {
+        command += &format!(" --tag {}", shell_word(tag.as_str()));
+    }
+    let text = format!(
+        "Only the resolver of {} has the address of its machine, {hostname}. Give it to all resolvers",
+        machine.name()
+    );
+    Some(advice(Level::Suggestion, &text, &command, &[]))
 }
 
 fn kind(machine: &Machine<'_>) -> Option<ResolverKind> {

@@ -49,14 +49,14 @@ impl Service<'_> {
         all
     }
 
-    /// The names of `machine` itself that only its own resolver has, if it shares a virtual IP.
+    /// The names of `machine` itself that only its own resolver has, if the service has another one.
     ///
     /// A name in the files of a second machine is left out, because it may have another address there.
     pub fn unshared_machine_names<'a>(&self, machine: &Machine<'a>) -> Vec<&'a str> {
         let has_peer = self.members.iter().any(|other| {
             other.machine.node.id != machine.node.id && !has_unread_names(&other.machine)
         });
-        if self.virtual_address().is_none() || !has_peer {
+        if !has_peer {
             return Vec::new();
         }
         let is_elsewhere = |name: &String| {

@@ -42,6 +42,8 @@ pub struct Options {
     pub wants_link: bool,
     /// Whether the command asks about the steps that no option has ordered.
     pub is_guided: bool,
+    /// Whether the machines get hosts also without a virtual IP (ADR 75).
+    pub adds_machine_names: bool,
     /// Whether apt may install dnsmasq and keepalived without a question.
     pub install: bool,
     /// Whether to migrate the resolver's entries without a question.

@@ -114,6 +114,15 @@ pub(super) async fn finish(
     let mut router = None;
     if report.is_running {
         report.virtual_ips = virtual_ip::present(machine)?;
+        // With a virtual IP, `vip add` has added the names.
+        if setup.adds_machine_names
+            && report.nodes > 1
+            && report.virtual_ips.is_empty()
+            && failures.is_empty()
+            && dns_steps::has_resolver(machine)?
+        {
+            crate::machine_names::share_in_site(config, user).await;
+        }
         if is_first
             && setup.is_guided
             && !report.is_repeated

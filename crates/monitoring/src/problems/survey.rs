@@ -103,6 +103,7 @@ impl Survey {
             &self.starting,
         ));
         all.extend(resolver::unshared_machine_names(&self.judgement()));
+        all.extend(resolver::incomplete_names(&self.judgement()));
         all.extend(resolver::unchecked(&self.nodes));
         all.extend(each().flat_map(files::shared_list));
         all.extend(each().filter_map(files::outdated_hook));

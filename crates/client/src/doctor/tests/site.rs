@@ -36,7 +36,8 @@ fn a_name_that_only_one_resolver_of_a_site_completes_is_a_danger() {
         .map(String::from)
         .into();
     for (site, rules, expected) in [
-        ("", "", "sudo router-hosts dns connect --apply"),
+        // The status reports this one.
+        ("", "", ""),
         (
             "",
             "domain=home",
@@ -77,4 +78,43 @@ fn a_migration_ends_all_advice_about_adguard_home() {
     );
     settings(&mut second).domain_rules = settings(&mut first).domain_rules.clone();
     assert!(dangers([&first, &second]).is_empty());
+}
+
+#[test]
+fn without_a_virtual_ip_a_host_gives_the_name_of_a_machine_to_its_site() {
+    let add = "router-hosts host add a.lan 192.168.1.11 --alias a --tag address-of-node:a";
+    for (site, vip, expected) in [
+        ("", None, add),
+        ("paris", None, ""),
+        ("", Some(State::Holds), ""),
+    ] {
+        let mut first = node("a", "", vip);
+        first.address = "192.168.1.11:50051".into();
+        first.resolver.get_or_insert_default().machine_names = vec!["a".into(), "a.lan".into()];
+        let status = status(0, vec![first, node("b", site, vip)], None);
+        let commands: String = examine(&status, None)
+            .todo
+            .into_iter()
+            .filter_map(|advice| advice.command)
+            .filter(|command| command.contains("host add"))
+            .collect();
+        assert_eq!(commands, expected);
+    }
+}
+
+#[test]
+fn dns_is_not_promised_without_the_only_resolver_that_completes_a_name() {
+    let mut first = node("a", "", Some(State::Holds));
+    settings(&mut first).domain_rules = vec!["domain=lan".into(), "expand-hosts".into()];
+    settings(&mut first).completed_names = vec!["tv.lan".into()];
+    for (rules, expected) in [
+        ("", Outcome::Unknown),
+        ("domain=lan\nexpand-hosts", Outcome::Continues),
+    ] {
+        let mut second = node("b", "", Some(State::Standby));
+        settings(&mut second).domain_rules = vec![rules.into()];
+        let status = status(0, vec![first.clone(), second], None);
+        let failures = examine(&status, None).failures;
+        assert_eq!(failures[0].dns[0].outcome, expected);
+    }
 }
