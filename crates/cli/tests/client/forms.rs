@@ -81,7 +81,8 @@ fn short_forms_do_the_same_as_long_ones() {
 fn init_works_without_the_word_cluster() {
     let bench = Setup::new();
     let dir = bench.place.path("attic");
-    let flags = "--name attic --address 127.0.0.1:50051 --no-service";
+    let port = test_support::free_ports();
+    let flags = format!("--name attic --address 127.0.0.1:{port} --no-service");
     let ended = bench.run(&format!("init --dir {} {flags}", dir.display()));
     assert_eq!(ended.status, 0, "{}", ended.stderr);
     assert!(dir.join("node.toml").exists());
