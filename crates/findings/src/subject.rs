@@ -11,28 +11,54 @@ pub struct Subject {
     pub name: String,
 }
 
-/// The kinds of things that can have a fault.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum SubjectKind {
+/// Defines [`SubjectKind`] from a table of variants with their words.
+macro_rules! subject_kinds {
+    ($($(#[$attribute:meta])* $variant:ident = $word:literal,)*) => {
+        /// The kinds of things that can have a fault.
+        #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+        pub enum SubjectKind {
+            $($(#[$attribute])* $variant,)*
+        }
+
+        impl SubjectKind {
+            /// The word on the wire, in stored alarms and in JSON.
+            pub const fn as_str(self) -> &'static str {
+                match self {
+                    $(Self::$variant => $word,)*
+                }
+            }
+
+            /// The kind with this [`Self::as_str`]; `None` for a kind of a later version.
+            pub fn parse(text: &str) -> Option<Self> {
+                match text {
+                    $($word => Some(Self::$variant),)*
+                    _ => None,
+                }
+            }
+        }
+    };
+}
+
+subject_kinds! {
     /// The cluster as a whole, or several of its nodes.
     #[default]
-    Cluster,
+    Cluster = "cluster",
     /// A node, its machine, or the resolver there.
-    Node,
+    Node = "node",
     /// A virtual address, or an address of a failover name.
-    Address,
+    Address = "address",
     /// A failover name, with its site if it has one: `db.lan in berlin`.
-    Name,
+    Name = "name",
     /// A site.
-    Site,
+    Site = "site",
     /// A router without a node.
-    Router,
+    Router = "router",
     /// A destination of alarms.
-    Destination,
+    Destination = "destination",
     /// A client, by the role and the name in its certificate.
-    Client,
+    Client = "client",
     /// A DNS key.
-    Key,
+    Key = "key",
 }
 
 impl Subject {
@@ -67,37 +93,5 @@ impl SubjectKind {
             kind: self,
             name: name.to_owned(),
         }
-    }
-
-    /// The word on the wire, in stored alarms and in JSON.
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Self::Cluster => "cluster",
-            Self::Node => "node",
-            Self::Address => "address",
-            Self::Name => "name",
-            Self::Site => "site",
-            Self::Router => "router",
-            Self::Destination => "destination",
-            Self::Client => "client",
-            Self::Key => "key",
-        }
-    }
-
-    /// The kind with this [`Self::as_str`]; `None` for a kind of a later version.
-    pub fn parse(text: &str) -> Option<Self> {
-        use SubjectKind::*;
-        let all = [
-            Cluster,
-            Node,
-            Address,
-            Name,
-            Site,
-            Router,
-            Destination,
-            Client,
-            Key,
-        ];
-        all.into_iter().find(|kind| kind.as_str() == text)
     }
 }

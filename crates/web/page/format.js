@@ -51,7 +51,7 @@ export const capital = (text) => text.charAt(0).toUpperCase() + text.slice(1);
 /** A message of the API as a sentence. One that begins with a name keeps its case. @param {string} text */
 export const sentence = (text) => (STARTS.test(text) ? capital(text) : text) + (/[.?:]$/.test(text) ? '' : '.');
 
-const STARTS = /^(?:an?|the|it|its|this|that|there|no|not|all|only|one|use|run|see|check|try|wait|look|give|read|ask|name|change|correct|repeat|start|add|choose|enter|cannot|another|invalid|wrong|too|if|you|sign|somebody|set|leave|roll|open|remove|delete|revoke|changes|nothing|hosts|without) /;
+const STARTS = /^(?:an?|the|it|its|this|that|there|no|not|all|only|one|use|run|see|check|try|wait|look|give|read|ask|name|change|correct|repeat|start|add|choose|enter|cannot|another|invalid|wrong|too|if|you|sign|somebody|set|leave|roll|open|remove|delete|revoke|renew|replace|changes|updates|nothing|hosts|without) /;
 
 /** The words of a list that was typed with spaces or commas. @param {string} text */
 export const words = (text) => text.split(/[\s,]+/).filter(Boolean);

@@ -44,7 +44,7 @@ pub struct ListedProblem {
 /// The thing that a problem or an alarm is about.
 #[derive(Serialize, Clone, PartialEq, Eq, Debug, utoipa::ToSchema)]
 pub struct Subject {
-    /// `cluster`, `node`, `address`, `name`, `site`, `router` or `destination`.
+    /// `cluster`, `node`, `address`, `name`, `site`, `router`, `destination`, `client` or `key`.
     pub kind: String,
     /// Its name or address; empty for the cluster.
     pub name: String,
