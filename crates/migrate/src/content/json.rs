@@ -192,7 +192,8 @@ pub(crate) fn json_object(id: Option<HostId>, host: &HostFields, mac: Option<Mac
 
 /// An A or AAAA record as the object of a host, without the keys that the record lacks.
 fn as_host(raw: &str, host: &HostFields) -> String {
-    let (given, mut written) = (object(raw), json_object(None, host, None));
+    let given = object(raw);
+    let mut written = json_object(None, host, None);
     let has = |key: &str| given.get(key).is_some();
     if let Some(keys) = written.as_object_mut() {
         keys.retain(|key, _| match key.as_str() {
