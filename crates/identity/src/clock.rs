@@ -37,7 +37,7 @@ impl Clock for SystemClock {
     }
 
     fn earliest(&self) -> Timestamp {
-        RELEASED
+        BEFORE_RELEASE
     }
 
     fn seed(&self) -> u128 {
@@ -48,9 +48,9 @@ impl Clock for SystemClock {
     }
 }
 
-/// The day of this release, 2026-12-01: no correct clock shows an earlier time. Each release updates it. It is a
-/// constant, so that builds are reproducible.
-const RELEASED: Timestamp = Timestamp::from_millis(1_796_083_200_000);
+/// The first day of the month before this release, 2026-12-01: a clock that shows an earlier time was never set. The
+/// margin allows for a clock that is merely behind. It is a constant, so that builds are reproducible.
+const BEFORE_RELEASE: Timestamp = Timestamp::from_millis(1_796_083_200_000);
 
 #[cfg(test)]
 mod tests {
