@@ -103,6 +103,32 @@ fn silence_is_unknown_and_a_server_on_the_same_machine_is_heard() {
 }
 
 #[test]
+fn the_last_machine_keeps_a_virtual_ip_until_its_leases_have_ended() {
+    let switch = Switch::boot();
+    switch.machine.needs(&["keepalived"]);
+    let router = switch.add_machine(1);
+    announce(&router, "192.168.1.53", "");
+    let attic = node(&switch, "");
+    attic.run("router-hosts vip add 192.168.1.53 --no-upstream-check");
+    let remove = "ROUTER_HOSTS_NO_LAN_PROBE= router-hosts vip remove 192.168.1.53";
+    attic.fails(remove, &["still announces 192.168.1.53"]);
+
+    announce(&router, "192.168.1.1", "");
+    attic.fails(remove, &["leases may name it until"]);
+    attic.run("ip address show | grep 192.168.1.53");
+
+    let end = "/etc/router-hosts/vip-192.168.1.53.leases-end";
+    attic.run(&format!(
+        "date -u +%FT%TZ >{end}; {remove}; test ! -e {end}"
+    ));
+    let rows = attic.json("router-hosts status || true")["machines"].to_string();
+    assert!(
+        rows.contains("attic") && !rows.contains("192.168.1.53"),
+        "{rows}"
+    );
+}
+
+#[test]
 fn a_node_on_loopback_never_probes() {
     let switch = Switch::boot();
     switch.machine.needs(&["keepalived"]);

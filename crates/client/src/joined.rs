@@ -56,6 +56,9 @@ pub struct Joined {
     /// The nodes that serve DHCP in the network of a virtual IP.
     #[serde(skip)]
     pub dhcp_nodes: Vec<String>,
+    /// The lines that tell how to give the virtual IP to devices, if the kind of the DHCP server is known.
+    #[serde(skip)]
+    pub dhcp_steps: Vec<String>,
     /// Which DNS servers the LAN gives to devices, and what to change there, as sentences.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub announced_dns: Vec<String>,
@@ -194,6 +197,7 @@ impl Joined {
                 )
             };
             text += &format!("In {place}, {address} should be the only DNS server.\n");
+            text.extend(self.dhcp_steps.iter().map(|line| format!("{line}\n")));
         }
         text.extend(self.announced_dns.iter().map(|line| format!("{line}\n")));
         escape_controls(&text)
@@ -495,6 +499,9 @@ mod tests {
             report.virtual_ips.push([10, 0, 1, 53].into());
             report.find_dhcp_nodes(&[node]);
             assert!(report.table(PAGE).contains(expected), "{settings}");
+
+            report.dhcp_steps.push("Step.".into());
+            assert!(report.table(PAGE).ends_with("only DNS server.\nStep.\n"));
         }
     }
 

@@ -1,6 +1,6 @@
 //! Finds out which DNS servers the LAN of this node gives to devices, and whether they have the names (ADR 83).
 //!
-//! The probe broadcasts. [`check`] is the only way to send it, and has all conditions for that.
+//! The probe broadcasts. [`check`] and `offered` are the only ways to send it, and have all conditions for that.
 
 mod link;
 pub mod packets;
@@ -20,7 +20,7 @@ use proto::cluster::AnnouncedDns;
 use reports::failure::{Failure, chain, reasons};
 use reports::status::Status;
 use servers::Sample;
-use std::net::ToSocketAddrs as _;
+use std::net::{IpAddr, ToSocketAddrs as _};
 use std::path::Path;
 use std::time::Duration;
 
@@ -86,12 +86,6 @@ pub async fn check(
         return Ok(None);
     }
 
-    let failed = |cause: std::io::Error| {
-        Failure::of(
-            reasons::SETUP,
-            format!("cannot ask the network: {}", chain(&cause)),
-        )
-    };
     let links = Link::all().map_err(failed)?;
     let vip_interface = machine.node.vips.first().map(|vip| &*vip.interface);
     let Some(own_link) =
@@ -115,7 +109,7 @@ pub async fn check(
     let announced = AnnouncedDns {
         site: site.to_owned(),
         asked_from: link.ipv4().map(|ip| ip.to_string()).unwrap_or_default(),
-        is_ipv4_known: heard.has_offer,
+        is_ipv4_known: heard.lease_time.is_some(),
         is_ipv6_known: heard.is_ipv6_known(),
         servers: servers::test(&heard, link, &judgement.own_servers(site), sample.as_ref()).await,
         name: sample
@@ -130,6 +124,37 @@ pub async fn check(
         user.warn(&format!("the status will lack this result: {message}"));
     }
     Ok(Some(announced))
+}
+
+/// What a new device gets.
+pub(crate) struct Offered {
+    /// The DNS servers, also those for IPv6.
+    pub(crate) servers: Vec<IpAddr>,
+    /// `None` if a lease may never end.
+    pub(crate) lease_time: Option<Duration>,
+}
+
+/// Probes the LAN of a virtual IP, which needs no node. `None` if probes are not permitted, or no DHCP server answers.
+pub(crate) async fn offered(interface: &str) -> Result<Option<Offered>, Failure> {
+    if !is_permitted() {
+        return Ok(None);
+    }
+    let links = Link::all().map_err(failed)?;
+    let Some(link) = links.iter().find(|link| link.name == interface) else {
+        return Ok(None);
+    };
+    let heard = probe::run(link).await.map_err(failed)?;
+    Ok(heard.lease_time.map(|time| Offered {
+        servers: heard.servers(),
+        lease_time: (time != Duration::MAX).then_some(time),
+    }))
+}
+
+fn failed(cause: std::io::Error) -> Failure {
+    Failure::of(
+        reasons::SETUP,
+        format!("cannot ask the network: {}", chain(&cause)),
+    )
 }
 
 /// Whether the user forbids probes of the LAN with [`SWITCH`].

@@ -6,6 +6,7 @@ mod counters;
 mod dhcp;
 mod keepalived;
 mod last;
+mod lease_wait;
 mod mistakes;
 mod obstacles;
 mod process;
@@ -14,6 +15,7 @@ mod rounds;
 mod service;
 mod watchdog;
 
+pub(crate) use dhcp::openwrt_steps;
 pub(crate) use keepalived::install_command;
 pub use keepalived::run;
 pub(crate) use last::{holds_one, refuse_last, warn_of_last};
@@ -38,6 +40,7 @@ use findings::faults::vip::dhcp_warning;
 use findings::faults::vip_machine::permit_before_rule;
 use findings::{Obstacle, Subject};
 use hosts::FormatLevel;
+use lease_wait::LeaseWait;
 use reports::existing::{Existing, Unchanged, WithChanged};
 use reports::failure::{Failure, reasons};
 use reports::status::{NodeStatus, Status, Verdict, VipState};
@@ -126,15 +129,15 @@ impl Settings {
         })
     }
 
-    /// The command that removes `address` without a guard.
-    fn forced_removal(&self, address: Ipv4Addr) -> String {
+    /// The command that removes `address`.
+    fn removal(&self, address: Ipv4Addr) -> String {
         let directory = shell_word(&atomic_file::directory(&self.path).to_string_lossy());
         let place = self
             .service
             .map_or(format!(" --no-service --dir {directory}"), |_| {
                 String::new()
             });
-        format!("router-hosts vip remove {address} --force{place}")
+        format!("router-hosts vip remove {address}{place}")
     }
 
     fn has_node(&self) -> bool {
@@ -196,14 +199,17 @@ impl Settings {
         were_missing
     }
 
-    /// Waits until the row of this machine has `address`. Returns false if the cluster could store it, and has not.
-    async fn until_stored(&self, address: Ipv4Addr, interfaces: &Interfaces) -> bool {
+    /// Waits until the row of this machine agrees with its file about `address`. Returns false if the cluster could store
+    /// that, and has not.
+    async fn until_stored(&self, address: Ipv4Addr, written: &[Vip]) -> bool {
+        let interfaces = Interfaces::list();
+        let is_written = written.iter().any(|vip| vip.address == address);
         let Some((mut client, nodes)) = self.cluster().await.filter(|_| self.has_node()) else {
             return true;
         };
         let own = nodes
             .iter()
-            .filter(|it| it.reachable && is_own_node(it, interfaces));
+            .filter(|it| it.reachable && is_own_node(it, &interfaces));
         let (own, end) = (
             Vec::from_iter(own.map(|it| it.id)),
             Instant::now() + STORE_TIME,
@@ -214,7 +220,10 @@ impl Settings {
                 let is_stored = rows
                     .flat_map(|row| &row.addresses)
                     .any(|it| it.address == address.to_string());
-                if is_stored || own.is_empty() || status.usable_format < FormatLevel::MACHINES {
+                if is_stored == is_written
+                    || own.is_empty()
+                    || status.usable_format < FormatLevel::MACHINES
+                {
                     return true;
                 }
                 if status.verdict == Verdict::NoQuorum {
@@ -351,7 +360,7 @@ pub fn add<P>(
     };
     let all = [settings.without(address), vec![new.clone()]].concat();
     vip::text(&all).map_err(Failure::usage)?;
-    let mut warnings = Vec::from_iter(keepalived::age_warning(&keepalived::find()?));
+    let mut warnings = Vec::from_iter(keepalived::age_warning(&keepalived::find_or_offer(user)?));
     let (bar, listener) = (progress(), Listener::open(own));
     let is_here = interfaces.have(address.into());
     let heard = LazyCell::new(|| {
@@ -431,6 +440,7 @@ pub fn add<P>(
     let has_new_names = own_node.is_some() && settings.share_machine_names(address, user);
 
     let bar = progress();
+    LeaseWait::of(&settings, address).cancel()?;
     let changed = before != Some(&new)
         || settings
             .service
@@ -446,7 +456,7 @@ pub fn add<P>(
             is_held_elsewhere || admission::neighbour(address.into(), &new.interface).is_some()
         })?;
     }
-    let is_stored = in_one_thread(async { Ok(settings.until_stored(address, &interfaces).await) })?;
+    let is_stored = in_one_thread(async { Ok(settings.until_stored(address, &all).await) })?;
     drop(bar);
     if !is_stored {
         user.warn(&format!("the cluster has not stored {address} yet, so a backup lacks it: see `router-hosts status`"));
@@ -581,8 +591,8 @@ fn confirm_second(
 ) -> Result<(), Failure> {
     if user.must_confirm(false).is_err() {
         user.warn(&format!(
-            "{fact}: if {address} is a typo, run `{}`",
-            settings.forced_removal(address)
+            "{fact}: if {address} is a typo, run `{} --force`",
+            settings.removal(address)
         ));
         return Ok(());
     }
@@ -618,28 +628,33 @@ fn is_own_node(node: &NodeStatus, interfaces: &Interfaces) -> bool {
         .is_ok_and(|it: SocketAddr| interfaces.have(it.ip()))
 }
 
-/// Hands an address over, and stops sharing it. Without `force`, another node must be able to take it.
+/// Hands an address over, and stops sharing it. Without `force`, another node must be able to take it, or the DHCP leases
+/// that name it must have ended.
 pub fn remove(
     settings: &Settings,
     address: Ipv4Addr,
     force: bool,
     user: &impl User,
 ) -> Result<VipRemoved, Failure> {
-    let rest = settings.without(address);
-    if rest.len() == settings.all.len() {
+    let Some(vip) = settings.all.iter().find(|vip| vip.address == address) else {
         let message = format!("{address} is not a virtual IP of this machine");
         return Err(Failure::of(reasons::NOT_FOUND, message).hint("see `router-hosts vip list`"));
-    }
-    let hint = |_| format!("{}; then add --force", last::MOVE_DEVICES);
+    };
     let _leaving = in_one_thread(async {
         if force {
             last::warn_of_leases(settings, address, user).await;
             return Ok(None);
         }
-        last::begin_leaving(settings, &[address], &hint).await
+        last::refuse_in_use(settings, vip).await
     })?;
+
+    let rest = settings.without(address);
     settings.replace(&rest)?;
+    LeaseWait::of(settings, address).cancel()?;
     in_one_thread(last::until_unreported(settings, address))?;
+    if !in_one_thread(async { Ok(settings.until_stored(address, &rest).await) })? {
+        user.warn(&format!("the cluster has not stored the removal yet, so a backup or a recovery still has {address}: see `router-hosts status`"));
+    }
     Ok(VipRemoved {
         removed: address,
         is_stopped: settings.service.is_some(),
@@ -651,6 +666,9 @@ pub(crate) fn remove_all(directory: &Path, service: Option<Service>) -> Result<V
     let settings = Settings::read(directory, service)?;
     if !settings.all.is_empty() {
         settings.replace(&[])?;
+    }
+    for vip in &settings.all {
+        LeaseWait::of(&settings, vip.address).cancel()?;
     }
     Ok(settings.all)
 }

@@ -11,13 +11,13 @@ pub fn run(bytes: &[u8]) {
     let Some(read) = device.read(bytes) else {
         return;
     };
-    let (Announcement::Offer(servers)
+    let (Announcement::Offer(servers, _)
     | Announcement::Dhcpv6(servers)
     | Announcement::Router { servers, .. }) = &read;
     assert!(4 * servers.len() < bytes.len());
     for server in servers {
         assert!(!server.is_unspecified());
-        assert_eq!(server.is_ipv4(), matches!(read, Announcement::Offer(_)));
+        assert_eq!(server.is_ipv4(), matches!(read, Announcement::Offer(..)));
     }
     // The padding of a frame is no part of its packet.
     assert_eq!(device.read(&[bytes, &[6; 32]].concat()), Some(read));

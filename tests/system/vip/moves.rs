@@ -87,11 +87,11 @@ fn the_address_moves_to_the_machine_that_answers() {
     assert_eq!(first.json(ADD)["missing_on"], json!(["n12"]));
     first.fails(
         "router-hosts vip remove 192.168.1.53",
-        &["reconnect them", "--force"],
+        &["no other node", "gives it to devices is unknown"],
     );
     first.fails(
         "router-hosts cluster leave --yes",
-        &["no other node", "vip remove 192.168.1.53 --force"],
+        &["no other node", "vip remove 192.168.1.53`"],
     );
     first.run("router-hosts host add dns.lan 192.168.1.53");
     second.run(&format!("{ADD} --ipv6 fd00::53"));

@@ -3,6 +3,7 @@
 //! Any device can send what root reads here. Checksums are not verified: a packet socket sees local packets before they have one.
 
 use std::net::{IpAddr, Ipv6Addr};
+use std::time::Duration;
 
 /// The device that the probe pretends to be.
 #[derive(Debug)]
@@ -16,8 +17,8 @@ pub struct Device {
 /// One answer, with its DNS servers.
 #[derive(Debug, PartialEq, Eq)]
 pub enum Announcement {
-    /// A DHCPOFFER.
-    Offer(Vec<IpAddr>),
+    /// A DHCPOFFER, with its lease time. [`Duration::MAX`] is an infinite or missing one.
+    Offer(Vec<IpAddr>, Duration),
     /// A reply of DHCPv6.
     Dhcpv6(Vec<IpAddr>),
     /// A router advertisement.
@@ -135,13 +136,19 @@ impl Device {
 
         // Options can continue in the fields `file` and `sname`.
         let mut servers = dhcp_option(options, DHCP_DNS)?;
+        let mut seconds = dhcp_option(options, DHCP_LEASE_TIME)?;
         let overload = dhcp_option(options, DHCP_OVERLOAD)?.pop().unwrap_or(0);
         for (bit, field) in [(1, &fixed[108..]), (2, &fixed[44..108])] {
             if overload & bit != 0 {
                 servers.extend(dhcp_option(field, DHCP_DNS)?);
+                seconds.extend(dhcp_option(field, DHCP_LEASE_TIME)?);
             }
         }
-        Some(Announcement::Offer(addresses::<4>(&servers)))
+        let lease_time = match seconds.try_into().map(u32::from_be_bytes) {
+            Ok(u32::MAX) | Err(_) => Duration::MAX,
+            Ok(seconds) => Duration::from_secs(seconds.into()),
+        };
+        Some(Announcement::Offer(addresses::<4>(&servers), lease_time))
     }
 
     fn read_ipv6(&self, packet: &[u8]) -> Option<Announcement> {
@@ -268,6 +275,7 @@ const DHCP_COOKIE: [u8; 4] = [99, 130, 83, 99];
 // The codes of options.
 const DHCP_PAD: u8 = 0;
 const DHCP_DNS: u8 = 6;
+const DHCP_LEASE_TIME: u8 = 51;
 const DHCP_OVERLOAD: u8 = 52;
 const DHCP_TYPE: u8 = 53;
 const DHCP_END: u8 = 255;
@@ -296,12 +304,25 @@ mod tests {
     fn the_servers_of_an_offer_can_be_split_over_options_and_fields() {
         let message = offer(
             &[0, 6, 6, 0, 0, 0, 0, 10, 0, 52, 1, 1, 255, 6],
-            &[6, 2, 0, 53],
+            &[6, 2, 0, 53, 51, 4, 0, 0, 1, 0],
         );
         assert_eq!(
             DEVICE.read_offer(&message),
-            Some(Announcement::Offer(vec![[10, 0, 0, 53].into()]))
+            Some(Announcement::Offer(
+                vec![[10, 0, 0, 53].into()],
+                Duration::from_secs(256)
+            ))
         );
+    }
+
+    #[test]
+    fn an_infinite_or_missing_lease_time_has_no_end() {
+        for options in [&[51, 4, 255, 255, 255, 255][..], &[51, 1, 9], &[]] {
+            assert_eq!(
+                DEVICE.read_offer(&offer(options, &[])),
+                Some(Announcement::Offer(Vec::new(), Duration::MAX))
+            );
+        }
     }
 
     #[test]

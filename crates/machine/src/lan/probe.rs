@@ -82,7 +82,8 @@ fn ask_over_ipv6(link: &Link, device: &Device) -> io::Result<()> {
 /// The sum of all answers.
 #[derive(Default)]
 pub(super) struct Heard {
-    pub(super) has_offer: bool,
+    /// The longest one of all offers; `None` without an offer.
+    pub(super) lease_time: Option<Duration>,
     /// The networks that routers have announced.
     pub(super) prefixes: Vec<Network>,
     has_solicited: bool,
@@ -94,8 +95,8 @@ pub(super) struct Heard {
 impl Heard {
     fn add(&mut self, announcement: Announcement) {
         match announcement {
-            Announcement::Offer(servers) => {
-                self.has_offer = true;
+            Announcement::Offer(servers, lease_time) => {
+                self.lease_time = self.lease_time.max(Some(lease_time));
                 add_new(&mut self.servers, servers);
             }
             Announcement::Dhcpv6(servers) => {
@@ -173,7 +174,10 @@ mod tests {
     fn a_flood_of_offers_is_bounded() {
         let mut heard = Heard::default();
         for last in 0..=255 {
-            heard.add(Announcement::Offer(vec![[10, 0, 0, last].into()]));
+            heard.add(Announcement::Offer(
+                vec![[10, 0, 0, last].into()],
+                Duration::MAX,
+            ));
         }
         assert_eq!(heard.servers().len(), ANNOUNCED_SERVERS_MAX);
     }

@@ -114,6 +114,7 @@ pub(super) async fn finish(
     let mut router = None;
     if report.is_running {
         report.virtual_ips = virtual_ip::present(machine)?;
+        report.dhcp_steps = crate::vip::openwrt_steps(&machine.config.with_file_name(vip::FILE))?;
         // With a virtual IP, `vip add` has added the names.
         if setup.adds_machine_names
             && report.nodes > 1

@@ -4,6 +4,7 @@ use crate::resolver::find::Resolver;
 use crate::system::is_openwrt;
 use findings::faults::vip::ipv6_dns_option;
 use hosts::trust::RouterKind;
+use reports::failure::Failure;
 use reports::status::{RouterState, Status};
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::path::Path;
@@ -13,8 +14,8 @@ use vip::Vip;
 
 /// What the user must do at the DHCP server. It is only printed.
 pub(super) struct Advice {
-    /// Where the setting goes.
-    pub(super) place: String,
+    /// Where the setting goes; `None` if the kind of the DHCP server is unknown.
+    pub(super) place: Option<String>,
     pub(super) setting: String,
     /// The line of dnsmasq for IPv6. On OpenWrt, `commands` has that step.
     pub(super) ipv6_setting: Option<String>,
@@ -80,13 +81,29 @@ pub(super) fn advice(vip: &Vip, resolver: Option<&Resolver>, routers: &[RouterSt
     let is_tagged = server.is_some_and(|server| !server.has_own_network()) && !is_openwrt();
     let ipv6 = vip.ipv6.map(|ip| ip.to_string());
     let ipv6_line = ipv6_dns_option(is_tagged.then_some(&*vip.interface), ipv6.as_deref());
+    let is_known = is_openwrt() || server.is_some() || router.is_some();
     Advice {
         ipv6_setting: commands.is_empty().then_some(ipv6_line),
-        place,
+        place: is_known.then_some(place),
         setting,
         commands,
         copy: router.map(|it| it.name.clone()),
     }
+}
+
+/// The `uci` commands for the only virtual IP in the file at `path`, as lines for the report of a setup. Empty on other systems.
+pub(crate) fn openwrt_steps(path: &Path) -> Result<Vec<String>, Failure> {
+    let advice = match super::read(path)?.as_slice() {
+        [vip] if is_openwrt() => advice(vip, None, &[]),
+        _ => return Ok(Vec::new()),
+    };
+    let place = advice.place.as_deref().unwrap_or(GENERAL);
+    let mut lines = vec![
+        format!("If it is not, set it {place}:"),
+        format!("  {}", advice.setting),
+    ];
+    lines.extend(advice.commands.iter().map(|command| format!("  {command}")));
+    Ok(lines)
 }
 
 /// Whether another machine than the one at `own` shares `vip`, and is not known to need DHCP for its own address.

@@ -3,7 +3,8 @@
 use super::process::{CONFIGURATION, Keepalived, failed, runtime_file};
 use super::rounds::{Rounds, every, rank_file};
 use super::{counters, read, watchdog};
-use crate::system;
+use crate::User;
+use crate::system::{self, apt};
 use client::client_files::unusable;
 use client::command::in_one_thread;
 use hosts::shell::{Shell, Task};
@@ -187,6 +188,19 @@ pub(super) fn release(all: &[Vip]) -> Result<(), Failure> {
         }
     }
     Ok(())
+}
+
+/// As [`find`], after an offer to install a missing keepalived.
+pub(super) fn find_or_offer(user: &impl User) -> Result<PathBuf, Failure> {
+    let question = "A virtual IP needs keepalived. Install it with apt?";
+    if vip::keepalived().is_none()
+        && apt::is_usable()
+        && user.is_present()
+        && in_one_thread(user.agrees(question))?
+    {
+        apt::install(&["keepalived"], user)?;
+    }
+    find()
 }
 
 /// The path of keepalived.

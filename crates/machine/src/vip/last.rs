@@ -1,10 +1,12 @@
 //! Keeps the last machine of a virtual address from giving it up unnoticed.
 
+use super::lease_wait::{Dhcp, LeaseWait};
 use super::{Settings, is_own_node, state_on};
 use crate::{User, system::Service};
 use client::client_files::unusable;
 use diagnosis::dns::Evidence;
 use findings::{Code, Doubt, Obstacle};
+use identity::clock::{Clock as _, SystemClock};
 use reports::failure::{Failure, reasons};
 use reports::status::{NodeStatus, VipState};
 use std::fs::File;
@@ -12,7 +14,7 @@ use std::net::Ipv4Addr;
 use std::path::Path;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
-use vip::Interfaces;
+use vip::{Interfaces, Vip};
 
 /// The lock on the settings. Until it is dropped, the node reports that it leaves, and no other machine relies on this one.
 pub(crate) type Leaving = Option<File>;
@@ -24,11 +26,7 @@ pub(crate) async fn refuse_last(
 ) -> Result<Leaving, Failure> {
     let settings = Settings::read(directory, service)?;
     let all = Vec::from_iter(settings.all.iter().map(|it| it.address));
-    let hint = |address| {
-        let command = settings.forced_removal(address);
-        format!("{MOVE_DEVICES}; then run `{command}`, and this command again")
-    };
-    begin_leaving(&settings, &all, &hint).await
+    begin_leaving(&settings, &all).await
 }
 
 /// The same as a warning, for a step that must not fail.
@@ -36,6 +34,22 @@ pub(crate) async fn warn_of_last(directory: &Path, user: &impl User) {
     if let Err(failure) = refuse_last(directory, None).await {
         user.warn(&failure.message);
     }
+}
+
+/// Fails unless another machine can take `vip`, or no DHCP lease names it any more.
+pub(super) async fn refuse_in_use(settings: &Settings, vip: &Vip) -> Result<Leaving, Failure> {
+    let no_successor = match begin_leaving(settings, &[vip.address]).await {
+        Err(failure) if failure.reason == reasons::LAST_ADDRESS.reason() => failure.message,
+        other => return other,
+    };
+    let dhcp = Dhcp::observe(settings, vip).await?;
+    if let Err(mut failure) =
+        LeaseWait::of(settings, vip.address).check(vip, &dhcp, SystemClock.now())
+    {
+        failure.message = format!("{no_successor}; {}", failure.message);
+        return Err(failure);
+    }
+    Ok(None)
 }
 
 /// Warns unless another machine can take `address`: a change of the DHCP settings does not reach running leases.
@@ -55,16 +69,12 @@ pub(crate) fn holds_one(directory: &Path) -> Result<bool, Failure> {
 
 /// Fails unless other machines can take `addresses`. The first reports may be older than the command, so the nodes are asked
 /// again, after this one has reported that it leaves. Of two machines that leave at once, at least one so sees the other.
-pub(super) async fn begin_leaving(
-    settings: &Settings,
-    addresses: &[Ipv4Addr],
-    hint: &(dyn Fn(Ipv4Addr) -> String + Sync),
-) -> Result<Leaving, Failure> {
+async fn begin_leaving(settings: &Settings, addresses: &[Ipv4Addr]) -> Result<Leaving, Failure> {
     if addresses.is_empty() {
         return Ok(None);
     }
     for &address in addresses {
-        check_successor(settings, address, hint).await?;
+        check_successor(settings, address).await?;
     }
     let lock = File::open(&settings.path).and_then(|it| it.lock_shared().map(|()| it));
     let lock = lock.map_err(|cause| unusable(&settings.path, &cause))?;
@@ -76,17 +86,13 @@ pub(super) async fn begin_leaving(
             );
             return Err(Failure::of(reasons::VIP, message).hint(RESTART));
         }
-        check_successor(settings, address, hint).await?;
+        check_successor(settings, address).await?;
     }
     Ok(Some(lock))
 }
 
 /// Fails unless tests have shown that devices get answers at `address` without this machine.
-async fn check_successor(
-    settings: &Settings,
-    address: Ipv4Addr,
-    hint: &(dyn Fn(Ipv4Addr) -> String + Sync),
-) -> Result<(), Failure> {
+async fn check_successor(settings: &Settings, address: Ipv4Addr) -> Result<(), Failure> {
     let end = Instant::now() + PROOF_TIME;
     let doubt = loop {
         match after_leaving(settings, address).await {
@@ -105,7 +111,11 @@ async fn check_successor(
     };
     let message =
         format!("no other node is known to take {address}, so devices would get no answers{why}");
-    Err(Failure::of(reasons::LAST_ADDRESS, message).hint(hint(address)))
+    let hint = format!(
+        "to end the virtual IP, first run `{}`, which checks that DHCP leases no longer name it",
+        settings.removal(address)
+    );
+    Err(Failure::of(reasons::LAST_ADDRESS, message).hint(hint))
 }
 
 /// `None` if no node answers.
@@ -186,10 +196,6 @@ async fn until_none(
     }
     false
 }
-
-/// What must precede the end of an address.
-pub(super) const MOVE_DEVICES: &str =
-    "give the devices other DNS servers first, and reconnect them or wait for one DHCP lease time";
 
 const RESTART: &str = "restart the router-hosts service";
 

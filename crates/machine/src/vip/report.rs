@@ -20,9 +20,9 @@ pub struct VipAdded {
     pub(crate) is_running: bool,
     /// The other nodes with a resolver that lack the address.
     pub(crate) missing_on: Vec<String>,
-    /// Where the setting goes.
+    /// Where the setting goes; `None` if the kind of the DHCP server is unknown.
     #[serde(skip)]
-    pub(crate) dhcp_place: String,
+    pub(crate) dhcp_place: Option<String>,
     pub(crate) dhcp_setting: String,
     /// The line of dnsmasq for IPv6.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -77,12 +77,18 @@ impl Report for VipAdded {
                 self.missing_on.join(" and ")
             );
         }
-        text += &format!(
-            "Give devices only this DNS server, {}:\n  {dhcp_setting}\n",
-            self.dhcp_place
-        );
+        text += &match &self.dhcp_place {
+            Some(place) => {
+                format!("Give devices only this DNS server, {place}:\n  {dhcp_setting}\n")
+            }
+            None => format!(
+                "In the settings of your DHCP server, usually the router, {address} should be the only DNS server.\n"
+            ),
+        };
         if self.dhcp_commands.is_empty() {
-            text += "Then restart that server.\n";
+            if self.dhcp_place.is_some() {
+                text += "Then restart that server.\n";
+            }
             if let Some(ip) = self.ipv6 {
                 text += &format!("For IPv6, let the router announce only {ip}.\n");
             }
@@ -135,9 +141,10 @@ mod tests {
 
     #[test]
     fn the_result_of_the_probe_follows_the_last_step() {
-        for (ipv6, step) in [
-            (None, "restart that server"),
-            (Some("fd00::53"), "announce only fd00::53"),
+        for (place, ipv6, step) in [
+            (None, None, "should be the only DNS server"),
+            (Some("here"), None, "restart that server"),
+            (Some("here"), Some("fd00::53"), "announce only fd00::53"),
         ] {
             let added = VipAdded {
                 address: [192, 168, 1, 53].into(),
@@ -146,7 +153,7 @@ mod tests {
                 resolver: "dnsmasq".into(),
                 is_running: true,
                 missing_on: Vec::new(),
-                dhcp_place: String::new(),
+                dhcp_place: place.map(str::to_owned),
                 router_with_copy: None,
                 dhcp_setting: String::new(),
                 dhcp_ipv6_setting: None,

@@ -1,4 +1,5 @@
 //! The task that keeps the rows of machines equal to the reports of the members, while this node leads (ADR 54).
+//! It also notes their domain rules (ADR 82).
 
 use super::core::Core;
 use cluster::Handles;
@@ -45,11 +46,13 @@ async fn follow(handles: &Handles, status: &StatusCollector, changes: &OwnChange
     loop {
         sleep(INTERVAL).await;
         let before = mem::take(&mut waiting);
-        let (all, applied) = due_now(handles, status);
-        for change in all {
+        let nodes = status.polled();
+        status.note_domain_rules(&nodes, &addresses_of(&nodes));
+        let (all, applied) = due_now(handles, &nodes);
+        for (change, is_urgent) in all {
             let known = before.iter().find(|(old, _)| *old == change);
             let since = known.map_or_else(Instant::now, |(_, since)| *since);
-            if since.elapsed() < SETTLE_TIME && !adds_address(handles, &change) {
+            if since.elapsed() < SETTLE_TIME && !is_urgent {
                 waiting.push((change, since));
                 continue;
             }
@@ -62,26 +65,33 @@ async fn follow(handles: &Handles, status: &StatusCollector, changes: &OwnChange
     }
 }
 
-/// Whether the change gives a machine a further address. `vip add` waits for that, so that the next backup has it.
-fn adds_address(handles: &Handles, change: &SettingChange) -> bool {
-    let SettingChange::Put(Setting::Machine(new)) = change else {
-        return false;
-    };
-    let state = Arc::clone(&handles.applied.borrow());
-    let rows = state.projection.machines();
-    let is_stored = |address| {
-        rows.iter()
-            .any(|row| row.node == new.node && row.has(address))
-    };
-    new.addresses.iter().any(|it| !is_stored(it.address))
+/// Whether the change gives a member a virtual address, or takes one from it. `vip add` and `vip remove` wait for that, so
+/// that the next backup or recovery has it.
+fn changes_addresses(
+    change: &SettingChange,
+    rows: &[&Machine],
+    members: &BTreeMap<u64, Option<Machine>>,
+) -> bool {
+    members.values().flatten().any(|report| {
+        let row = rows.iter().find(|row| row.node == report.node);
+        let is_about_member = match change {
+            SettingChange::Put(Setting::Machine(new)) => new.node == report.node,
+            _ => row.is_some_and(|row| row.removal() == *change),
+        };
+        let stored = row
+            .iter()
+            .flat_map(|row| &row.addresses)
+            .map(|vip| vip.address);
+        is_about_member && stored.ne(report.addresses.iter().map(|vip| vip.address))
+    })
 }
 
-/// The changes that the last poll asks for, and the log index of the state that they are for.
-fn due_now(handles: &Handles, status: &StatusCollector) -> (Vec<SettingChange>, Revision) {
-    let (state, nodes) = (Arc::clone(&handles.applied.borrow()), status.polled());
+/// The changes that the last poll asks for, each with whether it is urgent, and the log index of the state that they are for.
+fn due_now(handles: &Handles, nodes: &[NodeStatus]) -> (Vec<(SettingChange, bool)>, Revision) {
+    let state = Arc::clone(&handles.applied.borrow());
     let (hosts, applied) = (&state.projection, Revision::new(state.index().unwrap_or(0)));
     let level = hosts.position().level.map_or(0, |it| it.format);
-    let format = level.max(usable_format(&nodes));
+    let format = level.max(usable_format(nodes));
     if format < FormatLevel::MACHINES {
         return (Vec::new(), applied);
     }
@@ -89,7 +99,7 @@ fn due_now(handles: &Handles, status: &StatusCollector) -> (Vec<SettingChange>, 
     let open = hosts.invitations().filter(|it| it.is_open(now));
     let awaited = Vec::from_iter(open.filter_map(|it| it.replaces));
     let rows = Vec::from_iter(hosts.machines().into_iter().map(|row| &**row));
-    let own_addresses = addresses_of(&nodes);
+    let own_addresses = addresses_of(nodes);
     let reports = nodes.iter().map(|node| {
         let mut report = reported_machine(node);
         if let Some(report) = &mut report {
@@ -100,7 +110,12 @@ fn due_now(handles: &Handles, status: &StatusCollector) -> (Vec<SettingChange>, 
         }
         (node.id, report)
     });
-    (due(&rows, &reports.collect(), &awaited), applied)
+    let members = reports.collect();
+    let changes = due(&rows, &members, &awaited).into_iter().map(|change| {
+        let is_urgent = changes_addresses(&change, &rows, &members);
+        (change, is_urgent)
+    });
+    (changes.collect(), applied)
 }
 
 /// The addresses of the members, and their virtual ones.
@@ -148,11 +163,15 @@ fn due(
     let current = Vec::from_iter(reports().filter(|it| present.contains(it)));
     let is_over = |row: &Machine| {
         let mut addresses = row.addresses.iter();
+        // The next resolver of its site needs the domain rules of the row.
+        let mut of_site = current
+            .iter()
+            .filter(|other| row.site.is_none() || other.site == row.site);
         all_report
             && !awaited.contains(&row.node)
             && addresses.all(|it| current.iter().any(|other| other.has(it.address)))
             && (row.site.is_none() || current.iter().any(|other| other.site == row.site))
-            && (!row.checks_resolver || current.iter().any(|other| other.checks_resolver))
+            && (!row.checks_resolver || of_site.any(|other| other.checks_resolver))
     };
     let (over, kept): (Vec<_>, Vec<_>) = vacant.into_iter().partition(|row| is_over(row));
     let oldest = kept.iter().rev().skip(VACANT_MAX);
@@ -240,6 +259,42 @@ mod tests {
             &[],
         );
         assert!(!changes.contains(&gone.removal()), "{changes:?}");
+    }
+
+    #[test]
+    fn only_an_added_or_removed_address_of_a_member_is_stored_at_once() {
+        let old = row(1, "rome", &[53]);
+        for (report, expected) in [
+            (row(1, "rome", &[53, 54]), true),
+            (row(1, "rome", &[]), true),
+            (row(1, "", &[]), true),
+            (row(1, "oslo", &[53]), false),
+        ] {
+            let members = [(1, Some(report))].into();
+            let change = due(&[&old], &members, &[]).remove(0);
+            assert_eq!(
+                changes_addresses(&change, &[&old], &members),
+                expected,
+                "{change:?}"
+            );
+        }
+        let successor = [(2, Some(row(2, "rome", &[53])))].into();
+        assert!(!changes_addresses(&old.removal(), &[&old], &successor));
+    }
+
+    #[test]
+    fn a_vacant_row_waits_for_a_resolver_of_its_own_site() {
+        let resolver = |node, site| Machine {
+            checks_resolver: true,
+            ..row(node, site, &[])
+        };
+        let gone = resolver(1, "rome");
+        let far = resolver(2, "oslo");
+        for new in [row(3, "rome", &[]), resolver(3, "rome")] {
+            let members = [(2, Some(far.clone())), (3, Some(new.clone()))].into();
+            let changes = due(&[&gone, &far, &new], &members, &[]);
+            assert_eq!(changes.contains(&gone.removal()), new.checks_resolver);
+        }
     }
 
     #[test]

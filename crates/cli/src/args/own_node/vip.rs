@@ -37,7 +37,7 @@ pub(crate) enum Change {
         /// The virtual IP
         #[arg(value_name = "IP")]
         address: Ipv4Addr,
-        /// Also if no other node can take it
+        /// Also if no other node can take it, and devices may still ask it
         #[arg(long)]
         force: bool,
         #[command(flatten)]
