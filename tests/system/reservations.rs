@@ -465,6 +465,25 @@ fn own_entries_are_deleted_without_a_gap_and_a_change_tells_which_win() {
 }
 
 #[test]
+fn a_host_follows_the_edited_entry_of_a_node_or_a_router() {
+    let lan = Lan::boot();
+    let own = format!("dhcp-host={},192.168.1.20,nas,2h", mac(1));
+    let attic = lan.server(11, &own);
+    let (_network, hall) = lan.router(&own);
+    init(&attic);
+    attic.run(&format!("{TYPING} {ADD_ROUTER}; {}", add("nas.lan", 20, 1)));
+    until_states(&attic, "nas.lan", json!(["own", "own"]));
+
+    hall.run("sed -i s/20,nas/21,nas/ /etc/dnsmasq.conf; /etc/init.d/dnsmasq restart");
+    until_states(&attic, "nas.lan", json!(["overridden", "own"]));
+    attic.run("router-hosts log | grep admin:dhcp-hall; router-hosts host update nas.lan --ip 192.168.1.20 --wait");
+    until_states(&attic, "nas.lan", json!(["own", "overridden"]));
+
+    attic.run("sed -i s/20,nas/22,nas/ /etc/dnsmasq.conf; systemctl restart dnsmasq");
+    attic.until("dig @127.0.0.1 +short nas.lan | grep -x 192.168.1.22");
+}
+
+#[test]
 fn another_linux_with_a_copy_gets_the_reservations() {
     let lan = Lan::boot();
     let own = format!("dhcp-host={},192.168.1.31", mac(2));

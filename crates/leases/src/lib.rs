@@ -15,6 +15,7 @@ mod containers;
 mod dhcp_settings;
 mod dnsmasq_leases;
 mod file;
+pub mod following;
 mod grant;
 mod isc;
 mod kea;

@@ -3,6 +3,7 @@
 mod agreement;
 mod containers;
 mod files;
+mod following;
 mod lines;
 mod lists;
 mod reservations;
@@ -219,7 +220,11 @@ impl House {
     }
 
     fn add(&mut self, new: HostFields) {
-        let (command, revision) = (Command::AddHost(new), self.records.revision().get() + 1);
+        self.commit(&Command::AddHost(new));
+    }
+
+    fn commit(&mut self, command: &Command) {
+        let revision = self.records.revision().get() + 1;
         let stamp = Stamp {
             at: Timestamp::from_millis(revision),
             clock: None,
@@ -230,8 +235,7 @@ impl House {
             fingerprint: command.fingerprint(),
             seed: u128::from(revision) << 64,
         };
-        let Decision::Commit(change) = hosts::decide(&self.records, &command, stamp).unwrap()
-        else {
+        let Decision::Commit(change) = hosts::decide(&self.records, command, stamp).unwrap() else {
             panic!("no change");
         };
         self.records

@@ -27,6 +27,15 @@ const KINDS: [&str; 7] = [
     "odhcpd",
 ];
 
+/// Whether this section makes odhcpd a DHCP server, which then reads the `host` sections, too.
+pub(crate) fn enables_odhcpd(section: &Section) -> bool {
+    match section.kind.as_str() {
+        "odhcpd" => section.is("maindhcp", false),
+        "dhcp" => matches!(section.get("dhcpv6"), Some("server" | "hybrid")),
+        _ => false,
+    }
+}
+
 /// Whether a text is the configuration of dnsmasq on OpenWrt.
 pub(crate) fn recognises(text: &str) -> bool {
     fits(uci::sections(text).flat_map(|section| {

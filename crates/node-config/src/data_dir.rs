@@ -15,7 +15,7 @@
 //! | `saved-hosts-*` | hosts and records that the cluster lacks; `saved-hosts-on-*`: a former node has such a file | `saved_hosts`, `recovery::former_nodes` |
 //! | `TOLD` | hashes of the file that the hooks last ran for, and of the hooks | `publish::hooks` |
 //! | `ALARMS` | the alarms that hooks have reported as begun | `alarms::hook_task` |
-//! | `OBSERVED` | the gossip: delivered alarms and the last backup, as all nodes know them | `alarms` |
+//! | `OBSERVED` | the gossip: delivered alarms, the last backup and domain rules, as all nodes know them | `alarms` |
 //! | `CLIENTS` | the client certificates that are in use near their end | `monitoring::client_certificates` |
 //! | `REPLACED/` | the data of a former node while it joins again | `setup::leaving` |
 //! | `ALONE` | the own verdicts, while the node decides alone | `probes::alone` |
@@ -25,6 +25,7 @@
 //! | `SHARED_LIST` | the resolver's list as last read and written, and its edits that wait | `resolving::sharing` |
 //! | `replaced-rows.hosts` | the rows of that list that the cluster has replaced | `resolving::sharing` |
 //! | `SHARED_REWRITES/`, `replaced-rewrites-*.txt` | the same two files for each AdGuard Home | `resolving::sharing` |
+//! | `STATIC_LEASES/` | the own static leases of each DHCP server, as last seen | `resolving::reservations::following` |
 //! | `ssh/` | the key and the host key for each router that the node looks after | `resolving::copy` |
 //! | `raft/` | identity, log, snapshots and state store | `raft_store` |
 //!
@@ -126,11 +127,14 @@ pub const SHARED_REWRITES: &str = "SHARED_REWRITES";
 /// Name of the file with the rows of the shared list that the cluster has replaced. Only the user deletes it.
 pub const REPLACED_ROWS: &str = "replaced-rows.hosts";
 
+/// Name of the directory with the static leases that the node has last seen in each DHCP server.
+pub const STATIC_LEASES: &str = "STATIC_LEASES";
+
 /// Name of the directory with the files of the SSH client.
 pub const SSH: &str = "ssh";
 
 /// What a node deletes when it leaves its cluster. Saved hosts stay, and the directory may have files of others, too.
-pub const ENTRIES: [&str; 23] = [
+pub const ENTRIES: [&str; 24] = [
     REPLACED,
     MEMBER,
     "raft",
@@ -147,6 +151,7 @@ pub const ENTRIES: [&str; 23] = [
     ADDRESS,
     SHARED_LIST,
     SHARED_REWRITES,
+    STATIC_LEASES,
     SSH,
     STARTING,
     FORMER,

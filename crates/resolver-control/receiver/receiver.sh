@@ -460,10 +460,10 @@ named() {
     echo named cut
 }
 
-# The other programs that announce DNS servers for IPv6.
+# The other programs that announce DNS servers for IPv6, and the devices whose static leases odhcpd reads.
 announcers() {
     [ ! -s /etc/radvd.conf ] || echo ipv6 radvd
-    [ ! -e /etc/init.d/odhcpd ] || uci -X show dhcp | sed -nE '/=dhcp$|\.(ra|dhcpv6|dns|dns_service)=/s/^/ipv6 odhcpd /p'
+    [ ! -e /etc/init.d/odhcpd ] || uci -X show dhcp | sed -nE '/=dhcp$|\.(ra|dhcpv6|dns|dns_service|mac)=/s/^/ipv6 odhcpd /p'
 }
 
 files_state() {

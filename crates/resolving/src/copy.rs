@@ -10,6 +10,7 @@ pub mod reply;
 mod session;
 
 use crate::leases::{Leases, RouterLeases};
+use crate::reservations::following::{Following, Observations};
 use crate::reservations::{report, with_result};
 use crate::resolver::compare::Comparer;
 use cluster::Handles;
@@ -48,6 +49,8 @@ pub struct Copier {
     pub own: watch::Receiver<Own>,
     /// `None` without `[leases]`.
     pub leases: Option<Arc<Leases>>,
+    /// Commits the edits of the own static leases of a router.
+    pub following: Following,
     /// For the files of the SSH client; `None` if the node may start no real process.
     pub directory: Option<PathBuf>,
     /// Counts the directories in it.
@@ -87,7 +90,15 @@ impl Copier {
         let (mut login, mut pause) = (None, Duration::ZERO);
         loop {
             let began = Instant::now();
-            let Err(failure) = keeper.connect(&mut login).await;
+            let observations = Observations::default();
+            let following = self
+                .following
+                .run(&router.name, router.site.as_ref(), &observations);
+            let Err(failure) = tokio::select! {
+                biased;
+                ended = keeper.connect(&mut login, &observations) => ended,
+                ended = following => ended.map_err(Failure::from),
+            };
             // The client or its files may have been deleted.
             login.take_if(|_| failure.fault == Fault::NoClient);
             // The router logs each refused login.
@@ -166,7 +177,11 @@ struct Offer {
 
 impl Keeper<'_> {
     /// One session. The files of `login` outlast it: the node may have them in flash.
-    async fn connect(&mut self, login: &mut Option<Login>) -> Result<Infallible, Failure> {
+    async fn connect(
+        &mut self,
+        login: &mut Option<Login>,
+        observations: &Observations,
+    ) -> Result<Infallible, Failure> {
         let login = match login {
             Some(login) => login,
             None => login.insert(self.copier.login(self.router).await?),
@@ -176,6 +191,7 @@ impl Keeper<'_> {
         self.is_outdated = false;
         loop {
             state = self.look(&mut session, state).await?;
+            observations.note(state.static_leases(), state.needs_restart);
             let is_settled = match &mut self.leases {
                 Some(leases) => leases.read(&state).await?,
                 None => true,

@@ -11,6 +11,7 @@ use migrate::entries::{Cluster, Plan};
 use proto::convert::{Consistency, ListChanges};
 use reports::failure::{Failure, reasons};
 use reports::import::not_imported;
+use resolving::reservations::following;
 use std::time::Duration;
 
 /// Reads the entries of a resolver beside the present names of the cluster.
@@ -171,7 +172,15 @@ pub(super) async fn way_back(
         .iter()
         .find(|change| change.request.to_string() == request.id)
     {
-        if !change.differences.is_empty() && !reversal.have_claims_changed {
+        // An edit of a static lease that has stayed in the resolver must not block the way back.
+        let has_followed = changes.iter().any(|later| {
+            later.revision > change.revision
+                && later
+                    .request
+                    .to_string()
+                    .starts_with(following::REQUEST_PREFIX)
+        });
+        if !change.differences.is_empty() && !reversal.have_claims_changed && !has_followed {
             return Ok(WayBack::History(change.revision));
         }
     } else {

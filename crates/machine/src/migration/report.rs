@@ -271,9 +271,13 @@ impl MigrationReport {
         if self.has_shown_differences || self.comparison.compared == 0 {
             return String::new();
         }
+        let mut summary = self.comparison.clone();
+        if matches!(self.state, Outcome::Undone) {
+            // Those names resolve because their devices have got a lease since the migration.
+            summary.offline_leases.clear();
+        }
         format!(
-            "{}\n{}{}",
-            self.comparison,
+            "{summary}\n{}{}",
             items(&self.comparison.differences, DIFFERENCES_SHOWN_MAX),
             self.earlier_differences(&self.comparison)
         )
@@ -310,8 +314,8 @@ impl MigrationReport {
         let heading = match self.copied {
             0 => "These entries stay where they are:".to_owned(),
             count => format!(
-                "These entries stay where they are; the cluster copies the names of {count} of them. From now on, change \
-                 or delete those in both places:"
+                "These entries stay where they are; the cluster copies the names of {count} of them. Hosts follow your \
+                 edits of static leases; change other entries in both places:"
             ),
         };
         list(&heading, &self.kept, KEPT_SHOWN_MAX)
@@ -479,3 +483,61 @@ If you sync Pi-holes, a replica without a node loses them (docs/guides/sync-tool
 
 const KEPT_SHOWN_MAX: usize = 5;
 const DIFFERENCES_SHOWN_MAX: usize = 40;
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use hosts::{Host, HostFields, Revision, Timestamp};
+    use migrate::entries::{Cluster, SettingsFile, Syntax, plan};
+
+    #[test]
+    fn an_undo_does_not_promise_the_names_of_offline_devices() {
+        for (state, is_promised) in [(Outcome::Migrated, true), (Outcome::Undone, false)] {
+            let report = MigrationReport {
+                state,
+                comparison: Comparison {
+                    compared: 1,
+                    harmless: 1,
+                    offline_leases: ["tv".to_owned()].into(),
+                    ..Comparison::default()
+                },
+                ..MigrationReport::default()
+            };
+            let text = report.differences();
+            assert_eq!(text.contains("offline"), is_promised, "{text}");
+        }
+    }
+
+    #[test]
+    fn the_inventory_of_a_second_resolver_lists_contradictions_and_imports_no_equal_entry() {
+        let rows = &[Host {
+            id: "01JD8Q0000000000000000000B".parse().unwrap(),
+            fields: HostFields::parse_record("tv.lan", "A", "10.0.0.7").unwrap(),
+            version: Revision::default(),
+            created: Timestamp::default(),
+            updated: Timestamp::default(),
+        }];
+        let cluster = Cluster {
+            rows,
+            ..Cluster::default()
+        };
+        for (address, words) in [
+            ("10.0.0.7", "The cluster has it, so it is only disabled."),
+            (
+                "10.0.0.70",
+                "contradict the cluster, and are not moved:\n  /etc/dnsmasq.conf:1: host-record=tv.lan",
+            ),
+        ] {
+            let file = SettingsFile {
+                path: "/etc/dnsmasq.conf".into(),
+                syntax: Syntax::Dnsmasq,
+                text: format!("host-record=tv.lan,{address}\n"),
+                is_writable: true,
+            };
+            let mut report = MigrationReport::default();
+            report.describe(&plan(&[file], cluster).unwrap(), true);
+            assert_eq!(report.new_rows, 0);
+            assert!(report.inventory().contains(words), "{}", report.inventory());
+        }
+    }
+}

@@ -92,6 +92,18 @@ config cname 'www'
 }
 
 #[test]
+fn a_static_lease_that_odhcpd_reads_is_not_to_be_deleted() {
+    for (dhcpv6, stays) in [("server", true), ("disabled", false)] {
+        let text = format!(
+            "config dnsmasq\nconfig dhcp lan\noption dhcpv6 {dhcpv6}\n\
+             config host\noption name tv\noption mac 02:00:00:00:00:01\noption ip 10.0.0.6\n"
+        );
+        let found = cleanup(&text, Take::All, Needed::default());
+        assert_eq!(found.lines.is_empty(), stays, "{dhcpv6}");
+    }
+}
+
+#[test]
 fn pi_hole_gets_its_lists_without_the_imported_entries() {
     let text = r#"[dns]
 hosts = [

@@ -9,7 +9,7 @@ use super::commenting::{self, MARK};
 use super::item::{Form, Item};
 use super::{Edit, SettingsFile, shown};
 use crate::openwrt::uci::{self, Section};
-use crate::openwrt::{NAME_OPTIONS, settings};
+use crate::openwrt::{NAME_OPTIONS, enables_odhcpd, settings};
 use crate::records::one_line;
 
 /// The entries, and the options that OpenWrt generates from the settings that affect them.
@@ -31,7 +31,9 @@ pub(super) fn items(file: &SettingsFile) -> Vec<Item<'_>> {
                 .map(|text| Item::new(file, server.line, Form::Option, text)),
         );
         for number in span.clone() {
-            if let Some(value) = address(&text_of(&lines, &(number..=number))) {
+            if let Some(value) = address(&text_of(&lines, &(number..=number)))
+                && dnsmasq::fallback::AddedLine::of_value(&value).is_none()
+            {
                 items.push(Item::new(
                     file,
                     number,
@@ -45,8 +47,7 @@ pub(super) fn items(file: &SettingsFile) -> Vec<Item<'_>> {
         items.push(Item::new(file, 1, Form::Option, "dhcp-range"));
     }
 
-    let has_odhcpd = of_kind("odhcpd").any(|(server, _)| server.is("maindhcp", false))
-        || of_kind("dhcp").any(|(pool, _)| matches!(pool.get("dhcpv6"), Some("server" | "hybrid")));
+    let has_odhcpd = sections.iter().any(|(section, _)| enables_odhcpd(section));
     let has_several_instances = of_kind("dnsmasq").count() > 1;
     for (section, span) in &sections {
         let bound_to = section.get("instance");

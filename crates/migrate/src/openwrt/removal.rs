@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use ::dnsmasq::fallback::AddressLine;
 use hosts::shell::word;
 
+use super::enables_odhcpd;
 use super::uci::{self, Section};
 use crate::cleanup::Lines;
 use crate::records::Records;
@@ -16,8 +17,11 @@ const KEYS: [&str; 8] = [
 ];
 
 /// The commands for the sections whose lines are whole, and with `takes_addresses` for the values of `address`. Only the
-/// lines of these sections remain in `lines`.
+/// lines of these sections remain in `lines`. Static leases that odhcpd reads stay: their hosts would end with them.
 pub(crate) fn commands(text: &str, lines: &mut Lines, takes_addresses: bool) -> Vec<String> {
+    let has_odhcpd = uci::sections(text)
+        .flatten()
+        .any(|section| enables_odhcpd(&section));
     let sections = uci::sections(text).filter_map(Result::ok);
     let mut sections = sections.filter(|section| !section.is_foreign).peekable();
     let (mut counts, mut commands, mut deleted) =
@@ -38,6 +42,9 @@ pub(crate) fn commands(text: &str, lines: &mut Lines, takes_addresses: bool) -> 
                     format!("uci del_list {}", word(&format!("{path}.address={value}")))
                 }),
             );
+            continue;
+        }
+        if has_odhcpd && section.kind == "host" {
             continue;
         }
         // A statement that cannot be read has its own line.

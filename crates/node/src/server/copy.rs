@@ -2,7 +2,7 @@
 
 use super::channels::Channels;
 use super::core::Core;
-use super::leases::LeaseParts;
+use super::leases::{LeaseParts, following};
 use node_config::Environment;
 use node_config::config::Config;
 use node_config::data_dir::SSH;
@@ -31,6 +31,7 @@ pub(super) fn build(
         handles: core.handles.clone(),
         own: channels.file.own.subscribe(),
         leases: leases.leases.clone(),
+        following: following(core, config, environment),
         directory,
         logins: 0.into(),
     })

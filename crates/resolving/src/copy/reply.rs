@@ -4,6 +4,7 @@
 
 use super::ipv6::Ipv6Facts;
 use super::own_entries::OwnHosts;
+use crate::reservations::following::Observation;
 use dnsmasq::{Settings, Switch};
 use std::io::{self, ErrorKind};
 use tokio::io::{AsyncBufRead, AsyncBufReadExt as _, AsyncReadExt as _};
@@ -100,6 +101,16 @@ pub async fn read(input: &mut (impl AsyncBufRead + Unpin)) -> io::Result<Reply> 
 }
 
 impl Reply {
+    /// `None` unless the router serves DHCP with the reservations of the cluster, and has sent all its settings.
+    pub(super) fn static_leases(&self) -> Option<Observation> {
+        let is_followed = self.reserves && self.cut.is_none() && !self.dhcp.is_empty();
+        is_followed.then(|| Observation {
+            text: self.dhcp.clone(),
+            routes: self.routes.clone(),
+            odhcpd_macs: self.ipv6.odhcpd_macs(),
+        })
+    }
+
     /// Takes from the options the facts that the receiver of version 0.5 selects by itself.
     fn derive(&mut self) {
         let settings = &self.settings;
@@ -186,6 +197,27 @@ mod tests {
             (Some(7), End::Full { medium, bytes_max })
         );
         assert_eq!(input, b"ok\n");
+    }
+
+    #[tokio::test]
+    async fn static_leases_count_only_in_the_complete_settings_of_a_connected_server() {
+        let odhcpd = "ipv6 odhcpd dhcp.lan.dhcpv6='server'\n\
+            ipv6 odhcpd dhcp.pc.mac='02:00:00:00:00:01' '02:00:00:00:00:0A'";
+        let range = "set dhcp-range=10.0.0.5,10.0.0.9";
+        for (facts, macs) in [
+            (format!("reserves\n{range}"), Some(2)),
+            (format!("reserves\n{range}\ncut /etc/more"), None),
+            ("reserves".to_owned(), None),
+            (range.to_owned(), None),
+        ] {
+            let text = format!("{odhcpd}\n{facts}\nok\n");
+            let seen = read(&mut text.as_bytes()).await.unwrap().static_leases();
+            assert_eq!(
+                seen.map(|seen| seen.odhcpd_macs.unwrap().len()),
+                macs,
+                "{facts}"
+            );
+        }
     }
 
     #[tokio::test]
