@@ -95,9 +95,13 @@ impl FileLines {
         let is_same = |line: &FileLine, note: &Note| {
             (line.line, line.record) == (note.place.line, note.place.record)
         };
+        let listed = self.shown.len();
         self.shown
             .retain(|line| !shown.iter().any(|note| is_same(line, note)));
-        self.total = self.total.saturating_sub(*total);
+        // The node has not counted the lines that a conversion of the file has left out.
+        if self.shown.len() < listed {
+            self.total = self.total.saturating_sub(*total).max(self.shown.len());
+        }
         self
     }
 
@@ -151,6 +155,31 @@ impl From<&Summary> for FileContent {
             reservations: *reservations,
             skipped_local: *skipped_local,
             sheet: ImportedSheet::new(sheet),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn skipped_lines_hide_no_warning_whether_or_not_the_node_has_seen_them() {
+        let options = migrate::Options {
+            invalid: hosts_formats::Invalid::Skip,
+            ..migrate::Options::default()
+        };
+        let file = "10.0.0.7 nas.lan\n10.0.0.300 tv.lan\n";
+        let content = Content::read("home.hosts", file.into(), options).unwrap();
+        let invalid = FileLines::from(&content.summary.invalid).shown.remove(0);
+        let warning = FileLine {
+            line: 1,
+            ..invalid.clone()
+        };
+        for shown in [vec![warning.clone()], vec![invalid, warning]] {
+            let total = shown.len();
+            let warnings = FileLines { shown, total }.without_invalid(&content);
+            assert_eq!((warnings.shown.len(), warnings.total), (1, 1));
         }
     }
 }
