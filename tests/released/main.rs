@@ -6,6 +6,7 @@
 #![expect(clippy::unwrap_used, clippy::panic, reason = "tests")]
 
 mod copy;
+mod shared;
 
 use std::{
     fs::{self},

@@ -1,11 +1,12 @@
 #!/bin/sh
 # sh tests/released/make.sh BINARY REVISION
 # Writes an archive of what that version, of which BINARY is the program, leaves on disk, and what it
-# answers about that. README.md says more. Needs root, curl, dnsmasq, git, ip, jq, keepalived, openssl and python3.
+# answers about that. README.md says more. Needs root, curl, dig, dnsmasq, git, ip, jq, keepalived, openssl and python3.
 set -eu
-# The nodes and the dnsmasq get only loopback.
-[ "${3:-}" = inside ] || exec unshare --net --mount --pid --fork --kill-child --mount-proc sh "$0" "$1" "$2" inside
+# The nodes and the resolvers get no way out.
+[ "${3:-}" = inside ] || exec unshare --net --uts --mount --pid --fork --kill-child --mount-proc sh "$0" "$1" "$2" inside
 ip link set lo up
+hostname attic
 umask 077
 
 here=$(cd "$(dirname "$0")" && pwd)
@@ -307,30 +308,42 @@ router-hosts cluster status | jq -c '.nodes[0] as {$revision, $digest, $hosts}
 stop KILL
 prolong "$pair"
 
-# One node beside a dnsmasq, whose upstream server is in the row of the machine. The copy has no resolver, as the test has none.
+# One node beside a dnsmasq, whose upstream server is in the row of the machine, and whose own static lease the node follows.
+# The copy has no resolver, as the test has none.
 upstream=$work/upstream
 cp -a /etc "$work/etc"
-printf '%s\n' no-resolv server=192.0.2.53 "addn-hosts=$upstream/attic/hosts" >"$work/etc/dnsmasq.conf"
+mkdir "$work/reservations"
+printf '%s\n' no-resolv server=192.0.2.53 "addn-hosts=$upstream/attic/hosts" "dhcp-hostsfile=$work/reservations" \
+    "dhcp-leasefile=$work/leases" dhcp-range=192.168.7.100,192.168.7.199,255.255.255.0 \
+    dhcp-host=00:00:5e:00:53:02,nas,192.168.7.10 >"$work/etc/dnsmasq.conf"
 mount --bind "$work/etc" /etc
 dnsmasq --pid-file="$work/dnsmasq.pid"
 settings="$settings
 [resolver]
-address = '127.0.0.1:53'"
+address = '127.0.0.1:53'
+[reservations]
+directory = '$work/reservations'"
 machine "$upstream/attic" 50051 init
 export ROUTER_HOSTS_CONFIG="$upstream/attic/client.toml"
 until_status '.machines[0].upstream_servers == ["192.0.2.53"]'
-router-hosts host add nas.home.arpa 192.168.7.10 --wait=published
+router-hosts host add nas.home.arpa 192.168.7.10 --mac 00:00:5e:00:53:02 --wait=published
+until grep -qrs 192.168.7.10 "$upstream/attic/data/STATIC_LEASES"; do sleep 0.1; done
 cut='{nodes: [.nodes[] | {name, revision, digest}], machines}'
 ask cluster status >"$release/upstream.jsonl"
 stop TERM
 kill "$(cat "$work/dnsmasq.pid")"
 umount --lazy /etc
-sed -i '/^\[resolver]/,+1d' "$upstream/attic/node.toml"
+sed -i '/^\[resolver]/,+3d' "$upstream/attic/node.toml"
 prolong "$upstream"
+
+# shellcheck source=tests/released/shared.sh
+. "$here/shared.sh"
+make_shared "$work"
+prolong "$work/shared"
 
 # The store makes this again from snapshot and log, as ARCHITECTURE.md says; the first node of each cluster keeps it.
 rm -r "$dev"/n[23]/data/raft/state "$joined/cellar/data/raft/state" "$joined/shed/data/raft/state"
-add_to_archive "$archive" "$release"/* "$dev" "$box" "$joined" "$pair" "$upstream"
+add_to_archive "$archive" "$release"/* "$dev" "$box" "$joined" "$pair" "$upstream" "$work/shared"
 
 # A backup, with its recovery key.
 sh "$here/make_backup.sh" "$work/bin/router-hosts" "$2"

@@ -135,6 +135,11 @@ until_status() {
     until test "$(router-hosts cluster status | jq "$1")" = true; do sleep 0.1; done
 }
 
+# until_problems COUNT CODE
+until_problems() {
+    until_status "[.problems[]? | .members[]? // . | select(.code == \"$2\")] | length == $1"
+}
+
 # stop SIGNAL: ends all nodes.
 stop() {
     for process in $node; do
