@@ -127,11 +127,14 @@ fn a_certificate_that_the_cluster_has_issued_is_renewed_by_the_next_command() {
     );
     assert_eq!(stored(), requested);
 
-    let piped = ["--cert", "/dev/stdin", "cert", "renew"];
-    let refusal = place
-        .run_with(&[&node.address], &piped, new.as_bytes())
-        .stderr;
-    assert!(refusal.contains("/dev/stdin is no file"), "{refusal}");
+    // Neither kind of renewal writes into a pipe.
+    for (command, succeeds) in [(["cert", "renew"], false), (["host", "list"], true)] {
+        let piped = [["--cert=/dev/stdin", "-v"], command].concat();
+        let ended = place.run_with(&[&node.address], &piped, old.as_bytes());
+        let stderr = ended.stderr;
+        assert!(stderr.contains("/dev/stdin is no file"), "{stderr}");
+        assert_eq!(ended.status == 0, succeeds);
+    }
 
     // A key in the same file stays.
     let key = &client.key_pem;

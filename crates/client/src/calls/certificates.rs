@@ -111,14 +111,6 @@ impl Client {
             let hint = "renew it with your CA: see docs/reference/external-ca.md, Renewal";
             return Err(Failure::of(reasons::TLS_FILES, message).hint(hint));
         }
-        if !own.path.is_file() {
-            let message = format!(
-                "{} is no file, so it cannot keep a new certificate",
-                own.path.display()
-            );
-            let hint = "save the certificate in a file, and name that with --cert";
-            return Err(Failure::of(reasons::TLS_FILES, message).hint(hint));
-        }
 
         let what = "renew the client certificate";
         let answer = self.read(what, READ, pb::RenewRequest {}, Certificates::renew);
@@ -225,6 +217,15 @@ impl Network {
     }
 
     fn replace_certificate(&self, path: &Path, renewed: &str) -> Result<(), Failure> {
+        // A write into a pipe is lost, or waits for a reader for ever.
+        if !path.is_file() {
+            let message = format!(
+                "{} is no file, so it cannot keep a new certificate",
+                path.display()
+            );
+            let hint = "save the certificate in a file, and name that with --cert";
+            return Err(Failure::of(reasons::TLS_FILES, message).hint(hint));
+        }
         if !self.tls.accepts_renewed(renewed) {
             let message = "the renewed client certificate cannot be used: the old one stays";
             return Err(Failure::of(reasons::TLS_FILES, message));
@@ -249,10 +250,6 @@ impl Network {
 /// The PEM blocks with private keys in a certificate file: some programs take both from one file.
 fn private_keys_in(path: &Path) -> io::Result<String> {
     let mut keys = String::new();
-    // A pipe can be read only once.
-    if !path.is_file() {
-        return Ok(keys);
-    }
     let mut is_in_key = false;
     for line in String::from_utf8_lossy(&fs::read(path)?).lines() {
         if line.starts_with("-----BEGIN ") {
