@@ -6,6 +6,7 @@
 //! |---|---|
 //! | with an enabled record | `server=/NAME/PORT` |
 //! | of a wildcard that `address=/DOMAIN/` answers alike | the same, with a mark: parking removes it (ADR 79) |
+//! | below the domain of an `address=` line of `dns connect` | also `server=/*a.DOMAIN/…` and so on, which hide that line |
 //! | of a host or a lease, if dnsmasq would forward its other types | `server=/NAME/` |
 //! | below one of these, without a wildcard | `server=/*.NAME/BEFORE`: what applies without the line above |
 //! | `_acme-challenge` directly below the public domain of a wildcard, or below a host in it | `server=/NAME/BEFORE` |
@@ -16,16 +17,17 @@
 //!
 //! The files have only validated names, addresses, and servers from the settings of dnsmasq: no text of an editor.
 
+mod added_lines;
 mod challenges;
 pub mod directives;
 
 use crate::local_domain::is_private;
 use crate::short_names::ShortNames;
 use crate::zone::is_within;
-use dnsmasq::fallback::{self, AddressLine};
+use dnsmasq::fallback::{self, AddedLine};
 use dnsmasq::{Settings, Switch, Target};
-use hosts::{Address, Host, Hostname, Lookup, Projection, RecordName, RecordType};
-use std::collections::{BTreeMap, BTreeSet};
+use hosts::{Address, Host, Hostname, Lookup, Projection, RecordType};
+use std::collections::BTreeSet;
 use std::net::SocketAddr;
 
 /// The input of a servers file.
@@ -41,6 +43,8 @@ pub struct Routes<'a> {
     pub sample: &'a Hostname,
     /// The complete settings of the dnsmasq that reads the file. Without them, only names with records get lines.
     pub settings: Option<&'a Settings>,
+    /// The `address=` lines of `dns connect`. They must be hidden even if the settings are incomplete.
+    pub added_lines: &'a [AddedLine],
     /// Whether hosts outside wildcards get lines. dnsmasq before 2.86 would hide all names below these.
     pub local_hosts: bool,
     /// Whether dnsmasq reads the [`aliases`].
@@ -100,6 +104,7 @@ impl Routes<'_> {
         }
         records.dedup_by_key(|row| (&row.hostname, row.data.is_wildcard()));
         let with_fallback = self.domains_with_fallback();
+        let with_added_line = BTreeSet::from_iter(self.added_lines.iter().map(|line| &line.domain));
         let mut wildcards = Vec::new();
         for row in records.iter().filter(|row| row.data.is_wildcard()) {
             let domain = row.hostname.as_str();
@@ -107,7 +112,14 @@ impl Routes<'_> {
             if file.leads_elsewhere(domain, true) || (has_fallback && self.drops_answers(domain)) {
                 continue;
             }
-            let mark = if has_fallback { FALLBACK_MARK } else { "" };
+            let mark = if !has_fallback {
+                ""
+            } else if with_added_line.contains(&row.hostname) {
+                // Beside that line, a local rule gives the other types an empty answer instead of NXDOMAIN.
+                MARK
+            } else {
+                FALLBACK_MARK
+            };
             file.line("*.", domain, &port, mark);
             wildcards.push(Rule::new(domain, true, Some(&port)));
         }
@@ -135,23 +147,20 @@ impl Routes<'_> {
             let leases = self.leases.iter().map(|(name, address)| (name, *address));
             file.add_hosts(self.hosts, &short, self.local_hosts, aliases.chain(leases));
         }
+        for domain in with_added_line {
+            file.hide_added_line(domain.as_str(), with_fallback.contains(domain));
+        }
         file.text
     }
 
-    /// The domains whose wildcards the user's `address=` lines answer alike.
+    /// The domains whose wildcards `address=` lines answer alike.
     fn domains_with_fallback(&self) -> BTreeSet<Hostname> {
-        let rules = self.settings.into_iter().flat_map(Settings::domain_rules);
-        let mut addresses = BTreeMap::<RecordName, BTreeSet<_>>::new();
-        for line in rules.filter_map(AddressLine::of_rule) {
-            for name in line.names().filter(|name| name.wildcard) {
-                addresses.entry(name).or_default().insert(line.ip);
-            }
-        }
-        addresses.retain(|name, of_lines| {
+        let wildcards = self.settings.into_iter().flat_map(fallback::wildcards);
+        let current = wildcards.filter(|(name, of_lines)| {
             let rows = self.hosts.stored_at(name);
             fallback::is_current(of_lines, rows.into_iter().map(|row| &row.fields))
         });
-        addresses.into_keys().map(|name| name.hostname).collect()
+        current.map(|(name, _)| name.hostname).collect()
     }
 
     /// Whether rebind protection would drop the node's addresses in `domain`, as it does until the next `dns connect`.
@@ -199,7 +208,7 @@ pub fn aliases<'a>(hosts: &'a Projection, short: &ShortNames) -> Vec<Alias<'a>> 
 
 /// The servers file while `port` is not open. Lines to the port get port 0, for which dnsmasq answers REFUSED at once,
 /// and names with addresses in a hosts file are local. Without the lines, a device would get NXDOMAIN, which is final.
-/// Only a line that covers a current `address=` line of the user is removed.
+/// Only a line that covers a current `address=` line is removed.
 pub fn parked(text: &str, port: SocketAddr) -> String {
     let (open, closed) = (server(port), server(SocketAddr::new(port.ip(), 0)));
     let park = |line: &str| match line.rsplit_once('/') {
@@ -402,7 +411,7 @@ fn server(address: SocketAddr) -> String {
     format!("{}#{}", address.ip(), address.port())
 }
 
-/// The comment on a line to the port whose name has addresses in a hosts file.
+/// The comment on a line to the port whose name has addresses in a hosts file or an [`AddedLine`]. Parking makes it local.
 const MARK: &str = " # in a hosts file";
 
 /// The comment on a line to the port without which dnsmasq gives the same addresses. The service files in `deploy` know

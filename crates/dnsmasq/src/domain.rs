@@ -1,6 +1,7 @@
 //! The values of the options about whole domains: `server`, `local`, `address` and `domain`.
 
 use crate::Key;
+use crate::fallback::AddedLine;
 use crate::line::words;
 use hosts::{Address, Network};
 use std::net::SocketAddr;
@@ -24,8 +25,11 @@ pub enum Target<'a> {
 }
 
 impl<'a> DomainRule<'a> {
-    /// Parses the value of [`Key::Server`] or [`Key::Address`]; `None` if it has no domains.
+    /// Parses the value of [`Key::Server`] or [`Key::Address`]; `None` if it has no domains, or is an [`AddedLine`].
     pub fn parse(key: Key, text: &'a str) -> Option<Self> {
+        if AddedLine::of_value(text).is_some() {
+            return None;
+        }
         let (domains, last) = text.strip_prefix('/')?.rsplit_once('/')?;
         let target = match last.trim() {
             "" => Target::Local,

@@ -1,8 +1,9 @@
-//! The `address=` lines that stay beside the wildcards of the cluster, and answer while the node is stopped (ADR 79).
+//! The `address=` lines that answer the wildcards of the cluster while the node is stopped (ADR 79).
 
-use crate::{Directive, DomainRule, Key, Line, Target, Value};
+use crate::{Directive, DomainRule, Key, Line, Settings, Target, Value};
 use hosts::{Difference, Host, HostFields, Hostname, RecordName, RequestId};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
 use std::net::IpAddr;
 
 /// An `address=/DOMAIN/…/IP` that blocks nothing and has no `*`, so that a rule for `*.DOMAIN` is a longer match.
@@ -11,6 +12,16 @@ pub struct AddressLine {
     pub domains: Vec<Hostname>,
     pub ip: IpAddr,
 }
+
+/// An `address=/*.DOMAIN/MARKER/IP` of `dns connect`. It is no [`DomainRule`], so nothing takes it for an entry of the user.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct AddedLine {
+    pub domain: Hostname,
+    pub ip: IpAddr,
+}
+
+/// The second domain of an [`AddedLine`]. A comment would not outlast `uci`.
+pub const MARKER_NAME: &str = "fallback.router-hosts.invalid";
 
 /// The addresses that users have taken from names of the cluster, as far as its history reaches.
 #[derive(Clone, Debug, Default)]
@@ -91,6 +102,34 @@ impl AddressLine {
     }
 }
 
+impl AddedLine {
+    /// Parses the value of an `address` option; `None` for one of the user.
+    pub fn of_value(text: &str) -> Option<Self> {
+        let (domain, rest) = text.strip_prefix("/*.")?.split_once('/')?;
+        let ip = rest.strip_prefix(MARKER_NAME)?.strip_prefix('/')?;
+        Some(Self {
+            domain: Hostname::parse(domain).ok()?,
+            ip: ip.parse().ok()?,
+        })
+    }
+
+    /// All such lines of a dnsmasq.
+    pub fn all(settings: &Settings) -> impl Iterator<Item = Self> {
+        settings.values(Key::Address).filter_map(Self::of_value)
+    }
+}
+
+impl fmt::Display for AddedLine {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(
+            out,
+            "address=/*.{}/{MARKER_NAME}/{}",
+            self.domain.as_str(),
+            self.ip
+        )
+    }
+}
+
 impl RemovedAddresses {
     /// Adds the next change of the history. One that takes an import back leaves the line as it was before the import.
     pub fn add_change(&mut self, action: &str, request: &RequestId, differences: &[Difference]) {
@@ -121,8 +160,40 @@ pub fn is_current<'a>(
     addresses: &BTreeSet<IpAddr>,
     rows: impl Iterator<Item = &'a HostFields>,
 ) -> bool {
-    let of_rows: Option<BTreeSet<_>> = rows.filter(|row| row.enabled).map(address_of).collect();
-    of_rows.as_ref() == Some(addresses)
+    only_addresses(rows).as_ref() == Some(addresses)
+}
+
+/// The addresses of the enabled `rows`; `None` if one of these has other data.
+pub fn only_addresses<'a>(rows: impl Iterator<Item = &'a HostFields>) -> Option<BTreeSet<IpAddr>> {
+    rows.filter(|row| row.enabled).map(address_of).collect()
+}
+
+/// The addresses that the user's lines give each domain.
+pub fn of_user(settings: &Settings) -> BTreeMap<Hostname, BTreeSet<IpAddr>> {
+    let mut addresses = BTreeMap::<_, BTreeSet<_>>::new();
+    for line in settings.domain_rules().filter_map(AddressLine::of_rule) {
+        for domain in line.domains {
+            addresses.entry(domain).or_default().insert(line.ip);
+        }
+    }
+    addresses
+}
+
+/// Each wildcard that has lines of the user or added ones, with the addresses of both.
+pub fn wildcards(settings: &Settings) -> impl Iterator<Item = (RecordName, BTreeSet<IpAddr>)> {
+    let mut addresses = of_user(settings);
+    for line in AddedLine::all(settings) {
+        addresses.entry(line.domain).or_default().insert(line.ip);
+    }
+    addresses.into_iter().map(|(hostname, of_lines)| {
+        (
+            RecordName {
+                hostname,
+                wildcard: true,
+            },
+            of_lines,
+        )
+    })
 }
 
 fn addressed_names(row: &Host) -> Vec<(RecordName, IpAddr)> {

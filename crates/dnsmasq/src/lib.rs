@@ -7,7 +7,7 @@
 //! | `directive` | one option, with its typed value, file and line |
 //! | `domain`, `record`, `dhcp`, `host_entry` | the values, each with one parser for all crates |
 //! | `settings` | all options of a dnsmasq, from its files or its arguments, and what follows from them |
-//! | `fallback` | the `address=` lines that stay beside wildcards of the cluster |
+//! | `fallback` | the `address=` lines that answer wildcards while the node is stopped |
 //! | `files` | which file comes next |
 //!
 //! The parsers accept any text, and keep what they recognise. They read no file.

@@ -146,7 +146,7 @@ codes! {
             "A wildcard or host was deleted in the cluster, and the resolver still has the `address=` line for it."
             "Devices that ask this resolver still get the address."
         AddressLineIgnored "ADDRESS_LINE_IGNORED" Other
-            "An `address=` line of a resolver and the wildcard for its domain have different addresses, as after a change of only one of them."
+            "An `address=` line of a resolver and the wildcard for its domain have different data, as after a change of only one of them."
             "Devices get the address of the cluster, and none while the node is stopped."
         NamesUnshared "NAMES_UNSHARED" Other
             "A resolver has names in its own files that the cluster lacks, as does another resolver of its site or its virtual IP."

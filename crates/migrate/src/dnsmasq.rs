@@ -15,7 +15,7 @@ use std::collections::{BTreeSet, HashMap, HashSet};
 use std::iter::successors;
 use std::net::IpAddr;
 
-use ::dnsmasq::fallback::AddressLine;
+use ::dnsmasq::fallback::{AddedLine, AddressLine};
 pub(crate) use dnsmasq::is_lease_time;
 use dnsmasq::{
     Cname, DomainRule, HostRecord, Key, Line, PathOption, Settings, Switch, Target, Word,
@@ -314,6 +314,9 @@ impl Reader {
     }
 
     fn address(&mut self, setting: &Setting<'_>) {
+        if AddedLine::of_value(&setting.value).is_some() {
+            return;
+        }
         let Some(rule) = DomainRule::parse(Key::Address, &setting.value) else {
             return self.leave_out(setting, WhyLeftOut::Syntax("it is not `/NAME/ADDRESS`"));
         };

@@ -11,6 +11,7 @@ use std::sync::Arc;
 use dns::ShortNames;
 use dns::routes::{self, Routes, directives};
 use dnsmasq::Settings;
+use dnsmasq::fallback::AddedLine;
 use hosts::error_chain::chain;
 use hosts::{Address, Hostname, Projection};
 use tokio::sync::watch;
@@ -153,7 +154,9 @@ impl Writer {
         let unknown = Settings::default();
         let mut text = directives::for_router(hosts, settings.unwrap_or(&unknown), false).records;
         if !text.is_empty() {
-            text += &self.routes(hosts, settings).servers_file();
+            text += &self
+                .routes(hosts, settings, &self.added_lines())
+                .servers_file();
         }
 
         if has_bytes(files, path, text.as_bytes()) {
@@ -182,6 +185,15 @@ impl Writer {
         found.filter(|it| it.problem.is_none() && it.has_servers_file(&self.file.path))
     }
 
+    fn added_lines(&self) -> Vec<AddedLine> {
+        let found = self.file.settings.borrow().clone();
+        Vec::from_iter(
+            found
+                .iter()
+                .flat_map(|found| AddedLine::all(&found.settings)),
+        )
+    }
+
     fn is_blocked(&self, files: &dyn Files) -> bool {
         let reach = *self.file.reach.borrow();
         if reach != PortReach::Unknown {
@@ -193,13 +205,19 @@ impl Writer {
     }
 
     /// The routes without the names of leases.
-    fn routes<'a>(&'a self, hosts: &'a Projection, settings: Option<&'a Settings>) -> Routes<'a> {
+    fn routes<'a>(
+        &'a self,
+        hosts: &'a Projection,
+        settings: Option<&'a Settings>,
+        added_lines: &'a [AddedLine],
+    ) -> Routes<'a> {
         Routes {
             hosts,
             leases: &[],
             port: self.file.server,
             sample: &self.file.sample,
             settings,
+            added_lines,
             local_hosts: self.file.local_hosts,
             has_aliases: self.file.has_aliases,
         }
@@ -208,9 +226,14 @@ impl Writer {
     fn render(&self, files: &dyn Files, hosts: &Projection) -> String {
         let found = self.settings();
         let leases = self.file.leases.borrow().clone();
+        let added_lines = self.added_lines();
         let routes = Routes {
             leases: &leases,
-            ..self.routes(hosts, found.as_ref().map(|found| &found.settings))
+            ..self.routes(
+                hosts,
+                found.as_ref().map(|found| &found.settings),
+                &added_lines,
+            )
         };
         if self.is_blocked(files) {
             routes.blocked_file()

@@ -231,6 +231,32 @@ fn the_printed_commands_take_the_wildcard_of_an_address_line_along() {
 }
 
 #[test]
+fn a_dnsmasq_without_the_address_line_answers_its_wildcard_while_the_node_is_stopped() {
+    let machine = with_dnsmasq("");
+    machine.run(&format!(
+        "{INIT}; router-hosts record add '*.nas.lan' A 10.0.0.5
+        router-hosts host add nas.lan 10.0.0.5 --wait=published; {APPLY}; systemctl stop router-hosts"
+    ));
+    answers(&machine, "x.nas.lan", "10.0.0.5");
+    answers(&machine, "x.nas.lan AAAA", "NOERROR");
+
+    machine.run("systemctl restart router-hosts");
+    machine.until("router-hosts record add '*.nas.lan' A 10.0.0.7");
+    answers(&machine, "x.nas.lan", "10.0.0.5 10.0.0.7");
+    status_with(&machine, "ADDRESS_LINE_IGNORED");
+    machine.run(APPLY);
+    machine.until(&script::lacks(
+        "router-hosts status -f json",
+        "ADDRESS_LINE_IGNORED",
+    ));
+
+    machine
+        .run("for ip in 10.0.0.5 10.0.0.7; do router-hosts record delete '*.nas.lan' A $ip; done");
+    answers(&machine, "x.nas.lan", "NXDOMAIN");
+    has_no_problem(&machine);
+}
+
+#[test]
 fn a_zone_that_unbound_reads_beside_an_older_file_of_the_node_keeps_its_type() {
     let machine = with_unbound("");
     machine.run(&format!(

@@ -5,14 +5,16 @@ use hosts::{Command, HostFields};
 const PORT: &str = "127.0.0.1:5300";
 
 fn file(hosts: &Projection, settings: Option<&str>, local_hosts: bool) -> String {
+    let settings = settings.map(Settings::of_file);
     let routes = Routes {
         hosts,
         leases: &[],
         port: PORT.parse().unwrap(),
         sample: &"port.router-hosts-check.lan".parse().unwrap(),
-        settings: settings.map(Settings::of_file).as_ref(),
+        settings: settings.as_ref(),
         local_hosts,
         has_aliases: true,
+        added_lines: &Vec::from_iter(settings.iter().flat_map(AddedLine::all)),
     }
     .servers_file();
     let sample = "server=/port.router-hosts-check.lan/127.0.0.1#5300\nserver=/loop.router-hosts-check.internal/127.0.0.1#5300\n";
@@ -226,6 +228,7 @@ fn a_lease_gets_a_line_as_a_host_does_and_a_router_only_the_lines_of_hosts() {
         settings: Some(&settings),
         local_hosts: true,
         has_aliases: true,
+        added_lines: &[],
     };
     assert!(routes.servers_file().contains("\nserver=/laptop.lan/\n"));
 }
@@ -287,6 +290,43 @@ fn an_address_line_answers_until_the_rebind_protection_permits_its_domain() {
         lines(rows, &format!("{settings}\nrebind-domain-ok=/lan/")),
         format!("/*.apps.lan/P{FALLBACK_MARK}")
     );
+}
+
+#[test]
+fn an_added_line_answers_only_while_it_is_current_and_the_port_is_parked() {
+    let line = "address=/*.apps.lan/fallback.router-hosts.invalid/10.0.0.9";
+    let node = Some("127.0.0.1#5300");
+    let refused = Some("127.0.0.1#0");
+    let hiding = |text: &str| {
+        let rule = text
+            .lines()
+            .find_map(|line| line.strip_prefix("server=/*x.apps.lan/"));
+        rule.map(|server| server.replace(FALLBACK_MARK, ""))
+    };
+    for (rows, settings, while_open, while_parked) in [
+        ("*.apps.lan A 10.0.0.9", "", node, None),
+        ("*.apps.lan A 10.0.0.9", "stop-dns-rebind", None, None),
+        ("*.apps.lan A 10.0.0.8", "", node, refused),
+        ("*.apps.lan A 10.0.0.9; *.apps.lan TXT a", "", node, refused),
+        ("*.lan A 10.0.0.8", "", node, refused),
+        ("off *.apps.lan A 10.0.0.9", "", Some("#"), Some("#")),
+        ("", "local=/lan/", Some(""), Some("")),
+        ("", "server=/lan/X", Some("X"), Some("X")),
+        ("", "address=/lan/10.0.0.1", Some(""), Some("")),
+    ] {
+        let open = file(
+            &projection(rows),
+            Some(&format!("{line}\n{settings}")),
+            true,
+        );
+        assert_eq!(hiding(&open).as_deref(), while_open, "{rows} {settings}");
+        let closed = parked(&open, PORT.parse().unwrap());
+        assert_eq!(
+            hiding(&closed).as_deref(),
+            while_parked,
+            "{rows} {settings}"
+        );
+    }
 }
 
 #[test]

@@ -46,8 +46,8 @@ pub enum ResolverFault {
         lines: Vec<String>,
         machine: Machine,
     },
-    /// A wildcard of the cluster overrides an `address=` line with another address.
-    AddressLineIgnored(Difference),
+    /// A wildcard of the cluster overrides an `address=` line with other data.
+    AddressLineIgnored(Difference, Machine),
     /// The resolver has `names` by its own files, and another resolver lacks them.
     NamesUnshared {
         names: Vec<String>,
@@ -200,7 +200,9 @@ impl ResolverFault {
                 )
                 .capitalized(),
             Self::DeletedNameAnswered { lines, machine } => deleted_name_answered(lines, machine),
-            Self::AddressLineIgnored(difference) => address_line_ignored(node, difference),
+            Self::AddressLineIgnored(difference, machine) => {
+                address_line_ignored(difference, machine)
+            }
             Self::NamesUnshared {
                 names,
                 address,
@@ -284,13 +286,14 @@ fn deleted_name_answered(lines: &[String], machine: &Machine) -> Description {
         .advised(": ")
 }
 
-fn address_line_ignored(node: &str, difference: &Difference) -> Description {
+fn address_line_ignored(difference: &Difference, machine: &Machine) -> Description {
+    let node = &machine.name;
     let fact = format!(
         "{}, so the resolver of {node} ignores that entry, and the wildcard fails while router-hosts is stopped",
         difference.fact
     );
     Code::AddressLineIgnored
-        .remarks(fact, Remedy::ByHand(difference.by_hand.clone()))
+        .remarks(fact, difference.remedy(Some(machine)))
         .advised(": ")
 }
 

@@ -104,7 +104,11 @@ impl<'a> Executor<'a> {
         plan: &Plan,
         earlier: Answers,
     ) -> Result<Executed, Failed> {
-        self.prepare(plan.store, LineEdit::of(&plan.steps))?;
+        let mut edit = LineEdit::of(&plan.steps);
+        if matches!(plan.store, LineStore::Uci | LineStore::PiHoleFile) {
+            edit.removed = LineEdit::of_setting(&plan.steps, plan.store).removed;
+        }
+        self.prepare(plan.store, edit)?;
         for store in [LineStore::PiHole, LineStore::Container] {
             self.prepare(store, LineEdit::of_setting(&plan.steps, store))?;
         }
@@ -149,12 +153,18 @@ impl<'a> Executor<'a> {
         // From here on, the change stays.
         self.to.remove_directories(self.from)?;
         let has_rewrites = self.node.config.resolver_rewrites().is_some();
+        let mut missing = None;
+        if self.restarted.contains(&Unit::Node) {
+            missing = verify::missing_reservations(&self.node.path).await?;
+        }
         let records = verify::port_answer(plan, has_rewrites).await;
         let was_asked = !plan.resolver.settings.is_only_for_dhcp() && !plan.is_unreachable;
         Ok(Executed {
             restarted: self.restarted_names(),
-            is_confirmed: was_asked && records.is_ok(),
-            answer: answer + &records.unwrap_or_else(|sentence| sentence),
+            is_confirmed: was_asked && records.is_ok() && missing.is_none(),
+            answer: answer
+                + &records.unwrap_or_else(|sentence| sentence)
+                + missing.unwrap_or_default(),
         })
     }
 

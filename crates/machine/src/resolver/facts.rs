@@ -314,7 +314,10 @@ impl Remote {
         if !wanted.no_local {
             remote.served = settings::served(&settings, facts.access.address).await;
         }
-        if settings.is_on(Switch::StopDnsRebind) || facts.foreign_servers_file().is_some() {
+        if wanted.follows_site
+            || settings.is_on(Switch::StopDnsRebind)
+            || facts.foreign_servers_file().is_some()
+        {
             remote.records = Some(cluster::records().await);
         }
         Ok(remote)

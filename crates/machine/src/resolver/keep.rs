@@ -137,10 +137,15 @@ impl Keeper {
         }];
         sources.push(leases::source(&used_leases));
         let own_files = self.place.user_settings()?.files.into_iter();
-        sources.extend(own_files.map(|file| Source {
-            file: file.path,
-            // The marker of a shared list leaves with the node.
-            text: file.text.replace(::pihole::rows::MARKER_NAME, ""),
+        sources.extend(own_files.map(|file| {
+            Source {
+                file: file.path,
+                // The markers leave with the node.
+                text: file
+                    .text
+                    .replace(::pihole::rows::MARKER_NAME, "")
+                    .replace(dnsmasq::fallback::MARKER_NAME, ""),
+            }
         }));
         let progress = user.progress("saving the answers");
         let answers =

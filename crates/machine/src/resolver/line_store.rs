@@ -159,7 +159,7 @@ impl LineEdit {
         edit
     }
 
-    /// The edit of `misc.dnsmasq_lines` in this store.
+    /// The edit by the steps that name this store: its removals, and the constant line of `misc.dnsmasq_lines`.
     pub(super) fn of_setting(steps: &[Step], store: LineStore) -> Self {
         let mut edit = Self::default();
         for step in steps {

@@ -5,6 +5,7 @@
 mod container;
 mod dhcp;
 mod dnsmasq;
+mod fallbacks;
 mod lines;
 mod node;
 pub(super) mod port;
@@ -145,7 +146,8 @@ impl Plan {
         };
         adapter.plan(&mut planner)?;
         planner.defer_unknown_site();
-        planner.plan.left_to_user = container::left_to_user(facts, &planner.plan.steps);
+        planner.note_lost_rules();
+        planner.plan.left_to_user = container::left_to_user(facts, &planner.plan.steps, store);
         Ok(planner.plan)
     }
 

@@ -139,4 +139,4 @@ fn address_lines(items: &Items<'_>) -> impl Iterator<Item = (u32, AddressLine)> 
         .filter_map(|(number, item)| Some((number, AddressLine::parse(&item.text)?)))
 }
 
-const WHY_STAYING: &str = "it answers while router-hosts is stopped, but only at this resolver";
+const WHY_STAYING: &str = "it answers while router-hosts is stopped; other nodes get such a line when you run `dns connect --apply` or `join` there";

@@ -484,6 +484,23 @@ fn a_lease_gets_its_name_back_only_while_its_device_has_it() {
 }
 
 #[test]
+fn a_lease_has_its_name_until_its_expiry() {
+    for (expiry, name, expected) in [
+        (0, "pi", true),
+        (100, "pi", false),
+        (101, "pi", true),
+        (0, "*", false),
+    ] {
+        let line = format!("{expiry} 02:00:00:00:00:21 10.0.0.8 {name} *");
+        assert_eq!(
+            migrate::LeaseNames::parse(&line).has_name_at(100),
+            expected,
+            "{line}"
+        );
+    }
+}
+
+#[test]
 fn several_reverse_names_of_an_address_move_together() {
     let text = "local-data: \"a.lan A 10.0.0.9\"\nlocal-data-ptr: \"10.0.0.9 a.lan\"\nlocal-data-ptr: \"10.0.0.9 b.lan\"\n";
     let plan = migrated(&[(Syntax::Unbound, text)], &mut Vec::new());
@@ -912,6 +929,14 @@ fn an_address_line_is_imported_once_and_stays() {
             "{second:#?}"
         );
     }
+}
+
+#[test]
+fn the_address_line_of_dns_connect_is_no_entry() {
+    let text =
+        "config dnsmasq\n\tlist address '/*.apps.lan/fallback.router-hosts.invalid/10.0.0.9'\n";
+    let plan = beside_node(&[(Syntax::Uci, text)], &[], &RemovedAddresses::default());
+    assert!(plan.is_empty() && plan.counts.total() == 0, "{plan:#?}");
 }
 
 #[test]

@@ -85,7 +85,10 @@ fn settings(node: &NodeStatus, check: &ResolverCheck) -> Vec<ResolverFault> {
         });
     }
     for line in &check.ignored_lines {
-        faults.push(ResolverFault::AddressLineIgnored(difference(line)));
+        faults.push(ResolverFault::AddressLineIgnored(
+            difference(line),
+            machine(node),
+        ));
     }
     // A resolver that forwards to its virtual address has a problem of its own.
     let mut shared = node.vips.iter().flat_map(|it| [&it.address, &it.ipv6]);

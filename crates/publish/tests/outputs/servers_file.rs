@@ -114,6 +114,21 @@ async fn the_lines_follow_the_port_and_the_settings_and_each_write_makes_hooks_r
 }
 
 #[tokio::test(start_paused = true)]
+async fn an_added_line_is_hidden_although_another_file_is_unreadable() {
+    let files = Arc::new(MemoryFiles::new());
+    let history = history(&["*.a.lan A 10.0.0.8"]);
+    let node = Node::start(files.clone(), Path::new("/"), &history, true);
+    node.settings.send_replace(Some(Arc::new(ResolverSettings {
+        settings: Settings::of_file("address=/*.a.lan/fallback.router-hosts.invalid/10.0.0.9"),
+        problem: Some("unreadable".to_owned()),
+        ..ResolverSettings::default()
+    })));
+    settle().await;
+    pass(Duration::from_secs(2)).await;
+    assert!(lines(&files, "/servers").contains("server=/*x.a.lan/127.0.0.1#5300"));
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_node_behind_its_hosts_file_parks_the_present_lines_until_its_port_is_open() {
     let files = Arc::new(MemoryFiles::new());
     files.put(Path::new("/hosts"), &History::of(9).rendered());

@@ -1,4 +1,4 @@
-//! Finds the `address=` lines that answer a deleted name, or have another address than their wildcard (ADR 79).
+//! Finds the `address=` lines that answer a deleted name, or no longer answer their wildcard while the node is stopped (ADR 79).
 
 use super::ResolverCheck;
 use super::compare::Comparer;
@@ -6,12 +6,13 @@ use super::unmigrated::wildcards;
 use dns::own_lines::{Claim, OwnLine};
 use dns::samples::Records;
 use dnsmasq::Settings;
-use dnsmasq::fallback::{AddressLine, RemovedAddresses, address_of, covers};
+use dnsmasq::fallback::{self, AddedLine, AddressLine, RemovedAddresses, address_of, covers};
 use findings::contradiction::Contradiction;
 use findings::faults::resolver::Difference;
 use hosts::{Address, Data, Host, Hostname, Projection, RecordName};
 use raft_store::blocking::run_blocking;
 use std::cell::LazyCell;
+use std::collections::BTreeSet;
 use std::net::IpAddr;
 use std::sync::Arc;
 use tokio::task::JoinError;
@@ -59,8 +60,101 @@ impl Comparer {
     }
 }
 
-/// The first lines that a wildcard with another address overrides.
-fn ignored_lines(settings: &Settings, state: &Projection) -> Vec<Difference> {
+/// The first lines that stay hidden while the node is stopped.
+pub(super) fn ignored_lines(settings: &Settings, state: &Projection) -> Vec<Difference> {
+    let (contradicted, mut found): (Vec<_>, Vec<_>) =
+        contradicted_lines(settings, state).into_iter().unzip();
+    for (name, of_lines) in fallback::wildcards(settings) {
+        let is_reported = contradicted
+            .iter()
+            .any(|line| line.domains.contains(&name.hostname));
+        if found.len() < LINES_MAX && !is_reported {
+            found.extend(ended_fallback(settings, state, &name, &of_lines));
+        }
+    }
+
+    let added = BTreeSet::from_iter(AddedLine::all(settings).map(|line| line.domain));
+    found.extend(
+        added
+            .iter()
+            .filter_map(|domain| hidden_by_left_over(settings, state, domain)),
+    );
+    found.truncate(LINES_MAX);
+    found
+}
+
+/// `Some` if the wildcard `name` has other data than the addresses of its lines.
+fn ended_fallback(
+    settings: &Settings,
+    state: &Projection,
+    name: &RecordName,
+    of_lines: &BTreeSet<IpAddr>,
+) -> Option<Difference> {
+    let rows = covering_rows(state, name);
+    if rows.is_empty() {
+        return None;
+    }
+    let addresses = fallback::only_addresses(rows.iter().map(|row| &row.fields));
+    if addresses.as_ref() == Some(of_lines) {
+        return None;
+    }
+
+    let domain = &name.hostname;
+    let further = rows
+        .iter()
+        .find(|row| address_of(row).is_none_or(|ip| !of_lines.contains(&ip)));
+    let fact = match further {
+        Some(row) => format!("the cluster has {name} {} {}", row.data.kind(), row.data),
+        None => format!("the cluster lacks an address of {name}"),
+    };
+
+    // `dns connect` can add addresses to those of the user, but takes none away.
+    let obstacle = settings.directives().find(|directive| {
+        AddressLine::of(directive).is_some_and(|line| {
+            line.domains.contains(domain)
+                && addresses.as_ref().is_none_or(|all| !all.contains(&line.ip))
+        })
+    });
+    Some(match obstacle {
+        Some(directive) => Difference::by_hand(
+            format!("{fact}, unlike {} ({directive})", directive.place()?),
+            format!(
+                "take that change of the wildcard back, or remove that entry for {domain} and restart the resolver"
+            ),
+        ),
+        None => Difference::until_connected(
+            &format!("{fact}, unlike the `address=` entry for {domain}"),
+            "",
+        ),
+    })
+}
+
+/// The added line of a deleted wildcard is harmless, unless the rules that hide it also hide another line.
+fn hidden_by_left_over(
+    settings: &Settings,
+    state: &Projection,
+    domain: &Hostname,
+) -> Option<Difference> {
+    let name = RecordName {
+        hostname: domain.clone(),
+        wildcard: true,
+    };
+    if !covering_rows(state, &name).is_empty() {
+        return None;
+    }
+    let others = AddedLine::all(settings).filter(|line| line.domain != *domain);
+    let mut addressed = settings
+        .addressed()
+        .chain(others.map(|line| line.domain.as_str().to_owned()));
+    let above = addressed.find(|above| dns::is_within(domain.as_str(), above))?;
+    let fact = format!(
+        "below {domain}, the line for a deleted wildcard hides the `address=` entry for {above}"
+    );
+    Some(Difference::until_connected(&fact, ""))
+}
+
+/// The first lines of the user that a wildcard with another address overrides.
+fn contradicted_lines(settings: &Settings, state: &Projection) -> Vec<(AddressLine, Difference)> {
     let found = settings.directives().filter_map(|directive| {
         let line = AddressLine::of(directive)?;
         let place = directive.place()?;
@@ -96,7 +190,7 @@ fn ignored_lines(settings: &Settings, state: &Projection) -> Vec<Difference> {
                 &covering_rows(state, &domain.clone().into()),
                 &format!("{correction}, and restart the resolver"),
             );
-            Some(Difference::by_hand(fact, remedy))
+            Some((line.clone(), Difference::by_hand(fact, remedy)))
         })
     });
     found.take(LINES_MAX).collect()

@@ -3,6 +3,7 @@
 mod long_delivery;
 mod queries;
 mod rate_limits;
+mod remedies;
 mod slow_reloads;
 
 use super::*;
@@ -709,4 +710,33 @@ async fn the_check_of_all_names_shows_as_running_until_its_result_is_reported() 
         );
     })
     .await;
+}
+
+#[test]
+fn each_end_of_a_fallback_is_reported_once() {
+    let kept = "address=/a.lan/10.0.0.9";
+    let added = "address=/*.a.lan/fallback.router-hosts.invalid/10.0.0.9";
+    let below_other = &*format!("{added}\naddress=/lan/10.0.0.1");
+    for (lines, rows, connect_helps) in [
+        (kept, "*.a.lan A 10.0.0.9", None),
+        (kept, "*.a.lan A 10.0.0.8", Some(false)),
+        (kept, "*.a.lan A 10.0.0.9; *.a.lan A 10.0.0.8", Some(true)),
+        (kept, "*.a.lan A 10.0.0.9; *.a.lan AAAA fd00::9", Some(true)),
+        (kept, "*.a.lan A 10.0.0.9; *.a.lan TXT a", Some(false)),
+        (kept, "*.a.lan AAAA fd00::9", Some(false)),
+        (kept, "*.a.lan CNAME b.lan", Some(false)),
+        (added, "*.a.lan A 10.0.0.9", None),
+        (added, "*.a.lan A 10.0.0.8", Some(true)),
+        (added, "*.a.lan A 10.0.0.9; *.a.lan TXT a", Some(true)),
+        (added, "", None),
+        (below_other, "", Some(true)),
+    ] {
+        let settings = dnsmasq::Settings::of_file_at("/etc/dnsmasq.conf".as_ref(), lines);
+        let found = super::address_lines::ignored_lines(&settings, &projection(9, rows));
+        let remedies = found.iter().map(|difference| difference.connect_helps);
+        assert!(
+            remedies.eq(connect_helps),
+            "{rows} beside {lines}: {found:?}"
+        );
+    }
 }

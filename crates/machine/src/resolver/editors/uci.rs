@@ -109,7 +109,8 @@ fn ignoring_instances(settings: &str) -> impl Iterator<Item = &str> {
 
 /// The options of `uci` for those of dnsmasq, and whether each is a list. `local` has one value there; the list `server`
 /// has many, and means the same to dnsmasq.
-const UCI_OPTIONS: [(&str, &str, bool); 7] = [
+const UCI_OPTIONS: [(&str, &str, bool); 8] = [
+    ("address=", "address", true),
     ("no-resolv", "noresolv", false),
     ("local=", "server", true),
     ("server=", "server", true),

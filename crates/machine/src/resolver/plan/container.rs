@@ -90,8 +90,9 @@ fn on_no_bridge(ip: Ipv4Addr) -> String {
 }
 
 /// What the user must do after the steps, because this command cannot give the container its lines.
-pub(super) fn left_to_user(facts: &Facts<'_>, steps: &[Step]) -> Option<String> {
-    let edit = LineEdit::of(steps);
+pub(super) fn left_to_user(facts: &Facts<'_>, steps: &[Step], store: LineStore) -> Option<String> {
+    let mut edit = LineEdit::of(steps);
+    edit.removed = LineEdit::of_setting(steps, store).removed;
     if lines::restarts_itself(facts.resolver.container_table()?) {
         let setting = facts.installation.pihole_lines.as_ref()?;
         let by_hand = setting.by_hand(&LineEdit::of_setting(steps, LineStore::Container));

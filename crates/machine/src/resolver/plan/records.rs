@@ -69,6 +69,8 @@ impl<'a> Planner<'a> {
             self.trust_anchors(&port.table.zones);
         }
 
+        self.fallback_lines(forwarded.is_none() && version >= Some(WILDCARDS_SINCE));
+
         let served = self.finish_port(&port);
         if !forwarded.as_ref().is_some_and(Vec::is_empty) {
             self.sample_in(forwarded.unwrap_or(served), self.port_remedy(&port));
@@ -134,10 +136,13 @@ impl<'a> Planner<'a> {
         match &self.facts.remote.records {
             Some(Ok(records)) => records,
             Some(Err(failure)) => {
-                self.note(format!(
+                let note = format!(
                     "The steps for existing records are missing: {}.",
                     failure.message
-                ));
+                );
+                if !self.plan.notes.contains(&note) {
+                    self.note(note);
+                }
                 &[]
             }
             None => &[],

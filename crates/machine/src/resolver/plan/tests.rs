@@ -1,6 +1,7 @@
 //! A user's settings and the expected plan. No test needs root, a file or a socket.
 
 mod dnsmasq_settings;
+mod fallbacks;
 mod site;
 mod unbound;
 
@@ -238,6 +239,16 @@ fn a_dnsmasq_with_no_hosts_gets_a_file_of_ours() {
         home.after(&plan).node.config.hosts_path.as_os_str(),
         "/etc/hosts.router-hosts"
     );
+}
+
+#[test]
+fn the_current_leases_of_a_disabled_dhcp_server_are_named() {
+    let home = Home::new();
+    let mut facts = home.native(Kind::Dnsmasq, "");
+    assert!(!plan(&facts).notes.concat().contains("serves no DHCP"));
+
+    facts.system.leftover_leases = Some("/tmp/leases".into());
+    assert_notes(&plan(&facts), "serves no DHCP, but /tmp/leases has leases");
 }
 
 #[test]

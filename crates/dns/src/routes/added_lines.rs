@@ -1,0 +1,37 @@
+//! The rules that hide an `address=/*.DOMAIN/` line of `dns connect` (ADR 79).
+//!
+//! Only a longer match wins over an address. So the rule that applies without the line is repeated for each character
+//! that can precede `.DOMAIN`.
+
+use super::{FALLBACK_MARK, File};
+use std::collections::BTreeSet;
+
+impl File<'_> {
+    /// Parking removes these rules only if the line `is_current`.
+    pub(super) fn hide_added_line(&mut self, domain: &str, is_current: bool) {
+        // The wildcard has no route, because the answers of the node would not arrive.
+        if is_current && self.at(domain, true).is_empty() {
+            return;
+        }
+        // A servers file cannot repeat an address of the user. No answer is better than an outdated one.
+        let rules = self.below(domain).iter();
+        let mut servers = BTreeSet::from_iter(rules.map(|rule| rule.server.unwrap_or_default()));
+        if servers.is_empty() {
+            servers.insert("#");
+        }
+
+        for server in servers {
+            let mark = if is_current && server == self.port {
+                FALLBACK_MARK
+            } else {
+                ""
+            };
+            for last in LAST_CHARACTERS.chars() {
+                self.line(&format!("*{last}."), domain, server, mark);
+            }
+        }
+    }
+}
+
+/// dnsmasq ignores the case. `*` is for a query with the name of the wildcard itself.
+const LAST_CHARACTERS: &str = "abcdefghijklmnopqrstuvwxyz0123456789-_*";
