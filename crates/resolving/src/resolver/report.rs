@@ -102,6 +102,15 @@ impl Comparer {
                 });
                 for_kind.or_else(|| Some(Difference::by_hand(usual_fact(), remedy)))
             }
+            Cause::NoZone
+                if self.connection.kind == Some(ResolverKind::AdGuard)
+                    && is_short_host(compared) =>
+            {
+                Some(Difference::by_hand(
+                    usual_fact(),
+                    "run `router-hosts migrate` there, which shares the DNS rewrites of AdGuard Home",
+                ))
+            }
             Cause::NoZone if self.router.is_none() && !needs_zone(compared) => Some(
                 Difference::by_hand(usual_fact(), host_zone_remedy(&compared.name)),
             ),
@@ -266,6 +275,12 @@ const fn remedy_for_kind(cause: Cause, kind: ResolverKind) -> Option<&'static st
         Cause::Cached if !kind.has_dnsmasq() => Some("empty that cache"),
         _ => None,
     }
+}
+
+/// Whether the name has an address and no domain, so that no zone can hold it.
+fn is_short_host(compared: &Compared) -> bool {
+    let has_address = |row: &Row| row.kind.gives_address() && !row.cluster.data.is_empty();
+    !compared.name.to_string().contains('.') && compared.rows.iter().any(has_address)
 }
 
 /// Whether the name is a wildcard or a CNAME record, which Unbound gets from a zone if it has one.
