@@ -131,6 +131,30 @@ async fn only_a_node_of_its_site_that_may_and_can_looks_after_a_router() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_wait_just_after_a_restart_lasts_until_the_node_has_taken_its_router_over() {
+    let mut cluster = Cluster::of(1).await;
+    let _hall = switch_on(&cluster, HALL).await;
+    added(&mut cluster.editor(1), "10.0.0.7", "nas.lan").await;
+    add_router(&cluster, "hall", HALL, "opnsense").await;
+    let request = WaitPublishedRequest {
+        revision: cluster.node(1).await.revision,
+        timeout_ms: 30_000,
+        answering: true,
+    };
+
+    cluster.stop(1).await.unwrap();
+    cluster.start(1);
+    cluster.leader().await;
+    let reports = cluster.own_status(1).await.routers;
+    assert!(reports.iter().all(|report| !report.looks_after));
+
+    let waited = in_time(cluster.ops(1).wait_published(request)).await;
+    let router = &waited.unwrap().into_inner().nodes[0].routers[0];
+    assert_eq!(router.resolver(), Resolver::Right, "{}", router.problem);
+    cluster.end().await;
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_silent_or_wrong_router_degrades_the_cluster_and_holds_up_nothing() {
     let cluster = started(Cluster::planned(1), 1).await;
     let _hall = switch_on(&cluster, HALL).await;

@@ -2,20 +2,27 @@
 
 use super::StatusCollector;
 use crate::resolver::wait_answering;
-use crate::routers::UNATTENDED;
+use crate::routers::{self, UNATTENDED};
 use findings::connection::ConnectObstacle;
 use futures::StreamExt as _;
 use futures::future::{BoxFuture, join, ready};
 use futures::stream::FuturesUnordered;
 use hosts::Revision;
+use hosts::trust::Router;
 use proto::cluster::{PublishOutcome, VirtualAddress, publish_outcome, virtual_address};
 use proto::concurrent::join_all;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::time::Instant;
+use tokio::time::{Instant, sleep};
 
 /// How long the holder of a virtual address waits for a standby. After 30 s, its file would count as outdated.
 const STANDBY_TIME: Duration = Duration::from_secs(20);
+
+/// How long a wait allows for a node to take a router over, as after a restart.
+const TAKEOVER_TIME: Duration = Duration::from_secs(6);
+
+/// The pause before the nodes are asked again meanwhile.
+const TAKEOVER_PAUSE: Duration = Duration::from_millis(500);
 
 /// The holder of a virtual address writes when the resolver of a standby has read the change. So that standby can take
 /// the address while the holder's resolver reads.
@@ -54,6 +61,30 @@ impl StatusCollector {
         answering: bool,
         deadline: Instant,
     ) -> Vec<PublishOutcome> {
+        let takeover_end = deadline.min(Instant::now() + TAKEOVER_TIME);
+        loop {
+            let mut outcomes = self.wait_for_members(revision, answering, deadline).await;
+            if !answering {
+                return outcomes;
+            }
+
+            let missed = self.missed_routers(&outcomes);
+            // The next round needs time, too.
+            let has_time = Instant::now() + 2 * TAKEOVER_PAUSE < takeover_end;
+            if !has_time || missed.iter().all(|router| self.is_unattended(router)) {
+                self.add_unattended(&mut outcomes, &missed);
+                return outcomes;
+            }
+            sleep(TAKEOVER_PAUSE).await;
+        }
+    }
+
+    async fn wait_for_members(
+        &self,
+        revision: u64,
+        answering: bool,
+        deadline: Instant,
+    ) -> Vec<PublishOutcome> {
         let members = self.handles.members.nodes();
         let mut answers: FuturesUnordered<_> = members
             .iter()
@@ -86,27 +117,34 @@ impl StatusCollector {
             outcomes.push(outcome);
         }
         hosts::sort::by_key(&mut outcomes, |outcome| outcome.id);
-        if answering {
-            self.add_unattended(&mut outcomes);
-        }
         outcomes
     }
 
-    /// Adds the routers for which no node has waited to the outcome of this one.
-    fn add_unattended(&self, outcomes: &mut [PublishOutcome]) {
+    /// The routers for which no node has waited.
+    fn missed_routers(&self, outcomes: &[PublishOutcome]) -> Vec<Arc<Router>> {
         let applied = Arc::clone(&self.handles.applied.borrow());
         let mut rows = applied.projection.routers();
         rows.retain(|row| {
             !(outcomes.iter().flat_map(|it| &it.routers)).any(|it| it.name == row.name)
         });
+        rows.into_iter().cloned().collect()
+    }
+
+    /// Whether no node can look after `router`, by the last poll.
+    fn is_unattended(&self, router: &Router) -> bool {
+        let report = routers::to_wire(router, &self.polled()).report;
+        report.is_some_and(|report| report.is_unattended)
+    }
+
+    /// Adds the `missed` routers to the outcome of this node.
+    fn add_unattended(&self, outcomes: &mut [PublishOutcome], missed: &[Arc<Router>]) {
         if let Some(own) = outcomes.iter_mut().find(|it| it.id == self.handles.id) {
-            own.routers
-                .extend(rows.into_iter().map(|row| PublishOutcome {
-                    name: row.name.clone(),
-                    resolver: publish_outcome::Resolver::Wrong.into(),
-                    problem: UNATTENDED.to_owned(),
-                    ..PublishOutcome::default()
-                }));
+            own.routers.extend(missed.iter().map(|row| PublishOutcome {
+                name: row.name.clone(),
+                resolver: publish_outcome::Resolver::Wrong.into(),
+                problem: UNATTENDED.to_owned(),
+                ..PublishOutcome::default()
+            }));
         }
     }
 
