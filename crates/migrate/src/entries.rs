@@ -140,6 +140,8 @@ pub struct Plan {
     pub unedited_entries: Vec<String>,
     /// Orders for the entries that only the user can remove.
     pub manual: Vec<String>,
+    /// How many further orders it would take to remove the fallbacks, too, as version 0.7 did.
+    pub fallback_orders: usize,
     /// The entries that contradict the cluster. They are neither imported nor disabled.
     pub conflicts: Vec<Remark>,
     /// The entries that stay because of [`Cluster::held`].
@@ -226,10 +228,11 @@ pub fn plan(files: &[SettingsFile], cluster: Cluster<'_>) -> Result<Plan, Unread
     replaced.extend(outdated);
     replaced.extend(plan.end_zones(&items, &reading.whole));
     replaced.extend(local_rules::of_moved_records(&items, &reading));
-    for file in files {
-        let whole = replaced.iter().filter_map(|number| items.get(*number));
-        let entries: Vec<_> = whole.filter(|item| item.file.path == file.path).collect();
-        plan.disable(file, &entries)?;
+    plan.disable_all(files, &items, &replaced)?;
+    if !fallbacks.is_empty() {
+        let mut complete = Plan::default();
+        complete.disable_all(files, &items, &(&replaced | &fallbacks))?;
+        plan.fallback_orders = complete.manual.len().saturating_sub(plan.manual.len());
     }
     let edited = hosts::sort::set(plan.edits.iter().map(|edit| edit.path.as_str()));
     for (_, item) in items.numbered() {
@@ -335,6 +338,20 @@ impl Plan {
             ..Options::default()
         };
         Content::read("", text.into_bytes(), options).map(Some)
+    }
+
+    fn disable_all(
+        &mut self,
+        files: &[SettingsFile],
+        items: &Items<'_>,
+        numbers: &BTreeSet<u32>,
+    ) -> Result<(), Unreadable> {
+        for file in files {
+            let whole = numbers.iter().filter_map(|number| items.get(*number));
+            let entries: Vec<_> = whole.filter(|item| item.file.path == file.path).collect();
+            self.disable(file, &entries)?;
+        }
+        Ok(())
     }
 
     fn disable(&mut self, file: &SettingsFile, entries: &[&Item<'_>]) -> Result<(), Unreadable> {

@@ -10,7 +10,7 @@ use crate::system::remove_file;
 use dns_compare::SavedAnswers;
 use identity::new_file::NewFile;
 use migrate::LeaseNames;
-use migrate::entries::Edit;
+use migrate::entries::{Edit, Plan};
 use reports::failure::{Failure, reasons};
 use serde::{Deserialize, Serialize};
 use std::fmt::Display;
@@ -44,6 +44,9 @@ pub(super) struct Move {
     pub(super) is_second_try: bool,
     /// The entries that the user has to remove.
     pub(super) manual: Vec<String>,
+    /// Whether those exclude the `address=` lines that can stay as fallbacks; false in a journal of version 0.7.
+    #[serde(default)]
+    pub(super) leaves_fallbacks: bool,
     /// The tag for the rows that the resolver shares with an earlier migration.
     pub(super) claim: String,
     /// More than one only if the first has failed, or the resolver has got entries between two runs.
@@ -141,6 +144,7 @@ impl Move {
             held: Vec::new(),
             is_second_try: false,
             manual,
+            leaves_fallbacks: true,
             claim,
             imports: Vec::new(),
             revision: 0,
@@ -158,6 +162,15 @@ impl Move {
             rewrites_start: None,
             url: None,
         }
+    }
+
+    /// Whether the resolver, whose present entries have this `plan`, has those that the user had to remove.
+    pub(super) const fn has_manual_entries(&self, plan: &Plan) -> bool {
+        let mut orders = plan.manual.len();
+        if !self.leaves_fallbacks {
+            orders += plan.fallback_orders;
+        }
+        orders >= self.manual.len()
     }
 }
 
@@ -416,7 +429,41 @@ const BYTES_MAX: u64 = 256 * 1024 * 1024;
 #[cfg(test)]
 mod tests {
     use super::*;
+    use migrate::entries::{Cluster, SettingsFile, Syntax, plan};
     use node_config::image::UNFINISHED_MIGRATION;
+
+    #[test]
+    fn an_address_line_counts_as_put_back_only_for_a_migration_of_version_0_7() {
+        let plan_of = |text: &str| {
+            let file = SettingsFile {
+                path: "/etc/dnsmasq.conf".into(),
+                syntax: Syntax::Dnsmasq,
+                text: text.into(),
+                is_writable: false,
+            };
+            let cluster = Cluster {
+                covers_address_lines: true,
+                ..Cluster::default()
+            };
+            plan(&[file], cluster).unwrap()
+        };
+        let orders = vec!["remove the line".to_owned()];
+        let current = Move::new(
+            SavedAnswers::default(),
+            orders,
+            String::new(),
+            String::new(),
+        );
+        let mut stored = serde_json::to_value(&current).unwrap();
+        stored.as_object_mut().unwrap().remove("leaves_fallbacks");
+        let earlier: Move = serde_json::from_value(stored).unwrap();
+
+        let with_line = plan_of("address=/apps.lan/10.0.0.5\n");
+        assert!(earlier.has_manual_entries(&with_line));
+        assert!(!earlier.has_manual_entries(&plan_of("")));
+        assert!(!current.has_manual_entries(&with_line));
+        assert!(current.has_manual_entries(&plan_of("host-record=tv.lan,10.0.0.7\n")));
+    }
 
     #[test]
     fn the_node_sees_an_unfinished_migration_of_any_journal() {

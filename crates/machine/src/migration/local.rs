@@ -130,4 +130,11 @@ impl Place for LocalResolver {
     async fn restore_connection(&self, earlier: &str) -> Result<Option<String>, Failure> {
         reconnect::restore(earlier).await
     }
+
+    async fn remove_unused_fallbacks(
+        &self,
+        rows: &[hosts::Host],
+    ) -> Result<Option<String>, Failure> {
+        reconnect::remove_unused_fallbacks(rows).await
+    }
 }

@@ -87,6 +87,14 @@ pub trait Place {
         Ok(None)
     }
 
+    /// Removes the `address=` lines of `dns connect` that have no wildcard among `rows`. This may leave a step to the user.
+    async fn remove_unused_fallbacks(
+        &self,
+        _rows: &[hosts::Host],
+    ) -> Result<Option<String>, Failure> {
+        Ok(None)
+    }
+
     /// Waits until it has the names of this revision, which the reachable nodes have published.
     async fn until_delivered(
         &self,

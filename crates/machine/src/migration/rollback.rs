@@ -104,6 +104,13 @@ impl<P: Place, U: User> Migration<'_, P, U> {
         self.report.notes.extend(superseded_note);
         self.restore_connection(record).await?;
         self.undo_imports(record).await?;
+        if self.is_later_run() && !record.imports.is_empty() {
+            // The routes that hide such a line would also hide the user's line for that domain.
+            let (rows, _) = cluster::rows(self.client).await?;
+            self.client.disconnect();
+            let left_to_user = self.place.remove_unused_fallbacks(&rows).await?;
+            self.report.notes.extend(left_to_user);
+        }
 
         // dnsmasq has read the imported names from /etc/hosts, and without a connection no hook reloads it.
         let is_connected = self.place.needs_connection().await == Ok(false);
@@ -220,7 +227,7 @@ impl<P: Place, U: User> Migration<'_, P, U> {
         if record.manual.is_empty() || !self.is_later_run() {
             return Ok(());
         }
-        if self.entries().await?.plan.manual.len() >= record.manual.len() {
+        if record.has_manual_entries(&self.entries().await?.plan) {
             return Ok(());
         }
         let message = format!(

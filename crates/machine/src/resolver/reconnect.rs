@@ -9,6 +9,7 @@ use super::{Connect, Kind, chosen_resolver, make_plan, not_found};
 use crate::User;
 use crate::system::flash_copy;
 use crate::system::own_node::{OwnNode, config_path};
+use hosts::Host;
 use reports::failure::{Failure, reasons};
 use reports::user_command;
 use std::net::SocketAddr;
@@ -102,6 +103,20 @@ pub(crate) async fn restore(earlier: &str) -> Result<Option<String>, Failure> {
     let present = Additions::read(&node.path)?;
     let earlier = present.with_saved(serde_json::from_str(earlier).map_err(unusable)?);
     let (_, left_to_user) = Executor::new(&node, &present, &earlier)
+        .follow_records()
+        .await?;
+    Ok(left_to_user)
+}
+
+/// Removes the added `address=` lines that have no wildcard among `rows`. The result is the step that is left to the user.
+pub(crate) async fn remove_unused_fallbacks(rows: &[Host]) -> Result<Option<String>, Failure> {
+    let node = OwnNode::find()?;
+    let present = Additions::read(&node.path)?;
+    let rest = present.without_unused_fallbacks(rows);
+    if rest == present {
+        return Ok(None);
+    }
+    let (_, left_to_user) = Executor::new(&node, &present, &rest)
         .follow_records()
         .await?;
     Ok(left_to_user)
