@@ -576,7 +576,7 @@ fn openwrt_reads_the_reservations_unless_it_has_another_hostsfile() {
         "grep -x /etc/mine /run/dhcphostsfile; : >/run/dhcphostsfile; /etc/init.d/dnsmasq restart; {APPLY}
         grep -x dhcp-hostsfile=/etc/router-hosts-reservations /var/etc/dnsmasq.conf.cfg01411c"
     ));
-    machine.until(IS_RESERVED);
+    machine.run(IS_RESERVED);
     machine.until("router-hosts host get tv.lan -f table | grep 'attic: written'");
     machine.run(&format!(
         "{UNDO}; test ! -s /run/dhcphostsfile -a ! -e /etc/router-hosts-reservations"

@@ -70,7 +70,7 @@ fn a_pi_hole_that_serves_dhcp_gets_the_line_for_reservations() {
         "! {has_line} || exit 1
         echo dhcp-range=192.168.1.50,192.168.1.99 >>/etc/pihole/dnsmasq.conf; {RESERVE}; {APPLY}; {has_line}"
     ));
-    machine.until(IS_RESERVED);
+    machine.run(IS_RESERVED);
     machine.run(&format!(
         "{UNDO}; test ! -e /etc/router-hosts-reservations; ! {has_line}"
     ));

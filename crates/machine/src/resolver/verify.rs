@@ -98,6 +98,25 @@ pub(super) async fn port_answer(plan: &Plan, has_rewrites: bool) -> Result<Strin
     }
 }
 
+/// Waits until a node that has just started has its file of reservations: a device that asks earlier leases another address.
+/// The node then reloads the resolver at once. Returns a further sentence if the file stays missing.
+pub(super) async fn missing_reservations(config: &Path) -> Result<Option<&'static str>, Failure> {
+    let Some(directory) = load(config)?.reservations else {
+        return Ok(None);
+    };
+    let file = publish::reservation_file::path(&directory);
+    let deadline = Instant::now() + ANSWER_TIME;
+    while !file.exists() {
+        if Instant::now() >= deadline {
+            return Ok(Some(
+                " The node has not written the reservations yet: see `router-hosts status`.",
+            ));
+        }
+        sleep(QUERY_PAUSE).await;
+    }
+    Ok(None)
+}
+
 /// Asks for one name of the file.
 async fn ask_for_host(hosts: &Path, plan: &Plan) -> Result<Result<String, String>, Failure> {
     let reserved = plan.resolver.kind.adapter().reserved_names(&plan.resolver);
