@@ -26,7 +26,9 @@ impl Home {
         let nas = format!("/run/shared/{}", dir.path().file_name().unwrap().display());
         let [first, second] = [11, 12].map(|number| new_box(&switch, number));
         first.run(&format!(
-            "router-hosts init --connect --site berlin
+            "(echo domain=lan; echo expand-hosts) >>/etc/dnsmasq.conf; systemctl restart dnsmasq
+            router-hosts init --connect --site berlin
+            router-hosts host add xbox 10.0.0.7
             router-hosts host add nas.lan 10.0.0.5 --site berlin
             router-hosts record add '*.apps.lan' A 10.0.0.6
             router-hosts vip add {ADDRESS} --router-id 7 --no-upstream-check
@@ -54,10 +56,14 @@ impl Home {
         }
     }
 
-    /// Waits until a device that knows only the address gets a host of the site and a wildcard.
+    /// Waits until a device that knows only the address gets a host of the site, a wildcard and a completed name.
     #[track_caller]
     fn until_device_has_names(&self) {
-        for (name, ip) in [("nas.lan", "10.0.0.5"), ("a.apps.lan", "10.0.0.6")] {
+        for (name, ip) in [
+            ("nas.lan", "10.0.0.5"),
+            ("a.apps.lan", "10.0.0.6"),
+            ("xbox.lan", "10.0.0.7"),
+        ] {
             let dig = format!("dig +short +time=1 +tries=1 @{ADDRESS} {name}");
             self.device.until(&format!("[ \"$({dig})\" = {ip} ]"));
         }

@@ -7,6 +7,7 @@
 //! The hash detects damage. Only the encrypted authority proves that a backup is genuine: it is bound to the
 //! [state hash](Checked::state_hash).
 
+use std::collections::BTreeMap;
 use std::fmt;
 use std::io::{self, Read, Seek, SeekFrom};
 use std::ops::Range;
@@ -46,6 +47,12 @@ pub struct Trailer {
     pub members: Vec<String>,
     /// The authority's key and certificate, encrypted with the recovery key.
     pub authority: Option<String>,
+    /// The domain rules of each machine's resolver, by node id: options of dnsmasq, separated by spaces (ADR 82).
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub domain_rules: BTreeMap<u64, String>,
+    /// The authority once more, bound to the state hash and these rules. Earlier versions must be able to open the first copy.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub domain_rules_seal: Option<String>,
 }
 
 impl Trailer {
@@ -255,7 +262,7 @@ impl fmt::Display for FileName {
 /// The largest Raft snapshot, 4 GiB, with room for the other parts.
 pub const BACKUP_BYTES_MAX: u64 = (4 << 30) + (1 << 20);
 
-/// A trailer has about 2 KB, most of it the authority.
+/// A trailer has about 2 KB for each copy of the authority, and up to 48 KB of domain rules.
 const TRAILER_BYTES_MAX: u32 = 64 * 1024;
 
 const PIECE_BYTES: usize = 64 * 1024;

@@ -23,6 +23,7 @@ use tokio::time::{Instant, timeout_at};
 mod announced;
 mod backup;
 pub mod destinations;
+pub mod domain_rules;
 pub mod failover;
 mod held_work;
 pub mod hooks;
@@ -128,7 +129,7 @@ impl StatusCollector {
             cluster_id: self.handles.cluster.to_string(),
             verdict: verdict.into(),
             explanation,
-            machines: survey.machines,
+            machines: self.with_domain_rules(survey.machines),
             routers: survey.routers,
             announced_dns: survey.announced_dns,
             nodes: survey.nodes,

@@ -24,6 +24,7 @@ pub fn machine_to_wire(machine: &Machine) -> wire::Machine {
         upstream_servers: machine.upstream.iter().map(ToString::to_string).collect(),
         vacant: false,
         replaced_by: 0,
+        domain_rules: String::new(),
     }
 }
 

@@ -8,7 +8,7 @@ use hosts::backup::{FileName, Trailer, check};
 use identity::issue::Authority;
 use identity::recovery_key::RecoveryKey;
 use identity::uri_name::ClusterId;
-use membership::recovery::backup::{BackupFault, open};
+use membership::recovery::backup::{BackupFault, open, write};
 use serde_json::Value;
 
 use crate::support::backup::{LIMIT, create, joined, one_node, parts, verify};
@@ -29,6 +29,54 @@ fn with_format(snapshot: &[u8], format: u8) -> Vec<u8> {
     });
     changed[12..16].copy_from_slice(&(!crc).to_le_bytes());
     changed
+}
+
+#[test]
+fn the_recovery_key_proves_the_domain_rules() {
+    let _permit = ClusterPermit::take();
+    let home = directory();
+    let machine = one_node(&home);
+    let path = home.path().join("a.backup");
+    create(&machine.client(), &path, &[]).json();
+    let key =
+        RecoveryKey::find(machine.client().run(&["backup", "key"]).stdout.as_bytes()).unwrap();
+    let backup = open(&path, Some(&key), None).unwrap();
+
+    let mut bytes = Vec::new();
+    let rules = [(1, "domain=lan".to_owned())].into();
+    write(
+        backup.cluster,
+        &backup.state,
+        rules,
+        backup.authority.as_ref(),
+        backup.trailer.created_at(),
+        &mut |piece| {
+            bytes.extend_from_slice(piece);
+            Ok(())
+        },
+    )
+    .unwrap();
+    fs::write(&path, &bytes).unwrap();
+    assert_eq!(
+        open(&path, Some(&key), None).unwrap().trailer.domain_rules[&1],
+        "domain=lan"
+    );
+
+    let (snapshot, mut trailer) = parts(&bytes);
+    trailer.domain_rules.insert(1, "domain=home".to_owned());
+    for seal in [
+        trailer.domain_rules_seal.clone(),
+        trailer.authority.clone(),
+        None,
+    ] {
+        trailer.domain_rules_seal = seal;
+        fs::write(&path, joined(&snapshot, &trailer)).unwrap();
+        let altered = open(&path, Some(&key), None).unwrap_err();
+        assert!(
+            matches!(altered.fault, BackupFault::WrongKey),
+            "{altered:?}"
+        );
+    }
 }
 
 #[test]

@@ -75,7 +75,7 @@ async fn restore_on(
     let (backup_revision, clients_kept) = (backup.trailer.revision, backup.authority.is_some());
     let remembered = Remembered::in_backup(&backup.state.projection);
     let mut sites = hosts_by_site(&backup.state.projection);
-    let lost_settings = resolver_settings::warnings(&backup.state.projection);
+    let lost_settings = resolver_settings::warnings(&backup);
     let restore = Restore::plan(new, backup, &SystemClock).map_err(refused)?;
     let environment = Environment::real();
     let answering = restore.answering(&*environment.network).await;

@@ -11,6 +11,7 @@ use identity::uri_name::ClusterId;
 use raft_store::record::DecodeError;
 use raft_store::snapshot::{SnapshotError, load_embedded, write_embedded};
 use raft_store::{Applied, MemoryLimit};
+use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
@@ -100,6 +101,12 @@ fn load(
         (None, _) => None,
         (Some(_), None) => return Err(BackupFault::NoAuthority),
         (Some(key), Some(sealed)) => {
+            if !trailer.domain_rules.is_empty() {
+                let rules_seal = trailer.domain_rules_seal.as_deref().unwrap_or_default();
+                let bound = bound_rules(&checked.state_hash, &trailer.domain_rules);
+                key.open(rules_seal, &bound, cluster)
+                    .ok_or(BackupFault::WrongKey)?;
+            }
             let opened = key.open(sealed, &checked.state_hash, cluster);
             Some(opened.ok_or(BackupFault::WrongKey)?)
         }
@@ -109,6 +116,8 @@ fn load(
     let expected = Trailer {
         version: trailer.version.clone(),
         authority: trailer.authority.clone(),
+        domain_rules: trailer.domain_rules.clone(),
+        domain_rules_seal: trailer.domain_rules_seal.clone(),
         ..summary(cluster, &state, trailer.created_at())
     };
     if trailer != expected {
@@ -142,6 +151,7 @@ fn fault_of(error: SnapshotError) -> BackupFault {
 pub fn write(
     cluster: ClusterId,
     state: &Applied,
+    domain_rules: BTreeMap<u64, String>,
     authority: Option<&Authority>,
     now: Timestamp,
     take: &mut (dyn FnMut(&[u8]) -> io::Result<()> + Send + Sync),
@@ -153,14 +163,33 @@ pub fn write(
         take(bytes)
     })?;
     let sealed = authority.map(|authority| seal(authority, &encoder.state_hash()));
+    let mut domain_rules_seal = None;
+    if let Some(authority) = authority
+        && !domain_rules.is_empty()
+    {
+        let bound = bound_rules(&encoder.state_hash(), &domain_rules);
+        domain_rules_seal = Some(seal(authority, &bound)?);
+    }
     let trailer = Trailer {
         authority: sealed.transpose()?,
+        domain_rules,
+        domain_rules_seal,
         ..summary(cluster, state, now)
     };
     take(&encoder.end(&trailer))
 }
 
-/// The trailer for `state`, without the authority.
+/// The bytes that the seal of the domain rules authenticates. A forged rule could send the queries for any domain elsewhere.
+fn bound_rules(state_hash: &[u8], rules: &BTreeMap<u64, String>) -> Vec<u8> {
+    let mut bytes = state_hash.to_vec();
+    for (node, text) in rules {
+        bytes.extend(node.to_le_bytes());
+        bytes.extend(hosts::sha256(text));
+    }
+    bytes
+}
+
+/// The trailer for `state`, without the authority and the domain rules.
 fn summary(cluster: ClusterId, state: &Applied, now: Timestamp) -> Trailer {
     let hosts: &Projection = &state.projection;
     let accounts = hosts
@@ -182,6 +211,6 @@ fn summary(cluster: ClusterId, state: &Applied, now: Timestamp) -> Trailer {
         changes: hosts.history_len() as u64,
         accounts: accounts.count() as u64,
         members: nodes.map(|(_, member)| member.name.clone()).collect(),
-        authority: None,
+        ..Trailer::default()
     }
 }

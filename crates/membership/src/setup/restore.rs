@@ -17,8 +17,9 @@ use identity::issue::{Authority, OwnKey, Subject, write_private};
 use identity::pem_files::to_pem;
 use identity::tls::join::{join_client, node_of_cluster};
 use identity::uri_name::{ClusterId, Peer};
+use monitoring::cluster_status::domain_rules::restored_gossip;
 use node_config::config::{self, Config, InitialMember, MemberFile, Stage, member_tls};
-use node_config::data_dir::{FORMED, FORMER, MEMBER, PKI, RESTORING, VOTE_FOLDER};
+use node_config::data_dir::{FORMED, FORMER, GOSSIP, MEMBER, PKI, RESTORING, VOTE_FOLDER};
 use proto::concurrent::join_all;
 use raft_store::Identity;
 use raft_store::disk::{Disk as _, RealDisk};
@@ -36,6 +37,8 @@ pub struct Restore {
     key: OwnKey,
     certificate: String,
     administrator: Subject,
+    /// The gossip file, with the domain rules of the lost machines.
+    gossip: String,
     /// The time for certificates.
     now: Timestamp,
 }
@@ -107,6 +110,7 @@ impl Restore {
             key,
             certificate,
             administrator,
+            gossip: restored_gossip(&backup.trailer.domain_rules),
             now,
         })
     }
@@ -176,6 +180,9 @@ impl Restore {
         write_private(&member_tls(data_dir).key, &self.key.pem())?;
         AuthorityKeys::new(data_dir, renewal.cluster).write(&authority)?;
         new.certify(&self.certificate, &founded.authorities)?;
+        if !self.gossip.is_empty() {
+            write_private(&data_dir.join(GOSSIP), &self.gossip)?;
+        }
         let written = renewal.write(&raft_store::Environment::real(), data_dir, None);
         written.map_err(|cause| SetupError::Restore(cause.into()))?;
         Ok((new, founded))
@@ -222,7 +229,7 @@ pub(super) fn discard_interrupted(data_dir: &Path) -> Result<(), SetupError> {
     if !marker.join(MEMBER).exists() || Identity::is_in_use(&RealDisk, data_dir)? {
         return Ok(());
     }
-    for name in ["raft", PKI, VOTE_FOLDER, FORMED, FORMER, RESTORING] {
+    for name in ["raft", PKI, VOTE_FOLDER, FORMED, FORMER, GOSSIP, RESTORING] {
         let path = data_dir.join(name);
         let removed = match path.is_dir() {
             true => fs::remove_dir_all(&path),

@@ -20,6 +20,9 @@ pub struct Machine {
     pub addresses: Vec<MachineAddress>,
     /// The last upstream servers of its dnsmasq that were outside the cluster.
     pub upstream_servers: Vec<String>,
+    /// The last domain rules of its resolver, as options of dnsmasq.
+    #[serde(skip)]
+    pub domain_rules: Vec<String>,
     /// Whether its node is no member any more.
     pub vacant: bool,
     /// The id of the node that has joined to replace it.
@@ -57,6 +60,11 @@ impl From<pb::Machine> for Machine {
             checks_resolver: message.checks_resolver,
             addresses: addresses.collect(),
             upstream_servers: message.upstream_servers,
+            domain_rules: message
+                .domain_rules
+                .split_whitespace()
+                .map(str::to_owned)
+                .collect(),
             vacant: message.vacant,
             replaced_by: Some(message.replaced_by).filter(|id| *id != 0),
         }

@@ -273,6 +273,10 @@ impl Download {
             // After a restore, an equal revision may have another content.
             if let Ok((checked, bytes)) = check(&path_of(old))
                 && checked.trailer.digest == first.digest
+                && first
+                    .domain_rules
+                    .iter()
+                    .all(|(node, rules)| checked.trailer.domain_rules.get(node) == Some(rules))
                 && (checked.trailer.has_authority_key() || !first.has_authority_key)
             {
                 return Ok((old, Plan::Exists(path_of(old), checked.trailer, bytes)));

@@ -7,6 +7,7 @@ use dns::domain_rules::{DomainRules, Route};
 use node_config::config::Config;
 use node_config::image::system_directory;
 use proto::cluster::NodeStatus;
+use reports::status::Machine as Row;
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
@@ -15,6 +16,8 @@ use tokio::time::{Instant, sleep};
 pub(crate) struct Site {
     /// The other resolvers whose nodes answer, in the order of the node ids.
     pub(crate) peers: Vec<Peer>,
+    /// If the site has no other resolver: the names and rules of its lost ones, this node's predecessor first.
+    pub(crate) lost: Vec<Peer>,
     /// The addresses of all machines of the cluster, and their virtual ones.
     pub(crate) members: Vec<IpAddr>,
     /// Why the settings of the first resolver are unknown. Empty `peers` then prove nothing.
@@ -57,9 +60,19 @@ impl Site {
                 }
             };
             let name = config.site.as_ref().map(|site| site.as_str());
-            let mut site = Self::of(config.id, name, status.judgement().machines);
+            let mut machines = status.judgement().machines;
+            // The lost machine that this one replaces can still be a member.
+            let replaced = status
+                .machines
+                .iter()
+                .find(|row| row.replaced_by == Some(config.id));
+            machines.retain(|machine| {
+                machine.node.reachable || replaced.is_none_or(|row| row.node != machine.node.id)
+            });
+            let mut site = Self::of(config.id, name, machines);
             if site.peers.iter().all(|peer| !peer.is_unread) || Instant::now() >= deadline {
                 site.members = cluster::addresses(config, Some(&status));
+                site.recall(config.id, &config.name, name, &status.machines);
                 return site;
             }
             sleep(PAUSE).await;
@@ -95,10 +108,42 @@ impl Site {
         site
     }
 
+    /// Finds the lost resolvers of the site among the `rows` of machines.
+    fn recall(&mut self, own_id: u64, own_name: &str, site: Option<&str>, rows: &[Row]) {
+        if !self.peers.is_empty() || self.unknown.is_some() {
+            return;
+        }
+        let mut rows = Vec::from_iter(rows.iter().filter(|row| {
+            let is_lost = row.vacant || row.replaced_by == Some(own_id);
+            is_lost
+                && row.checks_resolver
+                && row.site.as_deref() == site
+                && !row.domain_rules.is_empty()
+        }));
+        hosts::sort::by_key(&mut rows, |row| {
+            (
+                row.replaced_by != Some(own_id),
+                row.name != own_name,
+                row.node,
+            )
+        });
+        for row in rows {
+            self.lost.push(Peer {
+                name: format!("the old machine {}", row.name),
+                rules: DomainRules::parse(&row.domain_rules),
+                ..Peer::default()
+            });
+        }
+    }
+
+    /// The resolver whose rules a new one takes.
+    pub(crate) fn first(&self) -> Option<&Peer> {
+        self.peers.first().or(self.lost.first())
+    }
+
     /// The rules of the first resolver, without those that would make this one depend on a member.
     pub(crate) fn rules(&self) -> DomainRules {
         let mut rules = self
-            .peers
             .first()
             .map(|first| first.rules.clone())
             .unwrap_or_default();
@@ -108,7 +153,11 @@ impl Site {
 
     /// The `domain` values of the first resolver that completes short names.
     pub(crate) fn short_name_domains(&self) -> Option<&[String]> {
-        let completing = self.peers.iter().find(|peer| peer.rules.completes)?;
+        let completing = self
+            .peers
+            .iter()
+            .chain(&self.lost)
+            .find(|peer| peer.rules.completes)?;
         Some(&completing.rules.domains)
     }
 
@@ -164,6 +213,45 @@ mod tests {
     use super::*;
     use diagnosis::dns::{Reports, judge};
     use proto::cluster::StatusResponse;
+
+    #[test]
+    fn the_only_resolver_of_a_site_takes_the_rules_of_its_predecessor() {
+        let row = |node, name: &str| Row {
+            node,
+            name: name.into(),
+            checks_resolver: true,
+            vacant: true,
+            domain_rules: vec![format!("domain={name}")],
+            ..Row::default()
+        };
+        let rows = [
+            Row {
+                site: Some("oslo".into()),
+                ..row(1, "far")
+            },
+            Row {
+                vacant: false,
+                ..row(2, "member")
+            },
+            row(3, "cellar"),
+            row(4, "attic"),
+            Row {
+                replaced_by: Some(9),
+                vacant: false,
+                ..row(5, "shed")
+            },
+        ];
+        for (count, expected) in [(2, ""), (3, "cellar"), (4, "attic"), (5, "shed")] {
+            let mut site = Site::default();
+            site.recall(9, "attic", None, &rows[..count]);
+            assert_eq!(site.rules().domains.concat(), expected);
+        }
+
+        let mut site = Site::default();
+        site.peers.push(Peer::default());
+        site.recall(9, "attic", None, &rows);
+        assert!(site.lost.is_empty());
+    }
 
     #[test]
     fn the_settings_of_a_silent_or_starting_node_are_unknown() {

@@ -174,10 +174,40 @@ _ => {}
         (local, forwarded.into_keys().collect())
     }
 
+    /// Names the rules of a lost resolver that this one has not taken, because the user cannot look them up any more.
+    pub(super) fn note_lost_rules(&mut self) {
+        let facts = self.facts;
+        let Some(lost) = facts.remote.site.lost.first() else {
+            return;
+        };
+        let mut rules = facts.remote.site.rules();
+        if facts.resolver.kind == Kind::Unbound {
+            // It always completes short names, and takes all forwarded domains or none.
+            if self.plan.takes_site_settings {
+                return;
+            }
+            rules.domains.clear();
+            rules.completes = false;
+        }
+        // Other steps choose the local domains.
+        rules.routes.retain(|(_, route)| *route != Route::Local);
+        let own = DomainRules::of(&self.settings).lines();
+        let mut missing = rules.lines();
+        missing.retain(|line| !own.contains(line));
+        if facts.is_first_connection() && !missing.is_empty() {
+            self.note(format!(
+                "{} keeps its own settings. If devices need these rules of {}, add them: {}",
+                facts.resolver.kind,
+                lost.name,
+                missing.join(" ")
+            ));
+        }
+    }
+
     /// One sentence on what the resolver takes unasked, and what it does not take.
     fn note_taken(&mut self, takes_rules: bool) {
         let facts = self.facts;
-        let first = facts.remote.site.peers.first();
+        let first = facts.remote.site.first();
         let servers = Vec::from_iter(
             facts
                 .remote
@@ -201,7 +231,7 @@ _ => {}
         }
         self.plan.takes_site_settings = true;
         let mut note = format!("{} {}.", facts.resolver.kind, taken.join(", and "));
-        if first.is_some() {
+        if !facts.remote.site.peers.is_empty() {
             note += " Ad blocking and encryption are not copied.";
         }
         self.note(note);

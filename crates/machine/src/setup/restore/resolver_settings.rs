@@ -1,13 +1,18 @@
-//! Tells what a restored cluster loses with the settings of its resolvers, which no backup has (ADR 82).
+//! Tells which settings of the resolvers a backup lacks (ADR 82). Before version 0.8, it has no domain rules either.
 
 use crate::resolver::find::Resolver;
 use dns::ShortNames;
 use dns::local_domain::is_private;
-use hosts::{FormatLevel, HostFields, Hostname, Projection, counted};
+use hosts::{FormatLevel, HostFields, Hostname, counted};
+use membership::recovery::backup::Backup;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The warnings for a restore of `state` on this machine.
-pub(super) fn warnings(state: &Projection) -> Vec<String> {
+/// The warnings for a restore of `backup` on this machine.
+pub(super) fn warnings(backup: &Backup) -> Vec<String> {
+    if !backup.trailer.domain_rules.is_empty() {
+        return vec![NO_BLOCKING.to_owned()];
+    }
+    let state = &backup.state.projection;
     let had_resolver = state.machines().iter().any(|row| row.checks_resolver);
     let level = state.position().level;
     let has_rows = level.is_some_and(|level| level.format >= FormatLevel::MACHINES);
@@ -82,7 +87,9 @@ fn likely_domain<'a>(names: &BTreeSet<&'a str>) -> &'a str {
         .map_or("lan", |(domain, _)| domain)
 }
 
-const NO_SETTINGS: &str = "a backup lacks the resolvers' domain rules, ad blocking, encryption and unmigrated entries: \
+const NO_BLOCKING: &str = "a backup lacks ad blocking, encryption and unmigrated entries: if the old resolvers had any, set them again";
+
+const NO_SETTINGS: &str = "this backup lacks the resolvers' domain rules, ad blocking, encryption and unmigrated entries: \
     if the old resolvers had any that this one lacks, set them again";
 
 #[cfg(test)]

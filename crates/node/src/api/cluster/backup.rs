@@ -61,16 +61,25 @@ impl ClusterApi {
         };
         let (cluster, now) = (self.enrolment.own.cluster, self.hosts.clock.now());
         let revision = view.projection.revision();
+        let domain_rules = self.cluster.domain_rules_for_backup(&view.projection);
         let first = BackupResponse {
             file_name: FileName::new(cluster.as_u128(), revision.get(), now).to_string(),
             digest: view.projection.digest().to_string(),
             has_authority_key: authority.is_some(),
+            domain_rules: domain_rules.clone().into_iter().collect(),
             chunk: Bytes::new(),
         };
         tracing::info!(by = %call.by, %revision, "a backup is requested");
         let chunks = from_thread(limits::BACKUP_STALL, move |take| {
             let _turn = turn;
-            backup::write(cluster, &view, authority.as_deref(), now, take)
+            backup::write(
+                cluster,
+                &view,
+                domain_rules,
+                authority.as_deref(),
+                now,
+                take,
+            )
         })?;
         let answers = stream::iter([Ok(first)]).chain(chunks).boxed();
         Ok(self.hosts.respond_at(answers, revision))

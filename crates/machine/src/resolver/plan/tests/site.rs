@@ -110,3 +110,30 @@ fn a_new_resolver_leaves_the_settings_of_an_unknown_site_to_the_next_run() {
         }
     }
 }
+
+#[test]
+fn the_rules_of_a_lost_resolver_are_taken_or_named() {
+    let rules = [
+        "domain=lan",
+        "expand-hosts",
+        "server=/fritz.box/192.168.1.2",
+    ]
+    .map(str::to_owned);
+    let wanted = Connect {
+        follows_site: true,
+        ..Connect::default()
+    };
+    for (settings, is_taken) in [("", true), ("domain=home", false)] {
+        let home = Home::new();
+        let mut facts = home.native(Kind::Dnsmasq, settings);
+        facts.remote.site.lost.push(Peer {
+            rules: DomainRules::parse(&rules),
+            ..Peer::default()
+        });
+        let plan = Plan::new(&facts, &wanted, &[]).unwrap();
+        for rule in &rules {
+            assert_eq!(added(&plan).join(" ").contains(rule), is_taken, "{rule}");
+            assert_eq!(plan.notes.concat().contains(rule), !is_taken, "{rule}");
+        }
+    }
+}
