@@ -732,7 +732,7 @@ fn each_end_of_a_fallback_is_reported_once() {
         (below_other, "", Some(true)),
     ] {
         let settings = dnsmasq::Settings::of_file_at("/etc/dnsmasq.conf".as_ref(), lines);
-        let found = super::address_lines::ignored_lines(&settings, &projection(9, rows));
+        let found = address_lines::ignored_lines(&settings, &projection(9, rows));
         let remedies = found.iter().map(|difference| difference.connect_helps);
         assert!(
             remedies.eq(connect_helps),
