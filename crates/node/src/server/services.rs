@@ -220,6 +220,23 @@ mod tests {
     }
 
     #[test]
+    fn a_line_that_is_cut_anywhere_counts_only_with_its_whole_local_port() {
+        for address in ["0101A8C0", "000080FE000000000000000001000000"] {
+            let start = format!(" 7: {address}:0035");
+            let line = format!("{start} {address}:0035 07");
+            for length in 0..=line.len() {
+                let (cut, _) = line.split_at(length);
+                assert_eq!(is_resolver_socket(cut), length >= start.len(), "{cut}");
+                assert_eq!(
+                    is_resolver_socket(&format!("{cut}€")),
+                    length > start.len(),
+                    "{cut}€"
+                );
+            }
+        }
+    }
+
+    #[test]
     fn the_stub_of_systemd_resolved_is_no_resolver() {
         let line = |ip, port: u16| format!(" 7: {:08X}:{port:04X} 0:0035", u32::from_ne_bytes(ip));
         assert!(is_resolver_socket(&line([0, 0, 0, 0], 53)));

@@ -1,11 +1,14 @@
-//! pihole.toml: an edited list is read back, and the other lists stay.
+//! pihole.toml: an edited list is read back, and the other lists stay. The same bytes are also read as Pi-hole's environment.
 
-use pihole::{CNAME_RECORDS, DHCP_HOSTS, DNSMASQ_LINES, Document, HOSTS, RateLimit, rows};
+use pihole::{
+    CNAME_RECORDS, DHCP_HOSTS, DNSMASQ_LINES, Document, HOSTS, RateLimit, Variables, rows,
+};
 use std::collections::BTreeSet;
 
 /// Gives each list the first lines of the text as its items.
 pub(crate) fn run(bytes: &[u8]) {
     let text = String::from_utf8_lossy(bytes);
+    read_as_environment(&text);
     respell(&Vec::from_iter(text.lines().take(100).map(str::to_owned)));
     let Ok(before) = Document::parse(&text) else {
         return;
@@ -31,6 +34,13 @@ pub(crate) fn run(bytes: &[u8]) {
         }
         assert_eq!(RateLimit::of(&edited), RateLimit::of(&text));
     }
+}
+
+/// A variable counts after any others, and never as a part of a value.
+fn read_as_environment(text: &str) {
+    assert!(Variables::parse(&format!("{text}\0FTLCONF_dns_hosts=")).fix(HOSTS));
+    let value = text.replace('\0', "");
+    assert!(!Variables::parse(&format!("OTHER={value}FTLCONF_dns_hosts=")).fix(HOSTS));
 }
 
 /// Keeps every second pair of these rows. The written list has exactly those, and no marker.

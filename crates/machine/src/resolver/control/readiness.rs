@@ -174,6 +174,7 @@ pub(super) const PAUSE: Duration = Duration::from_millis(100);
 #[cfg(test)]
 mod tests {
     use super::*;
+    use test_support::SeededRng;
 
     fn last_verdict(signs: &[(u64, Sign)]) -> Option<Start> {
         let mut watch = StartWatch::new(Duration::from_secs(60), Duration::from_secs(2));
@@ -191,6 +192,34 @@ mod tests {
         assert_eq!(last_verdict(&[(60, Closed)]), Some(Start::Failed));
         let crashing = [(1, Silent), (2, Closed), (3, Silent), (60, Closed)];
         assert_eq!(last_verdict(&crashing), Some(Start::Failed));
+    }
+
+    #[test]
+    fn a_random_table_gives_the_inodes_of_its_whole_lines_with_the_local_port() {
+        for seed in 0..500 {
+            let mut rng = SeededRng::from(seed);
+            let mut table = String::new();
+            let mut expected = BTreeSet::new();
+            for _ in 0..rng.below(12) {
+                let address = format!("{:08X}", rng.draw() >> 32).repeat(rng.pick(&[1, 4]));
+                let port = rng.pick(&[53, 0x53, 0x135, 0x3500]);
+                let mut line =
+                    format!(" 7: {address}:{port:04X} {address}:0035 07 0:0 00:0 0 101 0 ");
+                if rng.percent(30) {
+                    line.truncate(rng.below(line.len() + 1));
+                    line += rng.pick(&["", "€", "\0", "-1", "99999999999999999999"]);
+                } else {
+                    let inode = rng.draw();
+                    line += &format!("{inode} 2");
+                    if port == 53 {
+                        expected.insert(inode);
+                    }
+                }
+                table += &line;
+                table.push('\n');
+            }
+            assert_eq!(sockets_at(&table, 53), expected, "seed {seed}");
+        }
     }
 
     #[test]

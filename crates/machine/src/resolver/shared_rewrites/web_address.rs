@@ -171,6 +171,7 @@ const USUAL_PORTS: [u16; 2] = [80, 3000];
 #[cfg(test)]
 mod tests {
     use super::*;
+    use test_support::SeededRng;
 
     #[test]
     #[cfg(target_os = "linux")]
@@ -182,6 +183,79 @@ mod tests {
             .find(|(address, _)| *address == listener.local_addr().unwrap())
             .unwrap();
         assert!(open_files(Process::own()).contains(&format!("socket:[{inode}]")));
+    }
+
+    /// An address, and its text in a table of sockets.
+    fn random_address(rng: &mut SeededRng) -> (SocketAddr, String) {
+        let bytes: [u8; 16] = std::array::from_fn(|_| u8::try_from(rng.below(256)).unwrap());
+        let (words, _) = bytes.as_chunks::<4>();
+        let (ip, count) = rng.pick(&[(IpAddr::from(words[0]), 1), (IpAddr::from(bytes), 4)]);
+        let port = u16::try_from(rng.below(1 << 16)).unwrap();
+        let digits = words
+            .iter()
+            .take(count)
+            .map(|word| format!("{:08X}", u32::from_ne_bytes(*word)));
+        (
+            (ip, port).into(),
+            format!("{}:{port:04X}", String::from_iter(digits)),
+        )
+    }
+
+    /// The ASCII `text` with other characters in place of a random part.
+    fn damaged(text: &str, rng: &mut SeededRng) -> String {
+        let start = rng.below(text.len());
+        let end = text.len().min(start + rng.below(12));
+        let mut text = text.to_owned();
+        text.replace_range(
+            start..end,
+            rng.pick(&["", " ", ":", "\0", "\n", "€", "FFFFFFFF"]),
+        );
+        text
+    }
+
+    #[test]
+    fn any_socket_is_read_back_also_after_a_damaged_line() {
+        for seed in 0..2000 {
+            let mut rng = SeededRng::from(seed);
+            let (address, local) = random_address(&mut rng);
+            let inode = rng.draw().to_string();
+            let line = format!(" 7: {local} 00000000:0000 0A 0:0 00:0 0 101 0 {inode} 2");
+            assert_eq!(sockets(&line, UDP_UNCONNECTED), [], "seed {seed}");
+
+            let table = format!("{}\n{line}", damaged(&line, &mut rng));
+            assert_eq!(
+                sockets(&table, TCP_LISTENS).pop(),
+                Some((address, inode)),
+                "seed {seed}"
+            );
+        }
+    }
+
+    #[test]
+    fn the_flags_of_a_proxy_are_read_in_any_order_and_all_are_needed() {
+        for seed in 0..2000 {
+            let mut rng = SeededRng::from(seed);
+            let (outside, _) = random_address(&mut rng);
+            let (inside, _) = random_address(&mut rng);
+            let mut flags = [
+                "-proto\0tcp\0".to_owned(),
+                format!("-host-ip\0{}\0", outside.ip()),
+                format!("-host-port\0{}\0", outside.port()),
+                format!("-container-ip\0{}\0", inside.ip()),
+                format!("-container-port\0{}\0", inside.port()),
+            ];
+            for last in 1..flags.len() {
+                flags.swap(last, rng.below(last + 1));
+            }
+            assert_eq!(
+                forwarded(&flags.concat()),
+                Some((outside, inside)),
+                "seed {seed}"
+            );
+
+            let incomplete = damaged(&flags[1..].concat(), &mut rng);
+            assert_eq!(forwarded(&incomplete), None, "seed {seed}");
+        }
     }
 
     #[test]
