@@ -198,39 +198,28 @@ fn a_macvlan_container_gets_hosts_and_is_not_called_right() {
     }
 }
 
+/// Starts a resolver as the only container.
+fn replace_container(switch: &Switch, host: &Host, options: &str, command: &str) {
+    host.in_project(&format!(
+        "docker ps -aq | xargs -r docker rm -f; docker run -d -p 53:53 -p 53:53/udp {options} busybox {command} -k -8 -"
+    ));
+    answers(switch, &host.address, "example.com", "198.18.0.1");
+}
+
 #[test]
-fn dnsmasq_and_a_forwarder_are_connected_and_checked() {
+fn the_container_of_a_unit_is_never_restarted() {
     let switch = lan();
     let host = Host::boot(&switch, 11, "attic");
     host.run(INIT);
-    let start = |options: &str, command: &str| {
-        host.in_project(&format!(
-            "docker ps -aq | xargs -r docker rm -f; docker run -d -p 53:53 -p 53:53/udp {options} busybox {command} -k -8 -"
-        ));
-        answers(&switch, &host.address, "example.com", "198.18.0.1");
-    };
     host.write("dnsmasq.d/own.conf", OWN_LINE);
-    start(
-        "-v $PWD/dnsmasq.d/own.conf:/etc/dnsmasq.d/own.conf",
-        "dnsmasq",
-    );
-    host.fails(
-        APPLY,
-        &["mount a directory such as `./dnsmasq.d:/etc/dnsmasq.d`"],
-    );
-    start("-v $PWD/dnsmasq.d:/etc/dnsmasq.d:ro", "dnsmasq");
-    assert!(
-        host.run(APPLY)
-            .contains("Restarted the container and router-hosts.")
-    );
-    has_names(&switch, &host);
-    follows_changes(&switch, from_ref(&host), "router-hosts", 1);
-    is_healthy(&host, "router-hosts");
-    host.run(UNDO);
-    assert_eq!(host.in_project("ls -A dnsmasq.d"), "own.conf\n");
 
     // As a unit of systemd runs it.
-    start("--rm -v $PWD/dnsmasq.d:/etc/dnsmasq.d:ro", "dnsmasq");
+    replace_container(
+        &switch,
+        &host,
+        "--rm -v $PWD/dnsmasq.d:/etc/dnsmasq.d:ro",
+        "dnsmasq",
+    );
     let started = "docker inspect -f '{{.State.StartedAt}}' $(docker ps -q)";
     let before = host.run(started);
     host.fails(APPLY, &["Restart the container"]);
@@ -260,7 +249,35 @@ fn dnsmasq_and_a_forwarder_are_connected_and_checked() {
         host.run("docker kill dns");
         host.until("rm /run/ended");
     }
+}
 
+#[test]
+fn dnsmasq_and_a_forwarder_are_connected_and_checked() {
+    let switch = lan();
+    let host = Host::boot(&switch, 11, "attic");
+    host.run(INIT);
+    let start = |options, command| replace_container(&switch, &host, options, command);
+    host.write("dnsmasq.d/own.conf", OWN_LINE);
+    start(
+        "-v $PWD/dnsmasq.d/own.conf:/etc/dnsmasq.d/own.conf",
+        "dnsmasq",
+    );
+    host.fails(
+        APPLY,
+        &["mount a directory such as `./dnsmasq.d:/etc/dnsmasq.d`"],
+    );
+    start("-v $PWD/dnsmasq.d:/etc/dnsmasq.d:ro", "dnsmasq");
+    assert!(
+        host.run(APPLY)
+            .contains("Restarted the container and router-hosts.")
+    );
+    has_names(&switch, &host);
+    follows_changes(&switch, from_ref(&host), "router-hosts", 1);
+    is_healthy(&host, "router-hosts");
+    host.run(UNDO);
+    assert_eq!(host.in_project("ls -A dnsmasq.d"), "own.conf\n");
+
+    host.run("docker rm -f $(docker ps -q)");
     migrates_with_one_restart_by_the_user(&switch, &host);
 
     start("", "AdGuardHome");

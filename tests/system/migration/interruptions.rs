@@ -33,11 +33,15 @@ fn is_hit(machine: &Machine, command: &str, fault: &str, step: usize, lasts: boo
         >= step
 }
 
-/// Devices keep their answers after the fault, and the next run completes or undoes the migration.
 fn survives_at_each_step(fault: &str, lasts: bool) {
+    survives_at_multiples_of(1, fault, lasts);
+}
+
+/// Devices keep their answers after the fault, and the next run completes or undoes the migration.
+fn survives_at_multiples_of(stride: usize, fault: &str, lasts: bool) {
     let machine = home();
     let before = machine.run(STATE);
-    let mut step = 1;
+    let mut step = stride;
     while is_hit(&machine, MIGRATE, fault, step, lasts) {
         assert_eq!(machine.run(ANSWERS), EXPECTED);
         // Ctrl-C rolls back by itself.
@@ -47,10 +51,15 @@ fn survives_at_each_step(fault: &str, lasts: bool) {
         }
         machine.run(UNDO);
         assert_as_before(&machine, &before);
-        step += 1;
+        step += stride;
     }
     assert!(step > 10, "only {step} steps");
     assert_migrated(&machine);
+}
+
+#[test]
+fn a_kill_at_every_third_step_loses_nothing() {
+    survives_at_multiples_of(3, "signal=KILL", false);
 }
 
 #[test]

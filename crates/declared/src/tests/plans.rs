@@ -144,6 +144,25 @@ fn replacing_an_unowned_host_with_an_undeclared_alias_is_a_conflict() {
 }
 
 #[test]
+fn migrated_names_of_a_declared_address_stay_until_they_are_declared_as_aliases() {
+    let mut cluster = Cluster::with(NAS);
+    cluster.add("nas A 10.0.0.7");
+    cluster.add("files.lan A 10.0.0.7");
+    assert_eq!(cluster.plan(NAS).steps, []);
+
+    let moved = "{owner: a, hosts: {nas.lan: 10.0.0.9}}";
+    let rows = cluster.rows();
+    let plan = cluster.plan(moved);
+    let left = plan.left_behind(&rows).into_iter();
+    let names = hosts::sort::set(left.map(|(host, _)| host.hostname.as_str()));
+    assert_eq!(names, ["files.lan", "nas"].into());
+
+    cluster.apply(moved);
+    let with_aliases = "{owner: a, hosts: {nas.lan: {ip: 10.0.0.9, aliases: [nas, files.lan]}}}";
+    assert_eq!(cluster.plan(with_aliases).count(Action::Delete), 2);
+}
+
+#[test]
 fn an_unowned_host_of_another_site_counts_as_deleted() {
     for address in ["10.0.0.1", "10.0.0.7"] {
         let mut cluster = Cluster::new();

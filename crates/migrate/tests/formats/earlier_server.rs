@@ -2,7 +2,7 @@
 
 use hosts::{ConflictMode, HostFields};
 use hosts_formats::{FileFormat, Invalid, parse};
-use migrate::entries::Syntax;
+use migrate::entries::{Syntax, restored};
 use migrate::{Content, Options};
 
 use crate::entries::{disabled, files, migrated, planned, rows};
@@ -82,6 +82,24 @@ fn each_file_gives_the_same_hosts_by_migration_and_import_and_no_line_stays() {
             assert_eq!(converted.hosts_file(), content.hosts_file());
         }
     }
+}
+
+#[test]
+fn a_migration_after_an_import_ends_the_zones_and_changes_no_host() {
+    let mut cluster = Vec::new();
+    let hosts = format!("{HEADER}10.0.0.7\tapp.lan www.lan\t# k8s:a/b [service]\n");
+    migrated(&[(Syntax::Hosts, &hosts)], &mut cluster);
+
+    let lines =
+        "local=/app.lan/\naddress=/app.lan/10.0.0.7\nlocal=/www.lan/\naddress=/www.lan/10.0.0.7\n";
+    let text = format!("{HEADER}# k8s:a/b [service]\n{lines}");
+    let plan = migrated(&[(Syntax::Dnsmasq, &text)], &mut cluster);
+    assert_eq!(plan.rows, []);
+    assert_eq!(plan.ended_zones.names(), ["app.lan", "www.lan"]);
+    assert_eq!(disabled(&plan), Vec::from_iter(lines.lines()));
+
+    let edit = &plan.edits[0];
+    assert_eq!(restored(Syntax::Dnsmasq, edit, &edit.after).unwrap(), text);
 }
 
 #[test]

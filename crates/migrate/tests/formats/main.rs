@@ -21,6 +21,7 @@ mod openwrt;
 mod pihole;
 mod recognition;
 mod reservations;
+mod resuming;
 mod samples;
 mod sheets;
 mod unbound;
