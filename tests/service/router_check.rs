@@ -144,7 +144,7 @@ async fn a_wait_just_after_a_restart_lasts_until_the_node_has_taken_its_router_o
 
     cluster.stop(1).await.unwrap();
     cluster.start(1);
-    cluster.leader().await;
+    cluster.until_ready(1).await;
     let reports = cluster.own_status(1).await.routers;
     assert!(reports.iter().all(|report| !report.looks_after));
 
