@@ -23,9 +23,13 @@ use tonic_prost::ProstCodec;
 use crate::channel::connect;
 use crate::load;
 use crate::ours::Latency;
+use crate::writing::Via;
 
 /// The most connections to one member.
 pub(crate) const CONNECTIONS: usize = 8;
+
+/// The number of keys that readers ask for.
+pub(crate) const READ_KEYS: usize = 1000;
 
 /// Prints the version of etcd.
 static VERSION: Once = Once::new();
@@ -81,9 +85,9 @@ struct Header {
 impl Etcd {
     /// Starts three members and waits until they have a leader. `None` if etcd is not installed.
     pub(crate) async fn start() -> Option<Self> {
-        let version = Command::new("etcd").arg("--version").output().ok()?;
-        let text = String::from_utf8_lossy(&version.stdout).into_owned();
-        VERSION.call_once(|| println!("\nCompared with {}.", text.lines().next().unwrap()));
+        if !is_installed() {
+            return None;
+        }
         let dir = tempfile::Builder::new()
             .prefix("cluster-bench-")
             .tempdir()
@@ -122,37 +126,26 @@ impl Etcd {
         })
     }
 
-    /// Measures writes of `writers` tasks, at the leader or at both followers. Key and value have about the size of a host.
-    pub(crate) async fn writes(
-        &self,
-        writers: usize,
-        via: &str,
-        connections: usize,
-        time: Duration,
-    ) -> Latency {
+    /// This number of `connections` to each member of `via`.
+    pub(crate) fn channels(&self, via: Via, connections: usize) -> Vec<Channel> {
         let members = match via {
-            "leader" => self.channels[2..].to_vec(),
-            _ => self.channels[..2].to_vec(),
+            Via::Leader => &self.channels[2..],
+            Via::Followers => &self.channels[..2],
         };
-        let members = Arc::new(members);
-        load::closed(writers, time, move |task, number| {
-            let channel = members[task % members.len()][task / members.len() % connections].clone();
-            async move {
-                let put = Put {
-                    key: format!("hosts/bench-{task}-{number}.test").into_bytes(),
-                    value: format!("198.18.{}.{}", task % 256, number % 256).into_bytes(),
-                };
-                call::<_, Answer>(channel, "/etcdserverpb.KV/Put", put)
-                    .await
-                    .unwrap();
-            }
-        })
-        .await
+        let chosen = members.iter().flat_map(|all| &all[..connections]);
+        chosen.cloned().collect()
     }
 
-    /// The ids of the processes; the leader is the last.
-    pub(crate) fn processes(&self) -> [String; 3] {
-        [0, 1, 2].map(|n| self.members[n].id().to_string())
+    /// Writes the keys for [`Self::reads`].
+    pub(crate) async fn fill(&self) {
+        for number in 0..READ_KEYS {
+            let leader = self.channels[2][0].clone();
+            put(leader, read_key(number), "198.18.0.1".to_owned()).await;
+        }
+    }
+
+    pub(crate) fn leader_process(&self) -> String {
+        self.members[2].id().to_string()
     }
 
     /// Kills the leader, and returns the milliseconds until a follower has acknowledged a write. A follower does not answer
@@ -184,7 +177,7 @@ impl Etcd {
             let channel = all[(task + number) % 3][task / 3 % connections].clone();
             async move {
                 let range = Range {
-                    key: format!("hosts/bench-0-{}.test", number % 1000).into_bytes(),
+                    key: read_key(number).into_bytes(),
                 };
                 call::<_, Answer>(channel, "/etcdserverpb.KV/Range", range)
                     .await
@@ -193,6 +186,30 @@ impl Etcd {
         })
         .await
     }
+}
+
+/// Whether etcd can be started. The first call prints its version.
+pub(crate) fn is_installed() -> bool {
+    let Ok(version) = Command::new("etcd").arg("--version").output() else {
+        return false;
+    };
+    let text = String::from_utf8_lossy(&version.stdout);
+    VERSION.call_once(|| println!("\nCompared with {}.", text.lines().next().unwrap()));
+    true
+}
+
+pub(crate) async fn put(channel: Channel, key: String, value: String) {
+    let put = Put {
+        key: key.into_bytes(),
+        value: value.into_bytes(),
+    };
+    call::<_, Answer>(channel, "/etcdserverpb.KV/Put", put)
+        .await
+        .unwrap();
+}
+
+fn read_key(number: usize) -> String {
+    format!("hosts/bench-{}.test", number % READ_KEYS)
 }
 
 fn member(n: usize, files: &std::path::Path, cluster: &str, client: u16, peer: u16) -> Process {

@@ -2,8 +2,8 @@
 //!
 //! `cargo bench -p router-hosts --bench cluster -- [SECTION…]` prints a Markdown table for each section; without an
 //! argument, all sections run. The numbers depend on the machine and on its other load, so the section `load` also
-//! measures the disk. The sections `turns` and `kill` also measure the programs in `ROUTER_HOSTS_EARLIER_PROGRAMS`, a list
-//! of paths like `PATH`. No number makes the benchmark fail.
+//! measures the disk. The sections `turns`, `followers` and `kill` also measure the programs in
+//! `ROUTER_HOSTS_EARLIER_PROGRAMS`, a list of paths like `PATH`. No number makes the benchmark fail.
 
 #![expect(
     clippy::unwrap_used,
@@ -13,7 +13,7 @@
     reason = "a benchmark stops at the first error, and prints its results"
 )]
 
-// The client for etcd has the allocator of `router-hosts bench`.
+// The load generator has the allocator of `router-hosts bench`.
 #[cfg(jemalloc)]
 #[path = "../../src/allocator.rs"]
 mod allocator;
@@ -33,12 +33,15 @@ mod quiet;
 mod reading;
 mod session;
 mod watching;
+mod writing;
 
 type Section = (&'static str, fn());
 
-const SECTIONS: [Section; 19] = [
+const SECTIONS: [Section; 21] = [
     ("load", reading::load),
-    ("turns", reading::turns),
+    ("turns", writing::at_leader),
+    ("followers", writing::at_followers),
+    ("full", writing::with_many_hosts),
     ("records", large::records),
     ("import", large::import),
     ("publish", large::publish),

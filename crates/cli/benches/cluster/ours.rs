@@ -16,6 +16,12 @@ pub(crate) fn program() -> PathBuf {
     other.map_or_else(|| env!("CARGO_BIN_EXE_router-hosts").into(), PathBuf::from)
 }
 
+/// The paths in `ROUTER_HOSTS_EARLIER_PROGRAMS`.
+pub(crate) fn earlier_programs() -> Vec<PathBuf> {
+    let paths = env::var_os("ROUTER_HOSTS_EARLIER_PROGRAMS");
+    paths.iter().flat_map(env::split_paths).collect()
+}
+
 /// A cluster; dropping it stops the nodes.
 pub(crate) struct Ours {
     dev: Dev,
@@ -46,17 +52,16 @@ impl Ours {
         ours
     }
 
-    /// A cluster of each program in `ROUTER_HOSTS_EARLIER_PROGRAMS`, with the name of its file.
+    /// A cluster of each of the [`earlier_programs`], with the name of its file.
     pub(crate) fn earlier() -> Vec<(String, Self)> {
-        let paths = env::var_os("ROUTER_HOSTS_EARLIER_PROGRAMS");
         let start = |path: PathBuf| {
             let name = path.file_name().unwrap().display().to_string();
             (name, Self::of(path, "3"))
         };
-        paths.iter().flat_map(env::split_paths).map(start).collect()
+        earlier_programs().into_iter().map(start).collect()
     }
 
-    fn of(program: PathBuf, nodes: &str) -> Self {
+    pub(crate) fn of(program: PathBuf, nodes: &str) -> Self {
         let dir = tempfile::Builder::new()
             .prefix("cluster-bench-")
             .tempdir()
