@@ -76,7 +76,7 @@ pub use projection::format_level::FormatLevel;
 pub use projection::load::RestoreError;
 pub use projection::requests::{RequestRow, shrink_request_tables};
 pub use projection::row::{OldRow, PastRow, Row, RowKey};
-pub use projection::{AppliedChange, Lookup, Names, Position, Projection};
+pub use projection::{AppliedChange, Lookup, Names, Position, Projection, RecordsTouched};
 pub use query::{InvalidQuery, Query};
 pub use record::{
     Data, InvalidRecord, InvalidTtl, Record, RecordAnswer, RecordCommand, RecordCounts,

@@ -19,6 +19,7 @@ mod targets;
 pub use dns::Lookup;
 pub use names::Names;
 pub use position::Position;
+pub use records_touched::RecordsTouched;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

@@ -1,6 +1,6 @@
 //! The number of records that a change touches tells how long it takes to apply.
 
-use hosts::{Command, ConflictMode, Decision, Retention, decide_within};
+use hosts::{Change, Command, ConflictMode, Decision, RecordsTouched, Retention, decide_within};
 
 use crate::world::{World, row};
 
@@ -17,14 +17,22 @@ fn after_an_import() -> World {
     world
 }
 
+fn touched(world: &World, changes: &[&Change]) -> usize {
+    let mut touched = RecordsTouched::default();
+    for change in changes {
+        touched.add(&world.hosts, change);
+    }
+    touched.count()
+}
+
 #[test]
 fn an_import_touches_its_hosts_and_an_added_host_few_records() {
     let mut world = after_an_import();
     let rows = (1..=MANY).map(|n| row(&format!("10.0.2.{n} i{n}.lan")));
     let import = world.change(&Command::import(rows.collect(), ConflictMode::Skip));
-    assert!(world.hosts.records_touched(&import) >= MANY);
+    assert!(touched(&world, &[&import]) >= MANY);
     let add = world.change(&Command::AddHost(row("10.0.0.2 second.lan")));
-    assert!(world.hosts.records_touched(&add) < 5);
+    assert!(touched(&world, &[&add]) < 5);
 }
 
 #[test]
@@ -32,11 +40,11 @@ fn the_deletion_of_a_snapshot_touches_its_old_records() {
     let mut world = after_an_import();
     let id = world.hosts.snapshots().next().unwrap().id;
     let delete = world.change(&Command::DeleteSnapshot { id });
-    assert!(world.hosts.records_touched(&delete) >= MANY);
+    assert!(touched(&world, &[&delete]) >= MANY);
 }
 
 #[test]
-fn a_change_that_shortens_the_history_touches_what_it_removes() {
+fn changes_that_shorten_the_history_touch_what_they_remove_once() {
     let mut world = after_an_import();
     world.add("10.0.0.2 second.lan");
     let command = Command::AddHost(row("10.0.0.3 third.lan"));
@@ -49,6 +57,10 @@ fn a_change_that_shortens_the_history_touches_what_it_removes() {
     let Decision::Commit(change) = decided else {
         panic!("not a change: {decided:?}");
     };
-    assert!(world.hosts.records_touched(&change) >= MANY);
+    assert!(touched(&world, &[&change]) >= MANY);
     assert!(change.events.len() < 5, "{change:?}");
+    assert_eq!(
+        touched(&world, &[&change, &change]),
+        touched(&world, &[&change]) + change.events.len()
+    );
 }

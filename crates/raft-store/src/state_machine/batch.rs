@@ -3,7 +3,7 @@
 use std::io;
 
 use futures::{Stream, TryStreamExt as _};
-use hosts::Projection;
+use hosts::{Projection, RecordsTouched};
 use openraft::EntryPayload;
 use openraft::storage::{ApplyResponder, EntryResponder};
 
@@ -16,7 +16,9 @@ use crate::record::{DecodeError, Proposal};
 pub(super) struct Batch {
     pub(super) entries: Vec<CommittedEntry>,
     /// About how many records they write or remove.
-    records: usize,
+    records: RecordsTouched,
+    /// Whether one of them commits a change in parts. Only large changes are split, and they are decoded when applied.
+    has_split_change: bool,
     /// The length of their proposals.
     bytes: usize,
 }
@@ -60,7 +62,7 @@ impl Batch {
                             Content::Proposal(proposal.decode().map(Box::new))
                         }
                     };
-                    batch.records = batch.records.saturating_add(content.records(hosts));
+                    batch.estimate(hosts, &content);
                     batch.entries.push(CommittedEntry {
                         log_id,
                         content,
@@ -76,21 +78,17 @@ impl Batch {
 
     /// Whether applying it would block a thread for longer than a few milliseconds.
     pub(super) const fn is_long(&self) -> bool {
-        self.records > RECORDS_APPLIED_INLINE
+        self.has_split_change || self.records.count() > RECORDS_APPLIED_INLINE
     }
-}
 
-impl Content {
-    /// About how many records it writes or removes.
-    fn records(&self, hosts: &Projection) -> usize {
-        match self {
-            Self::Proposal(Ok(proposal)) => match proposal.as_ref() {
-                Proposal::Change { term: _, change } => hosts.records_touched(change),
-                Proposal::Part { .. } => 1,
-                // Only large changes are split. This one is decoded when it is applied.
-                Proposal::Commit { .. } => usize::MAX,
-            },
-            Self::Blank | Self::Membership(_) | Self::Proposal(Err(_)) => 1,
+    /// Adds the work of one entry.
+    fn estimate(&mut self, hosts: &Projection, content: &Content) {
+        if let Content::Proposal(Ok(proposal)) = content {
+            match proposal.as_ref() {
+                Proposal::Change { term: _, change } => self.records.add(hosts, change),
+                Proposal::Part { .. } => {}
+                Proposal::Commit { .. } => self.has_split_change = true,
+            }
         }
     }
 }
