@@ -5,6 +5,7 @@
 
 mod appends;
 mod calls;
+mod commit_notice;
 mod forwarding;
 mod instances;
 mod last_heard;
@@ -20,6 +21,7 @@ mod round_trips;
 pub(crate) mod test_peers;
 
 pub use calls::{ANSWER_GRACE, CallError};
+use commit_notice::LastForwarded;
 use instances::Instances;
 pub use last_heard::OpenStream;
 pub use lineage::{lineage_bytes, lineage_from};
@@ -104,6 +106,7 @@ pub struct Peer {
     /// The round trips of the last heartbeats that this node has sent as the leader.
     heartbeat_times: RoundTrips,
     heard: LastHeard,
+    last_forwarded: LastForwarded,
     /// Messages with entries or a snapshot that got no answer.
     lost_entries: Failures,
     /// Calls that failed while the peer's own messages arrived.
@@ -264,6 +267,7 @@ impl Peers {
             round_trips: RoundTrips::default(),
             heartbeat_times: RoundTrips::default(),
             heard: LastHeard::default(),
+            last_forwarded: LastForwarded::default(),
             lost_entries: Failures::default(),
             lost_calls: Failures::default(),
             instances: Instances::default(),

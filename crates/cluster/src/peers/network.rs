@@ -5,6 +5,7 @@
 
 use super::appends::Appends;
 use super::calls::{describe, is_from_peer};
+use super::commit_notice::DelayedNotice;
 use super::{Peer, Peers, Purpose};
 use crate::limits;
 use crate::third_vote::{FileLink, Link, ThirdVote};
@@ -131,6 +132,7 @@ impl RaftNetworkV2<TypeConfig> for Connection {
                 connection: self,
                 has_answer: false,
                 requests: requests.fuse(),
+                notice: DelayedNotice::default(),
             };
             Ok(stream::unfold(Some(session), Session::next).boxed())
         })
@@ -238,6 +240,8 @@ struct Session<'s, S> {
     /// request, so a second one would double the delay of a recovered node.
     has_answer: bool,
     requests: stream::Fuse<S>,
+    /// It always has room in `appends`: it was taken when there was some, and nothing is sent while it waits.
+    notice: DelayedNotice,
 }
 
 impl<S: Stream<Item = AppendEntriesRequest> + Unpin> Session<'_, S> {
@@ -251,15 +255,19 @@ impl<S: Stream<Item = AppendEntriesRequest> + Unpin> Session<'_, S> {
             }
             let more =
                 session.has_answer && session.appends.has_room() && !session.requests.is_done();
-            tokio::select! {
+            let outgoing = tokio::select! {
                 biased;
                 answered = session.appends.answer(), if session.appends.awaits() => break answered,
-                request = session.requests.next(), if more => {
-                    let Some(request) = request else { continue };
-                    if let Err(error) = session.appends.send(&request) {
-                        break Err(error);
-                    }
-                }
+                request = session.requests.next(), if more => match request {
+                    Some(request) => session.notice.merge(request, session.connection.is_urgent()),
+                    None => session.notice.take(),
+                },
+                () = session.notice.until_due() => session.notice.take(),
+            };
+            if let Some(request) = outgoing
+                && let Err(error) = session.appends.send(&request)
+            {
+                break Err(error);
             }
         };
         Some(match answered {
@@ -274,6 +282,11 @@ impl<S: Stream<Item = AppendEntriesRequest> + Unpin> Session<'_, S> {
 }
 
 impl Connection {
+    /// Whether a request without entries must be sent at once.
+    fn is_urgent(&self) -> bool {
+        self.purpose == Purpose::Heartbeats || self.peers.has_waiting_callers(self.target)
+    }
+
     /// Sends the first message on the open stream, or opens a stream with it.
     async fn send_first(&mut self, request: &AppendEntriesRequest, time: Duration) -> Rpc<Appends> {
         match self.appends.take() {

@@ -197,7 +197,9 @@ impl PeerService for PeerApi {
     }
 
     async fn read_index(&self, request: Request<Envelope>) -> CallResult<ReadIndexReply> {
-        self.envelope(request)?;
+        let from = auth::peer(&request)?;
+        self.check(from, request.get_ref().route.as_ref())?;
+        self.handles.peers.note_forwarded_call(from);
         match read_index(&self.handles.raft).await {
             Ok(index) => Ok(Response::new(ReadIndexReply { index })),
             Err(error @ ReadIndexError::NotLeader) => Err(grpc_status::refused(
@@ -515,11 +517,6 @@ impl PeerApi {
         self.check_instance(from, instance).await?;
         self.handles.peers.note_raft_message(from);
         Ok(body)
-    }
-
-    fn envelope(&self, request: Request<Envelope>) -> Result<Bytes, Status> {
-        let from = auth::peer(&request)?;
-        self.body(from, request.into_inner())
     }
 
     /// Checks a message from node `from`, and returns its body.

@@ -90,7 +90,9 @@ impl PeerApi {
             key,
             timeout_ms: _,
         } = head.ok_or_else(truncated)?;
-        self.check(auth::node_of(connection)?, route.as_ref())?;
+        let follower = auth::node_of(connection)?;
+        self.check(follower, route.as_ref())?;
+        self.handles.peers.note_forwarded_call(follower);
         let by: Actor = actor
             .parse()
             .map_err(|error| grpc_status::invalid(&error))?;
