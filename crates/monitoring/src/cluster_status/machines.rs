@@ -40,6 +40,16 @@ impl StatusCollector {
         own.into_iter().chain(others).collect()
     }
 
+    /// Whether a member shares the rewrites of AdGuard Home. It causes no call, and copies no status.
+    pub fn shares_rewrites(&self) -> bool {
+        if !self.board.shared_rewrites.borrow().is_empty() {
+            return true;
+        }
+        let view = self.board.view.borrow();
+        let mut others = view.others.values().filter_map(|seen| seen.status.as_ref());
+        others.any(|node| !node.shared_rewrites.is_empty())
+    }
+
     /// Whether the resolver of a member is in a network such as macvlan. It causes no call, and copies no status.
     pub fn has_resolver_in_separate_network(&self) -> bool {
         let view = self.board.view.borrow();

@@ -193,7 +193,9 @@ impl HostsApi {
             reservations::warn(&mut found, &hosts, &changed, names, &servers);
             short_names::warn(&mut found, &hosts, &changed, &status);
             wildcard_domains::warn(&mut found, &hosts, &changed, || status.polled());
-            rewrites::warn(&mut found, &changed, || status.polled());
+            if status.shares_rewrites() {
+                rewrites::warn(&mut found, &changed);
+            }
             ttl::warn(&mut found, &hosts, &changed, || status.polled());
             let limited = status.limited_to_zones();
             if let Some(OfFile { import, add }) = file {

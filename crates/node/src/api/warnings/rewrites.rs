@@ -3,23 +3,15 @@
 use dns::local_domain::is_private;
 use dns::routes::is_top_of_public_domain;
 use hosts::{Consequences, Difference, Host, WarningCode};
-use proto::cluster::NodeStatus;
-use std::cell::LazyCell;
 
-/// Adds the warnings, if one of the `nodes` shares rewrites.
-pub(super) fn warn(
-    found: &mut Consequences,
-    changed: &[Difference],
-    nodes: impl FnOnce() -> Vec<NodeStatus>,
-) {
-    let is_shared = LazyCell::new(|| nodes().iter().any(|node| !node.shared_rewrites.is_empty()));
+/// Adds the warnings of a cluster that shares rewrites.
+pub(super) fn warn(found: &mut Consequences, changed: &[Difference]) {
     for Difference { before, after } in changed {
         if let Some(row) = after
             && !before
                 .iter()
                 .any(|old| old.enabled && old.name() == row.name())
             && let Some(hidden) = hidden_by(row)
-            && *is_shared
         {
             let message = format!(
                 "in AdGuard Home, the rewrite {} also hides {hidden}",
