@@ -209,7 +209,7 @@ impl Settings {
         };
         let own = nodes
             .iter()
-            .filter(|it| it.reachable && is_own_node(it, &interfaces));
+            .filter(|node| node.reachable && is_own_node(node, &interfaces));
         let (own, end) = (
             Vec::from_iter(own.map(|it| it.id)),
             Instant::now() + STORE_TIME,

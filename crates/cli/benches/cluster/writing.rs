@@ -166,10 +166,8 @@ fn run_ours(program: &Path, hosts: usize, load: Load) -> Run {
         Via::Followers => *node != leader,
     });
     let runtime = load::runtime();
-    let (files, ca) = (
-        cluster.dir().join("client"),
-        cluster.dir().join("ca/ca.pem"),
-    );
+    let files = cluster.dir().join("client");
+    let ca = cluster.dir().join("ca/ca.pem");
     let mut channels = Vec::new();
     for address in nodes.map(|node| cluster.address(node)) {
         for _ in 0..load.connections {
@@ -208,7 +206,8 @@ fn run_etcd(load: Load) -> Run {
     reason = "a count of calls, and one of KiB"
 )]
 fn measure(leader: &str, work: impl FnOnce() -> usize) -> Run {
-    let (began, used_before) = (Instant::now(), processor_time(leader));
+    let began = Instant::now();
+    let used_before = processor_time(leader);
     let writes = work() as f64;
     Run {
         per_second: writes / began.elapsed().as_secs_f64(),
