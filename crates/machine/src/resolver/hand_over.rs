@@ -6,9 +6,10 @@ use crate::system::own_node::{config_path, load};
 use client::Client;
 use client::client_files::ClientFiles;
 use client::command::in_one_thread;
-use diagnosis::dns::{Evidence, Judgement};
+use diagnosis::dns::{Evidence, Judgement, Member};
 use findings::Doubt;
 use node_config::image::system_directory;
+use proto::cluster::virtual_address::State;
 use reports::failure::Failure;
 use std::fs::File;
 use std::net::Ipv4Addr;
@@ -119,13 +120,17 @@ async fn ask_cluster(mut held: Vec<Ipv4Addr>) -> Result<Vec<Ipv4Addr>, Failure> 
     let own_id = load(&config_path())?.id;
     let settings = ClientFiles::new(system_directory()).settings(Vec::new())?;
     let mut client = Client::new(&settings, Some(STATUS_TIME))?;
-    let deadline = Instant::now() + CATCH_UP_TIME;
+    let begun = Instant::now();
     loop {
         let status = client.status_without_hashes().await?;
         let judgement = status.judgement();
         let at = |address: &Ipv4Addr| readiness(&judgement, &address.to_string(), own_id);
-        let may_improve = held.iter().any(|address| at(address) == Readiness::Behind);
-        if !may_improve || Instant::now() >= deadline {
+        let may_improve = held.iter().any(|address| match at(address) {
+            Readiness::Recovering => begun.elapsed() < RECOVERY_TIME,
+            Readiness::Behind => begun.elapsed() < CATCH_UP_TIME,
+            Readiness::Unfit | Readiness::Ready => false,
+        });
+        if !may_improve {
             held.retain(|address| at(address) == Readiness::Ready);
             return Ok(held);
         }
@@ -137,6 +142,8 @@ async fn ask_cluster(mut held: Vec<Ipv4Addr>) -> Result<Vec<Ipv4Addr>, Failure> 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Readiness {
     Unfit,
+    /// It may be ready in a moment, as just after the same command on that machine.
+    Recovering,
     /// It is healthy, but lacks names or the result of a test, as just after an import or a move.
     Behind,
     Ready,
@@ -167,13 +174,32 @@ fn readiness(judgement: &Judgement<'_>, address: &str, own_id: u64) -> Readiness
             _ => Readiness::Unfit,
         }
     });
-    of_each.min().unwrap_or(Readiness::Unfit)
+    let worst = of_each.min().unwrap_or(Readiness::Unfit);
+    let mut members = service.members.iter();
+    if worst != Readiness::Ready
+        && members.any(|member| member.machine.node.id != own_id && may_be_recovering(member))
+    {
+        return Readiness::Recovering;
+    }
+    worst
+}
+
+/// Whether the machine lacks the full rank or a proof, but only for a few seconds so far, as after a restart.
+fn may_be_recovering(member: &Member<'_>) -> bool {
+    member.report.is_some_and(|report| {
+        let is_fit = report.rank >= FULL.into() && member.serves().is_seen();
+        let is_recent = report.seconds.max(report.unfit_seconds) < RECOVERY_TIME.as_secs();
+        !is_fit && is_recent && report.state() != State::Stopped
+    })
 }
 
 const STATUS_TIME: Duration = Duration::from_secs(2);
 
 /// A node compares the entries of its resolver with the cluster every 2 s.
 const CATCH_UP_TIME: Duration = Duration::from_secs(3);
+
+/// After a restart, the rank and the tests of a standby need up to three reports, which are 2 s apart.
+const RECOVERY_TIME: Duration = Duration::from_secs(10);
 
 /// A move takes up to 1.2 s, and longer while the standby restarts its own resolver.
 const MOVE_TIME: Duration = Duration::from_secs(5);
@@ -187,7 +213,6 @@ const PAUSE: Duration = Duration::from_millis(100);
 mod tests {
     use super::*;
     use diagnosis::dns::{Reports, judge};
-    use proto::cluster::virtual_address::State;
     use proto::cluster::{NodeStatus, ResolverCheck, VirtualAddress, resolver_check};
 
     const ADDRESS: &str = "10.0.0.53";
@@ -198,6 +223,7 @@ mod tests {
             state: state.into(),
             is_here: state == State::Holds,
             rank: FULL.into(),
+            seconds: 60,
             takes_part: true,
             no_upstream_check: true,
             own_addresses: vec![format!("10.0.0.{id}")],
@@ -243,6 +269,28 @@ mod tests {
             after(|_, standby| standby.resolver = None),
             Readiness::Unfit
         );
+    }
+
+    #[test]
+    fn a_standby_that_has_just_restarted_gets_time_to_recover() {
+        let with_old_rank = after(|_, standby| {
+            standby.vips[0].seconds = 0;
+            standby.vips[0].rank = 164;
+        });
+        assert_eq!(with_old_rank, Readiness::Recovering);
+        let unasked = after(|holder, standby| {
+            standby.vips[0].seconds = 0;
+            holder.vips[0].answers.clear();
+        });
+        assert_eq!(unasked, Readiness::Recovering);
+        let stopped = after(|_, standby| {
+            standby.vips[0].seconds = 0;
+            standby.vips[0].rank = 0;
+            standby.vips[0].state = State::Stopped.into();
+        });
+        assert_eq!(stopped, Readiness::Unfit);
+        let proven = after(|_, standby| standby.vips[0].seconds = 0);
+        assert_eq!(proven, Readiness::Ready);
     }
 
     #[test]
