@@ -7,7 +7,7 @@ use std::{fs, thread};
 
 use test_support::size;
 
-use crate::support::{Cluster, Writers, wait_for};
+use crate::support::{Cluster, Writers, process_of, wait_for};
 
 #[test]
 fn an_import_whose_leader_is_killed_is_complete_or_absent_and_applied_once() {
@@ -117,12 +117,25 @@ fn a_node_far_behind_receives_a_large_snapshot_under_load() {
 
 /// Asserts that no node has used more memory than a few copies of all hosts take.
 fn assert_bounded_memory(cluster: &Cluster, lines: u32) {
-    let bound = (64 << 20) + u64::from(lines) * 3072;
+    let bound = (32 << 20) + u64::from(lines) * 3072;
     for node in cluster.names() {
-        let most = cluster.memory(&node);
+        let most = cluster
+            .memory(&node)
+            .saturating_sub(resident_code(cluster, &node));
         eprintln!("{node}: {} MiB at the most", most >> 20);
         assert!(most < bound, "{node}: {} MiB", most >> 20);
     }
+}
+
+/// The bytes of the binary in a node's memory. In a debug build, they exceed those of the hosts.
+fn resident_code(cluster: &Cluster, node: &str) -> u64 {
+    // Only Linux reports them.
+    const ESTIMATE: u64 = 64 << 20;
+    if !cfg!(target_os = "linux") {
+        return ESTIMATE;
+    }
+    let process = process_of(&cluster.node_dir(node)).unwrap();
+    test_support::process::memory(process.as_raw_nonzero(), "RssFile")
 }
 
 #[test]
