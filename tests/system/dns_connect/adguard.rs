@@ -161,6 +161,7 @@ fn the_rewrites_of_a_container_follow_both_sides_and_outlast_the_node() {
     );
     machine.run(&lacks("ls /etc/router-hosts", "login"));
 
+    machine.run("touch /run/router-hosts-slow");
     let printed = machine.run(&format!("{INIT} --migrate {LOGIN} -f table"));
     has(&printed, &["are shared"]);
     machine.run("router-hosts host get xbox.lan");

@@ -129,7 +129,7 @@ pub(crate) async fn offer(
 
 /// Waits until the hosts file has the names of the cluster: the steps depend on their domains, and the final query asks
 /// for one. After the timeout, they use the file as it is.
-async fn until_published(config: &Config, files: &ClientFiles) {
+pub(crate) async fn until_published(config: &Config, files: &ClientFiles) {
     let deadline = Instant::now() + PUBLISH_TIME;
     let mut wanted = None;
     while Instant::now() < deadline {

@@ -6,7 +6,7 @@ use super::take_over::Choice;
 use crate::User;
 use crate::migration::{self, Migrate, Unconnected, adguard};
 use crate::resolver::Kind;
-use crate::resolver::offer::{Offered, offer};
+use crate::resolver::offer::{Offered, offer, until_published};
 use crate::system::load;
 use node_config::config::Config;
 use reports::failure::{Exit, Failure};
@@ -34,6 +34,8 @@ pub(super) async fn connect(
     }
     let may_migrate = is_running && (setup.migrate || setup.is_guided);
     if may_migrate && has_unshared_rewrites(config) && wants_sharing(setup, user).await? {
+        // The node may not have opened its port yet.
+        until_published(config, &machine.client).await;
         Box::pin(adguard::share_at_setup(setup.login_file.as_deref(), user)).await?;
         connected.offered.connected = Some(Kind::AdGuard.to_string());
         return Ok(connected);
