@@ -52,19 +52,20 @@ scenario('what is typed during a save stays in the form', async ({ page }) => {
 scenario('a dialog takes no input during its save, and takes it again after a failure', async ({ page, allow }) => {
   allow(/status of 409.*hosts/);
   await addHost('locked', '10.8.2.4');
+  // Before the page loads: a request directly after the first `route` can miss it.
+  let hold;
+  const held = new Promise((resolve) => (hold = resolve));
+  const isHosts = (url) => url.pathname === '/api/v1/hosts';
+  await page.route(isHosts, (route) => (route.request().method() === 'POST' ? hold(route) : route.fallback()));
   await signIn(page);
   await typeNewName(page, 'locked', '10.8.2.5');
   const dialog = page.getByRole('dialog');
   await button(dialog, 'Keep both').click();
   await button(dialog, /^Use locked\./).waitFor();
   await field(dialog, 'Comment').fill('first');
-  let hold;
-  const held = new Promise((resolve) => (hold = resolve));
-  const isHosts = (url) => url.pathname === '/api/v1/hosts';
-  await page.route(isHosts, (route) => (route.request().method() === 'POST' ? hold(route) : route.fallback()));
   await page.keyboard.press('Enter');
-  const save = await held;
   await sees(dialog, 'Waiting for the cluster');
+  const save = await held;
   await page.keyboard.type(' lost');
   assert.equal(await field(dialog, 'Comment').inputValue(), 'first');
   assert.deepEqual(await dialog.locator(':read-write, :is(button, select):enabled:not(header *, footer *)').allInnerTexts(), []);
