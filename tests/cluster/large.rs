@@ -117,7 +117,7 @@ fn a_node_far_behind_receives_a_large_snapshot_under_load() {
 
 /// Asserts that no node has used more memory than a few copies of all hosts take.
 fn assert_bounded_memory(cluster: &Cluster, lines: u32) {
-    let bound = (32 << 20) + u64::from(lines) * 3072;
+    let bound = u64::from(lines) * 3072;
     for node in cluster.names() {
         let most = cluster
             .memory(&node)
