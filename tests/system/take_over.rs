@@ -143,6 +143,32 @@ fn one_command_on_each_new_box_brings_back_a_lost_home() {
 }
 
 #[test]
+fn a_migration_after_a_restore_names_the_rules_of_the_lost_resolver() {
+    let switch = Switch::boot();
+    let dir = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
+    let nas = format!("/run/shared/{}", dir.path().file_name().unwrap().display());
+    let [old, new] = [11, 21].map(|number| new_box(&switch, number));
+    let rule = "server=/fritz.box/192.168.1.2";
+    old.run(&format!(
+        "echo {rule} >>/etc/dnsmasq.conf; systemctl restart dnsmasq
+        router-hosts init --connect"
+    ));
+    // The cluster records the rules some seconds after the connection.
+    old.until(&format!(
+        "rm -f {nas}/home.backup; router-hosts backup create {nas}/home.backup; grep -a fritz.box {nas}/home.backup"
+    ));
+    drop(old);
+
+    new.run(&format!(
+        "echo host-record=tv.lan,10.0.0.8 >>/etc/dnsmasq.conf; systemctl restart dnsmasq
+        router-hosts init --restore {nas}/home.backup --no-connect"
+    ));
+    let printed = new.run("router-hosts migrate --yes 2>&1");
+    let note = format!("rules of the old machine n11, add them: {rule}");
+    assert!(printed.contains(&note), "{printed}");
+}
+
+#[test]
 fn an_invitation_and_a_join_replace_a_box() {
     let mut home = Home::boot();
     let before = settled_todo(&home.boxes[0]);

@@ -191,6 +191,10 @@ impl Place for AdGuard {
         reconnect::is_needed_for_rewrites(self.server.address).await
     }
 
+    async fn lost_rules_note(&self) -> Result<Option<String>, Failure> {
+        reconnect::lost_rules_note(Kind::AdGuard).await
+    }
+
     async fn connect(&self) -> Result<Option<String>, Failure> {
         reconnect::connect_for_rewrites(self.server.address).await
     }

@@ -103,6 +103,10 @@ impl Place for LocalResolver {
         self.future_dhcp_domain()
     }
 
+    async fn lost_rules_note(&self) -> Result<Option<String>, Failure> {
+        reconnect::lost_rules_note(self.kind()).await
+    }
+
     async fn connect(&self) -> Result<Option<String>, Failure> {
         reconnect::connect().await
     }

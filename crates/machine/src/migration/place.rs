@@ -66,6 +66,11 @@ pub trait Place {
         None
     }
 
+    /// Names the rules of its lost predecessor that it lacks. Call it before [`Self::connect`], which ends their record.
+    async fn lost_rules_note(&self) -> Result<Option<String>, Failure> {
+        Ok(None)
+    }
+
     /// Makes it answer the present names of the cluster. Does nothing if it already does.
     /// Returns the step that the user must take before the connection has an effect.
     async fn connect(&self) -> Result<Option<String>, Failure> {

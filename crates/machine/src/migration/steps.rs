@@ -88,6 +88,9 @@ impl<P: Place, U: User> Migration<'_, P, U> {
         if !self.place.needs_connection().await? {
             return Ok(());
         }
+        if let Some(note) = self.place.lost_rules_note().await? {
+            self.user.note(&note);
+        }
         record.connection_after = None;
         self.journal.save(record)?;
         // A node that restarts would wait for this client.

@@ -56,6 +56,18 @@ pub(crate) fn note_deferred_site(user: &impl User) {
     }
 }
 
+/// Before a first connection: the rules of a lost resolver of the site that this one lacks. A migration takes none,
+/// because they would change answers.
+pub(crate) async fn lost_rules_note(kind: Kind) -> Result<Option<String>, Failure> {
+    let config = OwnNode::find()?.config;
+    if config.resolver.is_some() {
+        return Ok(None);
+    }
+    let resolver = Resolver::find(Some(kind)).ok_or_else(not_found)?;
+    let site = Site::ask(&config).await;
+    Ok(site.lost_rules_note(kind, &resolver.settings))
+}
+
 async fn would_take_site_settings(node: &OwnNode, resolver: &Resolver) -> Result<bool, Failure> {
     if node.config.resolver.is_some() {
         return Ok(false);

@@ -1,9 +1,11 @@
 //! What the other resolvers of this node's site report about their settings (ADR 82).
 
 use super::cluster;
+use crate::resolver::Kind;
 use client::client_files::ClientFiles;
 use diagnosis::dns::Machine;
 use dns::domain_rules::{DomainRules, Route};
+use dnsmasq::Settings;
 use node_config::config::Config;
 use node_config::image::system_directory;
 use proto::cluster::NodeStatus;
@@ -149,6 +151,32 @@ impl Site {
             .unwrap_or_default();
         rules.routes.retain(|(_, route)| !matches!(route, Route::Server(server) if self.members.contains(&server.ip())));
         rules
+    }
+
+    /// Names the rules of a lost resolver that are not among these `settings`. The cluster forgets them soon after
+    /// the successor is connected, and the user cannot look them up any more.
+    pub(crate) fn lost_rules_note(&self, kind: Kind, settings: &Settings) -> Option<String> {
+        let lost = self.lost.first()?;
+        let mut rules = self.rules();
+        if kind == Kind::Unbound {
+            // Its node completes the short names.
+            rules.domains.clear();
+            rules.completes = false;
+        }
+        // Other steps choose the local domains.
+        rules.routes.retain(|(_, route)| *route != Route::Local);
+
+        let own = DomainRules::of(settings).lines();
+        let mut missing = rules.lines();
+        missing.retain(|line| !own.contains(line));
+        if missing.is_empty() {
+            return None;
+        }
+        Some(format!(
+            "{kind} keeps its own settings. If devices need these rules of {}, add them: {}",
+            lost.name,
+            missing.join(" ")
+        ))
     }
 
     /// The `domain` values of the first resolver that completes short names.

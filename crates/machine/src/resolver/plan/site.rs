@@ -174,33 +174,15 @@ _ => {}
         (local, forwarded.into_keys().collect())
     }
 
-    /// Names the rules of a lost resolver that this one has not taken, because the user cannot look them up any more.
+    /// Names the rules of a lost resolver that this one has not taken.
     pub(super) fn note_lost_rules(&mut self) {
         let facts = self.facts;
-        let Some(lost) = facts.remote.site.lost.first() else {
-            return;
-        };
-        let mut rules = facts.remote.site.rules();
-        if facts.resolver.kind == Kind::Unbound {
-            // It always completes short names, and takes all forwarded domains or none.
-            if self.plan.takes_site_settings {
-                return;
-            }
-            rules.domains.clear();
-            rules.completes = false;
-        }
-        // Other steps choose the local domains.
-        rules.routes.retain(|(_, route)| *route != Route::Local);
-        let own = DomainRules::of(&self.settings).lines();
-        let mut missing = rules.lines();
-        missing.retain(|line| !own.contains(line));
-        if facts.is_first_connection() && !missing.is_empty() {
-            self.note(format!(
-                "{} keeps its own settings. If devices need these rules of {}, add them: {}",
-                facts.resolver.kind,
-                lost.name,
-                missing.join(" ")
-            ));
+        let kind = facts.resolver.kind;
+        // Unbound takes all forwarded domains or none.
+        let has_taken_all = kind == Kind::Unbound && self.plan.takes_site_settings;
+        if facts.is_first_connection() && !has_taken_all {
+            let note = facts.remote.site.lost_rules_note(kind, &self.settings);
+            self.plan.notes.extend(note);
         }
     }
 
