@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
-import { act, button, errorAt, field, link, open, row, scenario, sees, signIn, typeNewName } from './browser.js';
+import { act, button, errorAt, field, link, open, prepareMocks, row, scenario, sees, signIn, typeNewName } from './browser.js';
 import { addHost, api, cli, fetchText, until } from './cluster.js';
 
 const PASSWORD = 'correct horse battery';
@@ -40,6 +40,7 @@ scenario('a link signs in once, also after a preview has fetched it', async ({ p
 
 scenario('a new account chooses a password, signs in, and gets the controls of its role', async ({ page, allow }) => {
   await addHost('seen.access.lan', '10.1.0.1');
+  await prepareMocks(page);
   await signIn(page, 'access');
   await button(page, 'New account').click();
   await field(page, 'Name').fill('guest');

@@ -1,10 +1,11 @@
 // The comparison on the page: the warning after a change, and the answers of each node for any name.
 
 import assert from 'node:assert/strict';
-import { button, field, link, open, row, scenario, screenshot, sees, signIn } from './browser.js';
+import { button, field, link, open, prepareMocks, row, scenario, screenshot, sees, signIn } from './browser.js';
 import { writeLeases } from './cluster.js';
 
 scenario('an import warns of records that are not served, and every kind of name has its answers', async ({ page }) => {
+  await prepareMocks(page);
   await signIn(page, 'import');
   await field(page, 'File').setInputFiles({ name: 'apps.conf', mimeType: 'text/plain', buffer: Buffer.from('address=/answers.lan/10.9.0.9\n') });
   await page.getByRole('button', { name: /^Import \d/ }).click();

@@ -97,6 +97,12 @@ export async function typeNewName(page, name, address) {
   await field(page, 'Address').fill(address);
 }
 
+/**
+ * Call this before the page loads, if a mock comes later: a request directly after the first `route` can miss it.
+ * Any `route` switches the browser's cache off, so the other tests have none.
+ */
+export const prepareMocks = (page) => page.route('**/never-requested', (route) => route.abort());
+
 /** Changes each status that the page gets, for states that a test cluster cannot have. Without its stream, the page polls. */
 export async function editStatus({ page, allow }, edit) {
   allow(/status of 429/);

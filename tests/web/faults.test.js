@@ -1,7 +1,7 @@
 // The page under faults: dead nodes, lost answers, reloads, hidden tabs and upgrades.
 
 import assert from 'node:assert/strict';
-import { button, field, link, open, row, scenario, sees, signIn, slowScenario, typeNewName } from './browser.js';
+import { button, field, link, open, prepareMocks, row, scenario, sees, signIn, slowScenario, typeNewName } from './browser.js';
 import { addHost, api, cli, fetchText, healing, hostsNamed, members, until } from './cluster.js';
 
 const NO_ANSWER = /net::ERR_|status of 50[34]/;
@@ -16,6 +16,7 @@ function attempts(page) {
 
 scenario('a save whose leader is killed is applied once, with one request id', async ({ page, allow }) => {
   const { leader, followers: [own] } = await members();
+  await prepareMocks(page);
   await signIn(page, 'names', own.name);
   const sent = attempts(page);
   allow(NO_ANSWER);
@@ -42,6 +43,7 @@ scenario('a save whose leader is killed is applied once, with one request id', a
 });
 
 scenario('a save that a reload interrupts is completed, once', async ({ page, allow }) => {
+  await prepareMocks(page);
   await signIn(page);
   const sent = attempts(page);
   allow(NO_ANSWER);
@@ -57,6 +59,7 @@ scenario('a save that a reload interrupts is completed, once', async ({ page, al
 });
 
 scenario('an abandoned save keeps its request id for ten minutes, and no longer', async ({ page, allow }) => {
+  await prepareMocks(page);
   await signIn(page);
   const sent = attempts(page);
   allow(NO_ANSWER);
@@ -78,6 +81,7 @@ scenario('an abandoned save keeps its request id for ten minutes, and no longer'
 
 scenario('a waiting save closes only its own field, reports its failure, and ends with Cancel', async ({ page, allow }) => {
   for (const last of [1, 2]) await addHost(`n${last}.wait.lan`, `10.6.1.${last}`);
+  await prepareMocks(page);
   await signIn(page, 'names/wait.lan');
   allow(NO_ANSWER, /status of 400/);
   const held = [];
@@ -194,6 +198,7 @@ slowScenario('ten tabs are all live', async ({ page }) => {
 scenario('after an upgrade the page offers a reload, which asks for its files again', async ({ page }) => {
   const { headers } = await fetchText(`${process.env.ROUTER_HOSTS_WEB}/app.js`);
   assert.match(headers['cache-control'], /no-cache/);
+  await prepareMocks(page);
   await signIn(page);
   assert.equal(await button(page, 'Reload').count(), 0);
   await page.route('**/api/v1/changes?*', async (route) => {

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import { act, button, errorAt, field, link, refuseNextChange, row, scenario, screenshot, sees, signIn, slowScenario, typeNewName } from './browser.js';
+import { act, button, errorAt, field, link, prepareMocks, refuseNextChange, row, scenario, screenshot, sees, signIn, slowScenario, typeNewName } from './browser.js';
 import { addHost, api, cli, hostsNamed, until } from './cluster.js';
 
 const search = (page, text) => field(page, 'Search names').fill(text);
@@ -36,6 +36,7 @@ scenario('a name is added by keyboard, arrives on every node, and is undone', as
 });
 
 scenario('the place, the words and the link of an error follow from its data, whatever its message is', async ({ page, allow }) => {
+  await prepareMocks(page);
   await signIn(page);
   await button(page, 'New name').click();
   await button(page, 'CNAME').click();
@@ -366,6 +367,7 @@ scenario('a save that changes nothing offers no undo of the newest change', asyn
     assert.equal(await button(page.locator('.toast'), 'Undo').count(), 0);
     await button(page, 'Dismiss').click();
   }
+  await prepareMocks(page);
   await signIn(page);
   await search(page, 'noop.lan');
   await link(page, 'same.noop.lan').click();

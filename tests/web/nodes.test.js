@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { domainToASCII } from 'node:url';
-import { act, button, editStatus, errorAt, field, link, open, refuseNextChange, row, scenario, screenshot, sees, signIn, slowScenario } from './browser.js';
+import { act, button, editStatus, errorAt, field, link, open, prepareMocks, refuseNextChange, row, scenario, screenshot, sees, signIn, slowScenario } from './browser.js';
 import { api, cli, failoverTargets, members, untilProbed } from './cluster.js';
 
 async function failOver(page, name, first) {
@@ -75,6 +75,7 @@ slowScenario('a name that stays is returned to its recovered primary', async ({ 
 
 scenario('leadership is transferred, and the removal of the last spare voter warns at once', async ({ page }) => {
   const { followers: [next] } = await members();
+  await prepareMocks(page);
   await signIn(page, 'nodes');
   await sees(page, '1 machine may fail');
   await act(page, next.name, 'Make it the leader');
@@ -180,6 +181,7 @@ scenario('a failover name warns before it enables an address, and before it ends
 scenario('a failover name asks before it weakens the list of another site', async ({ page, allow }) => {
   const list = { addresses: [['192.0.2.41']], check: 'tcp:443' };
   await api('PUT', '/failover/weak.move.lan', { ...list, mode: 'autonomous' });
+  await prepareMocks(page);
   await signIn(page, 'failover/weak.move.lan');
   await button(page, 'New failover name').click();
   await field(page, 'Name').fill('weak.move.lan');

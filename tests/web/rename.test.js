@@ -1,7 +1,7 @@
 // The form of one host: a new name for its device, typing during a save, and the host of a node.
 
 import assert from 'node:assert/strict';
-import { button, field, row, scenario, screenshot, sees, signIn, typeNewName } from './browser.js';
+import { button, field, prepareMocks, row, scenario, screenshot, sees, signIn, typeNewName } from './browser.js';
 import { addHost, api, hostsNamed } from './cluster.js';
 import { inspect } from './inspect.js';
 
@@ -34,6 +34,7 @@ scenario('a rename takes the short alias and the other address along', async ({ 
 
 scenario('what is typed during a save stays in the form', async ({ page }) => {
   const { id } = await addHost('slow.rename.lan', '10.8.2.2');
+  await prepareMocks(page);
   await signIn(page, `host/${id}`);
   await page.route(`**/hosts/${id}*`, async (route) => {
     if (route.request().postData()?.includes('first')) await field(page, 'Comment').fill('second');
@@ -52,7 +53,6 @@ scenario('what is typed during a save stays in the form', async ({ page }) => {
 scenario('a dialog takes no input during its save, and takes it again after a failure', async ({ page, allow }) => {
   allow(/status of 409.*hosts/);
   await addHost('locked', '10.8.2.4');
-  // Before the page loads: a request directly after the first `route` can miss it.
   let hold;
   const held = new Promise((resolve) => (hold = resolve));
   const isHosts = (url) => url.pathname === '/api/v1/hosts';
