@@ -47,13 +47,7 @@ for arch in amd64 arm64 armhf; do
     for program in "$complete" "$router"; do
         [ "$arch" = amd64 ] || $as_root env ROUTER_HOSTS_REQUIRE_ROOT_TESTS=1 tests/packages/arm.sh "$arch" "$here" "$program"
     done
-    # Routers with an ARM processor have little flash memory. Those with x86-64 have a disk.
-    case $arch in
-    amd64) mib_max=18 ;;
-    *) mib_max=16 ;;
-    esac
-    bytes=$(stat -c %s "$router")
-    [ "$bytes" -le $((mib_max * 1024 * 1024)) ] || fail "$router has $bytes bytes, more than $mib_max MiB"
+    dist/router-size.sh "$arch" "$router"
     HOST_PROGRAM=$here dist/pack.sh "$complete" "$arch" "$out" tar.gz deb
     HOST_PROGRAM=$here dist/pack.sh "$router" "$arch" "$out" ipk oci
 done

@@ -37,6 +37,7 @@ if [ "${1:-}" != inside ]; then
         for profile in router release; do
             there=$(RUSTC=$compiler/rustc dist/build.sh "$arch" $profile)
             tests/packages/arm.sh "$arch" "$here" "$there"
+            [ $profile != router ] || dist/router-size.sh "$arch" "$there"
         done
         exit
     fi

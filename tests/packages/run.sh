@@ -31,6 +31,7 @@ fi
 
 umask 022
 program=${ROUTER_HOSTS_PROGRAM:-$(dist/build.sh amd64 router)}
+[ -n "${ROUTER_HOSTS_PROGRAM:-}" ] || dist/router-size.sh amd64 "$program"
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 root=$work/root
