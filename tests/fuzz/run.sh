@@ -35,7 +35,7 @@ printf '%s\n' "$@" | xargs -P "${FUZZ_JOBS:-$(getconf _NPROCESSORS_ONLN)}" -I TA
         -artifact_prefix="$root/regressions/TARGET-" -print_final_stats=1 >"$logs/TARGET" 2>&1
     echo $? >"$logs/TARGET.status"'
 
-# The slowest target has more executions in one second.
+# The slowest targets, `migrate` and `command_line`, have that many in about five seconds.
 least=100
 total=0
 broken=0
