@@ -63,6 +63,8 @@ fn a_change_that_a_server_misses_has_a_warning(attic: &Machine, cellar: &Machine
     assert!(!warns(&format!(
         "router-hosts host add pc.lan 192.168.1.23 --mac {MAC_PREFIX}23"
     )));
+    // A file without this line would be correct again after the deletion below, and the warnings would end.
+    attic.until("grep -F 192.168.1.23 /etc/router-hosts-reservations/router-hosts");
     attic.run("mount --bind -o ro /etc/router-hosts-reservations /etc/router-hosts-reservations");
     cellar.run("router-hosts host update pc.lan --ip 192.168.1.24");
     cellar.until("router-hosts host get pc.lan | grep 'cannot be written'");
