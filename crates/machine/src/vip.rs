@@ -549,19 +549,23 @@ fn warn_of_single_upstream(
     interfaces: &Interfaces,
     user: &impl User,
 ) {
-    // The node's report lags behind a restart, and behind the servers that this command has pinned.
+    // The reports of the node and of its virtual IPs lag behind a restart, and behind the servers that this command has pinned.
     let present = crate::resolver::upstream::of(Resolver::find(None).as_ref());
+    let present = Vec::from_iter(present.iter().map(IpAddr::to_string));
     let own = status
         .nodes
         .iter()
         .find(|node| is_own_node(node, interfaces));
     let mut answer = status.answer.clone();
     for node in &mut answer.nodes {
-        if own.is_some_and(|own| own.id == node.id)
-            && !present.is_empty()
-            && let Some(check) = &mut node.resolver
-        {
-            check.upstream_servers = present.iter().map(IpAddr::to_string).collect();
+        if present.is_empty() || own.is_none_or(|own| own.id != node.id) {
+            continue;
+        }
+        if let Some(check) = &mut node.resolver {
+            check.upstream_servers.clone_from(&present);
+        }
+        for report in &mut node.vips {
+            report.upstream_servers.clone_from(&present);
         }
     }
 
