@@ -6,6 +6,7 @@
 
 pub mod forecast;
 mod leased;
+mod reverse_names;
 pub mod rewrites;
 
 use crate::answer::{Asker, Transport, answer};
@@ -323,7 +324,7 @@ impl Compared {
                 // The data of a name on the Internet are not the cluster's.
                 continue;
             }
-            if leased::is_longer_reverse_name(view, &name, ours, theirs) {
+            if reverse_names::is_longer(view, &name, ours, theirs) {
                 row.differs = false;
                 continue;
             }

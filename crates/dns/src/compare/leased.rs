@@ -1,8 +1,6 @@
 //! The further addresses that a DHCP server may give the name of a device.
 
 use super::{Row, ip};
-use crate::query::Answer;
-use crate::reverse;
 use crate::zone::View;
 use hosts::{Address, Data, Hostname};
 use std::net::IpAddr;
@@ -57,34 +55,6 @@ impl<'a> Device<'a> {
         let address = Address::new(leased);
         self.addresses.is_empty() || !self.view.visible().has_address_in(address, address)
     }
-}
-
-/// Whether the cluster answers the reverse name `name` with a device, and the resolver with that device's name below its node.
-pub(super) fn is_longer_reverse_name(
-    view: &View,
-    name: &Hostname,
-    cluster: &Answer,
-    resolver: &Answer,
-) -> bool {
-    let (Some(address), Some(plain), Some(longer)) = (
-        reverse::address(name.as_str()),
-        only_target(cluster),
-        only_target(resolver),
-    ) else {
-        return false;
-    };
-    view.leases().rows().iter().any(|lease| {
-        address.ip() == lease.address
-            && lease.name == plain
-            && lease.node_name.as_ref() == Some(&longer)
-    })
-}
-
-fn only_target(answer: &Answer) -> Option<Hostname> {
-    if answer.data.len() > 1 {
-        return None;
-    }
-    answer.data.first()?.record()?.target()
 }
 
 fn is_short_for(short: &Hostname, full: &Hostname) -> bool {

@@ -196,6 +196,24 @@ fn both_names_of_a_lease_are_right_as_its_reverse_name() {
 }
 
 #[test]
+fn a_completed_short_name_is_right_as_its_reverse_name() {
+    for (options, address, reply, differs) in [
+        ("expand-hosts", "12", "PTR media.lan", false),
+        ("expand-hosts", "12", "PTR media", false),
+        ("expand-hosts", "12", "PTR media.home", true),
+        ("expand-hosts", "12", "PTR nas.lan", true),
+        ("expand-hosts", "5", "PTR nas.lan.lan", true),
+        ("", "12", "PTR media.lan", true),
+    ] {
+        let settings = Settings::of_file(&format!("domain=lan\n{options}"));
+        let view = View::new(&projection(ROWS), None, Zones::new([].into(), true))
+            .with_short_names(crate::ShortNames::of(&settings));
+        let found = compared_in(&view, &format!("{address}.0.0.10.in-addr.arpa"), reply, "");
+        assert_eq!(found.cause.is_some(), differs, "{options}: {reply}");
+    }
+}
+
+#[test]
 fn a_name_is_asked_for_the_types_that_devices_use() {
     for (name, kinds) in [
         ("nas.lan", "A AAAA HTTPS"),
