@@ -58,11 +58,13 @@ impl ResolverCheck {
 
     async fn ask_for_all(&self, turn: usize) -> Result<(), JoinError> {
         let (comparer, view) = (Arc::clone(&self.comparer), self.comparer.view().await?);
+        let revision = view.0.projection.revision();
         let list = move || comparer.with_ways(|ways| questions(&view.1, &ways, turn));
         let comparer = &self.comparer;
         let mut questions = run_blocking(comparer.work, list).await?;
         let (address, own) = (self.state.borrow().address, comparer.own_names());
         questions.retain(|question| !own.contains(&question.asked));
+        comparer.until_reloaded(revision).await;
         let mut deviating = Vec::new();
         for question in questions {
             comparer.until_half_free().await;

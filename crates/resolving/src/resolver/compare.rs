@@ -336,7 +336,9 @@ impl Comparer {
         let mut open: Vec<_> = names.into_iter().map(|name| (name, None)).collect();
         let mut done = Vec::new();
         if !time.is_zero() && !open.is_empty() {
-            self.until_reloaded(first_revision).await;
+            let delay = self.until_reloaded(first_revision).await;
+            end += delay;
+            last_turn = last_turn.map(|turn| turn + delay);
         }
         while !open.is_empty() {
             if last_turn.is_none() {

@@ -1,6 +1,7 @@
 //! Holds back the queries for a change until the hooks have reloaded the resolver.
 //!
-//! Before the reload, the resolver would forward a new name. With a silent upstream server, that query gets no reply.
+//! Before the reload, the resolver would forward a new name. With a silent upstream server, that query gets no reply,
+//! and dnsmasq lets equal queries wait for it, also after the reload.
 
 use super::compare::{Comparer, RELOAD_TIME, SLOW_RELOAD_TIME};
 use super::{ResolverCheck, next};
@@ -9,7 +10,7 @@ use hosts::Revision;
 use publish::hooks::{Event, HookReport};
 use std::time::Duration;
 use tokio::sync::watch;
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout};
 
 impl ResolverCheck {
     /// Notes when the queries for a revision may begin, and when their wrong answers count. Never returns.
@@ -59,10 +60,18 @@ impl Comparer {
         ended.is_some_and(|ended| ended < revision)
     }
 
-    /// Waits up to [`RELOAD_TIME`] until the resolver was told of `revision`. Returns at once if no check runs.
-    pub(super) async fn until_reloaded(&self, revision: Revision) {
+    /// Waits until the resolver was told of `revision`, and returns how much longer than [`RELOAD_TIME`] a slow write has
+    /// made that. Returns at once if no check runs.
+    pub(super) async fn until_reloaded(&self, revision: Revision) -> Duration {
+        let began = Instant::now();
+        let time = if self.router.is_some() {
+            RELOAD_TIME
+        } else {
+            SLOW_RELOAD_TIME
+        };
         let mut reloaded = self.queries.reloaded.subscribe();
         let reached = reloaded.wait_for(|last| last.is_none_or(|last| last >= revision));
-        drop(timeout(RELOAD_TIME, reached).await);
+        drop(timeout(time, reached).await);
+        began.elapsed().saturating_sub(RELOAD_TIME)
     }
 }

@@ -34,6 +34,30 @@ async fn a_slow_hook_causes_no_warning_and_a_hanging_one_does() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_new_name_is_asked_only_after_a_slow_write_and_is_then_repeated() {
+    Lab::run(async |lab| {
+        lab.configure("", false);
+        let rows = format!("{DB};tv.lan A 10.0.0.8");
+        let applied = Applied::default().with_projection(projection(2, &rows));
+        lab.applied.send_replace(applied);
+
+        let delivery = async {
+            sleep(Duration::from_secs(5)).await;
+            assert!(!lab.asked().contains(&"tv.lan".to_owned()));
+            lab.write(2, &rows);
+            sleep(Duration::from_secs(1)).await;
+            lab.answer(&rows);
+        };
+        let comparison = lab
+            .comparer
+            .compare_now(vec!["tv.lan".parse().unwrap()], true);
+        let (compared, _) = join(comparison, delivery).await.0.unwrap();
+        assert_eq!(compared[0].cause, None);
+    })
+    .await;
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_wildcard_that_changes_while_the_check_waits_for_its_turn_is_no_entry_of_the_router() {
     Lab::run(async |lab| {
         let address = lab.state.borrow().address;
