@@ -58,7 +58,10 @@ fn the_printed_commands_end_the_risks() {
     first.until("router-hosts status | grep 'only n11 can take'");
     let add = command(&first, "vip add");
     let at_once = second.run(&format!("{add} >&2; router-hosts doctor -f table || true"));
-    let is_explained = !at_once.contains("unknown") || at_once.contains("n12 is starting");
+    let survives_first = at_once
+        .lines()
+        .any(|line| line.starts_with("n11 ") && line.ends_with("stays"));
+    let is_explained = survives_first || at_once.contains("n12 is starting");
     assert!(is_explained && !at_once.contains("Only n11"), "{at_once}");
     first.until("router-hosts doctor");
 

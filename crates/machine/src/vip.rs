@@ -456,7 +456,13 @@ pub fn add<P>(
             is_held_elsewhere || admission::neighbour(address.into(), &new.interface).is_some()
         })?;
     }
-    let is_stored = in_one_thread(async { Ok(settings.until_stored(address, &all).await) })?;
+    let is_stored = in_one_thread(async {
+        let is_stored = settings.until_stored(address, &all).await;
+        if settings.service.is_some() {
+            service::until_reported(&settings, address).await;
+        }
+        Ok(is_stored)
+    })?;
     drop(bar);
     if !is_stored {
         user.warn(&format!("the cluster has not stored {address} yet, so a backup lacks it: see `router-hosts status`"));

@@ -1,9 +1,11 @@
 //! Installs, starts and stops the service that runs keepalived for the virtual addresses.
 
+use super::{Settings, is_own_node, state_on};
 use crate::system::service::{Service, install, with_this_program};
 use client::client_files::unusable;
 use findings::Obstacle;
 use reports::failure::{Failure, reasons};
+use reports::status::{NodeStatus, VipState};
 use std::fs;
 use std::net::Ipv4Addr;
 use std::path::Path;
@@ -27,6 +29,9 @@ const START_TIME: Duration = Duration::from_secs(15);
 
 /// How long the keepalived of a standby must have run. One that fails at its start also runs for up to 1 s.
 const STEADY_TIME: Duration = Duration::from_millis(1500);
+
+/// How long the report of the node may lag behind the service. The node looks every 2 s.
+const REPORT_TIME: Duration = Duration::from_secs(5);
 
 /// Installs and starts the service. It also starts with the machine.
 pub(super) fn start(service: Service) -> Result<(), Failure> {
@@ -89,6 +94,21 @@ pub(super) fn until_started(
     let obstacle = Obstacle::ServiceFails { error };
     let message = format!("this machine cannot take {address}: {obstacle}");
     Err(Failure::of(reasons::VIP, message).hint("correct that error, then run this command again"))
+}
+
+/// Waits up to [`REPORT_TIME`] until the node has seen the started service, so that `status` no longer calls it stopped.
+pub(super) async fn until_reported(settings: &Settings, address: Ipv4Addr) {
+    let interfaces = Interfaces::list();
+    let is_outdated = |node: &NodeStatus| {
+        is_own_node(node, &interfaces) && state_on(node, address) == Some(VipState::Stopped)
+    };
+    let deadline = Instant::now() + REPORT_TIME;
+    while Instant::now() < deadline
+        && let Some((_, nodes)) = settings.cluster().await
+        && nodes.iter().any(is_outdated)
+    {
+        tokio::time::sleep(Duration::from_millis(300)).await;
+    }
 }
 
 /// Stops the service, if it is installed. It no longer starts with the machine.
