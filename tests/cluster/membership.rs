@@ -58,8 +58,7 @@ fn revision(file: &str) -> u64 {
 
 #[test]
 fn leadership_moves_under_load_without_a_failed_write() {
-    // A transfer ends after one election timeout. On a busy machine, the successor can need longer than the default.
-    let cluster = Cluster::with(3, "\n[raft]\nelection_timeout = \"1s\"\n");
+    let cluster = Cluster::of(3);
     let writers = Writers::start(0, cluster.clients(size(3, 64)));
     for name in ["n1", "n2", "n3", "n1"] {
         writers.until_more(8);
