@@ -60,8 +60,8 @@ impl Comparer {
         ended.is_some_and(|ended| ended < revision)
     }
 
-    /// Waits until the resolver was told of `revision`, and returns how much longer than [`RELOAD_TIME`] a slow write has
-    /// made that. Returns at once if no check runs.
+    /// Waits until the resolver was told of `revision`; not at all if no check runs. Returns the part of the wait that
+    /// exceeded [`RELOAD_TIME`].
     pub(super) async fn until_reloaded(&self, revision: Revision) -> Duration {
         let began = Instant::now();
         let time = if self.router.is_some() {
