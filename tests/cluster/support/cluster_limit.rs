@@ -27,6 +27,7 @@ const LOADED: &[&str] = &[
     "failpoints",
     "kill",
     "large",
+    "membership",
     "overload",
     "pause",
     "power_cut",
