@@ -526,7 +526,7 @@ pub(crate) fn replace_in(path: &Path, from: &str, to: &str) {
     fs::write(path, text.replace(from, to)).unwrap();
 }
 
-/// The last lines of a log, shortened.
+/// The last lines of a log, and the last warnings before them, shortened.
 fn tail(path: &Path) -> String {
     let mut bytes = Vec::new();
     let read = File::open(path).and_then(|file| file.take(LOG_BYTES).read_to_end(&mut bytes));
@@ -535,8 +535,14 @@ fn tail(path: &Path) -> String {
         Err(error) => format!("({error})").into(),
     };
     let lines: Vec<_> = text.lines().collect();
-    let last = lines.iter().skip(lines.len().saturating_sub(LINES));
-    let cut = last.map(|line| line.chars().take(LINE_CHARS).collect::<String>() + "\n");
+    let (earlier, last) = lines.split_at(lines.len().saturating_sub(LINES));
+
+    // Under load, the last lines are only changes. The warnings before them often name the cause of a failure.
+    let is_warning = |line: &&&str| line.contains(" WARN ") || line.contains(" ERROR ");
+    let warnings: Vec<_> = earlier.iter().filter(is_warning).collect();
+    let last_warnings = warnings.iter().skip(warnings.len().saturating_sub(LINES));
+    let shown = last_warnings.copied().chain(last);
+    let cut = shown.map(|line| line.chars().take(LINE_CHARS).collect::<String>() + "\n");
     cut.collect()
 }
 
