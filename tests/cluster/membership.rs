@@ -72,6 +72,25 @@ fn leadership_moves_under_load_without_a_failed_write() {
     cluster.assert_true_everywhere(&written);
 }
 
+/// openraft gives the successor one election timeout. After that, the old leader or the third node wins an election.
+#[cfg(feature = "failpoints")]
+#[test]
+fn leadership_moves_to_a_node_whose_disk_stalls_once() {
+    let cluster = Cluster::of(3);
+    let writers = Writers::start(0, cluster.clients(3));
+    writers.until_more(8);
+    let next = &cluster.others(&cluster.leader())[0];
+    cluster.arm(next, "log.vote=1*sleep(1000)");
+    let moved = cluster.via_any().run(&["cluster", "transfer-leader", next]);
+    assert_eq!(moved.json()["leader"]["name"], **next);
+    assert!(cluster.log(next).contains("a failpoint caused a delay"));
+    writers.until_more(8);
+    let written = writers.stop();
+    let failed = (&written.refused, &written.unknown);
+    assert!(failed.0.is_empty() && failed.1.is_empty(), "{failed:?}");
+    cluster.assert_true_everywhere(&written);
+}
+
 #[test]
 fn writes_continue_if_the_next_leader_is_killed_during_the_transfer() {
     let cluster = Cluster::of(3);

@@ -1,6 +1,6 @@
 //! A disk that stops answering without an error: another node leads, and changes continue.
 
-use crate::support::{Cluster, add, listed, until, with_id};
+use crate::support::{Cluster, add, listed, refused, until, with_id};
 use node_config::Environment;
 use proto::cluster::{Role, TransferLeaderRequest, Verdict};
 use raft_store::disk::Work;
@@ -8,6 +8,7 @@ use raft_store::disk::memory::MemoryDisk;
 use raft_store::state::MemoryStates;
 use std::sync::Arc;
 use std::time::Duration;
+use tonic::Code;
 
 /// Starts all nodes of `cluster`, node 1 on `disk`.
 async fn start(cluster: &mut Cluster, nodes: u64, disk: &MemoryDisk) {
@@ -99,5 +100,23 @@ async fn a_leader_whose_disk_hangs_is_replaced_if_the_others_are_a_majority() {
     until_replaced(&cluster).await;
     add_soon(&cluster, "two.lan").await;
     resume(&cluster, &disk, 2).await;
+    cluster.end().await;
+}
+
+/// Five nodes, so that the last three can elect a leader without the old leader and its successor.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_transfer_to_a_node_whose_disk_hangs_fails_although_another_node_takes_over() {
+    let disk = MemoryDisk::new();
+    let mut cluster = Cluster::planned(5);
+    cluster.remove_timeouts(1);
+    cluster.remove_timeouts(2);
+    start(&mut cluster, 5, &disk).await;
+    cluster.lead(2).await;
+    disk.slow_down(Duration::MAX);
+    let request = TransferLeaderRequest { to: 1, from: 0 };
+    let answer = cluster.admin(2).transfer_leader(request).await;
+    disk.slow_down(Duration::ZERO);
+    let words = ["n1 did not take over"];
+    refused(answer, Code::Aborted, "NOT_TRANSFERRED", &words);
     cluster.end().await;
 }

@@ -126,20 +126,13 @@ fn trial(cluster: &mut Cluster, number: usize, failpoint: Site, failure: Failure
     };
     let seen = cluster.log(&victim).len();
     let file = cluster.node_dir(&victim).join("failpoints");
-    let arm = || fs::write(&file, format!("{}={}\n", failpoint.name, failure.action())).unwrap();
-    let until_armed = || {
-        wait_for("the failpoint is armed", || {
-            let log = cluster.log(&victim)[seen..].to_owned();
-            let armed = log.contains("a failpoint is armed");
-            armed.then_some(()).ok_or(log)
-        });
-    };
+    let setting = format!("{}={}\n", failpoint.name, failure.action());
+    let arm = || fs::write(&file, &setting).unwrap();
     let mut watcher = None;
     match failpoint.name {
         name if name.starts_with("session.") => {
             let editor = Editor::start(cluster.via(&victim));
-            arm();
-            until_armed();
+            cluster.arm(&victim, &setting);
             let host = format!("session-{number}.lan");
             // These calls may fail, as the node does.
             editor.run(&["session", "add", "--hostname", &host, "--ip", "10.9.0.1"]);
@@ -165,8 +158,7 @@ fn trial(cluster: &mut Cluster, number: usize, failpoint: Site, failure: Failure
             cluster.try_start(&victim);
         }
         AT_STOP => {
-            arm();
-            until_armed();
+            cluster.arm(&victim, &setting);
             let process = process_of(&cluster.node_dir(&victim)).unwrap();
             kill_process(process, Signal::TERM).unwrap();
         }

@@ -64,10 +64,12 @@ pub async fn transfer_to(raft: &Raft, peers: &Peers, own: u64, successor: u64) -
     let to = peers.name_of(successor);
     tokio::select! {
         moved = moved => match moved {
-            Ok(leader) => {
-                tracing::info!(%to, "leadership transferred");
-                return leader;
+            Ok(Some(leader)) => {
+                tracing::info!(to = %peers.name_of(leader), "leadership transferred");
+                return Some(leader);
             }
+            // Raft has stopped.
+            Ok(None) => return None,
             Err(error) => tracing::warn!(%error, "cannot transfer leadership"),
         },
         () = successor_gone => tracing::info!(%to, "leadership not transferred: the successor is gone"),

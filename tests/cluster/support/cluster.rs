@@ -378,6 +378,19 @@ impl Cluster {
         process_of(&self.node_dir(name)).is_some()
     }
 
+    /// Arms a failpoint of a running node, as in `log.flush=1*panic`, and waits until the node has read it.
+    #[cfg(feature = "failpoints")]
+    #[track_caller]
+    pub(crate) fn arm(&self, name: &str, failpoint: &str) {
+        let seen = self.log(name).len();
+        fs::write(self.node_dir(name).join("failpoints"), failpoint).unwrap();
+        wait_for("the failpoint is armed", || {
+            let log = self.log(name).split_off(seen);
+            let is_armed = log.contains("a failpoint is armed");
+            is_armed.then_some(()).ok_or(log)
+        });
+    }
+
     /// Sends SIGSTOP.
     #[track_caller]
     pub(crate) fn pause(&self, names: impl IntoIterator<Item = impl AsRef<str>>) {

@@ -197,7 +197,8 @@ Examples:
 const TRANSFER_HELP: &str = "\
 Changes wait for some milliseconds meanwhile, and an open edit session ends. The
 command names the reason if the node cannot lead: it does not answer or vote, its
-clock is wrong, or it lacks many changes.
+clock is wrong, or it lacks many changes. If the node does not take over in time,
+the command tries twice more.
 
 Examples:
   router-hosts cluster transfer-leader

@@ -50,6 +50,8 @@ pub(crate) enum Behavior {
     Forbids,
     /// Refuses every call, with a reason, or without one like a proxy.
     Refuses(Code, Option<&'static str>),
+    /// Refuses each leadership transfer with this reason.
+    RefusesTransfers(Code, &'static str),
     /// Ignores `dry_run`, like an older version.
     Older,
     /// Warns that an import has no MAC addresses, like a node beside an older member.
@@ -283,7 +285,11 @@ impl Service {
         self.0.calling.lock().unwrap().send(method).ok();
         let behavior = *self.0.behavior.lock().unwrap();
         match behavior {
+            Behavior::RefusesTransfers(code, reason) if method == "TransferLeader" => {
+                Err(refused(code, reason, "refused"))
+            }
             Behavior::Well
+            | Behavior::RefusesTransfers(..)
             | Behavior::Unsure
             | Behavior::Dies
             | Behavior::Older

@@ -1,7 +1,9 @@
 //! Tests of the commands that change the leader and the members.
 
+use crate::fake_server::Behavior;
 use crate::run::{Setup, on_terminal};
 use serde_json::json;
+use tonic::Code;
 
 #[test]
 fn the_report_names_the_new_leader() {
@@ -20,6 +22,22 @@ fn the_report_names_the_new_leader() {
     }
     let csv = bench.run("cluster transfer-leader n2 -f csv").stdout;
     assert_eq!(csv, "id,name\n2,n2\n");
+}
+
+#[test]
+fn only_a_late_transfer_is_repeated_and_only_twice() {
+    for (code, reason, exit, attempts) in [
+        (Code::Aborted, "NOT_TRANSFERRED", 1, 3),
+        (Code::FailedPrecondition, "CANNOT_LEAD", 3, 1),
+    ] {
+        let bench = Setup::new();
+        bench.node.behave(Behavior::RefusesTransfers(code, reason));
+        let failed = bench.run("cluster transfer-leader n2 -f json");
+        failed.refused(exit, reason);
+        let mut calls = bench.node.calls();
+        calls.retain(|(method, _)| *method == "TransferLeader");
+        assert_eq!(calls.len(), attempts, "{reason}");
+    }
 }
 
 #[test]

@@ -9,13 +9,20 @@ use identity::clock::{Clock as _, SystemClock};
 use proto::cluster as pb;
 use proto::cluster::invite_request::Purpose;
 use proto::convert::timestamp_from_wire;
-use reports::failure::{Exit, Failure};
+use reports::failure::{Exit, Failure, reasons};
 use reports::member_changes::Leader;
 use reports::members::{ClusterNode, Invitation, find};
 use std::time::Duration;
 
 /// Timeout of an invitation. The first one also sets up the authorities of the cluster.
 const INVITE: Duration = Duration::from_secs(30);
+
+/// How often a leadership transfer is tried. The successor has only one election timeout, which a single slow flush can
+/// exceed. Each failed attempt delays changes for that long.
+const TRANSFER_ATTEMPTS_MAX: u32 = 3;
+
+/// Pause between two attempts, in which the successor's disk can recover.
+const TRANSFER_PAUSE: Duration = Duration::from_secs(1);
 
 /// What an invitation is for.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -152,9 +159,19 @@ impl Client {
                 },
             ),
         };
-        let answer = self.read(&operation, CHANGE, message, Cluster::transfer_leader);
-        let pb::TransferLeaderResponse { id, name } = answer.await?;
-        Ok(ClusterNode { id, name })
+        let is_late = |failure: &Failure| failure.reason == reasons::NOT_TRANSFERRED.reason();
+        let mut attempts = 0;
+        loop {
+            attempts += 1;
+            let answer = self.read(&operation, CHANGE, message, Cluster::transfer_leader);
+            match answer.await {
+                Ok(pb::TransferLeaderResponse { id, name }) => return Ok(ClusterNode { id, name }),
+                Err(failure) if is_late(&failure) && attempts < TRANSFER_ATTEMPTS_MAX => {
+                    tokio::time::sleep(TRANSFER_PAUSE).await;
+                }
+                Err(failure) => return Err(failure),
+            }
+        }
     }
 
     /// The id of the leader; 0 if there is none now.

@@ -27,7 +27,7 @@ pub enum MembershipError {
     #[error("no other node can lead now: none that votes answers and has a correct clock")]
     NoSuccessor,
     /// The node did not become the leader in time.
-    #[error("{name} did not take over in time: the nodes elect a leader now")]
+    #[error("{name} did not take over in time, so an election decides which node leads")]
     NotTransferred { name: String },
     /// Without this node there would be no cluster.
     #[error(

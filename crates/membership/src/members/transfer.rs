@@ -21,7 +21,7 @@ impl Membership {
         let _turn = self.turn(deadline).await?;
         let led = led_term_soon(&self.raft).await;
         led.ok_or(MembershipError::NotLeader)?;
-        let to = match to {
+        let next = match to {
             Some(to) if to == self.own => return Ok(to),
             Some(to) => self.check_successor(to).await.map(|()| to)?,
             None => {
@@ -30,10 +30,13 @@ impl Membership {
                 found.ok_or(MembershipError::NoSuccessor)?
             }
         };
-        let leader = transfer_to(&self.raft, &self.peers, self.own, to).await;
-        leader.ok_or_else(|| MembershipError::NotTransferred {
-            name: self.name(to),
-        })
+        match transfer_to(&self.raft, &self.peers, self.own, next).await {
+            // If the successor is late, a third node can win the election. That suits only a caller who named no node.
+            Some(leader) if leader == next || to.is_none() => Ok(leader),
+            _ => Err(MembershipError::NotTransferred {
+                name: self.name(next),
+            }),
+        }
     }
 
     /// Checks that the node `id` can lead well.
