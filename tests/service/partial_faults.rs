@@ -1,8 +1,9 @@
 //! Faults that heartbeats do not show: a link that loses large packets or works in one direction, and deleted files.
 
-use crate::support::{Cluster, add, added, address, chunks, import, until};
-use proto::cluster::{Role, Verdict};
+use crate::support::{Cluster, add, added, address, chunks, import, refused, until};
+use proto::cluster::{Role, TransferLeaderRequest, Verdict};
 use std::fs;
+use tonic::Code;
 
 /// Waits for a status of node `at` with this verdict and these words. Returns the number of spare voters.
 async fn until_says(cluster: &Cluster, at: u64, verdict: Verdict, words: &str) -> u32 {
@@ -29,6 +30,22 @@ async fn losing_packets(nodes: u64, narrow: u64) -> Cluster {
     calls.spawn(async move { drop(import(&mut client, file).await) });
     calls.detach_all();
     cluster
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_voter_that_lacks_many_entries_is_refused_as_the_next_leader() {
+    let cluster = losing_packets(3, 3).await;
+    until_says(&cluster, 2, Verdict::Degraded, "n3 takes no entries").await;
+    let mut editor = cluster.editor(1);
+    for n in 0..1001 {
+        added(&mut editor, "10.0.0.8", &format!("host-{n}.lan")).await;
+    }
+    let request = TransferLeaderRequest { to: 3, from: 0 };
+    let answer = cluster.admin(1).transfer_leader(request).await;
+    let words = ["n3 cannot lead now: it lacks the last"];
+    refused(answer, Code::FailedPrecondition, "CANNOT_LEAD", &words);
+    cluster.network.reconnect(&address(3));
+    cluster.end().await;
 }
 
 #[tokio::test(start_paused = true)]

@@ -1,6 +1,6 @@
 //! A disk that stops answering without an error: another node leads, and changes continue.
 
-use crate::support::{Cluster, add, listed, refused, until, with_id};
+use crate::support::{Cluster, add, added, listed, refused, until, with_id};
 use node_config::Environment;
 use proto::cluster::{Role, TransferLeaderRequest, Verdict};
 use raft_store::disk::Work;
@@ -118,5 +118,29 @@ async fn a_transfer_to_a_node_whose_disk_hangs_fails_although_another_node_takes
     disk.slow_down(Duration::ZERO);
     let words = ["n1 did not take over"];
     refused(answer, Code::Aborted, "NOT_TRANSFERRED", &words);
+    cluster.end().await;
+}
+
+/// A new leader does not know which entries a node has until that node has flushed its vote.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_new_leader_does_not_claim_that_a_node_with_a_slow_disk_lacks_the_log() {
+    let disk = MemoryDisk::new();
+    let mut cluster = Cluster::planned(3).keeping_leader();
+    cluster.remove_timeouts(1);
+    start(&mut cluster, 3, &disk).await;
+    cluster.lead(2).await;
+    let mut editor = cluster.editor(2);
+    for n in 0..1001 {
+        added(&mut editor, "10.0.0.7", &format!("host-{n}.lan")).await;
+    }
+    assert_eq!(listed(&mut cluster.editor(1)).await.len(), 1001);
+
+    disk.slow_down(Duration::MAX);
+    cluster.lead(3).await;
+    let request = TransferLeaderRequest { to: 1, from: 0 };
+    let answer = cluster.admin(3).transfer_leader(request).await;
+    disk.slow_down(Duration::ZERO);
+    let refusal = answer.unwrap_err();
+    assert!(!refusal.message().contains("lacks"), "{refusal}");
     cluster.end().await;
 }

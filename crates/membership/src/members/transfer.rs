@@ -54,30 +54,26 @@ impl Membership {
         if !membership.voter_ids().any(|voter| voter == id) {
             return Err(cannot("it does not vote".into()));
         }
+
+        // Entries that are appended during the call must not count as missing.
+        let metrics = self.raft.metrics();
+        let last_index = metrics.borrow_watched().last_log_index.unwrap_or(0);
         let status = self.peers.status(id, Instant::now() + ANSWER_TIME).await;
         let status = status.map_err(|error| cannot(format!("it does not answer: {error}")))?;
-        let problem = status.node.map(|node| node.problem).unwrap_or_default();
-        if !problem.is_empty() {
-            return Err(cannot(problem));
+        let node = status.node.unwrap_or_default();
+        if !node.problem.is_empty() {
+            return Err(cannot(node.problem));
         }
         if self.clocks.borrow().others_off.contains(&id) {
             return Err(cannot("its clock is wrong".into()));
         }
-        let lacks = self.lacked_by(id);
+
+        // The node's own report counts: a new leader does not know yet which entries the others have.
+        let lacks = last_index.saturating_sub(node.last_log_index);
         if lacks > LACKED_BY_SUCCESSOR_MAX {
             return Err(cannot(format!("it lacks the last {lacks} log entries")));
         }
         Ok(())
-    }
-
-    /// The number of log entries that node `id` has not confirmed yet.
-    fn lacked_by(&self, id: u64) -> u64 {
-        let metrics = self.raft.metrics();
-        let metrics = metrics.borrow_watched();
-        let replicated = metrics.replication.as_ref();
-        let matched = replicated.and_then(|all| all.get(&id).copied().flatten());
-        let last = metrics.last_log_index.unwrap_or(0);
-        last.saturating_sub(matched.map_or(0, |matched| matched.index))
     }
 }
 
