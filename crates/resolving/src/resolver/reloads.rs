@@ -60,8 +60,8 @@ impl Comparer {
         ended.is_some_and(|ended| ended < revision)
     }
 
-    /// Waits until the resolver was told of `revision`; not at all if no check runs. Returns the part of the wait that
-    /// exceeded [`RELOAD_TIME`].
+    /// Waits, with a timeout, until the node has reloaded the resolver for `revision`. Without a running resolver check,
+    /// it does not wait. Returns the part of the wait that exceeded [`RELOAD_TIME`].
     pub(super) async fn until_reloaded(&self, revision: Revision) -> Duration {
         let began = Instant::now();
         let time = if self.router.is_some() {
