@@ -19,7 +19,7 @@ use copy::{Copy, Release, answer_of, copy_all, program, releases_with};
 use rustix::process::Signal;
 use serde::Deserialize;
 use serde_json::Value;
-use test_support::{LIMIT, Process, free_ports};
+use test_support::{LIMIT, Process, free_ports, wait_for};
 
 #[test]
 fn a_dev_directory_of_a_release_continues_with_all_it_had() {
@@ -267,6 +267,9 @@ struct Cluster {
     client: String,
 }
 
+/// Where the answer of `host get` lists the DHCP servers of a reservation.
+const DHCP_SERVERS: &str = "/reservation/servers";
+
 /// A line of what a release was asked.
 #[derive(Deserialize)]
 struct RecordedCall {
@@ -294,6 +297,9 @@ impl Cluster {
         for line in fs::read_to_string(file).unwrap().lines() {
             let RecordedCall { ask, answer } = serde_json::from_str(line).unwrap();
             let words: Vec<_> = ask.iter().map(String::as_str).collect();
+            if let Some(servers) = answer.pointer(DHCP_SERVERS) {
+                self.until_polled(&words, servers);
+            }
             let end = Instant::now() + LIMIT;
             loop {
                 let found = self.ask(&words).and_then(|now| same("", &now, &answer));
@@ -308,6 +314,16 @@ impl Cluster {
                 sleep(Duration::from_millis(200));
             }
         }
+    }
+
+    /// Waits until a host's DHCP servers are these. The node takes them from its last poll of the others, and its first
+    /// poll can come before they listen. `cluster status` does not show that, because it asks them itself.
+    fn until_polled(&self, words: &[&str], servers: &Value) {
+        wait_for("the node has polled the others", || {
+            let now = self.ask(words)?;
+            let now = now.pointer(DHCP_SERVERS).unwrap_or(&Value::Null);
+            same(DHCP_SERVERS, now, servers)
+        });
     }
 
     fn add_a_host(&self) {
