@@ -90,7 +90,7 @@ fn follow(heading: &str, [attic, cellar]: &[Host; 2], directory: &str) {
             .replace("INVITATION", &invitation)
             // The test has no terminal.
             .replace("exec -it", "exec")
-            .replace("router-hosts-0.8.0-image-arm64.tar", "/run/image.tar");
+            .replace("router-hosts-0.9.0-image-arm64.tar", "/run/image.tar");
         for (name, host) in [("attic", attic), ("cellar", cellar)] {
             if place.starts_with(name) || place.starts_with("both") {
                 let printed = host.in_project(&format!("cd {directory}; {command}"));
