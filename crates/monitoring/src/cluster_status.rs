@@ -1,7 +1,7 @@
 //! Collects the states of the nodes for the status.
 
 use crate::alarms::{SharedGossip, derive};
-use crate::problems::{self, Outages, Survey};
+use crate::problems::{self, Maintenance, Outages, Survey};
 use crate::{NodeFacts, StatusBoard, routers};
 use ::third_vote::is_third_vote;
 use backup::Unsaved;
@@ -175,6 +175,7 @@ impl StatusCollector {
         let announced_dns = announced::all(&self.gossip.read(), self.handles.clock.now());
         Survey {
             outages: Outages::without(&self.served(&applied.projection), &vacant, &nodes),
+            maintenance: Maintenance::of(&applied.projection, self.handles.clock.now()),
             site_only_names: machines::site_only_names(&applied.projection, &vacant),
             backup,
             backup_end,

@@ -34,6 +34,8 @@ pub struct Alarm {
     pub is_reported_here: bool,
     /// Whether the last poll has found the problem. If not, it has found no evidence of an end either.
     pub is_present: bool,
+    /// Since when only a recovery wait or the end of maintenance prolongs the alarm. It is not present meanwhile.
+    pub prolonged_since: Option<Instant>,
     /// Whether the alarm does not wait, although others of its kind do: it is about an address of a name that has moved
     /// or is down, or about a backup that has failed or is late.
     pub is_urgent: bool,

@@ -119,7 +119,7 @@ fn is_reported_here(survey: &Survey, reporter: Reporter, node: &str) -> bool {
 }
 
 fn has_lasted(alarm: &Alarm) -> bool {
-    alarm.due_at(ALARM_AFTER) <= Instant::now()
+    alarm.due_at(ALARM_AFTER) <= alarm.prolonged_since.unwrap_or_else(Instant::now)
 }
 
 fn to_wire(alarm: &Alarm) -> proto::cluster::Alarm {
@@ -159,7 +159,8 @@ pub(crate) fn seen(cluster: ClusterId, survey: Arc<Survey>, before: &[Alarm]) ->
 }
 
 /// Returns the alarms of a poll. A problem that was there `before` keeps its beginning, and stays until it is known to be
-/// over. Silence and a missing majority never stay: this node sees them itself.
+/// over. Silence and a missing majority never stay: this node sees them itself. A recovery wait keeps an alarm open,
+/// also one that another node has reported, and begins none.
 pub(crate) fn from_problems(
     cluster: ClusterId,
     survey: Arc<Survey>,
@@ -168,13 +169,22 @@ pub(crate) fn from_problems(
 ) -> Seen {
     let mut before = sort::map(before.iter().map(|it| (&*it.id, it)));
     let (mut alarms, mut ids) = (Vec::new(), BTreeSet::new());
+    let mut prolonged = BTreeSet::new();
     let origins = Origins::new(problems);
     for problem in problems {
         let Some(text) = &problem.alarm else { continue };
         let mut alarm = alarm(cluster, &survey, problem, text);
         let origin = origins.of(problem).and_then(|it| it.alarm.as_ref());
         alarm.follows = origin.map(|it| (id_of(it, cluster), Instant::now()));
-        if let Some(earlier) = before.remove(&*alarm.id) {
+        let earlier = before.remove(&*alarm.id);
+        if survey.maintenance.only_prolongs(problem) {
+            prolonged.insert(alarm.id.clone());
+            let Some(earlier) = earlier else { continue };
+            alarm.is_present = false;
+            alarm.is_urgent = earlier.is_urgent;
+            alarm.prolonged_since = earlier.prolonged_since.or_else(|| Some(Instant::now()));
+        }
+        if let Some(earlier) = earlier {
             (alarm.since, alarm.began) = (earlier.since, earlier.began);
             alarm.returns.clone_from(&earlier.returns);
             let recent = earlier.follows.clone();
@@ -194,7 +204,12 @@ pub(crate) fn from_problems(
         ..it.clone()
     }));
     sort::by_key(&mut alarms, |it| it.kind.is_about_names());
-    Seen::new(cluster, alarms, move |open| survey.end(cluster, open))
+    Seen::new(cluster, alarms, move |open| {
+        if prolonged.contains(&open.id) {
+            return None;
+        }
+        survey.end(cluster, open)
+    })
 }
 
 /// An alarm that begins now.
@@ -214,6 +229,7 @@ fn alarm(cluster: ClusterId, survey: &Survey, problem: &Description, text: &Alar
         began: Instant::now(),
         is_reported_here: is_reported_here(survey, text.reporter, node),
         is_present: true,
+        prolonged_since: None,
         is_urgent: match text.kind {
             // The address must not come later than its names.
             AlarmKind::AddressDown => survey.outages.affects_names(&text.object),
@@ -238,11 +254,14 @@ const LISTED_MAX: usize = 256;
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::alarms::seen::{Finding, Receiver};
     use crate::problems::tests::{
-        NOW, failed_hook, folder, hold, node, outages, pair, silence, survey,
+        NOW, failed_hook, folder, hold, node, outages, pair, recovering, recovering_address,
+        silence, survey,
     };
     use hosts::failover::Mode;
     use proto::cluster::{Published, hook};
+    use std::collections::BTreeMap;
 
     /// The alarms of node `own` after a poll of the cluster with this fault.
     fn poll(own: u64, fault: impl FnOnce(&mut Survey), before: &[Alarm]) -> Vec<Alarm> {
@@ -315,6 +334,46 @@ mod tests {
             let alarms = poll(1, |s| s.outages = outages(Mode::Failback, 2, down), &[]);
             assert_eq!(Vec::from_iter(alarms.iter().map(has_lasted)), expected);
         }
+    }
+
+    #[test]
+    fn a_recovery_wait_prolongs_an_alarm_and_begins_none() {
+        assert_eq!(poll(1, |s| s.outages = recovering(), &[]), []);
+
+        let open = poll(1, |s| s.outages = outages(Mode::Failback, 2, &[1]), &[]);
+        assert_eq!(shown(&open), ["NAME_MOVED n1!", "ADDRESS_DOWN n1!"]);
+        let waiting = Arc::new(survey(|s| s.outages = recovering()));
+        // A node that has restarted knows the alarms only from its receivers.
+        for before in [&open[..], &[]] {
+            let seen = seen(ClusterId::from_u128(7), Arc::clone(&waiting), before);
+            assert_eq!(lasting(Some(&seen)).len(), before.len());
+            let mut receiver = Receiver {
+                open: BTreeMap::new(),
+                names_max: 9,
+                only_causes: false,
+                after: Duration::ZERO,
+            };
+            assert_eq!(seen.beginnings(&receiver, &|_| true, Instant::now()), []);
+            let stored = Vec::from_iter(open.iter().map(|alarm| alarm.stored(str::to_owned)));
+            receiver
+                .open
+                .extend(stored.iter().map(|alarm| (&*alarm.id, alarm)));
+            for alarm in &stored {
+                assert_eq!(seen.finding(&receiver, alarm), Finding::Unknown);
+            }
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn the_delay_of_an_alarm_does_not_end_in_a_recovery_wait() {
+        let standby_down = |s: &mut Survey| s.outages = outages(Mode::Failback, 2, &[2]);
+        let standby_waits = |s: &mut Survey| s.outages = recovering_address(2);
+        let waiting = poll(1, standby_waits, &poll(1, standby_down, &[]));
+        tokio::time::advance(ALARM_AFTER).await;
+        let waiting = poll(1, standby_waits, &waiting);
+        assert!(!waiting[0].is_present && !has_lasted(&waiting[0]));
+        let flapping = poll(1, standby_down, &waiting);
+        assert!(flapping[0].is_present && has_lasted(&flapping[0]));
     }
 
     #[tokio::test(start_paused = true)]

@@ -185,6 +185,7 @@ mod tests {
             is_alone: false,
             is_reported_here: true,
             is_present: true,
+            prolonged_since: None,
             is_urgent: false,
             returns: Vec::new(),
             follows: None,

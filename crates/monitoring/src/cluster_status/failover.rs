@@ -63,14 +63,16 @@ impl StatusCollector {
             .collect()
     }
 
-    pub(super) fn failing_answers(&self, shared: &Projection) -> Vec<String> {
+    /// The addresses that this node answers, although its probes find them down.
+    pub(super) fn failing_answers(&self, shared: &Arc<Projection>) -> Vec<String> {
         let failing = self.board.failing_targets.borrow().clone();
         let Some(site) = self.facts.site.as_ref().filter(|_| !failing.is_empty()) else {
             return Vec::new();
         };
         let mut found = Vec::new();
-        for name in shared.policy_names() {
-            let selection = shared.select(name, Some(site));
+        let served = self.served(shared);
+        for name in served.policy_names() {
+            let selection = served.select(name, Some(site));
             let trusted = selection
                 .answer()
                 .filter(|it| it.is_up() && it.priority.site.is_none());

@@ -6,10 +6,10 @@ use crate::cluster_status::failover::{is_unheard, recovery_wait};
 use crate::limits::FAILING_MAX;
 use findings::faults::failover::{DeadAddress, FailoverFault, Name, Source};
 use findings::{AlarmKind, Code, Finding, Subject, SubjectKind, legacy};
-use hosts::Projection;
 use hosts::failover::{
     Candidate, Fault, Mode, Outsider, Site, Target, TargetState, Why, outsiders,
 };
+use hosts::{Hostname, Projection};
 use proto::cluster::NodeStatus;
 use proto::convert::timestamp_from_wire;
 use std::collections::{BTreeMap, BTreeSet};
@@ -24,6 +24,8 @@ pub(crate) struct Outages {
     others: Vec<Name>,
     /// The names in sites without a node.
     unobserved: Vec<Name>,
+    /// The names that another node, which decides alone, answers otherwise than these verdicts say.
+    overruled: Vec<Name>,
     addresses: Vec<Outage>,
     /// The addresses that have a check.
     checked: BTreeSet<hosts::Address>,
@@ -68,6 +70,11 @@ impl Outages {
                 let selection = hosts.select(hostname, site.as_ref());
                 let list = match selection.why {
                     _ if is_vacant(&site) => &mut outages.unobserved,
+                    _ if selection.own.is_none()
+                        && is_overruled(nodes, hostname, site.as_ref()) =>
+                    {
+                        &mut outages.overruled
+                    }
                     _ if selection.is_down() => &mut outages.down,
                     why if why.is_moved() && !selection.is_elected() => &mut outages.moved,
                     _ => &mut outages.others,
@@ -95,10 +102,7 @@ impl Outages {
                     .filter(|_| !matches!(selection.why, Why::Stayed | Why::NoAddress));
                 list.push(Name {
                     source: source_of(selection.own.is_some(), judging, nodes),
-                    label: match site {
-                        Some(site) => format!("{hostname} in {site}"),
-                        None => hostname.to_string(),
-                    },
+                    label: label(hostname, site.as_ref()),
                     hostname: hostname.to_string(),
                     answer: answer.join(", "),
                     why: selection.why,
@@ -153,6 +157,14 @@ impl Outages {
     }
 }
 
+/// What problems and alarms call the list of `site`: `db.lan in berlin`.
+pub(super) fn label(hostname: &Hostname, site: Option<&Site>) -> String {
+    match site {
+        Some(site) => format!("{hostname} in {site}"),
+        None => hostname.to_string(),
+    }
+}
+
 /// The end of an alarm about a name or an address, or of a summary. It says what is true now.
 pub(super) fn end(case: &Case<'_>) -> Option<String> {
     let (outages, is_summary) = (&case.survey.outages, case.is("", SUMMARY));
@@ -173,7 +185,11 @@ pub(super) fn end(case: &Case<'_>) -> Option<String> {
                 .node()
                 .is_some_and(|node| node.alone.is_some() && case.reports(node))
     };
-    if !is_known {
+    let is_overruled = outages
+        .overruled
+        .iter()
+        .any(|name| Some(&*name.label) == object);
+    if !is_known || is_overruled {
         return None;
     }
     let Some(subject) = object else {
@@ -319,6 +335,18 @@ fn dead_addresses(
         (it.dead.wait.is_some(), it.dead.source.clone())
     });
     outages
+}
+
+/// Whether a node of `site` decides alone, and reports an answer of its own for `hostname`.
+fn is_overruled(nodes: &[NodeStatus], hostname: &Hostname, site: Option<&Site>) -> bool {
+    let Some(site) = site else {
+        return false;
+    };
+    let of_site = nodes.iter().filter(|node| node.site == site.as_str());
+    let mut moves = of_site
+        .flat_map(|node| &node.alone)
+        .flat_map(|alone| &alone.moves);
+    moves.any(|moved| moved.name == hostname.as_str())
 }
 
 fn source_of(is_own: bool, site: Option<&Site>, nodes: &[NodeStatus]) -> Source {

@@ -1,8 +1,8 @@
 //! What one node knows of the cluster at one moment, and the list of problems that follows from it: a pure function.
 
 use super::{
-    Outages, certificates, clients, clocks, data, failover, files, leader, machine, members,
-    reservations, resolver, routers, settings, third_vote, vacancies, vip,
+    Maintenance, Outages, certificates, clients, clocks, data, failover, files, leader, machine,
+    members, reservations, resolver, routers, settings, third_vote, vacancies, vip,
 };
 use cluster::clock_skew::TOLERANCE_MS;
 use diagnosis::dns::{Judgement, Outage, Reports, judge};
@@ -51,6 +51,8 @@ pub(crate) struct Survey {
     pub(crate) has_no_clock: bool,
     /// The effects of the verdicts that this node has applied.
     pub(crate) outages: Outages,
+    /// Which of these effects follow from planned maintenance.
+    pub(crate) maintenance: Maintenance,
     /// The schedule of backups.
     pub(crate) backup: BackupStatus,
     /// Why this schedule counts as ended.

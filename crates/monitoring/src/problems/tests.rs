@@ -12,7 +12,7 @@ mod remedies;
 mod routers;
 mod services;
 
-pub(crate) use super::failover::tests::{outages, recovering};
+pub(crate) use super::failover::tests::{outages, recovering, recovering_address};
 use super::*;
 use crate::cluster_status::third_vote::combined;
 use diagnosis::wire::{set_difference, set_node_faults, set_obstacle};

@@ -68,6 +68,7 @@ impl<'a> Cluster<'a> {
             is_alone: false,
             is_reported_here: false,
             is_present: true,
+            prolonged_since: None,
             is_urgent: false,
             returns: Vec::new(),
             follows: None,

@@ -89,6 +89,7 @@ fn silent(began: Instant) -> Alarm {
         is_alone: false,
         is_reported_here: true,
         is_present: true,
+        prolonged_since: None,
         is_urgent: false,
         returns: Vec::new(),
         follows: None,

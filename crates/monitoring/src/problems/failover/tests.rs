@@ -2,10 +2,13 @@
 
 use super::super::tests::{status, survey};
 use super::*;
+use crate::problems::ends;
 use findings::{Description, Remedy};
 use hosts::failover::{Check, FailoverCommand, Fault, Judgement, SetFailover, Timing};
 use hosts::trust::node_identity;
 use hosts::{Command, Decision, RequestId, Revision, Stamp, Timestamp, decide};
+use identity::uri_name::ClusterId;
+use proto::cluster::{Alone, OwnMove};
 
 impl Outages {
     fn problems(&self) -> impl Iterator<Item = Description> {
@@ -75,9 +78,13 @@ pub(in super::super) fn judge(hosts: &mut Projection, lasts: &[u8], fault: Optio
 }
 
 pub(in super::super) fn run(hosts: &mut Projection, command: &Command) {
+    run_at(hosts, command, hosts.revision().get() + 1);
+}
+
+pub(in super::super) fn run_at(hosts: &mut Projection, command: &Command, millis: u64) {
     let index = hosts.revision().get() + 1;
     let stamp = Stamp {
-        at: Timestamp::from_millis(index),
+        at: Timestamp::from_millis(millis),
         clock: None,
         by: match command {
             Command::Judge(_) => node_identity(1),
@@ -146,10 +153,14 @@ fn failed_checks_beyond_the_third_are_counted() {
 
 /// The outages while the first choice of a name is up again, and waits for its return.
 pub(crate) fn recovering() -> Outages {
+    recovering_address(1)
+}
+
+pub(crate) fn recovering_address(last: u8) -> Outages {
     let mut hosts = named(Mode::Failback, 2, None);
-    judge(&mut hosts, &[1], Some(Fault::Refused));
+    judge(&mut hosts, &[last], Some(Fault::Refused));
     let leader = NodeStatus {
-        recovery_seconds: [("10.0.0.1 tcp:5432".to_owned(), 26)].into(),
+        recovery_seconds: [(format!("10.0.0.{last} tcp:5432"), 26)].into(),
         ..NodeStatus::default()
     };
     Outages::without(&hosts, &[], &[leader])
@@ -250,6 +261,35 @@ fn the_verdicts_of_a_site_of_which_no_node_answers_are_last_known() {
         heard.contains("start its service") && !heard.contains("last known"),
         "{heard}"
     );
+}
+
+#[test]
+fn no_answer_is_named_for_a_site_that_has_left_it_alone() {
+    let mut hosts = named(Mode::Autonomous, 2, Some("paris"));
+    judge(&mut hosts, &[1], Some(Fault::Refused));
+    let moved = OwnMove {
+        name: "db.lan".into(),
+        ..OwnMove::default()
+    };
+    let paris = NodeStatus {
+        reachable: true,
+        site: "paris".into(),
+        alone: Some(Alone {
+            since: None,
+            moves: vec![moved],
+        }),
+        ..NodeStatus::default()
+    };
+    let cut = survey(|s| s.outages = Outages::without(&hosts, &[], &[paris]));
+    let (_, explanation) = status(&cut);
+    assert!(!explanation.contains("10.0.0.2"), "{explanation}");
+
+    let open = ends::tests::open(&survey(|s| s.outages = Outages::of(&hosts)));
+    let moved = open
+        .iter()
+        .find(|alarm| alarm.kind == "NAME_MOVED")
+        .unwrap();
+    assert_eq!(cut.end(ClusterId::from_u128(7), moved), None);
 }
 
 #[test]
