@@ -16,7 +16,7 @@
 set -u
 cd "$(dirname "$0")/../.." || exit
 
-all=(variants planted seeds seeds-failover seeds-recovery seeds-clocks seeds-alarms seeds-two-boxes trials store-cuts cluster-cuts failpoints kills
+all=(variants planted seeds seeds-failover seeds-two-sites seeds-recovery seeds-clocks seeds-alarms seeds-two-boxes trials store-cuts cluster-cuts failpoints kills
     two-boxes copies household debian-12 debian-testing debian-upgrade nas sshfs model full-size dns-clients patroni upgrade jobs
     packages arm64 armhf install fuzz page schemathesis soak)
 
@@ -97,6 +97,7 @@ campaign() {
     planted) tests/sim/planted.sh ;;
     seeds) seeds 5 ;;
     seeds-failover) seeds 20 --failover ;;
+    seeds-two-sites) seeds 2 --two-sites ;;
     seeds-recovery) seeds 20 --recovery ;;
     seeds-clocks) "$built/sim" --clocks --seeds 100 --from "$ROUTER_HOSTS_SEED" ;;
     seeds-alarms) "$built/sim" --alarms --seeds 40 --from "$ROUTER_HOSTS_SEED" ;;

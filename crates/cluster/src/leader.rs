@@ -20,7 +20,7 @@ pub use edit_sessions::EditSessions;
 pub use subject::is_long;
 pub use submission::{CommitOutcome, ProposeError, Proposer, Submission, WriteOperation};
 
-use self::limits::{current_level, fit_format, within_memory};
+use self::limits::{current_level, fit_format, wanted_level, within_memory};
 use crate::clock_skew::{Clocks, Standing};
 use crate::peers::Peers;
 use crate::raft::{Raft, ReadIndexError, led_term, read_index, term_over};
@@ -317,10 +317,10 @@ impl Leader {
         }
     }
 
-    /// The record format that the next change raises the level to: every member reads it, and it is newer than the level
-    /// of `hosts`.
+    /// The record format that the next change raises the level to: every member reads it, `hosts` has a use for it, and it
+    /// is newer than their level.
     fn next_level(&self, hosts: &Projection) -> Option<u32> {
-        let own = self.settings.newest_format;
+        let own = self.settings.newest_format.min(wanted_level(hosts));
         let level = current_level(hosts);
         if level >= own {
             return None;

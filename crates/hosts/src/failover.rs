@@ -3,7 +3,8 @@
 //! A failover name is several ordinary hosts with one hostname, each with a [`Policy`]. A policy with a [`Check`] gives
 //! its host a [`Target`], and the cluster keeps a [`Verdict`] for each target that has been down. The [`Selection`] is a
 //! pure function of hosts, verdicts, [`StickyPool`]s and the site of a node, so all nodes of a site publish the same
-//! addresses. Only a node without a majority may use [`OwnVerdicts`] (ADR 46).
+//! addresses. For an autonomous name, a site can have verdicts of its own (`site_verdicts`), and a node without a majority
+//! may use [`OwnVerdicts`] (ADR 46).
 //!
 //! The work for a change and for [`Projection::visible`](crate::Projection::visible) grows with the number of hosts that
 //! have a policy, and not with the number of other hosts.
@@ -19,6 +20,7 @@ mod plan;
 mod policy;
 mod rejection;
 mod selection;
+mod site_verdicts;
 mod sticky_pool;
 mod table;
 mod take_over;

@@ -125,7 +125,11 @@ impl Alone {
             name: self.observers.members.own.name.clone(),
             site: self.site.clone(),
             since: self.changes.clock.now(),
-            verdicts: self.reads.local().projection.verdicts().cloned().collect(),
+            verdicts: self
+                .reads
+                .local()
+                .projection
+                .verdicts_for(self.site.as_ref()),
             offset: 0,
             request: self.changes.request_id(KIND),
         };

@@ -5,7 +5,8 @@
 
 use super::observers::{Observers, Reports};
 use super::report::Report;
-use super::rule::{Member, Rule, unobserved};
+use super::rule::{Member, unobserved};
+use super::site_rule::{SiteRule, publishing_sites};
 use super::targets::Targets;
 use crate::own_changes::{OwnChanges, while_leading};
 use cluster::members::Members;
@@ -13,7 +14,7 @@ use cluster::raft::led_term;
 use cluster::tasks::at;
 use futures::{FutureExt as _, StreamExt as _};
 use hosts::failover::{Fault, Judgement, Target};
-use hosts::{Command, Outcome, Revision};
+use hosts::{Command, FormatLevel, Outcome, Projection, Revision};
 use monitoring::http::CheckCounts;
 use raft_store::Applied;
 use std::collections::{BTreeMap, BTreeSet};
@@ -36,6 +37,8 @@ pub struct Judge {
     pub recoveries: watch::Sender<Vec<(Target, Instant)>>,
     /// The duration of a leader's lease.
     pub lease: Duration,
+    /// The newest record format that this node reads.
+    pub newest_format: u32,
     /// The counters for the metrics.
     pub counts: Arc<CheckCounts>,
 }
@@ -64,7 +67,7 @@ impl Judge {
 
     async fn judge(&self) {
         let mut targets = Targets::new(self.applied.clone());
-        let (mut rule, mut feeds) = (Rule::default(), Feeds::default());
+        let (mut rule, mut feeds) = (SiteRule::default(), Feeds::default());
         let (mut contact, mut failure) = (None, None);
         loop {
             let now = Instant::now();
@@ -81,15 +84,21 @@ impl Judge {
                     report: feeds.newest(*id),
                 });
                 let members: Vec<_> = members.collect();
-                rule.quorum_since = Some(contact.since);
-                let mut due = rule.due(&targets.state.projection, &targets.all, &members, now);
-                self.recoveries.send_replace(rule.recoveries(&targets.all));
+                let hosts = &targets.state.projection;
+                rule.rule.quorum_since = Some(contact.since);
+                let mut due = rule.due(hosts, &targets.all, &members, now);
+                self.recoveries.send_replace(rule.recoveries.clone());
                 if members.len() == count {
                     due.extend(unobserved(&targets.all, &members));
                 }
-                if !due.is_empty() {
+                if !due.is_empty() || self.must_raise_level(hosts, &members) {
                     let applied = Revision::new(targets.state.index().unwrap_or(0));
-                    let before = std::mem::replace(&mut failure, self.submit(due, applied).await);
+                    let result = if due.is_empty() {
+                        self.raise_level(applied).await
+                    } else {
+                        self.submit(due, applied).await
+                    };
+                    let before = std::mem::replace(&mut failure, result);
                     if let Some(cause) = &failure {
                         if failure != before {
                             tracing::warn!(%cause, "verdicts are not committed");
@@ -118,6 +127,26 @@ impl Judge {
         id == *own
             || contact.last < contact.since + ANSWER_TIME
             || !peers.is_silent(id, SILENCE.max(self.lease))
+    }
+
+    /// Whether a site could need verdicts of its own, and only the format level prevents them. The level cannot wait for
+    /// the first of them: it rises only while all members answer, and they are needed in a cut.
+    fn must_raise_level(&self, hosts: &Projection, members: &[Member<'_>]) -> bool {
+        let all = &self.observers.members;
+        let shared_format = || {
+            let ids = all.nodes().into_keys();
+            all.peers.shared_format(self.newest_format, ids)
+        };
+        !hosts.allows_site_verdicts()
+            && !publishing_sites(members).is_empty()
+            && hosts.autonomous_targets().next().is_some()
+            && shared_format() >= FormatLevel::SITE_VERDICTS
+    }
+
+    /// Submits a change without an effect of its own, with which the leader raises the level. Returns why that failed.
+    async fn raise_level(&self, applied: Revision) -> Option<String> {
+        let submitted = self.changes.submit("format", Command::Withdraw, applied);
+        submitted.await.err()
     }
 
     /// Submits `due`, which was decided on the state at `applied`. Returns why that failed.

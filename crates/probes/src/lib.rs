@@ -5,7 +5,8 @@
 //!           (every member)                       (the leader)
 //! ```
 //!
-//! A node without a majority applies the rule to its own report, for autonomous names only (`alone`).
+//! For autonomous names, the leader also applies the rule to the reports of each site (`site_rule`), and a node without a
+//! majority to its own report (`alone`).
 //!
 //! Only changed verdicts enter the log. Without targets, no part has a timer or a stream. ADR 33 has the reasons.
 #![forbid(unsafe_code)]
@@ -25,6 +26,7 @@ mod probe;
 mod reached;
 mod report;
 mod rule;
+mod site_rule;
 mod targets;
 #[cfg(test)]
 mod test_support;

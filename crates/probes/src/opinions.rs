@@ -18,7 +18,7 @@ use hosts::failover::{
 use hosts::{Hostname, Projection};
 use monitoring::http::CheckCounts;
 use raft_store::Applied;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::watch;
@@ -58,6 +58,8 @@ struct Observed<'a> {
     admitted: Option<u64>,
     /// The targets with the verdict "down".
     down: Vec<Target>,
+    /// The targets without a site that the site of this node also judges for itself.
+    judged_by_site: BTreeSet<Target>,
     /// The [`standbys`] of each target, during [`BOOT_TIME`].
     standbys: BTreeMap<Target, Vec<Target>>,
     targets: BTreeMap<Target, Watched>,
@@ -113,6 +115,7 @@ impl Observer {
             started: Instant::now(),
             admitted: None,
             down: Vec::new(),
+            judged_by_site: BTreeSet::new(),
             standbys: BTreeMap::new(),
             targets: BTreeMap::new(),
             slots: BTreeMap::new(),
@@ -153,6 +156,11 @@ impl Observed<'_> {
         let report = Arc::clone(&self.observer.report.borrow());
         let down = all.iter().filter(|(_, state)| !state.is_up());
         self.down = down.map(|(target, _)| target.clone()).collect();
+        self.judged_by_site.clear();
+        if state.projection.allows_site_verdicts() {
+            self.judged_by_site
+                .extend(state.projection.autonomous_targets());
+        }
         let is_early = self.started.elapsed() < BOOT_TIME;
         let early = all.iter().filter(|_| is_early);
         self.standbys = early
@@ -169,7 +177,8 @@ impl Observed<'_> {
         self.slots
             .retain(|check, _| all.keys().any(|it| check_of(it) == *check));
         let mut before = std::mem::take(&mut self.targets);
-        for (target, TargetState { timing, hosts, .. }) in all {
+        let listed = all.iter().filter(|(target, known)| known.is_listed(target));
+        for (target, TargetState { timing, hosts, .. }) in listed {
             let watched = match before.remove(target) {
                 _ if !report.observes(target) => continue,
                 Some(watched) if watched.timing == *timing => watched,
@@ -249,7 +258,7 @@ impl Observed<'_> {
     /// Sends the opinions, if they have changed.
     fn report(&self) {
         let before = Arc::clone(&self.observer.report.borrow());
-        let mut report = Report::of_site(before.site.clone());
+        let mut report = Report::new(before.site.clone(), before.is_witness);
         let is_early = self.started.elapsed() < BOOT_TIME;
         for (target, watched) in &self.targets {
             let has_reached = || self.observer.reached.has(target);
@@ -289,6 +298,13 @@ impl Observed<'_> {
                 .iter()
                 .filter(|it| it.is_up() && it.since >= own.since);
             report.recovered = made.map(|it| it.target.clone()).collect();
+        }
+        for shared in &self.judged_by_site {
+            // A list of the site may have the same target, with probes of its own.
+            let of_site = shared.with_site(report.site.as_ref());
+            if !self.targets.contains_key(&of_site) {
+                report.repeat_for_site(shared);
+            }
         }
         if report != *before {
             let failing = report
@@ -408,7 +424,8 @@ fn standbys(hosts: &Projection, target: &Target, state: &TargetState) -> Vec<Tar
             Standing::Drained | Standing::Disabled | Standing::OtherSite => false,
         })
     });
-    usable.filter_map(|it| it.target()).collect()
+    let probed = usable.filter_map(|candidate| candidate.host.target_at(&candidate.priority));
+    probed.collect()
 }
 
 /// What the targets of one name have in common.

@@ -9,6 +9,8 @@ use std::collections::{BTreeMap, BTreeSet};
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Report {
     pub(super) site: Option<Site>,
+    /// Whether the member publishes no names.
+    pub(super) is_witness: bool,
     pub(super) opinions: BTreeMap<Target, Opinion>,
     /// The HTTP status codes behind the opinions with [`Fault::Status`], and those of redirects that pass by default.
     pub(super) statuses: BTreeMap<Target, u32>,
@@ -22,10 +24,30 @@ pub struct Report {
 
 impl Report {
     /// The report of a member without opinions.
-    pub fn of_site(site: Option<Site>) -> Self {
+    pub fn new(site: Option<Site>, is_witness: bool) -> Self {
         Self {
             site,
+            is_witness,
             ..Self::default()
+        }
+    }
+
+    /// Gives the site of the member what its probes of the target `shared` show, for the verdict of that site.
+    pub(super) fn repeat_for_site(&mut self, shared: &Target) {
+        let of_site = shared.with_site(self.site.as_ref());
+        if let Some(opinion) = self.opinions.get(shared) {
+            self.opinions.insert(of_site.clone(), *opinion);
+        }
+        if let Some(status) = self.statuses.get(shared) {
+            self.statuses.insert(of_site.clone(), *status);
+        }
+        if let Some(failing) = self.failing.get(shared) {
+            self.failing.insert(of_site.clone(), *failing);
+        }
+        for targets in [&mut self.booting, &mut self.recovered] {
+            if targets.contains(shared) {
+                targets.insert(of_site.clone());
+            }
         }
     }
 
@@ -38,6 +60,7 @@ impl Report {
     pub fn to_wire(&self) -> CheckReport {
         let Self {
             site,
+            is_witness,
             opinions,
             statuses,
             failing,
@@ -52,6 +75,7 @@ impl Report {
         });
         CheckReport {
             site: site.as_ref().map_or("", Site::as_str).to_owned(),
+            is_witness: *is_witness,
             opinions: opinions.collect(),
             failing: failing.iter().map(Failing::to_wire).collect(),
             booting: booting.iter().map(Into::into).collect(),
@@ -63,6 +87,7 @@ impl Report {
     pub(super) fn from_wire(report: CheckReport) -> Self {
         let CheckReport {
             site,
+            is_witness,
             opinions,
             failing,
             booting,
@@ -84,6 +109,7 @@ impl Report {
         let booting = booting.into_iter().filter_map(|one| one.try_into().ok());
         Self {
             site: Site::parse(&site).ok(),
+            is_witness,
             opinions: opinions.collect(),
             statuses,
             failing: failing.into_iter().filter_map(Failing::from_wire).collect(),
@@ -124,6 +150,7 @@ mod tests {
         ];
         let report = Report {
             site: Some("berlin".parse().unwrap()),
+            is_witness: true,
             opinions: opinions.into(),
             statuses: [(target("10.0.0.3", "http:80/a"), 404)].into(),
             failing: [(target("10.0.0.1", "tcp:22"), failing)].into(),

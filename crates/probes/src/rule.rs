@@ -34,7 +34,7 @@ pub(super) struct Rule {
 
 /// What most observers of a target say.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Majority {
+pub(super) enum Majority {
     Up,
     Down(Fault),
 }
@@ -140,7 +140,10 @@ impl Rule {
         let flaps = (state.verdict.as_ref()).is_some_and(|it| it.falls >= FLAPPING_FALLS);
         state.hosts.iter().any(|host| {
             let name = &host.hostname;
-            hosts.sites_of(name).iter().any(|site| {
+            // The site of `target` may have no list, and judge the one without a site.
+            let mut sites = hosts.sites_of(name);
+            sites.push(target.site.clone());
+            sites.iter().any(|site| {
                 let present = hosts.select(name, site.as_ref());
                 let then = || hosts.select_assuming_up(name, site.as_ref(), target);
                 if !flaps && unchecked(&present) > 0 && unchecked(&then()) < unchecked(&present) {
@@ -200,8 +203,8 @@ fn answers(selection: &Selection, target: &Target) -> bool {
     answer.any(|one| one.target().as_ref() == Some(target))
 }
 
-/// Ends the verdicts "down" on the targets that no member probes: no node could find them up again. `members` are all
-/// members, since one that is silent may be an observer.
+/// Ends the verdicts "down" and the site verdicts on the targets that no member probes: no node could change them again.
+/// `members` are all members, since one that is silent may be an observer.
 pub(super) fn unobserved(
     targets: &BTreeMap<Target, TargetState>,
     members: &[Member<'_>],
@@ -212,9 +215,9 @@ pub(super) fn unobserved(
         };
         members.iter().all(|it| it.report.is_some_and(abstains))
     };
-    let ended = targets
-        .iter()
-        .filter(|(target, state)| !state.is_up() && is_unobserved(target));
+    let ended = targets.iter().filter(|(target, state)| {
+        (!state.is_up() || !state.is_listed(target)) && is_unobserved(target)
+    });
     let judgements = ended.map(|(target, _)| Judgement {
         target: target.clone(),
         fault: None,
@@ -224,7 +227,7 @@ pub(super) fn unobserved(
 }
 
 /// Counts the opinions on `target`. An observer without an opinion counts against both results: it may yet say either.
-fn majority(target: &Target, members: &[Member<'_>]) -> Option<Majority> {
+pub(super) fn majority(target: &Target, members: &[Member<'_>]) -> Option<Majority> {
     let (mut up, mut undecided, mut booting) = (0, 0, 0);
     let (mut down, mut never_up) = (Vec::new(), Vec::new());
     for Member { report, .. } in members {

@@ -7,8 +7,8 @@ use hosts::failover::{
 };
 use hosts::trust::node_identity;
 use hosts::{
-    Actor, Address, Command, Decision, HostFields, Hostname, Projection, RequestId, Revision,
-    Stamp, Timestamp, decide,
+    Actor, Address, Command, Decision, Event, HostFields, Hostname, Projection, RequestId,
+    Revision, Stamp, Timestamp, decide,
 };
 use std::collections::BTreeMap;
 use std::future::pending;
@@ -47,13 +47,38 @@ pub(super) struct Names {
 impl Names {
     /// Gives [`NAME`] these pools, with the check `tcp:1`.
     pub(super) fn set(&mut self, site: Option<Site>, pools: &[&[&str]], timing: Timing) {
+        self.set_list((name(), site, Mode::Failback), pools, timing);
+    }
+
+    /// The same with another mode.
+    pub(super) fn set_mode(&mut self, site: Option<Site>, pools: &[&[&str]], mode: Mode) {
+        self.set_list(
+            (name(), site, mode),
+            pools,
+            Timing::new(None, None).unwrap(),
+        );
+    }
+
+    /// The same for another name.
+    pub(super) fn set_other(&mut self, site: Option<Site>, pools: &[&[&str]]) {
+        let list = (Hostname::parse("other.lan").unwrap(), site, Mode::Failback);
+        self.set_list(list, pools, Timing::new(None, None).unwrap());
+    }
+
+    fn set_list(
+        &mut self,
+        list: (Hostname, Option<Site>, Mode),
+        pools: &[&[&str]],
+        timing: Timing,
+    ) {
+        let (name, site, mode) = list;
         let pools = pools.iter().map(|pool| {
             let addresses = pool.iter().map(|address| Address::parse(address).unwrap());
             addresses.collect()
         });
         let probe = Probe::Tcp { port: 1 };
         let check = Some(Check { probe, timing });
-        let set = SetFailover::new(name(), site, pools.collect(), check, Mode::Failback);
+        let set = SetFailover::new(name, site, pools.collect(), check, mode);
         self.change(FailoverCommand::Set(set.unwrap()));
     }
 
@@ -71,7 +96,16 @@ impl Names {
         self.run(node_identity(1), &Command::Judge(due));
     }
 
+    pub(super) fn raise(&mut self, format: u32) {
+        let raised = Event::FormatRaised { format };
+        self.run_with(node_identity(1), &Command::Withdraw, Some(raised));
+    }
+
     fn run(&mut self, by: Actor, command: &Command) {
+        self.run_with(by, command, None);
+    }
+
+    fn run_with(&mut self, by: Actor, command: &Command, event: Option<Event>) {
         let index = self.hosts.revision().get() + 1;
         let stamp = Stamp {
             at: Timestamp::from_millis(self.now.as_millis().try_into().unwrap()),
@@ -83,9 +117,10 @@ impl Names {
             fingerprint: command.fingerprint(),
             seed: u128::from(index) << 16,
         };
-        let Decision::Commit(change) = decide(&self.hosts, command, stamp).unwrap() else {
+        let Decision::Commit(mut change) = decide(&self.hosts, command, stamp).unwrap() else {
             panic!("{command:?} changes nothing");
         };
+        change.events.extend(event);
         self.hosts.apply(Revision::new(index), &change).unwrap();
     }
 }

@@ -105,18 +105,19 @@ impl FailoverFilter {
     }
 }
 
-/// The messages of these hostnames, one for each site of their hosts. The candidates have no observations.
+/// The messages of these hostnames, one for each site with hosts or an answer of its own. The candidates have no observations.
 pub fn names_to_wire(hosts: &Projection, names: &[&Hostname]) -> Vec<wire::Name> {
     let last_moves = hosts.last_moves();
     let mut messages = Vec::new();
     for &name in names {
-        for site in hosts.sites_of(name) {
+        let listed = hosts.sites_of(name);
+        for site in hosts.answering_sites(name) {
+            // A site without hosts has judged the list without a site.
+            let list = if listed.contains(&site) { &site } else { &None };
             let site = site.as_ref();
             let selection = hosts.select(name, site);
             let candidates = selection.candidates.iter();
-            let mut own: Vec<_> = candidates
-                .filter(|it| it.priority.site.as_ref() == site)
-                .collect();
+            let mut own: Vec<_> = candidates.filter(|it| it.priority.site == *list).collect();
             hosts::sort::by_key(&mut own, |it| it.priority.number.unwrap_or(u8::MAX));
             let moved = last_moves
                 .get(&(name, site))
@@ -180,6 +181,7 @@ impl From<&Candidate> for wire::Candidate {
         let Candidate {
             host,
             priority,
+            judging_site: _,
             verdict,
             standing,
         } = candidate;

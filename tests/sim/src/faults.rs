@@ -491,6 +491,11 @@ impl Faults {
         self.cut_until(u64::MAX, links);
     }
 
+    /// Cuts the link between two nodes, until the faults heal.
+    pub(crate) fn separate(&mut self, node: Site, other: Site) {
+        self.cut_until(u64::MAX, both_ways(&[(node, other)]));
+    }
+
     fn cut_until(&mut self, until: u64, links: Vec<(Site, Site)>) {
         set_source("faults");
         note!("{links:?} cut until {until}");

@@ -4,6 +4,7 @@
 //! process. Exit status 1: a check failed. With `--two-boxes`, the cluster has two nodes and a third vote. With
 //! `--failover`, it has failover names instead of clients. With `--recovery`, it replaces its authority and loses its
 //! majority. With `--alarms`, its faults last until they are reported. With `--stale-leader`, a replaced leader gets a request.
+//! With `--two-sites`, the link between two sites is cut beside a witness.
 
 #![expect(
     clippy::print_stdout,
@@ -67,6 +68,9 @@ struct Args {
     /// Instead of random faults, send a request to a leader that does not know of its successor
     #[arg(long, conflicts_with_all = ["two_boxes", "failover", "recovery", "clocks", "alarms"])]
     stale_leader: bool,
+    /// Instead of random faults, cut the link between two sites beside a witness, with the leader at each place
+    #[arg(long, conflicts_with_all = ["two_boxes", "failover", "recovery", "clocks", "alarms", "stale_leader"])]
+    two_sites: bool,
     /// Lowest level of the nodes' log lines in the trace
     #[arg(long, default_value = "info")]
     log: tracing::Level,
@@ -97,6 +101,9 @@ impl Args {
             Self {
                 stale_leader: true, ..
             } => Mode::StaleLeader,
+            Self {
+                two_sites: true, ..
+            } => Mode::TwoSites,
             _ => Mode::Clients,
         }
     }

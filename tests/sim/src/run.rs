@@ -76,6 +76,8 @@ pub(crate) enum Mode {
     Alarms,
     /// It has no random faults, and a leader that does not know of its successor.
     StaleLeader,
+    /// It has no random faults, and two sites whose link is cut while a witness reaches both.
+    TwoSites,
 }
 
 /// Runs `seed` with its certificates in `directory`. With `two_boxes`, the cluster has two nodes and a third vote.
@@ -96,6 +98,7 @@ pub(crate) fn run(
         Mode::Clocks => run.run_clocks(),
         Mode::Alarms => run.run_alarms(),
         Mode::StaleLeader => run.run_stale_leader(),
+        Mode::TwoSites => run.run_two_sites(),
     };
     let mut report = Report {
         nodes: run.machines.len() as u64,
@@ -165,7 +168,7 @@ impl Run {
     ) -> Result<Self, Box<dyn Error>> {
         let (failover, recovery) = (mode == Mode::Failover, mode == Mode::Recovery);
         let mut rng = SeededRng::new(seed, "run");
-        let nodes = if rng.percent(20) && mode != Mode::Alarms {
+        let nodes = if rng.percent(20) && !matches!(mode, Mode::Alarms | Mode::TwoSites) {
             5
         } else {
             3
@@ -182,6 +185,7 @@ impl Run {
             let machine = match failover {
                 true => failover::placed(machine, seed, &net).with_leases(leases::config()?),
                 false if mode == Mode::Clocks => machine.with_default_retention(),
+                false if mode == Mode::TwoSites => failover::two_sites::placed(machine),
                 false => machine,
             };
             Ok::<_, Box<dyn Error>>(with_folder(machine, nas.as_ref()))
@@ -222,7 +226,7 @@ impl Run {
             },
             invariants,
             committed,
-            verdicts: failover.then(Default::default),
+            verdicts: (failover || mode == Mode::TwoSites).then(Default::default),
             lineages: recovery.then(Default::default),
             fenced: BTreeSet::new(),
             recovered: 0,

@@ -3,13 +3,22 @@
 use super::submission::ProposeError;
 use crate::peers::Peers;
 use hosts::limits::CHANGE_EVENTS_MAX;
-use hosts::{Change, Decision, Event, Projection};
+use hosts::{Change, Decision, Event, FormatLevel, Projection};
 use raft_store::record;
 
 /// The newest record format that changes may use now.
 pub(super) fn current_level(hosts: &Projection) -> u32 {
     let level = hosts.position().level;
     level.map_or(record::UNREPORTED, |level| level.format)
+}
+
+/// The newest record format that `hosts` have a use for. A cluster that needs no site verdicts can still be downgraded.
+pub(super) fn wanted_level(hosts: &Projection) -> u32 {
+    if hosts.allows_site_verdicts() || hosts.autonomous_targets().next().is_some() {
+        record::FORMAT
+    } else {
+        FormatLevel::SITE_VERDICTS - 1
+    }
 }
 
 /// Fits a change to the `usable` record format, and lets it raise the level to `raised`. Returns the format that it needs

@@ -81,7 +81,7 @@ impl Peers {
 
     /// The newest format that this node, which reads `own`, and all these members read. A member without a recent
     /// answer may be of any earlier version.
-    pub(crate) fn shared_format(&self, own: u32, members: impl IntoIterator<Item = u64>) -> u32 {
+    pub fn shared_format(&self, own: u32, members: impl IntoIterator<Item = u64>) -> u32 {
         let others = members
             .into_iter()
             .filter(|id| *id != self.own.node && !is_third_vote(*id));

@@ -6,7 +6,8 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::policy::{Mode, Site};
+use super::policy::Site;
+use super::site_verdicts::are_autonomous;
 use super::verdict::{Judgement, Target, Verdict};
 use crate::change::Outcome;
 use crate::counted;
@@ -56,15 +57,9 @@ impl OwnVerdicts {
     /// Whether these verdicts select among `hosts`, which have one hostname, for the nodes of `site`: these nodes use the
     /// same priorities as this node, and all enabled hosts with such a priority are autonomous.
     pub(super) fn decide(&self, hosts: &[&Arc<Host>], site: Option<&Site>) -> bool {
-        let mut used = Vec::new();
-        for host in hosts.iter().filter(|host| host.enabled) {
-            let priority = host.priority_for(site);
-            if priority != host.priority_for(self.site.as_ref()) {
-                return false;
-            }
-            used.extend(priority.map(|_| host.mode()));
-        }
-        !used.is_empty() && used.iter().all(|mode| *mode == Some(Mode::Autonomous))
+        let mut enabled = hosts.iter().filter(|host| host.enabled);
+        enabled.all(|host| host.priority_for(site) == host.priority_for(self.site.as_ref()))
+            && are_autonomous(hosts, site)
     }
 
     /// Whether `shared` has the change with which the node has rejoined.

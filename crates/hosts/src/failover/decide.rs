@@ -60,15 +60,17 @@ pub(crate) fn judge(
     if stamp.by.role != Role::Node {
         return Err(FailoverRejection::NeedsNode);
     }
-    let mut targets = hosts.targets();
-    let events = judgements.iter().filter_map(|judgement| {
-        let old = targets.remove(&judgement.target)?.verdict;
-        judgement.changes(old.as_deref()).then(|| Event::Judged {
-            judgement: Box::new(judgement.clone()),
-            old,
-        })
-    });
-    let events: Vec<Event> = events.collect();
+    let targets = hosts.targets();
+    let mut judged = BTreeSet::new();
+    let mut events = Vec::new();
+    for judgement in judgements {
+        if judged.insert(&judgement.target) && hosts.takes(&targets, judgement) {
+            events.push(Event::Judged {
+                judgement: Box::new(judgement.clone()),
+                old: hosts.verdict(&judgement.target).cloned(),
+            });
+        }
+    }
     Ok(match count(events.len()) {
         0 => Drafted::Nothing(Outcome::Judged(0)),
         verdicts => unconditional(events, Reply::Judged(verdicts)),
@@ -280,7 +282,7 @@ impl<'a> Edit<'a> {
         let members = self.members_on(machines)?;
         let ids = sort::set(members.iter().map(|(host, _)| host.id));
         for name in sort::set(members.iter().map(|(host, _)| &host.hostname)) {
-            for site in self.hosts.sites_of(name) {
+            for site in self.hosts.judging_sites(name) {
                 let site = site.as_ref();
                 if self.is_vacant(site) {
                     continue;

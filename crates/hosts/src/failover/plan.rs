@@ -8,6 +8,7 @@ use super::check::Timing;
 use super::decide::in_one_list;
 use super::policy::Mode;
 use super::rejection::{FailoverLimit, FailoverRejection};
+use super::site_verdicts;
 use super::verdict::{Judgement, Target, Verdict};
 use crate::change::Event;
 use crate::change::plan::Touched;
@@ -31,7 +32,7 @@ pub(crate) struct FailoverPlan {
     pub(crate) names: BTreeSet<Hostname>,
     /// The names that lose their sticky pools.
     pub(crate) released: Vec<Hostname>,
-    /// Whether the rules of format 13 begin with this change, so that any answer may change.
+    /// Whether the rules of format 13 or 17 begin with this change, so that any answer may change.
     pub(crate) is_crossing: bool,
     /// The first target that no host had before.
     pub(crate) new_target: Option<Target>,
@@ -52,7 +53,8 @@ impl FailoverPlan {
             match event {
                 Event::StickyPoolReleased { name } => plan.released.push(name.clone()),
                 Event::FormatRaised { format } if *format >= FormatLevel::SITES => {
-                    plan.is_crossing = !hosts.has_site_rules();
+                    plan.is_crossing = !hosts.has_site_rules()
+                        || (*format >= FormatLevel::SITE_VERDICTS && !hosts.allows_site_verdicts());
                 }
                 _ => {}
             }
@@ -70,11 +72,6 @@ impl FailoverPlan {
         if has_policy || judged.clone().next().is_some() {
             let (before, after) = (hosts.targets(), targets_after(hosts, touched)?);
             plan.new_target = after.keys().find(|it| !before.contains_key(it)).cloned();
-            for Verdict { target, .. } in hosts.verdicts().map(AsRef::as_ref) {
-                if !after.contains_key(target) {
-                    plan.verdicts.insert(target.clone(), None);
-                }
-            }
             if plan.is_crossing || hosts.has_site_rules() {
                 let inherited = touched.values().flat_map(|it| inherited(hosts, it));
                 for verdict in inherited.filter(|it| !before.contains_key(&it.target)) {
@@ -84,21 +81,25 @@ impl FailoverPlan {
             }
             judged.try_for_each(|(judgement, old)| {
                 let target = &judgement.target;
-                let state = before.get(target).filter(|state| {
-                    after.contains_key(target)
-                        && state.verdict.as_deref() == old
-                        && judgement.changes(old)
-                        && !plan.verdicts.contains_key(target)
-                });
-                let address = target.address;
-                let state = state.ok_or(FailoverRejection::Outdated { address })?;
-                let names = state.hosts.iter().map(|host| host.hostname.clone());
-                plan.names.extend(names);
+                let of_site = hosts.site_state(&before, target);
+                let is_current = (after.contains_key(target) || of_site.is_some())
+                    && hosts.verdict(target).map(AsRef::as_ref) == old
+                    && hosts.takes(&before, judgement)
+                    && !plan.verdicts.contains_key(target);
+                if !is_current {
+                    let address = target.address;
+                    return Err(FailoverRejection::Outdated { address });
+                }
+                for state in before.get(target).into_iter().chain(&of_site) {
+                    let names = state.hosts.iter().map(|host| host.hostname.clone());
+                    plan.names.extend(names);
+                }
                 let verdict = Arc::new(judgement.verdict(old, now));
                 plan.verdicts.insert(target.clone(), Some(verdict));
                 plan.judgements.push(judgement.clone());
                 Ok(())
             })?;
+            plan.delete_unused_verdicts(hosts, touched, &after);
         }
         if has_policy || hosts.has_policies() {
             check_names(hosts, touched)?;
@@ -107,6 +108,31 @@ impl FailoverPlan {
             plan.names.extend(selected.map(|it| it.hostname.clone()));
         }
         Ok(plan)
+    }
+
+    /// Deletes the verdicts on targets that no list has after the change, except the site verdicts that stay.
+    fn delete_unused_verdicts(
+        &mut self,
+        hosts: &Projection,
+        touched: &TouchedHosts,
+        listed: &BTreeMap<Target, Timing>,
+    ) {
+        let mut autonomous = BTreeSet::new();
+        if hosts.allows_site_verdicts() {
+            autonomous
+                .extend(policy_hosts_after(hosts, touched).filter_map(Host::autonomous_target));
+        }
+        let is_up = |target: &Target| {
+            let planned = self.verdicts.get(target).map(Option::as_ref);
+            let verdict = planned.unwrap_or_else(|| hosts.verdict(target));
+            verdict.is_none_or(|verdict| verdict.is_up())
+        };
+        let stored = hosts.verdicts().map(|verdict| &verdict.target);
+        let unused = stored.chain(self.verdicts.keys()).filter(|target| {
+            !listed.contains_key(target) && !site_verdicts::stays(target, &autonomous, is_up)
+        });
+        let unused: Vec<_> = unused.map(|target| (target.clone(), None)).collect();
+        self.verdicts.extend(unused);
     }
 }
 
@@ -161,7 +187,9 @@ fn inherited(hosts: &Projection, touched: &Touched) -> Vec<Verdict> {
             ..Verdict::clone(old)
         })
     };
-    after.targets().filter_map(inherit).collect()
+    let mut verdicts = site_verdicts::inherited(hosts, before, after);
+    verdicts.extend(after.targets().filter_map(inherit));
+    verdicts
 }
 
 /// The targets after a change, with their timing. Checks them and the limits of the cluster.
@@ -169,11 +197,8 @@ fn targets_after(
     hosts: &Projection,
     touched: &TouchedHosts,
 ) -> Result<BTreeMap<Target, Timing>, FailoverRejection> {
-    let kept = hosts.policy_hosts().map(AsRef::as_ref);
-    let kept = kept.filter(|host| !touched.contains_key(&host.id));
-    let written = written(touched).filter(|host| host.policy.is_some());
     let mut targets = BTreeMap::new();
-    for (earlier, host) in kept.chain(written).enumerate() {
+    for (earlier, host) in policy_hosts_after(hosts, touched).enumerate() {
         if earlier == POLICY_HOSTS_MAX {
             return Err(FailoverRejection::Limit(FailoverLimit::Hosts));
         }
@@ -220,6 +245,16 @@ fn check_names(hosts: &Projection, touched: &TouchedHosts) -> Result<(), Failove
         }
     }
     Ok(())
+}
+
+/// The hosts with a policy after a change.
+fn policy_hosts_after<'a>(
+    hosts: &'a Projection,
+    touched: &'a TouchedHosts,
+) -> impl Iterator<Item = &'a Host> {
+    let kept = hosts.policy_hosts().map(AsRef::as_ref);
+    let kept = kept.filter(|host| !touched.contains_key(&host.id));
+    kept.chain(written(touched).filter(|host| host.policy.is_some()))
 }
 
 /// The hosts that a change creates or updates.

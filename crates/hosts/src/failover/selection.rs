@@ -16,6 +16,7 @@ use std::sync::Arc;
 
 use super::alone::Own;
 use super::policy::{Mode, Priority, Site};
+use super::site_verdicts::are_autonomous;
 use super::sticky_pool::StickyPool;
 use super::verdict::{Target, Verdict};
 use crate::host::Host;
@@ -42,6 +43,8 @@ pub struct Candidate {
     pub host: Arc<Host>,
     /// Its priority for the site; the first one if it belongs to other sites.
     pub priority: Priority,
+    /// The site whose nodes judge it; `None`: all nodes. For an autonomous name, a site also judges the list without a site.
+    pub judging_site: Option<Site>,
     /// The verdict on its target; `None` without a check, or if it has never been down.
     pub verdict: Option<Arc<Verdict>>,
     /// Whether it is published, or why not.
@@ -176,18 +179,25 @@ impl Projection {
     ) -> Selection {
         let hosts: Vec<_> = hosts.collect();
         let own = self.own_verdicts().filter(|own| own.decide(&hosts, site));
-        let verdict_on = |target: Target| {
-            let verdict = own.map_or_else(|| self.verdict(&target), |own| own.verdict(&target))?;
-            Some(match Some(&target) == recovered {
-                true => Arc::new(Verdict {
-                    fault: None,
-                    up_since: Timestamp::from_millis(u64::MAX),
-                    ..Verdict::clone(verdict)
-                }),
-                false => Arc::clone(verdict),
-            })
+        let site_judges =
+            own.is_none() && self.allows_site_verdicts() && are_autonomous(&hosts, site);
+        let stored =
+            |target: &Target| own.map_or_else(|| self.verdict(target), |own| own.verdict(target));
+        // A site without a verdict of its own follows that on the target of the list.
+        let verdict_on = |judged: &Target, listed: &Target| {
+            let verdict = stored(judged).or_else(|| stored(listed))?;
+            if recovered != Some(judged) && recovered != Some(&verdict.target) {
+                return Some(Arc::clone(verdict));
+            }
+            Some(Arc::new(Verdict {
+                fault: None,
+                up_since: Timestamp::from_millis(u64::MAX),
+                ..Verdict::clone(verdict)
+            }))
         };
-        let candidates = hosts.iter().map(|it| Candidate::new(it, site, &verdict_on));
+        let candidates = hosts
+            .iter()
+            .map(|host| Candidate::new(host, site, site_judges, &verdict_on));
         let mut candidates: Vec<_> = candidates.collect();
         let sticky_pools =
             [site, None].map(|site| Some(&**self.sticky_pool(&hosts.first()?.hostname, site)?));
@@ -355,11 +365,19 @@ impl Candidate {
     fn new(
         host: &Arc<Host>,
         site: Option<&Site>,
-        verdict_on: &dyn Fn(Target) -> Option<Arc<Verdict>>,
+        site_judges: bool,
+        verdict_on: &dyn Fn(&Target, &Target) -> Option<Arc<Verdict>>,
     ) -> Self {
         let used = host.priority_for(site);
         let priority = used.clone().unwrap_or_else(|| host.priority());
-        let verdict = host.target_at(&priority).and_then(verdict_on);
+        let judging_site = if site_judges && used.is_some() {
+            site.cloned()
+        } else {
+            priority.site.clone()
+        };
+        let verdict = host
+            .target_at(&priority)
+            .and_then(|listed| verdict_on(&listed.with_site(judging_site.as_ref()), &listed));
         let standing = if !host.enabled {
             Standing::Disabled
         } else if used.is_none() {
@@ -374,14 +392,16 @@ impl Candidate {
         Self {
             host: Arc::clone(host),
             priority,
+            judging_site,
             verdict,
             standing,
         }
     }
 
-    /// The target of its priority.
+    /// The target of its priority, for the nodes that judge it.
     pub fn target(&self) -> Option<Target> {
-        self.host.target_at(&self.priority)
+        let listed = self.host.target_at(&self.priority)?;
+        Some(listed.with_site(self.judging_site.as_ref()))
     }
 
     /// Whether its target is up, or it has none.

@@ -115,6 +115,19 @@ impl FailoverTable {
         (self.verdicts, self.sticky_pools, self.sum, self.own) = Default::default();
     }
 
+    /// The verdicts of the cluster and of all sites on the address and check of `shared`, which has no site.
+    pub(super) fn verdicts_of_check<'a>(
+        &'a self,
+        shared: &'a Target,
+    ) -> impl Iterator<Item = &'a Arc<Verdict>> {
+        let from = self.verdicts.range(shared.clone()..);
+        from.take_while(|(target, _)| {
+            target.address == shared.address && target.probe == shared.probe
+        })
+        .filter(|(target, _)| target.hostname == shared.hostname)
+        .map(|(_, verdict)| verdict)
+    }
+
     pub(crate) fn verdict_with_key(&self, key: Fingerprint) -> Option<&Arc<Verdict>> {
         let mut verdicts = self.verdicts.values();
         verdicts.find(|verdict| verdict.target.key() == key)
@@ -157,9 +170,10 @@ impl Projection {
     /// Whether `other` is known to have the same hosts with a policy, verdicts and sticky pools. O(1): it compares
     /// pointers, so it is false for equal projections that were restored separately.
     pub fn same_failover(&self, other: &Self) -> bool {
+        let has_same_rules = self.allows_site_verdicts() == other.allows_site_verdicts();
         let (own, other) = (self.failover(), other.failover());
         let both_empty = own.hosts.is_empty() && other.hosts.is_empty();
-        own.sum == other.sum && (both_empty || own.hosts.ptr_eq(&other.hosts))
+        has_same_rules && own.sum == other.sum && (both_empty || own.hosts.ptr_eq(&other.hosts))
     }
 
     /// The hosts with a policy, by hostname, then by address.
@@ -202,7 +216,8 @@ impl Projection {
         self.failover().sticky_pools.values()
     }
 
-    /// All targets. One of an autonomous host has the own verdict, if there are own verdicts.
+    /// All targets of lists and of site verdicts. With own verdicts, a target of an autonomous host has those, and site
+    /// verdicts do not count.
     pub fn targets(&self) -> BTreeMap<Target, TargetState> {
         let mut targets = BTreeMap::new();
         let hosts = self.policy_hosts();
@@ -223,6 +238,9 @@ impl Projection {
             state.timing = state.timing.shared_with(check.timing);
             state.verdict = own.unwrap_or(state.verdict.take());
             state.hosts.push(Arc::clone(host));
+        }
+        if self.own_verdicts().is_none() {
+            self.add_site_targets(&mut targets);
         }
         targets
     }

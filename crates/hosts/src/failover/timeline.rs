@@ -15,8 +15,8 @@ use crate::value::{Address, Hostname};
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Move {
     pub name: Hostname,
-    /// The site whose answer has changed. `None` stands for the nodes without a site, and for the sites without a host of
-    /// this name.
+    /// The site whose answer has changed. `None` stands for the nodes without a site, and for the sites without a host or
+    /// an answer of their own.
     pub site: Option<Site>,
     /// The addresses before the change, in order. Only the first 64 if the name had no policy.
     pub before: Vec<Address>,
@@ -29,7 +29,8 @@ pub(crate) fn moves(old: &Projection, new: &Projection, names: &BTreeSet<Hostnam
     let mut moves = Vec::new();
     for name in names {
         let mut sites = BTreeSet::from([None]);
-        sites.extend(old.sites_of(name).into_iter().chain(new.sites_of(name)));
+        sites.extend(old.answering_sites(name));
+        sites.extend(new.answering_sites(name));
         for site in sites {
             let [before, after] = [old, new].map(|hosts| {
                 let selection = hosts.select(name, site.as_ref());
@@ -64,9 +65,12 @@ impl HistoryEntry {
         };
         let concerns = |Judgement { target, .. }: &Judgement| {
             let mut own = hosts.failover().of_name(name);
+            let shared = Some(target.with_site(None));
             let host = target.probe.options().and_then(|it| it.host());
             (host.is_none() && target.hostname.as_ref() == Some(name))
-                || own.any(|host| host.targets().any(|it| it == *target))
+                || own.any(|host| {
+                    host.targets().any(|it| it == *target) || host.autonomous_target() == shared
+                })
         };
         self.moves.iter().any(|moved| moved.name == *name) || self.verdicts.iter().any(concerns)
     }

@@ -60,6 +60,9 @@ impl FormatLevel {
     /// The first format in which a drain can count on addresses that only wait for their verdict.
     pub const WAITING_TARGETS: u32 = 16;
 
+    /// The first format in which a site can have its own verdict on a target of the list without a site.
+    pub const SITE_VERDICTS: u32 = 17;
+
     /// The level after a change at `now` has raised it to `format`. It never decreases.
     pub(crate) fn raised(before: Option<Self>, format: u32, now: Timestamp) -> Self {
         let Self { format: old, since } = before.unwrap_or(Self { format, since: now });

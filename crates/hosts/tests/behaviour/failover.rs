@@ -11,6 +11,7 @@ mod maintenance;
 mod model;
 mod options;
 mod past;
+mod site_verdicts;
 mod sticky_pools;
 mod verdicts;
 

@@ -35,7 +35,8 @@ impl Checks {
         failing: watch::Sender<Vec<Target>>,
         recoveries: watch::Sender<Vec<(Target, Instant)>>,
     ) -> Self {
-        let (report, reported) = watch::channel(Arc::new(Report::of_site(config.site.clone())));
+        let report = Report::new(config.site.clone(), config.is_witness);
+        let (report, reported) = watch::channel(Arc::new(report));
         let observers = Observers::new(core.handles.members.clone(), reported);
         let (restored, own_verdicts) = (own.borrow().clone(), own.subscribe());
         let down = restored
@@ -80,6 +81,7 @@ impl Checks {
                 applied: core.handles.applied.clone(),
                 recoveries,
                 lease: config.raft.election_max,
+                newest_format: environment.newest_format,
                 counts: Arc::clone(&sources.checks),
             },
         }

@@ -52,7 +52,7 @@ impl Node {
     ) -> Self {
         let network = Services::with(&[]);
         let applied = watch::Sender::new(Arc::default());
-        let (reporting, report) = watch::channel(Arc::new(Report::of_site(site)));
+        let (reporting, report) = watch::channel(Arc::new(Report::new(site, false)));
         let observer = Observer {
             own: 1,
             prober: Prober::new(network.clone(), AllowedNetworks::default()),

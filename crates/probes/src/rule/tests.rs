@@ -166,7 +166,7 @@ fn only_the_members_of_its_site_observe_a_target() {
         ("", None),
     ];
     let reports = reports.map(|(name, opinion)| {
-        let mut report = Report::of_site(site(name));
+        let mut report = Report::new(site(name), false);
         report
             .opinions
             .extend(opinion.map(|one| (target.clone(), one)));

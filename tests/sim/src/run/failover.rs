@@ -1,6 +1,7 @@
 //! A run with failover names instead of clients: services fail during the usual faults, and an operator drains them.
 
 mod deletions;
+pub(super) mod two_sites;
 
 use super::{CONVERGENCE_MAX, FAULTS_END, Run, THIRD_VOTE_MAX};
 use crate::client::channels;
@@ -138,7 +139,9 @@ impl Run {
         for machine in &mut self.machines {
             machine.start().map_err(|error| error.to_string())?;
         }
-        let operator = self.operator().map_err(|error| error.to_string())?;
+        let operator = self
+            .operator(self.names())
+            .map_err(|error| error.to_string())?;
         let has_set = Rc::clone(&operator.has_set);
         let operator = self.spawn(operator.run(Rc::clone(&self.shared.stopping)));
         let services = self.net.services.clone();
@@ -355,10 +358,8 @@ impl Run {
         })
     }
 
-    fn operator(&self) -> Result<Operator, Box<dyn Error>> {
-        let _runtime = self.client_runtime.runtime.enter();
-        let count = self.machines.len() as u64;
-        let nodes = channels(OPERATOR, Role::Admin, count, &self.net, &self.pki)?;
+    /// The names of a run with random faults.
+    fn names(&self) -> Vec<&'static Name> {
         // A list for a site without nodes is rejected.
         let sites: Vec<_> = self
             .machines
@@ -369,11 +370,18 @@ impl Run {
         let autonomous = AUTONOMOUS
             .iter()
             .filter(|name| name.site.is_none() || sites.contains(&name.site));
-        let names = NAMES
-            .iter()
-            .chain(autonomous)
-            .chain([&LATE, &KEPT, &FAR])
-            .map(Name::request);
+        let names = NAMES.iter().chain(autonomous);
+        names.chain([&LATE, &KEPT, &FAR]).collect()
+    }
+
+    fn operator(
+        &self,
+        names: impl IntoIterator<Item = &'static Name>,
+    ) -> Result<Operator, Box<dyn Error>> {
+        let _runtime = self.client_runtime.runtime.enter();
+        let count = self.machines.len() as u64;
+        let nodes = channels(OPERATOR, Role::Admin, count, &self.net, &self.pki)?;
+        let names = names.into_iter().map(Name::request);
         Ok(Operator {
             rng: SeededRng::new(self.seed, "operator"),
             nodes,
@@ -409,13 +417,7 @@ struct Operator {
 impl Operator {
     /// Sets the names, then drains and resumes addresses, and deletes and restores hosts, until `stopping`.
     async fn run(mut self, stopping: Rc<Cell<bool>>) {
-        for name in std::mem::take(&mut self.names) {
-            while !self
-                .call(async |node| node.set_failover(name.clone()).await)
-                .await
-            {}
-        }
-        self.has_set.set(true);
+        self.set_names().await;
         while !stopping.get() {
             let address = ip(random_address(&mut self.rng)).to_string();
             let (drain, name) = (DrainAddressRequest { address }, "stay.lan".to_owned());
@@ -435,6 +437,16 @@ impl Operator {
         for _ in 0..3 {
             self.delete_and_restore().await;
         }
+    }
+
+    async fn set_names(&mut self) {
+        for name in std::mem::take(&mut self.names) {
+            while !self
+                .call(async |node| node.set_failover(name.clone()).await)
+                .await
+            {}
+        }
+        self.has_set.set(true);
     }
 
     async fn resume_all(&mut self) {
