@@ -268,6 +268,35 @@ async fn with_a_witness_and_a_cut_link_a_site_with_its_own_list_leaves_the_other
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn in_a_cut_the_status_at_the_witness_names_no_answer_that_a_site_has_left() {
+    let mut planned = Cluster::planned(3);
+    planned.witness = Some(3);
+    let (cluster, services) = with_sites(planned, &["berlin", "paris", ""]).await;
+    let list = (DB, None, Mode::Autonomous);
+    set_list(&cluster, 1, list, &[PRIMARY, STANDBY])
+        .await
+        .unwrap();
+    until(async || opinions(&cluster, 1, PRIMARY).await == "n1: up, n2: up, n3: up").await;
+    until(async || cluster.leader().await != 3).await;
+    let cut_off = if cluster.leader().await == 1 { 2 } else { 1 };
+    let cut = |is_cut| {
+        cluster.network.reject(&address(1), &address(2), is_cut);
+        cluster.network.reject(&address(2), &address(1), is_cut);
+    };
+    cut(true);
+    services.hide(PRIMARY, cut_off);
+    until_answer(&cluster, &[cut_off], STANDBY).await;
+
+    let explanation = cluster.status(3).await.explanation;
+    assert!(
+        !explanation.contains("10.0.0.7, the answer for"),
+        "{explanation}"
+    );
+    cut(false);
+    cluster.end().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_earlier_member_blocks_the_new_settings() {
     let cluster = Cluster::with_earlier_version(12).await;
     let leader = cluster.leader().await;
