@@ -97,6 +97,7 @@ impl Machine {
             first.stderr.contains("has ended and is renewed"),
             "{first:?}"
         );
+        assert!(!first.stderr.contains("renew the certificate"), "{first:?}");
         self.serve();
     }
 

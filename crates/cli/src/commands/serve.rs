@@ -36,6 +36,9 @@ use tokio::signal::unix::{SignalKind, signal};
 /// damaged or belongs to another node (`EX_USAGE` of sysexits.h).
 const BAD_CONFIGURATION: u8 = 64;
 
+/// The last line of a node that has renewed its certificate. Its exit status makes the service manager start it again.
+const RENEWED: &str = "the certificate has ended and is renewed: the next start uses the new one, and a service starts again by itself";
+
 /// Time for threads that are still busy after the node has stopped. The node itself has waited for all important work.
 const LEFTOVER_TIME: Duration = Duration::from_secs(1);
 
@@ -125,8 +128,8 @@ fn serve(path: &Path, output: &Output) -> u8 {
     match live(config, environment) {
         Ok(()) => 0,
         Err(error) => {
-            if has_issued_certificate && error.is_expiry() {
-                renew_certificate(path);
+            if has_issued_certificate && error.is_expiry() && renew_certificate(path) {
+                return fail(Exit::Failed as u8, &io::Error::other(RENEWED));
             }
             let advice = setup::own_node::for_directory(&chain(&error), path);
             fail(status_of(&error), &io::Error::other(advice))
@@ -134,14 +137,13 @@ fn serve(path: &Path, output: &Output) -> u8 {
     }
 }
 
-/// Renews the certificate of a node that was off for too long to do it in time. The service manager starts the node again.
-fn renew_certificate(path: &Path) {
-    match in_one_thread(setup::renew_ended(path)) {
-        Ok(()) => tracing::info!(
-            "the certificate has ended and is renewed: the next start uses the new one"
-        ),
-        Err(Failure { message, .. }) => tracing::warn!("cannot renew the certificate: {message}"),
+/// Renews the certificate of a node that was off for too long to do it in time, and returns whether that has succeeded.
+fn renew_certificate(path: &Path) -> bool {
+    let renewed = in_one_thread(setup::renew_ended(path));
+    if let Err(Failure { message, .. }) = &renewed {
+        tracing::warn!("cannot renew the certificate: {message}");
     }
+    renewed.is_ok()
 }
 
 /// The exit status of a failed node. 64 tells the service manager not to restart it. An expired certificate gives 1,
