@@ -29,10 +29,17 @@ fn a_name_is_set_drained_resumed_returned_and_deleted() {
         retried.starts_with(&format!("{words}\n  n1: published")),
         "{retried}"
     );
-    assert_eq!(client.line(set).json()["changed"], false);
-    client
-        .line("failover set www.lan --to 10.0.0.7,10.0.0.9")
-        .json();
+    let repeated = client.line(set);
+    assert!(
+        repeated
+            .stderr
+            .contains("a site can answer with the former primary"),
+        "{repeated:?}"
+    );
+    assert_eq!(repeated.json()["changed"], false);
+    let pool = client.line("failover set www.lan --to 10.0.0.7,10.0.0.9");
+    assert!(!pool.stderr.contains("fencing"), "{pool:?}");
+    pool.json();
     client.add("other.lan", "10.0.0.20");
 
     let drained = table(&client, "failover drain 10.0.0.7 --wait");

@@ -195,6 +195,9 @@ That includes a redirect before a dead service, so prefer --status 200. --down-a
 in place during a short restart. Certificates are not verified. A node probes only private
 addresses, or those of `allow` in the [checks] table of its configuration.
 
+There is no fencing, also with --stay and --elected: after a power cut or a cut link, a site can
+answer with the former primary until its node has caught up.
+
 Examples:
   router-hosts failover set db.lan --to 10.0.0.31 --to 10.0.0.32 --check tcp:22
   router-hosts failover set www.lan --to 10.0.0.41,10.0.0.42 --check http:80/health --status 200

@@ -47,8 +47,16 @@ pub(super) async fn run(
         output.note("note: this change is not staged in the edit session; it takes effect at once");
     }
     let request = wait::request(&flags, client)?;
-    output.committed(client.change_failover(command, &request).await?)
+    let is_exclusive = matches!(&command, FailoverCommand::Set(set) if set.mode().is_exclusive());
+    output.committed(client.change_failover(command, &request).await?)?;
+    if is_exclusive {
+        output.note(NO_FENCING);
+    }
+    Ok(())
 }
+
+const NO_FENCING: &str = "note: there is no fencing. After a power cut or a cut link, a site can answer with the former primary \
+    until its node has caught up, so keep that server from accepting writes";
 
 pub(super) async fn explain(
     Explain { name, read }: Explain,
