@@ -95,6 +95,19 @@ fn the_script_of_the_guide_fails_without_a_retry() {
 }
 
 #[test]
+fn the_script_of_the_guide_fails_if_the_application_crashes_after_the_heal() {
+    run(
+        "end_of_the_application",
+        &[("dns-test.sh", block("# dns-test.sh\n"))],
+    );
+}
+
+#[test]
+fn a_weak_fault_that_fails_a_lookup_passes_require_faults() {
+    run("weak_faults", &[]);
+}
+
+#[test]
 fn a_fault_that_the_c_library_absorbs_gives_a_warning_or_a_failure() {
     run("absorbed_faults", &[]);
 }

@@ -164,10 +164,11 @@ job() {
     fi
 }
 
-# needs_its_retry COMMAND: this program of examples/retry passes, and fails without its retry.
+# needs_its_retry COMMAND: this program of examples/retry passes, and fails without its retry or with a crash after the heal.
 needs_its_retry() {
     job 0 '^127.0.0.9$' sh "$examples/retry/dns-test.sh" "$@"
-    job 1 'has not printed: 127.0.0.9' sh "$examples/retry/dns-test.sh" "$@" --no-retry
+    job 1 'has not printed: ^127.0.0.9' sh "$examples/retry/dns-test.sh" "$@" --no-retry
+    job 1 'has ended with status 3' sh "$examples/retry/dns-test.sh" sh -c '"$@" && exit 3' crash "$@"
 }
 
 retry_in_python_and_node() {
@@ -199,8 +200,8 @@ fault twice.lan --servfail --times 2
 ./musl twice.lan
 fault ares.lan --timeout --times 2
 node -e 'new dns.promises.Resolver({ timeout: 300 }).resolve4("ares.lan")'
-fault random.lan --refused --probability 30%
-fault short.lan --timeout --for 2s
+fault short.lan --timeout --for 3s
+./glibc short.lan
 fault seen.lan --refused --times 2
 if ./glibc seen.lan; then exit 1; fi
 export RES_OPTIONS=attempts:1
@@ -208,24 +209,33 @@ fault single.lan --refused --times 1
 if ./glibc single.lan; then exit 1; fi
 router-hosts chaos heal 2>>hidden
 END
-    ends 0 'once.lan: .*leave out --times' root --quiet --run sh -e absorbed.sh
+    ends 0 'no lookup has failed despite the fault of once.lan' root --quiet --run sh -e absorbed.sh
     for file in log hidden; do
-        [ "$(sed -n 's/.*warning: .*despite the fault of \([a-z]*\).*/\1/p' $file | sort | xargs)" = 'ares once random short twice' ]
+        [ "$(sed -n 's/.*warning: .*despite the fault of \([a-z]*\).*/\1/p' $file | sort | xargs)" = 'ares once short twice' ]
     done
 
     echo 'router-hosts host add db.lan 10.0.0.7 --wait; router-hosts chaos dns db.lan $1; eval "$2"' >counted.sh
-    job 1 'can pass despite the fault of db.lan' sh -e counted.sh '--servfail --times 1' './glibc db.lan'
+    job 1 'no lookup has failed despite' sh -e counted.sh '--servfail --times 1' './glibc db.lan'
     job 1 'no lookup has failed despite' sh -e counted.sh '--servfail --times 2' './musl db.lan'
     for kind in servfail refused; do
         job 0 '^10.0.0.7$' sh -e counted.sh "--$kind --times 2" './glibc db.lan || ./glibc db.lan'
     done
 }
 
+# A lookup of glibc can outlast these faults, but these programs see an error.
+weak_faults() {
+    cc -o glibc "$here/lookup.c"
+    echo 'router-hosts host add db.lan 10.0.0.7 --wait; router-hosts chaos dns db.lan $1; eval "$2"' >weak.sh
+    job 0 '^retry$' sh -e weak.sh '--servfail --probability 50%' 'for _ in $(seq 20); do until ./glibc db.lan; do echo retry; done; done'
+    job 0 '^retry$' sh -e weak.sh '--servfail --times 1' 'until RES_OPTIONS=attempts:1 ./glibc db.lan; do echo retry; done'
+    job 0 '^retry$' sh -e weak.sh '--timeout --for 5s' 'until timeout 1 ./glibc db.lan; do echo retry; done'
+}
+
 retry_in_the_guide() {
     for compiler in 'musl-gcc -static' cc; do
         $compiler -o lookup "$here/lookup.c"
         job 0 '^127.0.0.9$' sh dns-test.sh sh -c 'until ./lookup db.lan; do echo cannot resolve db.lan; sleep 0.1; done'
-        job 1 'has not printed: 127.0.0.9' sh dns-test.sh sh -c './lookup db.lan || echo cannot resolve db.lan'
+        job 1 'has not printed: ^127.0.0.9' sh dns-test.sh sh -c './lookup db.lan || echo cannot resolve db.lan'
     done
 
     # Another program has met the fault. The log of the last run does not count.
@@ -233,7 +243,7 @@ retry_in_the_guide() {
     job 1 'has not printed: cannot resolve' sh other.sh echo 127.0.0.9
 
     # A lookup before the fault is no retry, whatever the program prints.
-    claim='echo cannot resolve db.lan, using 127.0.0.9'
+    claim='echo cannot resolve db.lan; echo 127.0.0.9'
     sed '/host import/a getent hosts db.lan' dns-test.sh >warm.sh
     ends 1 '0 queries for db.lan with a record and no fault' root --run sh warm.sh sh -c "./lookup db.lan; $claim"
     [ "$(grep -c '^ *[{"]' log)" = 0 ]
@@ -269,6 +279,22 @@ retry_in_the_guide() {
     grep 'warning: RES_OPTIONS can hide a fault' log
 }
 
+# An application that has resolved the name after the heal, and has printed nothing about that yet.
+retried='until getent hosts db.lan >address; do echo cannot resolve db.lan; sleep 0.1; done'
+
+end_of_the_application() {
+    job 1 'has ended with status 3' sh dns-test.sh sh -c "$retried; cat address; sleep 1; exit 3"
+    job 1 'has ended with status 137' sh dns-test.sh sh -c "$retried; cat address; kill -KILL \$\$"
+
+    # A server must keep running.
+    job 0 'queried passed' sh dns-test.sh --keeps-running sh -c "$retried; cat address; sleep 600"
+    job 1 'should keep running' sh dns-test.sh --keeps-running sh -c "$retried; cat address; sleep 1"
+
+    # An error with the address is no recovery, even if the application ignores it.
+    job 1 'has not printed: ^127.0.0.9' sh dns-test.sh sh -c "$retried; node -e 'net.connect(5432, \"db.lan\")'; exit 0"
+    grep 'ECONNREFUSED 127.0.0.9' log
+}
+
 retry_with_pytest() {
     set -- "$python" -B -m pytest -qs -p no:cacheprovider
     router-hosts dev --chaos --system-dns --require-faults --run "$@" "$examples/pytest" >log || { cat log && false; }
@@ -277,6 +303,14 @@ retry_with_pytest() {
     job 0 '^1 passed in' "$@" "$examples/pytest/test_system_dns.py"
     MY_PROGRAM="$MY_PROGRAM --no-retry"
     job 1 'AssertionError: the program has not recovered' "$@" "$examples/pytest/test_system_dns.py"
+    MY_PROGRAM="$retried; echo ECONNREFUSED 127.0.0.9"
+    job 1 'AssertionError: the program has not recovered' "$@" "$examples/pytest/test_system_dns.py"
+    MY_PROGRAM="$retried; cat address; sleep 1; exit 3"
+    job 1 'AssertionError: the program has ended with status 3' "$@" "$examples/pytest/test_system_dns.py"
+    export MY_PROGRAM_KEEPS_RUNNING=1
+    job 1 'AssertionError: the program has ended, but' "$@" "$examples/pytest/test_system_dns.py"
+    MY_PROGRAM="$retried; cat address; sleep 600"
+    job 0 '^1 passed in' "$@" "$examples/pytest/test_system_dns.py"
 
     # The fixture fails an absorbed fault by itself, without --require-faults.
     musl-gcc -static -o musl "$here/lookup.c"

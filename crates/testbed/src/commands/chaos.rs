@@ -1,6 +1,5 @@
 //! The command `chaos`: faults on the nodes of a running `dev`, and on the links between them.
 
-mod absorbed;
 pub(super) mod dns;
 
 use crate::assertions::junit::{self, Case};
@@ -297,10 +296,7 @@ async fn execute(args: ChaosArgs, limit: Option<Duration>, output: &Output) -> R
         command => command,
     };
     let dir = chaos::directory(dir)?;
-    let (name, mut request) = command.request()?;
-    if let Some(fault) = &request.dns {
-        request.warning = absorbed::warning(&dir, fault);
-    }
+    let (name, request) = command.request()?;
     let done = (request.verb != NodeAction::Status).then(|| request.verb.done());
     let reply = chaos::send(&dir, &request);
     let reply = match limit {
@@ -322,7 +318,6 @@ async fn execute(args: ChaosArgs, limit: Option<Duration>, output: &Output) -> R
         .iter()
         .map(|fault| format!("no query has met the fault {fault}"))
         .chain(absorbed)
-        .chain(request.warning)
         .collect();
     output.warn(&untested);
     if request.queries.is_some() {
@@ -480,7 +475,6 @@ impl LinkArgs {
             nodes,
             dns: None,
             queries: None,
-            warning: None,
             links: Some(LinkFault {
                 from,
                 way: match one_way {

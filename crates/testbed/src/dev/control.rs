@@ -40,9 +40,6 @@ pub(crate) struct Request {
     /// Asks for these DNS queries, and for nothing else.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) queries: Option<QueryFilter>,
-    /// A warning about the DNS fault. `dev` repeats it at the end of a run, because test runners hide the output of `chaos`.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) warning: Option<String>,
 }
 
 impl Request {
@@ -62,7 +59,6 @@ impl Request {
             links: None,
             dns: None,
             queries: None,
-            warning: None,
         }
     }
 }

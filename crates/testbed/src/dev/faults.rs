@@ -45,7 +45,7 @@ impl FaultRunner {
     /// Executes a request. If it fails, some of the selected nodes may already be affected.
     pub(crate) async fn apply(&mut self, request: &Request) -> Answer {
         let performed = match (&request.dns, &request.queries) {
-            (Some(fault), _) => self.break_dns(fault, request.warning.as_deref()).await,
+            (Some(fault), _) => self.break_dns(fault).await,
             (_, Some(filter)) => self.list_queries(filter).await,
             _ if request.verb == NodeAction::Heal => self.heal_with_dns(request).await,
             _ => self.execute(request).await,
@@ -82,11 +82,7 @@ impl FaultRunner {
         })
     }
 
-    async fn break_dns(
-        &self,
-        fault: &DnsFault,
-        warning: Option<&str>,
-    ) -> Result<FaultReply, FaultRejection> {
+    async fn break_dns(&self, fault: &DnsFault) -> Result<FaultReply, FaultRejection> {
         let dns = self.dns_ports()?;
         let proxy = &dns.proxy;
         let is_name_unknown = proxy.is_unknown(&fault.name).await;
@@ -95,7 +91,7 @@ impl FaultRunner {
         let faults = vec![begun.map_err(|message| FaultRejection { kind, message })?];
         // Only a proxy on port 53 can be the resolver of the system.
         if dns.address().port() == 53 {
-            proxy.absorbed().watch(fault, warning);
+            proxy.absorbed().watch(fault);
         }
         Ok(FaultReply {
             faults,
@@ -147,7 +143,6 @@ impl FaultRunner {
             links,
             dns: _,
             queries: _,
-            warning: _,
         } = request;
         let nodes: Vec<_> = nodes
             .iter()

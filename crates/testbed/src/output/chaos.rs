@@ -15,7 +15,7 @@ pub(crate) struct ChaosReport {
     pub(crate) nodes: Vec<NodeReport>,
     /// The active faults: all for `status`, those of this command for a fault. For `heal`, the faults that it ended.
     pub(crate) faults: Vec<FaultReport>,
-    /// For `dns` and `heal`: a sentence for each DNS fault that no query has met, or that a C library absorbs.
+    /// For `heal`: a sentence for each DNS fault that no query has met, or that a C library has absorbed.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) untested: Vec<String>,
 }

@@ -2,6 +2,7 @@
 //!
 //! Within one lookup, glibc, musl and c-ares repeat a failed query with the same id. A retry of the program is a new
 //! lookup, with a new id. So no lookup has failed if each failed query was repeated, and then met no fault.
+//! Go gives each repetition a new id, so its absorbed faults look like failed lookups.
 
 use std::collections::{BTreeSet, VecDeque};
 
@@ -18,8 +19,6 @@ pub(crate) struct AbsorbedFaults(VecDeque<WatchedFault>);
 struct WatchedFault {
     name: String,
     kind: DnsFaultKind,
-    /// The warning that `chaos dns` has derived from the options of the fault.
-    prediction: Option<String>,
     /// The failed queries without a successful repetition. At [`FAILED_MAX`], the set no longer changes.
     failed: BTreeSet<QueryKey>,
     is_met: bool,
@@ -33,7 +32,7 @@ type QueryKey = (u16, String, u16);
 
 impl AbsorbedFaults {
     /// Watches a fault that has just begun.
-    pub(crate) fn watch(&mut self, fault: &DnsFault, prediction: Option<&str>) {
+    pub(crate) fn watch(&mut self, fault: &DnsFault) {
         if self.0.len() == WATCHED_MAX {
             let harmless = self.0.iter().position(|old| old.warning().is_none());
             self.0.remove(harmless.unwrap_or(0));
@@ -41,11 +40,10 @@ impl AbsorbedFaults {
         self.0.push_back(WatchedFault {
             name: fault.name.clone(),
             kind: fault.kind.clone(),
-            prediction: prediction.map(str::to_owned),
             failed: BTreeSet::new(),
             is_met: false,
             is_healed: false,
-            is_reported: prediction.is_some(),
+            is_reported: false,
         });
     }
 
@@ -78,7 +76,7 @@ impl AbsorbedFaults {
         }
     }
 
-    /// A sentence for each fault that is absorbed, by prediction or by observation.
+    /// A sentence for each fault that was absorbed.
     pub(crate) fn warnings(&self) -> BTreeSet<String> {
         self.0.iter().filter_map(WatchedFault::warning).collect()
     }
@@ -105,8 +103,8 @@ impl WatchedFault {
     }
 
     fn warning(&self) -> Option<String> {
-        if self.prediction.is_some() || !self.is_met || !self.failed.is_empty() {
-            return self.prediction.clone();
+        if !self.is_met || !self.failed.is_empty() {
+            return None;
         }
         Some(format!(
             "no lookup has failed despite the fault of {} ({}): the C library repeated each query until it was answered",
@@ -134,7 +132,7 @@ mod tests {
             share: None,
         };
         let mut faults = AbsorbedFaults::default();
-        faults.watch(&fault, None);
+        faults.watch(&fault);
         for (ids, fault_name) in [(failed, Some("*.lan")), (answered, None)] {
             for id in ids {
                 faults.note(&query(*id), fault_name);
