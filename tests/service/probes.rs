@@ -1,6 +1,7 @@
 //! Failover names move by themselves: real nodes probe services on the in-memory network.
 
 mod lasting;
+mod site_verdicts;
 mod sites;
 pub(crate) mod support;
 

@@ -36,7 +36,7 @@ pub(super) async fn with_sites(mut planned: Cluster, sites: &[&str]) -> (Cluster
     (cluster, services)
 }
 
-async fn until_seen_up(cluster: &Cluster, node: u64) {
+pub(super) async fn until_seen_up(cluster: &Cluster, node: u64) {
     for target in [PRIMARY, STANDBY] {
         until(async || {
             opinions(cluster, node, target)

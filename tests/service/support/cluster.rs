@@ -16,6 +16,7 @@ use node::NodeError;
 use node_config::Environment;
 use node_config::config::{Config, vote_folder};
 use proto::v1;
+use raft_store::Applied;
 use raft_store::disk::Work;
 use raft_store::raft::Member;
 use raft_store::state::MemoryStates;
@@ -27,7 +28,7 @@ use std::time::Duration;
 use tempfile::TempDir;
 use third_vote::{MemoryFolder, State, VoteFile};
 use tokio::runtime::{Handle, RuntimeFlavor};
-use tokio::sync::oneshot;
+use tokio::sync::{oneshot, watch};
 use tokio::task::JoinSet;
 use tokio::time::Instant;
 
@@ -76,11 +77,13 @@ pub(crate) struct Cluster {
     running: BTreeMap<u64, Running>,
 }
 
+type Internals = (Arc<Membership>, watch::Receiver<Arc<Applied>>);
+
 struct Running {
     stop: oneshot::Sender<()>,
     ended: JoinSet<Result<(), NodeError>>,
     /// Set when the node accepts calls.
-    membership: Arc<OnceLock<Arc<Membership>>>,
+    internals: Arc<OnceLock<Internals>>,
 }
 
 /// A clock that is ahead by this duration.
@@ -491,7 +494,12 @@ impl Cluster {
 
     /// The members, as node `id` changes them while it leads.
     pub(crate) fn membership(&self, id: u64) -> Arc<Membership> {
-        Arc::clone(self.running[&id].membership.get().unwrap())
+        Arc::clone(&self.running[&id].internals.get().unwrap().0)
+    }
+
+    /// The applied state of node `id`.
+    pub(crate) fn state(&self, id: u64) -> Arc<Applied> {
+        Arc::clone(&self.running[&id].internals.get().unwrap().1.borrow())
     }
 
     pub(crate) fn start(&mut self, id: u64) {
@@ -505,8 +513,8 @@ impl Cluster {
         let (stop, stopped) = oneshot::channel();
         let config = self.config(id);
         let mut ended = JoinSet::new();
-        let membership = Arc::new(OnceLock::new());
-        let found = Arc::clone(&membership);
+        let internals = Arc::new(OnceLock::new());
+        let found = Arc::clone(&internals);
         ended.spawn(async move {
             let stop = async {
                 // Dropping the cluster stops the node, too.
@@ -514,7 +522,8 @@ impl Cluster {
             };
             node::serve(config, environment, stop, move |serving| {
                 if let Some(internals) = &serving.internals {
-                    found.set(Arc::clone(&internals.membership)).unwrap();
+                    let membership = Arc::clone(&internals.membership);
+                    found.set((membership, internals.applied.clone())).unwrap();
                 }
             })
             .await
@@ -522,7 +531,7 @@ impl Cluster {
         let running = Running {
             stop,
             ended,
-            membership,
+            internals,
         };
         self.running.insert(id, running);
     }

@@ -79,6 +79,8 @@ pub struct DeadAddress {
     pub source: Source,
     /// A site that lists it, and of which no node answers. The address may be behind the same broken link.
     pub unheard_site: Option<Site>,
+    /// A site whose nodes find it down, if the verdict of the cluster is "up" for all its checks.
+    pub cut_site: Option<Site>,
     /// The node on the machine with this address, if it does not answer.
     pub silent_node: Option<String>,
 }
@@ -233,6 +235,9 @@ impl DeadAddress {
             _ if !self.is_in_use => {
                 Remedy::by_hand("start its service before you use the address again")
             }
+            _ if let Some(site) = &self.cut_site => Remedy::ByHand(format!(
+                "repair the link from {site} to that address, which other nodes reach"
+            )),
             (_, Some(site)) if self.is_off => Remedy::ByHand(format!(
                 "repair the link to {site} if the address is there, or else start its service"
             )),

@@ -57,7 +57,7 @@ impl CheckCounts {
             );
         }
         let names = hosts.policy_names().into_iter().filter(|name| {
-            let mut sites = hosts.sites_of(name).into_iter().filter(is_known);
+            let mut sites = hosts.answering_sites(name).into_iter().filter(is_known);
             sites.any(|site| hosts.select(name, site.as_ref()).is_down())
         });
         page.gauge("names_down", "Failover names without a healthy address.")

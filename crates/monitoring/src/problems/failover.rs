@@ -47,6 +47,8 @@ struct Failing {
     /// The checks that fail, each with its reason, and whether that is the lack of any reply.
     checks: BTreeMap<String, bool>,
     hostnames: BTreeSet<String>,
+    /// For each of these targets: its site if it only has a site verdict.
+    cut_sites: BTreeSet<Option<Site>>,
     /// The seconds until the last verdict on a check that passes again.
     wait: u64,
 }
@@ -66,7 +68,7 @@ impl Outages {
         for hostname in hosts.policy_names() {
             let found = outsiders(hosts, hostname).into_iter();
             outages.outsiders.extend(found.filter(|it| !it.is_usual));
-            for site in hosts.sites_of(hostname) {
+            for site in hosts.answering_sites(hostname) {
                 let selection = hosts.select(hostname, site.as_ref());
                 let list = match selection.why {
                     _ if is_vacant(&site) => &mut outages.unobserved,
@@ -165,6 +167,12 @@ pub(super) fn label(hostname: &Hostname, site: Option<&Site>) -> String {
     }
 }
 
+/// Whether `label` is that of some site for the name with the label `without_site`.
+fn is_in_site(label: &str, without_site: &str) -> bool {
+    let rest = label.strip_prefix(without_site);
+    rest.is_some_and(|rest| rest.starts_with(' '))
+}
+
 /// The end of an alarm about a name or an address, or of a summary. It says what is true now.
 pub(super) fn end(case: &Case<'_>) -> Option<String> {
     let (outages, is_summary) = (&case.survey.outages, case.is("", SUMMARY));
@@ -201,9 +209,13 @@ pub(super) fn end(case: &Case<'_>) -> Option<String> {
         ));
     }
     if case.open.kind != AlarmKind::AddressDown.as_str() {
-        let is_down = outages.down.iter().any(|it| it.label == subject);
-        let gone = || format!("{subject} is no longer a failover name.");
-        return Some(name.map_or_else(gone, |it| present_state(it, is_down)));
+        // A site that has no answer of its own any more has that of the list without a site.
+        let name = name.or_else(|| outages.names().find(|it| is_in_site(subject, &it.label)));
+        let Some(name) = name else {
+            return Some(format!("{subject} is no longer a failover name."));
+        };
+        let is_down = outages.down.iter().any(|it| it.label == name.label);
+        return Some(present_state(subject, name, is_down));
     }
     if case.code == Some(Code::AnswerFails) {
         let site = legacy::read_site_of_answer(subject);
@@ -292,9 +304,13 @@ fn dead_addresses(
                     failing.wait = seconds.max(failing.wait);
                 } else {
                     let lacks_reply = matches!(fault, Fault::Timeout | Fault::Unreachable);
-                    failing
-                        .checks
-                        .insert(format!("{}: {fault}", target.probe), lacks_reply);
+                    let cut_site = site.filter(|_| !state.is_listed(target));
+                    let check = match cut_site {
+                        Some(site) => format!("{}: {fault} from {site}", target.probe),
+                        None => format!("{}: {fault}", target.probe),
+                    };
+                    failing.checks.insert(check, lacks_reply);
+                    failing.cut_sites.insert(cut_site.cloned());
                 }
                 if host.enabled && !place.drained {
                     failing.hostnames.insert(host.hostname.to_string());
@@ -317,6 +333,8 @@ fn dead_addresses(
                 is_in_use: !failing.hostnames.is_empty(),
                 source,
                 unheard_site: unheard.get(&address).copied().cloned(),
+                // `None` sorts first.
+                cut_site: failing.cut_sites.into_iter().next().flatten(),
                 silent_node: nodes.iter().find(is_there).map(|node| node.name.clone()),
             },
             hostnames: failing.hostnames,
@@ -357,9 +375,9 @@ fn source_of(is_own: bool, site: Option<&Site>, nodes: &[NodeStatus]) -> Source 
     }
 }
 
-/// The text for the end of an alarm of this name.
-fn present_state(name: &Name, is_down: bool) -> String {
-    let Name { label, answer, .. } = name;
+/// The text for the end of the alarm about `label`, which now has the answer of `name`.
+fn present_state(label: &str, name: &Name, is_down: bool) -> String {
+    let answer = &name.answer;
     match name.why {
         _ if is_down => format!("{label} has lost its standby, too: see the alarm NAME_DOWN."),
         Why::Drained => format!("{label} is on {answer}, because its first choice is drained."),

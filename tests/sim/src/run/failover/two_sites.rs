@@ -43,6 +43,8 @@ pub(in crate::run) fn placed(machine: Machine) -> Machine {
 
 impl Run {
     pub(in crate::run) fn run_two_sites(&mut self) -> Result<(), String> {
+        // Over unequal links, a leader hands over to a better place by itself.
+        self.net.remove_distances();
         for machine in &mut self.machines {
             machine.start().map_err(|error| error.to_string())?;
         }
@@ -63,12 +65,18 @@ impl Run {
 
     fn make_leader(&mut self, node: Site) -> Result<(), String> {
         self.until("a node leads", STEP_MAX, |run| run.leader().is_some())?;
-        if let Some(leader) = self.leader().filter(|leader| leader.id != node) {
-            let raft = leader.internals().ok_or("the leader runs")?.raft.clone();
-            leader.spawn(async move { raft.trigger().transfer_leader(node).await });
-        }
+        self.begin_transfer(node);
         self.until("the leadership moves", STEP_MAX, |run| run.is_leader(node))?;
         self.hold("the new leader stays", 2000, |run| run.is_leader(node))
+    }
+
+    fn begin_transfer(&self, node: Site) {
+        if let Some(leader) = self.leader().filter(|leader| leader.id != node)
+            && let Some(internals) = leader.internals()
+        {
+            let raft = internals.raft.clone();
+            leader.spawn(async move { raft.trigger().transfer_leader(node).await });
+        }
     }
 
     /// Cuts and repairs the link. Meanwhile, each site must answer its own server for [`OF_SITES`] only.
@@ -85,6 +93,13 @@ impl Run {
         self.until("each site has its own server", ALONE_MAX, has_moved)?;
         self.hold("the answers and the leader stay", CUT_TIME, |run| {
             has_moved(run) && run.is_leader(leader)
+        })?;
+
+        // A node that has decided alone reaches the witness, and returns to the verdicts of the cluster.
+        self.begin_transfer(WITNESS);
+        self.hold("the answers stay with a new leader", CUT_TIME, has_moved)?;
+        self.until("no node decides alone", ALONE_MAX, |run| {
+            run.is_leader(WITNESS) && run.alone().is_empty() && has_moved(run)
         })?;
 
         self.heal()?;

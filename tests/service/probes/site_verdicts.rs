@@ -1,0 +1,66 @@
+//! A site that has a quorum, and does not reach the first address of an autonomous name.
+
+use super::sites::{until_seen_up, with_sites};
+use super::support::{PRIMARY, STANDBY, answer, set, set_list, show, until_answer};
+use crate::alarms::until_noted;
+use crate::support::{Cluster, until};
+use hosts::FormatLevel;
+use hosts::failover::Mode;
+use std::fs;
+
+fn level(cluster: &Cluster) -> u32 {
+    let state = cluster.state(1);
+    state.projection.position().level.unwrap().format
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn every_node_reports_the_move_of_one_site_and_its_end() {
+    let (cluster, services) = with_sites(Cluster::planned(3), &["berlin", "paris", ""]).await;
+    set(&cluster, 1, &[PRIMARY, STANDBY]).await;
+    until_answer(&cluster, &[1, 2, 3], PRIMARY).await;
+    assert!(
+        level(&cluster) < FormatLevel::SITE_VERDICTS,
+        "a cluster without an autonomous name can be downgraded"
+    );
+
+    let list = ("db.lan", None, Mode::Autonomous);
+    set_list(&cluster, 1, list, &[PRIMARY, STANDBY])
+        .await
+        .unwrap();
+    // No later change could raise it in a cut.
+    until(async || level(&cluster) == FormatLevel::SITE_VERDICTS).await;
+    for node in 1..=3 {
+        until_seen_up(&cluster, node).await;
+    }
+
+    services.hide(PRIMARY, 2);
+    until_answer(&cluster, &[2], STANDBY).await;
+    assert_eq!([answer(&cluster, 1), answer(&cluster, 3)], [[PRIMARY]; 2]);
+    let moved =
+        "db.lan in paris has moved to 10.0.0.8; 10.0.0.7 is down (tcp:5432: timeout from paris)";
+    for node in 1..=3 {
+        until(async || cluster.status(node).await.explanation.ends_with(moved)).await;
+    }
+    let names = show(&cluster, 1).await.names;
+    let [shared, paris] = &names[..] else {
+        panic!("{names:?}");
+    };
+    assert_eq!(shared.answer.as_ref().unwrap().addresses, [PRIMARY]);
+    assert_eq!(paris.answer.as_ref().unwrap().addresses, [STANDBY]);
+    let observers = paris.candidates[0].observations.iter();
+    assert_eq!(Vec::from_iter(observers.map(|it| &*it.observer)), ["n2"]);
+
+    let alarms = cluster.home(1).join("alarms");
+    let leader = cluster.leader().await;
+    let begins =
+        format!("n{leader} ADDRESS_DOWN 10.0.0.7 is down (tcp:5432: timeout from paris): ");
+    let remedy = until_noted(&alarms, &begins).await;
+    assert!(remedy.starts_with("repair the link from paris"), "{remedy}");
+
+    services.stop(PRIMARY);
+    until_answer(&cluster, &[1, 2, 3], STANDBY).await;
+    let end = "db.lan in paris has a healthy address: 10.0.0.8.";
+    until(async || fs::read_to_string(&alarms).unwrap().contains(end)).await;
+    assert_eq!(show(&cluster, 1).await.names.len(), 1);
+    cluster.end().await;
+}
