@@ -35,6 +35,7 @@ mod leases;
 mod migrated_answers;
 mod migration;
 mod openssl;
+mod other_site;
 mod overload;
 mod own_address;
 mod paths;

@@ -7,6 +7,7 @@ mod guide;
 mod knot;
 pub(crate) mod namespaces;
 mod resolver;
+mod site;
 pub(crate) mod small_router;
 mod switch;
 
@@ -15,6 +16,7 @@ pub(crate) use debian::Debian;
 pub(crate) use guide::Guide;
 pub(crate) use knot::Knot;
 pub(crate) use resolver::Dnsmasq;
+pub(crate) use site::Site;
 pub(crate) use switch::Switch;
 pub(crate) use test_support::Machine;
 pub(crate) use test_support::namespaces::in_mount_namespace;

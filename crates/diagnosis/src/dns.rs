@@ -6,12 +6,14 @@
 //!
 //! `machines` finds the machines that share a LAN, `evidence` judges one machine, and `service` one address. `upstream`
 //! finds the failures that end Internet names, `outages` those that devices notice now, and `dhcp` what depends on DHCP.
+//! `networks` finds the site of an address.
 
 mod announced;
 mod completed;
 mod dhcp;
 mod evidence;
 mod machines;
+mod networks;
 mod outages;
 mod service;
 mod settings;
@@ -23,6 +25,7 @@ pub use announced::ANNOUNCED_SERVERS_MAX;
 pub use dhcp::{Bypass, foreign_servers};
 pub use evidence::{Evidence, is_on_loopback, is_wrong};
 pub use machines::Machine;
+pub use networks::{Lans, SiteMap};
 pub use outages::Outage;
 pub use service::{Kind, Member, Service, router_now};
 pub use settings::{forwarding_loop, narrowness};

@@ -10,6 +10,8 @@ use dns::rcode;
 use findings::faults::lan::{LanAddress, LanFailure};
 use hosts::{Data, Hostname, RecordType};
 use nix::ifaddrs::{InterfaceAddress, getifaddrs};
+use nix::net::if_::InterfaceFlags;
+use node_config::image::is_image;
 use std::io::ErrorKind;
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
@@ -151,7 +153,24 @@ pub struct OwnAddress {
     pub ip: IpAddr,
     /// Its network, in CIDR notation.
     network: String,
+    /// Whether the interface can broadcast, unlike a routed tunnel such as WireGuard.
+    has_broadcast: bool,
 }
+
+/// The LANs of this machine, in CIDR notation. A node in a container that lacks `node_address` cannot see them.
+pub fn lan_networks(node_address: Option<IpAddr>) -> Vec<String> {
+    let own = interface_addresses();
+    if is_image() && node_address.is_some_and(|ip| own.iter().all(|address| address.ip != ip)) {
+        return Vec::new();
+    }
+    let in_lan = own.into_iter().filter(OwnAddress::is_in_lan);
+    in_lan
+        .map(|address| address.network)
+        .take(LANS_MAX)
+        .collect()
+}
+
+const LANS_MAX: usize = 32;
 
 /// The addresses of this machine, apart from link-local ones; none if the interfaces cannot be listed.
 pub fn interface_addresses() -> Vec<OwnAddress> {
@@ -183,7 +202,16 @@ impl OwnAddress {
             interface: entry.interface_name,
             ip,
             network: hosts::Network::with_mask(ip, mask)?.to_string(),
+            has_broadcast: entry.flags.contains(InterfaceFlags::IFF_BROADCAST),
         })
+    }
+
+    /// The tunnels of ZeroTier and OpenVPN can look like Ethernet.
+    fn is_in_lan(&self) -> bool {
+        let is_tunnel = ["zt", "tap"]
+            .iter()
+            .any(|stem| self.interface.starts_with(stem));
+        self.serves_devices() && self.has_broadcast && !is_tunnel
     }
 
     /// The bridges of containers and virtual machines often have a DNS server of their own.

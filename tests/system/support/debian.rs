@@ -12,7 +12,7 @@ use test_support::process::run;
 use super::namespaces::{Login, Machine};
 use super::{Switch, chosen_program, wait_for};
 
-/// A machine at a switch, with the addresses 192.168.1.`number` and fd00::`number`. Number 1 is its gateway and its DNS
+/// A machine at a switch, with the addresses `prefix`.`number` and fd00::`number`. Number 1 is its gateway and its DNS
 /// server. Scripts run as the user `owner`, who may use `sudo`. The disk outlasts reboots and power cuts.
 pub(crate) struct Debian<'a> {
     switch: &'a Switch,
@@ -37,6 +37,7 @@ impl<'a> Debian<'a> {
             upper,
             name,
             &number.to_string(),
+            switch.prefix,
         ]);
         let mut machine = Self {
             switch,
@@ -174,16 +175,16 @@ fn root_file_system() -> PathBuf {
 
 const REPOSITORY: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
 
-/// Writes what Debian's installer would, below `$1`, for the machine with the name `$2` and the number `$3`.
+/// Writes what Debian's installer would, below `$1`, for the machine with the name `$2` and the number `$3` in the network `$4`.
 const SETTINGS: &str = r#"umask 022
 mkdir -p "$1/etc/systemd/network" "$1/etc/systemd/system/multi-user.target.wants"
 cd "$1/etc"
 echo "$2" >hostname
 tr -d - </proc/sys/kernel/random/uuid >machine-id
 printf '%s\n' '127.0.0.1 localhost' "127.0.1.1 $2" '::1 localhost ip6-localhost ip6-loopback' >hosts
-echo 'nameserver 192.168.1.1' >resolv.conf
+echo "nameserver $4.1" >resolv.conf
 printf '%s\n' '[Match]' Name=eth0 '[Link]' "MACAddress=02:00:00:00:01:$(printf %02x "$3")" \
-    '[Network]' "Address=192.168.1.$3/24" "Address=fd00::$3/64" IPv6AcceptRA=no >systemd/network/lan.network
-[ "$3" = 1 ] || printf '%s\n' Gateway=192.168.1.1 Gateway=fd00::1 >>systemd/network/lan.network
+    '[Network]' "Address=$4.$3/24" "Address=fd00::$3/64" IPv6AcceptRA=no >systemd/network/lan.network
+[ "$3" = 1 ] || printf '%s\n' "Gateway=$4.1" Gateway=fd00::1 >>systemd/network/lan.network
 ln -s /lib/systemd/system/systemd-networkd.service /lib/systemd/system/systemd-networkd-wait-online.service \
     systemd/system/multi-user.target.wants"#;

@@ -4,14 +4,21 @@ use std::process::Command;
 
 use super::namespaces::Machine;
 
-/// A bridge in a machine of its own. The network is 192.168.1.0/24, and has no gateway.
+/// A bridge in a machine of its own. The network has no gateway.
 pub(crate) struct Switch {
     /// Has the interface `eth0` in the network, without an address: for devices such as DHCP clients.
     pub(crate) machine: Machine,
+    /// The first three bytes of its IPv4 addresses.
+    pub(crate) prefix: &'static str,
 }
 
 impl Switch {
+    /// Starts the network 192.168.1.0/24.
     pub(crate) fn boot() -> Self {
+        Self::boot_with_prefix("192.168.1")
+    }
+
+    pub(super) fn boot_with_prefix(prefix: &'static str) -> Self {
         let machine = Machine::boot();
         // Without its own MAC address, a bridge takes that of its lowest port, and a new cable outdates the ARP caches.
         machine.run(
@@ -19,19 +26,20 @@ impl Switch {
             ip link add port0 up master lan type veth peer name eth0
             ip link set eth0 up",
         );
-        Self { machine }
+        Self { machine, prefix }
     }
 
-    /// Starts a machine whose `eth0` has the address 192.168.1.`number`, and whose `/var/lib` is on a disk, so that its
+    /// Starts a machine whose `eth0` has the address `prefix`.`number`, and whose `/var/lib` is on a disk, so that its
     /// node can vote. The other end of its cable is the interface `port{number}` of the switch.
     #[track_caller]
     pub(crate) fn add_machine(&self, number: u8) -> Machine {
         let machine = Machine::boot();
         self.plug(&machine, number);
         machine.run(&format!(
-            "ip address add 192.168.1.{number}/24 dev eth0
+            "ip address add {}.{number}/24 dev eth0
             ip link set eth0 up
-            mount --bind /run/disk /var/lib"
+            mount --bind /run/disk /var/lib",
+            self.prefix
         ));
         machine
     }
@@ -39,13 +47,8 @@ impl Switch {
     /// Gives a machine its `eth0`, with a cable to `port{number}`.
     #[track_caller]
     pub(super) fn plug(&self, machine: &Machine, number: u8) {
-        // Only the network of the switch is entered: both process ids are those outside of the machines.
-        let cable = format!("link add port{number} up master lan type veth peer name eth0");
-        let mut add = Command::new("nsenter");
-        add.args(["--net", "--target", self.machine.process(), "ip"]);
-        add.args(cable.split(' '))
-            .args(["netns", machine.process()]);
-        assert!(add.status().unwrap().success(), "{add:?}");
+        let port = format!("port{number} up master lan");
+        add_cable(&self.machine, &port, machine, "eth0");
     }
 
     /// Removes the cable of a machine, and its `eth0`.
@@ -53,4 +56,15 @@ impl Switch {
     pub(super) fn unplug(&self, number: u8) {
         self.machine.run(&format!("ip link delete port{number}"));
     }
+}
+
+/// Connects two machines. Each end is the name of a new interface, and can have options of `ip link add`.
+#[track_caller]
+pub(super) fn add_cable(one: &Machine, end: &str, other: &Machine, other_end: &str) {
+    // Only the network of `one` is entered: both process ids are those outside of the machines.
+    let cable = format!("link add {end} type veth peer name {other_end}");
+    let mut add = Command::new("nsenter");
+    add.args(["--net", "--target", one.process(), "ip"]);
+    add.args(cable.split(' ')).args(["netns", other.process()]);
+    assert!(add.status().unwrap().success(), "{add:?}");
 }

@@ -39,6 +39,7 @@ pub(super) fn all(
     all.extend(super::dhcp_servers::DhcpServers::of(status).advice());
     all.extend(services.iter().flat_map(super::migration_advice));
     all.extend(super::site::dangers(machines));
+    all.extend(super::site::upstream_at_other_sites(judgement));
     all.extend(services.iter().flat_map(super::site::machine_names));
     all.extend(unpinned_upstream(status, machines));
     let not_given = status

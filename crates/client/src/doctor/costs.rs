@@ -22,7 +22,12 @@ pub(super) fn all(status: &Status, names: Option<&[Name]>, judgement: &Judgement
             let lost_router = (part == Part::Router).then_some(name);
             let has_failed =
                 matches!(service.kind, Kind::Router(router) if Some(&*router.name) == lost_router);
-            let upstream_loss = judgement.upstream_loss(service, lost, lost_router);
+            let upstream_loss = if part == Part::Site && judgement.needs_upstream_at(service, name)
+            {
+                UpstreamLoss::Certain
+            } else {
+                judgement.upstream_loss(service, lost, lost_router)
+            };
             let is_in_doubt = upstream_loss == UpstreamLoss::Possible
                 || router_loss::takes_names(judgement, service, lost_router)
                 || super::announced::is_bypassed(status, judgement, service);

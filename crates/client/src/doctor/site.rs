@@ -1,8 +1,9 @@
-//! The dangers in the settings of a site's resolvers: a forwarding loop, and names that only some of them have.
+//! The dangers in the settings of a site's resolvers: a forwarding loop, upstream servers at another site, and names that only
+//! some of them have.
 
 use super::advice::{advice, as_root};
 use crate::output::shell_word;
-use diagnosis::dns::{Completion, IncompleteName, Kind, Machine, Service, is_wrong};
+use diagnosis::dns::{Completion, IncompleteName, Judgement, Kind, Machine, Service, is_wrong};
 use diagnosis::wire;
 use findings::connection::ResolverKind;
 use hosts::{Hostname, NODE_TAG_PREFIX, Tag, sort};
@@ -38,6 +39,34 @@ fn forwarding_loop(machine: &Machine<'_>, all: &[Machine<'_>]) -> Option<Advice>
         &command,
         &[machine],
     ))
+}
+
+/// The resolvers that lose Internet names with the link to another site. A single member as the server has its own advice.
+pub(super) fn upstream_at_other_sites(judgement: &Judgement<'_>) -> Vec<Advice> {
+    let for_machine = |machine: &Machine<'_>| {
+        let (site, servers) = judgement.upstream_site(machine)?;
+        let fact = format!(
+            "{} asks only {} at the site {site} for Internet names. These names end if that site or the link to it fails",
+            machine.name(),
+            findings::listed(servers)
+        );
+        if !matches!(kind(machine), Some(ResolverKind::Dnsmasq)) {
+            let text =
+                format!("{fact}. Name a server at its own site in the settings of the resolver");
+            return Some(Advice::new(Level::Risk, text, None));
+        }
+        let text = format!("{fact}. Name a server at its own site, such as the router");
+        let command = as_root(
+            &["dns", "connect", "--apply", "--upstream", "IP"],
+            [machine],
+        );
+        Some(advice(Level::Risk, &text, &command, &[machine]))
+    };
+    let machines = judgement.machines.iter();
+    machines
+        .filter(|machine| judgement.only_upstream(machine).is_none())
+        .filter_map(for_machine)
+        .collect()
 }
 
 fn has_address(machine: &Machine<'_>, ip: &str) -> bool {

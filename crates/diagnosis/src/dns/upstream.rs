@@ -3,7 +3,7 @@
 //! One machine is often two of these servers: DHCP announces its IPv4 address, and a router advertisement its IPv6 address.
 
 use super::settings::upstream_servers;
-use super::{Judgement, Kind, Machine, Service};
+use super::{Judgement, Kind, Machine, Service, SiteMap};
 use proto::cluster::{NodeStatus, Router};
 use std::net::{IpAddr, SocketAddr};
 
@@ -53,6 +53,40 @@ impl Judgement<'_> {
             other.node.id != machine.node.id
                 && loss(upstream_servers(machine.node), &failed) == UpstreamLoss::Certain
         })
+    }
+
+    /// The other site that has all upstream servers of `machine`, and these servers.
+    pub fn upstream_site<'m>(&self, machine: &'m Machine<'_>) -> Option<(String, &'m [String])> {
+        let mut servers = upstream_servers(machine.node);
+        // These are known seconds earlier after a start, and also for Unbound.
+        if servers.is_empty() {
+            servers = &machine.site_settings()?.upstream_servers;
+        }
+        Some((self.site_of_all(servers, machine.site)?, servers))
+    }
+
+    /// Whether `service` has no upstream server left without the networks of `site`.
+    pub fn needs_upstream_at(&self, service: &Service<'_>, site: &str) -> bool {
+        if let Kind::Router(router) = service.kind {
+            let mut copy = router.report.iter().flat_map(|report| &report.copy);
+            return copy.any(|copy| {
+                self.site_of_all(&copy.upstream_servers, service.site)
+                    .is_some_and(|found| found == site)
+            });
+        }
+        let mut upstream_sites = service
+            .members
+            .iter()
+            .filter(|member| member.machine.site != Some(site) && member.serves().is_seen())
+            .map(|member| self.upstream_site(&member.machine))
+            .peekable();
+        upstream_sites.peek().is_some()
+            && upstream_sites.all(|found| found.is_some_and(|(found, _)| found == site))
+    }
+
+    fn site_of_all(&self, servers: &[String], own_site: Option<&str>) -> Option<String> {
+        let map = SiteMap::seen_from(own_site, &self.machines);
+        map.other_site_of_all(&parsed(servers)).map(str::to_owned)
     }
 
     fn failed_servers(

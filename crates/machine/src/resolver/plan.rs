@@ -145,7 +145,7 @@ impl Plan {
             keeps_hosts_local: false,
         };
         adapter.plan(&mut planner)?;
-        planner.defer_unknown_site();
+        planner.note_missing_source();
         planner.note_lost_rules();
         planner.plan.left_to_user = container::left_to_user(facts, &planner.plan.steps, store);
         Ok(planner.plan)

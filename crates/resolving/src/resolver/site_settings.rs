@@ -1,6 +1,7 @@
 //! Reports the settings that a fresh resolver of the site takes, and the upstream servers that forward back (ADR 82).
 
 use super::{LIVENESS, Machine, ResolverCheck, ask};
+use crate::lan::lan_networks;
 use cluster::network::Network;
 use dns::domain_rules::DomainRules;
 use dns::local_domain::is_private_server;
@@ -46,6 +47,7 @@ impl ResolverCheck {
             };
             let found = changes.borrow_and_update().clone();
             let places = machine.unbound.clone();
+            let node_address = machine.address;
             let short_names = self.comparer.short_names();
             let (_, view) = self.comparer.view().await?;
             let read = move || {
@@ -62,6 +64,7 @@ impl ResolverCheck {
                     forwarding_back: report.forwarding_back,
                     domain_rules: DomainRules::of(&settings).lines(),
                     completed_names: short_names.added_names(view.visible(), COMPLETED_MAX),
+                    networks: lan_networks(node_address),
                 };
                 (report, unbound)
             };

@@ -118,3 +118,50 @@ fn dns_is_not_promised_without_the_only_resolver_that_completes_a_name() {
         assert_eq!(failures[0].dns[0].outcome, expected);
     }
 }
+
+/// The doctor for `a` in Berlin and `b` in Paris, each with the address of its node and its network, if it reports one.
+fn of_two_sites(places: [(&str, &str); 2], upstream_in_paris: &str) -> Doctor {
+    let mut nodes = vec![node("a", "berlin", None), node("b", "paris", None)];
+    for (node, (address, network)) in nodes.iter_mut().zip(places) {
+        node.address = format!("{address}:50051");
+        settings(node).networks = network.split_whitespace().map(String::from).collect();
+    }
+    // A node that has just started reports its servers only here.
+    settings(&mut nodes[1]).upstream_servers =
+        upstream_in_paris.split(' ').map(String::from).collect();
+    doctor(&status(0, nodes, None))
+}
+
+#[test]
+fn dns_does_not_stay_without_the_site_of_all_upstream_servers() {
+    let routed = [("10.1.0.11", "10.1.0.0/16"), ("10.2.0.11", "10.2.0.0/16")];
+    let earlier_version = [("10.1.0.11", ""), ("10.2.0.11", "")];
+    let in_tunnel = [("10.9.0.1", "10.1.0.0/24"), ("10.9.0.2", "10.2.0.0/24")];
+    let same_numbers = [("10.9.0.1", "10.1.0.0/24"), ("10.9.0.2", "10.1.0.0/24")];
+    for (places, upstream, is_danger) in [
+        (routed, "10.1.7.1", true),
+        (earlier_version, "10.1.0.1", true),
+        (in_tunnel, "10.1.0.1", true),
+        (same_numbers, "10.1.0.1", false),
+        (routed, "10.2.0.1", false),
+        (routed, "10.1.0.1 203.0.113.1", false),
+    ] {
+        let doctor = of_two_sites(places, upstream);
+        let expected = if is_danger {
+            "only your names"
+        } else {
+            "stays"
+        };
+        let row = format!("site berlin,end,ends,{expected},end");
+        assert_eq!(cells(&doctor)[3], row, "{places:?} {upstream}");
+        // The router in Berlin outlasts the node there.
+        assert_eq!(doctor.failures[0].dns[1].outcome, Outcome::Continues);
+
+        let fact = format!("b asks only {upstream} at the site berlin");
+        let is_named = doctor
+            .todo
+            .iter()
+            .any(|advice| advice.text.starts_with(&fact));
+        assert_eq!(is_named, is_danger, "{places:?} {upstream}");
+    }
+}

@@ -112,7 +112,7 @@ fn untested(servers: &[SocketAddr], site: &Site) -> Option<String> {
         "AdGuard Home cannot answer the test. Check that this server does not ask AdGuard Home"
             .to_owned()
     } else {
-        let name = &site.peers.iter().find(|peer| peer.lacks_marker)?.name;
+        let name = &site.others().find(|peer| peer.lacks_marker)?.name;
         format!("{name} runs an earlier version. Upgrade it, and run `router-hosts doctor`")
     };
     let private = servers
@@ -150,14 +150,19 @@ enum Flaw {
 
 impl Choice<'_> {
     async fn make(&self, is_fresh: bool) -> Result<Upstream, Failure> {
-        // A fixed server stays, unless it is provisional or leads back.
+        // A fixed server stays, unless it is provisional, leads back, or gives way to one of the own site.
         let fixed = Vec::from_iter(self.settings.servers());
         let mut kept = Vec::new();
         // A first connection that finds no usable server leaves the provisional gateway, also a silent one.
         let must_answer = !self.wanted.upstream.is_empty()
             && has_only_added_gateway(self.settings, self.own, &gateways());
         let candidates: &[_] = if is_fresh { &[] } else { &fixed };
+        let moves_home = self.moves_to_own_site(&fixed);
         for &server in candidates {
+            let is_of_user = self.own.servers().any(|own| own == server);
+            if moves_home && !is_of_user {
+                continue;
+            }
             let flaw = if must_answer {
                 self.flaw(server).await
             } else {
@@ -165,7 +170,7 @@ impl Choice<'_> {
             };
             match flaw {
                 None => kept.push(server),
-                Some(flaw) if self.own.servers().any(|own| own == server) => {
+                Some(flaw) if is_of_user => {
                     let ip = server.ip();
                     return Err(failure(format!(
                         "the settings of dnsmasq name {ip}, which {flaw}"
@@ -202,6 +207,15 @@ impl Choice<'_> {
         })
     }
 
+    /// Whether all `fixed` servers are at another site, and the user names one that is not. Beside the new server, an old one
+    /// would still get queries, and lose them when the link fails.
+    fn moves_to_own_site(&self, fixed: &[SocketAddr]) -> bool {
+        let map = &self.site.map;
+        let fixed = Vec::from_iter(fixed.iter().map(SocketAddr::ip));
+        let mut typed = self.wanted.upstream.iter();
+        map.other_site_of_all(&fixed).is_some() && typed.any(|ip| map.other_site(*ip).is_none())
+    }
+
     async fn typed(&self) -> Result<Vec<SocketAddr>, Failure> {
         let typed = Vec::from_iter(
             self.wanted
@@ -230,23 +244,30 @@ impl Choice<'_> {
         kept: &[SocketAddr],
         is_fresh: bool,
     ) -> Result<Vec<SocketAddr>, Failure> {
-        let inherited = lasting(self.wanted.inherited_upstream.iter().copied());
-        let of_first = lasting(
+        let mut inherited = lasting(self.wanted.inherited_upstream.iter().copied());
+        let mut of_first = lasting(
             self.site
                 .peers
                 .iter()
                 .take(1)
                 .flat_map(|first| first.upstream.clone()),
         );
+        // A copied server at another site is the last resort.
+        let mut distant = Vec::new();
+        for copied in [&mut inherited, &mut of_first] {
+            distant.extend(
+                copied.extract_if(.., |server| self.site.map.other_site(server.ip()).is_some()),
+            );
+        }
         let gateways = lasting(gateways());
         let mut present = kept.to_vec();
         present.extend(lasting(
             listed_servers(self.settings).iter().map(SocketAddr::ip),
         ));
         let sources = if is_fresh {
-            [&inherited, &of_first, &gateways, &present]
+            [&inherited, &of_first, &gateways, &present, &distant]
         } else {
-            [&inherited, &present, &of_first, &gateways]
+            [&inherited, &present, &of_first, &gateways, &distant]
         };
 
         let mut flawed = Vec::<(SocketAddr, Flaw)>::new();

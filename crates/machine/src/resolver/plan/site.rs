@@ -27,20 +27,28 @@ impl Planner<'_> {
         self.note_own_upstream();
     }
 
-    /// Says so if a resolver that has yet to take the settings of its site cannot learn them.
-    pub(super) fn defer_unknown_site(&mut self) {
+    /// Says so if a resolver that has yet to take the settings of its site cannot learn them, or has no source in its network.
+    pub(super) fn note_missing_source(&mut self) {
         let facts = self.facts;
         let kind = facts.resolver.kind;
         let takes_settings =
             self.wanted.follows_site && (kind.has_dnsmasq() || kind == Kind::Unbound);
-        if takes_settings
-            && facts.is_first_connection()
-            && let Some(cause) = &facts.remote.site.unknown
-        {
+        if !takes_settings || !facts.is_first_connection() {
+            return;
+        }
+        let site = &facts.remote.site;
+        if let Some(cause) = &site.unknown {
             self.plan.defers_site = true;
             self.note(format!(
                 "The settings of the site's other resolvers are unknown: {cause}. When all nodes answer, take them with \
                  `router-hosts dns connect --apply`."
+            ));
+        } else if site.peers.is_empty()
+            && let Some(distant) = site.distant.first()
+        {
+            self.note(format!(
+                "{kind} takes no upstream servers or domain rules from {}, which is in another network.",
+                distant.name
             ));
         }
     }

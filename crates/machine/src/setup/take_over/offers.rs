@@ -120,13 +120,16 @@ impl Remembered {
             prefer: it.prefer && !is_shared,
             ..*it
         });
+        // The upstream servers of a machine at another site would make this one depend on that site.
+        let has_moved = row.site.is_some() && setup.site.is_some() && row.site != setup.site;
+        let upstream: &[IpAddr] = if has_moved { &[] } else { &row.upstream };
         Offer {
             from: row.name.clone(),
             is_shared,
             site: row.site.clone().filter(|_| setup.site.is_none()),
             connects: row.checks_resolver,
             addresses: addresses.collect(),
-            upstream: row.upstream.clone(),
+            upstream: upstream.to_vec(),
             backup: self.backup.clone(),
         }
     }
@@ -233,6 +236,26 @@ mod tests {
                 Vec::from_iter(offers.into_iter().map(|it| it.from)).join(" ")
             }
             Err(failure) => failure.reason.to_string(),
+        }
+    }
+
+    #[test]
+    fn a_replacement_at_another_site_gets_no_upstream_servers() {
+        let row = Machine {
+            node: 1,
+            name: "old".into(),
+            site: Site::parse_optional("berlin").unwrap(),
+            checks_resolver: true,
+            upstream: vec![[10, 1, 0, 1].into()],
+            addresses: Vec::new(),
+        };
+        for (site, count) in [("", 1), ("berlin", 1), ("paris", 0)] {
+            let setup = Options {
+                site: Site::parse_optional(site).unwrap(),
+                ..Options::default()
+            };
+            let offer = Remembered::default().offer(&row, Replaced, &setup, &|_| false);
+            assert_eq!(offer.upstream.len(), count, "{site}");
         }
     }
 
