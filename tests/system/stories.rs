@@ -8,3 +8,4 @@ mod lan;
 mod newcomer;
 mod one_router;
 mod two_machines;
+mod two_sites;

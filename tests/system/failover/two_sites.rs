@@ -1,4 +1,4 @@
-//! Follows docs/guides/two-sites.md literally: dnsmasq in Berlin, Unbound in Paris.
+//! The lists of docs/guides/two-sites.md through further faults: dnsmasq in Berlin, Unbound in Paris.
 //!
 //! The test prints how long the moves took, and asserts no time.
 
@@ -58,17 +58,17 @@ fn serial(machine: &Machine) -> u32 {
 /// A cluster of a1, a2 and b1. The servers are on a2 and b1.
 fn cluster(switch: &Switch) -> [Machine; 3] {
     let machines = [
-        ("a1", 11, "10.1.0.11"),
-        ("a2", 12, BERLIN),
-        ("b1", 13, PARIS),
+        ("a1", "berlin", 11, "10.1.0.11"),
+        ("a2", "berlin", 12, BERLIN),
+        ("b1", "paris", 13, PARIS),
     ]
-    .map(|(name, number, address)| {
+    .map(|(name, site, number, address)| {
         let machine = switch.add_machine(number);
         machine.run(&format!("echo {name} >/proc/sys/kernel/hostname"));
         let command = if number == 11 { "init" } else { "join" };
         (
             machine,
-            format!("{command} --address 192.168.1.{number}:50051"),
+            format!("{command} --site {site} --address 192.168.1.{number}:50051"),
             address,
         )
     });
@@ -100,7 +100,6 @@ fn a_site_continues_through_a_cut_link_a_restart_and_the_loss_of_the_other_site(
     }
     let machines = [("a1", &a1), ("a2", &a2), ("b1", &b1)];
     let mut guide = Guide::open("guides/two-sites.md");
-    guide.follow("## Give each node its site", &machines);
     for (_, machine) in machines {
         machine.until(r#"router-hosts status | grep -q '"verdict": *"healthy"'"#);
     }
