@@ -48,7 +48,10 @@ async fn every_node_reports_the_move_of_one_site_and_its_end() {
     assert_eq!(shared.answer.as_ref().unwrap().addresses, [PRIMARY]);
     assert_eq!(paris.answer.as_ref().unwrap().addresses, [STANDBY]);
     let observers = paris.candidates[0].observations.iter();
-    assert_eq!(Vec::from_iter(observers.map(|it| &*it.observer)), ["n2"]);
+    assert_eq!(
+        Vec::from_iter(observers.map(|seen| &*seen.observer)),
+        ["n2"]
+    );
 
     let alarms = cluster.home(1).join("alarms");
     let leader = cluster.leader().await;

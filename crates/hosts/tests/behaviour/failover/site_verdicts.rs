@@ -41,7 +41,9 @@ fn answers(world: &World, hostname: &str) -> [String; 3] {
 
 fn site_verdicts(world: &World) -> usize {
     let verdicts = world.hosts.verdicts();
-    verdicts.filter(|it| it.target.site.is_some()).count()
+    verdicts
+        .filter(|verdict| verdict.target.site.is_some())
+        .count()
 }
 
 #[test]
@@ -56,7 +58,10 @@ fn a_site_verdict_moves_only_autonomous_names_and_only_at_that_site() {
     world.assert_restorable();
 
     let change = world.hosts.history().next_back().unwrap();
-    let moves = change.moves.iter().map(|it| (it.name.as_str(), &it.site));
+    let moves = change
+        .moves
+        .iter()
+        .map(|moved| (moved.name.as_str(), &moved.site));
     assert_eq!(Vec::from_iter(moves), [(DB, &site("paris"))]);
     assert!(change.is_about_failover(Some(&name(DB)), &world.hosts));
     assert!(!change.is_about_failover(Some(&name(WEB)), &world.hosts));
@@ -122,7 +127,9 @@ fn a_node_that_begins_to_decide_alone_keeps_the_verdicts_of_its_site() {
     let shared = world.db_at(A).target().unwrap();
     let is_down = |in_site| {
         let verdicts = world.hosts.verdicts_for(site(in_site).as_ref());
-        verdicts.iter().any(|it| it.target == shared && !it.is_up())
+        verdicts
+            .iter()
+            .any(|verdict| verdict.target == shared && !verdict.is_up())
     };
     assert_eq!(["berlin", "paris", ""].map(is_down), [false, true, false]);
 }
