@@ -133,7 +133,8 @@ campaign() {
     patroni) needs patroni etcd && tests/interop/patroni.sh "$program" ;;
     upgrade) needs "${ROUTER_HOSTS_RELEASED:-ROUTER_HOSTS_RELEASED}" dig nsupdate &&
         tests/released/upgrade.sh "$ROUTER_HOSTS_RELEASED" "$program" && household upgrades ;;
-    jobs) needs "${ROUTER_HOSTS_RELEASED:-ROUTER_HOSTS_RELEASED}" python3 && tests/released/jobs.py "$ROUTER_HOSTS_RELEASED" "$program" ;;
+    jobs) needs "${ROUTER_HOSTS_RELEASED:-ROUTER_HOSTS_RELEASED}" python3 dig dnsmasq jq &&
+        tests/released/jobs.py "$ROUTER_HOSTS_RELEASED" "$program" ;;
     packages) tests/packages/run.sh ;;
     arm64 | armhf) tests/packages/arm.sh "$1" ;;
     install) cargo install --debug --locked --force --git "file://$PWD" --root "$work/installed" router-hosts ;;

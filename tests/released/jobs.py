@@ -1,137 +1,188 @@
 #!/usr/bin/env python3
-"""Runs the jobs of jobs.toml with two programs, and fails on a difference that the changelog does not announce.
+"""Runs the jobs of jobs.toml with the last release and with another program, and fails on a difference that corrects nothing.
 
-Usage: tests/released/jobs.py PROGRAM_OF_THE_RELEASE PROGRAM
+Usage, as root: tests/released/jobs.py PROGRAM_OF_THE_RELEASE PROGRAM
 """
 
 import json
 import os
 import re
-import shlex
 import subprocess
 import sys
 import tempfile
 import tomllib
-from fnmatch import fnmatchcase
+from collections import Counter
+from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import dataclass
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
+RUNS_AT_ONCE = 4
 
 # Only the type of these values is compared: sentences for people, and what differs between two runs.
-SENTENCES = {"message", "hint"}
-OF_THE_RUN = {"revision", "previous", "version", "request_id"}
-ID_OR_TIME = re.compile(r"\b[0-9A-Z]{26}\b|\d{4}-\d\d-\d\dT[\d:.]+Z")
+SENTENCES = {
+    *("message", "hint", "explanation", "summary", "text", "effect", "fact", "problem"),
+    *("danger", "caveat", "detail", "details", "untested"),
+}
+OF_THE_RUN = {
+    *("revision", "previous", "version", "request_id", "token", "alarm", "answered_by", "follows", "digest", "sha256"),
+    *("term", "last_log_index", "applied", "answered_revision", "log_bytes", "limit_bytes", "needed_bytes"),
+    *("writes", "runs", "coalesced", "duration_ms", "round_trip_ms", "wrong_seconds", "for_ms"),
+}
+# A node reports this only after a recent write.
+OCCASIONAL = {"flush_ms"}
+# With another type, these keys have the id of a host, the name of a node, and the number of a line.
+AMBIGUOUS_KEYS = {("id", int), ("node", int), ("line", str)}
+ULID = re.compile(r"\b[0-9A-Z]{26}\b")
+TIME_OR_IDENTITY = re.compile(r"\d{4}-\d\d-\d\dT[\d:.]+Z|(?<=^node:)\d+$")
 ABSENT = "(absent)"
+
+
+@dataclass
+class Release:
+    """What the release knows. A key or code that it does not know is new, and no difference."""
+
+    # The places of all its keys, such as `status.output.nodes.name`: the command, and the path without positions.
+    places: set[str]
+    has_code: Callable[[str], bool]
 
 
 def main(released, current):
     spec = tomllib.loads((HERE / "jobs.toml").read_text())
-    found = {}
-    for job, text in spec["jobs"].items():
-        commands = text.strip().splitlines()
-        old = run_job(released, commands, spec["files"])
-        new = run_job(current, commands, spec["files"])
-        for number, (command, before, after) in enumerate(zip(commands, old, new, strict=True), 1):
-            print(f"{job}.{number}: status {before['status']} and {after['status']}: {command}", flush=True)
-            found.update(differences(f"{job}.{number}", before, after))
+    jobs = [(kind, name, text.strip().splitlines()) for kind in ("commands", "machines") for name, text in spec[kind].items()]
+    with ThreadPoolExecutor(RUNS_AT_ONCE) as pool:
+        runs = [[pool.submit(run_job, program, *job, spec["files"]) for program in (released, current)] for job in jobs]
 
-    faults = list(judge(found, spec.get("allowed", [])))
+    steps = []
+    for (_, name, lines), (old_run, new_run) in zip(jobs, runs, strict=True):
+        for number, (line, old, new) in enumerate(zip(lines, old_run.result(), new_run.result(), strict=True), 1):
+            print(f"{name}.{number}: status {old['status']} and {new['status']}: {line}")
+            if old["error"] and old["error"]["reason"] == "INVALID_ARGUMENT":
+                sys.exit(f"{name}.{number} is mistyped")
+            command = re.sub(r"^\w+[:$] ", "", line).split()[0]
+            steps.append((f"{name}.{number}", command, old, new))
+
+    binary = Path(released).read_bytes()
+    known_places = {place for _, command, old, _ in steps for place in places(command, old)}
+    release = Release(known_places, has_code=lambda code: code.encode() in binary)
+    found = {}
+    for path, command, old, new in steps:
+        found.update(differences(path, old, without_news(release, command, new)))
+
+    faults = list(judge(found, spec.get("corrections", [])))
     if faults:
         sys.exit("\n".join(faults))
-    print(f"the changelog announces all {len(found)} differences")
+    print(f"{len(steps)} steps; each of the {len(found)} differences corrects a wrong result")
 
 
-def run_job(program, commands, files):
-    """Returns the result of each command, on a new cluster of one node."""
-    program = Path(program).resolve()
+def run_job(program, kind, name, lines, files):
+    """Returns the result of each line. The kernel ends all processes of the job with the first one."""
     environment = {key: value for key, value in os.environ.items() if not key.startswith("ROUTER_HOSTS_")}
     environment["ROUTER_HOSTS_NO_LAN_PROBE"] = "1"
-    with tempfile.TemporaryDirectory() as directory:
-        for name, text in files.items():
-            Path(directory, name).write_text(text)
-        inside = [sys.executable, HERE / "jobs.py", "--inside", program, *commands]
-        dev = run([program, "dev", "--nodes", "1", "--run", *inside], cwd=directory, env=environment)
-        if dev.returncode != 0:
-            sys.exit(f"{program} cannot run {commands}:\n{dev.stderr}")
-        return json.loads(Path(directory, "results.json").read_text())
+    namespaces = ["unshare", "--mount", "--net", "--pid", "--kill-child", "--mount-proc"]
+    command = [*namespaces, sys.executable, HERE / "job_runs.py", kind, Path(program).resolve(), *lines]
+
+    # On a disk: a node with its data in memory behaves differently.
+    with tempfile.TemporaryDirectory(dir="/var/tmp") as directory:
+        for file, text in files.items():
+            Path(directory, file).write_text(text)
+        ended = subprocess.run(
+            command, cwd=directory, env=environment, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=900, check=False
+        )
+        if ended.returncode != 0:
+            sys.exit(f"{program} cannot run the job {name}:\n{ended.stderr}")
+        results = json.loads(Path(directory, "results.json").read_text())
+
+    # The ids of rows are numbered, so that a host with a new id is a difference.
+    row_ids = dict.fromkeys(ULID.findall(json.dumps([result.get("rows") for result in results])))
+    return normalized(results, {row_id: f"row-{number}" for number, row_id in enumerate(row_ids, 1)})
 
 
-def record(program, commands):
-    """Runs under `dev --run`, and writes results.json."""
-    results = []
-    for command in commands:
-        ended = run([program, "-f", "json", *shlex.split(command)])
-        # Notes for people can precede the error.
-        errors = [json.loads(line) for line in ended.stderr.splitlines() if line.startswith("{")]
-        error = errors[-1]["error"] if errors else None
-        if ended.returncode != 0 and (error is None or error["reason"] == "INVALID_ARGUMENT"):
-            sys.exit(f"`{command}` is mistyped, or has crashed:\n{ended.stderr}")
-
-        rows = subprocess.check_output([program, "export"], text=True)
-        hosts_file = subprocess.check_output([program, "host", "export", "--to", "hosts"], text=True)
-        results.append({
-            "status": ended.returncode,
-            "output": json.loads(ended.stdout) if ended.stdout.startswith(("{", "[")) else ended.stdout.splitlines(),
-            "error": error,
-            "rows": json.loads(rows),
-            "hosts_file": [line for line in hosts_file.splitlines() if not line.startswith("#")],
-        })
-    Path("results.json").write_text(json.dumps(normalized(results)))
-
-
-def run(command, **options):
-    return subprocess.run(command, check=False, capture_output=True, text=True, stdin=subprocess.DEVNULL, timeout=600, **options)
-
-
-def normalized(value, key=None):
+def normalized(value, row_names, key=None):
     if isinstance(value, dict):
-        return {name: normalized(item, name) for name, item in value.items()}
+        return {name: normalized(item, row_names, name) for name, item in value.items() if name not in OCCASIONAL}
     if isinstance(value, list):
-        return [normalized(item, key) for item in value]
-    if key in SENTENCES or key in OF_THE_RUN:
+        return [normalized(item, row_names, key) for item in value]
+    if key in SENTENCES or key in OF_THE_RUN or (key, type(value)) in AMBIGUOUS_KEYS:
         return type(value).__name__
     if isinstance(value, str):
-        return ID_OR_TIME.sub("*", value)
+        return ULID.sub(lambda found: row_names.get(found[0], "*"), TIME_OR_IDENTITY.sub("*", value))
     return value
+
+
+def places(place, value):
+    """Yields the place of each key in a value."""
+    if isinstance(value, dict):
+        for key, item in value.items():
+            yield f"{place}.{key}"
+            yield from places(f"{place}.{key}", item)
+    elif isinstance(value, list):
+        for item in value:
+            yield from places(place, item)
+
+
+def without_news(release, place, value):
+    """Returns the value without new keys, and without the items of lists that have a new code."""
+    if isinstance(value, list):
+        return [without_news(release, place, item) for item in value if not has_new_code(release, item)]
+    if isinstance(value, dict):
+        return {key: without_news(release, f"{place}.{key}", item) for key, item in value.items() if f"{place}.{key}" in release.places}
+    return value
+
+
+def has_new_code(release, item):
+    return isinstance(item, dict) and isinstance(item.get("code"), str) and not release.has_code(item["code"])
 
 
 def differences(path, old, new):
     """Yields the path of each value that differs, with both values as text."""
     if isinstance(old, dict) and isinstance(new, dict):
         for key in sorted(old.keys() | new.keys()):
-            yield from differences(f"{path}.{key}", old.get(key, ABSENT), new.get(key, ABSENT))
+            # The release omits an empty `problems`, and all the problems of the other program can be new.
+            if key in old or new[key] != []:
+                yield from differences(f"{path}.{key}", old.get(key, ABSENT), new.get(key, ABSENT))
     elif isinstance(old, list) and isinstance(new, list) and len(old) == len(new):
         for index, (before, after) in enumerate(zip(old, new, strict=True)):
             yield from differences(f"{path}.{index}", before, after)
+    elif isinstance(old, list) and isinstance(new, list):
+        old_items = Counter(map(json.dumps, old))
+        new_items = Counter(map(json.dumps, new))
+        lost = ", ".join((old_items - new_items).elements())
+        gained = ", ".join((new_items - old_items).elements())
+        yield path, f"lost [{lost}] and gained [{gained}]"
     elif type(old) is not type(new) or old != new:
         yield path, f"{json.dumps(old)} became {json.dumps(new)}"
 
 
-def judge(found, allowed):
-    """Yields the differences that are not allowed, and the allowances that are unused or not in the changelog."""
-    newest = (HERE.parents[1] / "CHANGELOG.md").read_text().split("\n## ")[1]
-    section = re.search(r"Check your scripts.*?\n\n(.*?)(\n\n|\Z)", newest, re.DOTALL)
-    announced = " ".join(section[1].split()) if section else ""
+def judge(found, corrections):
+    """Yields the differences without a correction, and the corrections that are incomplete or stale."""
+    corrected = set()
+    for number, entry in enumerate(corrections, 1):
+        if entry.keys() != {"wrong", "test", "differences"} or not all(entry.values()):
+            yield f"correction {number} needs exactly `wrong`, `test` and `differences`: an announced break is still a break"
+            continue
+        if not is_test(entry["test"]):
+            yield f"correction {number}: there is no test {entry['test']}"
+        for path, difference in entry["differences"].items():
+            if found.get(path) == difference:
+                corrected.add(path)
+            else:
+                yield f"correction {number} is stale: this did not happen: {path}: {difference}"
 
-    covered = set()
-    for entry in allowed:
-        if entry["changelog"] not in announced:
-            yield f"'Check your scripts' in CHANGELOG.md lacks: {entry['changelog']}"
-        for pattern in entry["paths"]:
-            paths = {path for path in found if fnmatchcase(path, pattern)}
-            if not paths:
-                yield f"{pattern} is allowed to differ, but does not"
-            covered |= paths
     for path, difference in found.items():
-        if path not in covered:
+        if path not in corrected:
             yield f"{path}: {difference}"
 
 
+def is_test(name):
+    """Whether a Rust test has this name."""
+    test = re.compile(rf"test(\(.*\))?\]\s+(async )?fn {re.escape(name)}\(")
+    sources = (file for folder in ("crates", "tests") for file in (HERE.parents[1] / folder).rglob("*.rs"))
+    return any(test.search(file.read_text()) for file in sources)
+
+
 if __name__ == "__main__":
-    match sys.argv[1:]:
-        case ["--inside", binary, *lines]:
-            record(binary, lines)
-        case [old_binary, new_binary]:
-            main(old_binary, new_binary)
-        case _:
-            sys.exit(__doc__)
+    if len(sys.argv) != 3:
+        sys.exit(__doc__)
+    main(*sys.argv[1:])
