@@ -12,6 +12,7 @@ tests:
       - { series: 'router_hosts_hook_failing{instance="attic", hook="reload"}', values: "0x240" }
       - { series: 'router_hosts_resolver_wrong_seconds{instance="attic"}', values: "0x240" }
       - { series: 'router_hosts_states_differ{instance="attic"}', values: "0x240" }
+      - { series: 'router_hosts_disk_space_low{instance="attic"}', values: "0x240" }
       - { series: 'router_hosts_clock_offset_seconds{instance="attic", node="cellar"}', values: "-2x240" }
       - { series: 'router_hosts_certificate_end_timestamp_seconds{instance="attic", which="node"}', values: "9000000x240" }
       - { series: 'process_start_time_seconds{job="router-hosts", instance="attic"}', values: "1x240" }
@@ -26,6 +27,7 @@ tests:
       - { eval_time: 2h, alertname: RouterHostsStatesDiffer, exp_alerts: [] }
       - { eval_time: 2h, alertname: RouterHostsClockWrong, exp_alerts: [] }
       - { eval_time: 2h, alertname: RouterHostsCertificateEnds, exp_alerts: [] }
+      - { eval_time: 2h, alertname: RouterHostsDiskFull, exp_alerts: [] }
       - { eval_time: 2h, alertname: RouterHostsRestarts, exp_alerts: [] }
 
   - name: a node without quorum is no witness against the others
@@ -55,6 +57,7 @@ tests:
       - { series: 'router_hosts_hook_failing{instance="attic", hook="reload"}', values: "1x240" }
       - { series: 'router_hosts_resolver_wrong_seconds{instance="attic"}', values: "5+30x240" }
       - { series: 'router_hosts_states_differ{instance="attic"}', values: "1x240" }
+      - { series: 'router_hosts_disk_space_low{instance="attic"}', values: "1x240" }
       - { series: 'router_hosts_clock_offset_seconds{instance="attic", node="cellar"}', values: "-400x240" }
       - { series: 'router_hosts_certificate_end_timestamp_seconds{instance="attic", which="node"}', values: "1000000x240" }
       - { series: 'router_hosts_flush_seconds_bucket{instance="attic", le="0.5"}', values: "0x240" }
@@ -116,6 +119,11 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, instance: attic }
             exp_annotations: { summary: "Flushes on attic take more than 0.5 s" }
+      - eval_time: 3m
+        alertname: RouterHostsDiskFull
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: attic }
+            exp_annotations: { summary: "The disk of attic is nearly full" }
       - eval_time: 1h
         alertname: RouterHostsRestarts
         exp_alerts:

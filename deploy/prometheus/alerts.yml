@@ -84,6 +84,12 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Flushes on {{ $labels.instance }} take more than 0.5 s"
+      - alert: RouterHostsDiskFull
+        expr: router_hosts_disk_space_low == 1
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "The disk of {{ $labels.instance }} is nearly full"
       - alert: RouterHostsRestarts
         expr: changes(process_start_time_seconds{job="router-hosts"}[1h]) >= 3
         labels: { severity: warning }

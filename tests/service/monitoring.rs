@@ -96,10 +96,11 @@ impl Seen {
 
 /// The metrics that keep their values here: the version, and the counters of the DNS port. That port needs real sockets, so
 /// `dns_port.rs` and `dns_updates.rs` in tests/cluster check its counters. `probes/sites.rs` has a node that decides alone,
-/// and `blocked_log.rs` in tests/cluster one that drops lines.
-const CONSTANT: [&str; 6] = [
+/// `blocked_log.rs` in tests/cluster one that drops lines, and `disk.rs` in tests/system one with little free space.
+const CONSTANT: [&str; 7] = [
     "router_hosts_build_info",
     "router_hosts_deciding_alone",
+    "router_hosts_disk_space_low",
     "router_hosts_dns_queries_total",
     "router_hosts_dns_transfers_total",
     "router_hosts_dns_updates_total",

@@ -77,6 +77,8 @@ pub enum AlarmKind {
     ClientCertificate,
     /// The updates of a DNS key are refused again and again.
     KeyRefused,
+    /// A disk is full, or nearly so.
+    DiskFull,
 }
 
 impl AlarmKind {
@@ -105,6 +107,7 @@ impl AlarmKind {
             Self::Router => "ROUTER",
             Self::ClientCertificate => "CLIENT_CERTIFICATE",
             Self::KeyRefused => "KEY_REFUSED",
+            Self::DiskFull => "DISK_FULL",
         }
     }
 
@@ -134,6 +137,7 @@ impl AlarmKind {
             Router,
             ClientCertificate,
             KeyRefused,
+            DiskFull,
         ];
         all.into_iter().find(|kind| kind.as_str() == text)
     }

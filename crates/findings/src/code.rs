@@ -227,6 +227,9 @@ codes! {
         SlowDisk "SLOW_DISK" Other
             "The disk of a node needs 500 ms or more to store a change."
             "Changes reach devices later."
+        DiskFull "DISK_FULL" Other
+            "The file system with the data or the hosts file of a node has [little free space](limits.md#disk-space-of-a-node)."
+            "Once the disk is full, devices that ask this machine get the old names, and its node stops."
         FileAhead "FILE_AHEAD" Other
             "The hosts file of a node is newer than the data of the node."
             "Devices that ask this machine get no changes until its node has caught up."

@@ -9,7 +9,7 @@ use crate::routers::Watched;
 use crate::watchers::Watchers;
 use cluster::clock_skew::Clocks;
 use hosts::failover::{Own, Site, Target};
-use proto::cluster::{DnsPort, LeaseStatus, ReservationFile, Services, VirtualAddress};
+use proto::cluster::{DnsPort, LeaseStatus, LowSpace, ReservationFile, Services, VirtualAddress};
 use publish::Published;
 use publish::hooks::HookReport;
 use raft_store::StoreStats;
@@ -88,6 +88,8 @@ pub struct StatusBoard {
     pub former_nodes: watch::Receiver<Vec<String>>,
     /// Start files: why the node could not start again, if such a fault is known.
     pub start_fault: watch::Receiver<Option<findings::NodeFault>>,
+    /// Free space: the file system that has too little of it, if one is known.
+    pub low_space: watch::Receiver<Option<LowSpace>>,
     /// Services: those that would not run when they are due.
     pub services: watch::Receiver<Option<Services>>,
     /// Hosts API: the clients that watch this node.

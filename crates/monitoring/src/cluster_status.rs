@@ -153,12 +153,13 @@ impl StatusCollector {
         let is_off = self.board.clocks.borrow().own_off_ms.is_some();
         let tls_time = self.handles.tls.borrow().now();
         let applied = Arc::clone(&self.handles.applied.borrow());
-        let (silent_since, stale_since, clock_ahead_ms) = {
+        let (silent_since, stale_since, clock_ahead_ms, last_low_space) = {
             let view = self.board.view.borrow();
             (
                 view.unreachable.since(),
                 view.stale_files.since(),
                 view.clocks_ahead_ms(),
+                view.low_space(),
             )
         };
         let has_codes = |node: &NodeStatus| {
@@ -199,6 +200,7 @@ impl StatusCollector {
             followed: known_leader(&self.handles.raft),
             third_vote: self.collect_third_vote(&nodes, &voters),
             silent_since,
+            last_low_space,
             stale_since,
             now: self.handles.clock.now(),
             last_stamp: applied.projection.last_stamp(),

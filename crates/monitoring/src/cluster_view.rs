@@ -5,8 +5,9 @@
 use crate::cluster_status::third_vote::combined;
 use crate::cluster_status::{StatusCollector, overview};
 use crate::peer_monitor::{StaleFiles, UnreachablePeers};
-use crate::problems::is_blocked;
+use crate::problems::{is_blocked, low_space};
 use cluster::raft::known_leader;
+use findings::faults::machine::LowSpace;
 use hosts::{Projection, Revision};
 use proto::cluster::NodeStatus;
 use proto::peer::PeerStatus;
@@ -67,6 +68,14 @@ impl ClusterView {
     pub(crate) fn clocks_ahead_ms(&self) -> BTreeMap<u64, i64> {
         let up = self.others.iter().filter(|(_, node)| node.is_up);
         up.map(|(id, node)| (*id, node.clock_ahead_ms)).collect()
+    }
+
+    /// The lack of disk space in the newest status of each node, by id.
+    pub(crate) fn low_space(&self) -> BTreeMap<u64, LowSpace> {
+        let others = self.others.iter();
+        others
+            .filter_map(|(id, node)| Some((*id, low_space(node.status.as_ref()?)?)))
+            .collect()
     }
 
     /// The newest revision that any other node has reported.

@@ -36,6 +36,7 @@ pub(crate) use better_names::with_better_names;
 pub(crate) use failover::Outages;
 pub(crate) use leader::{is_blocked, takes_part};
 pub(crate) use list::{Origins, listed, verdict};
+pub(crate) use machine::low_space;
 pub(crate) use maintenance::Maintenance;
 pub(crate) use survey::Survey;
 pub(crate) use vacancies::{SITES_MAX, missing_site};

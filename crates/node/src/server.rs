@@ -17,6 +17,7 @@ mod error;
 mod failover;
 mod fetch;
 mod former_nodes;
+mod free_space;
 mod hooks;
 mod hosts_file;
 mod leases;

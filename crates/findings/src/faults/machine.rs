@@ -4,6 +4,7 @@ use super::files::is_complete;
 use crate::{AlarmKind, Code, Description, Machine, NodeFault, Remedy, Reporter, Severity};
 use hosts::Timestamp;
 use hosts::shell::word;
+use std::fmt;
 use std::time::Duration;
 
 /// A fault of the node that is the subject, unless the variant says otherwise.
@@ -31,6 +32,8 @@ pub enum MachineFault {
         /// Whether the disk has stopped answering, which the node reports as its fault.
         is_stalled: bool,
     },
+    /// Its disk is full, or nearly so. A write that fails is a fault of its own.
+    DiskFull(LowSpace),
     /// A service or a timer is not enabled. DNS works until the next boot.
     ServiceDisabled {
         unit: String,
@@ -45,6 +48,27 @@ pub enum MachineFault {
     HostsSaved(Vec<SavedHosts>),
     /// A node that a recovery or a restore of this node has left behind still runs.
     FormerNode { former: String },
+}
+
+/// A file system with too little free space for the next writes of a node.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct LowSpace {
+    /// The data directory or the hosts file of the node.
+    pub path: String,
+    pub free_bytes: u64,
+    /// Whether it has bytes, but almost no free inodes.
+    pub lacks_inodes: bool,
+}
+
+impl fmt::Display for LowSpace {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let path = &self.path;
+        match self.free_bytes / 1024 {
+            _ if self.lacks_inodes => write!(out, "almost no inodes free for {path}"),
+            kib @ ..10_240 => write!(out, "{kib} KiB free for {path}"),
+            kib => write!(out, "{} MiB free for {path}", kib / 1024),
+        }
+    }
 }
 
 /// The hosts that one node has saved, because they contradicted the leader's log.
@@ -110,6 +134,7 @@ impl MachineFault {
                     format!("The disk of {node} is faster again."),
                 )
             }
+            Self::DiskFull(space) => disk_full(node, space),
             Self::ServiceDisabled {
                 unit,
                 makes_backups,
@@ -194,6 +219,17 @@ impl NodeFault {
             | Self::Other { .. } => None,
         }
     }
+}
+
+fn disk_full(node: &str, space: &LowSpace) -> Description {
+    let fact = format!("the disk of {node} is nearly full ({space})");
+    let remedy = Remedy::by_hand("free space there, because a node stops if it cannot write");
+    let ends = format!("The disk of {node} has enough free space again.");
+    Code::DiskFull
+        .remarks(fact, remedy)
+        .advised(": ")
+        .announces((AlarmKind::DiskFull, node, Reporter::Node), ends)
+        .capitalized()
 }
 
 fn reported(node: &str, fault: &NodeFault) -> Description {

@@ -1,6 +1,7 @@
 //! The faults of the leader and the members: who answers, who follows, and who votes.
 
 use super::files::is_complete;
+use super::machine::LowSpace;
 use crate::{AlarmKind, Code, Description, Machine, Remedy, Reporter, Severity};
 use hosts::Timestamp;
 use hosts::shell::Task;
@@ -18,6 +19,8 @@ pub enum MemberFault {
         third_vote: ThirdVote,
         /// Whether they may only have new addresses.
         may_have_moved: bool,
+        /// Those of them whose last report had little free disk space.
+        with_full_disk: Vec<String>,
     },
     /// The cluster accepts no changes, because of the link of `node`. The leader runs, so no election or recovery helps.
     LinkStopsChanges { node: String, link: Link },
@@ -32,6 +35,8 @@ pub enum MemberFault {
         makes_backups: bool,
         /// Whether it may only have a new address.
         may_have_moved: bool,
+        /// The lack of disk space in its last report.
+        low_space: Option<LowSpace>,
     },
     /// The machine has the IP address `new` in place of the node's address.
     AddressLost { new: String, machine: Machine },
@@ -101,7 +106,15 @@ impl MemberFault {
                 silent,
                 third_vote,
                 may_have_moved,
-            } => no_majority(stop, seen_by, silent, *third_vote, *may_have_moved),
+                with_full_disk,
+            } => no_majority(
+                stop,
+                seen_by,
+                silent,
+                *third_vote,
+                *may_have_moved,
+                with_full_disk,
+            ),
             Self::LinkStopsChanges { node, link } => {
                 let Description { fact, remedy, .. } = link.describe(node);
                 stopped_changes(&fact, remedy)
@@ -115,10 +128,12 @@ impl MemberFault {
                 can_be_replaced,
                 makes_backups,
                 may_have_moved,
+                low_space,
             } => {
-                let remedy = match may_have_moved {
-                    true => moved_remedy(node),
-                    false => silent_remedy(node, *can_be_replaced, *makes_backups),
+                let remedy = if *may_have_moved {
+                    moved_remedy(node)
+                } else {
+                    silent_remedy(node, low_space.as_ref(), *can_be_replaced, *makes_backups)
                 };
                 silent(node, *since, &remedy)
             }
@@ -185,11 +200,16 @@ fn no_majority(
     silent: &[String],
     vote: ThirdVote,
     may_have_moved: bool,
+    with_full_disk: &[String],
 ) -> Description {
-    let start = format!(
+    let mut start = format!(
         "start the nodes that do not answer ({}), or repair the network between them",
         silent.join(", ")
     );
+    if !with_full_disk.is_empty() {
+        let nodes = crate::listed(with_full_disk);
+        start = format!("free space on {nodes}, where the disk was nearly full; then {start}");
+    }
     let next_step = match vote {
         _ if silent.is_empty() => None,
         _ if may_have_moved => Some(moved_remedy(&crate::listed(silent))),
@@ -232,9 +252,20 @@ fn moved_remedy(nodes: &str) -> String {
     )
 }
 
-fn silent_remedy(node: &str, can_be_replaced: bool, makes_backups: bool) -> String {
-    let mut remedy =
-        "check its power and its network, and whether router-hosts runs there".to_owned();
+fn silent_remedy(
+    node: &str,
+    low_space: Option<&LowSpace>,
+    can_be_replaced: bool,
+    makes_backups: bool,
+) -> String {
+    // A disk can fill up between two reports, and a node that has started since knows no report.
+    let mut remedy = match low_space {
+        Some(space) => format!(
+            "free space on its disk, which was nearly full ({space}); if it still does not answer, check its power and its \
+             network, and whether router-hosts runs there"
+        ),
+        None => "check its power and its network, whether router-hosts runs there, and whether its disk is full".to_owned(),
+    };
     if can_be_replaced {
         let invite = Remedy::anywhere(&["invite", "--replaces", node]);
         remedy += &format!("; if the machine is lost, {invite}");

@@ -37,7 +37,7 @@ pub struct Alarm {
     /// Since when only a recovery wait or the end of maintenance prolongs the alarm. It is not present meanwhile.
     pub prolonged_since: Option<Instant>,
     /// Whether the alarm does not wait, although others of its kind do: it is about an address of a name that has moved
-    /// or is down, or about a backup that has failed or is late.
+    /// or is down, about a backup that has failed or is late, or about a full disk after a failed write.
     pub is_urgent: bool,
     /// When the problem has returned since it began, and after how many seconds without it. The longest pause is first.
     pub returns: Vec<(Instant, u64)>,

@@ -238,6 +238,10 @@ fn alarm(cluster: ClusterId, survey: &Survey, problem: &Description, text: &Alar
                 .backup_end
                 .as_ref()
                 .is_some_and(BackupEnd::is_revoked),
+            // Devices get old answers already.
+            AlarmKind::DiskFull => survey.nodes.iter().any(|status| {
+                status.name == node && status.published.iter().any(|file| !file.error.is_empty())
+            }),
             _ => false,
         },
         returns: Vec::new(),
@@ -387,6 +391,50 @@ mod tests {
                 }
             };
             assert_eq!(has_lasted(&poll(1, fault, &[])[0]), !is_revoked);
+        }
+    }
+
+    #[test]
+    fn little_free_space_waits_until_a_write_fails() {
+        for (error, is_urgent) in [("", false), ("No space left on device", true)] {
+            let fault = |s: &mut Survey| {
+                node(s, 2).low_space = Some(proto::cluster::LowSpace::default());
+                node(s, 2).published.get_or_insert_default().error = error.into();
+            };
+            let alarm = poll(2, fault, &[]).pop().unwrap();
+            assert_eq!(
+                (alarm.kind, has_lasted(&alarm)),
+                (AlarmKind::DiskFull, is_urgent)
+            );
+        }
+    }
+
+    #[test]
+    fn the_alarm_for_a_node_that_has_stopped_at_a_full_disk_names_the_disk() {
+        for (silent, words) in [
+            (
+                &[2][..],
+                "n2 does not answer: free space on its disk, which was nearly full (12 KiB free for /data); if",
+            ),
+            (
+                &[2, 3],
+                "; free space on n2, where the disk was nearly full; then start the nodes",
+            ),
+        ] {
+            let fault = |s: &mut Survey| {
+                lose(s, silent);
+                let space = findings::faults::machine::LowSpace {
+                    path: "/data".into(),
+                    free_bytes: 12 * 1024,
+                    lacks_inodes: false,
+                };
+                s.last_low_space.insert(2, space);
+            };
+            let alarm = poll(1, fault, &[]).remove(0);
+            assert!(
+                alarm.is_reported_here && alarm.text.contains(words),
+                "{alarm:?}"
+            );
         }
     }
 

@@ -180,6 +180,11 @@ fn write_log(page: &mut Page, node: &Node, own: &NodeStatus) {
         .gauge("store_bytes", "The size of the log and of the snapshot.")
         .sample(&[("part", "log")], sizes.log_bytes)
         .sample(&[("part", "snapshot")], sizes.snapshot_bytes)
+        .gauge(
+            "disk_space_low",
+            "Whether the disk with the data or the hosts file is nearly full.",
+        )
+        .is(own.low_space.is_some())
         .counter("written_bytes_total", "Bytes written to the log.")
         .value(stats.written_bytes());
 }

@@ -3,7 +3,7 @@
 use cluster::members::is_suspended;
 use cluster::stalled_disk::STALLED_AFTER;
 use diagnosis::wire;
-use findings::faults::machine::MachineFault;
+use findings::faults::machine::{LowSpace, MachineFault};
 use findings::faults::settings::SettingFault;
 use findings::{Finding, NodeFault, Subject};
 use proto::cluster::NodeStatus;
@@ -62,6 +62,24 @@ pub(super) fn slow_disk(node: &NodeStatus) -> Option<Finding> {
         flush_ms,
         is_stalled,
     }))
+}
+
+pub(super) fn full_disk(node: &NodeStatus) -> Option<Finding> {
+    Some(Subject::node(&node.name).has(MachineFault::DiskFull(low_space(node)?)))
+}
+
+/// The lack of disk space in the report of a node.
+pub(crate) fn low_space(node: &NodeStatus) -> Option<LowSpace> {
+    let proto::cluster::LowSpace {
+        path,
+        free_bytes,
+        lacks_inodes,
+    } = node.low_space.clone()?;
+    Some(LowSpace {
+        path,
+        free_bytes,
+        lacks_inodes,
+    })
 }
 
 /// From this duration on, flushes are a problem: some machines always need more than 100 ms.

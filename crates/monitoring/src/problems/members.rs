@@ -38,8 +38,12 @@ pub(super) fn no_majority(survey: &Survey) -> Option<Finding> {
         }
         Some(_) => ThirdVote::Other,
     };
+    let with_full_disk = nodes
+        .iter()
+        .filter(|node| !node.reachable && survey.last_low_space.contains_key(&node.id));
     Some(
         Subject::cluster().has(MemberFault::NoMajority {
+            with_full_disk: with_full_disk.map(|node| node.name.clone()).collect(),
             stop,
             seen_by: survey.own_name().to_owned(),
             silent: survey
@@ -65,6 +69,7 @@ pub(super) fn silent(survey: &Survey, node: &NodeStatus) -> Option<Finding> {
         can_be_replaced: survey.leader().is_ok(),
         makes_backups: makes_backups.is_ok_and(|by| by.root_of() == Some(&node.name)),
         may_have_moved: may_have_moved(survey, node),
+        low_space: survey.last_low_space.get(&node.id).cloned(),
     }))
 }
 

@@ -6,6 +6,7 @@ use super::{
 };
 use cluster::clock_skew::TOLERANCE_MS;
 use diagnosis::dns::{Judgement, Outage, Reports, judge};
+use findings::faults::machine::LowSpace;
 use findings::faults::members::Stop;
 use findings::faults::settings::BackupEnd;
 use findings::{Description, Finding, Severity};
@@ -37,6 +38,8 @@ pub(crate) struct Survey {
     pub(crate) third_vote: Option<ThirdVote>,
     /// Since when nodes have not answered the peer monitor, by id.
     pub(crate) silent_since: BTreeMap<u64, Timestamp>,
+    /// The lack of disk space in the last report of other nodes, also of those that are silent now, by id.
+    pub(crate) last_low_space: BTreeMap<u64, LowSpace>,
     /// Since when hosts files lack changes that every file should have, by id.
     pub(crate) stale_since: BTreeMap<u64, Timestamp>,
     /// This node's wall clock.
@@ -122,6 +125,7 @@ impl Survey {
         all.extend(clocks::unset(self));
         all.extend(each().filter_map(clocks::held_work));
         all.extend(each().filter_map(machine::slow_disk));
+        all.extend(each().filter_map(machine::full_disk));
         all.extend(members::learners(self));
         all.extend(each().filter_map(failover::deciding_alone));
         all.extend(failover::failing_answers(&self.nodes));

@@ -21,7 +21,7 @@ use node_config::config::{Config, is_loopback};
 use node_config::data_dir::{CLIENTS, GOSSIP};
 use node_config::image::{is_image, system_directory};
 use proto::cluster::NodeShell;
-use proto::cluster::{DnsPort, LeaseStatus, ReservationFile, Services, VirtualAddress};
+use proto::cluster::{DnsPort, LeaseStatus, LowSpace, ReservationFile, Services, VirtualAddress};
 use std::collections::{BTreeMap, HashMap};
 use std::path::Path;
 use std::sync::Arc;
@@ -45,6 +45,7 @@ pub(super) struct Senders {
     pub(super) health_port_problem: watch::Sender<String>,
     pub(super) former_nodes: watch::Sender<Vec<String>>,
     pub(super) start_fault: watch::Sender<Option<findings::NodeFault>>,
+    pub(super) low_space: watch::Sender<Option<LowSpace>>,
     pub(super) services: watch::Sender<Option<Services>>,
 }
 
@@ -102,6 +103,7 @@ pub(super) fn build(
         saved_hosts: channels.saved_hosts.subscribe(),
         former_nodes: senders.former_nodes.subscribe(),
         start_fault: senders.start_fault.subscribe(),
+        low_space: senders.low_space.subscribe(),
         services: senders.services.subscribe(),
         sinks: Watchers::default(),
         client_certificates: Arc::new(ClientCertificates::open(clients)),

@@ -224,6 +224,7 @@ impl Node {
             Ok(())
         });
         tasks.spawn("client-certificates", |stop| clients.save(stop));
+        super::free_space::spawn(&mut tasks, &core, &config, &environment, senders.low_space);
 
         let serving = Serving {
             name: config.name,

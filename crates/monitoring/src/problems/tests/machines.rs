@@ -91,6 +91,20 @@ pub(super) const ROWS: &[Row] = &[
         alarms: &["SLOW_DISK n2 by Node"],
     },
     Row {
+        code: Code::DiskFull,
+        cause: |s| {
+            node(s, 2).low_space = Some(proto::cluster::LowSpace {
+                path: "/var/lib/router-hosts".into(),
+                free_bytes: 40 << 20,
+                lacks_inodes: false,
+            });
+        },
+        verdict: "healthy",
+        explanation: "all 3 nodes answer; the disk of n2 is nearly full (40 MiB free for /var/lib/router-hosts): free space \
+                      there, because a node stops if it cannot write",
+        alarms: &["DISK_FULL n2 by Node"],
+    },
+    Row {
         code: Code::DiskStalled,
         cause: |s| {
             node(s, 2).flush_ms = Some(5000);

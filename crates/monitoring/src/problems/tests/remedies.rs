@@ -192,7 +192,7 @@ fn a_silent_machine_can_be_replaced_only_with_a_majority() {
     };
     let command = "; if the machine is lost, run `router-hosts invite --replaces n3`";
     assert!(advice(|_| {}).ends_with(command));
-    assert!(advice(|s| s.confirmed.clear()).ends_with("runs there"));
+    assert!(advice(|s| s.confirmed.clear()).ends_with("its disk is full"));
     // It may only have moved.
     let moves: [fn(&mut Survey); 3] = [
         |s| s.heard = vec![3],
