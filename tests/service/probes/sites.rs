@@ -292,6 +292,15 @@ async fn in_a_cut_the_status_at_the_witness_names_no_answer_that_a_site_has_left
         !explanation.contains("10.0.0.7, the answer for"),
         "{explanation}"
     );
+    let site = if cut_off == 1 { "berlin" } else { "paris" };
+    until(async || {
+        let mut names = show(&cluster, 3).await.names.into_iter();
+        let answer = names
+            .find(|name| name.site == site)
+            .and_then(|name| name.answer);
+        answer.is_some_and(|answer| answer.addresses == [STANDBY])
+    })
+    .await;
     cut(false);
     cluster.end().await;
 }

@@ -1,5 +1,8 @@
 //! The service for failover names: changes of their hosts, their state, and the answer of each node for a name.
 
+mod own_moves;
+
+use self::own_moves::add_own_moves;
 use super::auth::Permission::{Read, Write};
 use super::call::{Call, CallResult, parsed, unexpected_outcome};
 use super::hosts::HostsApi;
@@ -136,6 +139,10 @@ impl FailoverService for FailoverApi {
             names: names_to_wire(hosts, &names),
             observers: Vec::new(),
         };
+        // A node that decides alone shows only its own verdicts.
+        if hosts.own_verdicts().is_none() {
+            add_own_moves(&mut message.names, &self.cluster.polled());
+        }
         self.observers.add_opinions(&mut message).await;
         Ok(self.hosts.respond(message, &view))
     }
