@@ -148,6 +148,7 @@ impl Step {
             nodes: vec![self.on.to_owned()],
             dns: None,
             queries: None,
+            warning: None,
             links: Some(LinkFault {
                 from: Vec::new(),
                 way,

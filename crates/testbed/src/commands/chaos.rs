@@ -475,6 +475,7 @@ impl LinkArgs {
             nodes,
             dns: None,
             queries: None,
+            warning: None,
             links: Some(LinkFault {
                 from,
                 way: match one_way {

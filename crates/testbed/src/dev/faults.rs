@@ -143,6 +143,7 @@ impl FaultRunner {
             links,
             dns: _,
             queries: _,
+            warning: _,
         } = request;
         let nodes: Vec<_> = nodes
             .iter()
