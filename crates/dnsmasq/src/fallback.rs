@@ -1,7 +1,7 @@
 //! The `address=` lines that answer the wildcards of the cluster while the node is stopped (ADR 79).
 
 use crate::{Directive, DomainRule, Key, Line, Settings, Target, Value};
-use hosts::{Difference, Host, HostFields, Hostname, RecordName, RequestId};
+use hosts::{Host, HostFields, Hostname, RecordName, Removed};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::net::IpAddr;
@@ -22,13 +22,6 @@ pub struct AddedLine {
 
 /// The second domain of an [`AddedLine`]. A comment would not outlast `uci`.
 pub const MARKER_NAME: &str = "fallback.router-hosts.invalid";
-
-/// The addresses that users have taken from names of the cluster, as far as its history reaches.
-#[derive(Clone, Debug, Default)]
-pub struct RemovedAddresses(BTreeSet<(RecordName, IpAddr)>);
-
-/// The start of the request ids of all migrations.
-pub const MIGRATION_REQUEST_PREFIX: &str = "migrate-";
 
 impl AddressLine {
     /// `None` for any other line.
@@ -75,10 +68,10 @@ impl AddressLine {
     /// the deleted names, which the line answers again. `rows_of` gives the present rows of a name.
     pub fn outdated<'a>(
         &self,
-        removed: &RemovedAddresses,
+        removed: &Removed,
         rows_of: &dyn Fn(&RecordName) -> Vec<&'a Host>,
     ) -> Option<Vec<RecordName>> {
-        if !self.names().any(|name| removed.has(&name, self.ip)) {
+        if !self.names().any(|name| removed.has_address(&name, self.ip)) {
             return None;
         }
         let mut is_outdated = false;
@@ -89,7 +82,7 @@ impl AddressLine {
             if rows.iter().any(|row| address_of(row) == Some(self.ip)) {
                 continue;
             }
-            if removed.has(&name, self.ip) {
+            if removed.has_address(&name, self.ip) {
                 is_outdated = true;
                 if rows.is_empty() {
                     deleted.push(name);
@@ -127,26 +120,6 @@ impl fmt::Display for AddedLine {
             self.domain.as_str(),
             self.ip
         )
-    }
-}
-
-impl RemovedAddresses {
-    /// Adds the next change of the history. One that takes an import back leaves the line as it was before the import.
-    pub fn add_change(&mut self, action: &str, request: &RequestId, differences: &[Difference]) {
-        let is_reversal = matches!(action, "undo" | "rollback")
-            || request.as_str().starts_with(MIGRATION_REQUEST_PREFIX);
-        if !is_reversal {
-            let replaced = differences.iter().filter_map(|one| one.before.as_deref());
-            self.0.extend(replaced.flat_map(addressed_names));
-        }
-        let written = differences.iter().filter_map(|one| one.after.as_deref());
-        for pair in written.flat_map(addressed_names) {
-            self.0.remove(&pair);
-        }
-    }
-
-    fn has(&self, name: &RecordName, ip: IpAddr) -> bool {
-        self.0.contains(&(name.clone(), ip))
     }
 }
 
@@ -194,16 +167,6 @@ pub fn wildcards(settings: &Settings) -> impl Iterator<Item = (RecordName, BTree
             of_lines,
         )
     })
-}
-
-fn addressed_names(row: &Host) -> Vec<(RecordName, IpAddr)> {
-    match address_of(row) {
-        Some(ip) if row.enabled => {
-            let aliases = row.aliases.iter().cloned().map(RecordName::from);
-            aliases.chain([row.name()]).map(|name| (name, ip)).collect()
-        }
-        _ => Vec::new(),
-    }
 }
 
 /// The address of a host or a wildcard.

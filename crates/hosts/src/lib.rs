@@ -36,6 +36,7 @@ mod owner;
 mod projection;
 mod query;
 mod record;
+mod removed;
 mod reservation;
 mod retention;
 mod session;
@@ -82,6 +83,7 @@ pub use record::{
     Data, InvalidRecord, InvalidTtl, Record, RecordAnswer, RecordCommand, RecordCounts,
     RecordImport, RecordMatch, RecordName, RecordRejection, RecordType, Ttl, zone_words,
 };
+pub use removed::{MIGRATION_REQUEST_PREFIX, Removed};
 pub use reservation::MacRejection;
 pub use retention::Retention;
 pub use session::{

@@ -28,9 +28,8 @@ mod uci_sections;
 use std::collections::{BTreeMap, BTreeSet};
 
 use derive_more::Display;
-use dnsmasq::fallback::RemovedAddresses;
 use dnsmasq::files;
-use hosts::{Address, Comment, Host, HostFields, HostId, Ttl};
+use hosts::{Address, Comment, Host, HostFields, HostId, Removed, Ttl};
 use hosts_formats::FileFormat;
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
@@ -104,7 +103,7 @@ pub struct Cluster<'a> {
     /// Whether the routes of a node win over `address=` lines, so that those can stay as fallbacks.
     pub covers_address_lines: bool,
     /// The addresses that its names have lost.
-    pub removed: Option<&'a RemovedAddresses>,
+    pub removed: Option<&'a Removed>,
     /// The [`suspects`] of an earlier try, which are neither imported nor disabled.
     pub held: &'a [String],
 }

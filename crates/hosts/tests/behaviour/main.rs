@@ -30,6 +30,7 @@ mod query;
 mod records;
 mod records_touched;
 mod recovery;
+mod removed;
 mod render;
 mod rendered_lines;
 mod rendering;

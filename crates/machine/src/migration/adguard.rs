@@ -3,7 +3,6 @@
 mod instance;
 mod limits;
 mod other_tables;
-mod removed;
 mod rows;
 mod sharing;
 

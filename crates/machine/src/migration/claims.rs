@@ -6,8 +6,7 @@ use super::cluster;
 use super::journal::Move;
 use super::rewrite::{Rewrites, key_of, rewrite};
 use client::Client;
-use dnsmasq::fallback::MIGRATION_REQUEST_PREFIX;
-use hosts::{Host, HostId, Revision};
+use hosts::{Host, HostId, MIGRATION_REQUEST_PREFIX, Revision};
 use reports::failure::Failure;
 use std::collections::BTreeSet;
 

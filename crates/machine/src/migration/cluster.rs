@@ -5,8 +5,9 @@ use super::saved_rows::{Reversal, SavedRow};
 use super::{Entries, Place};
 use client::choices::Wait;
 use client::{Client, ImportFile, ImportRun, Listing, Request, RequestKey, View, required};
-use dnsmasq::fallback::{MIGRATION_REQUEST_PREFIX, RemovedAddresses};
-use hosts::{Address, ConflictMode, Difference, Host, RequestId, Revision};
+use hosts::{
+    Address, ConflictMode, Difference, Host, MIGRATION_REQUEST_PREFIX, Removed, RequestId, Revision,
+};
 use migrate::entries::{Cluster, Plan};
 use proto::convert::{Consistency, ListChanges};
 use reports::failure::{Failure, reasons};
@@ -34,7 +35,7 @@ pub(super) async fn entries_of(
             })?;
         nodes.extend(resolved.map(|address| Address::new(address.ip())));
     }
-    let removed = removed_addresses(client).await?;
+    let removed = removed(client).await?;
     let cluster = Cluster {
         rows: &rows,
         node_addresses: &nodes,
@@ -45,10 +46,11 @@ pub(super) async fn entries_of(
     place.read(cluster).await
 }
 
-async fn removed_addresses(client: &mut Client) -> Result<RemovedAddresses, Failure> {
+/// What users have removed from the cluster.
+pub(super) async fn removed(client: &mut Client) -> Result<Removed, Failure> {
     let mut changes = client.list_changes(&ALL_CHANGES).await?.value;
     hosts::sort::by_key(&mut changes, |change| change.revision);
-    let mut removed = RemovedAddresses::default();
+    let mut removed = Removed::default();
     for change in &changes {
         removed.add_change(&change.action, &change.request, &change.differences);
     }

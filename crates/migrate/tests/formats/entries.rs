@@ -1,7 +1,6 @@
 //! Plans for the whole settings of a resolver.
 
-use dnsmasq::fallback::RemovedAddresses;
-use hosts::{Address, Difference, Host, RequestId, Revision, Timestamp};
+use hosts::{Address, Difference, Host, Removed, RequestId, Revision, Timestamp};
 use migrate::entries::{
     ChangedAnswer, Cluster, NewerEntries, Plan, SettingsFile, Syntax, disabled_again, plan,
     restored, suspects, without_remainders,
@@ -892,7 +891,7 @@ fn kept_names_become_sections_of_openwrt_once() {
 }
 
 /// Plans for the dnsmasq of a node.
-fn beside_node(texts: &[(Syntax, &str)], rows: &[Host], removed: &RemovedAddresses) -> Plan {
+fn beside_node(texts: &[(Syntax, &str)], rows: &[Host], removed: &Removed) -> Plan {
     let cluster = Cluster {
         rows,
         covers_address_lines: true,
@@ -904,7 +903,7 @@ fn beside_node(texts: &[(Syntax, &str)], rows: &[Host], removed: &RemovedAddress
 
 #[test]
 fn an_address_line_is_imported_once_and_stays() {
-    let removed = RemovedAddresses::default();
+    let removed = Removed::default();
     for file in [
         (Syntax::Dnsmasq, "address=/apps.lan/10.0.0.9\n"),
         (
@@ -935,18 +934,14 @@ fn an_address_line_is_imported_once_and_stays() {
 fn the_address_line_of_dns_connect_is_no_entry() {
     let text =
         "config dnsmasq\n\tlist address '/*.apps.lan/fallback.router-hosts.invalid/10.0.0.9'\n";
-    let plan = beside_node(&[(Syntax::Uci, text)], &[], &RemovedAddresses::default());
+    let plan = beside_node(&[(Syntax::Uci, text)], &[], &Removed::default());
     assert!(plan.is_empty() && plan.counts.total() == 0, "{plan:#?}");
 }
 
 #[test]
 fn a_wildcard_that_no_line_can_answer_alike_needs_the_node() {
     let text = "address=/*.a.lan/10.0.0.9\naddress=/b.lan/10.0.0.9\naddress=/*.b.lan/10.0.0.8\n";
-    let plan = beside_node(
-        &[(Syntax::Dnsmasq, text)],
-        &[],
-        &RemovedAddresses::default(),
-    );
+    let plan = beside_node(&[(Syntax::Dnsmasq, text)], &[], &Removed::default());
     assert_eq!(plan.fallbacks, []);
     assert_eq!(Vec::from_iter(plan.record_names), ["*.a.lan", "*.b.lan"]);
 }
@@ -966,7 +961,7 @@ fn the_line_of_a_deleted_wildcard_is_disabled_unless_its_import_was_taken_back()
         (line, "import", "migrate-1", false),
         ("address=/apps.lan/new.lan/10.0.0.9", "delete", "1", false),
     ] {
-        let mut removed = RemovedAddresses::default();
+        let mut removed = Removed::default();
         removed.add_change(action, &RequestId::parse(request).unwrap(), &deletion);
         let plan = beside_node(&[(Syntax::Dnsmasq, text)], &cluster, &removed);
         assert_eq!(disabled(&plan) == [text], is_disabled, "{text} {action}");

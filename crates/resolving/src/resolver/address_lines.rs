@@ -6,10 +6,10 @@ use super::unmigrated::wildcards;
 use dns::own_lines::{Claim, OwnLine};
 use dns::samples::Records;
 use dnsmasq::Settings;
-use dnsmasq::fallback::{self, AddedLine, AddressLine, RemovedAddresses, address_of, covers};
+use dnsmasq::fallback::{self, AddedLine, AddressLine, address_of, covers};
 use findings::contradiction::Contradiction;
 use findings::faults::resolver::Difference;
-use hosts::{Address, Data, Host, Hostname, Projection, RecordName};
+use hosts::{Address, Data, Host, Hostname, Projection, RecordName, Removed};
 use raft_store::blocking::run_blocking;
 use std::cell::LazyCell;
 use std::collections::BTreeSet;
@@ -24,9 +24,11 @@ impl ResolverCheck {
         let state = Arc::clone(&self.comparer.applied.borrow().projection);
         // Without routes, the lines answer, and the comparison of names reports them.
         let has_routes = self.comparer.paths.records == Records::ByName;
+        let entries = self.comparer.entries.borrow().clone();
         let find = move || {
             let ignored = if has_routes {
-                ignored_lines(&found.settings, &state)
+                let view = Projection::clone(&state).beside(&entries);
+                ignored_lines(&found.settings, view.with_own_entries())
             } else {
                 Vec::new()
             };
@@ -200,7 +202,7 @@ fn contradicted_lines(settings: &Settings, state: &Projection) -> Vec<(AddressLi
 fn lines_of_deleted_names(settings: &Settings, state: &Projection) -> Vec<String> {
     let rows_of = |name: &RecordName| covering_rows(state, name);
     let is_covered = |name: RecordName| !rows_of(&name).is_empty();
-    let removed = LazyCell::new(|| removed_addresses(state));
+    let removed = LazyCell::new(|| Removed::of(state));
     let found = settings.directives().filter_map(|directive| {
         let line = AddressLine::of(directive)?;
         if line.names().all(is_covered) || line.outdated(&removed, &rows_of)?.is_empty() {
@@ -214,18 +216,6 @@ fn lines_of_deleted_names(settings: &Settings, state: &Projection) -> Vec<String
 fn covering_rows<'a>(state: &'a Projection, name: &RecordName) -> Vec<&'a Host> {
     let rows = state.stored_at(name).into_iter().map(|row| &**row);
     rows.filter(|row| covers(row)).collect()
-}
-
-fn removed_addresses(state: &Projection) -> RemovedAddresses {
-    let mut removed = RemovedAddresses::default();
-    for change in state.history() {
-        if let Some(differences) = &change.differences
-            && let Some(row) = state.request_at(change.revision)
-        {
-            removed.add_change(row.answer.outcome.action(), &row.request, differences);
-        }
-    }
-    removed
 }
 
 const LINES_MAX: usize = 5;

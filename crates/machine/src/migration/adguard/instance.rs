@@ -1,10 +1,9 @@
 //! Finds the AdGuard Home that a command is for, and makes the calls to it.
 
 use super::other_tables::refuse_same_id;
-use super::removed::RemovedRows;
 use super::rows::{Rewrites, rewrites_of};
 use crate::User;
-use crate::migration::Migrate;
+use crate::migration::{Migrate, cluster};
 use crate::resolver::Kind;
 use crate::resolver::find::Resolver;
 use crate::resolver::shared_rewrites::{failed_call, follow_site, login, table_of, web_address};
@@ -12,6 +11,7 @@ use crate::system::own_node::OwnNode;
 use client::Client;
 use dns_compare::{Questions, RecordType, SavedAnswers, Server};
 use futures::lock::Mutex;
+use hosts::Removed;
 use node_config::config::SharedRewrites;
 use reports::failure::{Failure, reasons};
 use resolving::adguard::{Api, ApiError, Row};
@@ -31,7 +31,7 @@ pub struct AdGuard {
     /// Whether the node had that table when this command began.
     pub(super) was_shared: bool,
     /// Empty unless this command may import.
-    pub(super) removed: RemovedRows,
+    pub(super) removed: Removed,
     /// As in [`login::Session`].
     pub(super) login: Option<String>,
     pub(super) server: Server,
@@ -69,10 +69,10 @@ impl AdGuard {
             ip.is_loopback() || Interfaces::list().have(ip) || Bridges::list().have(ip);
 
         let present = table_of(&node.config, url);
-        let mut removed = RemovedRows::default();
+        let mut removed = Removed::default();
         if present.is_none() && !arguments.undo {
             refuse_virtual_ip(ip, client).await?;
-            removed = RemovedRows::read(client).await?;
+            removed = cluster::removed(client).await?;
         }
         let is_own = arguments.url.is_none() || (is_on_this_machine && may_lead_to(&target, found));
         let mut table = present.cloned().unwrap_or_else(|| SharedRewrites {
@@ -86,7 +86,11 @@ impl AdGuard {
         }
         if !arguments.undo {
             follow_site(&mut table, &node.config, user).await;
-            removed.complete(&table.short_names);
+            removed.add_forms(|name| {
+                let short = name.to_string();
+                let full_names = table.short_names.full_names(&short);
+                full_names.filter_map(|full| full.parse().ok()).collect()
+            });
         }
         let session = login::open(
             &table,

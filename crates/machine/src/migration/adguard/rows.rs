@@ -1,9 +1,8 @@
 //! What a migration and its undo do with DNS rewrites. All functions are pure.
 
-use super::removed::RemovedRows;
 use dns::ShortNames;
 use dns_compare::Source;
-use hosts::{Host, HostFields, RecordType};
+use hosts::{Host, HostFields, RecordType, Removed};
 use migrate::entries::{DeletedName, Plan, Remark};
 use resolving::adguard::{Row, rows::shareable};
 use serde::{Deserialize, Serialize};
@@ -62,7 +61,7 @@ impl RewritesStart {
 pub(super) fn plan(
     list: &[Row],
     cluster: &[Host],
-    removed: &RemovedRows,
+    removed: &Removed,
     short_names: &ShortNames,
 ) -> Plan {
     let mut plan = Plan::default();
@@ -92,7 +91,7 @@ pub(super) fn plan(
             })
         {
             plan.shared.insert(same.id);
-        } else if removed.has(&fields) {
+        } else if removed.has_row(&fields) {
             plan.outdated.push(remark(
                 line,
                 row,
@@ -137,9 +136,9 @@ pub(super) fn plan(
     plan
 }
 
-pub(super) fn without_removed(list: &[Row], removed: &RemovedRows) -> Vec<Row> {
+pub(super) fn without_removed(list: &[Row], removed: &Removed) -> Vec<Row> {
     let mut list = list.to_vec();
-    list.retain(|row| fields_of(row).is_none_or(|fields| !removed.has(&fields)));
+    list.retain(|row| fields_of(row).is_none_or(|fields| !removed.has_row(&fields)));
     list
 }
 
@@ -240,7 +239,7 @@ mod tests {
                  out.lan example.org, a.lan b.lan, b.lan a.lan, *.example.com 10.0.0.9, www.example.com A",
             ),
             &[],
-            &RemovedRows::default(),
+            &Removed::default(),
             &ShortNames::default(),
         );
         let imported = Vec::from_iter(plan.rows.iter().flat_map(|(_, row)| names_of(row)));
