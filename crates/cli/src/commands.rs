@@ -262,7 +262,7 @@ fn run_with_client(
         client.enter(settings.session);
         client.add_learned_nodes();
         #[cfg(feature = "node")]
-        machine::setup::root_access::add_members(&settings, &mut client);
+        machine::system::node_client::add_members(&settings, &mut client);
         let result = in_one_thread(async {
             client.renew_ended_certificate().await;
             let result = command.run(&mut client, &output).await;

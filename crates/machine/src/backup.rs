@@ -1,7 +1,6 @@
 //! Backups on this machine: the daily timer, and the loading of a file within the available memory.
 
 mod daily;
-pub mod in_image;
 
 pub use daily::{DailyBackup, is_scheduled, scheduled_keep};
 

@@ -7,10 +7,12 @@ pub use address::NewAddress;
 
 use crate::User;
 use crate::machine_names::follow_addresses;
-use crate::resolver::ports::{is_open, until_started};
-use crate::resolver::{files, move_own_name};
+use crate::resolver::move_own_name;
+use crate::system::files;
+use crate::system::load;
+use crate::system::node_change::{self, NodeService};
 use crate::system::own_node::OwnNode;
-use crate::system::{Service, load};
+use crate::system::ports::is_open;
 use crate::toml_text::{quoted, with_key};
 use client::atomic_file;
 use client::client_files::ClientFiles;
@@ -77,11 +79,6 @@ pub async fn set(
         }
         Setting::Address { address, forwarded } => {
             let address = address.checked(&config, *forwarded)?;
-            if crate::setup::is_copy(&path).await {
-                let copy =
-                    failed("this machine is a copy of a node that runs on another one".into());
-                return Err(copy.hint("run `router-hosts cluster leave` here, which keeps the original, then `cluster join`"));
-            }
             has_moved_members = address::find_members(&config, address.ip(), user).await;
             let keys = address::keys(config.peer_address(), &config.listen, address);
             ("address", Some(address.to_string()), keys)
@@ -116,23 +113,18 @@ pub async fn set(
     let changed = !is_stored
         || has_moved_members
         || (service.is_some() && !runs_with(setting, &config).await?);
-    // Ctrl-C waits until the node runs with one of the two texts.
+    // Ctrl-C also waits for the steps that follow the restart.
     let _interrupt = Interrupt::watch();
-    if changed {
-        files::write(&path, Some(&new)).map_err(|failure| failed(failure.message))?;
-    }
-    if changed && let Err(Failure { message, .. }) = restart(&path, service).await {
-        let restored = async {
-            files::write(&path, Some(&old))?;
-            restart(&path, service).await
-        };
-        return Err(failed(match restored.await {
-            Ok(()) => format!("{message}; the earlier setting is restored"),
-            Err(second) => format!(
-                "{message}; the return to the earlier setting failed, too: {}",
-                second.message
-            ),
-        }));
+    let node = NodeService {
+        config: path.clone(),
+        service,
+    };
+    if changed && let Err(failure) = node_change::apply(&node, &[(&path, Some(&new))]).await {
+        let mut message = failure.message;
+        if files::read(&path) == Ok(Some(old)) {
+            message += &format!("; {} has the earlier setting", path.display());
+        }
+        return Err(failed(message));
     }
     if let (Setting::Site(new), Some(site), false) = (setting, &config.site, config.is_witness)
         && *new != config.site
@@ -219,16 +211,6 @@ const STATUS_PAUSE: Duration = Duration::from_millis(500);
 /// The cost of having no site in a cluster with sites.
 pub(crate) const NO_SITE: &str = "Without a site, it does not answer a name that exists only in sites; \
     `router-hosts status` warns if there is one";
-
-/// Checks the file, and has the node run with it.
-async fn restart(path: &Path, service: Option<Service>) -> Result<(), Failure> {
-    let config = load(path)?;
-    let Some(service) = service else {
-        return Ok(());
-    };
-    service.restart()?;
-    until_started(&config.listen).await
-}
 
 impl Report for Changed {
     const CSV: Csv = Csv::Keys(&["key", "value", "config", "restarted"]);

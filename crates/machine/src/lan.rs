@@ -9,7 +9,7 @@ mod servers;
 mod sockets;
 
 use crate::User;
-use crate::setup::root_access::client_of_node;
+use crate::system::node_client::client_of_node;
 use client::Client;
 use client::client_files::ClientFiles;
 use client::doctor::probe_result;

@@ -5,7 +5,7 @@
 mod wanted;
 
 use crate::User;
-use crate::setup::root_access::client_of_node;
+use crate::system::node_client::client_of_node;
 use client::choices::Wait;
 use client::client_files::ClientFiles;
 use client::{Client, Request, RequestKey, View, atomic_file};

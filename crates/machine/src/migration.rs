@@ -44,10 +44,9 @@ use crate::User;
 use crate::resolver::shared_list::rows::{drop_marker, spare_list};
 use crate::resolver::sync_note::SyncNote;
 use crate::resolver::{ONLY_ROOT, local::LocalResolver, reconnect, short_names::ShortNameCheck};
-use crate::setup::root_access::client_of_node;
+use crate::system::node_client::own_client;
 use crate::system::{own_node::OwnNode, require_linux, require_root};
 use client::Client;
-use client::client_files::ClientFiles;
 use client::signals::Interrupt;
 use dns_compare::{Comparison, Connecting, NoReply, Questions, SavedAnswers};
 use hosts::counted;
@@ -640,10 +639,6 @@ impl<P: Place, U: User> Migration<'_, P, U> {
         }
         self.user.report(&self.report)
     }
-}
-
-async fn own_client() -> Result<Client, Failure> {
-    client_of_node(&ClientFiles::new(system_directory()), None).await
 }
 
 /// The directory of root's journals.

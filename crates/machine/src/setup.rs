@@ -24,8 +24,7 @@ mod withdraw;
 
 pub use existing::keep_existing;
 pub use gateway::Gateway;
-pub(crate) use leave::is_copy;
-pub use leave::{leave, report::Left};
+pub use leave::{leave, refuse_copy, report::Left};
 pub use new_node::{init, join, rejoin, renew_ended, return_to};
 pub use options::{Options, TakeOver};
 pub use recover::recover;

@@ -1,8 +1,14 @@
-//! The operating system: which one it is, its service manager, and its programs.
+//! The operating system: which one it is, its files, ports, service manager and programs, and the node among them.
 
 pub(crate) mod apt;
+pub(crate) mod files;
 pub mod flash_copy;
+pub(crate) mod hand_over;
+pub mod image_backups;
+pub(crate) mod node_change;
+pub mod node_client;
 pub(crate) mod own_node;
+pub(crate) mod ports;
 pub mod procd;
 pub(crate) mod readers;
 pub(crate) mod service;

@@ -26,7 +26,7 @@ use crate::User;
 use crate::machine_names::MachineNames;
 use crate::resolver::pinning;
 use crate::resolver::{Kind, find::Resolver};
-use crate::setup::root_access::client_of_node;
+use crate::system::node_client::client_of_node;
 use crate::system::{Service, require_linux, require_root};
 use client::client_files::{ClientFiles, absolute, unusable};
 use client::command::in_one_thread;

@@ -94,6 +94,32 @@ pub fn are_loaded(rows: &[String], custom_list: &str) -> bool {
     content(&rows.join("\n")).eq(content(custom_list))
 }
 
+/// The `new` rows without the names that the `present` ones have at the same address.
+pub fn missing(new: &[String], present: &[&str]) -> Vec<String> {
+    let listed = present.iter().flat_map(|row| pairs(row)).collect();
+    new.iter()
+        .filter_map(|row| without_pairs(row, &listed))
+        .collect()
+}
+
+/// The row without the `unwanted` names; `None` if it loses all.
+pub fn without_pairs(row: &str, unwanted: &BTreeSet<Pair>) -> Option<String> {
+    let mut kept = pairs(row);
+    if !kept.iter().any(|pair| unwanted.contains(pair)) {
+        return Some(row.to_owned());
+    }
+    kept.retain(|pair| !unwanted.contains(pair));
+    let (address, _) = kept.first()?;
+    let mut text = address.to_string();
+    for (_, name) in &kept {
+        text.extend([" ", name.as_str()]);
+    }
+    if let Some((_, comment)) = row.split_once('#') {
+        text.extend([" #", comment]);
+    }
+    Some(text)
+}
+
 fn words(row: &str) -> impl Iterator<Item = &str> {
     row.split('#').take(1).flat_map(str::split_ascii_whitespace)
 }
@@ -117,6 +143,13 @@ mod tests {
             spelled(&present.map(str::to_owned), &wanted),
             ["FD00::01 NAS.lan. nas # mine", "what?", "10.0.0.2 b"]
         );
+    }
+
+    #[test]
+    fn kept_names_repeat_no_row() {
+        let new = ["fd00::8 nas box", "10.0.0.7 tv set"].map(str::to_owned);
+        let present = ["FD00:0::8 NAS", "fd00::8 box", "10.0.0.7 tv"];
+        assert_eq!(missing(&new, &present), ["10.0.0.7 set"]);
     }
 
     #[test]

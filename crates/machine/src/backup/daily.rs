@@ -2,9 +2,8 @@
 //!
 //! dist/purge.sh and the node's `server/services.rs` know these paths and the mark, too.
 
-use super::in_image;
 use crate::system::service::{escaped, write};
-use crate::system::{Service, remove_file, run};
+use crate::system::{Service, image_backups, remove_file, run};
 use client::atomic_file;
 use node_config::image::is_image;
 use reports::failure::{Failure, reasons};
@@ -88,7 +87,7 @@ pub fn scheduled_keep(directory: &str) -> Option<u32> {
 /// The line of the daily command; with `directory`, the part after that word.
 fn scheduled_options(directory: Option<&str>) -> Option<String> {
     if is_image() {
-        let words = in_image::words()?;
+        let words = image_backups::words()?;
         let place = words
             .iter()
             .position(|word| directory.is_none_or(|it| it == word))?;
@@ -124,7 +123,7 @@ impl Service {
             Self::Procd => set_line(Some(&daily.crontab_line()))
                 .and_then(|_| run(&["/etc/init.d/cron", "enable"]))
                 .map(|()| CRONTAB),
-            Self::Image => in_image::set(Some(&daily.words)).map(|_| in_image::FILE),
+            Self::Image => image_backups::set(Some(&daily.words)).map(|_| image_backups::FILE),
         };
         installed.map_err(|failure| {
             failure.hint("the first backup is made: correct that, then run the command again")
@@ -137,7 +136,7 @@ impl Service {
             Self::Systemd if !Path::new(TIMER).exists() => Ok(false),
             Self::Systemd => remove_timer().map(|()| true),
             Self::Procd => set_line(None),
-            Self::Image => in_image::set(None),
+            Self::Image => image_backups::set(None),
         };
         removed.map_err(|failure| failure.hint("correct that, then run the command again"))
     }

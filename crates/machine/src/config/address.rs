@@ -1,7 +1,7 @@
 //! A new address of the node: whether it fits this machine, and the keys that change with it.
 
 use crate::User;
-use crate::resolver::published;
+use crate::system::files::published;
 use crate::toml_text::{quoted, with_key};
 use client::atomic_file;
 use client::client_files::ClientFiles;

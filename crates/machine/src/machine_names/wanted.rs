@@ -1,7 +1,8 @@
 //! Finds the names under which some resolver answers for a machine.
 
+use crate::resolver::Kind;
 use crate::resolver::find::Resolver;
-use crate::resolver::{Kind, files};
+use crate::system::files;
 use dns::ShortNames;
 use dnsmasq::{SYSTEM_HOSTS, Settings};
 use hosts::{Address, Hostname, sort};

@@ -19,11 +19,12 @@ use super::editors::pihole::file::{INCLUDE, PiHoleFile, is_included};
 use super::editors::pihole::links::{self, Links};
 use super::editors::unbound::conf as unbound;
 use super::editors::unbound::mounted::MountedSettings;
-use super::files::{read, unusable, write};
 use super::line_store::{LineEdit, LineStore, SharedStore};
 use super::report::ConnectionStep;
 use super::settings::PIHOLE_FILES;
 use super::step::Step;
+use crate::system::files::{read, unusable, write};
+use crate::system::node_change::without_table;
 use crate::toml_text;
 use dnsmasq::SYSTEM_HOSTS;
 use node_config::image::is_image;
@@ -478,19 +479,6 @@ impl Additions {
 /// A block with this table, for the end of a configuration that has none.
 pub(super) fn in_block(table: &str) -> String {
     new_block(&format!("\n{table}"))
-}
-
-/// The text without the table that has `line`. Comments stay, because they record other additions.
-pub(super) fn without_table(config: &str, line: &str) -> String {
-    let lines = Vec::from_iter(config.split_inclusive('\n'));
-    let tables = lines.chunk_by(|_, next| !next.starts_with('['));
-    let kept = tables.flat_map(|table| {
-        let stays = table.iter().all(|other| other.trim_end() != line);
-        table
-            .iter()
-            .filter(move |other| stays || other.starts_with('#'))
-    });
-    kept.copied().collect()
 }
 
 /// The line that identifies the table of a hook in the block.

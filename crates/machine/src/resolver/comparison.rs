@@ -3,8 +3,8 @@
 use super::facts::cluster;
 use super::facts::site::{Peer, Site};
 use super::find::Resolver;
-use super::published;
 use crate::User;
+use crate::system::files::published;
 use crate::system::own_node::OwnNode;
 use dns::domain_rules::DomainRules;
 use dns_compare::{

@@ -5,9 +5,9 @@ mod readiness;
 
 use super::container::{Engine, Network};
 use super::editors::unbound::checker;
-use super::files::{self, unusable};
 use super::find::Resolver;
-use super::hand_over::HandOver;
+use crate::system::files::{self, unusable};
+use crate::system::hand_over::HandOver;
 use crate::system::{Service, own_node::OwnNode};
 use publish::container::Directory;
 use reports::failure::{Failure, reasons};

@@ -8,19 +8,20 @@ use super::answers::{Answers, Loss};
 use super::container::{RESTART_CONTAINER, lines::of_pihole, lines::restarts_itself};
 use super::control::Control;
 use super::editors::unbound;
-use super::files::{published, write};
 use super::find::Resolver;
-use super::hand_over::HandOver;
 use super::line_store::{LineEdit, LineStore, SharedStore, restart_by_comment};
 use super::plan::Plan;
-use super::{Kind, ports, verify};
+use super::{Kind, verify};
+use crate::system::files::{published, write};
+use crate::system::hand_over::HandOver;
+use crate::system::node_change::CLOSE_TIME;
 use crate::system::own_node::{OwnNode, load};
+use crate::system::ports;
 use crate::system::{Service, service::NODE};
 use client::signals::Interrupt;
 use publish::RealFiles;
 use reports::failure::{Failure, reasons};
 use std::os::unix::fs::MetadataExt as _;
-use std::time::Duration;
 use tokio::time::sleep;
 
 /// A change of the additions.
@@ -409,6 +410,3 @@ impl<'a> Executor<'a> {
         self.restarted.iter().map(name).collect()
     }
 }
-
-/// The time for the connections of this command to close.
-pub(super) const CLOSE_TIME: Duration = Duration::from_millis(100);

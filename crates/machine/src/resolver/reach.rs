@@ -2,8 +2,8 @@
 //!
 //! A failure takes no step back, because the steps are right. The command reports it instead of a success.
 
-use super::files::published;
 use super::plan::Plan;
+use crate::system::files::published;
 use crate::system::own_node::{OwnNode, load};
 use diagnosis::dns::is_on_loopback;
 use dns::{SecondaryResponse, Zone};

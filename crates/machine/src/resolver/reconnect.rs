@@ -100,7 +100,7 @@ pub(crate) async fn connect_for_rewrites(address: SocketAddr) -> Result<Option<S
     let (_, left_to_user) = Executor::new(&node, &before, &after)
         .follow_records()
         .await?;
-    super::ports::until_started(&node.config.listen).await?;
+    crate::system::ports::until_started(&node.config.listen).await?;
     Ok(left_to_user)
 }
 

@@ -5,12 +5,11 @@
 
 pub(crate) mod rows;
 
-use super::additions::without_table;
-use super::files::{self, unusable};
-use super::hand_over::HandOver;
+use super::Kind;
 use super::local::LocalResolver;
-use super::{Kind, ports::until_started};
 use crate::User;
+use crate::system::files::{self, unusable};
+use crate::system::node_change::{self, NodeService, without_table};
 use crate::system::service::may_write;
 use crate::system::{Service, own_node::OwnNode, remove_file};
 use crate::toml_text::quoted;
@@ -218,13 +217,11 @@ pub(crate) fn service_of(node: &OwnNode) -> Result<Service, Failure> {
 }
 
 pub(super) async fn restart(node: &OwnNode, service: Service) -> Result<(), Failure> {
-    // The resolver may need the node for wildcards.
-    let _hand_over = HandOver::begin();
-    // The node would wait 5 s for a connection that this command has only just dropped.
-    tokio::time::sleep(super::executor::CLOSE_TIME).await;
-    service.reload()?;
-    service.restart()?;
-    until_started(&node.config.listen).await
+    let node = NodeService {
+        config: node.path.clone(),
+        service: Some(service),
+    };
+    node_change::apply(&node, &[]).await
 }
 
 pub(crate) const NOT_SHARED: &str = "Pi-hole's Local DNS Records are no longer shared. Its rows stay, and do not follow the cluster.";

@@ -6,11 +6,11 @@
 pub(crate) mod login;
 pub(crate) mod web_address;
 
-use super::additions::without_table;
 use super::facts::site::Site;
-use super::files::{self, unusable};
 use super::shared_list::restart;
 use crate::User;
+use crate::system::files::{self, unusable};
+use crate::system::node_change::without_table;
 use crate::system::{Service, own_node::OwnNode, remove_file};
 use crate::toml_text::quoted;
 use dns::ShortNames;

@@ -1,8 +1,8 @@
 //! Asks the resolver whether the steps of a plan have had their effect.
 
 use super::answers::{Answers, Loss};
-use super::files::published;
 use super::plan::Plan;
+use crate::system::files::published;
 use crate::system::{own_node::load, readers};
 use dns::PORT_SAMPLE_ADDRESS;
 use dns::check::mismatch;

@@ -2,7 +2,7 @@
 
 use super::machine::{Machine, refused};
 use super::start::{Origin, finish, start};
-use super::{Options, blank, dns_steps, is_copy, removed, virtual_ip};
+use super::{Options, blank, dns_steps, leave::is_copy, removed, virtual_ip};
 use crate::{User, migration};
 use client::client_files::absolute;
 use client::join::{JoinTarget, greet};

@@ -8,7 +8,6 @@ mod process;
 pub(super) mod report;
 mod rewrites;
 
-use super::root_access::client_of_node;
 use super::running::{STOP_TIME, until_stopped};
 use super::{Options, machine::refused};
 use crate::migration::give_back;
@@ -18,6 +17,7 @@ use crate::resolver::withdraw::{
     reload_resolver, reservations_warning, withdraw_leases, withdraw_local_data,
     withdraw_reservations,
 };
+use crate::system::node_client::client_of_node;
 use crate::system::{Service, flash_copy, require_root};
 use crate::{User, resolver, vip};
 use client::Client;
@@ -257,13 +257,24 @@ pub async fn leave(arguments: &Options, force: bool, user: &impl User) -> Result
 }
 
 /// Whether the cluster shows that the node with the configuration at `path` runs on another machine.
-pub(crate) async fn is_copy(path: &path::Path) -> bool {
+pub(super) async fn is_copy(path: &path::Path) -> bool {
     let (Ok(node), Some(directory)) = (LeavingNode::find(path), path.parent()) else {
         return false;
     };
     let files = ClientFiles::new(directory);
     let place = tokio::time::timeout(ALONE_TIME, Place::find(&node, &files, false));
     matches!(place.await, Ok(Ok(Place::Copy)))
+}
+
+/// Fails if the node in `dir`, or else that of the system, is such a copy, which must not move the original's address.
+pub async fn refuse_copy(dir: Option<&path::Path>) -> Result<(), Failure> {
+    if !is_copy(&dir.unwrap_or_else(|| system_directory()).join("node.toml")).await {
+        return Ok(());
+    }
+    let message = "this machine is a copy of a node that runs on another one";
+    Err(Failure::of(reasons::NOT_SET, message).hint(
+        "run `router-hosts cluster leave` here, which keeps the original, then `cluster join`",
+    ))
 }
 
 /// Asks a question, and fails unless the user says yes.

@@ -7,7 +7,7 @@
 
 use super::new_node::{self, has_ended};
 use super::own_node::config_path;
-use client::Client;
+use crate::system::node_client::node_beside;
 use client::client_files::ClientFiles;
 use client::command::in_one_thread;
 use client::settings::Settings;
@@ -19,39 +19,9 @@ use identity::uri_name::{Caller, Principal};
 use identity::x509::Certificate;
 use membership::join::{AuthorityKeys, administrator, is_administrator};
 use node_config::config::Config;
-use reports::failure::{Failure, chain};
+use reports::failure::chain;
 use std::error::Error;
 use std::path::{Path, PathBuf};
-use std::time::Duration;
-
-/// The client of a node's machine, which also tries the addresses of [`add_members`].
-pub(crate) async fn client_of_node(
-    files: &ClientFiles,
-    timeout: Option<Duration>,
-) -> Result<Client, Failure> {
-    let settings = files.settings(Vec::new())?;
-    let mut client = Client::new(&settings, timeout)?;
-    add_members(&settings, &mut client);
-    client.renew_ended_certificate().await;
-    Ok(client)
-}
-
-/// Lets the client try all members that the node beside its configuration knows. They may have joined or moved after the last
-/// command, and this node may be down now.
-pub fn add_members(settings: &Settings, client: &mut Client) {
-    match node_beside(settings).map(|node| Config::load(&node)) {
-        Some(Ok(config)) => {
-            let members = config.initial.iter();
-            let members = members.filter_map(|member| member.address.parse().ok());
-            client.add_members(config.cluster, members.collect());
-        }
-        Some(Err(error)) => {
-            let error = chain(&error);
-            tracing::info!(error, "cannot read the members that this node knows");
-        }
-        None => {}
-    }
-}
 
 /// Whether these settings are those of root on a node, and one of its files is missing.
 pub fn is_incomplete(settings: &Settings) -> bool {
@@ -77,12 +47,6 @@ pub fn restore(settings: &Settings) -> bool {
             .map_err(|it| tracing::info!(error = it.message, "cannot get a certificate for root"))
             .is_ok()
     })
-}
-
-/// The node.toml beside the client's configuration, if it exists.
-fn node_beside(settings: &Settings) -> Option<PathBuf> {
-    let node = settings.file.as_ref()?.with_file_name("node.toml");
-    node.exists().then_some(node)
 }
 
 /// Renews the certificate of `settings` if the cluster would not do it any more, and the configuration of a node is

@@ -1,10 +1,11 @@
 //! `cluster vote allow`: opens the sandbox of the node's service for the folder of the third vote.
 
 use super::machine::refused;
-use crate::resolver::ports::{is_open, until_started};
 use crate::system::Service;
+use crate::system::node_change::{self, NodeService};
 use crate::system::own_node::OwnNode;
-use crate::system::service::{can_write_in, permit_vote_folders};
+use crate::system::ports::is_open;
+use crate::system::service::{can_write_in, permit_vote_folders, vote_folder_drop_in};
 use membership::setup::vote_folder;
 use reports::failure::Failure;
 use reports::{Csv, Page, Report, escape_controls};
@@ -25,22 +26,30 @@ pub struct VoteAllowed {
 /// The present folder stays permitted: the node uses it until `cluster vote add` has succeeded.
 ///
 /// # Errors
-/// The folder is unsuitable, and nothing is changed; or the service does not start.
+/// The folder is unsuitable, or the service does not start with it. Nothing is changed then.
 pub async fn allow_vote_folder(folder: &Path) -> Result<VoteAllowed, Failure> {
     let OwnNode {
-        config, service, ..
+        path,
+        config,
+        service,
     } = OwnNode::find()?;
     let folder = vote_folder::check(folder, &config).map_err(refused)?;
     let service = service.filter(|it| *it == Service::Systemd);
     let mut restarted = false;
     if let Some(service) = service {
         let folders = config.vote_folder.as_deref().into_iter().chain([&*folder]);
-        permit_vote_folders(&Vec::from_iter(folders))?;
-        service.reload()?;
+        let folders = Vec::from_iter(folders);
         restarted = !is_open(&config.listen).await || !can_write_in(&folder);
         if restarted {
-            service.restart()?;
-            until_started(&config.listen).await?;
+            let (drop_in, text) = vote_folder_drop_in(&folders);
+            let node = NodeService {
+                config: path,
+                service: Some(service),
+            };
+            node_change::apply(&node, &[(&drop_in, Some(&text))]).await?;
+        } else {
+            permit_vote_folders(&folders)?;
+            service.reload()?;
         }
     }
     Ok(VoteAllowed {

@@ -3,11 +3,13 @@
 use super::own_node::config_path;
 use super::service::install;
 use super::{is_openwrt, run};
-use crate::resolver::openwrt::HOSTS;
 use node_config::config::Config;
 use reports::failure::Failure;
 use std::fs;
 use std::path::Path;
+
+/// The hosts file of a node on OpenWrt. dnsmasq reads all files in its directory.
+pub(crate) const HOSTS: &str = "/tmp/hosts/router-hosts";
 
 /// Starts the copy for the node with the configuration at `path`, if that is the node of an OpenWrt system.
 ///

@@ -204,15 +204,22 @@ pub(crate) fn can_write_in(folder: &Path) -> bool {
 
 /// Permits the service to write in these folders of the third vote, from its next start on.
 pub(crate) fn permit_vote_folders(folders: &[&Path]) -> Result<(), Failure> {
+    let (path, text) = vote_folder_drop_in(folders);
+    if let Some(directory) = path.parent() {
+        fs::create_dir_all(directory).map_err(|cause| unwritten(directory, &cause))?;
+    }
+    install(&path, &text, 0o644)
+}
+
+/// The file that gives this permission, and its text.
+pub(crate) fn vote_folder_drop_in(folders: &[&Path]) -> (PathBuf, String) {
     let mounts = fs::read_to_string("/proc/mounts").unwrap_or_default();
     let lines = folders.iter().map(|it| may_write(above_mount(it, &mounts)));
     let lines = String::from_iter(sort::set(lines));
     let directory = unit(UNITS[0]).with_extension("service.d");
-    fs::create_dir_all(&directory).map_err(|cause| unwritten(&directory, &cause))?;
-    install(
-        &directory.join("vote-folder.conf"),
-        &format!("[Service]\n{lines}"),
-        0o644,
+    (
+        directory.join("vote-folder.conf"),
+        format!("[Service]\n{lines}"),
     )
 }
 

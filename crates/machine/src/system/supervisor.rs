@@ -4,8 +4,7 @@
 //! a socket to stop or restart the node, so the container stays, and these commands with it.
 
 use super::own_node::config_path;
-use super::remove_file;
-use crate::backup::in_image;
+use super::{image_backups, remove_file};
 use node_config::image::is_image;
 use reports::failure::{Failure, reasons};
 use rustix::process::{Pid, Signal, kill_process};
@@ -100,7 +99,7 @@ pub async fn run(say: &dyn Fn(&str)) -> io::Result<()> {
             "this container is no node yet: run `router-hosts cluster init` or `router-hosts cluster join INVITATION` in it",
         );
     }
-    let mut backups = pin!(in_image::make_backups(say));
+    let mut backups = pin!(image_backups::make_backups(say));
     loop {
         tokio::select! {
             _ = terminate.recv() => break,

@@ -14,7 +14,8 @@ use client::flags::Global;
 use client::output::{Notes, Output};
 use client::settings::{Settings, Source};
 use hosts::backup::FileName;
-use machine::backup::{DailyBackup, in_image, is_scheduled, scheduled_keep};
+use machine::backup::{DailyBackup, is_scheduled, scheduled_keep};
+use machine::system::image_backups;
 use machine::system::{Service, require_linux};
 use node_config::image::is_image;
 use proto::Reason;
@@ -57,7 +58,7 @@ pub(super) fn run(arguments: &Schedule, global: &Global) -> ExitCode {
         };
         let settings = settings(global)?;
         let daily = daily_command(directory, None, &settings)?;
-        if is_image() && in_image::is_in_no_volume(daily.directory.as_ref()) {
+        if is_image() && image_backups::is_in_no_volume(daily.directory.as_ref()) {
             return Err(Failure::usage(format!(
                 "{} is deleted with this container: mount a directory of another disk there, or name one in a volume",
                 daily.directory

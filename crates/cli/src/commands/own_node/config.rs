@@ -24,6 +24,9 @@ pub(in crate::commands) fn run(command: Config, global: &Global) -> ExitCode {
     };
     set_up(global, async |output| {
         let user = &Terminal(output);
+        if matches!(setting, Setting::Address { .. }) {
+            machine::setup::refuse_copy(dir.as_deref()).await?;
+        }
         output.report(&config::set(&setting, dir.as_deref(), no_service, user).await?)
     })
 }

@@ -4,8 +4,8 @@
 
 use super::{Additions, DNSMASQ_FILE, RECORDED, unbound};
 use crate::resolver::editors::pihole::file::{INCLUDE, PiHoleFile, UPSTREAM_NAME, is_included};
-use crate::resolver::files::{read, write};
 use crate::resolver::line_store::{LineEdit, LineStore, SharedStore};
+use crate::system::files::{read, write};
 use reports::failure::Failure;
 use std::net::IpAddr;
 use std::path::Path;

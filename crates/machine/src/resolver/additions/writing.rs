@@ -5,8 +5,8 @@ use super::{
     unbound,
 };
 use crate::resolver::Kind;
-use crate::resolver::files::{read, unusable, write};
 use crate::resolver::line_store::{LineEdit, LineStore, SharedStore};
+use crate::system::files::{read, unusable, write};
 use crate::system::own_node::load;
 use dnsmasq::SYSTEM_HOSTS;
 use publish::own_name;

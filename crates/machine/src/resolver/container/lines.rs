@@ -5,9 +5,9 @@
 
 use crate::resolver::editors::pihole::lines::{PiHoleLines, with_lines};
 use crate::resolver::editors::pihole::running;
-use crate::resolver::files::unusable;
 use crate::resolver::line_store::LineEdit;
 use crate::resolver::settings::PIHOLE;
+use crate::system::files::unusable;
 use publish::container::{COPIES, Container, Delivery, Directory, Originals};
 use reports::failure::Failure;
 use std::io::{self, ErrorKind};

@@ -5,8 +5,8 @@
 
 use super::readiness::PAUSE;
 use super::{Control, Loaded};
-use crate::resolver::files::unusable;
-use crate::resolver::hand_over::HandOver;
+use crate::system::files::unusable;
+use crate::system::hand_over::HandOver;
 use ::pihole::Document;
 use reports::failure::{Failure, reasons};
 use std::collections::BTreeSet;

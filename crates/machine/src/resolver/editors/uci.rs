@@ -1,6 +1,6 @@
 //! The dnsmasq of OpenWrt: its settings in `uci`, and the hook that reloads it.
 
-use crate::resolver::files::unusable;
+use crate::system::files::unusable;
 use crate::system::{Service, run};
 use client::output::shell_word;
 use dnsmasq::Settings;
@@ -9,8 +9,7 @@ use reports::failure::{Failure, reasons};
 use std::path::Path;
 use std::process::Command;
 
-/// The hosts file of a node. dnsmasq reads all files in its directory.
-pub(crate) const HOSTS: &str = "/tmp/hosts/router-hosts";
+pub(crate) use crate::system::flash_copy::HOSTS;
 
 /// The state of dnsmasq on this machine.
 pub(crate) enum Dnsmasq {

@@ -1,10 +1,11 @@
 //! Finds the address at which the node can ask its resolver as a device does.
 
 use super::System;
+use crate::resolver::Kind;
 use crate::resolver::container::Network;
 use crate::resolver::find::Resolver;
-use crate::resolver::{Kind, ports};
 use crate::system::own_node::OwnNode;
+use crate::system::ports;
 use findings::connection::ResolverKind;
 use reports::failure::Failure;
 use resolving::lan::DEVICE_PORT;

@@ -1,6 +1,5 @@
 //! Adds names to the lists in pihole.toml that the web UI of Pi-hole edits.
 
-use crate::resolver::shared_list::rows;
 use pihole::{CNAME_RECORDS, DHCP_HOSTS, DNSMASQ_LINES, Document, HOSTS, Lock, Variables};
 use reports::failure::{Failure, reasons};
 use resolver_export::kept::DnsmasqNames;
@@ -59,7 +58,7 @@ fn with_items(
     let items = match key {
         // The node would take new rows for edits. They follow when it has stopped.
         HOSTS if pihole::rows::is_shared(&all) => Vec::new(),
-        HOSTS => rows::missing(items, &all),
+        HOSTS => pihole::rows::missing(items, &all),
         _ => items.to_vec(),
     };
     let mut present: BTreeSet<_> = all.iter().copied().collect();

@@ -1,7 +1,7 @@
 //! Fits the zones of an export to the user's own zones in Unbound.
 
 use crate::resolver::editors::unbound::conf::LOCAL_DOMAIN;
-use crate::resolver::files;
+use crate::system::files;
 use dns::local_data::{LocalData, Source as _, lines_of};
 use publish::unbound::{Places, settings::Settings};
 use reports::failure::Failure;

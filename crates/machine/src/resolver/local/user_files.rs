@@ -1,6 +1,7 @@
 //! Reads the files in which the user has entries for a resolver.
 
-use crate::resolver::{container, editors::pihole, files, find::Resolver};
+use crate::resolver::{container, editors::pihole, find::Resolver};
+use crate::system::files;
 use dnsmasq::Settings;
 use dnsmasq::files::{Step, Walk};
 use migrate::entries::{Remark, SettingsFile, Syntax};

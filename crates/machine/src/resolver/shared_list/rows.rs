@@ -2,7 +2,7 @@
 
 use hosts::HostFields;
 use migrate::entries::{Plan, SettingsFile, Syntax};
-use pihole::rows::{Pair, is_marker, is_shared, pairs, without_marker};
+use pihole::rows::{Pair, is_marker, is_shared, pairs, without_marker, without_pairs};
 use pihole::{Document, HOSTS};
 use reports::failure::{Failure, reasons};
 use serde::{Deserialize, Serialize};
@@ -25,13 +25,17 @@ impl ListStart {
         let listed: Pairs = present.iter().flat_map(|row| pairs(row)).collect();
         let deleted = &(&self.published - &listed) - published;
         let earlier = without_marker(&Vec::from_iter(self.rows.iter().map(String::as_str)));
-        let mut rows = Vec::from_iter(earlier.iter().filter_map(|row| without(row, &deleted)));
+        let mut rows = Vec::from_iter(
+            earlier
+                .iter()
+                .filter_map(|row| without_pairs(row, &deleted)),
+        );
 
         let mut known = self.published.clone();
         known.extend(earlier.iter().flat_map(|row| pairs(row)));
         for row in without_marker(present) {
             if !earlier.contains(&row) {
-                rows.extend(without(row, &known));
+                rows.extend(without_pairs(row, &known));
             }
         }
         rows
@@ -46,12 +50,6 @@ pub(crate) fn pairs_of_hosts(hosts: &[HostFields]) -> Pairs {
         }
     }
     all
-}
-
-/// The `new` rows without the names that the `present` ones have at the same address.
-pub(crate) fn missing(new: &[String], present: &[&str]) -> Vec<String> {
-    let listed = present.iter().flat_map(|row| pairs(row)).collect();
-    new.iter().filter_map(|row| without(row, &listed)).collect()
 }
 
 /// As [`hide_list`], if the list has a marker, because its rows are then the cluster's hosts.
@@ -127,24 +125,6 @@ pub(super) fn owned(rows: &[&str]) -> Vec<String> {
     rows.iter().map(|row| (*row).to_owned()).collect()
 }
 
-/// The row without the `unwanted` names; `None` if it loses all.
-fn without(row: &str, unwanted: &Pairs) -> Option<String> {
-    let mut kept = pairs(row);
-    if !kept.iter().any(|pair| unwanted.contains(pair)) {
-        return Some(row.to_owned());
-    }
-    kept.retain(|pair| !unwanted.contains(pair));
-    let (address, _) = kept.first()?;
-    let mut text = address.to_string();
-    for (_, name) in &kept {
-        text.extend([" ", name.as_str()]);
-    }
-    if let Some((_, comment)) = row.split_once('#') {
-        text.extend([" #", comment]);
-    }
-    Some(text)
-}
-
 /// `None` unless it is a valid pihole.toml. The planner reports an invalid one.
 fn document_of(file: &SettingsFile) -> Option<Document<'_>> {
     if file.syntax != Syntax::PiHole {
@@ -201,13 +181,6 @@ mod tests {
         assert_eq!(start.restored(&present, &published(&present)), wanted);
         assert_eq!(start.restored(&wanted, &Pairs::new()), wanted);
         assert_eq!(start.restored(&[], &start.published), start.rows);
-    }
-
-    #[test]
-    fn kept_names_repeat_no_row() {
-        let new = owned(&["fd00::8 nas box", "10.0.0.7 tv set"]);
-        let present = ["FD00:0::8 NAS", "fd00::8 box", "10.0.0.7 tv"];
-        assert_eq!(missing(&new, &present), ["10.0.0.7 set"]);
     }
 
     #[test]

@@ -2,7 +2,7 @@
 
 use super::failed_call;
 use crate::User;
-use crate::resolver::files::unusable;
+use crate::system::files::unusable;
 use crate::system::{own_node::config_path, remove_file};
 use identity::new_file::NewFile;
 use node_config::config::SharedRewrites;

@@ -2,7 +2,7 @@
 
 use crate::User;
 use crate::resolver::keep::{Keeper, SavedNames};
-use crate::setup::root_access::client_of_node;
+use crate::system::node_client::client_of_node;
 use client::client_files::ClientFiles;
 use client::signals::Interrupt;
 use node_config::image::system_directory;

@@ -3,8 +3,8 @@
 //! Pi-hole neither watches nor checks the file. A fault in it would end DNS at the next restart, which each sync causes.
 
 use super::lines::PiHoleLines;
-use crate::resolver::files::unusable;
 use crate::resolver::line_store::LineEdit;
+use crate::system::files::unusable;
 use crate::system::run;
 use dnsmasq::Settings;
 use publish::container::{Container, Directory};

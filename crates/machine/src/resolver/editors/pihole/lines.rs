@@ -1,8 +1,8 @@
 //! The setting `misc.dnsmasq_lines` of Pi-hole 6, which has our constant line beside those of the user.
 
-use crate::resolver::files::{read, unusable};
 use crate::resolver::line_store::LineEdit;
 use crate::resolver::settings::PIHOLE_TOML;
+use crate::system::files::{read, unusable};
 use crate::system::run;
 use pihole::{ComposeVariable, DNSMASQ_LINES, Document, Lock, Variables};
 use publish::hooks::reload::PIHOLE;

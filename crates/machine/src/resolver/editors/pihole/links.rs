@@ -1,8 +1,8 @@
 //! The links to the node's files that version 0.7 gave a Pi-hole outside of a container. Only a conversion that is taken back
 //! creates them again.
 
-use crate::resolver::files::unusable;
 use crate::resolver::settings::PIHOLE_FILES;
+use crate::system::files::unusable;
 use publish::container::{COPIES, Directory};
 use reports::failure::Failure;
 use std::collections::BTreeMap;

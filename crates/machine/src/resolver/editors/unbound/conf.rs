@@ -1,6 +1,6 @@
 //! The settings with which Unbound gets local data and zones from the node (unbound.conf(5)), as Debian installs it.
 
-use crate::resolver::files;
+use crate::system::files;
 use crate::system::{in_sbin, run};
 use dns::Zone;
 use reports::failure::{Failure, reasons};

@@ -5,8 +5,8 @@
 use super::{PROGRAM, conf};
 use crate::resolver::container::lines::FILE;
 use crate::resolver::container::table::{inside, mounts};
-use crate::resolver::files::unusable;
 use crate::resolver::settings::text;
+use crate::system::files::unusable;
 use hosts_formats::unbound::{Reader, attribute};
 use publish::container::{COPIES, Container, Directory, process::Process};
 use publish::mounts::moved;

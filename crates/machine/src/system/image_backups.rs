@@ -1,6 +1,6 @@
 //! The daily backup of the container image, which has no timer. The supervisor runs the command in a file.
 
-use crate::resolver::files;
+use super::files;
 use reports::failure::Failure;
 use std::fs::{self, File};
 use std::io;
@@ -11,7 +11,7 @@ use tokio::process::Command;
 use tokio::time::{sleep, timeout};
 
 /// The words of the command, one in each line. The time of the file is that of the last backup.
-pub(super) const FILE: &str = "/data/daily-backup";
+pub(crate) const FILE: &str = "/data/daily-backup";
 
 const DAY: Duration = Duration::from_hours(24);
 
@@ -22,7 +22,7 @@ const HOUR: Duration = Duration::from_hours(1);
 const PAUSE: Duration = Duration::from_secs(10);
 
 /// Writes the command, or removes it. Returns whether the file has changed.
-pub(super) fn set(words: Option<&[String]>) -> Result<bool, Failure> {
+pub(crate) fn set(words: Option<&[String]>) -> Result<bool, Failure> {
     files::write(
         Path::new(FILE),
         words.map(|words| words.join("\n") + "\n").as_deref(),
@@ -30,7 +30,7 @@ pub(super) fn set(words: Option<&[String]>) -> Result<bool, Failure> {
 }
 
 /// The words of the command; `None` without a daily backup.
-pub(super) fn words() -> Option<Vec<String>> {
+pub(crate) fn words() -> Option<Vec<String>> {
     Some(
         fs::read_to_string(FILE)
             .ok()?

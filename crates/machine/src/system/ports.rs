@@ -23,7 +23,7 @@ pub(crate) async fn until_started(listen: &str) -> Result<(), Failure> {
 }
 
 /// Waits until the node has opened each address of `[dns]`.
-pub(super) async fn until_dns_port_is_open(config: &Path) -> Result<(), Failure> {
+pub(crate) async fn until_dns_port_is_open(config: &Path) -> Result<(), Failure> {
     let deadline = Instant::now() + DNS_PORT_TIME;
     let addresses = load(config)?.dns.into_iter().flat_map(|dns| dns.listen);
     for address in addresses.filter(|address| address.port() != 0) {

@@ -1,4 +1,4 @@
-//! Reads and replaces the files that `dns connect` and `config set` change.
+//! Reads and replaces the files that commands change.
 
 use crate::system::remove_file;
 use hosts::HostFields;
@@ -33,7 +33,7 @@ pub(crate) fn write(path: &Path, text: Option<&str>) -> Result<bool, Failure> {
         .map_err(|cause| unusable(path, reports::failure::chain(&cause)))
 }
 
-pub(super) fn unusable(path: &Path, cause: impl Display) -> Failure {
+pub(crate) fn unusable(path: &Path, cause: impl Display) -> Failure {
     let message = format!("cannot change {}: {cause}", path.display());
     Failure::of(reasons::RESOLVER_SETUP, message)
 }

@@ -23,14 +23,14 @@ use vip::{Interfaces, hand_over};
 /// next step may take names from the standby, as the undo of a migration does.
 #[must_use]
 #[derive(Default)]
-pub(super) struct HandOver {
+pub(crate) struct HandOver {
     requests: Vec<File>,
     lent: Vec<Ipv4Addr>,
 }
 
 impl HandOver {
     /// Blocks until each address with a ready standby has left, for [`MOVE_TIME`] at most. Guards may be nested.
-    pub(super) fn begin() -> Self {
+    pub(crate) fn begin() -> Self {
         let mut guard = Self::default();
         if !vip::is_running() {
             return guard;
