@@ -1,16 +1,14 @@
 //! Changes this machine: the only crate that operates systemd, procd and uci.
 //!
 //! ```text
-//! setup ──► vip ──► resolver ──► system
-//!   └─────► backup ────────────────┘
-//! migration ──────► resolver
-//! config ─────────► resolver
-//! setup, vip ─────► lan
-//! setup, vip, config ──► machine_names ──► resolver
+//! setup ──► migration ──► sharing ──► resolver ──► system
+//! setup ──► vip, config ──► machine_names ──► resolver
+//!           vip ──► lan, udhcpc ──► system
+//! setup ──► backup ──► system
 //! ```
 //!
-//! A module uses only those to its right. Functions take plain values and return reports; questions and notes go through
-//! [`User`].
+//! A module uses only those to which arrows lead from it; `.ci/check-crates.sh` checks that. Functions take plain values and
+//! return reports; questions and notes go through [`User`].
 
 #![forbid(unsafe_code)]
 
@@ -21,6 +19,7 @@ mod machine_names;
 pub mod migration;
 pub mod resolver;
 pub mod setup;
+mod sharing;
 pub mod system;
 mod udhcpc;
 mod user;

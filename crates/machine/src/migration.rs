@@ -22,6 +22,7 @@ mod journal;
 mod leases;
 mod local;
 mod marker;
+mod pihole;
 mod place;
 mod report;
 mod restoration;
@@ -33,17 +34,19 @@ mod second_try;
 mod sharing;
 mod steps;
 mod unconnected;
+mod unshare;
 
 pub(crate) use journal::discard_journals;
-pub use place::{Entries, Place};
+pub use pihole::can_offer_sharing;
+pub use place::Entries;
 pub(crate) use report::NOT_COMPARED;
-pub use sharing::{can_offer_sharing, note_end_of_sharing};
 pub use unconnected::Unconnected;
+pub use unshare::undo_connection;
 
 use crate::User;
-use crate::resolver::shared_list::rows::{drop_marker, spare_list};
 use crate::resolver::sync_note::SyncNote;
 use crate::resolver::{ONLY_ROOT, local::LocalResolver, reconnect, short_names::ShortNameCheck};
+use crate::sharing::pihole::rows::{drop_marker, spare_list};
 use crate::system::node_client::own_client;
 use crate::system::{own_node::OwnNode, require_linux, require_root};
 use client::Client;
@@ -53,9 +56,11 @@ use hosts::counted;
 use journal::{Journal, Move, Phase, UserStep};
 use migrate::entries::Cluster;
 use node_config::image::system_directory;
+use place::Place;
 use report::{MigrationReport, Outcome};
 use reports::failure::{Failure, reasons};
 use reports::user_command;
+use sharing::Shareable as _;
 use std::path::{Path, PathBuf};
 
 /// What the user wants from `migrate`.
@@ -101,9 +106,11 @@ impl Migrate {
 pub async fn run_here(arguments: &Migrate, user: &impl User) -> Result<(), Failure> {
     require_linux("migrating a resolver")?;
     require_root(ONLY_ROOT)?;
+    if arguments.unshare {
+        return unshare::run(arguments, user).await;
+    }
     // The status names this command without a URL.
     if arguments.url.is_none()
-        && !arguments.unshare
         && let Some(url) = journal::unfinished_url()?
     {
         user.note(&format!(
@@ -118,9 +125,6 @@ pub async fn run_here(arguments: &Migrate, user: &impl User) -> Result<(), Failu
     }
     if adguard::is_meant(arguments, &OwnNode::find()?.config) {
         return adguard::run(arguments, user).await;
-    }
-    if arguments.unshare {
-        return sharing::unshare(arguments, user).await;
     }
     let place = LocalResolver::find()?;
     let mut client = own_client().await?;
@@ -223,7 +227,7 @@ async fn entries_here(address: &str) -> Option<(LocalResolver, Entries)> {
 }
 
 /// Offers a migration in a terminal, if there are entries or a list to share. The answer no is no failure.
-pub async fn offer(
+async fn offer(
     place: &impl Place,
     client: &mut Client,
     router: Option<String>,
@@ -273,7 +277,7 @@ fn allow_no(
 
 /// Begins, continues or undoes a migration, and shows its report. `unconnected` is given if this command has just
 /// connected the resolver.
-pub async fn run(
+async fn run(
     place: &impl Place,
     client: &mut Client,
     arguments: &Migrate,
@@ -298,7 +302,8 @@ pub async fn run(
         journal,
         held: last.iter().flat_map(|last| last.held.clone()).collect(),
     };
-    migration.report.is_adguard = place.as_adguard().is_some();
+    let terms = place.list()?.map(|list| list.terms());
+    migration.report.complete_list = terms.filter(|terms| terms.is_complete);
 
     match last {
         Some(last) if arguments.undo || last.phase == Phase::RollingBack => {
@@ -353,13 +358,16 @@ impl<P: Place, U: User> Migration<'_, P, U> {
             }
             return self.show(Outcome::Planned);
         }
-        if let Some(adguard) = self.place.as_adguard() {
-            self.confirm(needs_connection).await?;
-            adguard.require_no_other_node().await?;
-        } else if entries.are_movable() {
+        let has_complete_list = self.report.complete_list.is_some();
+        if entries.are_movable() || has_complete_list {
             self.confirm(needs_connection).await?;
         } else {
             self.user.tell(&self.report.inventory());
+        }
+        if self.report.starts_sharing
+            && let Some(list) = self.place.list()?
+        {
+            list.require_no_other_node().await?;
         }
 
         let progress = self.user.progress("saving the answers");
@@ -376,7 +384,7 @@ impl<P: Place, U: User> Migration<'_, P, U> {
         let answers = SavedAnswers::ask(self.place.server(), questions, &progress).await;
         drop(progress);
         let mut answers = answers.or_else(|cause| self.without_answers(cause))?;
-        if needs_connection || unconnected.is_some() || self.report.is_adguard {
+        if needs_connection || unconnected.is_some() || has_complete_list {
             let mut connecting = Connecting {
                 cluster_names: unconnected::cluster_names(self.client).await?,
                 dhcp_domain: self.place.missing_dhcp_domain(),
@@ -417,11 +425,7 @@ impl<P: Place, U: User> Migration<'_, P, U> {
 
     /// Allows a migration without a comparison only if none is possible, and the user accepts any answers.
     fn without_answers(&self, cause: NoReply) -> Result<SavedAnswers, Failure> {
-        let reason = if self.report.is_adguard {
-            "its access settings may exclude this machine"
-        } else if self.place.listens_in_separate_network() {
-            "its container is in a separate network, such as macvlan"
-        } else {
+        let Some(reason) = self.place.cause_of_silence() else {
             let message = format!("{cause}; nothing was changed");
             return Err(Failure::of(reasons::RESOLVER_SILENT, message));
         };
@@ -446,8 +450,8 @@ impl<P: Place, U: User> Migration<'_, P, U> {
         let name = self.place.name();
         let pronoun = self.report.pronoun();
         let verb = self.report.verb();
-        let question = if self.report.is_adguard {
-            format!("{}\nShare the list?", adguard::CONSEQUENCE)
+        let question = if let Some(list) = self.report.complete_list {
+            format!("{}\nShare the list?", list.consequences)
         } else if needs_connection {
             format!("{verb} {pronoun} to the cluster? {name} is connected to it, and restarts.")
         } else if self.report.only_shares() {
@@ -464,7 +468,7 @@ impl<P: Place, U: User> Migration<'_, P, U> {
     }
 
     async fn resume(&mut self, mut record: Move) -> Result<(), Failure> {
-        self.resume_sharing(&mut record)?;
+        self.resume_sharing(&mut record).await?;
         // An interrupted restart may have left the resolver stopped.
         if !self.arguments.dry_run
             && let Err(cause) = self.apply(&mut record, Vec::new()).await

@@ -13,7 +13,7 @@ pub(crate) mod container;
 pub(crate) mod control;
 mod editors;
 mod executor;
-mod facts;
+pub(crate) mod facts;
 pub(crate) mod find;
 pub(crate) mod keep;
 mod kinds;
@@ -28,8 +28,6 @@ mod reach;
 pub(crate) mod reconnect;
 mod report;
 mod reverse_name;
-pub(crate) mod shared_list;
-pub(crate) mod shared_rewrites;
 pub(crate) mod short_names;
 mod step;
 pub(crate) mod sync_note;
@@ -177,17 +175,10 @@ pub(crate) async fn move_own_name(address: IpAddr, user: &impl User) -> Result<(
 }
 
 /// Removes everything that [`connect`] has added, apart from upstream servers. The node keeps running.
-pub async fn undo(user: &impl User) -> Result<Connection, Failure> {
-    require_root(ONLY_ROOT)?;
+pub(crate) async fn undo(user: &impl User) -> Result<Connection, Failure> {
     let node = OwnNode::find()?;
     let was_read = reads_reservations(&node);
     let warning = reservations_warning(&node.config).filter(|_| was_read);
-    let _sync_note = SyncNote::watch(user);
-    shared_list::stop_sharing(&node).await?;
-    shared_list::release(&node.config, user).await;
-    if let Some(table) = node.config.resolver_rewrites() {
-        shared_rewrites::unshare(table, user).await?;
-    }
     let mut undone = remove_additions(&node).await?;
     // The user may have written the table and the setting.
     if let Some(warning) = warning.filter(|_| !reads_reservations(&node)) {

@@ -163,8 +163,7 @@ pub(super) fn existing(command: Existing, global: &Global) -> ExitCode {
 pub(super) fn dns(command: Dns, global: &Global) -> ExitCode {
     match command {
         Dns::Connect(arguments) if arguments.undo => set_up(global, async |output| {
-            let report = resolver::undo(&Terminal(output)).await?;
-            machine::migration::note_end_of_sharing(&Terminal(output));
+            let report = machine::migration::undo_connection(&Terminal(output)).await?;
             let changed = report.has_changed();
             output.report(&WithChanged { report, changed })
         }),

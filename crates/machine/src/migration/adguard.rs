@@ -1,27 +1,27 @@
 //! An AdGuard Home as the place of a migration. Its DNS rewrites are imported and then shared, and no entry is disabled.
 
-mod instance;
 mod limits;
-mod other_tables;
+mod list;
 mod rows;
-mod sharing;
 
-pub use instance::AdGuard;
-pub(super) use rows::RewritesStart;
-
-use super::journal::{Journal, is_unfinished, unmark_if_finished};
-use super::report::{MigrationReport, Outcome};
-use super::{Entries, Migrate, Place, own_client, own_directory};
+use super::journal::{Journal, is_unfinished, rewrites_directory};
+use super::sharing::Shareable;
+use super::{Entries, Migrate, Place, cluster, own_directory};
 use crate::User;
+use crate::resolver::control::Control;
 use crate::resolver::find::Resolver;
-use crate::resolver::local::LocalResolver;
-use crate::resolver::shared_rewrites::{self, journal_directory, table_of, web_address};
 use crate::resolver::{Kind, reconnect};
+use crate::sharing::adguard::{
+    Instance, Wanted, is_own_resolver, other_tables, parse_url, table_of, web_address,
+};
+use crate::system::node_client::own_client;
 use crate::system::own_node::OwnNode;
+use client::Client;
 use dns_compare::Server;
+use hosts::Removed;
 use migrate::entries::{Cluster, Plan, SettingsFile};
 use node_config::config::{Config, SharedRewrites};
-use reports::failure::{Failure, reasons};
+use reports::failure::Failure;
 use resolver_control::Target;
 use std::path::{Path, PathBuf};
 
@@ -63,14 +63,9 @@ pub(super) async fn run(arguments: &Migrate, user: &impl User) -> Result<(), Fai
     } else {
         Some(Journal::lock(&own_directory(), None)?)
     };
-    let node = OwnNode::find()?;
-    if arguments.unshare {
-        return unshare(arguments, &node.config, user).await;
-    }
-    shared_rewrites::service_of(&node)?;
     let mut client = own_client().await?;
-    let place = AdGuard::open(arguments, &node, &mut client, user).await?;
-    let journal = journal_directory(&place.table);
+    let place = AdGuard::open(arguments, &mut client, user).await?;
+    let journal = rewrites_directory(&place.instance.table);
     Box::pin(super::run(
         &place,
         &mut client,
@@ -82,42 +77,31 @@ pub(super) async fn run(arguments: &Migrate, user: &impl User) -> Result<(), Fai
     .await
 }
 
-async fn unshare(arguments: &Migrate, config: &Config, user: &impl User) -> Result<(), Failure> {
+/// The table that `--unshare` is for; `None` if the node has none.
+pub(super) fn table_to_unshare(
+    arguments: &Migrate,
+    config: &Config,
+) -> Result<Option<SharedRewrites>, Failure> {
     let table = match &arguments.url {
         Some(url) => {
-            let url = instance::parse_url(url)?.url().to_owned();
+            let url = parse_url(url)?.url().to_owned();
             table_of(config, &url)
                 .cloned()
                 .or_else(|| begun_table(url, config))
         }
         None => config.resolver_rewrites().cloned(),
     };
-    let mut report = MigrationReport::new(Kind::AdGuard.to_string(), arguments);
-    report.state = match &table {
-        Some(table) => {
-            shared_rewrites::unshare(table, user).await?;
-            unmark_if_finished(&own_directory())?;
-            if table.is_resolver {
-                let note = "The node still checks its answers. To end that, run `router-hosts dns connect --undo`.";
-                report.notes.push(note.to_owned());
-            }
-            Outcome::Unshared
-        }
-        None if config.shared_rewrites.is_empty() => Outcome::NotShared,
-        None => {
-            let urls = Vec::from_iter(
-                config
-                    .shared_rewrites
-                    .iter()
-                    .map(|table| table.url.as_str()),
-            );
-            return Err(Failure::usage(format!(
-                "--url must name a list that this node shares: {}",
-                urls.join(", ")
-            )));
-        }
-    };
-    user.report(&report)
+    if table.is_some() || config.shared_rewrites.is_empty() {
+        return Ok(table);
+    }
+    let urls = config
+        .shared_rewrites
+        .iter()
+        .map(|table| table.url.as_str());
+    Err(Failure::usage(format!(
+        "--url must name a list that this node shares: {}",
+        Vec::from_iter(urls).join(", ")
+    )))
 }
 
 /// The table that an interrupted migration has not written. Its journal must be removable without the instance.
@@ -128,33 +112,69 @@ fn begun_table(url: String, config: &Config) -> Option<SharedRewrites> {
         is_resolver: false,
         short_names: dns::ShortNames::default(),
     };
-    let is_begun = is_unfinished(&journal_directory(&table))
+    let is_begun = is_unfinished(&rewrites_directory(&table))
         && other_tables::refuse_same_id(&table, config).is_ok();
     is_begun.then_some(table)
 }
 
-fn is_own_resolver() -> bool {
-    LocalResolver::find().is_ok_and(|resolver| resolver.kind() == Kind::AdGuard)
+struct AdGuard {
+    instance: Instance,
+    /// Empty unless this command may import.
+    removed: Removed,
+}
+
+impl AdGuard {
+    async fn open(
+        arguments: &Migrate,
+        client: &mut Client,
+        user: &impl User,
+    ) -> Result<Self, Failure> {
+        let wanted = Wanted {
+            url: arguments.url.as_deref(),
+            login_file: arguments.login_file.as_deref(),
+            is_undo: arguments.undo,
+        };
+        let instance = Instance::open(&wanted, &OwnNode::find()?, client, user).await?;
+        let mut removed = Removed::default();
+        if !instance.was_shared && !arguments.undo {
+            removed = cluster::removed(client).await?;
+            removed.add_forms(|name| {
+                let short = name.to_string();
+                let full_names = instance.table.short_names.full_names(&short);
+                full_names.filter_map(|full| full.parse().ok()).collect()
+            });
+        }
+        Ok(Self { instance, removed })
+    }
+}
+
+fn name_of(instance: &Instance) -> String {
+    if instance.table.is_resolver {
+        return Kind::AdGuard.to_string();
+    }
+    format!("{} at {}", Kind::AdGuard, instance.table.url)
 }
 
 impl Place for AdGuard {
     fn name(&self) -> String {
-        if self.table.is_resolver {
-            return Kind::AdGuard.to_string();
-        }
-        format!("{} at {}", Kind::AdGuard, self.table.url)
+        name_of(&self.instance)
     }
 
-    fn as_adguard(&self) -> Option<&AdGuard> {
-        Some(self)
+    fn list(&self) -> Result<Option<impl Shareable>, Failure> {
+        Ok(Some(&self.instance))
     }
 
-    fn target(&self) -> &impl Target {
-        &NoFiles
+    /// No command edits a file of AdGuard Home, which follows /etc/hosts without a restart.
+    fn target(&self) -> Option<&impl Target> {
+        None::<&Control>
     }
 
     fn server(&self) -> Server {
-        self.server
+        self.instance.server
+    }
+
+    fn cause_of_silence(&self) -> Option<&'static str> {
+        Some("its access settings may exclude this machine")
     }
 
     fn forwards_records(&self) -> bool {
@@ -162,12 +182,17 @@ impl Place for AdGuard {
     }
 
     async fn read(&self, cluster: Cluster<'_>) -> Result<Entries, Failure> {
-        let list = self.rows().await?;
+        let list = self.instance.rows().await?;
         // Only the node can tell the edits in a shared list from stale rows.
-        let plan = if self.was_shared {
+        let plan = if self.instance.was_shared {
             Plan::default()
         } else {
-            rows::plan(&list, cluster.rows, &self.removed, &self.table.short_names)
+            rows::plan(
+                &list,
+                cluster.rows,
+                &self.removed,
+                &self.instance.table.short_names,
+            )
         };
         Ok(Entries {
             plan,
@@ -184,10 +209,10 @@ impl Place for AdGuard {
     }
 
     async fn needs_connection(&self) -> Result<bool, Failure> {
-        if !self.table.is_resolver {
+        if !self.instance.table.is_resolver {
             return Ok(false);
         }
-        reconnect::is_needed_for_rewrites(self.server.address).await
+        reconnect::is_needed_for_rewrites(self.instance.server.address).await
     }
 
     async fn lost_rules_note(&self) -> Result<Option<String>, Failure> {
@@ -195,7 +220,7 @@ impl Place for AdGuard {
     }
 
     async fn connect(&self) -> Result<Option<String>, Failure> {
-        reconnect::connect_for_rewrites(self.server.address).await
+        reconnect::connect_for_rewrites(self.instance.server.address).await
     }
 
     fn connection(&self) -> Result<String, Failure> {
@@ -204,27 +229,5 @@ impl Place for AdGuard {
 
     async fn restore_connection(&self, earlier: &str) -> Result<Option<String>, Failure> {
         reconnect::restore(earlier).await
-    }
-}
-
-/// No command edits a file of AdGuard Home, which follows /etc/hosts without a restart.
-struct NoFiles;
-
-impl Target for NoFiles {
-    async fn read(&self, _: &Path) -> Result<Option<String>, Failure> {
-        Ok(None)
-    }
-
-    async fn write(&self, path: &Path, _: Option<&str>) -> Result<(), Failure> {
-        let message = format!("{} is no file of AdGuard Home", path.display());
-        Err(Failure::of(reasons::RESOLVER_SETUP, message))
-    }
-
-    async fn check(&self) -> Result<(), Failure> {
-        Ok(())
-    }
-
-    async fn restart(&self) -> Result<(), Failure> {
-        Ok(())
     }
 }

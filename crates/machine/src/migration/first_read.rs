@@ -4,42 +4,17 @@
 
 use super::cluster::ALL_CHANGES;
 use super::journal::Move;
-use crate::resolver::shared_list::rows::{ListStart, Pairs, pairs_of_hosts};
+use crate::sharing::pihole::rows::pairs_of_hosts;
 use client::Client;
 use hosts::Revision;
 use reports::failure::Failure;
-use serde::{Deserialize, Serialize};
-use std::collections::BTreeSet;
-
-/// What is known about that change before the sharing begins.
-#[derive(Serialize, Deserialize)]
-pub(super) struct FirstRead {
-    author: String,
-    revision_before: u64,
-    /// The pairs of the list whose names the cluster lacks for that IP version.
-    free: Pairs,
-}
-
-impl FirstRead {
-    pub(super) fn of(start: &ListStart, node: &str, revision_before: u64) -> Self {
-        let published = start.published.iter();
-        let taken = BTreeSet::from_iter(published.map(|(ip, name)| (ip.is_ipv4(), name.as_str())));
-        let mut free = Pairs::from_iter(start.rows.iter().flat_map(|row| pihole::rows::pairs(row)));
-        free.retain(|(ip, name)| !taken.contains(&(ip.is_ipv4(), name.as_str())));
-        Self {
-            author: format!("editor:pihole-{node}"),
-            revision_before,
-            free,
-        }
-    }
-}
 
 /// The revision of that change, if the history has it. A change that has an edit of a user does not count.
 pub(super) async fn revision(
     client: &mut Client,
     record: &Move,
 ) -> Result<Option<Revision>, Failure> {
-    let Some(read) = &record.first_read else {
+    let Some(read) = &record.saved.first_read else {
         return Ok(None);
     };
     let mut changes = client.list_changes(&ALL_CHANGES).await?.value;

@@ -1,16 +1,14 @@
 //! The journal of a resolver's migrations: one private JSON file, which each write replaces and flushes.
 
-use super::adguard::RewritesStart;
-use super::first_read::FirstRead;
 use super::marker::Marker;
 use super::saved_rows::SavedRow;
-use crate::resolver::shared_list::rows::ListStart;
-use crate::resolver::shared_rewrites::JOURNAL_PREFIX;
+use crate::sharing::Saved;
 use crate::system::remove_file;
 use dns_compare::SavedAnswers;
 use identity::new_file::NewFile;
 use migrate::LeaseNames;
 use migrate::entries::{Edit, Plan};
+use node_config::config::SharedRewrites;
 use reports::failure::{Failure, reasons};
 use serde::{Deserialize, Serialize};
 use std::fmt::Display;
@@ -76,15 +74,8 @@ pub(super) struct Move {
     /// Whether the user has chosen to share the resolver's list.
     #[serde(default)]
     pub(super) starts_sharing: bool,
-    /// Present once the node may share it.
-    #[serde(default)]
-    pub(super) list_start: Option<ListStart>,
-    /// Present from then on, also after `--unshare`.
-    #[serde(default)]
-    pub(super) first_read: Option<FirstRead>,
-    /// As `list_start`, for AdGuard Home.
-    #[serde(default)]
-    pub(super) rewrites_start: Option<RewritesStart>,
+    #[serde(flatten)]
+    pub(super) saved: Saved,
     /// The `--url` of the run that has begun it.
     #[serde(default)]
     pub(super) url: Option<String>,
@@ -157,9 +148,7 @@ impl Move {
             is_given_back: false,
             remainders: Vec::new(),
             starts_sharing: false,
-            list_start: None,
-            first_read: None,
-            rewrites_start: None,
+            saved: Saved::default(),
             url: None,
         }
     }
@@ -264,7 +253,7 @@ impl Journal {
     pub(super) fn forget_sharing(&mut self, mut last: Move) -> Result<(), Failure> {
         for record in self.earlier.iter_mut().chain([&mut last]) {
             record.starts_sharing = false;
-            record.list_start = None;
+            record.saved.forget_rows();
         }
         self.save(&last)
     }
@@ -339,6 +328,20 @@ pub(crate) fn discard_journals() -> Result<(), Failure> {
     }
 }
 
+/// The directory with the journal of this AdGuard Home.
+pub(super) fn rewrites_directory(table: &SharedRewrites) -> PathBuf {
+    super::own_directory().join(format!("{REWRITES_PREFIX}{}", table.id()))
+}
+
+/// Deletes that journal.
+pub(super) fn discard_rewrites(table: &SharedRewrites) -> Result<(), Failure> {
+    let directory = rewrites_directory(table);
+    if !directory.exists() {
+        return Ok(());
+    }
+    std::fs::remove_dir_all(&directory).map_err(|cause| unusable("delete", &directory, cause))
+}
+
 /// Ends the node's warning if the last unfinished journal below `root` has been deleted.
 pub(super) fn unmark_if_finished(root: &Path) -> Result<(), Failure> {
     let unmark = || {
@@ -393,7 +396,7 @@ fn adguard_directories(root: &Path) -> io::Result<Vec<PathBuf>> {
 fn root_of(directory: &Path) -> &Path {
     let name = directory.file_name().unwrap_or_default().to_string_lossy();
     match directory.parent() {
-        Some(parent) if name.starts_with(JOURNAL_PREFIX) => parent,
+        Some(parent) if name.starts_with(REWRITES_PREFIX) => parent,
         _ => directory,
     }
 }
@@ -420,6 +423,9 @@ fn unusable(verb: &str, path: &Path, cause: impl Display) -> Failure {
 }
 
 const RESOLVER_FILE: &str = "resolver.json";
+
+/// The start of the name of each [`rewrites_directory`].
+const REWRITES_PREFIX: &str = "adguard-";
 
 const FORMAT: u32 = 1;
 

@@ -37,7 +37,7 @@ impl<P: Place, U: User> Migration<'_, P, U> {
 
     /// Returns whether the resolver must restart. Until then, it writes its leases into the replaced file.
     pub(super) async fn restore_lease_names(&self, record: &Move) -> Result<bool, Failure> {
-        let Some(saved) = &record.leases else {
+        let (Some(saved), Some(target)) = (&record.leases, self.place.target()) else {
             return Ok(false);
         };
         if !self.place.can_restart() {
@@ -49,10 +49,7 @@ impl<P: Place, U: User> Migration<'_, P, U> {
             // An interrupted run may have replaced the file.
             return Ok(self.report.resumed);
         }
-        self.place
-            .target()
-            .write(&saved.path, Some(&restored))
-            .await?;
+        target.write(&saved.path, Some(&restored)).await?;
         Ok(true)
     }
 
@@ -63,7 +60,7 @@ impl<P: Place, U: User> Migration<'_, P, U> {
 
     /// A failure is only a warning, because it must not keep the entries from moving or returning.
     async fn read_leases(&self, path: &Path) -> Option<String> {
-        let text = self.place.target().read(path).await;
+        let text = self.place.target()?.read(path).await;
         text.unwrap_or_else(|failure| {
             let cause = failure.message;
             self.user.warn(&format!(

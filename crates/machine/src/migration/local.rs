@@ -1,9 +1,12 @@
 //! The resolver of this machine as the place of a migration.
 
 use super::leases::native_lease_file;
+use super::sharing::Shareable;
 use super::{Entries, Place};
-use crate::resolver::shared_list::rows::{hide_shared, spare_list};
 use crate::resolver::{local::LocalResolver, openwrt, reconnect};
+use crate::sharing::pihole::PiHoleList;
+use crate::sharing::pihole::rows::{hide_shared, spare_list};
+use crate::sharing::{InstalledNode, Table, until_at_rest};
 use crate::system::own_node::OwnNode;
 use dns_compare::Server;
 use migrate::entries::{Cluster, SettingsFile, Syntax};
@@ -16,16 +19,21 @@ impl Place for LocalResolver {
         self.kind().to_string()
     }
 
-    fn target(&self) -> &impl Target {
-        &self.control
+    fn list(&self) -> Result<Option<impl Shareable>, Failure> {
+        Ok(PiHoleList::find(&OwnNode::find()?.config))
+    }
+
+    fn target(&self) -> Option<&impl Target> {
+        Some(&self.control)
     }
 
     fn server(&self) -> Server {
         self.as_server()
     }
 
-    fn listens_in_separate_network(&self) -> bool {
-        self.control.listens_in_separate_network()
+    fn cause_of_silence(&self) -> Option<&'static str> {
+        let is_apart = self.control.listens_in_separate_network();
+        is_apart.then_some("its container is in a separate network, such as macvlan")
     }
 
     fn forwards_records(&self) -> bool {
@@ -111,14 +119,10 @@ impl Place for LocalResolver {
         reconnect::connect().await
     }
 
-    async fn until_delivered(
-        &self,
-        client: &mut client::Client,
-        revision: u64,
-    ) -> Result<(), Failure> {
+    async fn until_delivered(&self, _: &mut client::Client, revision: u64) -> Result<(), Failure> {
         // The node and this command must not write pihole.toml together. The status reports a list that the node has given up.
         if OwnNode::find()?.config.shared_list.is_some() {
-            super::sharing::until_at_rest(client, None, revision).await?;
+            until_at_rest(&Table::PiHole, revision, &InstalledNode::find()?).await?;
         }
         Ok(())
     }

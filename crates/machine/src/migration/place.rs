@@ -1,6 +1,7 @@
 //! The resolver whose entries a migration moves: that of this machine, or that of a router.
 
-use super::adguard::AdGuard;
+use super::sharing::Shareable;
+use crate::sharing::pihole::PiHoleList;
 use dns_compare::{SavedAnswers, Server, Source};
 use migrate::entries::{self, Cluster, Plan, SettingsFile};
 use reports::failure::{Failure, reasons};
@@ -8,25 +9,24 @@ use resolver_control::Target;
 use std::path::PathBuf;
 
 /// The entries of a resolver, and its connection. The defaults are those of a resolver that is always connected.
-#[expect(async_fn_in_trait, reason = "a command runs on one thread")]
-pub trait Place {
+pub(super) trait Place {
     /// Its name in messages, such as `Pi-hole`.
     fn name(&self) -> String;
 
-    /// Itself, if its entries are DNS rewrites, which are always shared.
-    fn as_adguard(&self) -> Option<&AdGuard> {
-        None
+    /// Its list of names as it is now, if a node can share one.
+    fn list(&self) -> Result<Option<impl Shareable>, Failure> {
+        Ok(None::<PiHoleList>)
     }
 
-    /// Its files and its process.
-    fn target(&self) -> &impl Target;
+    /// Its files and its process; `None` if its entries are only in its list.
+    fn target(&self) -> Option<&impl Target>;
 
     /// Where and how fast it answers queries.
     fn server(&self) -> Server;
 
-    /// Whether its port is open in a network that this machine may be unable to reach, as with macvlan.
-    fn listens_in_separate_network(&self) -> bool {
-        false
+    /// Why it may answer devices, but not this machine.
+    fn cause_of_silence(&self) -> Option<&'static str> {
+        None
     }
 
     /// Whether it asks the node for wildcards and other records, instead of having a copy (ADR 43).

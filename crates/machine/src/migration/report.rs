@@ -1,7 +1,8 @@
 //! The report of `migrate`.
 
 use super::Migrate;
-use crate::resolver::shared_list::rows::removes_rows;
+use super::sharing::Terms;
+use crate::sharing::pihole::rows::removes_rows;
 use dns_compare::{Comparison, Difference, Effect};
 use migrate::entries::{Counts, Plan, Remark};
 use reports::{Csv, Page, Report, escape_controls};
@@ -18,8 +19,9 @@ pub(super) struct MigrationReport {
     pub(super) resumed: bool,
     /// Whether this migration begins to share the resolver's list.
     pub(super) starts_sharing: bool,
+    /// That list, if it is the only source of the resolver.
     #[serde(skip)]
-    pub(super) is_adguard: bool,
+    pub(super) complete_list: Option<&'static Terms>,
     /// The limits of that list that apply here.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(super) limits: Vec<String>,
@@ -230,7 +232,8 @@ impl MigrationReport {
     pub(super) fn may_replace_rows(&self) -> bool {
         let mut conflicts = self.conflicts.iter();
         self.starts_sharing
-            && conflicts.any(|entry| self.is_adguard || entry.path.ends_with("pihole.toml"))
+            && conflicts
+                .any(|entry| self.complete_list.is_some() || entry.path.ends_with("pihole.toml"))
     }
 
     /// Whether the run only disables outdated lines.
@@ -369,6 +372,27 @@ impl MigrationReport {
             None => String::new(),
         }
     }
+
+    /// The text for the outcomes in which a complete list takes the place of entries.
+    fn of_complete_list(&self) -> Option<String> {
+        let Terms {
+            name, consequences, ..
+        } = self.complete_list?;
+        let Self {
+            resolver, command, ..
+        } = self;
+        match self.state {
+            Outcome::NothingToDo => Some(format!("The {name} of {resolver} are shared already.\n")),
+            Outcome::Planned if !self.resumed => {
+                Some(format!("{}{consequences}\n", self.inventory()))
+            }
+            Outcome::Migrated => Some(format!(
+                "{}The {name} of {resolver} are shared, and list the cluster's names.\nTo go back: {command} --undo\n",
+                self.differences()
+            )),
+            _ => None,
+        }
+    }
 }
 
 impl Report for MigrationReport {
@@ -379,17 +403,7 @@ impl Report for MigrationReport {
             resolver, command, ..
         } = self;
         let files = |heading| list(heading, &self.files, usize::MAX);
-        let mut text = match self.state {
-            Outcome::NothingToDo if self.is_adguard => {
-                format!("The DNS rewrites of {resolver} are shared already.\n")
-            }
-            Outcome::Planned if self.is_adguard && !self.resumed => {
-                format!("{}{}\n", self.inventory(), super::adguard::CONSEQUENCE)
-            }
-            Outcome::Migrated if self.is_adguard => format!(
-                "{}The DNS rewrites of {resolver} are shared, and list the cluster's names.\nTo go back: {command} --undo\n",
-                self.differences()
-            ),
+        let mut text = self.of_complete_list().unwrap_or_else(|| match self.state {
             Outcome::NothingToDo if !self.conflicts.is_empty() => {
                 format!(
                     "{}{resolver} has no other entries to move.\n",
@@ -432,7 +446,7 @@ impl Report for MigrationReport {
                 "{resolver} has its own entries again.\n{}",
                 self.differences()
             ),
-        };
+        });
         text.extend(
             self.notes
                 .iter()

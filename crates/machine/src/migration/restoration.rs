@@ -3,7 +3,7 @@
 use super::Place;
 use super::journal::Move;
 use crate::User;
-use crate::resolver::shared_list::rows::{hide_shared, without_old_marker};
+use crate::sharing::pihole::rows::{hide_shared, without_old_marker};
 use migrate::entries::{
     NewerEntries, Remark, SettingsFile, Syntax, Unreadable, disabled_again, without_remainders,
 };
@@ -32,11 +32,14 @@ struct EditedFile {
 impl EditedFiles {
     pub(super) async fn read(place: &impl Place, moves: &[&Move]) -> Self {
         let mut found = Self::default();
+        let Some(target) = place.target() else {
+            return found;
+        };
         // pihole.toml is the last, because Pi-hole restarts when it is written.
         let edits = moves.iter().flat_map(|record| &record.edits);
         let by_path = edits.map(|edit| ((edit.syntax == Syntax::PiHole, &edit.path), edit));
         for edit in hosts::sort::map(by_path).into_values() {
-            match place.target().read(edit.path.as_ref()).await {
+            match target.read(edit.path.as_ref()).await {
                 Ok(Some(text)) => found.files.push(EditedFile {
                     planned: edit.file_with(&text),
                     present_text: text,

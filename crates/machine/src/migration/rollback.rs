@@ -116,8 +116,10 @@ impl<P: Place, U: User> Migration<'_, P, U> {
         let is_connected = self.place.needs_connection().await == Ok(false);
         let has_stale_names = !record.imports.is_empty() && !is_connected;
         let has_stale_leases = self.restore_lease_names(record).await?;
-        if has_stale_names || has_stale_leases {
-            self.place.target().restart_checked().await?;
+        if let Some(target) = self.place.target()
+            && (has_stale_names || has_stale_leases)
+        {
+            target.restart_checked().await?;
         }
         if has_superseded {
             let note = save_superseded(&self.journal, &[&*record])?;
@@ -135,8 +137,10 @@ impl<P: Place, U: User> Migration<'_, P, U> {
         let files = self.restored_files(record).await?;
         let transaction = Transaction::new(files.edits());
         // A failed transaction of this run has restarted the resolver already.
-        if !transaction.is_empty() || self.is_later_run() {
-            transaction.apply(self.place.target()).await?;
+        if let Some(target) = self.place.target()
+            && (!transaction.is_empty() || self.is_later_run())
+        {
+            transaction.apply(target).await?;
         }
         Ok(files.superseded_note())
     }
@@ -263,9 +267,9 @@ impl<P: Place, U: User> Migration<'_, P, U> {
 
     /// Leaves the resolver connected if it serves names that the cluster has got after the migration.
     async fn keep_needed_connection(&mut self, record: &mut Move) -> Result<(), Failure> {
-        // Without its list, an AdGuard Home does not follow the cluster.
+        // Without its complete list, a resolver does not follow the cluster.
         if record.phase != Phase::Done
-            || self.report.is_adguard
+            || self.report.complete_list.is_some()
             || record.connection_after.as_ref() == Some(&record.connection_before)
         {
             return Ok(());

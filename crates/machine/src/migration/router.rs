@@ -136,8 +136,8 @@ impl Place for RemoteResolver<'_> {
         format!("dnsmasq on {}", self.shell.router.name)
     }
 
-    fn target(&self) -> &impl Target {
-        self
+    fn target(&self) -> Option<&impl Target> {
+        Some(self)
     }
 
     fn server(&self) -> Server {

@@ -6,7 +6,7 @@
 use super::journal::Move;
 use super::{Entries, Migration, Place};
 use crate::User;
-use crate::resolver::shared_list::rows::hide_list;
+use crate::sharing::pihole::rows::hide_list;
 use client::signals::Interrupt;
 use dns_compare::Difference;
 use migrate::entries::{ChangedAnswer, Cluster, SettingsFile, suspects};

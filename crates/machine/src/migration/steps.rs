@@ -118,14 +118,17 @@ impl<P: Place, U: User> Migration<'_, P, U> {
         {
             return Ok(false);
         }
+        let Some(target) = self.place.target() else {
+            return Ok(false);
+        };
         let path = Path::new(SYSTEM_HOSTS);
-        let text = self.place.target().read(path).await?.unwrap_or_default();
+        let text = target.read(path).await?.unwrap_or_default();
         let Some(moved) = with_saved_reverse_name(&text, &record.answers) else {
             return Ok(false);
         };
         record.needs_restart = true;
         self.journal.save(record)?;
-        self.place.target().write(path, Some(&moved)).await?;
+        target.write(path, Some(&moved)).await?;
         Ok(true)
     }
 
@@ -161,7 +164,9 @@ impl<P: Place, U: User> Migration<'_, P, U> {
         if !record.needs_restart {
             return Ok(());
         }
-        Transaction::new(edits).apply(self.place.target()).await?;
+        if let Some(target) = self.place.target() {
+            Transaction::new(edits).apply(target).await?;
+        }
         record.needs_restart = false;
         self.journal.save(record)
     }

@@ -95,7 +95,7 @@ impl Network {
 }
 
 /// The addresses of a network namespace, without loopback. Its table of routes has each one above a line `/32 host LOCAL`.
-pub(super) fn addresses(fib_trie: &str) -> Vec<Ipv4Addr> {
+pub(crate) fn addresses(fib_trie: &str) -> Vec<Ipv4Addr> {
     let pairs = iter::zip(fib_trie.lines(), fib_trie.lines().skip(1));
     let local = pairs.filter(|(_, route)| route.trim() == "/32 host LOCAL");
     let all = local.filter_map(|(leaf, _)| leaf.split_whitespace().next_back()?.parse().ok());

@@ -107,7 +107,7 @@ impl Control {
         self.resolver.container.as_ref()?.engine.as_ref()
     }
 
-    pub(super) fn read_file(&self, path: &Path) -> Result<Option<String>, Failure> {
+    pub(crate) fn read_file(&self, path: &Path) -> Result<Option<String>, Failure> {
         let (Some(_), Some(directory), Some(file)) =
             (&self.resolver.container, path.parent(), path.file_name())
         else {

@@ -2,7 +2,7 @@
 
 mod access;
 pub(super) mod cluster;
-pub(super) mod site;
+pub(crate) mod site;
 pub(super) mod upstream;
 
 pub(super) use access::Access;

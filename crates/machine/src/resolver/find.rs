@@ -93,7 +93,7 @@ impl Resolver {
     }
 
     /// Its processes, if it is in a container, and those of the same name in other containers.
-    pub(super) fn processes_by_name(&self) -> Vec<Process> {
+    pub(crate) fn processes_by_name(&self) -> Vec<Process> {
         let (Some(_), Some(program)) = (&self.container, self.kind.profile().program) else {
             return Vec::new();
         };
@@ -143,7 +143,7 @@ impl Resolver {
         })
     }
 
-    pub(super) fn network(&self) -> Network {
+    pub(crate) fn network(&self) -> Network {
         self.container
             .as_ref()
             .map_or(Network::Shared, |container| container.network)
@@ -178,7 +178,7 @@ pub(super) fn process_of(resolver: Signalled) -> Option<PathBuf> {
 }
 
 /// A process with this name outside of a container.
-pub(super) fn native_process(program: &str) -> Option<Process> {
+pub(crate) fn native_process(program: &str) -> Option<Process> {
     processes(program).find(|process| !is_contained(*process))
 }
 

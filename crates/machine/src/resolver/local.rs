@@ -120,7 +120,7 @@ impl LocalResolver {
             .is_some_and(restarts_itself)
     }
 
-    pub(super) fn pihole_variables(&self) -> pihole::Variables {
+    pub(crate) fn pihole_variables(&self) -> pihole::Variables {
         self.control
             .resolver
             .container_table()

@@ -19,7 +19,7 @@ use crate::resolver::withdraw::{
 };
 use crate::system::node_client::client_of_node;
 use crate::system::{Service, flash_copy, require_root};
-use crate::{User, resolver, vip};
+use crate::{User, resolver, sharing, vip};
 use client::Client;
 use client::client_files::{ClientFiles, absolute, set_aside, unusable};
 use client::signals::Interrupt;
@@ -190,13 +190,13 @@ pub async fn leave(arguments: &Options, force: bool, user: &impl User) -> Result
         service.remove()?;
     }
     wait_for_end(&node, STOP_TIME).await?;
+    let mut was_shared = false;
     if has_resolver {
+        was_shared = sharing::release_all(&node.config, user).await;
         for table in &node.config.shared_rewrites {
-            resolver::shared_rewrites::release(table, user).await;
-            resolver::shared_rewrites::login::delete(table)?;
+            sharing::adguard::login::delete(table)?;
         }
     }
-    let was_shared = has_resolver && resolver::shared_list::release(&node.config, user).await;
     if (writes_local_data || was_shared)
         && let Some(names) = &saved_names
     {

@@ -5,7 +5,8 @@ use super::machine::refused;
 use crate::User;
 use crate::migration::give_back;
 use crate::resolver::withdraw::reservations_warning;
-use crate::resolver::{Connection, ONLY_ROOT, restore_settings, shared_list, withdraw_settings};
+use crate::resolver::{Connection, ONLY_ROOT, restore_settings, withdraw_settings};
+use crate::sharing;
 use crate::system::{own_node::config_path, require_root};
 use client::settings::SYSTEM_DIRECTORY;
 use membership::setup::LeavingNode;
@@ -20,10 +21,7 @@ pub async fn withdraw(user: &impl User) -> Result<Connection, Failure> {
     let ended = wait_for_end(&node, Duration::ZERO).await;
     ended.map_err(|failure| failure.hint("stop the node, then run the command again"))?;
     let name = node.own().map_or(&node.config.name, |own| &own.name);
-    shared_list::release(&node.config, user).await;
-    for table in &node.config.shared_rewrites {
-        crate::resolver::shared_rewrites::release(table, user).await;
-    }
+    sharing::release_all(&node.config, user).await;
     let entries = give_back::enable_entries(user).await;
     if let Some(warning) = reservations_warning(&node.config) {
         user.warn(&warning);

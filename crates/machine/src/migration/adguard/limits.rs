@@ -1,11 +1,10 @@
 //! The limits of shared rewrites that apply to one home.
 
-use super::AdGuard;
-use super::rows::names_of;
 use crate::migration::cluster;
 use crate::migration::report::first_names;
 use crate::resolver::Kind;
 use crate::resolver::find::Resolver;
+use crate::sharing::adguard::{Instance, rows::names_of};
 use crate::system::{is_openwrt, own_node::OwnNode};
 use client::Client;
 use dns::local_domain::is_private;
@@ -31,7 +30,7 @@ pub(super) struct Home {
 }
 
 impl Home {
-    pub(super) async fn read(adguard: &AdGuard, client: &mut Client) -> Result<Self, Failure> {
+    pub(super) async fn read(adguard: &Instance, client: &mut Client) -> Result<Self, Failure> {
         let list = adguard.rows().await?;
         let rules = adguard.setting("filtering/status", "user_rules").await?;
         let (rows, _) = cluster::rows(client).await?;

@@ -1,61 +1,12 @@
-//! What a migration and its undo do with DNS rewrites. All functions are pure.
+//! What a migration imports of DNS rewrites. All functions are pure.
 
+use crate::sharing::adguard::rows::names_of;
 use dns::ShortNames;
 use dns_compare::Source;
 use hosts::{Host, HostFields, RecordType, Removed};
 use migrate::entries::{DeletedName, Plan, Remark};
 use resolving::adguard::{Row, rows::shareable};
-use serde::{Deserialize, Serialize};
-use std::collections::BTreeSet;
 use std::net::IpAddr;
-
-/// A list without its markers.
-pub(super) type Rewrites = BTreeSet<Row>;
-
-pub(super) fn rewrites_of(list: &[Row]) -> Rewrites {
-    list.iter()
-        .filter(|row| row.marker().is_none())
-        .cloned()
-        .collect()
-}
-
-/// The list just before and just after the node has begun to share it.
-#[derive(Serialize, Deserialize)]
-pub(in crate::migration) struct RewritesStart {
-    rows: Rewrites,
-    /// They identify the node's rows if its first write has failed half-way.
-    cluster_names: BTreeSet<String>,
-    pub(super) first_written: Option<Rewrites>,
-}
-
-impl RewritesStart {
-    pub(super) fn of(list: &[Row], cluster: &[Host], short_names: &ShortNames) -> Self {
-        let mut cluster_names = BTreeSet::new();
-        for name in cluster.iter().flat_map(|row| names_of(row)) {
-            cluster_names.extend(short_names.full_names(&name));
-            cluster_names.insert(name);
-        }
-        Self {
-            rows: rewrites_of(list),
-            cluster_names,
-            first_written: None,
-        }
-    }
-
-    /// The earlier rows, with the changes since the first write. A list without a marker is a copy, and deletes nothing.
-    pub(super) fn restored(&self, present: &[Row]) -> Rewrites {
-        let mut listed = rewrites_of(present);
-        let Some(written) = &self.first_written else {
-            listed.retain(|row| !self.cluster_names.contains(&row.domain));
-            return &self.rows | &listed;
-        };
-        let with_added = &self.rows | &(&listed - written);
-        if present.iter().all(|row| row.marker().is_none()) {
-            return with_added;
-        }
-        &with_added - &(written - &listed)
-    }
-}
 
 /// The import of the rewrites that the node would share. The node alone would drop a name that an undo has deleted.
 pub(super) fn plan(
@@ -160,14 +111,6 @@ pub(super) fn source(list: &[Row]) -> Source {
     }
 }
 
-/// Its names as rewrites spell them.
-pub(super) fn names_of(row: &HostFields) -> Vec<String> {
-    let prefix = if row.data.is_wildcard() { "*." } else { "" };
-    row.names()
-        .map(|name| format!("{prefix}{}", name.as_str()))
-        .collect()
-}
-
 fn fields_of(row: &Row) -> Option<HostFields> {
     let entry = row.entry()?;
     let kind = match entry.value.parse() {
@@ -256,30 +199,5 @@ mod tests {
             .iter()
             .map(|row| completes_to(&host, &fields_of(row).unwrap(), &short_names));
         assert_eq!(Vec::from_iter(found), [true, false, false, false]);
-    }
-
-    #[test]
-    fn an_undo_takes_the_first_write_back_and_keeps_later_edits() {
-        let mut start = RewritesStart::of(
-            &list("own 10.0.0.1, replaced 10.0.0.2"),
-            &[],
-            &ShortNames::default(),
-        );
-        start.cluster_names = ["replaced", "theirs"].map(str::to_owned).into();
-        let later = "replaced 10.0.0.3, theirs 10.0.0.4, new 10.0.0.5";
-        let all = rewrites_of(&list("own 10.0.0.1, replaced 10.0.0.2, new 10.0.0.5"));
-        assert_eq!(start.restored(&list(later)), all);
-
-        start.first_written = Some(rewrites_of(&list(
-            "own 10.0.0.1, replaced 10.0.0.3, theirs 10.0.0.4",
-        )));
-        assert_eq!(start.restored(&list(later)), all);
-        let marked = list(&format!(
-            "{later}, 1.2.shared-by.router-hosts.invalid 0.0.0.0"
-        ));
-        assert_eq!(
-            start.restored(&marked),
-            rewrites_of(&list("replaced 10.0.0.2, new 10.0.0.5"))
-        );
     }
 }

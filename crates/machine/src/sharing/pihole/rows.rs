@@ -42,6 +42,29 @@ impl ListStart {
     }
 }
 
+/// What identifies the change that the node makes at its first read of the list: the free names of skipped rows.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct FirstRead {
+    pub(crate) author: String,
+    pub(crate) revision_before: u64,
+    /// The pairs of the list whose names the cluster lacks for that IP version.
+    pub(crate) free: Pairs,
+}
+
+impl FirstRead {
+    pub(super) fn of(start: &ListStart, node: &str, revision_before: u64) -> Self {
+        let published = start.published.iter();
+        let taken = BTreeSet::from_iter(published.map(|(ip, name)| (ip.is_ipv4(), name.as_str())));
+        let mut free = Pairs::from_iter(start.rows.iter().flat_map(|row| pairs(row)));
+        free.retain(|(ip, name)| !taken.contains(&(ip.is_ipv4(), name.as_str())));
+        Self {
+            author: format!("editor:pihole-{node}"),
+            revision_before,
+            free,
+        }
+    }
+}
+
 pub(crate) fn pairs_of_hosts(hosts: &[HostFields]) -> Pairs {
     let mut all = Pairs::new();
     for host in hosts {

@@ -1,7 +1,6 @@
 //! Keeps a list from getting a second table: on another node, or under a new URL on this one.
 
-use super::AdGuard;
-use super::instance::parse_url;
+use super::{Instance, parse_url};
 use crate::User;
 use client::Client;
 use node_config::config::{Config, SharedRewrites};
@@ -10,7 +9,7 @@ use resolving::adguard::ApiError;
 use std::net::IpAddr;
 
 /// Fails if a `new` table would use the files of a present one, as after a change of the scheme.
-pub(super) fn refuse_same_id(new: &SharedRewrites, config: &Config) -> Result<(), Failure> {
+pub(crate) fn refuse_same_id(new: &SharedRewrites, config: &Config) -> Result<(), Failure> {
     let Some(old) = config
         .shared_rewrites
         .iter()
@@ -23,7 +22,7 @@ pub(super) fn refuse_same_id(new: &SharedRewrites, config: &Config) -> Result<()
 }
 
 /// Fails if the list has a marker while a shared URL is dead: its web interface has probably moved.
-pub(super) async fn refuse_moved(new: &AdGuard, config: &Config) -> Result<(), Failure> {
+pub(crate) async fn refuse_moved(new: &Instance, config: &Config) -> Result<(), Failure> {
     if new.rows().await?.iter().all(|row| row.marker().is_none()) {
         return Ok(());
     }
@@ -44,7 +43,7 @@ pub(super) async fn refuse_moved(new: &AdGuard, config: &Config) -> Result<(), F
 }
 
 /// Fails if the status of another node has `url`. That node may be pausing, and then replaces no deleted marker.
-pub(super) async fn refuse_listed(
+pub(crate) async fn refuse_listed(
     url: &str,
     config: &Config,
     client: &mut Client,

@@ -2,16 +2,16 @@
 
 use super::other_tables::refuse_same_id;
 use super::rows::{Rewrites, rewrites_of};
+use super::{failed_call, follow_site, login, table_of, web_address};
 use crate::User;
-use crate::migration::{Migrate, cluster};
 use crate::resolver::Kind;
 use crate::resolver::find::Resolver;
-use crate::resolver::shared_rewrites::{failed_call, follow_site, login, table_of, web_address};
+use crate::resolver::local::LocalResolver;
+use crate::sharing::{InstalledNode, Node as _, Table};
 use crate::system::own_node::OwnNode;
 use client::Client;
 use dns_compare::{Questions, RecordType, SavedAnswers, Server};
 use futures::lock::Mutex;
-use hosts::Removed;
 use node_config::config::SharedRewrites;
 use reports::failure::{Failure, reasons};
 use resolving::adguard::{Api, ApiError, Row};
@@ -20,27 +20,35 @@ use resolving::lan::DEVICE_PORT;
 use resolving::resolver::permitted_address;
 use serde_json::Value;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::path::Path;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 use vip::Interfaces;
 
 /// An instance that accepts the calls of this command.
-pub struct AdGuard {
+pub(crate) struct Instance {
     /// Its present table, or a new one without the login file. Both complete short names like the site.
-    pub(super) table: SharedRewrites,
+    pub(crate) table: SharedRewrites,
     /// Whether the node had that table when this command began.
-    pub(super) was_shared: bool,
-    /// Empty unless this command may import.
-    pub(super) removed: Removed,
+    pub(crate) was_shared: bool,
     /// As in [`login::Session`].
-    pub(super) login: Option<String>,
-    pub(super) server: Server,
+    pub(crate) login: Option<String>,
+    pub(crate) server: Server,
     api: Mutex<Api>,
 }
 
-impl AdGuard {
-    pub(super) async fn open(
-        arguments: &Migrate,
+/// What a command says about its instance.
+pub(crate) struct Wanted<'a> {
+    /// `None` for the resolver of this machine.
+    pub(crate) url: Option<&'a str>,
+    pub(crate) login_file: Option<&'a Path>,
+    /// Whether the command only takes a sharing back.
+    pub(crate) is_undo: bool,
+}
+
+impl Instance {
+    pub(crate) async fn open(
+        wanted: &Wanted<'_>,
         node: &OwnNode,
         client: &mut Client,
         user: &impl User,
@@ -51,13 +59,13 @@ impl AdGuard {
             ));
         }
         let own_table = node.config.resolver_rewrites();
-        let lacks_own_table = own_table.is_none() && super::is_own_resolver();
+        let lacks_own_table = own_table.is_none() && is_own_resolver();
         let found = if lacks_own_table {
             web_address::find().await
         } else {
             None
         };
-        let target = match (&arguments.url, own_table, found) {
+        let target = match (wanted.url, own_table, found) {
             (Some(url), ..) => parse_url(url)?,
             (None, Some(table), _) => parse_url(&table.url)?,
             (None, None, Some(address)) => parse_url(&format!("http://{address}"))?,
@@ -69,39 +77,26 @@ impl AdGuard {
             ip.is_loopback() || Interfaces::list().have(ip) || Bridges::list().have(ip);
 
         let present = table_of(&node.config, url);
-        let mut removed = Removed::default();
-        if present.is_none() && !arguments.undo {
+        if present.is_none() && !wanted.is_undo {
             refuse_virtual_ip(ip, client).await?;
-            removed = cluster::removed(client).await?;
         }
-        let is_own = arguments.url.is_none() || (is_on_this_machine && may_lead_to(&target, found));
+        let is_own = wanted.url.is_none() || (is_on_this_machine && may_lead_to(&target, found));
         let mut table = present.cloned().unwrap_or_else(|| SharedRewrites {
             url: url.to_owned(),
             login_file: None,
             is_resolver: lacks_own_table && is_own,
             short_names: dns::ShortNames::default(),
         });
+        Table::Rewrites(table.clone()).require_service(InstalledNode::find()?.layout())?;
         if present.is_none() {
             refuse_same_id(&table, &node.config)?;
         }
-        if !arguments.undo {
+        if !wanted.is_undo {
             follow_site(&mut table, &node.config, user).await;
-            removed.add_forms(|name| {
-                let short = name.to_string();
-                let full_names = table.short_names.full_names(&short);
-                full_names.filter_map(|full| full.parse().ok()).collect()
-            });
         }
-        let session = login::open(
-            &table,
-            arguments.login_file.as_deref(),
-            is_on_this_machine,
-            user,
-        )
-        .await?;
+        let session = login::open(&table, wanted.login_file, is_on_this_machine, user).await?;
 
         let mut instance = Self {
-            removed,
             table,
             was_shared: present.is_some(),
             login: session.login,
@@ -159,13 +154,13 @@ impl AdGuard {
         Ok(candidates.first().copied().unwrap_or(beside_web))
     }
 
-    pub(super) async fn rows(&self) -> Result<Vec<Row>, Failure> {
+    pub(crate) async fn rows(&self) -> Result<Vec<Row>, Failure> {
         let listed = self.api.lock().await.list().await;
         listed.map_err(|cause| self.failure(&cause))
     }
 
     /// A field of a reply. It is null if this version lacks it, or if long custom rules make the reply too large.
-    pub(super) async fn setting(&self, path: &str, field: &str) -> Result<Value, Failure> {
+    pub(crate) async fn setting(&self, path: &str, field: &str) -> Result<Value, Failure> {
         let reply = self.api.lock().await.get(path).await;
         match reply {
             Ok(reply) => Ok(reply.get(field).cloned().unwrap_or_default()),
@@ -175,7 +170,7 @@ impl AdGuard {
     }
 
     /// Fails if a node shares the list. A sync or a restore leaves a marker, too, but only a node replaces a deleted one.
-    pub(in crate::migration) async fn require_no_other_node(&self) -> Result<(), Failure> {
+    pub(crate) async fn refuse_renewed_marker(&self) -> Result<(), Failure> {
         let removed = self.api.lock().await.remove_markers().await;
         if !removed.map_err(|cause| self.failure(&cause))? {
             return Ok(());
@@ -196,7 +191,7 @@ impl AdGuard {
     }
 
     /// Turns the `present` list into the `wanted` one, without a marker.
-    pub(super) async fn replace(&self, present: &[Row], wanted: &Rewrites) -> Result<(), Failure> {
+    pub(crate) async fn replace(&self, present: &[Row], wanted: &Rewrites) -> Result<(), Failure> {
         let present = rewrites_of(present);
         // New answers precede the deletions, and disabled rows follow them: a deletion ignores `enabled`.
         let (enabled, disabled): (Vec<_>, Vec<_>) = wanted
@@ -224,8 +219,13 @@ impl AdGuard {
     }
 }
 
+/// Whether the resolver of this machine's node is an AdGuard Home.
+pub(crate) fn is_own_resolver() -> bool {
+    LocalResolver::find().is_ok_and(|resolver| resolver.kind() == Kind::AdGuard)
+}
+
 /// The failure does not repeat the URL, which may have a password.
-pub(super) fn parse_url(url: &str) -> Result<Api, Failure> {
+pub(crate) fn parse_url(url: &str) -> Result<Api, Failure> {
     Api::new(url, None).map_err(|cause| {
         Failure::usage(format!("cannot use the URL of AdGuard Home: {cause}"))
             .hint("give one such as http://192.168.1.3:3000")

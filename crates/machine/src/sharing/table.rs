@@ -1,0 +1,193 @@
+//! The table in node.toml that switches a list on: its text, its further files, and its words for the user.
+
+use super::Layout;
+use crate::system::Service;
+use crate::system::node_change::without_table;
+use crate::system::service::may_write;
+use crate::toml_text::quoted;
+use node_config::config::SharedRewrites;
+use node_config::data_dir::SHARED_LIST;
+use proto::cluster::{NodeStatus, SharedList};
+use reports::failure::{Failure, reasons};
+use resolving::adguard::rows::MARKER_SUFFIX;
+use std::path::{Path, PathBuf};
+
+/// Names one list of a node. The list itself may be gone.
+pub(crate) enum Table {
+    PiHole,
+    Rewrites(SharedRewrites),
+}
+
+/// What a node needs in its files to share a list.
+pub(crate) struct Settings {
+    pub(super) table: String,
+    /// The permissions, for systemd.
+    pub(super) drop_in: Option<String>,
+}
+
+impl Settings {
+    /// `directory` has pihole.toml.
+    pub(crate) fn of_pihole(directory: &Path) -> Self {
+        Self {
+            table: format!("{PIHOLE}\npihole = {}\n", quoted(directory.display())),
+            drop_in: Some(format!("{PERMISSIONS}{}", may_write(directory))),
+        }
+    }
+
+    pub(crate) fn of_rewrites(table: &SharedRewrites) -> Self {
+        let mut text = format!("{REWRITES}\n{}\n", url_line(table));
+        if let Some(file) = &table.login_file {
+            text += &format!("login_file = {}\n", quoted(file.display()));
+        }
+        if table.is_resolver {
+            text += "is_resolver = true\n";
+        }
+        let domains = Vec::from_iter(table.short_names.options().iter().map(quoted));
+        if !domains.is_empty() {
+            text += &format!("short_name_domains = [{}]\n", domains.join(", "));
+        }
+        Self {
+            table: text,
+            drop_in: None,
+        }
+    }
+}
+
+impl Table {
+    /// The line by which a command finds it.
+    pub(super) fn line(&self) -> String {
+        match self {
+            Self::PiHole => PIHOLE.to_owned(),
+            Self::Rewrites(table) => url_line(table),
+        }
+    }
+
+    /// Whether `config` has it in any spelling. The check before a restart reports a text that is no TOML.
+    pub(super) fn is_in(&self, config: &str) -> bool {
+        let document = config.parse::<toml::Table>().unwrap_or_default();
+        let Self::Rewrites(own) = self else {
+            return document.contains_key("shared_list");
+        };
+        let tables = document
+            .get("shared_rewrites")
+            .and_then(toml::Value::as_array);
+        let mut urls =
+            (tables.into_iter().flatten()).filter_map(|table| table.get("url")?.as_str());
+        urls.any(|url| url.trim_end_matches('/') == own.url.trim_end_matches('/'))
+    }
+
+    /// `config` without it, and without the empty line that [`super::start`] has put before it.
+    pub(super) fn removed_from(&self, config: &str) -> String {
+        let mut rest = without_table(config, &self.line());
+        // Before another table, it has taken the empty line of that one instead.
+        let was_last = rest.len() < config.len() && config.starts_with(&rest);
+        if was_last && rest.ends_with("\n\n") {
+            rest.pop();
+        }
+        rest
+    }
+
+    /// The file with its permissions, if it needs one.
+    pub(super) fn drop_in(&self, layout: &Layout) -> Option<&'static Path> {
+        let is_needed = matches!(self, Self::PiHole) && layout.service == Some(Service::Systemd);
+        is_needed.then(|| Path::new(DROP_IN))
+    }
+
+    /// The file in which the node keeps the state of the merge.
+    pub(crate) fn state_file(&self, layout: &Layout) -> PathBuf {
+        match self {
+            Self::PiHole => layout.data_dir.join(SHARED_LIST),
+            Self::Rewrites(table) => table.state_file(&layout.data_dir),
+        }
+    }
+
+    pub(super) fn report_in<'a>(&self, node: &'a NodeStatus) -> Option<&'a SharedList> {
+        match self {
+            Self::PiHole => node.shared_list.as_ref(),
+            Self::Rewrites(table) => {
+                let mut lists = node.shared_rewrites.iter();
+                lists.find(|list| list.url == table.url)
+            }
+        }
+    }
+
+    /// Fails unless a command can restart the node.
+    pub(crate) fn require_service(&self, layout: &Layout) -> Result<(), Failure> {
+        if layout.service.is_some() {
+            return Ok(());
+        }
+        let (list, header) = match self {
+            Self::PiHole => ("Pi-hole's list", PIHOLE),
+            Self::Rewrites(_) => ("DNS rewrites", REWRITES),
+        };
+        let message = format!(
+            "cannot switch the sharing of {list}, because no service manager runs the node"
+        );
+        Err(Failure::of(reasons::RESOLVER_MANUAL, message).hint(format!(
+            "stop the node, add or delete the {header} table in {} (docs/reference/configuration.md), delete {} if it \
+             exists, and start the node",
+            layout.config.display(),
+            self.state_file(layout).display()
+        )))
+    }
+
+    /// The failure of a list that the node does not keep up to date.
+    pub(crate) fn not_current(&self, cause: &str) -> Failure {
+        let (list, hint) = match self {
+            Self::PiHole => (
+                "Pi-hole's Local DNS Records".to_owned(),
+                "correct that, or migrate without sharing (docs/guides/pi-hole.md, Limits of the shared list)",
+            ),
+            Self::Rewrites(table) => (
+                format!("the DNS rewrites of AdGuard Home at {}", table.url),
+                "correct that (docs/guides/adguard-home.md), then run the command again",
+            ),
+        };
+        Failure::of(
+            reasons::RESOLVER_SETUP,
+            format!("cannot share {list}: {cause}"),
+        )
+        .hint(hint)
+    }
+
+    pub(crate) fn released_note(&self) -> String {
+        match self {
+            Self::PiHole => "Pi-hole's Local DNS Records are no longer shared. Its rows stay, and do not follow the cluster.".to_owned(),
+            Self::Rewrites(table) => format!(
+                "The DNS rewrites of AdGuard Home at {} stay, and no longer follow the cluster.",
+                table.url
+            ),
+        }
+    }
+
+    /// How the user removes the marker.
+    pub(super) fn marker_remedy(&self) -> String {
+        match self {
+            Self::PiHole => format!(
+                "if Pi-hole's Local DNS Records have {}, delete that row",
+                pihole::rows::MARKER_NAME
+            ),
+            Self::Rewrites(_) => {
+                format!("delete its DNS rewrite whose name ends with {MARKER_SUFFIX}")
+            }
+        }
+    }
+}
+
+fn url_line(table: &SharedRewrites) -> String {
+    format!("url = {}", quoted(&table.url))
+}
+
+const PIHOLE: &str = "[shared_list]";
+const REWRITES: &str = "[[shared_rewrites]]";
+const DROP_IN: &str = "/etc/systemd/system/router-hosts.service.d/shared-list.conf";
+
+/// The directory belongs to Pi-hole's user, as must each new pihole.toml. The image has these capabilities for its commands.
+const PERMISSIONS: &str = "\
+# `router-hosts migrate --unshare` removes this file.
+[Service]
+PrivateUsers=no
+CapabilityBoundingSet=CAP_CHOWN CAP_DAC_OVERRIDE
+AmbientCapabilities=CAP_CHOWN CAP_DAC_OVERRIDE
+SystemCallFilter=@chown
+";
