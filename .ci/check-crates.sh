@@ -23,9 +23,11 @@ for other in identity raft-store proto node client testbed router-hosts tokio; d
 for other in identity raft-store proto node client testbed router-hosts tokio; do uses_not dns "$other"; done
 for other in migrate proto client tokio; do uses_not resolver-export "$other"; done
 for other in migrate proto client tokio; do uses_not declared "$other"; done
+for other in proto publish tokio; do uses_not following "$other"; done
 for other in dns leases findings tokio; do uses_not dnsmasq "$other"; done
 for other in hosts migrate tokio; do uses_not pihole "$other"; done
-for other in pihole proto tokio; do uses_not shared-list "$other"; done
+for other in hosts tokio; do uses_not adguard "$other"; done
+for other in adguard pihole proto tokio; do uses_not shared-list "$other"; done
 for other in hosts dnsmasq migrate pihole; do uses_not dns-compare "$other"; done # it judges what they read
 for other in hosts tokio; do uses_not http-reply "$other"; done
 for other in dns identity raft-store proto node client tokio; do uses_not findings "$other"; done
@@ -42,8 +44,9 @@ for other in migrate membership node client testbed router-hosts; do uses_not mo
 for other in migrate monitoring membership probes resolving vip node client; do uses_not node-config "$other"; done
 for other in migrate probes resolving node client; do uses_not membership "$other"; done
 for other in migrate membership resolving node client; do uses_not probes "$other"; done
-for other in migrate probes node client; do uses_not resolving "$other"; done
-for other in migrate client testbed router-hosts; do uses_not node "$other"; done
+for other in probes node client; do uses_not resolving "$other"; done
+for other in client testbed router-hosts; do uses_not node "$other"; done
+uses_not node migrate --depth 1 # only `resolving` may bring it
 for other in web reports; do uses_not node "$other"; done # without its feature `web`
 for other in machine testbed router-hosts; do uses_not node "$other" --features web; done
 for other in raft-store cluster monitoring node machine testbed router-hosts; do uses_not web "$other"; done
@@ -93,8 +96,37 @@ if grep -rnE 'Output|to_stderr|std(in|out|err)\(\)' crates/machine/src; then
     exit 1
 fi
 
-if grep -rnE 'crate::(migration|setup|vip)' crates/machine/src/resolver crates/machine/src/resolver.rs ||
-    grep -rnE '(resolver|super)::(kinds|plan|facts|executor|control)' crates/machine/src/resolver/editors; then
+# The diagram in crates/machine/src/lib.rs.
+modules=$(sed -nE 's/^(pub )?mod ([a-z_]+);$/\2/p' crates/machine/src/lib.rs)
+for module in $modules; do
+    case $module in
+    system | user) below= ;;
+    backup | lan | resolver | udhcpc) below='system' ;;
+    following | machine_names | sharing) below='resolver system' ;;
+    migration) below='following sharing resolver system' ;;
+    config) below='machine_names resolver system' ;;
+    vip) below='lan udhcpc machine_names resolver system' ;;
+    setup) below=$(echo "$modules" | xargs) ;;
+    *)
+        echo "add the module $module to the diagram of machine, and to this check" >&2
+        exit 1
+        ;;
+    esac
+    # In the first file of a module, `super` is the crate.
+    paths=$({
+        sed 's/super::/crate::/g' "crates/machine/src/$module.rs"
+        find crates/machine/src -path "crates/machine/src/$module/*.rs" -exec cat {} +
+    } | tr -d ' \n' | grep -oE 'crate::(\{[^;]*|[a-z_]+)' || true)
+    for other in $modules; do
+        case " $module $below " in *" $other "*) continue ;; esac
+        if echo "$paths" | grep -qE "(^crate::|[{,])$other\\b"; then
+            echo "machine::$module must not use machine::$other" >&2
+            exit 1
+        fi
+    done
+done
+
+if grep -rnE '(resolver|super)::(kinds|plan|facts|executor|control)' crates/machine/src/resolver/editors; then
     echo "these imports lead upwards" >&2
     exit 1
 fi

@@ -14,7 +14,7 @@ if [ -e /etc/router-hosts/node.toml ]; then
     done | sed 1q)
     # A directory of the user may have other files.
     if [ -e "$data/MEMBER" ] || [ -e "$data/raft/IDENTITY" ]; then
-        for entry in REPLACED MEMBER raft pki VOTE_FOLDER WEB_KEY TOLD ALARMS OBSERVED CLIENTS ALONE SITE REACHED ADDRESS SHARED_LIST SHARED_REWRITES STATIC_LEASES ssh \
+        for entry in REPLACED MEMBER raft pki VOTE_FOLDER WEB_KEY TOLD ALARMS OBSERVED CLIENTS ALONE SITE REACHED ADDRESS SHARED_LIST SHARED_REWRITES STATIC_LEASES FOLLOWING ssh \
             STARTING FORMER FORMED RESTORING REVOKED REMOVED; do
             rm -rf "${data:?}/$entry" "$data/$entry.tmp"
         done

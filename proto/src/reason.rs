@@ -54,6 +54,7 @@ crate::text_enum! {
         FailedPrecondition = "FAILED_PRECONDITION",
         FailoverLimit = "FAILOVER_LIMIT",
         FileTooLarge = "FILE_TOO_LARGE",
+        FollowedName = "FOLLOWED_NAME",
         FutureRevision = "FUTURE_REVISION",
         HookFailed = "HOOK_FAILED",
         HostsFile = "HOSTS_FILE",

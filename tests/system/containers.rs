@@ -2,6 +2,7 @@
 //!
 //! No image can be pulled: `containers/engine` makes them, and `containers/start.sh` says what it copies of Pi-hole.
 
+mod following;
 mod host;
 mod migration;
 mod shapes;

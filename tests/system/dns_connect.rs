@@ -76,6 +76,21 @@ fn serves_leases(machine: &Machine, domain: &str) {
 }
 
 #[track_caller]
+/// Adds a second voter, and stops it. The result starts it again; no client can have taken its port meanwhile.
+fn lose_quorum(machine: &Machine) -> &'static str {
+    let start = "cd /run/disk; setsid router-hosts serve --config cellar/node.toml >cellar.log 2>&1 </dev/null &
+        echo $! >/run/cellar.pid";
+    let invitation = machine.json("router-hosts cluster invite");
+    machine.run(&format!(
+        "cd /run/disk; router-hosts cluster join {} --name cellar --address 127.0.0.1:30062 --dir cellar --no-service
+        {start}",
+        invitation["token"]
+    ));
+    machine.until("router-hosts status -f table | grep '^cellar .* voter '");
+    machine.run("kill -9 $(cat /run/cellar.pid)");
+    start
+}
+
 fn has(text: &str, words: &[&str]) {
     assert!(
         words.iter().all(|words| text.contains(words)),

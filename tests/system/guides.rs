@@ -72,6 +72,22 @@ fn the_entries_of_a_dnsmasq_move_in() {
 }
 
 #[test]
+fn the_entries_of_a_dnsmasq_are_followed() {
+    let switch = lan();
+    let attic = machine(&switch, "attic", 11);
+    let mut guide = Guide::open("start/follow.md");
+    let settings = guide.block("## Turn it on");
+    attic.run(&format!(
+        "cat >/etc/dnsmasq.d/home.conf <<'END'\n{settings}END
+        systemctl restart dnsmasq; router-hosts cluster init --connect"
+    ));
+    for heading in ["## Turn it on", "## Edit a name", "## Take a name over"] {
+        guide.follow(heading, &[("attic", &attic)]);
+    }
+    guide.end();
+}
+
+#[test]
 fn three_machines_share_an_address_and_one_is_replaced() {
     let switch = lan();
     let [attic, cellar, garage, shed] =

@@ -26,7 +26,9 @@ mod examples;
 mod failover;
 #[cfg(feature = "failpoints")]
 mod failpoints;
+mod following;
 mod guides;
+mod hand_overs;
 mod hosts_file;
 mod household;
 mod lan_probe;

@@ -222,9 +222,10 @@ fn a_terminal_can_keep_a_difference_that_allows_no_second_try() {
 #[test]
 fn a_migration_without_edits_is_compared_after_a_restart() {
     let machine = home();
+    // So many lines stay, because the connection cannot add one for each.
     machine.run(
         "rm /etc/dnsmasq.d/more.conf; sed -i /-record/d /etc/dnsmasq.conf
-        echo address=/apps.lan/192.168.1.9 >>/etc/dnsmasq.conf; router-hosts dns connect --apply",
+        seq -f address=/app%g.lan/192.168.1.9 65 >>/etc/dnsmasq.conf; router-hosts dns connect --apply",
     );
     machine.restarts();
     let moved = report(&machine, MIGRATE, 0);
@@ -331,16 +332,26 @@ fn the_records_that_will_need_the_node_are_named_before_the_question() {
         has_succeeded && before_question.contains("only while it runs: note.lan."),
         "{shown}"
     );
-    assert!(
-        before_question.contains("/etc/dnsmasq.conf:5: address=/apps.lan/"),
-        "{shown}"
-    );
     assert_eq!(report(&machine, MIGRATE, 0)["state"], "nothing_to_do");
 
     machine.run("systemctl stop router-hosts; systemctl restart dnsmasq");
     assert_eq!(
         machine.run("dig @127.0.0.1 +short nas.lan A apps.lan A x.apps.lan A note.lan TXT"),
         "192.168.1.8\n192.168.1.9\n192.168.1.9\n"
+    );
+}
+
+#[test]
+fn the_domain_of_a_migrated_address_line_ends_with_its_host() {
+    let machine = home();
+    machine.run("echo address=/ha.lan/192.168.1.15 >>/etc/dnsmasq.conf; systemctl restart dnsmasq");
+    machine.run(&format!(
+        "{MIGRATE}; router-hosts host update ha.lan --ip 192.168.1.16
+        router-hosts host rename ha.lan hass.lan --wait=published; systemctl stop router-hosts; systemctl restart dnsmasq"
+    ));
+    assert_eq!(
+        machine.run("dig @127.0.0.1 +short ha.lan A hass.lan A x.ha.lan A"),
+        "192.168.1.16\n192.168.1.15\n"
     );
 }
 

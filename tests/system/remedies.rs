@@ -497,7 +497,7 @@ fn the_status_names_the_line_that_answers_a_deleted_wildcard() {
     let machine = new_box(&switch, 11);
     machine.run(
         "echo address=/example.com/10.0.0.9 >/etc/dnsmasq.d/own.conf; systemctl restart dnsmasq
-        router-hosts init --connect; router-hosts migrate --yes",
+        router-hosts init --connect; router-hosts import /etc/dnsmasq.d/own.conf",
     );
     let warned = machine.run("router-hosts record delete '*.example.com' A -f table 2>&1");
     assert!(warned.contains("/etc/dnsmasq.d/own.conf:1"), "{warned}");

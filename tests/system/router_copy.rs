@@ -1,6 +1,7 @@
 //! Routers that get a copy of the hosts file: real Dropbear, BusyBox and dnsmasq, with both SSH clients.
 
 mod disturbance;
+mod following;
 mod migration;
 mod one_verdict;
 mod records;

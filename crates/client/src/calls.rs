@@ -8,6 +8,7 @@ mod certificates;
 pub(crate) mod changes;
 mod cluster;
 mod failover;
+pub(crate) mod following;
 pub(crate) mod hosts;
 pub(crate) mod import;
 mod leases;

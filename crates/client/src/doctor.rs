@@ -9,6 +9,7 @@ mod internet;
 mod router_loss;
 mod site;
 mod unshared;
+mod without_node;
 
 pub use announced::{probe_result, server_list};
 pub use internet::try_internet;

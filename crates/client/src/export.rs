@@ -2,15 +2,16 @@
 
 use crate::{Client, Listing, Observer, View};
 use dnsmasq::Settings;
-use hosts::Revision;
+use hosts::{Host, Revision};
 use hosts_formats::{FileFormat, Invalid, parse};
 use reports::failure::{Failure, reasons};
 use resolver_export::{Export, Resolver};
 
-/// The settings with all names, and their revision.
+/// The settings with all names, and their revision. They lack the rows for which `has_entry` is true.
 pub async fn render(
     resolver: Resolver,
     own_rules: &Settings,
+    has_entry: &dyn Fn(&Host) -> bool,
     mut view: View,
     client: &mut Client,
 ) -> Result<(Export, Option<Revision>), Failure> {
@@ -25,6 +26,7 @@ pub async fn render(
     };
     let mut rows = client.list_hosts(&listing).await?.value;
     rows.extend(client.all_records(view).await?);
+    rows.retain(|row| !has_entry(row));
 
     let parsed = parse(FileFormat::Hosts, &hosts_file.value, Invalid::Skip).map_err(unusable)?;
     let lines: Vec<_> = parsed.rows.into_iter().map(|row| row.host).collect();

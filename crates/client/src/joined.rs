@@ -254,7 +254,8 @@ impl Joined {
     fn node_text(&self, config: &Path, page: Page) -> String {
         let mut text = self.state();
         if self.suggests_migration {
-            text += "It has entries of its own. Move them to the cluster:\n";
+            text += "It has entries of its own. Let the cluster follow them, or move them there:\n";
+            text += &self.command("dns follow");
             text += &self.command("migrate");
         }
         if let Some(link) = &self.link {

@@ -304,6 +304,9 @@ impl Compared {
         let Some(name) = asked(&self.name) else {
             return;
         };
+        if view.visible().leaves_to_resolver(&self.name) {
+            return;
+        }
         if context.paths.hosts == Hosts::Rewrites {
             return self.judge_rewrites(context, &name);
         }
@@ -556,6 +559,7 @@ impl Context<'_> {
 
 /// What the DNS port answers for the types of a name; nothing if the name is outside the zones and has no records.
 fn expected(view: &View, name: &Hostname) -> Vec<Row> {
+    let view = &*view.with_own_entries();
     let (text, mut kinds) = (name.as_str(), BTreeSet::new());
     let is_reverse = text.ends_with(".in-addr.arpa") || text.ends_with(".ip6.arpa");
     kinds.extend(is_reverse.then_some(RecordType::PTR));

@@ -17,6 +17,7 @@
 //! | [`dnsmasq`] | parses the settings of dnsmasq |
 //! | [`ShortNames`] | completes short names, as dnsmasq does with `expand-hosts` |
 //! | [`routes`] | makes the servers file of dnsmasq, its directives for records, and the aliases of the second hosts file |
+//! | [`without_node`] | decides which records dnsmasq answers while the node does not run |
 //! | [`local_domain`] | decides which domains dnsmasq may answer without its upstream servers |
 
 #![forbid(unsafe_code)]
@@ -37,6 +38,8 @@ pub mod query;
 mod request;
 mod response;
 mod reverse;
+#[cfg(test)]
+mod resolver_view_tests;
 pub mod routes;
 pub mod samples;
 mod sections;
@@ -45,6 +48,7 @@ mod transfer;
 pub mod tsig;
 pub mod update;
 pub mod ways;
+pub mod without_node;
 mod zone;
 
 pub use answer::{Asker, Outcome, PORT_SAMPLE_ADDRESS, Transport, answer, error_reply};

@@ -94,7 +94,15 @@ impl Routes<'_> {
             has_settings: self.settings.is_some(),
             port: &port,
         };
+        let answered = self.hosts.with_own_entries();
+        let with_added_line = BTreeSet::from_iter(self.added_lines.iter().map(|line| &line.domain));
         let mut records: Vec<_> = enabled_records(self.hosts).collect();
+        // An added line, or the rules that hide it, would also hide the resolver's own line for that domain.
+        records.extend(enabled_records(answered).filter(|row| {
+            row.data.is_wildcard()
+                && with_added_line.contains(&row.hostname)
+                && self.hosts.leaves_to_resolver(&row.name())
+        }));
         if is_blocked {
             records.retain(|row| !file.user_may_answer(row));
         } else {
@@ -104,7 +112,6 @@ impl Routes<'_> {
         }
         records.dedup_by_key(|row| (&row.hostname, row.data.is_wildcard()));
         let with_fallback = self.domains_with_fallback();
-        let with_added_line = BTreeSet::from_iter(self.added_lines.iter().map(|line| &line.domain));
         let mut wildcards = Vec::new();
         for row in records.iter().filter(|row| row.data.is_wildcard()) {
             let domain = row.hostname.as_str();
@@ -124,7 +131,7 @@ impl Routes<'_> {
             wildcards.push(Rule::new(domain, true, Some(&port)));
         }
         let domains = Vec::from_iter(wildcards.iter().map(|rule| rule.domain.as_str()));
-        let challenges = file.challenges(self.hosts, &domains);
+        let challenges = file.challenges(answered, &domains);
         file.text
             .extend([challenges.of_domains, challenges.of_hosts]);
 
@@ -138,8 +145,8 @@ impl Routes<'_> {
         for row in records.iter().filter(|row| !row.data.is_wildcard()) {
             let name = &row.hostname;
             let has_address = aliased.contains(name)
-                || rows(self.hosts, name).any(|row| !row.is_record())
-                || !short.completed(self.hosts, name.as_str()).is_empty();
+                || rows(answered, name).any(|row| !row.is_record())
+                || !short.completed(answered, name.as_str()).is_empty();
             file.name(name.as_str(), &port, if has_address { MARK } else { "" });
         }
         if file.has_settings && (self.local_hosts || has_wildcards) {
@@ -157,7 +164,7 @@ impl Routes<'_> {
     fn domains_with_fallback(&self) -> BTreeSet<Hostname> {
         let wildcards = self.settings.into_iter().flat_map(fallback::wildcards);
         let current = wildcards.filter(|(name, of_lines)| {
-            let rows = self.hosts.stored_at(name);
+            let rows = self.hosts.with_own_entries().stored_at(name);
             fallback::is_current(of_lines, rows.into_iter().map(|row| &row.fields))
         });
         current.map(|(name, _)| name.hostname).collect()
@@ -189,13 +196,14 @@ pub fn local_names(hosts: &Projection, settings: &Settings) -> String {
 pub fn aliases<'a>(hosts: &'a Projection, short: &ShortNames) -> Vec<Alias<'a>> {
     let mut aliases = Vec::new();
     let is_alias = |row: &&Host| row.data.kind() == RecordType::CNAME && !row.data.is_wildcard();
+    let answered = hosts.with_own_entries();
     for row in enabled_records(hosts).filter(is_alias) {
-        let ends = short.hosts(hosts, row.hostname.as_str());
+        let ends = short.hosts(answered, row.hostname.as_str());
         aliases.extend(ends.into_iter().filter_map(|host| {
             let address = host.address()?;
             Some(Alias {
                 address,
-                first: hosts.reverse(address)?,
+                first: answered.reverse(address)?,
                 name: &row.hostname,
             })
         }));

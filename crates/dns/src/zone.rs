@@ -7,8 +7,9 @@ use crate::reverse;
 use crate::short_names::ShortNames;
 use dnsmasq::Settings;
 use hosts::failover::Site;
-use hosts::{Host, Hostname, InvalidHostname, Lookup, Projection, Revision};
+use hosts::{Host, Hostname, InvalidHostname, Lookup, Projection, ResolverEntries, Revision};
 use leases::Names;
+use std::borrow::Cow;
 use std::str::FromStr;
 use std::sync::Arc;
 
@@ -137,6 +138,25 @@ impl View {
             serial: projection.serial(),
             caches_all: false,
         }
+    }
+
+    /// The same view for a resolver that has these entries by itself. No DNS port has such a view.
+    #[must_use]
+    pub fn beside(self, entries: &ResolverEntries) -> Self {
+        let visible = self.visible.beside(entries);
+        Self { visible, ..self }
+    }
+
+    /// The same view with all that its resolver answers, as [`Projection::with_own_entries`].
+    pub(crate) fn with_own_entries(&self) -> Cow<'_, Self> {
+        let complete = self.visible.with_own_entries();
+        if std::ptr::eq(complete, &self.visible) {
+            return Cow::Borrowed(self);
+        }
+        Cow::Owned(Self {
+            visible: complete.clone(),
+            ..self.clone()
+        })
     }
 
     /// The same view with these names of DHCP devices. Only unsigned queries see them.

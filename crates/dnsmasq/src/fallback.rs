@@ -20,6 +20,17 @@ pub struct AddedLine {
     pub ip: IpAddr,
 }
 
+/// The `address=` lines of the user, which decide whether a wildcard gets an [`AddedLine`].
+#[derive(Debug)]
+pub struct UserLines {
+    addresses: BTreeMap<Hostname, BTreeSet<IpAddr>>,
+    /// Also the domains of lines that block, or have a `*`.
+    domains: BTreeSet<String>,
+}
+
+/// The most lines that a resolver gets. Each domain costs 39 rules in the servers file, which dnsmasq reads after every change.
+pub const ADDED_LINES_MAX: usize = 64;
+
 /// The second domain of an [`AddedLine`]. A comment would not outlast `uci`.
 pub const MARKER_NAME: &str = "fallback.router-hosts.invalid";
 
@@ -112,6 +123,32 @@ impl AddedLine {
     }
 }
 
+impl UserLines {
+    /// Those of a dnsmasq.
+    pub fn of(settings: &Settings) -> Self {
+        Self {
+            addresses: of_user(settings),
+            domains: settings.addressed().collect(),
+        }
+    }
+
+    /// The addresses of the lines to add for the wildcard of `domain`, which has these `rows`. That is all of them, unless
+    /// it has other data or blocks names, or the user's lines decide.
+    pub fn wanted(&self, domain: &Hostname, rows: &[&HostFields]) -> BTreeSet<IpAddr> {
+        let addresses = only_addresses(rows.iter().copied()).unwrap_or_default();
+        let is_wanted = match self.addresses.get(domain) {
+            // The resolver of a followed line answers only that line.
+            Some(_) if rows.iter().any(|row| row.followed_from().is_some()) => false,
+            Some(kept) => kept.is_subset(&addresses) && *kept != addresses,
+            None => !self.domains.contains(domain.as_str()),
+        };
+        if !is_wanted || addresses.iter().any(IpAddr::is_unspecified) {
+            return BTreeSet::new();
+        }
+        addresses
+    }
+}
+
 impl fmt::Display for AddedLine {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(
@@ -142,7 +179,7 @@ pub fn only_addresses<'a>(rows: impl Iterator<Item = &'a HostFields>) -> Option<
 }
 
 /// The addresses that the user's lines give each domain.
-pub fn of_user(settings: &Settings) -> BTreeMap<Hostname, BTreeSet<IpAddr>> {
+fn of_user(settings: &Settings) -> BTreeMap<Hostname, BTreeSet<IpAddr>> {
     let mut addresses = BTreeMap::<_, BTreeSet<_>>::new();
     for line in settings.domain_rules().filter_map(AddressLine::of_rule) {
         for domain in line.domains {

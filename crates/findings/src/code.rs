@@ -186,6 +186,12 @@ codes! {
         ListDeletionRefused "LIST_DELETION_REFUSED" Other
             "More than 5 names, and more than half of all, were deleted from a shared list at once. The warning ends with the next edit, or after a day."
             "Devices notice nothing."
+        ListEditWarning "LIST_EDIT_WARNING" Other
+            "A CNAME that was added in AdGuard Home leads to no address of the cluster. The warning ends with the next edit, or after a day."
+            "Devices that ask dnsmasq, Pi-hole or Unbound get this CNAME without an address."
+        ListWildcardAnswers "LIST_WILDCARD_ANSWERS" Other
+            "A name has only IPv4 or only IPv6 addresses, and a wildcard above it has the other kind. AdGuard Home matches rewrites for each type."
+            "Devices that ask this resolver can reach the machine of the wildcard instead of the host."
         ListRowReturned "LIST_ROW_RETURNED" Other
             "A rewrite was deleted in AdGuard Home whose name the list cannot change. The warning ends with the next edit, or after a day."
             "The name was missing on this resolver for about 3 s."
@@ -201,12 +207,47 @@ codes! {
         ListLoginRefused "LIST_LOGIN_REFUSED" Other
             "AdGuard Home refuses the node's login, or the node has none. A refused login is tried again every 5 minutes."
             "Devices that ask this resolver get no changes of the cluster."
+        ListLoginBlocked "LIST_LOGIN_BLOCKED" Other
+            "AdGuard Home blocks logins from the node's address, by default for 15 minutes after five wrong passwords. The node tries again each minute."
+            "Devices that ask this resolver get no changes of the cluster."
+        ListBusy "LIST_BUSY" Other
+            "AdGuard Home shows its rewrites, but does not reply to a change. It makes one change at a time, and a requested update of its block lists is one."
+            "Devices that ask this resolver get the changes of the cluster later."
         ListContested "LIST_CONTESTED" Other
             "Another node has replaced this node's marker five times in a row. This node leaves the list alone for 5 minutes."
             "Devices that ask this resolver get the names of the other node."
         ListUnusable "LIST_UNUSABLE" Other
             "A node cannot read or write a shared list, or the resolver does not load it."
             "Devices that ask this machine may still get deleted names and old addresses."
+    }
+    "Followed resolvers" {
+        FollowIncomplete "FOLLOW_INCOMPLETE" Other
+            "A file of a followed resolver is missing, unreadable or beyond a limit."
+            "The other resolvers keep the names that were changed or deleted there."
+        FollowNotLoaded "FOLLOW_NOT_LOADED" Other
+            "A file of a followed resolver has entries that the resolver has not loaded."
+            "No resolver answers these edits yet."
+        FollowDeletionHeld "FOLLOW_DELETION_HELD" Other
+            "The files of a followed resolver have lost more than 10 rows, and more than half of all."
+            "The other resolvers keep these names, and get no further edit from there."
+        FollowWaiting "FOLLOW_WAITING" Majority
+            "The cluster cannot take the edits of a followed resolver now, or that resolver does not answer."
+            "The other resolvers give the earlier answers."
+        FollowConflict "FOLLOW_CONFLICT" Other
+            "An entry of a followed resolver gives a name other data than its first writer has."
+            "Devices can get other answers for this name at this resolver."
+        FollowLeaseConflict "FOLLOW_LEASE_CONFLICT" Other
+            "Another writer has the host, the MAC or the address of a static lease of a followed resolver."
+            "The other DHCP servers lack this static lease."
+        FollowRemoved "FOLLOW_REMOVED" Other
+            "A followed resolver has an entry that a user has removed from the cluster."
+            "Only this resolver answers the name."
+        FollowCnameLocal "FOLLOW_CNAME_LOCAL" Other
+            "A followed resolver has a CNAME to a public name, which the others would answer without an address."
+            "Only this resolver answers the name."
+        FollowUnsupported "FOLLOW_UNSUPPORTED" Other
+            "The cluster cannot have an entry of a followed resolver, such as a CNAME beside another record."
+            "Only this resolver answers the entry."
     }
     "Machines, clocks and data" {
         CertificateEnds "CERTIFICATE_ENDS" Other

@@ -6,6 +6,7 @@ pub mod announced;
 pub mod clients;
 pub mod failover;
 pub mod files;
+pub mod following;
 pub mod lan;
 pub mod machine;
 pub mod members;
@@ -53,6 +54,7 @@ topics! {
     File files::FileFault,
     Resolver resolver::ResolverFault,
     SharedList shared_list::SharedListFault,
+    Following following::FollowingFault,
     Lan lan::LanFault,
     Announced announced::AnnouncedFault,
     Outage outage::OutageFault,

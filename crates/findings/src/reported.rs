@@ -4,15 +4,16 @@ use crate::Code;
 use std::fmt;
 
 /// Defines an enum of faults from rows with the variant, its values, its code and its fact. The facts are the display.
+/// The values after a semicolon were appended later, and are empty if a node does not send them.
 macro_rules! reported {
     (
         $(#[$doc:meta])* $name:ident:
-        $($variant:ident $({ $($value:ident),* })? $code:ident $fact:literal)*
+        $($variant:ident $({ $($value:ident),* $(; $($later:ident),*)? })? $code:ident $fact:literal)*
     ) => {
         $(#[$doc])*
         #[derive(Clone, Debug, PartialEq, Eq)]
         pub enum $name {
-            $(#[doc = concat!("`", $fact, "`")] $variant $({ $($value: String),* })?,)*
+            $(#[doc = concat!("`", $fact, "`")] $variant $({ $($value: String,)* $($($later: String,)*)? })?,)*
         }
 
         impl $name {
@@ -26,7 +27,9 @@ macro_rules! reported {
             /// The data of the fault, in their order on the wire. A later version may only append values.
             pub fn values(&self) -> Vec<String> {
                 match self {
-                    $(Self::$variant $({ $($value),* })? => vec![$($($value.clone()),*)?],)*
+                    $(Self::$variant $({ $($value,)* $($($later,)*)? })? => {
+                        vec![$($($value.clone(),)* $($($later.clone(),)*)?)?]
+                    })*
                 }
             }
 
@@ -34,7 +37,10 @@ macro_rules! reported {
             pub fn from_values(code: Code, values: &[String]) -> Option<Self> {
                 let mut values = values.iter().cloned();
                 match code {
-                    $(Code::$code => Some(Self::$variant $({ $($value: values.next()?),* })?),)*
+                    $(Code::$code => Some(Self::$variant $({
+                        $($value: values.next()?,)*
+                        $($($later: values.next().unwrap_or_default(),)*)?
+                    })?),)*
                     _ => None,
                 }
             }
@@ -44,7 +50,7 @@ macro_rules! reported {
             #[allow(unused_variables, reason = "a value may be only for the remedy")]
             fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
                 match self {
-                    $(Self::$variant $({ $($value),* })? => write!(out, $fact),)*
+                    $(Self::$variant $({ $($value,)* .. })? => write!(out, $fact),)*
                 }
             }
         }
@@ -112,11 +118,15 @@ reported! {
     EditRefused { edit, why, command } ListEditRefused "cannot {edit}: {why}"
     EditsWaiting { why } ListEditsWaiting "has edits that wait for the cluster: {why}"
     DeletionRefused { names } ListDeletionRefused "lost {names} names at once, so the node has put them back"
+    EditWarning { edit, why } ListEditWarning "has added a CNAME from {edit}, but {why}"
+    WildcardAnswers { name, kind, wildcard } ListWildcardAnswers "answers {kind} queries for {name} from {wildcard}, because that name has no such address"
     RowReturned { edit, why } ListRowReturned "cannot {edit}: {why}. The node has put the row back"
-    RowsReplaced { path } ListRowsReplaced "had rows that the cluster has replaced; they are saved in {path}"
+    RowsReplaced { path; rows, command } ListRowsReplaced "had rows that the cluster has replaced; they are saved in {path}"
     Locked { setting } ListLocked "is not shared, because {setting} locks it"
     TooLarge { limit } ListTooLarge "is not shared, because it would have more than {limit} rows"
     LoginRefused { url } ListLoginRefused "is not shared, because the node has no valid login"
+    LoginBlocked { minutes } ListLoginBlocked "is not shared, because logins from the node's address are blocked for {minutes} min after wrong passwords"
+    Busy { seconds } ListBusy "has taken no change within {seconds} s, as while it updates its block lists"
     Contested { url } ListContested "is not shared, because another node writes it, too"
     Unusable { why } ListUnusable "is not shared: {why}"
 }
@@ -129,6 +139,8 @@ impl ListFault {
             Self::Locked { .. }
                 | Self::TooLarge { .. }
                 | Self::LoginRefused { .. }
+                | Self::LoginBlocked { .. }
+                | Self::Busy { .. }
                 | Self::Contested { .. }
                 | Self::Unusable { .. }
         )

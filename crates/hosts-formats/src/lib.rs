@@ -34,6 +34,7 @@ pub use file_format::{FileFormat, UnknownFormat};
 pub(crate) use host_fields::aliases_beside;
 pub use host_fields::on_one_line;
 use hosts::memory::ImportRoom;
+pub use local_lines::is_local_name;
 pub use parsed::{
     Invalid, ParseError, ParseErrors, ParseFault, Parsed, Place, Row, Warning, WarningKind,
 };

@@ -44,7 +44,7 @@ pub(super) fn is_own_name(name: &str, own: &BTreeSet<String>) -> bool {
 }
 
 /// Whether a name means another machine on each machine, at any address.
-pub(super) fn is_local_name(name: &str) -> bool {
+pub fn is_local_name(name: &str) -> bool {
     let name = without_root(name);
     let is_one_of = |name: &str, names: &[&str]| names.iter().any(|n| name.eq_ignore_ascii_case(n));
     let Some((domain, last)) = name.rsplit_once('.') else {

@@ -7,6 +7,7 @@ mod command;
 pub(crate) mod decide;
 mod event;
 pub(crate) mod expiry;
+mod followed;
 pub(crate) mod id_seeds;
 pub(crate) mod import;
 pub(crate) mod plan;
@@ -20,4 +21,5 @@ pub use command::{
     LeftOut, Outcome, PolicyParts, RollbackCounts, SnapshotMade,
 };
 pub use event::{Change, DeleteReason, DropReason, Event, Expected, Reply};
+pub use followed::FollowedRejection;
 pub use rejection::{Holder, ImportConflict, Rejection};

@@ -38,6 +38,7 @@ mod query;
 mod record;
 mod removed;
 mod reservation;
+mod resolver_view;
 mod retention;
 mod session;
 pub mod shell;
@@ -58,8 +59,8 @@ pub use change::recovery::{LastRecovery, Recovery, RecoveryKind};
 pub use change::undo::UndoRejection;
 pub use change::{
     Answer, Change, Command, ConflictMode, Decision, DeleteReason, DropReason, EditCounts, Event,
-    Expected, Holder, HostPatch, ImportConflict, ImportCounts, ImportRow, LeftOut, Outcome,
-    PolicyParts, Rejection, Reply, RollbackCounts, SnapshotMade,
+    Expected, FollowedRejection, Holder, HostPatch, ImportConflict, ImportCounts, ImportRow,
+    LeftOut, Outcome, PolicyParts, Rejection, Reply, RollbackCounts, SnapshotMade,
 };
 pub use consequence::{
     Consequence, Consequences, ImportedFile, WarningCode, WeakenedList, consequences,
@@ -72,7 +73,7 @@ pub use host_lines::{RenderOptions, write_host};
 pub use host_lookup::{HostLookupError, HostRef, Target};
 pub use labels::Labels;
 pub use machine_host::NODE_TAG_PREFIX;
-pub use owner::{InvalidOwner, Owner, RecordSet};
+pub use owner::{FollowedFrom, InvalidOwner, Owner, RecordSet};
 pub use projection::format_level::FormatLevel;
 pub use projection::load::RestoreError;
 pub use projection::requests::{RequestRow, shrink_request_tables};
@@ -83,8 +84,9 @@ pub use record::{
     Data, InvalidRecord, InvalidTtl, Record, RecordAnswer, RecordCommand, RecordCounts,
     RecordImport, RecordMatch, RecordName, RecordRejection, RecordType, Ttl, zone_words,
 };
-pub use removed::{MIGRATION_REQUEST_PREFIX, Removed};
+pub use removed::{FOLLOWING_REQUEST_PREFIX, MIGRATION_REQUEST_PREFIX, Removed};
 pub use reservation::MacRejection;
+pub use resolver_view::{FollowedEntries, ResolverEntries, WaitingEdits};
 pub use retention::Retention;
 pub use session::{
     ConflictReason, EditToken, InvalidEditToken, InvalidSessionId, Session, SessionConflict,

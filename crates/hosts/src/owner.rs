@@ -1,13 +1,15 @@
-//! The owner of the rows that `router-hosts apply` has written from one file. A tag marks them.
+//! The owner of the rows that `router-hosts apply` has written from one file, or that follow the entries of one resolver
+//! (ADR 86). A tag marks them.
 
 use std::str::FromStr;
 
 use thiserror::Error;
 
+use crate::digest::{hex, sha256};
 use crate::failover::{Failover, with_failover};
 use crate::host::HostFields;
 use crate::record::{RecordName, RecordType};
-use crate::value::{Tag, Timestamp, shorten};
+use crate::value::{Actor, ActorName, Role, Tag, Tags, Timestamp, shorten};
 
 /// The owner of applied rows: 1–48 lower case letters, digits, `-`, `_` and `.`.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, derive_more::Display)]
@@ -19,6 +21,17 @@ pub struct Owner(String);
     "`{0}` is not an owner: write 1–{OWNER_CHARS_MAX} lower case letters, digits, `-`, `_` and `.`"
 )]
 pub struct InvalidOwner(String);
+
+/// The resolver whose entries a row follows. A name that does not fit into an [`Owner`] is shortened.
+#[derive(Copy, Clone, PartialEq, Eq, Debug, derive_more::Display)]
+pub enum FollowedFrom<'a> {
+    /// The resolver beside the node with this name.
+    #[display("the resolver on {_0}")]
+    Node(&'a str),
+    /// The router with this name, which has a copy.
+    #[display("the router {_0}")]
+    Router(&'a str),
+}
 
 /// What a file declares as a whole: the addresses of a name, or its records of one type.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -35,6 +48,38 @@ impl Owner {
     /// The tag of its rows.
     pub fn tag(&self) -> Tag {
         Tag::parse(&format!("{}{self}", Self::TAG_PREFIX)).expect("an owner fits into a tag")
+    }
+
+    /// The owner of the rows that follow the resolver beside this node: `resolver.NAME`.
+    pub fn of_resolver(node: &str) -> Self {
+        Self::of_machine(RESOLVER_PREFIX, node)
+    }
+
+    /// The same for a router with a copy: `resolver.router.NAME`. A node can have the name of a router.
+    pub fn of_router(router: &str) -> Self {
+        Self::of_machine(ROUTER_PREFIX, router)
+    }
+
+    /// The author of the changes that follow this resolver: `admin:OWNER`. Only an admin may set MACs.
+    pub fn author(&self) -> Actor {
+        Actor {
+            role: Role::Admin,
+            name: ActorName::parse(&self.0).expect("an owner is short and plain"),
+        }
+    }
+
+    /// A name that does not fit ends with a part of its hash, so that two machines get different owners.
+    fn of_machine(prefix: &str, name: &str) -> Self {
+        if let Ok(owner) = format!("{prefix}{name}").parse() {
+            return owner;
+        }
+        let hash = hex(&sha256(name.as_bytes())[..4]);
+        let start: String = name
+            .chars()
+            .filter(|letter| letter.is_ascii_alphanumeric() || *letter == '-')
+            .take(OWNER_CHARS_MAX - prefix.len() - hash.len() - 1)
+            .collect();
+        Self(format!("{prefix}{}_{hash}", start.to_ascii_lowercase()))
     }
 }
 
@@ -55,6 +100,27 @@ impl HostFields {
     pub fn applied_by(&self) -> Option<&str> {
         let mut tags = self.tags.iter();
         tags.find_map(|tag| tag.as_str().strip_prefix(Owner::TAG_PREFIX))
+    }
+
+    /// Whether it has the tag of `owner`.
+    pub fn is_owned_by(&self, owner: &Owner) -> bool {
+        self.applied_by() == Some(owner.0.as_str())
+    }
+
+    /// The resolver whose entries it follows, if any.
+    pub fn followed_from(&self) -> Option<FollowedFrom<'_>> {
+        let owner = self.applied_by()?;
+        if let Some(router) = owner.strip_prefix(ROUTER_PREFIX) {
+            return Some(FollowedFrom::Router(router));
+        }
+        owner.strip_prefix(RESOLVER_PREFIX).map(FollowedFrom::Node)
+    }
+
+    /// Its tags without that of an [`Owner`].
+    pub fn tags_without_owner(&self) -> Tags {
+        let mut tags = self.tags.as_slice().to_vec();
+        tags.retain(|tag| !tag.as_str().starts_with(Owner::TAG_PREFIX));
+        Tags::new(tags).expect("the list has not grown")
     }
 
     /// The sets that it belongs to: that of its hostname, then those of its aliases.
@@ -84,3 +150,7 @@ impl HostFields {
 
 /// With the prefix, an owner must fit into a tag.
 const OWNER_CHARS_MAX: usize = 48;
+
+const RESOLVER_PREFIX: &str = "resolver.";
+
+const ROUTER_PREFIX: &str = "resolver.router.";

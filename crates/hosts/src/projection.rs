@@ -41,6 +41,7 @@ use crate::host::{Host, HostId};
 use crate::host_lines::RenderOptions;
 use crate::memory::Texts;
 use crate::reservation::Reservations;
+use crate::resolver_view::OwnPart;
 use crate::snapshot::{Difference, OldHosts, Snapshot, Snapshots};
 use crate::trust::Trust;
 use crate::value::{Actor, Hostname, RequestId, Revision, Timestamp};
@@ -70,8 +71,12 @@ pub struct Projection {
     /// The sum of the enabled hosts. It is derived from the hosts, so it is not part of the digest.
     enabled_sum: Sum,
     enabled: usize,
+    /// How many records follow a resolver.
+    followed_records: usize,
     /// The memory of the hosts' texts beyond that of ordinary ones, in bytes.
     long_bytes: u64,
+    /// Only in a result of [`Projection::for_resolver`].
+    own_part: Option<Arc<OwnPart>>,
 }
 
 /// The effect of an accepted change, for the state store.
@@ -171,6 +176,11 @@ impl Projection {
     /// How many hosts are enabled.
     pub const fn enabled_len(&self) -> usize {
         self.enabled
+    }
+
+    /// Whether a record follows the entries of a resolver. O(1).
+    pub const fn has_followed_records(&self) -> bool {
+        self.followed_records > 0
     }
 
     /// The answer to a request of this caller, while the table has it.
@@ -412,6 +422,14 @@ impl Projection {
         self.long_bytes + self.requests.long_bytes()
     }
 
+    pub(crate) fn own_part(&self) -> Option<&OwnPart> {
+        self.own_part.as_deref()
+    }
+
+    pub(crate) fn set_own_part(&mut self, own_part: OwnPart) {
+        self.own_part = Some(Arc::new(own_part));
+    }
+
     pub(crate) const fn ends(&self) -> &Ends {
         &self.ends
     }
@@ -537,6 +555,7 @@ impl Projection {
         self.long_bytes += Texts::of(&host).long_host_bytes();
         if host.is_record() {
             let owner = self.records.get(&host.hostname, &host.data).cloned();
+            self.followed_records += usize::from(host.followed_from().is_some());
             self.records.insert(&host);
             self.targets.insert(&host);
             self.hosts.insert(host.id, host);
@@ -586,6 +605,9 @@ impl Projection {
         self.ends.remove(host);
         self.reserved.remove(host);
         self.long_bytes -= Texts::of(host).long_host_bytes();
+        if host.is_record() && host.followed_from().is_some() {
+            self.followed_records -= 1;
+        }
         if host.enabled && !host.is_record() {
             self.enabled_sum.remove(sum);
             self.enabled -= 1;

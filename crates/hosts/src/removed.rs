@@ -12,22 +12,43 @@ use crate::record::{Data, RecordName, RecordType};
 use crate::snapshot::Difference;
 use crate::value::RequestId;
 
-/// The removed names, each with its address. A CNAME has `None`, because a list may have it with any address of its target.
+/// The removed names, each with its data.
 #[derive(Clone, Debug, Default)]
-pub struct Removed(BTreeSet<(RecordName, Option<IpAddr>)>);
+pub struct Removed {
+    /// A CNAME has `None`, because a list may have it with any address of its target.
+    addresses: BTreeSet<(RecordName, Option<IpAddr>)>,
+    other_records: BTreeSet<(RecordName, Data)>,
+}
 
 /// The start of the request ids of all migrations.
 pub const MIGRATION_REQUEST_PREFIX: &str = "migrate-";
 
+/// The start of the request ids of the changes that follow a resolver.
+pub const FOLLOWING_REQUEST_PREFIX: &str = "follow-";
+
 impl Removed {
     /// Reads the whole history of a node.
     pub fn of(state: &Projection) -> Self {
+        Self::of_history(state, true)
+    }
+
+    /// As [`Self::of`], without what has left the cluster by leaving the files of a followed resolver. Such an entry may
+    /// return there, or at another resolver.
+    pub fn by_people(state: &Projection) -> Self {
+        Self::of_history(state, false)
+    }
+
+    fn of_history(state: &Projection, counts_following: bool) -> Self {
         let mut removed = Self::default();
         for change in state.history() {
             if let Some(differences) = &change.differences
                 && let Some(row) = state.request_at(change.revision)
             {
-                removed.add_change(row.answer.outcome.action(), &row.request, differences);
+                if counts_following || !row.request.as_str().starts_with(FOLLOWING_REQUEST_PREFIX) {
+                    removed.add_change(row.answer.outcome.action(), &row.request, differences);
+                } else {
+                    removed.forget_written(differences);
+                }
             }
         }
         removed
@@ -39,34 +60,47 @@ impl Removed {
             || request.as_str().starts_with(MIGRATION_REQUEST_PREFIX);
         if !is_reversal {
             let replaced = differences.iter().filter_map(|one| one.before.as_deref());
-            self.0.extend(replaced.flat_map(|row| keys_of(row)));
+            for row in replaced {
+                self.addresses.extend(keys_of(row));
+                if !row.data.kind().gives_address() {
+                    self.other_records.insert((row.name(), row.data.clone()));
+                }
+            }
         }
+        self.forget_written(differences);
+    }
 
-        let written = differences.iter().filter_map(|one| one.after.as_deref());
-        for (name, address) in written.flat_map(|row| keys_of(row)) {
-            self.0.remove(&(name.clone(), None));
-            self.0.remove(&(name, address));
+    fn forget_written(&mut self, differences: &[Difference]) {
+        for row in differences.iter().filter_map(|one| one.after.as_deref()) {
+            for (name, address) in keys_of(row) {
+                self.addresses.remove(&(name.clone(), None));
+                self.addresses.remove(&(name, address));
+            }
+            self.other_records.remove(&(row.name(), row.data.clone()));
         }
     }
 
     /// Lets each removed name also stand for its `other_forms`, such as a short name with a domain.
     pub fn add_forms(&mut self, other_forms: impl Fn(&RecordName) -> Vec<RecordName>) {
-        for (name, address) in self.0.clone() {
+        for (name, address) in self.addresses.clone() {
             let forms = other_forms(&name).into_iter();
-            self.0.extend(forms.map(|form| (form, address)));
+            self.addresses.extend(forms.map(|form| (form, address)));
         }
     }
 
     /// Whether `name` has lost this address.
     pub fn has_address(&self, name: &RecordName, address: IpAddr) -> bool {
-        self.0.contains(&(name.clone(), Some(address)))
+        self.addresses.contains(&(name.clone(), Some(address)))
     }
 
-    /// Whether a name of `row` has lost the address of that row, or a CNAME.
+    /// Whether a name of `row` has lost the data of that row, or a CNAME.
     pub fn has_row(&self, row: &HostFields) -> bool {
+        if !row.data.kind().gives_address() {
+            return self.other_records.contains(&(row.name(), row.data.clone()));
+        }
         keys_of(row)
             .into_iter()
-            .any(|key| self.0.contains(&key) || self.0.contains(&(key.0, None)))
+            .any(|key| self.addresses.contains(&key) || self.addresses.contains(&(key.0, None)))
     }
 }
 

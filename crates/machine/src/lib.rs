@@ -2,6 +2,7 @@
 //!
 //! ```text
 //! setup ──► migration ──► sharing ──► resolver ──► system
+//!           migration ──► following ──► resolver
 //! setup ──► vip, config ──► machine_names ──► resolver
 //!           vip ──► lan, udhcpc ──► system
 //! setup ──► backup ──► system
@@ -14,6 +15,7 @@
 
 pub mod backup;
 pub mod config;
+pub mod following;
 pub mod lan;
 mod machine_names;
 pub mod migration;

@@ -17,6 +17,7 @@ pub mod adguard;
 mod claims;
 mod cluster;
 mod first_read;
+pub(crate) mod following;
 pub(crate) mod give_back;
 mod journal;
 mod leases;
@@ -54,7 +55,7 @@ use client::signals::Interrupt;
 use dns_compare::{Comparison, Connecting, NoReply, Questions, SavedAnswers};
 use hosts::counted;
 use journal::{Journal, Move, Phase, UserStep};
-use migrate::entries::Cluster;
+use migrate::entries::{Cluster, Plan};
 use node_config::image::system_directory;
 use place::Place;
 use report::{MigrationReport, Outcome};
@@ -86,6 +87,8 @@ pub struct Migrate {
     pub unshare: bool,
     /// Whether `init` or `join` runs it, which has a report of its own.
     pub is_part_of_setup: bool,
+    /// Whether that setup will follow the resolver. It has told the user what sharing means.
+    pub precedes_following: bool,
 }
 
 impl Migrate {
@@ -133,6 +136,9 @@ pub async fn run_here(arguments: &Migrate, user: &impl User) -> Result<(), Failu
     run(&place, &mut client, arguments, None, &own_directory(), user).await?;
     short_names.warn(user).await;
     reconnect::note_deferred_site(user);
+    if !arguments.undo {
+        adguard::offer::note_front(user).await?;
+    }
     Ok(())
 }
 
@@ -301,11 +307,14 @@ async fn run(
         user,
         journal,
         held: last.iter().flat_map(|last| last.held.clone()).collect(),
+        moves_only_list: arguments.share
+            && router.is_none()
+            && (arguments.precedes_following || place.owner()?.is_some()),
     };
     let terms = place.list()?.map(|list| list.terms());
     migration.report.complete_list = terms.filter(|terms| terms.is_complete);
 
-    match last {
+    let result = match last {
         Some(last) if arguments.undo || last.phase == Phase::RollingBack => {
             migration.undo(last).await
         }
@@ -318,7 +327,9 @@ async fn run(
             }
             migration.begin(unconnected).await
         }
-    }
+    };
+    migration.follow_again().await;
+    result
 }
 
 /// One run of the command.
@@ -330,6 +341,8 @@ struct Migration<'a, P, U> {
     journal: Journal,
     /// As [`Move::held`].
     held: Vec<String>,
+    /// As [`Move::moves_only_list`].
+    moves_only_list: bool,
     report: MigrationReport,
 }
 
@@ -348,6 +361,11 @@ impl<P: Place, U: User> Migration<'_, P, U> {
         if !entries.are_movable() && !self.report.starts_sharing {
             return self.show(Outcome::NothingToDo);
         }
+        if self.report.starts_sharing
+            && let Some(list) = self.place.list()?
+        {
+            self.require_room(&list, &entries.plan).await?;
+        }
         self.place.check_container()?;
         // This fails if the resolver cannot be connected, which must be known before any change.
         let needs_connection = self.place.needs_connection().await?;
@@ -361,7 +379,7 @@ impl<P: Place, U: User> Migration<'_, P, U> {
         let has_complete_list = self.report.complete_list.is_some();
         if entries.are_movable() || has_complete_list {
             self.confirm(needs_connection).await?;
-        } else {
+        } else if !self.moves_only_list {
             self.user.tell(&self.report.inventory());
         }
         if self.report.starts_sharing
@@ -418,6 +436,7 @@ impl<P: Place, U: User> Migration<'_, P, U> {
         Ok(Move {
             held: self.held.clone(),
             starts_sharing: self.report.starts_sharing,
+            moves_only_list: self.moves_only_list,
             url: self.arguments.url.clone(),
             ..Move::new(answers, manual, self.place.connection()?, claim)
         })
@@ -621,7 +640,10 @@ impl<P: Place, U: User> Migration<'_, P, U> {
 
     async fn entries(&mut self) -> Result<Entries, Failure> {
         let mut entries = cluster::entries_of(self.place, self.client, &self.held).await?;
-        if self.report.starts_sharing {
+        if self.moves_only_list {
+            // The node adds the names of the list when it first reads it.
+            entries.plan = Plan::default();
+        } else if self.report.starts_sharing {
             spare_list(&mut entries.plan, None)?;
         } else {
             drop_marker(&mut entries.plan)?;

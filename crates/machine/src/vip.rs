@@ -531,7 +531,10 @@ fn warn_of_unshared_names(status: &Status, address: Ipv4Addr, user: &impl User) 
     let address = address.to_string();
     for service in judgement.at(&address) {
         for step in client::doctor::migration_advice(service) {
-            let command = step.command.unwrap_or_default();
+            let Some(command) = step.command else {
+                user.warn(&step.text);
+                continue;
+            };
             user.warn(&format!(
                 "{}. On {}:\n  {command}",
                 step.text,

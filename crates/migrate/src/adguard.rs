@@ -4,10 +4,10 @@
 pub(crate) mod leases;
 mod rules;
 
-use hosts::sort;
-use std::net::IpAddr;
-
+use ::adguard::rewrites::Meaning;
+use ::adguard::rules::is_record;
 use hosts::limits::IMPORT_ROWS_MAX;
+use hosts::sort;
 use hosts_formats::ParseFault;
 use saphyr_parser::Event;
 
@@ -191,7 +191,7 @@ impl Reader {
         } else if is_at(levels, &["schema_version"]) {
             self.schema_version = text.parse().ok();
         } else if is_at(levels, &["user_rules", LIST]) {
-            if rules::is_record(text.trim()) {
+            if is_record(text.trim()) {
                 self.rules.push((line, text.trim().to_owned()));
             }
         } else if is_at(levels, &["dns", "upstream_dns", LIST]) {
@@ -231,6 +231,8 @@ impl Reader {
 
     /// Adds the rules and the rewrites. If a name has one to another name, then `AdGuard` Home ignores those to addresses.
     fn finish(mut self) -> Records {
+        self.rewrites
+            .retain(|rewrite| !matches!(rewrite.meaning(), Meaning::Marker { .. }));
         if self.schema_version >= Some(SCHEMA_WITH_ENABLED) {
             for rewrite in &mut self.rewrites {
                 rewrite.is_disabled |= !rewrite.has_enabled_key;
@@ -278,18 +280,18 @@ impl Reader {
 }
 
 impl Rewrite {
+    fn meaning(&self) -> Meaning<'_> {
+        Meaning::of(&self.domain, &self.answer)
+    }
+
     /// Whether it leaves the answer to the upstream server.
     fn is_exception(&self) -> bool {
-        matches!(self.answer.as_str(), "A" | "AAAA")
-            || self.answer.eq_ignore_ascii_case(&self.domain)
+        self.meaning() == Meaning::Exception
     }
 
     /// Whether it is enabled, and leads to another name.
     fn is_alias(&self) -> bool {
-        !self.is_disabled
-            && !self.answer.is_empty()
-            && !self.is_exception()
-            && self.answer.parse::<IpAddr>().is_err()
+        !self.is_disabled && matches!(self.meaning(), Meaning::Cname(target) if !target.is_empty())
     }
 }
 

@@ -18,6 +18,7 @@ mod holding;
 mod item;
 mod local_rules;
 mod newer_entries;
+mod own_rows;
 mod pihole_lists;
 mod reading;
 mod rows;
@@ -43,6 +44,7 @@ pub use fallbacks::DeletedName;
 pub use generated::EndedZones;
 use item::{Item, Items};
 pub use newer_entries::{NewerEntries, Returned};
+pub use own_rows::{OwnRow, OwnRows, own_rows};
 use reading::Reading;
 pub use suspects::{ChangedAnswer, suspects};
 pub use uci_return::{UCI_FILE, move_to_uci};
@@ -102,6 +104,8 @@ pub struct Cluster<'a> {
     pub keeps_records: bool,
     /// Whether the routes of a node win over `address=` lines, so that those can stay as fallbacks.
     pub covers_address_lines: bool,
+    /// Whether the resolver also gets the fallback lines of `dns connect`, which then replace those of the user.
+    pub adds_fallbacks: bool,
     /// The addresses that its names have lost.
     pub removed: Option<&'a Removed>,
     /// The [`suspects`] of an earlier try, which are neither imported nor disabled.
@@ -121,7 +125,7 @@ pub struct Plan {
     pub copied: usize,
     /// The names of the replaced wildcards and other records that neither a hosts file nor a fallback answers.
     pub record_names: BTreeSet<String>,
-    /// The `address=` lines that the cluster replaces, and that stay.
+    /// The `address=` lines that the cluster replaces, and that stay because no added line can replace them.
     pub fallbacks: Vec<Remark>,
     /// The `address=` lines that are disabled without an import, because their names have changed in the cluster.
     pub outdated: Vec<Remark>,
@@ -219,7 +223,7 @@ pub fn plan(files: &[SettingsFile], cluster: Cluster<'_>) -> Result<Plan, Unread
     plan.shared = missing.shared;
     plan.kept = remarks(&items, &reading.kept);
     plan.add_warnings(&items, &missing.sources);
-    let fallbacks = plan.add_fallbacks(&items, &reading, cluster);
+    let fallbacks = plan.add_fallbacks(files, &items, &reading, cluster)?;
     let imported_earlier = &fallbacks - &missing.sources;
     plan.counts = Counts::of(&items, &reading, &imported_earlier);
 

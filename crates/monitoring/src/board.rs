@@ -78,6 +78,8 @@ pub struct StatusBoard {
     pub shared_list: watch::Receiver<Option<proto::cluster::SharedList>>,
     /// Sharing: the state of each list of AdGuard Home, by its URL.
     pub shared_rewrites: watch::Receiver<BTreeMap<String, proto::cluster::SharedList>>,
+    /// Following: the state of each followed resolver, by the name of its router.
+    pub following: watch::Receiver<BTreeMap<String, proto::cluster::FollowedResolver>>,
     /// Page: whether it and the JSON API are served.
     pub web: watch::Receiver<WebState>,
     /// Port for health checks and metrics: why it is not open; empty if it is open or off.

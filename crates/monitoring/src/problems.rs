@@ -16,6 +16,7 @@ mod data;
 mod ends;
 mod failover;
 mod files;
+mod following;
 mod leader;
 mod list;
 mod machine;

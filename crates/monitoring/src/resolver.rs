@@ -16,6 +16,7 @@ use tokio::sync::watch;
 use tokio::time::{Instant, timeout_at};
 
 pub use dns::check::Path;
+use dns::without_node::NeedingNode;
 
 /// What the check has found.
 #[derive(Clone, PartialEq, Debug)]
@@ -54,6 +55,8 @@ pub struct ResolverState {
     pub lines_of_deleted_names: Vec<String>,
     /// The first `address=` lines whose address the wildcard of the cluster lacks.
     pub ignored_lines: Vec<Difference>,
+    /// The names whose records dnsmasq answers only with the node.
+    pub needing_node: NeedingNode,
     /// The IP addresses to which dnsmasq forwards.
     pub upstream_servers: Vec<String>,
     /// Whether dnsmasq serves no DHCP, and takes upstream servers from resolv.conf.
@@ -118,6 +121,10 @@ impl ResolverState {
             has_unread_names: true,
             lines_of_deleted_names: Vec::new(),
             ignored_lines: Vec::new(),
+            needing_node: NeedingNode {
+                without_fallback: Vec::new(),
+                others: Vec::new(),
+            },
             upstream_servers: Vec::new(),
             follows_resolv_conf: false,
             lacks_upstream: false,
@@ -199,6 +206,8 @@ impl ResolverState {
             has_unread_names: self.has_unread_names,
             lines_of_deleted_names: self.lines_of_deleted_names.clone(),
             ignored_lines: self.ignored_lines.iter().map(cause_to_wire).collect(),
+            wildcards_without_fallback: self.needing_node.without_fallback.clone(),
+            names_needing_node: self.needing_node.others.clone(),
             upstream_servers: self.upstream_servers.clone(),
             follows_resolv_conf: self.follows_resolv_conf,
             lacks_upstream: self.lacks_upstream,

@@ -46,7 +46,7 @@ pub use joined_members::FormedCluster;
 pub use leases::{ContainersConfig, LeasesConfig, usual_lease_files};
 pub use member_file::{MemberFile, MemberFileError, Stage, member_tls, more_cas};
 pub use mounts::{is_in_memory, path_is_in_memory};
-pub use resolver::resolver_address;
+pub use resolver::{Follow, resolver_address};
 pub use shared_list::{SharedList, SharedRewrites};
 use validate::Check;
 pub use validate::{is_loopback, is_peer_address};
@@ -87,6 +87,8 @@ pub struct Config {
     pub resolver_gets_only_zones: bool,
     /// The kind of the resolver, and what limits its connection.
     pub connection: findings::connection::Connection,
+    /// The resolvers whose own entries the node copies into the cluster.
+    pub follow: Follow,
     /// Where the node gives Unbound its local data; `None`: it does not.
     pub unbound: Option<publish::unbound::Places>,
     /// The DNS port; `None`: there is none.

@@ -26,6 +26,7 @@
 //! | `replaced-rows.hosts` | the rows of that list that the cluster has replaced | `resolving::sharing` |
 //! | `SHARED_REWRITES/`, `replaced-rewrites-*.txt` | the same two files for each AdGuard Home | `resolving::sharing` |
 //! | `STATIC_LEASES/` | the own static leases of each DHCP server, as last seen | `resolving::reservations::following` |
+//! | `FOLLOWING/` | for each followed resolver: that following has begun, and the entries that stay out | `resolving::following` |
 //! | `ssh/` | the key and the host key for each router that the node looks after | `resolving::copy` |
 //! | `raft/` | identity, log, snapshots and state store | `raft_store` |
 //!
@@ -130,11 +131,14 @@ pub const REPLACED_ROWS: &str = "replaced-rows.hosts";
 /// Name of the directory with the static leases that the node has last seen in each DHCP server.
 pub const STATIC_LEASES: &str = "STATIC_LEASES";
 
+/// Name of the directory with the state of each followed resolver.
+pub const FOLLOWING: &str = "FOLLOWING";
+
 /// Name of the directory with the files of the SSH client.
 pub const SSH: &str = "ssh";
 
 /// What a node deletes when it leaves its cluster. Saved hosts stay, and the directory may have files of others, too.
-pub const ENTRIES: [&str; 24] = [
+pub const ENTRIES: [&str; 25] = [
     REPLACED,
     MEMBER,
     "raft",
@@ -152,6 +156,7 @@ pub const ENTRIES: [&str; 24] = [
     SHARED_LIST,
     SHARED_REWRITES,
     STATIC_LEASES,
+    FOLLOWING,
     SSH,
     STARTING,
     FORMER,

@@ -24,13 +24,13 @@ use std::{io, mem};
 
 use futures::future::BoxFuture;
 use hosts::failover::{Own, Site};
-use hosts::{Names, Projection, Revision};
+use hosts::{Names, Projection, ResolverEntries, Revision};
 use raft_store::Applied;
 use raft_store::histogram::Histogram;
 use raft_store::log::Log;
 use tokio::sync::{Notify, watch};
 use tokio::task::JoinError;
-use tokio::time::{Instant, sleep_until};
+use tokio::time::{Instant, sleep_until, timeout};
 use tokio_util::sync::CancellationToken;
 
 use identity::uri_name::ClusterId;
@@ -153,6 +153,8 @@ pub struct PublishOptions {
     pub site: Option<Site>,
     /// The verdicts of this node while it decides alone.
     pub own: watch::Receiver<Own>,
+    /// What the resolver has by itself, and so does not get from the node.
+    pub entries: watch::Receiver<ResolverEntries>,
     /// The log, whose commit index is flushed before a revision with an autonomous name is written.
     pub log: Option<Log>,
     /// Named in the file's header: the revision of another cluster's file does not count.
@@ -197,6 +199,7 @@ impl PublishOptions {
             comments: false,
             site: None,
             own: watch::channel(None).1,
+            entries: watch::Sender::default().subscribe(),
             log: None,
             cluster,
             debounce: Duration::from_millis(100),
@@ -238,6 +241,8 @@ pub async fn run(
 ) -> Result<(), PublishError> {
     let outdated = Arc::clone(&options.outdated);
     let (mut own, turn) = (options.own.clone(), options.turn.clone());
+    let mut entries = options.entries.clone();
+    stop.run_until_cancelled(until_read(&entries)).await;
     let mut output = Output::new(files, options, published).await;
     output.clean().await?;
     let mut fed = true;
@@ -261,8 +266,17 @@ pub async fn run(
             }
             changed = source.changed(), if fed => fed = changed.is_ok(),
             Ok(()) = own.changed() => {}
+            Ok(()) = entries.changed() => {}
         }
     }
+}
+
+/// Waits for the first reading of a followed resolver's entries, so that its files do not get them for a moment.
+pub async fn until_read(entries: &watch::Receiver<ResolverEntries>) {
+    let mut entries = entries.clone();
+    let read = entries.wait_for(ResolverEntries::is_read);
+    // Without them, the resolver still gets none of its own rows.
+    let _unread = timeout(limits::ENTRIES_WAIT, read).await;
 }
 
 /// The newest state from which this node answers. It holds no lock of the channels.

@@ -80,6 +80,9 @@ pub(crate) const SETTINGS_CHECK: Duration = Duration::from_secs(2);
 /// How long the first write of a node waits for these settings. They take milliseconds, unless a disk hangs.
 pub(crate) const SETTINGS_WAIT: Duration = Duration::from_secs(1);
 
+/// The same for the entries of a followed resolver.
+pub(crate) const ENTRIES_WAIT: Duration = Duration::from_secs(3);
+
 /// How long all hooks together may take after the servers file was parked: half of the time that a node has for its stop.
 pub const PARK_HOOKS_TIME: Duration = Duration::from_secs(10);
 

@@ -11,7 +11,7 @@ mod servers;
 
 use std::sync::Arc;
 
-use hosts::{Projection, RenderOptions, Revision, failover};
+use hosts::{Projection, RenderOptions, ResolverEntries, Revision, failover};
 use hosts_formats::Rendering;
 use hosts_formats::block::Shadows;
 use hosts_formats::render::Header;
@@ -43,6 +43,9 @@ pub(super) struct Output {
     rendering: Option<Rendering>,
     /// The offset of the serial in the last successful attempt: own verdicts move names without a new revision.
     offset: u32,
+    /// The resolver's own entries in the last successful attempt, and its revision; `None` if no owner of a row matters for
+    /// the file. [`Projection::rendered`] does not count a change of an owner.
+    beside: Option<(ResolverEntries, Revision)>,
     schedule: WriteSchedule,
     next_check: Instant,
     /// When a failed write of the servers file or of the aliases is repeated.
@@ -91,6 +94,7 @@ impl Output {
         };
         let offset = options.own.borrow().as_ref().map_or(0, |own| own.offset);
         Self {
+            beside: None,
             files,
             render_options,
             published,
@@ -135,6 +139,7 @@ impl Output {
         }
         if state.rendering == Some(projection.rendered(&self.render_options))
             && self.offset == projection.serial_offset()
+            && self.beside == self.own_entries_for(projection)
         {
             // Equal renderings have equal bytes: the change is in the file without a write.
             self.published.send_if_modified(|now| {
@@ -164,6 +169,13 @@ impl Output {
             return None;
         }
         Some(next)
+    }
+
+    /// The value of `beside` after an attempt that begins now.
+    fn own_entries_for(&self, projection: &Projection) -> Option<(ResolverEntries, Revision)> {
+        let entries = self.options.entries.borrow();
+        let has_owners = !entries.is_empty() || projection.has_followed_records();
+        has_owners.then(|| (entries.clone(), projection.revision()))
     }
 
     /// Reports a revision that needs no write. Before the first one, the file has no names of this cluster.
@@ -361,6 +373,8 @@ impl Output {
         let revision = projection.revision();
         let rendering = projection.rendered(&self.render_options);
         let offset = projection.serial_offset();
+        let beside = self.own_entries_for(&projection);
+        let own_entries = beside.clone().unwrap_or_default().0;
         let mut attempt = Attempt {
             files: self.files.clone(),
             path: self.options.path.clone(),
@@ -379,8 +393,9 @@ impl Output {
         let has_reader = self.options.written.is_some();
         let (mut servers, alias_file) = (self.servers.take(), self.options.alias_file.clone());
         let job = move || {
-            if attempt.projection.has_policies() {
-                attempt.projection = Arc::new(attempt.projection.visible(site.as_ref()));
+            if attempt.projection.has_policies() || !own_entries.is_empty() {
+                let view = attempt.projection.for_resolver(site.as_ref(), &own_entries);
+                attempt.projection = Arc::new(view);
             }
             // The hosts file is the main output, so a failure of these does not hold it back.
             let (files, hosts) = (&*attempt.files, &*attempt.projection);
@@ -392,17 +407,14 @@ impl Output {
                 .map(Writer::short_names)
                 .unwrap_or_default();
             let aliases = alias_file.map_or(Ok(false), |it| it.set_aliases(files, hosts, &short));
-            let result = attempt.run(&mut last);
+            let entries = attempt.entries();
             let names = has_reader.then(|| attempt.names());
-            (
-                attempt.entries(),
-                names,
-                last,
-                result,
-                servers,
-                has_routes,
-                aliases,
-            )
+            let lines = dns::without_node::followed_aliases(hosts);
+            if !lines.is_empty() {
+                attempt.projection = Arc::new(hosts.clone().with_rows(&lines));
+            }
+            let result = attempt.run(&mut last);
+            (entries, names, last, result, servers, has_routes, aliases)
         };
         let (entries, names, last, result, servers, has_routes, aliases) =
             blocking(self.options.work, job).await?;
@@ -422,7 +434,9 @@ impl Output {
         match result {
             Ok(result) => {
                 // Another content at the same revision is no damage then.
-                let has_moved = std::mem::replace(&mut self.offset, offset) != offset;
+                let has_moved = self.offset != offset || self.beside != beside;
+                self.offset = offset;
+                self.beside = beside;
                 let header = state.header.filter(|_| !has_moved);
                 self.attempt_succeeded(FileState { header, ..state }, revision, rendering, result);
                 if let (Some(written), Some(names)) = (&self.options.written, names) {

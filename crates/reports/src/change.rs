@@ -221,6 +221,35 @@ impl Report for Renamed {
     }
 }
 
+/// Report of `host take-over`.
+#[derive(Serialize, Clone, PartialEq, Debug)]
+pub struct TakenOver {
+    /// The names of the hosts and records that are ordinary ones now.
+    pub names: Vec<String>,
+    /// The resolver that they have followed.
+    #[serde(skip)]
+    pub source: String,
+    #[serde(flatten)]
+    pub done: CommitInfo,
+}
+
+impl Report for TakenOver {
+    const CSV: Csv = Csv::Change(&["names"]);
+
+    fn table(&self, page: Page) -> String {
+        let Self {
+            names,
+            source,
+            done,
+        } = self;
+        format!(
+            "took over {}{}Remove the entry from {source}: it answers that entry beside the cluster's.\n",
+            page.letters(&names.join(", ")),
+            done.tail(page)
+        )
+    }
+}
+
 /// Report of `host add` and `host update`. In JSON, the fields of the host and the commit are on one level.
 #[derive(Serialize, Clone, PartialEq, Debug, utoipa::ToSchema)]
 pub struct Changed {

@@ -112,6 +112,11 @@ pub struct Unchanged<T> {
 }
 
 impl<T> Unchanged<T> {
+    /// The view alone, for a command whose further step has changed something.
+    pub fn into_view(self) -> T {
+        self.view
+    }
+
     /// The table names `object`, and the JSON has the keys of `view`.
     pub const fn new(object: String, view: T) -> Self {
         Self {

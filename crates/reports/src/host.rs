@@ -56,6 +56,9 @@ pub struct HostView {
     /// The letters of each of its names that has punycode.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub unicode: BTreeMap<String, String>,
+    /// The resolver that it follows, for a table. JSON has the tag.
+    #[serde(skip)]
+    pub lives_in: Option<String>,
 }
 
 impl From<&Host> for HostView {
@@ -79,8 +82,14 @@ impl From<&Host> for HostView {
             data: host.record().map(ToString::to_string),
             notation: notation(host),
             unicode: unicode(host),
+            lives_in: lives_in(host),
         }
     }
+}
+
+/// The resolver that a row follows.
+pub(crate) fn lives_in(row: &Host) -> Option<String> {
+    row.followed_from().map(|source| source.to_string())
 }
 
 /// The usual notation of a record, if its data is displayed in another one.
@@ -168,6 +177,7 @@ impl HostView {
         pairs.extend(self.ttl.map(|_| ("ttl", self.ttl_text())));
         pairs.extend(self.expires_at.clone().map(|time| ("expires", time)));
         pairs.extend(self.mac.clone().map(|mac| ("mac", mac)));
+        pairs.extend(self.lives_in.clone().map(|source| ("lives in", source)));
         pairs
     }
 
@@ -268,8 +278,20 @@ impl Report for Hosts {
             true => table.spare("MAC", |host| or(host.mac, "")),
             false => table,
         };
+        let table = if self.0.iter().any(|host| host.followed_from().is_some()) {
+            table.flowing("LIVES IN", |host| or(host.followed_from(), "the cluster"))
+        } else {
+            table
+        };
+        // A terminal has no room to name the resolver twice.
+        let tags = |host: &Host| {
+            if page.width.is_some() && host.followed_from().is_some() {
+                return host.tags_without_owner();
+            }
+            host.tags.clone()
+        };
         let table = table
-            .flowing("TAGS", |host| texts(host.tags.iter()).join(" "))
+            .flowing("TAGS", |host| texts(tags(host).iter()).join(" "))
             .flowing("COMMENT", |host| or(host.comment.as_ref(), ""))
             .flowing("STATE", |host| HostView::from(host).state_cell(page));
         let table = match page.width {

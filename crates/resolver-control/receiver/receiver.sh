@@ -286,12 +286,17 @@ files() {
 }
 
 # contents TAG FILE: its lines without comments, up to 256 KiB and 256 rules that only block. A file with other lines is
-# reported if it is longer.
+# reported if it is longer. `named cut` tells a node that follows the router of any other line that is left out.
 contents() {
     awk -v tag="$1" -v file="$2" '
-        (bytes += length($0) + 1) > 262144 { if (others) print "cut", file; exit }
+        (bytes += length($0) + 1) > 262144 && others { print "cut", file; exit }
         /^[ \t]*(#|$)/ { next }
-        /^(address=\/|(local|server)=\/.*[\/#]$)/ { if (++blocks <= 256) print tag, $0; next }
+        /^(address|local|server)=\/.*[\/#]$|^address=\/.*\/(0[.]0[.]0[.]0|127[.][0-9.]*|::1?)$/ {
+            if (bytes <= 262144 && ++blocks <= 256) print tag, $0
+            next
+        }
+        bytes > 262144 { print "named cut"; exit }
+        /^address=\// { if (++wildcards <= 256) print tag, $0; else if (wildcards == 257) print "named cut"; next }
         { others++; print tag, $0 }' <"$2"
 }
 
@@ -460,6 +465,19 @@ named() {
     echo named cut
 }
 
+# The files of the settings that do not exist, apart from those that ordinary routers lack. Their names stay in the cluster.
+# shellcheck disable=SC2086 # lists of paths
+missing() (
+    set -f
+    echo named reports gaps
+    for path in $sources $own $hosts_paths ${instance:+$main /tmp/hosts/dhcp.$instance}; do
+        case ${path%%,*} in
+        *router-hosts* | /etc/ethers | /etc/dnsmasq.conf | /etc/dnsmasq.d) ;;
+        *) [ -e "${path%%,*}" ] || echo "named missing ${path%%,*}" ;;
+        esac
+    done
+)
+
 # The other programs that announce DNS servers for IPv6, and the devices whose static leases odhcpd reads.
 announcers() {
     [ ! -s /etc/radvd.conf ] || echo ipv6 radvd
@@ -510,6 +528,7 @@ look() {
             echo "own-hosts $(own_hosts_sum)"
             short_hosts
             named
+            missing
             printf '%s\n' "$settings" "$entries" |
                 awk '(bytes += length($0) + 1) > 524288 { print "cut", "with the last settings"; exit } NF'
         )

@@ -8,7 +8,10 @@ mod own_entries;
 mod records;
 pub mod reply;
 mod session;
+mod source;
 
+use crate::following::readings::Readings;
+use crate::following::{Followers, Target};
 use crate::leases::{Leases, RouterLeases};
 use crate::reservations::following::{Following, Observations};
 use crate::reservations::{report, with_result};
@@ -21,7 +24,7 @@ use dnsmasq::Switch;
 use findings::faults::routers::add_command;
 use hosts::failover::{Own, Site};
 use hosts::trust::{Router, RouterKind};
-use hosts::{Projection, RenderOptions, Revision, hex, sha256};
+use hosts::{Owner, Projection, RenderOptions, ResolverEntries, Revision, hex, sha256};
 use identity::ssh::Client;
 use identity::uri_name::ClusterId;
 use leases::{DhcpSettings, Server};
@@ -40,6 +43,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 use tokio::sync::watch;
+use tokio::task::JoinError;
 use tokio::time::{Instant, sleep, sleep_until};
 
 /// What a node needs to keep copies.
@@ -51,6 +55,8 @@ pub struct Copier {
     pub leases: Option<Arc<Leases>>,
     /// Commits the edits of the own static leases of a router.
     pub following: Following,
+    /// Commits all own entries of the routers that this node follows.
+    pub followers: Followers,
     /// For the files of the SSH client; `None` if the node may start no real process.
     pub directory: Option<PathBuf>,
     /// Counts the directories in it.
@@ -82,6 +88,7 @@ impl Copier {
             report,
             applied: self.handles.applied.clone(),
             own: self.own.clone(),
+            entries: comparer.entries.subscribe(),
             leases: self.leases.clone().map(|it| RouterLeases::new(it, router)),
             hosts: None,
             rendered: None,
@@ -94,9 +101,17 @@ impl Copier {
             let following = self
                 .following
                 .run(&router.name, router.site.as_ref(), &observations);
+            let (readings, writer) = self.follower(router, comparer).unzip();
+            let writer = async {
+                match writer {
+                    Some(writer) => writer.await,
+                    None => pending().await,
+                }
+            };
             let Err(failure) = tokio::select! {
                 biased;
-                ended = keeper.connect(&mut login, &observations) => ended,
+                ended = keeper.connect(&mut login, &observations, readings) => ended,
+                ended = writer => ended.map_err(Failure::from),
                 ended = following => ended.map_err(Failure::from),
             };
             // The client or its files may have been deleted.
@@ -116,6 +131,36 @@ impl Copier {
             keeper.show(failure.fault, failure.detail);
             sleep(pause).await;
         }
+    }
+
+    /// Whether this node follows the own entries of `router` while it looks after it.
+    pub(crate) fn follows(&self, router: &Router) -> bool {
+        router.login.is_some() && self.followers.routers.contains(&router.name)
+    }
+
+    /// The readings of one session with a followed router, and the future that commits them.
+    fn follower(
+        &self,
+        router: &Router,
+        comparer: &Comparer,
+    ) -> Option<(
+        Readings,
+        impl Future<Output = Result<Infallible, JoinError>>,
+    )> {
+        if !self.follows(router) {
+            return None;
+        }
+        let owner = Owner::of_router(&router.name);
+        let readings = Readings::new(owner.clone(), comparer.entries.clone(), self.handles.work);
+        let target = Target {
+            owner,
+            router: router.name.clone(),
+            site: router.site.clone(),
+            address: router.address,
+            host_key: router.login.as_ref()?.host_key.clone(),
+        };
+        let writer = self.followers.write(target, &readings);
+        Some((readings, writer))
     }
 
     /// Has the receiver remove itself, and everything that belongs to it.
@@ -157,9 +202,11 @@ struct Keeper<'a> {
     report: &'a watch::Sender<RouterCopy>,
     applied: watch::Receiver<Arc<Applied>>,
     own: watch::Receiver<Own>,
+    /// What the router has by itself.
+    entries: watch::Receiver<ResolverEntries>,
     leases: Option<RouterLeases>,
-    /// The last rendering, with the revision and the offset of the serial for which it was made.
-    hosts: Option<((Revision, u32), Arc<Offer>)>,
+    /// The last rendering, with the revision, the offset of the serial and the entries for which it was made.
+    hosts: Option<((Revision, u32, ResolverEntries), Arc<Offer>)>,
     /// The last records and servers file.
     rendered: Option<Arc<records::Rendered>>,
     /// Whether the router has the receiver of version 0.5, which knows no `look`.
@@ -181,6 +228,7 @@ impl Keeper<'_> {
         &mut self,
         login: &mut Option<Login>,
         observations: &Observations,
+        mut readings: Option<Readings>,
     ) -> Result<Infallible, Failure> {
         let login = match login {
             Some(login) => login,
@@ -191,11 +239,18 @@ impl Keeper<'_> {
         self.is_outdated = false;
         loop {
             state = self.look(&mut session, state).await?;
-            observations.note(state.static_leases(), state.needs_restart);
-            let is_settled = match &mut self.leases {
+            match &mut readings {
+                Some(readings) => readings.note(Arc::new(source::of(&state))).await?,
+                None => observations.note(state.static_leases(), state.needs_restart),
+            }
+            let has_settled_leases = match &mut self.leases {
                 Some(leases) => leases.read(&state).await?,
                 None => true,
             };
+            let is_settled = has_settled_leases && readings.iter().all(Readings::is_confirmed);
+            if self.hosts.is_none() {
+                publish::until_read(&self.entries).await;
+            }
             let next = Instant::now() + if is_settled { INTERVAL } else { STEADY_TIME };
             // What the router has said about each newest file; it is asked again after each state.
             let (mut of_hosts, mut of_names, mut of_reservations, mut of_servers) =
@@ -282,6 +337,7 @@ impl Keeper<'_> {
         tokio::select! {
             Ok(()) = self.applied.changed() => {}
             Ok(()) = self.own.changed() => {}
+            Ok(()) = self.entries.changed() => {}
             () = leases => {}
             () = sleep_until(end) => {}
         }
@@ -292,9 +348,11 @@ impl Keeper<'_> {
         let own = self.own.borrow_and_update().clone();
         let shared = Arc::clone(&self.applied.borrow_and_update().projection);
         let served = shared.served(&own);
-        let key = (served.revision(), served.serial_offset());
+        let entries = self.entries.borrow_and_update().clone();
+        let revision = served.revision();
+        let key = (revision, served.serial_offset(), entries.clone());
         if let Some((_, offer)) = self.hosts.take().filter(|(made_for, _)| *made_for == key) {
-            return Ok((key.0, Arc::clone(&self.hosts.insert((key, offer)).1)));
+            return Ok((revision, Arc::clone(&self.hosts.insert((key, offer)).1)));
         }
         let Handles {
             peers,
@@ -306,10 +364,10 @@ impl Keeper<'_> {
             peers.lineage().unwrap_or(*cluster),
             self.router.site.clone(),
         );
-        let render = move || Offer::of_hosts(&served, site.as_ref(), lineage);
+        let render = move || Offer::of_hosts(&served, site.as_ref(), &entries, lineage);
         let offer = Arc::new(run_blocking(*work, render).await?);
         self.hosts = Some((key, Arc::clone(&offer)));
-        Ok((key.0, offer))
+        Ok((revision, offer))
     }
 
     /// Sends the reservations to a router that reads them, and reports their state and its options for DHCP. `last` is as for [`Offer::deliver`].
@@ -332,6 +390,7 @@ impl Keeper<'_> {
             let revision = hosts.revision();
             let is_openwrt = self.router.kind == RouterKind::OpenWrt;
             let serves_dhcpv6 = state.ipv6.odhcpd_serves_dhcpv6();
+            let entries = self.entries.borrow().clone();
             let find = move || {
                 let server = Server {
                     name: &name,
@@ -341,7 +400,7 @@ impl Keeper<'_> {
                         .beside_odhcpd(serves_dhcpv6),
                     leases: &leases,
                 };
-                let all = server.reservations(&hosts);
+                let all = server.reservations(&hosts.reserving_for(&entries));
                 let order = format!("{lineage} {revision}");
                 let offer = Offer::new("reservations", all.text.clone().into_bytes(), &order);
                 (offer, report(&server, all, &applied))
@@ -457,11 +516,15 @@ impl Offer {
 
     /// The hosts of `site` without their comments, and the aliases, which so survive a reboot, too. The receiver reads the
     /// first line. It has the last revision that affected the file, so all nodes make the same bytes.
-    fn of_hosts(served: &Projection, site: Option<&Site>, lineage: ClusterId) -> Self {
+    fn of_hosts(
+        served: &Projection,
+        site: Option<&Site>,
+        entries: &ResolverEntries,
+        lineage: ClusterId,
+    ) -> Self {
         let options = RenderOptions::default();
         let order = format!("{lineage} {}", served.rendered(&options));
-        let visible = served.has_policies().then(|| served.visible(site));
-        let hosts = visible.as_ref().unwrap_or(served);
+        let hosts = &served.for_resolver(site, entries);
         let mut bytes = format!("# router-hosts copy {order}\n").into_bytes();
         bytes.extend(hosts_formats::render::render(hosts, &options));
         for it in dns::routes::aliases(hosts, &ShortNames::default()) {

@@ -4,12 +4,14 @@
 //! resolver answers. [`parking`] stops it from asking a closed port. [`routers`] looks after resolvers outside the
 //! cluster, and [`reservations`] gives dnsmasq the fixed addresses. [`sharing`] keeps the list of a Pi-hole, or of an
 //! AdGuard Home ([`adguard`]), equal to the hosts.
-//! The crates `dns`, `leases` and `shared-list` have the rules; this crate has the sockets, files and tasks.
+//! [`following`] copies the own entries of a resolver into the cluster.
+//! The crates `dns`, `leases`, `following` and `shared-list` have the rules; this crate has the sockets, files and tasks.
 #![forbid(unsafe_code)]
 
 pub mod adguard;
 pub mod copy;
 pub mod dns;
+pub mod following;
 pub mod lan;
 pub mod leases;
 pub mod parking;

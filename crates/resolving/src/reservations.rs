@@ -45,6 +45,8 @@ pub struct ReservationWriter {
     pub work: Work,
     /// The newest applied projection.
     pub applied: watch::Receiver<Arc<Applied>>,
+    /// What the resolver has by itself.
+    pub entries: watch::Receiver<hosts::ResolverEntries>,
     /// The state of the hosts file.
     pub published: watch::Receiver<Published>,
     /// The settings of dnsmasq. It gets a first value, or its sender is dropped.
@@ -79,6 +81,7 @@ impl ReservationWriter {
         _ = self.settings.changed().await;
         // Without the leases, it would reserve addresses that other devices have.
         _ = self.second_file.wait_for(Option::is_some).await;
+        publish::until_read(&self.entries).await;
         // An earlier process may have ended between its write and the hooks.
         let mut is_first = self.directory.is_some();
         let running = Arc::new(Mutex::new(None));
@@ -123,6 +126,7 @@ impl ReservationWriter {
                 Ok(()) = self.applied.changed() => {}
                 Ok(()) = self.settings.changed() => {}
                 Ok(()) = self.leases.changed() => {}
+                Ok(()) = self.entries.changed() => {}
                 () = sleep(INTERVAL) => {}
             }
         }
@@ -159,7 +163,8 @@ impl ReservationWriter {
                 .beside_odhcpd(ipv6.odhcpd_serves_dhcpv6()),
             leases,
         };
-        let all = server.reservations(hosts);
+        let entries = self.entries.borrow().clone();
+        let all = server.reservations(&hosts.reserving_for(&entries));
         let write = |it| reservation_file::write(&*self.files, it, &all.text);
         let written = directory.map_or(Ok(false), write);
         let known = found.filter(|it| it.problem.is_none());
@@ -172,7 +177,8 @@ impl ReservationWriter {
             ..report(&server, all, applied)
         };
 
-        let is_followed = known.is_some() && !state.is_unread;
+        // The static leases of a followed resolver are among its entries.
+        let is_followed = known.is_some() && !state.is_unread && entries.followed.is_none();
         let observation = is_followed.then(|| Observation {
             text: text.clone(),
             routes,

@@ -255,6 +255,7 @@ impl ResolverCheck {
     /// The names that cannot stand for the hosts file, because the resolver has them from elsewhere.
     fn avoided(&self) -> BTreeSet<Hostname> {
         let mut names = sort::set(self.comparer.own_names());
+        names.extend(self.comparer.entries.borrow().followed_names().cloned());
         let leases = Arc::clone(&self.comparer.leases.borrow());
         let kept = leases.rows().iter().filter(|row| !row.is_used());
         names.extend(kept.map(|row| row.name.clone()));
@@ -473,6 +474,13 @@ impl Rounds<'_> {
         let (comparer, address) = (&self.task.comparer, self.task.state.borrow().address);
         let (mut queries, own) = (self.check.queries(), comparer.own_names());
         queries.retain(|query| asked(&query.name).is_some_and(|name| !own.contains(&name)));
+        // A name that leaves the hosts file because it is followed here keeps its answer.
+        let entries = comparer.entries.borrow().clone();
+        queries.retain(|query| {
+            entries
+                .followed_names()
+                .all(|name| *name != query.name.hostname)
+        });
         let names = queries
             .iter()
             .filter_map(|query| Some((asked(&query.name)?, query.kind, false)));

@@ -178,6 +178,7 @@ impl Routers {
         let own = Candidate {
             id: self.id,
             looks_after,
+            follows: self.copier.follows(router),
             reached_for: reaches.then(|| since.elapsed()),
             known_for: began.elapsed(),
         };
@@ -208,6 +209,7 @@ impl Routers {
                 report.unreached_seconds = (!reaches).then(|| since.elapsed().as_secs());
             }
         }
+        report.follows = Some(self.copier.follows(router));
         (report.name, report.looks_after) = (router.name.clone(), check.is_some());
         self.reports.send_modify(|all| {
             all.insert(router.name.clone(), Watched { report, check });
@@ -256,12 +258,17 @@ impl Routers {
 /// Tells the check what a node of this site publishes. The hosts file of this node may be late, or not exist.
 async fn follow_names(comparer: &Comparer, written: &watch::Sender<Option<Written>>) -> PartResult {
     let (mut applied, mut own) = (comparer.applied.clone(), comparer.own.clone());
+    let mut entries = comparer.entries.subscribe();
     loop {
         let state = Arc::clone(&applied.borrow_and_update());
+        let own_entries = entries.borrow_and_update().clone();
         let (verdicts, site) = (own.borrow_and_update().clone(), comparer.site.clone());
-        let names = move || Written {
-            revision: state.projection.revision(),
-            names: Names::of(&state.projection.served(&verdicts).visible(site.as_ref())),
+        let names = move || {
+            let served = state.projection.served(&verdicts);
+            Written {
+                revision: served.revision(),
+                names: Names::of(&served.for_resolver(site.as_ref(), &own_entries)),
+            }
         };
         let names = run_blocking(comparer.work, names).await?;
         if comparer.forwards() {
@@ -275,7 +282,8 @@ async fn follow_names(comparer: &Comparer, written: &watch::Sender<Option<Writte
             biased;
             Ok(()) = applied.changed() => {}
             Ok(()) = own.changed() => {}
-            else => pending().await,
+            Ok(()) = entries.changed() => {}
+
         }
     }
 }

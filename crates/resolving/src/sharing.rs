@@ -1,11 +1,14 @@
 //! Shares a resolver's own list of names with the cluster (ADR 78 and 81).
 //!
 //! Each round reads the list, commits its edits as one change, and writes the list. This file has the task of each kind of
-//! list, `rounds` the calls to the cluster, `keeper` the steps between them, and `store` the node's files.
+//! list, `rounds` the calls to the cluster, `keeper` the steps between them, `store` the node's files, and `replaced` the
+//! warning about rows that were not taken.
 
 mod adapter;
 mod keeper;
+mod own_names;
 mod pihole_list;
+mod replaced;
 mod rewrite_list;
 mod rounds;
 mod store;
@@ -24,8 +27,8 @@ use cluster::reads::Reads;
 use cluster::tasks::PartResult;
 use diagnosis::wire::{list_fault_to_wire, list_faults};
 use findings::ListFault;
-use hosts::Revision;
 use hosts::failover::{Own, Site};
+use hosts::{ResolverEntries, Revision};
 use node_config::config::{SharedList, SharedRewrites};
 use node_config::data_dir::{REPLACED_ROWS, SHARED_LIST};
 use proto::cluster::SharedList as Report;
@@ -35,9 +38,13 @@ use raft_store::disk::Disk;
 use tokio::sync::watch;
 use tokio::time::{Instant, timeout};
 
+pub use shared_list::ENTRIES_MAX;
+
 use crate::adguard::{Api, Login};
 use adapter::ListAdapter as _;
 use keeper::Keeper;
+pub use own_names::OwnNames;
+use own_names::OwnNamesReader;
 use pihole_list::PiholeList;
 use rewrite_list::RewriteList;
 use rounds::Rounds;
@@ -58,6 +65,8 @@ pub struct Sharing {
     pub forwarder: Arc<Forwarder>,
     /// The own verdicts of the node.
     pub own: watch::Receiver<Own>,
+    /// Gets the waiting edits of the list of the node's own resolver.
+    pub entries: watch::Sender<ResolverEntries>,
 }
 
 /// What the tasks tell the other parts of the node.
@@ -69,6 +78,8 @@ pub struct Outputs {
     pub handled: watch::Sender<Revision>,
     /// The lists of AdGuard Home by their URLs, for the status.
     pub rewrites: watch::Sender<BTreeMap<String, Report>>,
+    /// The names that this machine's AdGuard Home has without the cluster.
+    pub own_names: watch::Sender<OwnNames>,
 }
 
 impl Sharing {
@@ -85,6 +96,7 @@ impl Sharing {
         let mut rounds = Rounds::new(self, keeper);
         loop {
             let report = rounds.round().await?;
+            rounds.publish_waiting().await?;
             let revision = Revision::new(report.revision);
             outputs.report.send_replace(Some(report));
             if !rounds.step(|keeper| keeper.is_loading()).await? {
@@ -133,6 +145,7 @@ impl Sharing {
         );
         let keeper = Keeper::new(list, store, cluster, &self.name);
         let mut rounds = Rounds::new(self, keeper);
+        let mut own_names = OwnNamesReader::default();
         loop {
             let file = table.login_file.clone();
             let login =
@@ -145,17 +158,33 @@ impl Sharing {
             rounds
                 .step(|keeper| keeper.list.note_poll(polled, Instant::now()))
                 .await?;
-            outputs.show(&table, rounds.round().await?);
+            let mut report = rounds.round().await?;
+            let finish = move |keeper: &mut Keeper<RewriteList>| {
+                keeper.list.add_faults(&mut report);
+                let local = report.is_current.then(|| keeper.local_entries());
+                (report, local)
+            };
+            let (report, local) = rounds.step(finish).await?;
+            outputs.show(&table, report);
+            if table.is_resolver
+                && let Some(local) = local
+            {
+                let names = own_names.update(local, &mut api).await;
+                outputs.own_names.send_replace(names);
+            }
+
+            if table.is_resolver {
+                rounds.publish_waiting().await?;
+            }
 
             let Some(write) = rounds.step(|keeper| keeper.list.take_write()).await? else {
                 rounds.rest(API_POLL).await;
                 continue;
             };
-            if let Err(error) = write.perform(&mut api).await {
-                rounds
-                    .step(move |keeper| keeper.list.note_failure(&error, Instant::now()))
-                    .await?;
-            }
+            let outcome = write.perform(&mut api).await;
+            rounds
+                .step(move |keeper| keeper.list.note_write(outcome, Instant::now()))
+                .await?;
         }
     }
 }

@@ -8,9 +8,11 @@ use std::net::IpAddr;
 
 use dns::ShortNames;
 use hosts::{
-    Host, HostEdit, HostFields, Hostname, Lookup, Projection, RecordName, RecordType, Role,
+    HostEdit, HostFields, Hostname, Lookup, Projection, RecordName, RecordType, Role, WarningCode,
+    consequences,
 };
 
+use crate::flattened::{self, cname_at};
 use crate::plan::{holder, management, parse, plan_among, tried};
 use crate::short_names::{Completion, completed};
 use crate::{Edit, Entries, Entry, Plan, Reading, Refusal, Verb};
@@ -56,7 +58,7 @@ pub fn plan(
     let mut refusals = Vec::new();
     let mut others = Vec::new();
     for edit in queue {
-        match obstacle(hosts, edit, &reading.exceptions) {
+        match obstacle(hosts, edit, &reading.exceptions, short_names) {
             Some(why) => refusals.push(Refusal {
                 edits: vec![edit.clone()],
                 why,
@@ -70,15 +72,15 @@ pub fn plan(
     let is_stored = |entry: &&Entry| {
         holder(hosts, entry).is_some() || short_names.completed(hosts, &entry.name).is_empty()
     };
-    let plan_for = |edits: &[Edit]| {
+    let plan_stored = |edits: &[Edit]| {
         plan_among(
             hosts,
             edits,
             &BTreeMap::new(),
             shown.iter().filter(is_stored).cloned(),
-            short_names,
         )
     };
+    let plan_for = |edits: &[Edit]| flattened::plan(hosts, edits, shown, short_names, plan_stored);
     let mut plan = plan_for(&others);
     // This first plan shows what becomes of the short names. If it is invalid, its commit reports that.
     if short_names.domains().next().is_some()
@@ -98,7 +100,26 @@ pub fn plan(
 
     refusals.append(&mut plan.refusals);
     divide_refusals(&mut plan, refusals, shown);
+    if queue.iter().any(|edit| edit.entry.is_cname()) {
+        plan.warning = cname_warning(hosts, &plan.edits, short_names);
+    }
     plan
+}
+
+/// The first CNAME that `edits` add without an address, with the warning of `record add`.
+fn cname_warning(
+    hosts: &Projection,
+    edits: &[HostEdit],
+    short_names: &ShortNames,
+) -> Option<(Entry, String)> {
+    let after = tried(hosts, edits.to_vec(), Role::Admin).ok()?;
+    let is_completed = |name: &str| !short_names.completed(&after, name).is_empty();
+    let found = consequences(&hosts, &after, &after.changed_since(hosts), &is_completed);
+    let reasons = [WarningCode::UnknownTarget, WarningCode::CnameLoop];
+    let mut warnings = found.shown.into_iter();
+    let warning = warnings.find(|warning| reasons.contains(&warning.reason))?;
+    let cname = cname_at(&after, &warning.row.name().to_string())?;
+    Some((cname, warning.message))
 }
 
 /// Decides which refused edits stay in the list, and which the node reverts.
@@ -147,16 +168,19 @@ pub fn shareable(reading: &Reading, cluster: &[HostFields]) -> Vec<HostFields> {
     }
     let entries = &reading.list.entries;
     let queue = Vec::from_iter(entries.iter().map(|entry| Edit::new(Verb::Add, entry)));
-    let refused = plan(
+    let plan = plan(
         &hosts,
         &queue,
         reading,
         &Entries::new(),
         &ShortNames::default(),
-    )
-    .refused();
+    );
+    let refused = plan.refused();
+    // As for the offers of a copy, a CNAME needs its target.
+    let after = tried(&hosts, plan.edits, Role::Admin).unwrap_or(hosts);
     entries
         .difference(&refused)
+        .filter(|entry| !lacks_target(&after, entry))
         .filter_map(|entry| parse(entry).ok())
         .collect()
 }
@@ -167,18 +191,31 @@ pub fn lacks_target(hosts: &Projection, entry: &Entry) -> bool {
 }
 
 /// Why an edit is refused, whatever the other edits of its name are.
-fn obstacle(hosts: &Projection, edit: &Edit, exceptions: &BTreeSet<String>) -> Option<String> {
+fn obstacle(
+    hosts: &Projection,
+    edit: &Edit,
+    exceptions: &BTreeSet<String>,
+    short_names: &ShortNames,
+) -> Option<String> {
     let name: RecordName = edit.entry.name.parse().ok()?;
     let mut rows = hosts.stored_at(&name);
     rows.retain(|row| row.enabled && row.data.kind().gives_address());
     if edit.verb == Verb::Delete {
-        if holder(hosts, &edit.entry).is_some() {
-            return management(rows).map(|why| format!("{name} {why}"));
+        let is_cname = rows.iter().any(|row| cname_target(row).is_some());
+        if !is_cname && holder(hosts, &edit.entry).is_none() {
+            return None;
         }
-        let target = rows.iter().find_map(|row| cname_target(row))?;
-        return Some(format!("{name} is a CNAME of {target}"));
+        return management(rows).map(|why| format!("{name} {why}"));
     }
 
+    // Such a wildcard would have no row in any list.
+    let row = parse(&edit.entry).ok()?;
+    if addresses(hosts, &row, short_names).is_empty() && is_above_names(hosts, &row, short_names) {
+        return Some(format!(
+            "its target {} is not in the cluster, and as a CNAME it would hide the names below it",
+            edit.entry.value
+        ));
+    }
     if !name.wildcard || !rows.is_empty() {
         return None;
     }
@@ -217,14 +254,14 @@ pub(crate) fn addresses(
     rows.into_iter().filter_map(ip).collect()
 }
 
-fn cname_target(row: &HostFields) -> Option<Hostname> {
+pub(crate) fn cname_target(row: &HostFields) -> Option<Hostname> {
     row.record()
         .filter(|record| record.kind() == RecordType::CNAME)?
         .target()
 }
 
 /// Whether `row` is a wildcard with other names below it. As a CNAME in a list, it would win over them.
-fn is_above_names(hosts: &Projection, row: &Host, short_names: &ShortNames) -> bool {
+fn is_above_names(hosts: &Projection, row: &HostFields, short_names: &ShortNames) -> bool {
     if !row.data.is_wildcard() {
         return false;
     }

@@ -9,14 +9,18 @@
 #![forbid(unsafe_code)]
 
 pub mod complete;
+mod flattened;
 mod host_edits;
 mod merge;
 mod plan;
 mod record_edits;
+mod restore;
+mod series;
 mod short_names;
 mod steps;
 #[cfg(test)]
 mod tests;
+mod waiting;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -25,6 +29,7 @@ use serde::{Deserialize, Serialize};
 
 pub use merge::{Edit, Merge, Verb};
 pub use plan::{Plan, Refusal, is_in_cluster, listed, plan, resumed};
+pub use restore::{Undoing, restorable};
 pub use steps::{Step, steps};
 
 /// The most entries of a shared list. Pi-hole's API takes 64 KB of settings, so a longer list would break sync tools.
@@ -57,7 +62,7 @@ pub type Entries = BTreeSet<Entry>;
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Marker {
     pub cluster: String,
-    /// Random. A revision would be equal on all resolvers.
+    /// Unique to one write. A revision would be equal on all resolvers.
     pub token: String,
 }
 

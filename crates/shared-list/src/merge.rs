@@ -1,10 +1,14 @@
 //! Tells the edits of a user from a copy of an older list, and keeps them until the cluster has them.
 //!
 //! A resolver can overwrite a write that it has not loaded. So a list descends from the last write or from the list
-//! last read, and its marker says from which. Any other list is a copy, which deletes and changes nothing.
+//! last read, and its marker says from which. An older list of the same node is a restore, which deletes no name. Any other
+//! list is a copy, which deletes and changes nothing.
+
+use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
+use crate::series::Series;
 use crate::{Entries, Entry, List, Marker, Reading};
 
 /// What a node knows of one list. The caller stores it before each commit and each write.
@@ -20,6 +24,9 @@ pub struct Merge {
     queue: Vec<Edit>,
     /// The id of the commit whose outcome is not known yet.
     request: Option<String>,
+    /// `None` before the first write, and in the state of version 0.8.
+    #[serde(default)]
+    series: Option<Series>,
 }
 
 /// An edit that the cluster has not taken.
@@ -58,8 +65,21 @@ impl Edit {
 
 impl Merge {
     /// Queues and returns the new edits in a list that the resolver has loaded. `listed` are the entries of the `cluster`.
-    pub fn read(&mut self, reading: &Reading, cluster: &str, listed: &Entries) -> Vec<Edit> {
+    /// Only a restore asks for the [`restorable`](crate::restorable) entries.
+    pub fn read(
+        &mut self,
+        reading: &Reading,
+        cluster: &str,
+        listed: &Entries,
+        restorable: impl FnOnce() -> Entries,
+    ) -> Vec<Edit> {
         let now = &reading.list;
+        if self.series.is_none() {
+            self.series = self.sent.markers.first().map(Series::up_to);
+        }
+        if let Some(series) = &mut self.series {
+            series.note_loaded(now);
+        }
         if *now == self.seen {
             return Vec::new();
         }
@@ -76,6 +96,10 @@ impl Merge {
             let added = now.entries.difference(&origin.entries);
             edits.extend(added.map(|entry| Edit::new(Verb::Add, entry)));
             self.is_copy = false;
+        } else if self.series.iter().any(|series| series.is_older(now)) {
+            edits = self.restoring(&now.entries, listed, &restorable());
+            self.is_copy = false;
+            self.sent = List::default();
         } else {
             let queued = entries_of(&self.queue);
             let unknown = reading.maybe_new.difference(listed);
@@ -95,7 +119,39 @@ impl Merge {
         edits
     }
 
-    /// The stored list from which `now` descends; `None` for a copy.
+    /// The edits that give the names of a `backup` its values. A name that differs in a row which is not `restorable` is
+    /// only offered, as in a copy.
+    fn restoring(&self, backup: &Entries, listed: &Entries, restorable: &Entries) -> Vec<Edit> {
+        // The offers of an earlier copy may yet be declined.
+        let mut certain = self.clone();
+        certain.queue.retain(|edit| edit.verb != Verb::Offer);
+        let present = certain.wanted(listed);
+        let queued = entries_of(&certain.queue);
+        let only_offered = BTreeSet::from_iter(
+            backup
+                .symmetric_difference(&present)
+                .filter(|entry| !restorable.contains(entry) && !queued.contains(entry))
+                .map(|entry| &entry.name),
+        );
+
+        let mut edits = Vec::new();
+        let names = BTreeSet::from_iter(backup.iter().map(|entry| &entry.name));
+        for entry in present.difference(backup) {
+            if names.contains(&entry.name) && !only_offered.contains(&entry.name) {
+                edits.push(Edit::new(Verb::Delete, entry));
+            }
+        }
+        for entry in backup.difference(&present) {
+            if !only_offered.contains(&entry.name) {
+                edits.push(Edit::new(Verb::Add, entry));
+            } else if !queued.contains(entry) {
+                edits.push(Edit::new(Verb::Offer, entry));
+            }
+        }
+        edits
+    }
+
+    /// The stored list from which `now` descends; `None` for a copy or a restore.
     pub(crate) fn origin(&self, now: &List) -> Option<&List> {
         if now.markers.len() != 1 {
             return None;
@@ -169,7 +225,15 @@ impl Merge {
         &self.seen.entries - wanted
     }
 
-    /// The list to write; `None` at rest. Each edit leads to a `fresh` marker, which turns all earlier backups into copies.
+    /// Whether a write of `wanted` would only renew the node's own marker after an edit. The caller then waits until nobody
+    /// edits, because a resolver can drop an edit while it loads a write.
+    pub fn is_only_renewal(&self, wanted: &Entries) -> bool {
+        let has_own_marker = self.series.iter().any(|own| own.is_newest(&self.seen));
+        has_own_marker && !self.is_copy && self.seen.entries == *wanted && self.seen != self.sent
+    }
+
+    /// The list to write; `None` at rest. Each edit leads to a new marker, so that earlier backups no longer look like
+    /// edits. `fresh` has a random token without a hyphen.
     pub fn next(&mut self, wanted: Entries, fresh: Marker) -> Option<List> {
         let is_sent = !self.sent.markers.is_empty() && self.sent.entries == wanted;
         if is_sent && self.seen == self.sent {
@@ -177,9 +241,15 @@ impl Merge {
         }
         // A failed write is repeated as it was, so that there is nothing new to store.
         if !is_sent || !self.seen.markers.is_disjoint(&self.sent.markers) {
+            let marker = if let Some(series) = &mut self.series {
+                series.next(fresh)
+            } else {
+                self.series = Some(Series::up_to(&fresh));
+                fresh
+            };
             self.sent = List {
                 entries: wanted,
-                markers: [fresh].into(),
+                markers: [marker].into(),
             };
         }
         Some(self.sent.clone())

@@ -8,14 +8,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 use std::sync::Arc;
 
-use dns::ShortNames;
 use hosts::error_chain::chain;
 use hosts::{
     Actor, ActorName, Command, Host, HostEdit, HostFields, Hostname, Projection, Rejection,
     RequestId, Revision, Role, Stamp, decide, preview,
 };
 
-use crate::complete::{CNAMES_MAX, addresses};
+use crate::complete::{CNAMES_MAX, lacks_target};
 use crate::merge::entries_of;
 use crate::{Edit, Entries, Entry, Verb, host_edits, record_edits};
 
@@ -31,10 +30,15 @@ pub struct Plan {
     pub returned: Vec<Refusal>,
     /// Offers of names that the cluster has or had. The caller saves and discards them.
     pub declined: Entries,
+    /// Added rows for names that mean another machine on each machine, such as `localhost`. They stay in the queue, and
+    /// so in their list, without a report.
+    pub local: Entries,
     /// Aliases that end with their host, although their rows were not deleted. The caller saves them.
     pub suspended: Entries,
     /// The entries of a mass deletion. The caller discards their edits, so that the rows return.
     pub restored: Entries,
+    /// A new CNAME of a complete list that leads to no address, with the warning about it.
+    pub warning: Option<(Entry, String)>,
 }
 
 /// The edits of one name that a list may not make.
@@ -47,9 +51,9 @@ pub struct Refusal {
 }
 
 impl Plan {
-    /// The entries of all refusals.
+    /// The entries whose edits stay in the queue: those of all refusals, and the local ones.
     pub fn refused(&self) -> Entries {
-        entries_of(self.refusals.iter().flat_map(|refusal| &refusal.edits))
+        &entries_of(self.refusals.iter().flat_map(|refusal| &refusal.edits)) | &self.local
     }
 }
 
@@ -77,13 +81,7 @@ pub fn listed(hosts: &Projection) -> impl Iterator<Item = Entry> {
 
 /// Plans the change for a `queue`. `first_names` are those of the last [`Reading`](crate::Reading).
 pub fn plan(hosts: &Projection, queue: &[Edit], first_names: &BTreeMap<Entry, String>) -> Plan {
-    plan_among(
-        hosts,
-        queue,
-        first_names,
-        listed(hosts),
-        &ShortNames::default(),
-    )
+    plan_among(hosts, queue, first_names, listed(hosts))
 }
 
 /// Whether an enabled host or record has this entry.
@@ -97,7 +95,6 @@ pub(crate) fn plan_among(
     queue: &[Edit],
     first_names: &BTreeMap<Entry, String>,
     shown: impl Iterator<Item = Entry>,
-    short_names: &ShortNames,
 ) -> Plan {
     let mut plan = Plan {
         restored: mass_deletion(shown, queue),
@@ -115,7 +112,9 @@ pub(crate) fn plan_among(
             entry.name.starts_with("*."),
             entry.name.trim_start_matches("*."),
         );
-        if *verb == Verb::Offer && known.contains(&name) {
+        if *verb != Verb::Delete && hosts_formats::is_local_name(&entry.name) {
+            plan.local.insert(entry.clone());
+        } else if *verb == Verb::Offer && known.contains(&name) {
             plan.declined.insert(entry.clone());
         } else {
             by_name.entry(&entry.name).or_default().push(edit.clone());
@@ -128,7 +127,7 @@ pub(crate) fn plan_among(
     for pass in 1..=CNAMES_MAX {
         for mut edits in std::mem::take(&mut groups) {
             edits.sort_by_key(|edit| edit.verb);
-            match edit_name(&after, &edits, first_names, short_names) {
+            match edit_name(&after, &edits, first_names) {
                 Ok(edited) => after = edited,
                 // A later name may be its target.
                 Err(_) if pass < CNAMES_MAX && edits.iter().any(|edit| edit.entry.is_cname()) => {
@@ -252,7 +251,6 @@ fn edit_name(
     hosts: &Projection,
     edits: &[Edit],
     first_names: &BTreeMap<Entry, String>,
-    short_names: &ShortNames,
 ) -> Result<Projection, Refusal> {
     let refusal = |why, command| Refusal {
         edits: edits.to_vec(),
@@ -265,13 +263,8 @@ fn edit_name(
     let mut after = hosts.clone();
     for Edit { verb, entry, .. } in edits {
         let row = parse(entry).map_err(impossible)?;
-        let lacks_target = match verb {
-            Verb::Delete => false,
-            Verb::Add => addresses(&after, &row, short_names).is_empty(),
-            // `migrate` has said that a row without a stored target stays local.
-            Verb::Offer => addresses(&after, &row, &ShortNames::default()).is_empty(),
-        };
-        if lacks_target {
+        // Nobody has asked for this CNAME in the cluster, where it would take the address of its name from other resolvers.
+        if *verb == Verb::Offer && lacks_target(&after, entry) {
             return Err(impossible(format!(
                 "its target {} is not in the cluster",
                 entry.value
@@ -283,10 +276,14 @@ fn edit_name(
         let step = match (verb, row.address()) {
             (Verb::Delete, Some(address)) => host_edits::delete(&after, address, &row.hostname),
             (Verb::Delete, None) => Vec::from_iter(record_edits::delete(&after, &row)),
-            (_, Some(address)) => {
-                host_edits::add(&after, address, &row.hostname, first_name.as_ref())
+            (_, address) => {
+                record_edits::replace_cname(&after, &row).unwrap_or_else(|| match address {
+                    Some(address) => {
+                        host_edits::add(&after, address, &row.hostname, first_name.as_ref())
+                    }
+                    None => vec![record_edits::add(&after, &row)],
+                })
             }
-            (_, None) => vec![record_edits::add(&after, &row)],
         };
         after =
             tried(&after, step, Role::Admin).map_err(|rejection| impossible(chain(&rejection)))?;
@@ -332,7 +329,15 @@ pub(crate) fn tried(
     edits: Vec<HostEdit>,
     role: Role,
 ) -> Result<Projection, Rejection> {
-    let command = Command::Edits(edits);
+    tried_command(hosts, &Command::Edits(edits), role)
+}
+
+/// As [`tried`], for any command.
+pub(crate) fn tried_command(
+    hosts: &Projection,
+    command: &Command,
+    role: Role,
+) -> Result<Projection, Rejection> {
     let revision = hosts.revision().get();
     let name = ActorName::parse("shared-list").expect("it has only letters and a hyphen");
     let stamp = Stamp {
@@ -346,7 +351,7 @@ pub(crate) fn tried(
         // A new host must not get the id of one that an earlier trial has deleted.
         seed: u128::from(revision) << 16,
     };
-    Ok(preview(hosts, &decide(hosts, &command, stamp)?)?.hosts)
+    Ok(preview(hosts, &decide(hosts, command, stamp)?)?.hosts)
 }
 
 pub(crate) fn holder<'a>(hosts: &'a Projection, entry: &Entry) -> Option<&'a Host> {

@@ -1,6 +1,6 @@
 //! What an added or a deleted row does to the wildcards and CNAMEs. As with hosts, further fields outlive a deletion.
 
-use hosts::{Host, HostEdit, HostFields, HostPatch, Projection};
+use hosts::{Host, HostEdit, HostFields, HostPatch, Projection, RecordType};
 
 use crate::host_edits::{disable, is_bare, remove, update};
 
@@ -19,6 +19,22 @@ pub(crate) fn add(hosts: &Projection, row: &HostFields) -> HostEdit {
         ..HostPatch::default()
     };
     update(former, patch)
+}
+
+/// The edits for an added address whose name has a disabled CNAME, which must be alone. The address gets its further fields.
+pub(crate) fn replace_cname(hosts: &Projection, row: &HostFields) -> Option<Vec<HostEdit>> {
+    let is_cname = |row: &HostFields| row.data.kind() == RecordType::CNAME;
+    let stored = hosts.stored_at(&row.name());
+    let cname = stored.into_iter().find(|other| is_cname(other))?;
+    if cname.enabled || is_cname(row) {
+        return None;
+    }
+    let successor = HostFields {
+        comment: cname.comment.clone(),
+        tags: cname.tags.clone(),
+        ..row.clone()
+    };
+    Some(vec![remove(cname), HostEdit::Add(successor)])
 }
 
 /// The edit for a deleted row, if the cluster has it.

@@ -1,6 +1,6 @@
 // Changes and differences of hosts and records, as History, Import and One name show them.
 
-import { amount, amountOf, author, capital, checkOptions, clock, day, decoded, letters, listed, moment, nodeOf, userTags } from './format.js';
+import { amount, amountOf, author, capital, checkOptions, clock, day, decoded, homeOf, letters, listed, moment, nodeOf, userTags } from './format.js';
 import { answer } from './query.js';
 import { html, Icon, Name } from './ui.js';
 
@@ -18,6 +18,7 @@ export function fields(host) {
     Aliases: host.aliases.map((alias) => letters(host, alias)).join(' '),
     Node: nodeOf(host) ?? '',
     Tags: userTags(host).join(' '),
+    'Lives in': homeOf(host) ?? '',
     Comment: host.comment ?? '',
     State: host.disabled ? 'disabled' : '',
     Site: host.policy_site ?? '',

@@ -129,7 +129,17 @@ export function checkOptions(source, prefix = '') {
 /** The node whose address a host follows. @param {{ tags: string[] }} host */
 export const nodeOf = ({ tags }) => tags.find(isNodeTag)?.slice(NODE_TAG.length);
 /** @param {{ tags: string[] }} host */
-export const userTags = ({ tags }) => tags.filter((tag) => !isNodeTag(tag));
+export const userTags = ({ tags }) => tags.filter((tag) => !isNodeTag(tag) && !isResolverTag(tag));
 /** @param {string} tag */
 export const isNodeTag = (tag) => tag.startsWith(NODE_TAG);
 const NODE_TAG = 'address-of-node:';
+
+/** The resolver in which a followed name lives, in words. @param {{ tags: string[] }} host */
+export function homeOf({ tags }) {
+  const machine = tags.find(isResolverTag)?.slice(RESOLVER_TAG.length);
+  if (machine === undefined) return undefined;
+  return machine.startsWith('router.') ? `the router ${machine.slice('router.'.length)}` : `the resolver on ${machine}`;
+}
+/** @param {string} tag */
+export const isResolverTag = (tag) => tag.startsWith(RESOLVER_TAG);
+const RESOLVER_TAG = 'applied-by:resolver.';

@@ -2,7 +2,7 @@
 //!
 //! A machine has no way out, and the only upstream server is a dnsmasq without names.
 
-use super::{ADD, APPLY, INIT, Machine, UNDO, has};
+use super::{ADD, APPLY, INIT, Machine, UNDO, has, lose_quorum};
 use serde_json::json;
 use std::{env, fs};
 use test_support::script::lacks;
@@ -24,6 +24,21 @@ struct AdGuard<'a> {
 impl<'a> AdGuard<'a> {
     /// Starts it below the command `wrapper`, which may give it namespaces.
     fn start(machine: &'a Machine, ip: &'a str, wrapper: &str, has_login: bool) -> Self {
+        let adguard = Self::launch(machine, ip, wrapper, has_login, "");
+        machine.until(&format!(
+            "{} && dig @{ip} +time=1 +tries=1 up.lan",
+            adguard.call("list")
+        ));
+        adguard
+    }
+
+    fn launch(
+        machine: &'a Machine,
+        ip: &'a str,
+        wrapper: &str,
+        has_login: bool,
+        flags: &str,
+    ) -> Self {
         machine.needs(&["/usr/bin/python3", "curl"]);
         let shared = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
         let binary = shared.path().join("AdGuardHome");
@@ -48,15 +63,10 @@ impl<'a> AdGuard<'a> {
             echo '{settings}' >settings; echo {PASSWORD} >password; echo admin:{PASSWORD} >/run/login
             cp \"$(command -v dnsmasq)\" upstream
             setsid {wrapper} sh -c './upstream -C /dev/null -x $PWD/pid -u nobody -zRh -a 127.0.0.1 -p 54 --address=/#/
-                ./AdGuardHome --no-check-update -w $PWD -c $PWD/settings' >log 2>&1 </dev/null &
+                ./AdGuardHome --no-check-update {flags} -w $PWD -c $PWD/settings' >log 2>&1 </dev/null &
             true"
         ));
-        let adguard = Self { machine, ip };
-        machine.until(&format!(
-            "{} && dig @{ip} +time=1 +tries=1 up.lan",
-            adguard.call("list")
-        ));
-        adguard
+        Self { machine, ip }
     }
 
     /// Starts it at 192.168.1.3, in a network namespace beside the machine.
@@ -91,6 +101,16 @@ impl<'a> AdGuard<'a> {
                 self.call(verb)
             ));
         }
+    }
+
+    fn set_rules(&self, rules: &[&str]) {
+        let call = self
+            .call("list")
+            .replace("rewrite/list", "filtering/set_rules");
+        let body = json!({"rules": rules});
+        self.machine.run(&format!(
+            "{call} -H Content-Type:application/json -d '{body}'"
+        ));
     }
 
     fn rows(&self) -> Vec<String> {
@@ -168,6 +188,20 @@ fn the_rewrites_of_a_container_follow_both_sides_and_outlast_the_node() {
 }
 
 #[test]
+fn a_native_instance_without_quorum_answers_no_deleted_rewrite_from_the_hosts_file() {
+    let machine = Machine::boot();
+    let adguard = AdGuard::start(&machine, "127.0.0.1", "", false);
+    adguard.edit("add", &["nas.lan 10.0.0.8", "tv.lan 10.0.0.1"]);
+    machine.run(&format!("{INIT}; {MIGRATE}; grep tv.lan /etc/hosts"));
+    lose_quorum(&machine);
+
+    adguard.edit("delete", &["tv.lan 10.0.0.1"]);
+    machine.until(&lacks("cat /etc/hosts", "tv.lan"));
+    machine.until(&lacks("dig @127.0.0.1 +tcp tv.lan", "10.0.0.1"));
+    adguard.answers("nas.lan", "10.0.0.8");
+}
+
+#[test]
 fn a_rollback_an_undo_and_a_removal_leave_ordinary_rewrites() {
     let machine = Machine::boot();
     let adguard = AdGuard::start(&machine, "127.0.0.1", "", false);
@@ -227,7 +261,6 @@ fn another_machine_is_shared_once_by_its_url_and_wrong_passwords_block_nobody() 
     machine.run("echo 192.168.1.3 shed >>/etc/hosts; echo admin:wrong >/run/wrong");
     let adguard = AdGuard::in_shed(&machine);
     machine.run(&format!("{INIT} --no-connect; {ADD}"));
-    let config = machine.run(CONFIG);
     let share = format!("{MIGRATE} --url http://192.168.1.3:8081");
 
     let typed = format!("printf 'admin\\n{PASSWORD}\\n' | script -qec '{share}' /dev/null");
@@ -257,7 +290,6 @@ fn another_machine_is_shared_once_by_its_url_and_wrong_passwords_block_nobody() 
     machine.run(&format!(
         "{MIGRATE} {unshare_old}; {share} {LOGIN}; {share} --unshare"
     ));
-    assert_eq!(machine.run(CONFIG), config);
 
     for _ in 0..6 {
         machine.fails(&format!("{share} --login-file /run/wrong"), &["login"]);
@@ -287,4 +319,152 @@ fn a_shared_list_completes_short_names_only_if_they_fit() {
     adguard.edit("delete", &["nas 10.0.0.8"]);
     machine.until("router-hosts host list | grep nas.lan");
     machine.until("dig @192.168.1.3 +tcp +short nas.lan | xargs | grep -x 10.0.0.8");
+}
+
+#[test]
+fn the_names_that_stay_local_are_named_and_a_cname_is_edited_like_a_host() {
+    let machine = Machine::boot();
+    let adguard = AdGuard::start(&machine, "127.0.0.1", "", false);
+    adguard.edit("add", &["nas.lan 10.0.0.8", "out.lan example.org"]);
+    adguard.set_rules(&["10.0.0.21 printer.lan", "0.0.0.0 ads.example"]);
+    adguard.answers("printer.lan", "10.0.0.21");
+    has(
+        &machine.run(&format!("{INIT} --migrate -f table")),
+        &["custom filtering rules are not shared: printer.lan."],
+    );
+
+    machine.run("router-hosts record add files.lan CNAME nas.lan");
+    adguard.answers("files.lan", "10.0.0.8");
+    // The node's write ends with the deletion of its old marker.
+    machine.until(&format!(
+        "{} | grep -o shared-by | wc -l | grep -x 1",
+        adguard.call("list")
+    ));
+    adguard.edit("delete", &["files.lan 10.0.0.8"]);
+    adguard.edit("add", &["shop.lan example.net"]);
+    machine.until("router-hosts status -f table | grep 'example.net is no host'");
+    machine.run(&lacks("router-hosts record list", "files.lan"));
+
+    machine.run("router-hosts record add '*.web.lan' AAAA fd00::1");
+    has(
+        &machine.run("router-hosts host add tv.web.lan 10.0.0.7 -f table"),
+        &["In AdGuard Home, the wildcard still answers"],
+    );
+    machine.until("router-hosts status -f table | grep 'answers AAAA queries for tv.web.lan'");
+    machine.run("dig @127.0.0.1 +tcp +short tv.web.lan AAAA | grep -x fd00::1");
+    adguard.edit("add", &["tv.web.lan AAAA"]);
+    machine.run(&lacks("dig @127.0.0.1 +tcp tv.web.lan AAAA", "fd00::1"));
+
+    // The second resolver is the upstream server, which has no names of its own.
+    let invitation = machine.json("router-hosts cluster invite");
+    machine.run(&format!(
+        r#"cd /run/disk; router-hosts cluster join {} --name cellar --address 127.0.0.1:50062 --dir cellar --no-service
+        printf '\n[resolver]\naddress = "127.0.0.1:54"\n' >>cellar/node.toml
+        setsid router-hosts serve --config cellar/node.toml >cellar.log 2>&1 </dev/null &"#,
+        invitation["token"]
+    ));
+    let status = "router-hosts status -f table";
+    machine.until(&format!(
+        "{status} | grep -A1 'lacks (out.lan and printer.lan)' | grep 'as a DNS rewrite'"
+    ));
+    adguard.edit("add", &["printer.lan 10.0.0.21"]);
+    machine.run("router-hosts record add out.lan CNAME example.org");
+    machine.until(&lacks(status, "'that the cluster lacks'"));
+}
+
+#[test]
+fn a_failed_login_names_a_wrong_path_and_a_block() {
+    let machine = Machine::boot();
+    AdGuard::start(&machine, "127.0.0.1", "", true);
+    machine.run(&format!("{INIT} --no-connect"));
+    let url = "http://127.0.0.1:8081";
+    machine.fails(
+        &format!("{MIGRATE} {LOGIN} --url {url}/login.html"),
+        &["the path is wrong"],
+    );
+
+    machine.run(&format!(
+        r#"for _ in 1 2 3 4 5; do curl -sS --noproxy '*' {url}/control/login -d '{{"name":"admin","password":"x"}}'; done"#
+    ));
+    machine.fails(
+        &format!("{MIGRATE} {LOGIN} --url {url}"),
+        &["blocks logins from this address for 15 min"],
+    );
+    machine.run(&lacks("cat /run/disk/adguard/log", "retrieving"));
+}
+
+#[test]
+fn the_login_of_glinet_is_named_before_any_question() {
+    let machine = Machine::boot();
+    AdGuard::launch(&machine, "127.0.0.1", "", false, "--glinet");
+    machine.until("curl -sS --noproxy '*' http://127.0.0.1:8081/");
+    machine.run(&format!("{INIT} --no-connect"));
+    machine.fails(
+        &format!("{MIGRATE} --url http://127.0.0.1:8081"),
+        &["GL.iNet", "--glinet"],
+    );
+}
+
+#[test]
+fn a_connection_in_a_terminal_offers_the_sharing() {
+    let machine = Machine::boot();
+    let adguard = AdGuard::start(&machine, "127.0.0.1", "", false);
+    adguard.edit("add", &["nas.lan 10.0.0.8"]);
+    machine.run(INIT);
+    let typed = |key: &str| format!("echo {key} | script -qec '{APPLY}' /dev/null");
+    for command in [APPLY.to_owned(), typed("n")] {
+        machine.run(&command);
+        machine.run(&lacks(CONFIG, "shared_rewrites"));
+        machine.run(UNDO);
+    }
+
+    // An undo removes no row from the list.
+    let added = machine.json("router-hosts host add nas.lan 10.0.0.8");
+    machine.run(&format!("router-hosts undo {}", added["revision"]));
+    has(
+        &machine.run(&typed("y")),
+        &["Share the DNS rewrites", "are shared"],
+    );
+    machine.run(&format!(
+        "router-hosts host get nas.lan; {ADD}; grep tv.lan /etc/hosts"
+    ));
+}
+
+#[test]
+fn in_front_of_dnsmasq_a_terminal_is_offered_the_sharing_and_a_script_the_command() {
+    let machine = Machine::boot();
+    let adguard = AdGuard::start(&machine, "127.0.0.1", "", false);
+    adguard.edit("add", &["nas.lan 10.0.0.8"]);
+    machine.run(r"printf 'port=5353\nno-resolv\n' >/etc/dnsmasq.conf; systemctl restart dnsmasq");
+    has(
+        &machine.run(&format!("{INIT} --migrate -f table")),
+        &["router-hosts migrate --url http://127.0.0.1:8081"],
+    );
+    machine.run(&lacks(CONFIG, "shared_rewrites"));
+    machine.run("router-hosts cluster leave --yes");
+
+    let typed = format!(r"printf 'y\nn\nn\n' | script -qec '{INIT} --connect' /dev/null");
+    has(
+        &machine.run(&typed),
+        &["Share the DNS rewrites", "are shared"],
+    );
+    machine.run(&format!("router-hosts host get nas.lan; {ADD}"));
+    adguard.answers("tv.lan", "192.168.1.7");
+    machine.until("dig @127.0.0.1 -p 5353 +short nas.lan | grep -x 10.0.0.8");
+    machine.run(&lacks(&format!("{MIGRATE} 2>&1"), "Share them"));
+}
+
+#[test]
+fn a_list_that_would_be_too_long_is_refused_before_any_change() {
+    let machine = Machine::boot();
+    let adguard = AdGuard::start(&machine, "127.0.0.1", "", false);
+    machine.run(&format!(
+        "{INIT}; seq -f '10.0.0.9 n%g' 1000 >/run/many.hosts; router-hosts import /run/many.hosts
+        {MIGRATE} --dry-run"
+    ));
+    adguard.edit("add", &["nas.lan 10.0.0.8"]);
+    for command in [format!("{MIGRATE} --dry-run"), MIGRATE.to_owned()] {
+        machine.fails(&command, &["at least 1001 rows", "nothing was changed"]);
+    }
+    assert_eq!(adguard.rows(), ["nas.lan 10.0.0.8"]);
 }

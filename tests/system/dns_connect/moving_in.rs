@@ -1,6 +1,6 @@
 //! A resolver that has names of its own is connected, and its user imports and deletes them.
 
-use super::{APPLY, FILES, INIT, LEASE, Machine, UNDO, has};
+use super::{APPLY, FILES, INIT, LEASE, Machine, SECOND_FILE, UNDO, has};
 use test_support::script;
 
 pub(super) const OWN: &str = "/etc/unbound/unbound.conf.d/zz.conf";
@@ -234,9 +234,13 @@ fn the_printed_commands_take_the_wildcard_of_an_address_line_along() {
 fn a_dnsmasq_without_the_address_line_answers_its_wildcard_while_the_node_is_stopped() {
     let machine = with_dnsmasq("");
     machine.run(&format!(
-        "{INIT}; router-hosts record add '*.nas.lan' A 10.0.0.5
-        router-hosts host add nas.lan 10.0.0.5 --wait=published; {APPLY}; systemctl stop router-hosts"
+        "{INIT}; {APPLY}; router-hosts record add '*.nas.lan' A 10.0.0.5 --wait=published"
     ));
+    let doctor = "{ router-hosts doctor -f json || true; }";
+    machine.until(&format!("{doctor} | grep -F 'does not answer *.nas.lan'"));
+    machine.run(APPLY);
+    machine.until(&script::lacks(doctor, "nas.lan"));
+    machine.run("systemctl stop router-hosts");
     answers(&machine, "x.nas.lan", "10.0.0.5");
     answers(&machine, "x.nas.lan AAAA", "NOERROR");
 
@@ -254,6 +258,18 @@ fn a_dnsmasq_without_the_address_line_answers_its_wildcard_while_the_node_is_sto
         .run("for ip in 10.0.0.5 10.0.0.7; do router-hosts record delete '*.nas.lan' A $ip; done");
     answers(&machine, "x.nas.lan", "NXDOMAIN");
     has_no_problem(&machine);
+}
+
+#[test]
+fn a_followed_cname_is_answered_after_a_boot_without_the_node() {
+    let machine = with_dnsmasq("");
+    machine.run(&format!(
+        r#"{INIT}; {APPLY}; router-hosts host add nas.lan 10.0.0.5
+        router-hosts record add files.lan CNAME nas.lan --tag applied-by:resolver.router.gw --wait=published
+        systemctl stop router-hosts; rm {SECOND_FILE}; systemctl restart dnsmasq"#
+    ));
+    answers(&machine, "files.lan", "10.0.0.5");
+    answers(&machine, "-x 10.0.0.5", "nas.lan.");
 }
 
 #[test]

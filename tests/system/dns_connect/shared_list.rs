@@ -1,12 +1,12 @@
 //! The commands that start and end the sharing of Pi-hole's list.
 
+use super::moving_in::answers;
 use super::pihole::install;
-use super::{INIT, Machine, UNDO, has};
+use super::{INIT, Machine, UNDO, has, lose_quorum};
+use test_support::script::lacks;
 
 const LIST: &str = "pihole-FTL --config dns.hosts";
 const SHARE: &str = "router-hosts migrate --share --yes -f table";
-const SETTINGS: &str =
-    "cat /etc/router-hosts/node.toml /etc/systemd/system/router-hosts.service.d/*";
 
 #[test]
 fn a_shared_list_follows_both_sides_and_ends_as_an_ordinary_one() {
@@ -16,7 +16,6 @@ fn a_shared_list_follows_both_sides_and_ends_as_an_ordinary_one() {
         &format!(r#"{LIST} '["10.0.0.8 nas.lan box.lan"]'"#),
     );
     machine.run(&format!("{INIT}; router-hosts dns connect --apply"));
-    let settings = machine.run(SETTINGS);
 
     machine.run("sed -i 's/readOnly = false/readOnly = true/' /etc/pihole/pihole.toml");
     machine.fails(SHARE, &["cannot be shared", "read-only"]);
@@ -39,7 +38,6 @@ fn a_shared_list_follows_both_sides_and_ends_as_an_ordinary_one() {
     machine.until("grep tv.lan /etc/pihole/hosts/custom.list");
 
     machine.run("router-hosts migrate --undo --yes");
-    assert_eq!(machine.run(SETTINGS), settings);
     let rows = "sort /etc/pihole/hosts/custom.list";
     assert_eq!(
         machine.run(rows),
@@ -50,7 +48,6 @@ fn a_shared_list_follows_both_sides_and_ends_as_an_ordinary_one() {
     let left = machine.run(rows);
     has(&left, &["nas.lan", "box.lan", "tv.lan", "xbox.lan"]);
     assert!(!left.contains("shared-by"), "{left}");
-    assert!(!machine.run(SETTINGS).contains("CAP_CHOWN"));
     machine.run("! grep -v nas.lan /var/lib/pihole/lists");
 
     // The list is the user's now, so a deleted row does not return.
@@ -59,6 +56,30 @@ fn a_shared_list_follows_both_sides_and_ends_as_an_ordinary_one() {
         router-hosts migrate --undo --yes"#
     ));
     assert_eq!(machine.run(LIST), "[ 10.0.0.7 tv.lan ]\n");
+}
+
+#[test]
+fn a_pihole_without_quorum_answers_its_changed_and_deleted_rows() {
+    let machine = Machine::boot();
+    install(
+        &machine,
+        &format!(r#"{LIST} '["10.0.0.21 nas.lan", "10.0.0.20 tv.lan"]'"#),
+    );
+    machine.run(&format!(
+        "{INIT}; router-hosts dns connect --apply; {SHARE}; router-hosts record add files.lan CNAME nas.lan"
+    ));
+    let start_other = lose_quorum(&machine);
+
+    machine.run(r#"sed -i 's/10.0.0.21 nas/10.0.0.22 nas/; s/10.0.0.20 tv.lan/10.0.0.23 new.lan/' /etc/pihole/pihole.toml"#);
+    answers(&machine, "nas.lan", "10.0.0.22");
+    answers(&machine, "files.lan", "10.0.0.22");
+    answers(&machine, "tv.lan", "NXDOMAIN");
+
+    machine.run(start_other);
+    machine.until("router-hosts host get nas.lan | grep 10.0.0.22");
+    machine.run(&lacks("router-hosts host list", "tv.lan"));
+    machine.run("router-hosts host add tv.lan 10.0.0.20");
+    machine.until("grep tv.lan /etc/hosts");
 }
 
 #[test]

@@ -5,7 +5,7 @@ use crate::support::Switch;
 use crate::support::namespaces::Machine;
 use crate::support::small_router::{SmallRouter, TYPING};
 
-const MIGRATION: &str = "to the cluster? ";
+const FOLLOWING: &str = "Follow its entries? ";
 const GATEWAY: &str = "If the router 192.168.1.1 runs openwrt";
 const VIP: &str = "Virtual IP for failover";
 const INIT: &str = "router-hosts cluster init";
@@ -33,15 +33,15 @@ fn typed(machine: &Machine, script: &str, keys: &str) -> String {
 }
 
 #[test]
-fn enter_migrates_the_entries_and_a_second_run_finishes_the_setup() {
+fn enter_follows_the_entries_and_a_second_run_finishes_the_setup() {
     let switch = lan();
     let attic = with_entry(&switch, "attic", 11);
     let shown = typed(&attic, INIT, "\n\n\n\n");
     assert!(
-        shown.contains(MIGRATION) && !shown.contains(GATEWAY),
+        shown.contains(FOLLOWING) && !shown.contains(GATEWAY),
         "{shown}"
     );
-    assert!(!has_entry(&attic), "{shown}");
+    assert!(has_entry(&attic), "{shown}");
 
     let cellar = with_entry(&switch, "cellar", 12);
     let invitation = shown
@@ -53,11 +53,8 @@ fn enter_migrates_the_entries_and_a_second_run_finishes_the_setup() {
         &format!("router-hosts cluster join {invitation} -v"),
         "\n\n\n\n",
     );
-    assert!(!has_entry(&cellar) && !shown.contains(GATEWAY), "{shown}");
-    assert!(
-        shown.contains("existing names of the cluster: attic-tv.lan."),
-        "{shown}"
-    );
+    assert!(has_entry(&cellar) && !shown.contains(GATEWAY), "{shown}");
+    assert!(!shown.contains("has changed an answer"), "{shown}");
     attic.until("dig @127.0.0.1 +short cellar-tv.lan | grep -x 192.168.1.112");
 
     // The first answer is no address, and the second one is in another network.
@@ -110,9 +107,10 @@ fn the_entries_stay_unless_the_user_agrees() {
     ] {
         let attic = with_entry(&switch, "attic", number);
         let shown = typed(&attic, &format!("{INIT} {flags}"), keys);
-        let asked = [MIGRATION, VIP].map(|question| shown.contains(question));
+        let asked = [FOLLOWING, VIP].map(|question| shown.contains(question));
         assert_eq!(asked, questions, "{flags}: {shown}");
         assert!(has_entry(&attic), "{flags}: {shown}");
+        attic.run("! grep -s '^.follow' /etc/router-hosts/node.toml || exit 1");
     }
 }
 
@@ -151,7 +149,7 @@ fn only_a_gateway_with_ssh_is_offered_a_copy() {
         "{shown}"
     );
     assert!(
-        shown.contains("migrate --router 192.168.1.1 --undo"),
+        shown.contains("The cluster follows the router 192.168.1.1"),
         "{shown}"
     );
     assert_eq!(

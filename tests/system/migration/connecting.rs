@@ -16,7 +16,7 @@ fn init_names_what_connecting_has_changed_and_the_commands_that_reverse_it() {
         systemctl restart dnsmasq",
     );
     let (shown, has_succeeded) = machine
-        .type_in("router-hosts cluster init --name attic --address 192.168.1.2 --connect -v");
+        .type_in("router-hosts cluster init --name attic --address 192.168.1.2 --migrate -v");
     assert!(has_succeeded, "{shown}");
     for expected in [
         "before and after: 1 difference.",
@@ -53,7 +53,7 @@ fn init_names_the_shortened_reverse_name_of_the_machine_as_intended() {
         printf '%s\n' no-resolv addn-hosts=/etc/more >/etc/dnsmasq.conf; systemctl restart dnsmasq",
     );
     let (shown, _) = machine
-        .type_in("router-hosts cluster init --name attic --address 192.168.1.2 --connect -v");
+        .type_in("router-hosts cluster init --name attic --address 192.168.1.2 --migrate -v");
     assert!(
         shown.contains("no difference") && shown.contains("the machine its reverse name"),
         "{shown}"

@@ -53,6 +53,33 @@ fn the_entries_of_a_router_move_and_return_without_new_rights_for_the_key() {
 }
 
 #[test]
+fn a_followed_router_hands_its_names_over_at_a_migration_and_at_its_removal() {
+    let switch = Switch::boot();
+    let node = first_node(&switch);
+    let router = with_entries(&switch);
+    let earlier_files = router.run(OWN_FILES);
+    router.trust_at(&node);
+    node.fails(
+        "router-hosts router add 192.168.1.2 --kind unifi --follow",
+        &["needs a router with a copy"],
+    );
+    node.run(&format!("{} --follow", router.add_command()));
+    assert_eq!(router.run(OWN_FILES), earlier_files);
+    let edit = "router-hosts host update proxmox.lan --comment mine";
+    node.fails(edit, &["lives in the router 192.168.1.2"]);
+
+    let migrate = format!("{TYPING} router-hosts migrate --router 192.168.1.2 --yes");
+    node.run(&format!("{migrate}; {edit}"));
+    node.run(&format!("{migrate} --undo"));
+    node.fails("router-hosts host delete proxmox.lan", &["lives in"]);
+
+    node.run("router-hosts router remove 192.168.1.2");
+    node.until("router-hosts host update proxmox.lan --comment ours");
+    until_answers(&node, 11, "proxmox.lan", "192.168.1.5");
+    node.run("router-hosts dns follow --router 192.168.1.2 --off");
+}
+
+#[test]
 fn the_offered_migration_completes_short_names_as_the_generated_settings_do() {
     let switch = Switch::boot();
     let node = first_node(&switch);
@@ -63,8 +90,11 @@ fn the_offered_migration_completes_short_names_as_the_generated_settings_do() {
     );
     router.trust_at(&node);
     node.run("router-hosts host add lan 192.168.1.9");
+    // On a node, the command would offer following.
     let said = node.run(&format!(
-        r"printf '\n\n' | {TYPING} script -qec 'router-hosts router add 192.168.1.2 --kind openwrt -f table' /dev/null"
+        r"mv /etc/router-hosts/node.toml /tmp
+        printf '\n\n' | {TYPING} script -qec 'router-hosts router add 192.168.1.2 --kind openwrt -f table' /dev/null
+        mv /tmp/node.toml /etc/router-hosts"
     ));
     assert!(
         said.contains("\r\n\r\nThe router has names of its own.") && said.contains("no difference"),

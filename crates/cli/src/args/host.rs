@@ -6,7 +6,9 @@ use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
 use clap::{Args, Subcommand, ValueEnum};
 use client::choices::{Conflict, Consistency, InvalidLines, Wait};
 use hosts::failover::Site;
-use hosts::{Address, Comment, Hostname, InvalidText, Lifetime, RequestId, Revision, Tag, Ttl};
+use hosts::{
+    Address, Comment, Hostname, InvalidText, Lifetime, RecordName, RequestId, Revision, Tag, Ttl,
+};
 use hosts_formats::FileFormat;
 use migrate::{ImportFormat, SheetOptions};
 use reports::failure::escaped;
@@ -48,6 +50,9 @@ pub(crate) enum Host {
     /// Rename a device, with all its addresses and its short alias
     #[command(after_help = RENAME_HELP)]
     Rename(Rename),
+    /// Make the cluster the home of a name that follows a resolver
+    #[command(after_help = TAKE_OVER_HELP)]
+    TakeOver(TakeOver),
     /// Delete a host
     #[command(after_help = "Examples:
   router-hosts host delete nas.lan --missing-ok
@@ -212,6 +217,14 @@ pub(crate) struct Rename {
     pub(crate) new: Hostname,
     #[command(flatten)]
     pub(crate) change: Change,
+}
+
+#[derive(Args, Debug)]
+pub(crate) struct TakeOver {
+    /// Name of a host or record, or a wildcard
+    pub(crate) name: RecordName,
+    #[command(flatten)]
+    pub(crate) waits: Waits,
 }
 
 #[derive(Args, Debug)]
@@ -396,6 +409,14 @@ Other aliases, the reservation and DNS records stay as they are.
 
 Example:
   router-hosts host rename tv.lan telly.lan";
+
+const TAKE_OVER_HELP: &str = "\
+A followed name is edited in its resolver. This command makes its hosts and records ordinary
+ones, with their aliases, so that commands and the web UI can edit them. It also works while
+that resolver's machine is down. The resolver keeps its entry until you remove it.
+
+Example:
+  router-hosts host take-over nas.lan";
 
 const UPDATE_HELP: &str = "\
 --add-alias, --remove-alias, --add-tag and --remove-tag keep the other aliases and tags,

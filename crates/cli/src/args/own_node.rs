@@ -35,7 +35,7 @@ pub(crate) struct NodeArgs {
     /// Install and start no service; run the node with `serve`
     #[arg(long)]
     pub(crate) no_service: bool,
-    /// Folder on a third machine, such as a NAS, for the tiebreaker of two nodes
+    /// Folder for the tiebreaker of two nodes; on a third machine, such as a NAS
     #[arg(long, value_name = "DIR")]
     pub(crate) vote: Option<PathBuf>,
     /// Connect this machine's resolver without asking; see `dns connect`
@@ -44,10 +44,13 @@ pub(crate) struct NodeArgs {
     /// Connect, migrate, and share this virtual IP; see `vip add`
     #[arg(long, value_name = "IP", conflicts_with_all = WITHOUT_RESOLVER)]
     pub(crate) vip: Option<std::net::Ipv4Addr>,
+    /// Connect, and follow the resolver's entries; nothing is migrated then, see `dns follow`
+    #[arg(long, conflicts_with_all = WITHOUT_RESOLVER, conflicts_with = "migrate")]
+    pub(crate) follow: bool,
     /// Connect, and migrate the resolver's entries without asking; see `migrate`
     #[arg(long, conflicts_with_all = WITHOUT_RESOLVER)]
     pub(crate) migrate: bool,
-    /// Migrate, and share Pi-hole's list
+    /// Migrate, and share Pi-hole's list; with --follow, only the list
     #[arg(long, conflicts_with_all = WITHOUT_RESOLVER)]
     pub(crate) share: bool,
     /// File with USER:PASSWORD of AdGuard Home, for the migration
@@ -77,6 +80,7 @@ impl NodeArgs {
             ("--vote", self.vote.is_some()),
             ("--connect", self.connect),
             ("--vip", self.vip.is_some()),
+            ("--follow", self.follow),
             ("--migrate", self.migrate),
             ("--share", self.share),
             ("--login-file", self.login_file.is_some()),
@@ -142,7 +146,7 @@ As root, the command also installs and starts the service, and prints an invitat
 the next node. Without systemd or procd, it prints the command that starts the node.
 Afterwards, root needs no settings on this machine.
 
-In a terminal, it offers to connect or install a resolver, to migrate its entries, and to
+In a terminal, it offers to connect or install a resolver, to follow its entries, and to
 add a virtual IP. After an error, run it again; in a script, with --if-not-exists.
 
 With --dir and --no-service it needs no privileges. It then writes DIR/node.toml for

@@ -55,6 +55,10 @@ pub(crate) struct Add {
     /// After --print: the host key that those commands have shown
     #[arg(long, value_name = "KEY")]
     pub(crate) host_key: Option<String>,
+    /// Follow the router's own entries, without asking; see `dns follow`
+    #[cfg(feature = "node")]
+    #[arg(long, conflicts_with_all = ["print", "no_wait"])]
+    pub(crate) follow: bool,
     /// Do not wait until it answers
     #[arg(long)]
     pub(crate) no_wait: bool,

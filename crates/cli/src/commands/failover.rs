@@ -3,9 +3,9 @@
 use super::prompt::{Confirmation, affirms};
 use super::wait;
 use crate::args::failover::{Explain, Failover, OfMachines};
-use client::Client;
-use client::output::Output;
+use client::output::{Format, Output};
 use client::signals::Interrupt;
+use client::{Client, View};
 use hosts::failover::{FailoverCommand, SetFailover};
 use reports::failover::OneName;
 use reports::failure::{Failure, reasons};
@@ -64,7 +64,17 @@ pub(super) async fn explain(
     output: &Output,
 ) -> Result<(), Failure> {
     client.enter(None);
-    output.report(&client.explain(&name, read.consistency.into()).await?)
+    let consistency = read.consistency.into();
+    let mut explanation = client.explain(&name, consistency).await?;
+    if output.format() == Format::Table && !name.wildcard {
+        let view = View {
+            consistency,
+            at: None,
+        };
+        let hosts = client.search_hosts(&format!("name:{name}"), view).await?;
+        explanation.add_homes(&name, &hosts.value);
+    }
+    output.report(&explanation)
 }
 
 /// On a terminal, shows what the lists of other sites would lose by `set`, and asks whether to go on.

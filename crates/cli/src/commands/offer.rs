@@ -14,12 +14,16 @@ pub(super) async fn after_init(started: Started, output: &Output) -> Result<(), 
     optional(add_gateway(started, output).await, output)
 }
 
-/// Offers to share the list of a Pi-hole whose connection has just changed.
+/// Offers to share the list of a Pi-hole or AdGuard Home whose connection has just changed.
 pub(super) async fn after_connect(output: &Output) -> Result<(), Failure> {
-    if !has_user(output) || !migration::can_offer_sharing() {
+    if !has_user(output) {
         return Ok(());
     }
-    let offered = Box::pin(migration::offer_here(&Terminal(output))).await;
+    let user = &Terminal(output);
+    if migration::can_offer_sharing() {
+        optional(Box::pin(migration::offer_here(user)).await, output)?;
+    }
+    let offered = Box::pin(migration::adguard::offer::after_connection(user)).await;
     optional(offered, output)
 }
 

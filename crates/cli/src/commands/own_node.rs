@@ -17,6 +17,7 @@ use client::command::{ended, in_one_thread, log, output_without_settings};
 use client::flags::Global;
 use client::output::{Format, Output};
 use identity::join_token::{Invitee, JoinToken};
+use machine::following;
 use machine::resolver::{self, Connect, Kind};
 use machine::setup::{self, Options, TakeOver};
 use reports::existing::WithChanged;
@@ -89,9 +90,11 @@ fn options(setup: SetupArgs, mode: NodeMode, output: &Output) -> Options {
     } = setup;
     let is_guided = offer::has_user(output) && !mode.yes && !node.no_connect;
     // Entries that stay in one resolver would come and go as a virtual IP moves.
-    let migrate =
+    let takes_entries =
         node.migrate || node.share || (node.vip.is_some() && (!is_guided || if_not_exists));
-    let connect = node.connect || node.install || node.vip.is_some() || migrate;
+    let migrate = takes_entries && !node.follow;
+    let connect =
+        node.connect || node.install || node.vip.is_some() || takes_entries || node.follow;
     // With these options, a script of version 0.7 can run in a terminal. It must get no further hosts.
     let may_be_script = node.connect || node.take_over.is_some() || if_not_exists;
     Options {
@@ -119,6 +122,7 @@ fn options(setup: SetupArgs, mode: NodeMode, output: &Output) -> Options {
         adds_machine_names: is_guided && !may_be_script,
         install: node.install,
         migrate,
+        follow: node.follow,
         share: node.share,
         login_file: node.login_file,
         vip: node.vip,
@@ -194,6 +198,20 @@ pub(super) fn dns(command: Dns, global: &Global) -> ExitCode {
                 offer::after_connect(output).await?;
             }
             Ok(())
+        }),
+        Dns::Follow {
+            router,
+            off,
+            if_not_exists,
+            yes,
+        } => set_up(global, async |output| {
+            let wanted = following::Follow {
+                router,
+                off,
+                yes,
+                if_not_exists,
+            };
+            following::run(&wanted, &Terminal(output)).await
         }),
         Dns::Withdraw { undo } => set_up(global, async |output| {
             if undo {

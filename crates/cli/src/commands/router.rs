@@ -12,7 +12,7 @@ use client::signals::Interrupt;
 use client::{Client, StoredRouter};
 use hosts::trust::RouterKind;
 #[cfg(feature = "node")]
-use machine::migration::router as migration;
+use machine::{following, migration::router as migration};
 use proto::cluster::AddRouterRequest;
 use proto::convert::router_address;
 use reports::escape_controls;
@@ -31,6 +31,12 @@ pub(super) async fn run(
     client: &mut Client,
     output: &Output,
 ) -> Result<(), Failure> {
+    #[cfg(feature = "node")]
+    if let Router::Add(arguments) = &command
+        && arguments.follow
+    {
+        require_followable(&arguments.kind)?;
+    }
     match command {
         Router::Add(arguments) if arguments.kind == FRITZBOX => {
             let site = arguments.site.as_deref();
@@ -66,12 +72,19 @@ async fn wants_names_kept(name: &str, client: &mut Client) -> Result<bool, Failu
 }
 
 async fn add(arguments: Add, client: &mut Client, output: &Output) -> Result<(), Failure> {
+    let copy = RouterKind::parse(&arguments.kind).filter(|it| it.is_copy());
     if arguments.if_not_exists
         && let Some(found) = existing::find(&arguments, client).await?
     {
+        #[cfg(feature = "node")]
+        if arguments.follow {
+            let name = client.router(&arguments.address).await?.name;
+            if follow(&name, client, output).await? {
+                return output.report(&WithChanged::created(found.into_view()));
+            }
+        }
         return output.report(&found);
     }
-    let copy = RouterKind::parse(&arguments.kind).filter(|it| it.is_copy());
     let request = AddRouterRequest {
         address: arguments.address,
         kind: arguments.kind,
@@ -153,6 +166,11 @@ async fn add(arguments: Add, client: &mut Client, output: &Output) -> Result<(),
     let added = added?;
     warn(&added.warnings);
     output.report(&WithChanged::created(added))?;
+    #[cfg(feature = "node")]
+    if arguments.follow {
+        drop(interrupt);
+        return follow(&stored.router.name, client, output).await.map(drop);
+    }
     // With --host-key, the user has chosen to give this command no SSH login.
     #[cfg(feature = "node")]
     if let Some(login) = login
@@ -165,6 +183,27 @@ async fn add(arguments: Add, client: &mut Client, output: &Output) -> Result<(),
         super::offer::optional(Box::pin(offer).await, output)?;
     }
     Ok(())
+}
+
+/// Refuses `--follow` before anything changes.
+#[cfg(feature = "node")]
+fn require_followable(kind: &str) -> Result<(), Failure> {
+    if !RouterKind::parse(kind).is_some_and(RouterKind::is_copy) {
+        let message = format!(
+            "--follow needs a router with a copy: no node can read the entries of the kind {kind}"
+        );
+        return Err(Failure::usage(message));
+    }
+    following::require_own_node()
+        .map_err(|failure| failure.hint("--follow needs root on a node with a service"))
+}
+
+/// Returns whether it has switched following on.
+#[cfg(feature = "node")]
+async fn follow(name: &str, client: &mut Client, output: &Output) -> Result<bool, Failure> {
+    // A node that restarts would wait for this client.
+    client.disconnect();
+    Box::pin(following::follow_router(name, &Terminal(output))).await
 }
 
 /// Refuses a host key for a router that is not stored: its new row would have another key than the pasted one.

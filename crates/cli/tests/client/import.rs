@@ -91,9 +91,9 @@ fn an_import_is_sent_to_the_next_node_with_the_same_id() {
 fn an_import_has_no_default_timeout() {
     let place = ClientDir::new();
     let node = place.node();
-    let path = place.write("home.hosts", "10.0.0.7 nas.lan\n");
-    let import = ["host", "import", path.to_str().unwrap()];
-    for more in [&[][..], &["--timeout", "1h"]] {
+    for (name, more) in [("nas", &[][..]), ("tv", &["--timeout", "1h"])] {
+        let path = place.write("home.hosts", &format!("10.0.0.7 {name}.lan\n"));
+        let import = ["host", "import", path.to_str().unwrap()];
         place
             .run(&[&node.address], &[&import, more].concat())
             .json();

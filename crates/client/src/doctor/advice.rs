@@ -42,6 +42,7 @@ pub(super) fn all(
     all.extend(super::site::upstream_at_other_sites(judgement));
     all.extend(services.iter().flat_map(super::site::machine_names));
     all.extend(unpinned_upstream(status, machines));
+    all.extend(super::without_node::steps(machines));
     let not_given = status
         .routers
         .iter()

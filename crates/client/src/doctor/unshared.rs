@@ -2,6 +2,9 @@
 
 use super::advice::{advice, as_root};
 use diagnosis::dns::{Service, Unshared};
+use diagnosis::wire;
+use findings::connection::ResolverKind;
+use findings::faults::resolver::SHARE_AS_REWRITES;
 use findings::listed;
 use reports::doctor::{Advice, Level};
 
@@ -22,7 +25,20 @@ pub fn migration_advice(service: &Service<'_>) -> Vec<Advice> {
             machine.name(),
             listed(&names)
         );
-        let command = as_root(&["migrate"], [machine]);
+        if wire::machine(machine.node).connection.kind == Some(ResolverKind::AdGuard) {
+            let text = format!("{text}: {SHARE_AS_REWRITES}");
+            steps.push(Advice {
+                command: None,
+                ..advice(Level::Risk, &text, "", &[machine])
+            });
+            continue;
+        }
+        let words: &[&str] = if machine.can_begin_following() {
+            &["dns", "follow"]
+        } else {
+            &["migrate"]
+        };
+        let command = as_root(words, [machine]);
         steps.push(advice(Level::Risk, &text, &command, &[machine]));
     }
     steps

@@ -14,6 +14,16 @@ pub struct Unshared<'a> {
     pub names: Vec<&'a str>,
 }
 
+impl Machine<'_> {
+    /// Whether its node has `dns follow`, which came with version 0.9, and does not follow its resolver yet.
+    pub fn can_begin_following(&self) -> bool {
+        let numbers = self.node.version.split('.');
+        let numbers: Vec<u32> = numbers.map_while(|number| number.parse().ok()).collect();
+        let mut following = self.node.following.iter();
+        numbers >= vec![0, 9] && !following.any(|followed| followed.router.is_empty())
+    }
+}
+
 impl Service<'_> {
     /// One item for each machine with such names. The only machine of a virtual IP counts, because a second one is to follow.
     pub fn unshared_names(&self) -> Vec<Unshared<'_>> {

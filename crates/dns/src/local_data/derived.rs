@@ -49,6 +49,8 @@ pub(super) fn flattened(view: &View, cname: &Host) -> Option<Vec<String>> {
     if view.zones().exactly(name).is_some() {
         return None;
     }
+    let published = view.visible();
+    let view = &*view.with_own_entries();
     let zone = view.zones().find(name);
     let mut is_followed = zone.is_some();
     let mut link = cname;
@@ -57,6 +59,8 @@ pub(super) fn flattened(view: &View, cname: &Host) -> Option<Vec<String>> {
     for _ in 0..CNAMES_MAX {
         ttl_max = ttl_max.min(view.ttl([link].into_iter()));
         let target = link.record()?.target()?;
+        // A transferred zone has the data of the cluster, which the resolver's own entry may have replaced.
+        is_followed &= !published.leaves_to_resolver(&target.clone().into());
         let target = target.as_str();
         is_followed &= view.zones().find(target) == zone;
         // A transferred zone has no completed names.
@@ -151,6 +155,7 @@ fn wildcard_records(view: &View, domain: &Hostname) -> Option<Vec<String>> {
     if below.is_empty() || name == "localhost" {
         return None;
     }
+    let view = &*view.with_own_entries();
     if !matches!(view.visible().lookup(name), Lookup::Rows(_)) {
         return Some(below);
     }

@@ -19,6 +19,10 @@ impl File<'_> {
         if servers.is_empty() {
             servers.insert("#");
         }
+        // A line of the user for `*.DOMAIN`, as `--keep-names` writes it, would otherwise make the wildcard local and empty.
+        if servers.contains(self.port) {
+            servers = [self.port].into();
+        }
 
         for server in servers {
             let mark = if is_current && server == self.port {

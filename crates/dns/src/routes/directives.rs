@@ -44,7 +44,7 @@ pub struct RouterFiles {
 /// host needs no restart.
 pub fn for_router(hosts: &Projection, settings: &Settings, reads_servers: bool) -> RouterFiles {
     let mut writer = Writer::new(hosts, settings);
-    writer.add_records();
+    writer.add_records(hosts);
     if !reads_servers {
         writer.add_hosts_below_wildcards();
     }
@@ -63,10 +63,18 @@ pub fn for_router(hosts: &Projection, settings: &Settings, reads_servers: bool) 
 
 /// Why `row` has no directive; `None` for a host, and for a record that has one.
 pub fn obstacle(hosts: &Projection, row: &Host) -> Option<Inexpressible> {
-    form(hosts, &ShortNames::default(), &row.hostname, row.record()?).err()
+    let answered = hosts.with_own_entries();
+    form(
+        answered,
+        &ShortNames::default(),
+        &row.hostname,
+        row.record()?,
+    )
+    .err()
 }
 
 struct Writer<'h, 's> {
+    /// All that the router answers, also from its own entries.
     hosts: &'h Projection,
     short: ShortNames,
     /// The aliases in the user's `cname=` lines. dnsmasq does not start with a second line for one of them.
@@ -81,7 +89,7 @@ struct Writer<'h, 's> {
 impl<'h, 's> Writer<'h, 's> {
     fn new(hosts: &'h Projection, settings: &'s Settings) -> Self {
         Self {
-            hosts,
+            hosts: hosts.with_own_entries(),
             short: ShortNames::of(settings),
             own_aliases: own_aliases(settings),
             wildcards: BTreeMap::new(),
@@ -95,10 +103,10 @@ impl<'h, 's> Writer<'h, 's> {
         }
     }
 
-    /// Adds all records without an [`obstacle`].
-    fn add_records(&mut self) {
+    /// Adds all `published` records without an [`obstacle`].
+    fn add_records(&mut self, published: &'h Projection) {
         let mut plain = BTreeMap::<&str, Vec<Form>>::new();
-        for row in enabled_records(self.hosts) {
+        for row in enabled_records(published) {
             // Only the clients of dynamic updates read DHCID, and they ask a node.
             let Some(record) = row
                 .record()

@@ -54,6 +54,8 @@ pub enum ResolverFault {
         /// The virtual address that the two machines share.
         address: Option<String>,
         machine: Machine,
+        /// Whether the node has `dns follow`, and does not follow its resolver yet.
+        can_follow: bool,
     },
     /// A migration or its rollback has begun, and no command continues it.
     MigrationUnfinished(Machine),
@@ -207,7 +209,8 @@ impl ResolverFault {
                 names,
                 address,
                 machine,
-            } => unshared(names, address.as_deref(), machine),
+                can_follow,
+            } => unshared(names, address.as_deref(), machine, *can_follow),
             Self::MigrationUnfinished(machine) => {
                 let fact = format!(
                     "a migration on {node} is unfinished, so its resolver may give changed answers"
@@ -314,12 +317,26 @@ pub(super) fn unshared_fact(resolver: &str, names: &[String], address: Option<&s
     )
 }
 
-fn unshared(names: &[String], address: Option<&str>, machine: &Machine) -> Description {
+fn unshared(
+    names: &[String],
+    address: Option<&str>,
+    machine: &Machine,
+    can_follow: bool,
+) -> Description {
     let fact = unshared_fact(&format!("the resolver of {}", machine.name), names, address);
-    let remedy = machine.run(
-        Task::RunAsRoot(&["migrate"]),
-        "import the entries of the resolver",
-    );
+    let remedy = if machine.connection.kind == Some(ResolverKind::AdGuard) {
+        Remedy::by_hand(SHARE_AS_REWRITES)
+    } else if can_follow {
+        let task = Task::RunAsRoot(&["dns", "follow"]);
+        machine
+            .run(task, "set `follow.resolver`")
+            .noting("or move the entries to the cluster with `router-hosts migrate`")
+    } else {
+        machine.run(
+            Task::RunAsRoot(&["migrate"]),
+            "import the entries of the resolver",
+        )
+    };
     Code::NamesUnshared.remarks(fact, remedy).advised(": ")
 }
 
@@ -482,7 +499,19 @@ impl WrongAnswer {
 pub const FORWARD_ZONES: &str =
     "give it the rules that `router-hosts dns connect other` prints, and empty its cache";
 
+/// The step for the names that only one AdGuard Home has. `migrate` leaves them alone.
+pub const SHARE_AS_REWRITES: &str = "enter each name of its custom filtering rules as a DNS rewrite. If a name has a rewrite \
+    already, add it with `router-hosts record add`";
+
 impl Difference {
+    /// The cause of a wrong address from an AdGuard Home whose list has a problem of its own.
+    pub fn of_stopped_list() -> Self {
+        Self::by_hand(
+            "AdGuard Home does not follow the changes of the cluster",
+            "see `router-hosts status` for the problem of its DNS rewrites",
+        )
+    }
+
     /// The cause of a wrong address from an AdGuard Home whose rewrites are shared.
     pub fn of_rewrites() -> Self {
         Self::by_hand(

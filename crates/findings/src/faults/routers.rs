@@ -33,7 +33,11 @@ pub enum RouterFault {
         difference: Difference,
     },
     /// The router has `names` in its own files that the cluster and another resolver of its site lack.
-    NamesUnshared { names: Vec<String> },
+    NamesUnshared {
+        names: Vec<String>,
+        /// The node that looks after it, if that has `dns follow`, and does not follow it yet.
+        follower: Option<String>,
+    },
     /// The router lacks data of `names`, although it gets those names.
     NamesMissing {
         names: Vec<String>,
@@ -148,9 +152,14 @@ impl RouterFault {
                         .advised("; ")
                 }
             }
-            Self::NamesUnshared { names } => {
+            Self::NamesUnshared { names, follower } => {
                 let fact = unshared_fact(&format!("the router {router}"), names, None);
-                let remedy = format!("run `{}`", command(&["migrate", "--router", router]));
+                let migrate = command(&["migrate", "--router", router]);
+                let follow = command(&["dns", "follow", "--router", router]);
+                let remedy = match follower {
+                    Some(node) => format!("run `{follow}` as root on {node}, or `{migrate}`"),
+                    None => format!("run `{migrate}`"),
+                };
                 Code::NamesUnshared
                     .remarks(fact, Remedy::ByHand(remedy))
                     .advised(": ")

@@ -20,11 +20,16 @@ impl SharedListFault {
             url,
             fault,
         } = self;
-        let fact = if url.is_empty() {
+        let mut fact = if url.is_empty() {
             format!("the list of {program} on {name} {fault}")
         } else {
             format!("the list of {program} at {url} (node {name}) {fault}")
         };
+        if let ListFault::RowsReplaced { rows, .. } = fault
+            && !rows.is_empty()
+        {
+            fact += &format!(". Not taken: {rows}");
+        }
         // Pi-hole also has the hosts file.
         let misses_changes = matches!(fault, ListFault::Unusable { .. })
             || (fault.stops_sharing() && !url.is_empty());
@@ -39,9 +44,12 @@ impl SharedListFault {
             ListFault::DeletionRefused { .. } => {
                 "if you want to delete them, use `router-hosts host delete`".to_owned()
             }
-            ListFault::RowsReplaced { .. } => {
+            ListFault::RowsReplaced { command, .. } if command.is_empty() => {
                 format!("add those that you need in {program} again, and delete that file")
             }
+            ListFault::RowsReplaced { command, .. } => format!(
+                "to bring back those with a revision, run `{command}`. Or add those that you need in {program} again, and delete that file"
+            ),
             ListFault::Locked { setting } => {
                 format!("remove {setting}, and restart {program} and then the node")
             }
@@ -51,6 +59,20 @@ impl SharedListFault {
             ListFault::RowReturned { .. } => "change that name with router-hosts".to_owned(),
             ListFault::LoginRefused { url } => format!(
                 "run `router-hosts migrate --url {url}` on {name}, which asks for the login"
+            ),
+            ListFault::LoginBlocked { .. } => {
+                format!("wait, or restart {program}; sharing then continues by itself")
+            }
+            ListFault::Busy { .. } => {
+                format!(
+                    "wait, and sharing continues by itself. If that takes many minutes, restart {program}"
+                )
+            }
+            ListFault::EditWarning { .. } => {
+                format!("if you do not want that, delete that row in {program}")
+            }
+            ListFault::WildcardAnswers { name, kind, .. } => format!(
+                "give {name} such an address, or add a rewrite from {name} to {kind} in {program}"
             ),
             ListFault::Contested { url } => {
                 format!("run `router-hosts migrate --unshare --url {url}` on {name}")

@@ -11,7 +11,7 @@ use crate::change::plan::{Plan, check_version, plan};
 use crate::change::undo::undo;
 use crate::change::{
     Answer, Change, Command, Decision, DeleteReason, DropReason, Event, Expected, HostPatch,
-    Outcome, Rejection, Reply, batch,
+    Outcome, Rejection, Reply, batch, followed,
 };
 use crate::failover::{self, FailoverRejection};
 use crate::host::{Host, HostFields, HostId};
@@ -55,6 +55,7 @@ pub fn decide_within(
 /// Decides a request with the result of `draft`, unless the request was answered before. Adds the events of the
 /// retention and checks that `hosts` accepts the change. Only an admin may add a target, by whichever command: every
 /// node sends probes to it. The same holds for a change of a reservation. A token with a domain changes only names in it.
+/// A name that follows a resolver is edited there.
 pub(crate) fn decide_with<E: From<Rejection>>(
     hosts: &Projection,
     mut stamp: Stamp,
@@ -91,6 +92,7 @@ pub(crate) fn decide_with<E: From<Rejection>>(
     };
     let planned = plan_replacing_automatic(hosts, &mut change)?;
     trust::check_domain(hosts, &change, &planned)?;
+    followed::check(hosts, &change, &planned).map_err(Rejection::from)?;
     if let Some(target) = planned.failover.new_target
         && change.stamp.by.role != Role::Admin
     {

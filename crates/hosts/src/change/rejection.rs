@@ -5,6 +5,7 @@ use std::fmt;
 use thiserror::Error;
 
 use crate::change::expiry::ExpiryRejection;
+use crate::change::followed::FollowedRejection;
 use crate::change::undo::UndoRejection;
 use crate::dynamic_update::UpdateRejection;
 use crate::failover::FailoverRejection;
@@ -116,6 +117,9 @@ pub enum Rejection {
     /// A prerequisite of a dynamic update does not hold, or its key may not change a name.
     #[error(transparent)]
     Update(#[from] UpdateRejection),
+    /// The name follows a resolver.
+    #[error(transparent)]
+    Followed(#[from] FollowedRejection),
 }
 
 impl Rejection {
@@ -158,6 +162,7 @@ impl Rejection {
             Self::Failover(rejection) => rejection.reason(),
             Self::Update(rejection) => rejection.reason(),
             Self::Record(rejection) => rejection.reason(),
+            Self::Followed(_) => "FOLLOWED_NAME",
         }
     }
 }

@@ -9,6 +9,7 @@ use crate::record::RecordName;
 use crate::snapshot::Difference;
 
 /// Warns once for each name of an owner whose rows are changed, deleted, or joined by another row.
+/// A resolver is no such owner: the leader rejects these edits of its rows.
 pub(super) fn find(step: Step<'_>, found: &mut Consequences) {
     let mut warned = BTreeSet::new();
     let mut warn = |row: &Arc<Host>, name: RecordName, owner: &str| {
@@ -25,7 +26,7 @@ pub(super) fn find(step: Step<'_>, found: &mut Consequences) {
     let mut searched = BTreeSet::new();
     for Difference { before, after } in step.changed {
         if let Some(old) = before
-            && let Some(owner) = old.applied_by()
+            && let Some(owner) = file_owner(old)
         {
             let new = after.as_ref().map(|new| new.without_failover_state());
             if new != Some(old.without_failover_state()) {
@@ -41,7 +42,7 @@ pub(super) fn find(step: Step<'_>, found: &mut Consequences) {
                 continue;
             }
             let rows = step.after.stored_at(&set.name);
-            let mut owned = rows.iter().filter_map(|row| Some((row, row.applied_by()?)));
+            let mut owned = rows.iter().filter_map(|row| Some((row, file_owner(row)?)));
             if let Some((_, owner)) = owned.find(|(row, _)| row.record_sets().any(|its| its == set))
             {
                 warn(new, set.name.clone(), owner);
@@ -51,4 +52,11 @@ pub(super) fn find(step: Step<'_>, found: &mut Consequences) {
             }
         }
     }
+}
+
+fn file_owner(row: &Host) -> Option<&str> {
+    if row.followed_from().is_some() {
+        return None;
+    }
+    row.applied_by()
 }

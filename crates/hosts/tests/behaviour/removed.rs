@@ -1,9 +1,19 @@
 //! What counts as removed by a user.
 
-use hosts::{Command, HostFields, Removed};
+use hosts::{Command, Host, HostFields, RecordCommand, Removed};
 
 use crate::undo::undo;
 use crate::world::{World, delete, row};
+
+fn deletion(row: &Host) -> Command {
+    if !row.is_record() {
+        return delete(row.id);
+    }
+    Command::Record(RecordCommand::Delete {
+        id: row.id,
+        expected: None,
+    })
+}
 
 #[test]
 fn a_deletion_removes_a_row_and_the_undo_of_its_creation_does_not() {
@@ -22,9 +32,7 @@ fn a_deletion_removes_a_row_and_the_undo_of_its_creation_does_not() {
         assert!(!is_removed(&world), "{fields:?}");
 
         let added = world.run(&add).unwrap();
-        world
-            .run(&delete(added.outcome.host().unwrap().id))
-            .unwrap();
+        world.run(&deletion(added.outcome.host().unwrap())).unwrap();
         assert!(is_removed(&world), "{fields:?}");
 
         world.run(&add).unwrap();
@@ -38,9 +46,7 @@ fn a_removed_cname_stands_for_any_address_and_a_host_only_for_its_own() {
     let cname = HostFields::parse_record("films.lan", "CNAME", "example.org").unwrap();
     for fields in [cname, row("10.0.0.7 nas.lan")] {
         let added = world.run(&Command::AddHost(fields)).unwrap();
-        world
-            .run(&delete(added.outcome.host().unwrap().id))
-            .unwrap();
+        world.run(&deletion(added.outcome.host().unwrap())).unwrap();
     }
     let removed = Removed::of(&world.hosts);
     assert!(removed.has_row(&row("10.0.0.8 films.lan")));

@@ -2,6 +2,7 @@
 
 mod limits;
 mod list;
+pub mod offer;
 mod rows;
 
 use super::journal::{Journal, is_unfinished, rewrites_directory};
@@ -9,10 +10,9 @@ use super::sharing::Shareable;
 use super::{Entries, Migrate, Place, cluster, own_directory};
 use crate::User;
 use crate::resolver::control::Control;
-use crate::resolver::find::Resolver;
 use crate::resolver::{Kind, reconnect};
 use crate::sharing::adguard::{
-    Instance, Wanted, is_own_resolver, other_tables, parse_url, table_of, web_address,
+    Instance, Wanted, is_own_resolver, other_tables, parse_url, table_of,
 };
 use crate::system::node_client::own_client;
 use crate::system::own_node::OwnNode;
@@ -23,27 +23,10 @@ use migrate::entries::{Cluster, Plan, SettingsFile};
 use node_config::config::{Config, SharedRewrites};
 use reports::failure::Failure;
 use resolver_control::Target;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 /// What the user must know before agreeing.
-pub const CONSEQUENCE: &str = "AdGuard Home's DNS rewrites will list the cluster's names, and its users can change them there.";
-
-/// Whether the resolver of this machine is an AdGuard Home with a web interface. It needs no node.
-pub fn runs_here() -> bool {
-    Kind::of(Resolver::find(None).as_ref()) == Kind::AdGuard
-        && !web_address::candidates().is_empty()
-}
-
-/// Connects and shares for a setup to which the user has agreed.
-pub async fn share_at_setup(login_file: Option<&Path>, user: &impl User) -> Result<(), Failure> {
-    let arguments = Migrate {
-        yes: true,
-        is_part_of_setup: true,
-        login_file: login_file.map(Path::to_owned),
-        ..Migrate::default()
-    };
-    run(&arguments, user).await
-}
+const CONSEQUENCE: &str = "AdGuard Home's DNS rewrites will list the cluster's names, and its users can change them there.";
 
 /// Whether `migrate` with these arguments is for an AdGuard Home.
 pub(super) fn is_meant(arguments: &Migrate, config: &Config) -> bool {

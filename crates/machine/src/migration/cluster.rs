@@ -21,7 +21,14 @@ pub(super) async fn entries_of(
     client: &mut Client,
     held: &[String],
 ) -> Result<Entries, Failure> {
-    let (rows, _) = rows(client).await?;
+    let (mut rows, _) = rows(client).await?;
+    // A migration releases the rows that follow this resolver.
+    if let Some(owner) = place.owner()? {
+        for row in rows.iter_mut().filter(|row| row.is_owned_by(&owner)) {
+            row.fields.tags = row.tags_without_owner();
+        }
+    }
+
     let mut nodes = Vec::new();
     for node in client.status_without_hashes().await?.nodes {
         let resolved = tokio::net::lookup_host(&node.address)

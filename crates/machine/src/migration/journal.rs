@@ -74,6 +74,9 @@ pub(super) struct Move {
     /// Whether the user has chosen to share the resolver's list.
     #[serde(default)]
     pub(super) starts_sharing: bool,
+    /// Whether the other entries stay, because the cluster follows them.
+    #[serde(default)]
+    pub(super) moves_only_list: bool,
     #[serde(flatten)]
     pub(super) saved: Saved,
     /// The `--url` of the run that has begun it.
@@ -148,6 +151,7 @@ impl Move {
             is_given_back: false,
             remainders: Vec::new(),
             starts_sharing: false,
+            moves_only_list: false,
             saved: Saved::default(),
             url: None,
         }

@@ -9,6 +9,7 @@ use crate::sharing::pihole::rows::{hide_shared, spare_list};
 use crate::sharing::{InstalledNode, Table, until_at_rest};
 use crate::system::own_node::OwnNode;
 use dns_compare::Server;
+use hosts::Owner;
 use migrate::entries::{Cluster, SettingsFile, Syntax};
 use reports::failure::Failure;
 use resolver_control::Target;
@@ -25,6 +26,14 @@ impl Place for LocalResolver {
 
     fn target(&self) -> Option<&impl Target> {
         Some(&self.control)
+    }
+
+    fn owner(&self) -> Result<Option<Owner>, Failure> {
+        let config = OwnNode::find()?.config;
+        Ok(config
+            .follow
+            .resolver
+            .then(|| Owner::of_resolver(&config.name)))
     }
 
     fn server(&self) -> Server {
@@ -50,6 +59,7 @@ impl Place for LocalResolver {
             keeps_leases: settings.lacks_leases(cluster.rows).await?,
             keeps_records: settings.is_apart(),
             covers_address_lines: settings.takes_routes()?,
+            adds_fallbacks: self.can_restart() && settings.takes_fallbacks(),
             ..cluster
         };
         let mut entries = Entries::of(&settings.files, cluster)?;
@@ -105,6 +115,10 @@ impl Place for LocalResolver {
 
     async fn needs_connection(&self) -> Result<bool, Failure> {
         reconnect::is_needed().await
+    }
+
+    async fn has_connection_steps(&self) -> Result<bool, Failure> {
+        reconnect::has_steps().await
     }
 
     fn missing_dhcp_domain(&self) -> Option<String> {

@@ -2,7 +2,7 @@
 
 use super::sharing::{Shareable, Terms};
 use crate::User;
-use crate::sharing::pihole::PiHoleList;
+use crate::sharing::pihole::{PiHoleList, rows::Pairs};
 use crate::sharing::{InstalledNode, Node as _, Table};
 use crate::system::own_node::OwnNode;
 use client::Client;
@@ -35,6 +35,11 @@ impl Shareable for PiHoleList {
         Ok(Vec::new())
     }
 
+    async fn entry_count(&self) -> Result<usize, Failure> {
+        let rows = self.rows()?;
+        Ok(Pairs::from_iter(rows.iter().flat_map(|row| pihole::rows::pairs(row))).len())
+    }
+
     async fn advise(&self, _: bool, user: &impl User) -> Result<(), Failure> {
         if self.loads_slowly() {
             user.note(SLOW_LOADS);
@@ -49,7 +54,7 @@ const TERMS: Terms = Terms {
     consequences: CONSEQUENCES,
 };
 
-const CONSEQUENCES: &str = "\
+pub(super) const CONSEQUENCES: &str = "\
 Pi-hole's Local DNS Records can list the cluster's hosts. An edit there then reaches all resolvers.
 So Pi-hole's users can change the cluster's names; without a Pi-hole password, the whole LAN can.
 Teleporter backups keep the hosts, but lack the cluster's static leases and other records.";

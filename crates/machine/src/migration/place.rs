@@ -3,6 +3,7 @@
 use super::sharing::Shareable;
 use crate::sharing::pihole::PiHoleList;
 use dns_compare::{SavedAnswers, Server, Source};
+use hosts::Owner;
 use migrate::entries::{self, Cluster, Plan, SettingsFile};
 use reports::failure::{Failure, reasons};
 use resolver_control::Target;
@@ -16,6 +17,11 @@ pub(super) trait Place {
     /// Its list of names as it is now, if a node can share one.
     fn list(&self) -> Result<Option<impl Shareable>, Failure> {
         Ok(None::<PiHoleList>)
+    }
+
+    /// The owner of the rows that may follow its entries.
+    fn owner(&self) -> Result<Option<Owner>, Failure> {
+        Ok(None)
     }
 
     /// Its files and its process; `None` if its entries are only in its list.
@@ -56,9 +62,14 @@ pub(super) trait Place {
         None
     }
 
-    /// Whether [`Self::connect`] would change anything.
+    /// Whether it lacks names of the cluster until [`Self::connect`].
     async fn needs_connection(&self) -> Result<bool, Failure> {
         Ok(false)
+    }
+
+    /// Whether [`Self::connect`] would change anything, if only by adding the fallback lines of wildcards.
+    async fn has_connection_steps(&self) -> Result<bool, Failure> {
+        self.needs_connection().await
     }
 
     /// The domain that connecting gives the devices of its DHCP server, if they have none.

@@ -1,11 +1,15 @@
 //! Runs `migrate --router`: gives the migration the settings of a router with a copy.
 
+use super::following::offer_for_router;
 use super::leases::native_lease_file;
 use super::{Entries, Migrate, Place, Unconnected};
 use crate::User;
+use crate::following::{self, Source};
+use crate::system::node_client::own_client;
 use client::router::{RouterSettings, destination, kind_of_copy};
 use client::{Client, Observer};
 use dns_compare::Server;
+use hosts::Owner;
 use migrate::entries::{Cluster, SettingsFile};
 use proto::cluster::{Router, RouterCopy};
 use reports::failure::{Failure, reasons};
@@ -48,7 +52,8 @@ pub async fn run(
     .await
 }
 
-/// Offers the migration in a terminal, if the router has a copy and entries of its own. `login` is that of `router add`.
+/// Offers following in a terminal, if the router has a copy and entries of its own. Only root on a node can switch that on,
+/// so others are offered the migration. `login` is that of `router add`.
 pub async fn offer(
     name: &str,
     login: Child,
@@ -64,6 +69,17 @@ pub async fn offer(
         return Ok(());
     }
     let place = RemoteResolver::open(&router, Some(login), client, user).await?;
+    if following::require_own_node().is_ok() {
+        let source = Source::find(Some(&router.name))?;
+        let mut own = own_client().await?;
+        // The user may have named another cluster than that of this machine.
+        if source.require_suitable(&mut own).await.is_ok() {
+            // A node that restarts would wait for this client.
+            client.disconnect();
+            let name = &router.name;
+            return offer_for_router(&source, &place, name, unconnected, &mut own, user).await;
+        }
+    }
     super::offer(
         &place,
         client,
@@ -138,6 +154,10 @@ impl Place for RemoteResolver<'_> {
 
     fn target(&self) -> Option<&impl Target> {
         Some(self)
+    }
+
+    fn owner(&self) -> Result<Option<Owner>, Failure> {
+        Ok(Some(Owner::of_router(&self.shell.router.name)))
     }
 
     fn server(&self) -> Server {

@@ -2,6 +2,10 @@
 //!
 //! The step comes before the comparison, which thus judges the list that the node writes. Sharing alone is a migration, too.
 
+mod size;
+#[cfg(test)]
+mod tests;
+
 use super::journal::Move;
 use super::{Migration, Place, cluster, steps};
 use crate::User;
@@ -21,6 +25,9 @@ pub(super) trait Shareable: List {
 
     /// Fails if it cannot be shared. Returns the limits that the user must know.
     async fn check(&self, client: &mut Client, user: &impl User) -> Result<Vec<String>, Failure>;
+
+    /// How many of its names and addresses the node would read.
+    async fn entry_count(&self) -> Result<usize, Failure>;
 
     /// Brings the table of a shared list up to date, and waits for the node. Returns notes for the report.
     async fn renew(&self, node: &impl Node) -> Result<Vec<String>, Failure> {
@@ -75,7 +82,7 @@ impl<P: Place, U: User> Migration<'_, P, U> {
         if !is_wanted && !asks {
             return Ok(());
         }
-        match list.check(self.client, self.user).await {
+        match self.check(&list).await {
             Ok(limits) => self.report.limits = limits,
             Err(obstacle) if is_wanted => return Err(obstacle),
             Err(obstacle) => {
@@ -87,11 +94,30 @@ impl<P: Place, U: User> Migration<'_, P, U> {
             self.report.starts_sharing = self.ask_to_share(terms).await?;
             return Ok(());
         }
-        if !terms.is_complete {
+        if !terms.is_complete && !arguments.precedes_following {
             self.user.note(terms.consequences);
         }
         self.report.starts_sharing = true;
         Ok(())
+    }
+
+    /// As [`Shareable::check`]. The size is first, because the plan for a long list takes minutes.
+    async fn check(&mut self, list: &impl Shareable) -> Result<Vec<String>, Failure> {
+        size::require_room(&list.table(), list.entry_count().await?)?;
+        self.require_room(list, &Plan::default()).await?;
+        list.check(self.client, self.user).await
+    }
+
+    /// Fails if the list cannot take the hosts of the cluster after the import of `plan`.
+    pub(super) async fn require_room(
+        &mut self,
+        list: &impl Shareable,
+        plan: &Plan,
+    ) -> Result<(), Failure> {
+        let (present, _) = cluster::rows(self.client).await?;
+        let present = present.iter().map(|row| &row.fields);
+        let rows = present.chain(plan.rows.iter().map(|(_, row)| row));
+        size::require_room(&list.table(), size::listed_at_least(rows))
     }
 
     async fn ask_to_share(&self, terms: &Terms) -> Result<bool, Failure> {
@@ -112,10 +138,11 @@ impl<P: Place, U: User> Migration<'_, P, U> {
     pub(super) async fn resume_sharing(&mut self, record: &mut Move) -> Result<(), Failure> {
         if self.arguments.share && !record.starts_sharing {
             let list = self.place.list()?.ok_or_else(no_list)?;
-            list.check(self.client, self.user).await?;
+            self.check(&list).await?;
             record.starts_sharing = !list.is_shared();
         }
         self.report.starts_sharing = record.starts_sharing;
+        self.moves_only_list = record.moves_only_list;
         Ok(())
     }
 

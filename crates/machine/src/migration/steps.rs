@@ -27,6 +27,8 @@ impl<P: Place, U: User> Migration<'_, P, U> {
             self.restore_connection(record).await?;
         }
 
+        self.release_followed().await?;
+
         // The import is first, because the connection depends on the domains and records of the cluster.
         self.import(record).await?;
         stop_at(interrupt)?;
@@ -44,10 +46,12 @@ impl<P: Place, U: User> Migration<'_, P, U> {
         if self.keep_reverse_name(record, &entries).await? {
             entries = self.entries().await?;
         }
+        // The node may have followed another entry since.
+        self.release_followed().await?;
         self.disable(record, &entries).await?;
         stop_at(interrupt)?;
 
-        // An old entry may have stood in the way of a route to the records.
+        // An old entry may have stood in the way of a route to the records, or of a fallback line.
         self.connect(record).await?;
         self.report.manual.clone_from(&entries.plan.manual);
         if record.user_step.is_some() {
@@ -85,7 +89,7 @@ impl<P: Place, U: User> Migration<'_, P, U> {
     }
 
     async fn connect(&mut self, record: &mut Move) -> Result<(), Failure> {
-        if !self.place.needs_connection().await? {
+        if !self.place.has_connection_steps().await? {
             return Ok(());
         }
         if let Some(note) = self.place.lost_rules_note().await? {

@@ -10,7 +10,9 @@ use dns::domain_rules::DomainRules;
 use dns_compare::{
     Answer, Comparison, Difference, Questions, RateLimit, SavedAnswers, Server, Source,
 };
-use hosts::counted;
+use dnsmasq::Settings;
+use findings::connection::ResolverKind;
+use hosts::{Hostname, counted};
 use node_config::config::Config;
 use reports::failure::{Failure, reasons};
 use std::collections::BTreeSet;
@@ -40,8 +42,9 @@ pub(crate) async fn with_first(user: &impl User) {
             first.name
         )
     };
+    let has_adguard = [config.connection.kind, first.kind].contains(&Some(ResolverKind::AdGuard));
     let text = match timeout(TIME_MAX, compare(&config, own, first, user)).await {
-        Ok(Ok(comparison)) => summary(&comparison, &first.name),
+        Ok(Ok(comparison)) => summary(&comparison, &first.name, has_adguard),
         Ok(Err(failure)) => unknown(&failure.message),
         Err(_) => unknown("the answers take too long"),
     };
@@ -70,15 +73,44 @@ async fn compare(
     let saved = SavedAnswers::ask_briefly(theirs, questions, &progress).await;
     let mut saved = saved.map_err(|cause| Failure::of(reasons::RESOLVER_SILENT, cause))?;
     let unanswered = saved.unanswered();
-    // Each resolver answers these names with its own machine.
-    saved.retain_names(|name, _| !matches!(name, "localhost" | "pi.hole"));
+    let machine_names = machine_names(resolver.as_ref(), first);
+    saved.retain_names(|name, _| !machine_names.contains(name));
     let ours = Server {
         address: own,
         rate_limit: resolver.and_then(|resolver| resolver.server(own).rate_limit),
     };
     let mut comparison = saved.compare(ours, &progress).await;
     comparison.unanswered += unanswered;
+    comparison
+        .differences
+        .retain(|difference| !points_to_machine(difference, &machine_names));
     Ok(comparison)
+}
+
+/// The names that one of the resolvers answers with its own machine, whatever its files say.
+fn machine_names(own: Option<&Resolver>, first: &Peer) -> BTreeSet<String> {
+    let mut names = Vec::new();
+    if let Some(own) = own {
+        names.extend(own.kind.adapter().reserved_names(own));
+    }
+    if first.kind == Some(ResolverKind::PiHole) {
+        let settings = Settings::of_file(&first.rules.lines().join("\n"));
+        names.extend(dns::compare::own_names(&settings, &first.name));
+    }
+    let names = names.iter().map(Hostname::as_str);
+    names
+        .chain(["localhost", "pi.hole"])
+        .map(str::to_owned)
+        .collect()
+}
+
+/// Whether it is about the reverse name that Pi-hole gives to the addresses of its machine.
+fn points_to_machine(difference: &Difference, machine_names: &BTreeSet<String>) -> bool {
+    let answers = [&difference.before, &difference.after];
+    is_reverse(&difference.name)
+        && answers
+            .iter()
+            .any(|answer| !answer.data.is_disjoint(machine_names))
 }
 
 /// The rules of both resolvers and the names of the cluster, as settings of dnsmasq. A sample prefers the first lines.
@@ -116,7 +148,7 @@ async fn source(config: &Config, own: Option<&Resolver>, first: &Peer) -> Result
     })
 }
 
-fn summary(comparison: &Comparison, name: &str) -> String {
+fn summary(comparison: &Comparison, name: &str, has_adguard: bool) -> String {
     let mut lacks_blocking = false;
     let mut differing = BTreeSet::new();
     let mut lines = Vec::new();
@@ -135,7 +167,8 @@ fn summary(comparison: &Comparison, name: &str) -> String {
         } else if dns::is_within(asked, AD_NAME) {
             continue;
         }
-        if matters(difference) && differing.insert(asked) {
+        let is_expected = has_adguard && is_limit_of_rewrites(difference);
+        if !is_expected && matters(difference) && differing.insert(asked) {
             lines.push(line);
         }
     }
@@ -174,11 +207,21 @@ fn matters(difference: &Difference) -> bool {
         after,
         ..
     } = difference;
-    let is_reverse = name.ends_with(".in-addr.arpa") || name.ends_with(".ip6.arpa");
-    if is_reverse && !before.data.is_disjoint(&after.data) {
+    if is_reverse(name) && !before.data.is_disjoint(&after.data) {
         return false;
     }
     before.has_records() || after.has_records()
+}
+
+/// Rewrites give no reverse names, which the setup has said, and only the addresses of a CNAME, which are compared.
+fn is_limit_of_rewrites(difference: &Difference) -> bool {
+    let is_cname = difference.record_type.0 == hosts::RecordType::CNAME.number();
+    let is_one_sided = difference.before.data.is_empty() || difference.after.data.is_empty();
+    is_one_sided && (is_cname || is_reverse(&difference.name))
+}
+
+fn is_reverse(name: &str) -> bool {
+    name.ends_with(".in-addr.arpa") || name.ends_with(".ip6.arpa")
 }
 
 /// A denial or an error proves nothing, because it can come from another upstream server.
@@ -216,11 +259,60 @@ mod tests {
             unanswered: 2,
             ..Comparison::default()
         };
-        let text = summary(&comparison, "attic");
+        let text = summary(&comparison, "attic", false);
         assert!(
             text.contains("2 questions had no answer from attic"),
             "{text}"
         );
+    }
+
+    #[test]
+    fn the_limits_of_rewrites_are_no_differences() {
+        let comparison = Comparison {
+            differences: vec![
+                lost("1.0.0.10.in-addr.arpa", hosts::RecordType::PTR, "nas.lan"),
+                lost("files.lan", hosts::RecordType::CNAME, "nas.lan"),
+                lost("printer.lan", hosts::RecordType::A, "10.0.0.2"),
+            ],
+            ..Comparison::default()
+        };
+        for (has_adguard, expected) in [(true, "for 1 name."), (false, "for 3 names.")] {
+            let text = summary(&comparison, "attic", has_adguard);
+            assert!(
+                text.contains(expected) && text.contains("printer.lan"),
+                "{text}"
+            );
+        }
+    }
+
+    #[test]
+    fn only_pi_hole_answers_the_names_of_its_machine_by_itself() {
+        for (kind, expected) in [(ResolverKind::PiHole, true), (ResolverKind::Dnsmasq, false)] {
+            let first = Peer {
+                name: "attic".into(),
+                kind: Some(kind),
+                rules: DomainRules::parse(&["domain=lan".into()]),
+                ..Peer::default()
+            };
+            let names = machine_names(None, &first);
+            assert_eq!(names.contains("attic.lan"), expected);
+            let pointer = lost("1.0.0.10.in-addr.arpa", hosts::RecordType::PTR, "attic");
+            assert_eq!(points_to_machine(&pointer, &names), expected);
+        }
+    }
+
+    fn lost(name: &str, kind: hosts::RecordType, data: &str) -> Difference {
+        Difference {
+            name: name.into(),
+            record_type: dns_compare::RecordType(kind.number()),
+            origin: None,
+            before: Answer {
+                data: [data.into()].into(),
+                ..Answer::default()
+            },
+            after: Answer::default(),
+            effect: dns_compare::Effect::Lost,
+        }
     }
 
     #[test]

@@ -18,7 +18,7 @@ use crate::system::files::published;
 use crate::system::{is_openwrt, own_node::OwnNode, service::missing_park_line};
 use client::client_files::unusable;
 use dns::local_domain::Served;
-use dnsmasq::{SYSTEM_HOSTS, Settings, Switch};
+use dnsmasq::{SYSTEM_HOSTS, Settings};
 use hosts::{Host, Hostname};
 use node_config::image::is_image;
 use publish::container::{Delivery, Originals};
@@ -315,12 +315,7 @@ impl Remote {
         if !wanted.no_local {
             remote.served = settings::served(&settings, facts.access.address).await;
         }
-        if wanted.follows_site
-            || settings.is_on(Switch::StopDnsRebind)
-            || facts.foreign_servers_file().is_some()
-        {
-            remote.records = Some(cluster::records().await);
-        }
+        remote.records = Some(cluster::records().await);
         Ok(remote)
     }
 }

@@ -166,6 +166,12 @@ impl UserSettings {
             && !self.resolver.settings.has_other_servers_file(&ours))
     }
 
+    /// Whether connecting can add the fallback lines of wildcards.
+    pub(crate) fn takes_fallbacks(&self) -> bool {
+        let installation = self.resolver.kind.adapter().inspect(&self.resolver);
+        installation.takes_fallbacks()
+    }
+
     /// Whether the DHCP server would lose the static leases that are disabled. No DNS query would show that.
     pub(crate) async fn lacks_leases(&self, existing: &[Host]) -> Result<bool, Failure> {
         let options = &self.resolver.settings;

@@ -151,7 +151,7 @@ impl Plan {
         Ok(planner.plan)
     }
 
-    /// Whether a step is missing, apart from the conversion of lines with which a Pi-hole works.
+    /// Whether a step is missing, apart from the conversion of lines with which a Pi-hole works, and the lines for wildcards.
     pub(super) fn lacks_connection(&self) -> bool {
         let converts = self
             .steps
@@ -160,7 +160,7 @@ impl Plan {
         self.steps.iter().any(|step| match step {
             Step::MovedLine { .. } | Step::RemoveLine { .. } | Step::RemoveLinks => false,
             Step::PiHoleInclude { .. } => !converts,
-            _ => true,
+            _ => !fallbacks::is_fallback(step),
         })
     }
 

@@ -22,6 +22,12 @@ pub(crate) async fn is_needed() -> Result<bool, Failure> {
     Ok(plan(&OwnNode::find()?).await?.lacks_connection())
 }
 
+/// As [`is_needed`], and also if a wildcard lacks its fallback line.
+pub(crate) async fn has_steps() -> Result<bool, Failure> {
+    let plan = plan(&OwnNode::find()?).await?;
+    Ok(plan.lacks_connection() || plan.adds_fallbacks())
+}
+
 /// Performs the missing steps. It compares no earlier answers: the migration does that at its end.
 /// Returns the step that is left to the user.
 pub(crate) async fn connect() -> Result<Option<String>, Failure> {

@@ -1,10 +1,10 @@
-//! Connects the resolver of a node that has just started, and migrates its entries.
+//! Connects the resolver of a node that has just started, and follows or migrates its entries.
 
 use super::Options;
 use super::machine::Machine;
 use super::take_over::Choice;
 use crate::User;
-use crate::migration::{self, Migrate, Unconnected, adguard};
+use crate::migration::{self, Migrate, Unconnected, adguard::offer as adguard, following};
 use crate::resolver::Kind;
 use crate::resolver::offer::{Offered, offer, until_published};
 use crate::system::load;
@@ -32,11 +32,15 @@ pub(super) async fn connect(
     if !setup.connect.unwrap_or(is_running) {
         return Ok(connected);
     }
-    let may_migrate = is_running && (setup.migrate || setup.is_guided);
-    if may_migrate && has_unshared_rewrites(config) && wants_sharing(setup, user).await? {
+    let may_migrate = is_running && (setup.migrate || setup.follow || setup.is_guided);
+    if may_migrate
+        && !setup.follow
+        && has_unshared_rewrites(config)
+        && adguard::agrees(setup.migrate, user).await?
+    {
         // The node may not have opened its port yet.
         until_published(config, &machine.client).await;
-        Box::pin(adguard::share_at_setup(setup.login_file.as_deref(), user)).await?;
+        adguard::share(None, setup.login_file.as_deref(), user).await?;
         connected.offered.connected = Some(Kind::AdGuard.to_string());
         return Ok(connected);
     }
@@ -73,46 +77,64 @@ pub(super) fn has_unshared_rewrites(config: &Config) -> bool {
     !config.is_witness && config.resolver_rewrites().is_none() && adguard::runs_here()
 }
 
-async fn wants_sharing(setup: &Options, user: &impl User) -> Result<bool, Failure> {
-    let consequence = adguard::CONSEQUENCE.trim_end();
-    if setup.migrate {
-        user.note(consequence);
-        return Ok(true);
-    }
-    user.tell(&format!("{consequence}\n"));
-    user.agrees("Share the DNS rewrites of AdGuard Home with the cluster?")
-        .await
-}
-
 /// Whether the node has a connected resolver now.
 pub(super) fn has_resolver(machine: &Machine) -> Result<bool, Failure> {
     Ok(machine.service.is_some() && load(&machine.config)?.resolver.is_some())
 }
 
-/// Migrates the entries of a connected resolver if an option or the user says so. Without the option, a failure is a warning.
-pub(super) async fn migrate(
+/// Follows or migrates the entries of a connected resolver if an option or the user says so. Without an option, a failure
+/// is a warning.
+pub(super) async fn take_entries(
     setup: &Options,
     unconnected: Option<Unconnected>,
     user: &impl User,
 ) -> Result<(), Failure> {
+    if setup.follow {
+        return Box::pin(following::follow_at_setup(setup.share, unconnected, user)).await;
+    }
     if !(setup.migrate || setup.is_guided) || adguard::runs_here() {
         return Ok(());
     }
-    let arguments = Migrate {
-        yes: setup.migrate,
-        share: setup.share,
-        is_part_of_setup: true,
-        ..Migrate::default()
+
+    let (step, result) = if !setup.migrate && following::can_offer_following().await {
+        let offer = following::offer_following_here(unconnected, user);
+        ("dns follow", Box::pin(offer).await)
+    } else {
+        let arguments = Migrate {
+            yes: setup.migrate,
+            share: setup.share,
+            is_part_of_setup: true,
+            ..Migrate::default()
+        };
+        let migration = migration::at_setup(&arguments, unconnected, user);
+        ("migrate", Box::pin(migration).await)
     };
-    match Box::pin(migration::at_setup(&arguments, unconnected, user)).await {
-        Err(failure) if !setup.migrate && failure.exit != Exit::Interrupted => {
+    if setup.migrate {
+        return result;
+    }
+    optional(result, step, user)
+}
+
+/// Offers to share the rewrites of an AdGuard Home in front of the resolver. A script only gets the command.
+pub(super) async fn offer_front(setup: &Options, user: &impl User) -> Result<(), Failure> {
+    if setup.is_guided {
+        let shared = adguard::in_front(setup.login_file.as_deref(), user).await;
+        return optional(shared, "migrate --url", user);
+    }
+    adguard::note_front(user).await
+}
+
+/// Turns the failure of an offered step into a warning. Ctrl-C stays a failure.
+fn optional(result: Result<(), Failure>, step: &str, user: &impl User) -> Result<(), Failure> {
+    match result {
+        Err(failure) if failure.exit != Exit::Interrupted => {
             let hint = failure.hint.unwrap_or_else(|| "correct that".to_owned());
             user.warn(&format!(
-                "only the step `router-hosts migrate` has failed: {}; {hint}",
+                "only the step `router-hosts {step}` has failed: {}; {hint}",
                 failure.message
             ));
             Ok(())
         }
-        migrated => migrated,
+        result => result,
     }
 }

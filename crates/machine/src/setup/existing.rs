@@ -151,6 +151,10 @@ async fn lacks_step(machine: &Machine, config: &Config, setup: &Options) -> Resu
     {
         return Ok(true);
     }
+    if setup.follow && (!config.follow.resolver || (setup.share && migration::can_offer_sharing()))
+    {
+        return Ok(true);
+    }
     if setup.migrate
         && (dns_steps::has_unshared_rewrites(config)
             || Box::pin(migration::is_due(setup.share)).await?)

@@ -48,7 +48,9 @@ pub struct Options {
     pub install: bool,
     /// Whether to migrate the resolver's entries without a question.
     pub migrate: bool,
-    /// Whether that migration shares the resolver's list.
+    /// Whether to follow those entries instead, without a question.
+    pub follow: bool,
+    /// Whether that step shares the resolver's list.
     pub share: bool,
     /// The file with the login of AdGuard Home.
     pub login_file: Option<PathBuf>,

@@ -1,7 +1,7 @@
 //! Starts a node that has its files, and performs the further steps of a setup.
 //!
 //! ```text
-//! service ──► connect ──► migrate ──► virtual IP ──► tiebreaker ──► ask the LAN ──► report
+//! service ──► connect ──► follow or migrate ──► virtual IP ──► tiebreaker ──► ask the LAN ──► report
 //! ```
 //!
 //! Each step begins with the present state, so a repeated command finishes a setup. The report comes also after a step has failed.
@@ -97,7 +97,7 @@ pub(super) async fn finish(
         tracing::info!("{detail}");
     }
     report.suggests_migration = offered.connected.is_some()
-        && !(setup.is_guided || setup.migrate)
+        && !(setup.is_guided || setup.migrate || setup.follow)
         && Box::pin(has_entries_here(config.peer_address())).await;
     report.resolver = offered.connected;
     report.details = offered.details;
@@ -204,7 +204,8 @@ async fn set_up_dns(
         offered = connected.offered;
         let has_resolver = dns_steps::has_resolver(machine)?;
         if has_resolver {
-            dns_steps::migrate(setup, connected.unconnected, user).await?;
+            dns_steps::take_entries(setup, connected.unconnected, user).await?;
+            Box::pin(dns_steps::offer_front(setup, user)).await?;
             if offered.connected.is_some() {
                 Box::pin(comparison::with_first(user)).await;
             }

@@ -119,6 +119,16 @@ fn failed_call(url: &str, cause: &ApiError) -> Failure {
         ApiError::LoginNeeded | ApiError::LoginRefused => {
             "type the login of its web interface in a terminal, or add `--login-file FILE` with the line USER:PASSWORD"
         }
+        ApiError::LoginBlocked { .. } => {
+            "wait, or restart AdGuard Home; then run the command again"
+        }
+        ApiError::NoLoginHere | ApiError::Status(404) => {
+            "give the URL of its start page, such as `--url http://192.168.1.3:3000`, without a path such as /login.html"
+        }
+        ApiError::Glinet => {
+            "start it without `--glinet` and give it a login of its own, or use an upstream rule (docs/guides/adguard-home.md)"
+        }
+        ApiError::Busy => "run the command again when that has ended",
         _ => {
             "check that it runs, and give the address of its web interface with `router-hosts migrate --url URL`"
         }

@@ -59,7 +59,7 @@ impl PiHoleList {
         Ok(pairs_of_hosts(&published(&self.config.hosts_path)?))
     }
 
-    fn rows(&self) -> Result<Vec<String>, Failure> {
+    pub(crate) fn rows(&self) -> Result<Vec<String>, Failure> {
         let text = self.text()?;
         let document = self.parse(&text)?;
         Ok(rows::owned(&document.list(HOSTS)))

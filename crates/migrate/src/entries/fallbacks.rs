@@ -1,14 +1,16 @@
 //! Decides which `address=` lines stay to answer while the node is stopped, and which the cluster has outdated (ADR 79).
+//!
+//! A line stays only where the connection cannot add one in its place: no route hides its answer for the domain itself.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
-use dnsmasq::fallback::{AddressLine, is_current};
+use dnsmasq::fallback::{ADDED_LINES_MAX, AddressLine, is_current, only_addresses};
 use hosts::RecordName;
 
 use super::item::{EntryKind, Items};
 use super::reading::Reading;
-use super::{Cluster, Plan, remarks};
+use super::{Cluster, Plan, SettingsFile, Unreadable, remarks};
 
 /// A name that was deleted in the cluster, and that an outdated line answers.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -80,12 +82,13 @@ impl Plan {
     /// and its record names already.
     pub(super) fn add_fallbacks(
         &mut self,
+        files: &[SettingsFile],
         items: &Items<'_>,
         reading: &Reading,
         cluster: Cluster<'_>,
-    ) -> BTreeSet<u32> {
+    ) -> Result<BTreeSet<u32>, Unreadable> {
         if !cluster.covers_address_lines {
-            return BTreeSet::new();
+            return Ok(BTreeSet::new());
         }
         let stays =
             |number: &u32| reading.whole.contains(number) || reading.kept.contains_key(number);
@@ -113,6 +116,23 @@ impl Plan {
             )
         });
 
+        let mut to_add = BTreeMap::new();
+        for (name, rows) in &wildcards {
+            to_add
+                .extend(only_addresses(rows.iter().copied()).map(|all| (name.clone(), all.len())));
+        }
+        let gets_lines =
+            cluster.adds_fallbacks && to_add.values().sum::<usize>() <= ADDED_LINES_MAX;
+        if gets_lines {
+            let mut replaced = BTreeSet::from_iter(lines.keys().copied());
+            replaced.retain(|number| reading.whole.contains(number));
+            let disabled = can_be_disabled(files, items, &replaced)?;
+            lines.retain(|number, _| !disabled.contains(number));
+            for name in to_add.keys() {
+                self.record_names.remove(&name.to_string());
+            }
+        }
+
         // A route also covers a line that stays for another reason.
         for (number, record) in &reading.records {
             if lines.contains_key(number) {
@@ -128,8 +148,31 @@ impl Plan {
         });
         let reasons = lines.keys().map(|number| (*number, WHY_STAYING.to_owned()));
         self.fallbacks = remarks(items, &reasons.collect());
-        lines.into_keys().collect()
+        Ok(lines.into_keys().collect())
     }
+}
+
+/// Those entries among `numbers` that need no step of the user.
+fn can_be_disabled(
+    files: &[SettingsFile],
+    items: &Items<'_>,
+    numbers: &BTreeSet<u32>,
+) -> Result<BTreeSet<u32>, Unreadable> {
+    let mut found = BTreeSet::new();
+    for file in files {
+        let mut of_file = numbers.clone();
+        of_file.retain(|number| {
+            items
+                .get(*number)
+                .is_some_and(|item| item.file.path == file.path)
+        });
+        let mut trial = Plan::default();
+        trial.disable_all(std::slice::from_ref(file), items, &of_file)?;
+        if trial.manual.is_empty() {
+            found.append(&mut of_file);
+        }
+    }
+    Ok(found)
 }
 
 fn address_lines(items: &Items<'_>) -> impl Iterator<Item = (u32, AddressLine)> {

@@ -117,3 +117,12 @@ fn invalid_yaml_is_rejected_with_its_line() {
     assert_eq!(line, 5);
     assert!(message.contains("references"), "{message}");
 }
+
+#[test]
+fn the_marker_of_a_shared_list_is_no_host() {
+    let text = r#"[{"domain": "c.1.shared-by.router-hosts.invalid", "answer": "0.0.0.0"},
+        {"domain": "nas.lan", "answer": "10.0.0.5"}]"#;
+    let (hosts, left_out) = read(Program::AdGuardHome, text);
+    assert_eq!(hosts, ["10.0.0.5 nas.lan"]);
+    assert!(left_out.is_empty(), "{left_out:?}");
+}

@@ -902,7 +902,7 @@ fn beside_node(texts: &[(Syntax, &str)], rows: &[Host], removed: &Removed) -> Pl
 }
 
 #[test]
-fn an_address_line_is_imported_once_and_stays() {
+fn an_address_line_is_imported_once_and_stays_unless_an_added_line_replaces_it() {
     let removed = Removed::default();
     for file in [
         (Syntax::Dnsmasq, "address=/apps.lan/10.0.0.9\n"),
@@ -920,6 +920,11 @@ fn an_address_line_is_imported_once_and_stays() {
         assert_eq!((first.edits.len(), first.fallbacks.len()), (0, 1));
         assert!(first.record_names.is_empty());
 
+        let replaced = with_added_lines(&files(&[file]));
+        assert_eq!(rows(&replaced), rows(&first));
+        assert_eq!((replaced.edits.len(), replaced.fallbacks.len()), (1, 0));
+        assert!(replaced.record_names.is_empty());
+
         let mut cluster = Vec::new();
         migrated(&[file], &mut cluster);
         let second = beside_node(&[file], &cluster, &removed);
@@ -927,6 +932,27 @@ fn an_address_line_is_imported_once_and_stays() {
             second.is_empty() && second.counts.total() == 0,
             "{second:#?}"
         );
+    }
+}
+
+fn with_added_lines(files: &[SettingsFile]) -> Plan {
+    let cluster = Cluster {
+        covers_address_lines: true,
+        adds_fallbacks: true,
+        ..Cluster::default()
+    };
+    plan(files, cluster).unwrap()
+}
+
+#[test]
+fn address_lines_stay_in_a_read_only_file_and_above_the_limit_of_added_lines() {
+    for (count, is_writable, staying) in [(64, true, 0), (65, true, 65), (1, false, 1)] {
+        let lines = (0..count).map(|number| format!("address=/a{number}.lan/10.0.0.9\n"));
+        let mut files = files(&[(Syntax::Dnsmasq, &String::from_iter(lines))]);
+        files[0].is_writable = is_writable;
+        let plan = with_added_lines(&files);
+        assert_eq!(plan.fallbacks.len(), staying);
+        assert!(plan.manual.is_empty() && plan.record_names.is_empty());
     }
 }
 

@@ -160,6 +160,7 @@ impl StatusCollector {
             former_nodes: self.board.former_nodes.borrow().clone(),
             saved_hosts: self.board.saved_hosts.borrow().clone(),
             held_work: self.held_work(leads, &applied.projection),
+            following: self.board.following.borrow().values().cloned().collect(),
             low_space: self.board.low_space.borrow().clone(),
             loses_data: self.facts.loses_data,
             alarm_ids: self.alarm_ids(leads),

@@ -3,12 +3,12 @@
 use crate::resolver::closed_port;
 use cluster::members::is_suspended;
 use diagnosis::dns::{Completion, Evidence, Judgement, OwnNames, is_wrong};
-use diagnosis::wire::{difference, lan_failure, machine, symptom};
+use diagnosis::wire::{difference, lan_failure, list_faults, machine, symptom};
 use findings::connection::ResolverKind;
 use findings::faults::lan::{LanFault, SettingsSyntax};
 use findings::faults::resolver::{Difference, Resolver, ResolverFault, Symptom, WrongAnswer};
 use findings::faults::routers::RouterFault;
-use findings::{Doubt, Finding, Subject, SubjectKind};
+use findings::{Doubt, Finding, ListFault, Subject, SubjectKind};
 use proto::cluster::{NodeStatus, ResolverCheck, Router, resolver_check};
 use proto::{CheckPath, DifferenceCause};
 use std::collections::{BTreeMap, BTreeSet};
@@ -49,8 +49,14 @@ fn failing_path(node: &NodeStatus, check: &ResolverCheck) -> ResolverFault {
         Symptom::Silent if check.cause.is_some() => Symptom::Other,
         symptom => symptom,
     };
-    let has_rewrites = node.shared_rewrites.iter().any(|list| list.is_resolver);
-    let path = if has_rewrites && check.failing_path() == CheckPath::HostsFile {
+    let mut cause = check.cause.as_ref().map(difference);
+    let rewrites = node.shared_rewrites.iter().find(|list| list.is_resolver);
+    let path = if let Some(list) = rewrites
+        && check.failing_path() == CheckPath::HostsFile
+    {
+        if list_faults(list).iter().any(ListFault::stops_sharing) {
+            cause = Some(Difference::of_stopped_list());
+        }
         "DNS rewrites".to_owned()
     } else {
         check.path.clone()
@@ -63,7 +69,7 @@ fn failing_path(node: &NodeStatus, check: &ResolverCheck) -> ResolverFault {
         path,
         is_of_port: check.failing_path() == CheckPath::Port,
         revision: check.wrong_revision,
-        cause: check.cause.as_ref().map(difference),
+        cause,
         unreadable_file: Some(check.unreadable_file.clone()).filter(|file| !file.is_empty()),
     }))
 }
@@ -262,6 +268,7 @@ pub(super) fn unshared(
                 names: names.into_iter().collect(),
                 address: address.map(str::to_owned),
                 machine: machine(own.node),
+                can_follow: own.can_begin_following(),
             }));
         }
     }
@@ -273,7 +280,12 @@ pub(super) fn unshared(
         let names = Vec::from_iter(missing_in_site(&report, &reports));
         if !names.is_empty() {
             let subject = SubjectKind::Router.named(&router.name);
-            all.push(subject.has(RouterFault::NamesUnshared { names }));
+            let follows = router.report.as_ref().and_then(|report| report.follows);
+            let follower = machines
+                .iter()
+                .find(|machine| machine.node.id == router.node_id && follows == Some(false))
+                .map(|machine| machine.name().to_owned());
+            all.push(subject.has(RouterFault::NamesUnshared { names, follower }));
         }
     }
     all

@@ -1,8 +1,8 @@
 //! What one node knows of the cluster at one moment, and the list of problems that follows from it: a pure function.
 
 use super::{
-    Maintenance, Outages, certificates, clients, clocks, data, failover, files, leader, machine,
-    members, reservations, resolver, routers, settings, third_vote, vacancies, vip,
+    Maintenance, Outages, certificates, clients, clocks, data, failover, files, following, leader,
+    machine, members, reservations, resolver, routers, settings, third_vote, vacancies, vip,
 };
 use cluster::clock_skew::TOLERANCE_MS;
 use diagnosis::dns::{Judgement, Outage, Reports, judge};
@@ -102,15 +102,13 @@ impl Survey {
         all.extend(each().flat_map(resolver::findings));
         all.extend(resolver::closed_to_devices(&self.judgement()));
         all.extend(resolver::differences(&self.nodes));
-        all.extend(resolver::unshared(
-            &self.judgement(),
-            &self.routers,
-            &self.starting,
-        ));
+        let unshared = resolver::unshared(&self.judgement(), &self.routers, &self.starting);
+        all.extend(following::without_followed(unshared, &self.nodes));
         all.extend(resolver::unshared_machine_names(&self.judgement()));
         all.extend(resolver::incomplete_names(&self.judgement()));
         all.extend(resolver::unchecked(&self.nodes));
         all.extend(each().flat_map(files::shared_list));
+        all.extend(each().flat_map(following::findings));
         all.extend(each().filter_map(files::outdated_hook));
         all.extend(each().filter_map(resolver::wrong_secondary));
         all.extend(each().filter_map(|node| certificates::ending(node, self.tls_time)));

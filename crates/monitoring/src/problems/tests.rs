@@ -4,6 +4,7 @@ mod causes;
 mod clients;
 mod codes;
 mod files;
+mod following;
 mod machines;
 mod members;
 mod one_verdict;
@@ -45,6 +46,7 @@ fn rows() -> impl Iterator<Item = &'static Row> {
     let all = [
         members::ROWS,
         files::ROWS,
+        following::ROWS,
         machines::ROWS,
         services::ROWS,
         routers::ROWS,

@@ -12,7 +12,7 @@ use super::checks::ChecksTable;
 use super::dns::DnsTable;
 use super::hooks::HooksTable;
 use super::leases::{LeasesTable, ReservationsTable};
-use super::resolver::{ResolverTable, UnboundTable};
+use super::resolver::{Follow, ResolverTable, UnboundTable};
 use super::web::WebTable;
 use super::{InitialMember, LogConfig, SharedList, SharedRewrites};
 use publish::Mode;
@@ -28,6 +28,8 @@ pub(super) struct File {
     #[serde(default)]
     pub(super) hooks: HooksTable,
     pub(super) resolver: Option<ResolverTable>,
+    #[serde(default)]
+    pub(super) follow: Follow,
     pub(super) unbound: Option<UnboundTable>,
     pub(super) container: Option<Container>,
     pub(super) dns: Option<DnsTable>,

@@ -36,6 +36,24 @@ pub(super) struct UnboundTable {
     short_name_domains: Vec<String>,
 }
 
+/// The `[follow]` table: the resolvers whose own entries this node copies into the cluster (ADR 86).
+#[derive(Clone, PartialEq, Eq, Debug, Default, Deserialize)]
+#[serde(deny_unknown_fields, default)]
+pub struct Follow {
+    /// The resolver beside this node.
+    pub resolver: bool,
+    /// The names of routers with a copy.
+    pub routers: Vec<String>,
+}
+
+impl Follow {
+    /// A disconnected resolver is not followed. That is no error, because `dns connect --undo` leaves this table.
+    pub(super) fn beside(mut self, resolver: Option<&ResolverTable>) -> Self {
+        self.resolver &= resolver.is_some_and(|resolver| resolver.address.is_some());
+        self
+    }
+}
+
 impl Check<'_> {
     pub(super) fn unbound(
         &self,

@@ -69,6 +69,7 @@ impl Check<'_> {
             tls,
             hooks: hook_tables,
             resolver,
+            follow,
             unbound,
             container,
             dns,
@@ -132,6 +133,7 @@ impl Check<'_> {
                 .map(|table| self.unbound(table, resolver.as_ref()))
                 .transpose()?,
             resolver_gets_only_zones: resolver.as_ref().is_some_and(|table| table.only_zones),
+            follow: follow.beside(resolver.as_ref()),
             connection: self.connection(resolver.as_ref())?,
             resolver: self.resolver(resolver, is_witness)?,
             dns: dns.map(|table| self.dns(table, is_witness)).transpose()?,

@@ -346,6 +346,7 @@ pub fn rejected(rejection: &Rejection) -> Status {
         Rejection::Undo(UndoRejection::Conflict { .. }) => Code::Aborted,
         Rejection::DeletesAll { .. }
         | Rejection::Update(_)
+        | Rejection::Followed(_)
         | Rejection::Undo(_)
         | Rejection::Expiry(_) => Code::FailedPrecondition,
         Rejection::Mac(hosts::MacRejection::NeedsAdmin { .. }) => Code::PermissionDenied,

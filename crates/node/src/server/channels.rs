@@ -86,10 +86,8 @@ impl Channels {
         config: &Config,
         environment: &Environment,
     ) {
-        let written = self.file.published.subscribe();
-        let own = self.file.own.subscribe();
         let written =
-            super::sharing::spawn(tasks, core, config, environment, self.sharing, own, written);
+            super::sharing::spawn(tasks, core, config, environment, self.sharing, &self.file);
         self.file
             .spawn(tasks, core, config, environment, self.port.stop);
         self.alarms.spawn(tasks, config, environment);

@@ -7,6 +7,7 @@ use node_config::Environment;
 use node_config::config::Config;
 use node_config::data_dir::SSH;
 use resolving::copy::Copier;
+use resolving::following::Followers;
 use std::io::ErrorKind;
 use std::sync::Arc;
 
@@ -17,6 +18,7 @@ pub(super) fn build(
     environment: &Environment,
     channels: &Channels,
     leases: &LeaseParts,
+    followers: Followers,
 ) -> Arc<Copier> {
     let directory = environment
         .kernel_files
@@ -32,6 +34,7 @@ pub(super) fn build(
         own: channels.file.own.subscribe(),
         leases: leases.leases.clone(),
         following: following(core, config, environment),
+        followers,
         directory,
         logins: 0.into(),
     })

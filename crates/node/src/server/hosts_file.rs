@@ -5,6 +5,7 @@ use super::core::Core;
 use crate::server::Environment;
 use cluster::reads::Reads;
 use cluster::tasks::Tasks;
+use hosts::ResolverEntries;
 use hosts::failover::Own;
 use node_config::config::Config;
 use node_config::limits;
@@ -26,6 +27,8 @@ pub(super) struct HostsFile {
     pub(super) published: watch::Sender<Published>,
     /// The own verdicts, which the part that decides alone continues.
     pub(super) own: watch::Sender<Own>,
+    /// What the resolver has by itself. The following and the sharing of a list each set their part.
+    pub(super) entries: watch::Sender<ResolverEntries>,
 }
 
 impl HostsFile {
@@ -52,8 +55,10 @@ impl HostsFile {
             })
         });
         let own = watch::Sender::new(read_own(config, &*environment.store.disk));
+        let entries = watch::Sender::default();
         Self {
             options: PublishOptions {
+                entries: entries.subscribe(),
                 own: own.subscribe(),
                 servers_file,
                 alias_file: leases.second_file.clone(),
@@ -65,6 +70,7 @@ impl HostsFile {
             },
             published: watch::Sender::new(Published::nothing(config.hosts_path.clone())),
             own,
+            entries,
         }
     }
 
@@ -81,6 +87,7 @@ impl HostsFile {
             mut options,
             published,
             own: _,
+            entries: _,
         } = self;
         options.log = Some(core.log.clone());
         let applied = core.handles.applied.clone();

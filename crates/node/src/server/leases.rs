@@ -38,6 +38,7 @@ impl LeaseParts {
             file: channels.leases.second_file.clone(),
             outputs: Outputs {
                 applied: core.handles.applied.clone(),
+                entries: channels.file.entries.subscribe(),
                 published: channels.file.published.subscribe(),
                 settings: channels.resolver.settings.subscribe(),
                 text: watch::Sender::default(),
@@ -105,6 +106,7 @@ pub(super) fn reservations(
         files: Arc::clone(&environment.files),
         work: core.handles.work,
         applied: core.handles.applied.clone(),
+        entries: channels.file.entries.subscribe(),
         published: channels.file.published.subscribe(),
         settings: channels.resolver.settings.subscribe(),
         following: following(core, config, environment),

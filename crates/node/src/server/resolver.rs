@@ -80,6 +80,7 @@ pub(super) fn build(
         machine: rustix::system::uname().nodename().to_string_lossy().into(),
         applied: core.handles.applied.clone(),
         own: channels.file.own.subscribe(),
+        entries: channels.file.entries.clone(),
         leases,
         site: config.site.clone(),
         zones: Zones::new(zones.collect(), true),
@@ -129,6 +130,9 @@ pub(super) fn build(
         .filter_map(|(path, file)| Some((path, file?)));
     let machine = environment.kernel_files.is_some().then(|| Machine {
         shared_list: channels.sharing.report.subscribe(),
+        adguard_names: config
+            .resolver_rewrites()
+            .map(|_| channels.sharing.own_names.subscribe()),
         files: files.collect(),
         container: config
             .container()

@@ -1,8 +1,8 @@
 //! The tasks that share the lists of resolvers, on nodes with `[shared_list]` or `[[shared_rewrites]]`.
 
 use super::core::Core;
+use super::hosts_file::HostsFile;
 use cluster::tasks::Tasks;
-use hosts::failover::Own;
 use node_config::Environment;
 use node_config::config::Config;
 use publish::Published;
@@ -17,8 +17,7 @@ pub(super) fn spawn(
     config: &Config,
     environment: &Environment,
     outputs: Outputs,
-    own: watch::Receiver<Own>,
-    written: watch::Receiver<Published>,
+    file: &HostsFile,
 ) -> watch::Receiver<Published> {
     let sharing = Sharing {
         name: config.name.clone(),
@@ -29,7 +28,8 @@ pub(super) fn spawn(
         handles: core.handles.clone(),
         reads: core.reads.clone(),
         forwarder: Arc::clone(&core.forwarder),
-        own,
+        own: file.own.subscribe(),
+        entries: file.entries.clone(),
     };
     for table in &config.shared_rewrites {
         let task = sharing
@@ -38,6 +38,7 @@ pub(super) fn spawn(
         tasks.try_until_stop("shared-rewrites", task);
     }
 
+    let written = file.published.subscribe();
     let Some(table) = config.shared_list.clone() else {
         return written;
     };

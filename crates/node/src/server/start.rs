@@ -7,6 +7,7 @@
 use super::channels::Channels;
 use super::core::Core;
 use super::failover::Checks;
+use super::following::FollowingParts;
 use super::leases::LeaseParts;
 use super::missing_file;
 use super::monitoring::Senders;
@@ -106,7 +107,11 @@ impl Node {
             &leases.outputs,
             status,
         );
-        let copier = super::copy::build(&core, &config, &environment, &channels, &leases);
+        let following =
+            FollowingParts::new(&core, &config, &environment, &channels, senders.following);
+        let followers = following.followers.clone();
+        let copier =
+            super::copy::build(&core, &config, &environment, &channels, &leases, followers);
         let names = leases.outputs.names.subscribe();
         let (comparer, resolver_check) =
             resolver::build(&core, &config, &environment, &mut channels, names.clone());
@@ -225,6 +230,8 @@ impl Node {
         });
         tasks.spawn("client-certificates", |stop| clients.save(stop));
         super::free_space::spawn(&mut tasks, &core, &config, &environment, senders.low_space);
+        super::former_resolvers::spawn(&mut tasks, &core, &environment);
+        following.spawn(&mut tasks, &config, &environment);
 
         let serving = Serving {
             name: config.name,

@@ -29,11 +29,13 @@ impl Output {
         let is_published = self.rendering.is_some();
         let alias_file = self.options.alias_file.clone().filter(|_| is_published);
         let before = [servers.warning(), self.aliases_failure.clone()];
+        let entries = self.options.entries.borrow().clone();
         let job = move || {
             if !servers.is_due(&*files, cause) {
                 return (servers, false, None);
             }
-            let (hosts, short) = (projection.visible(site.as_ref()), servers.short_names());
+            let hosts = projection.for_resolver(site.as_ref(), &entries);
+            let short = servers.short_names();
             let is_written = servers.update(&*files, &hosts, is_published);
             let aliases = alias_file.map(|it| it.set_aliases(&*files, &hosts, &short));
             (servers, is_written || aliases == Some(Ok(true)), aliases)

@@ -10,6 +10,7 @@ mod backoff;
 mod block;
 mod disk;
 mod failures;
+mod own_entries;
 mod readers;
 mod records;
 mod regressions;

@@ -26,6 +26,7 @@ pub fn encode_rejection(rejection: &Rejection) -> Bytes {
             Rejection::Undo(_)
             | Rejection::Expiry(_)
             | Rejection::Update(_)
+            | Rejection::Followed(_)
             | Rejection::Trust(TrustRejection::ReservedName { .. }) => RECORDS,
             Rejection::Trust(_) => TRUST,
             Rejection::Failover(_) => FAILOVER,
@@ -104,19 +105,22 @@ oneof! {
         29 Trust(_) as "trust": message(TrustRejectionShape),
         30 Failover(_) as "failover": message(FailoverRejectionShape),
         60 Record(_) as "record": message(RecordRejectionShape),
-        70 Update(_) as "update": message(UpdateRejectionShape),
         95 Undo(_) as "undo": message(UndoRejectionShape),
         98 Mac(_) as "mac": message(MacRejectionShape),
     }
     by hand {
+        70 Update: message(UpdateRejectionShape),
         96 NoClock: message(Nothing),
         97 ExpiryWithPolicy: string,
     }
     store {
+        Self::Update(rejection) => RejectionKind::Update(rejection.store()),
+        Self::Followed(rejection) => RejectionKind::Update(UpdateRejectionShape::of_followed(rejection)),
         Self::Expiry(ExpiryRejection::NoClock) => RejectionKind::NoClock(Nothing {}),
         Self::Expiry(ExpiryRejection::Policy(name)) => RejectionKind::ExpiryWithPolicy(name.store()),
     }
     load {
+        RejectionKind::Update(shape) => shape.into_rejection("update")?,
         RejectionKind::NoClock(Nothing {}) => ExpiryRejection::NoClock.into(),
         RejectionKind::ExpiryWithPolicy(name) => {
             ExpiryRejection::Policy(load("expiry_with_policy", name)?).into()

@@ -3,7 +3,7 @@
 use hosts::dynamic_update::{
     NameSet, NameUpdate, Operation, Prerequisite, UpdateFault, UpdateRejection,
 };
-use hosts::{Data, Hostname, RecordName, RecordType};
+use hosts::{Data, FollowedRejection, Hostname, RecordName, RecordType, Rejection};
 
 use super::stored::{Stored, load, within};
 use super::wire::{FieldError, required};
@@ -125,6 +125,40 @@ message! {
         1 fault: uint32,
         2 hostname: string,
         3 wildcard: bool,
+        // The node or router whose resolver the name follows; empty for the rejection of an update.
+        4 followed_from: string,
+        5 is_router: bool,
+    }
+}
+
+impl UpdateRejectionShape {
+    /// Earlier versions read this as a name that the caller does not own, so it needs no record format of its own.
+    pub(super) fn of_followed(rejection: &FollowedRejection) -> Self {
+        let FollowedRejection {
+            name,
+            machine,
+            is_router,
+        } = rejection.clone();
+        let fault = UpdateFault::NotOwned;
+        Self {
+            followed_from: machine,
+            is_router,
+            ..UpdateRejection { name, fault }.store()
+        }
+    }
+
+    pub(super) fn into_rejection(self, field: &'static str) -> Result<Rejection, FieldError> {
+        let machine = self.followed_from.clone();
+        let is_router = self.is_router;
+        let rejection: UpdateRejection = load(field, self)?;
+        if machine.is_empty() {
+            return Ok(rejection.into());
+        }
+        Ok(Rejection::Followed(FollowedRejection {
+            name: rejection.name,
+            machine,
+            is_router,
+        }))
     }
 }
 
@@ -135,6 +169,8 @@ impl Stored<UpdateRejectionShape> for UpdateRejection {
             fault: fault.store(),
             hostname: name.hostname.store(),
             wildcard: name.wildcard,
+            followed_from: String::new(),
+            is_router: false,
         }
     }
 

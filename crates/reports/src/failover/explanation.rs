@@ -6,10 +6,11 @@ use crate::failure::{Failure, reasons};
 use crate::status::{self, NodeStatus, ResolverState};
 use crate::table::{Table, records};
 use crate::{Page, Report, escape_controls};
-use hosts::{RecordName, sort};
+use hosts::{Host, RecordName, sort};
 use proto::cluster::Comparison;
 use proto::failover as pb;
 use serde::Serialize;
+use std::collections::BTreeSet;
 
 /// Report of `explain`.
 #[derive(Serialize, Clone, PartialEq, Eq, Debug, utoipa::ToSchema)]
@@ -29,6 +30,9 @@ pub struct Explanation {
     /// The causes of differences, for the lines below the table.
     #[serde(skip)]
     warnings: Vec<ResolverWarning>,
+    /// A line for each name of the answer that follows a resolver.
+    #[serde(skip)]
+    homes: BTreeSet<String>,
 }
 
 /// What one node publishes for a name.
@@ -81,6 +85,8 @@ impl Explanation {
             ),
             Err(failure) => (Vec::new(), failure.message),
         };
+        let rows = records.iter().cloned().flat_map(Host::try_from);
+        let homes = rows.filter_map(|row| home(&row.name(), &row)).collect();
         let records = records.into_iter().filter_map(|entry| {
             let record = entry.record?;
             Some(format!(
@@ -133,8 +139,22 @@ impl Explanation {
             records,
             routers,
             warnings: ResolverWarning::all(&compared),
+            homes,
         }
     }
+
+    /// Adds the resolvers that the `hosts` with this name follow.
+    pub fn add_homes(&mut self, name: &RecordName, hosts: &[Host]) {
+        let named = hosts
+            .iter()
+            .filter(|host| host.record_sets().any(|set| set.name == *name));
+        self.homes.extend(named.filter_map(|host| home(name, host)));
+    }
+}
+
+fn home(name: &RecordName, row: &Host) -> Option<String> {
+    let source = row.followed_from()?;
+    Some(format!("{name} lives in {source}: edit it there"))
 }
 
 /// Adds the reason to each node without an address, if only other sites have one.
@@ -255,6 +275,7 @@ impl Report for Explanation {
         let line = |text: &String| escape_controls(text) + "\n";
         let mut text = table.text(page);
         text.extend(self.records.iter().map(line));
+        text.extend(self.homes.iter().map(line));
         text += &format!("\n{}", compared.text(page));
         text.extend(self.warnings.iter().map(|it| line(&it.message)));
         text

@@ -45,6 +45,7 @@ fn every_reason_has_its_exit_status() {
         ("EXPIRY_WITH_POLICY", 3),
         ("MAC_NOT_POSSIBLE", 3),
         ("MAC_CONFLICT", 3),
+        ("FOLLOWED_NAME", 3),
         ("SNAPSHOT_TAKEN", 3),
         ("TOO_MANY_SNAPSHOTS", 1),
         ("OVERTAKEN", 3),

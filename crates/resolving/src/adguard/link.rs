@@ -68,7 +68,7 @@ impl Link {
         })
     }
 
-    /// Gets a `path` below `/control/`, or posts the `body` to it. The server may get the request twice.
+    /// Gets a `path` below the URL, or posts the `body` to it. The server may get the request twice.
     pub(super) async fn send(
         &mut self,
         path: &str,
@@ -99,7 +99,7 @@ impl Link {
         body: Option<&Value>,
     ) -> Result<Request<Full<Bytes>>, ApiError> {
         let prefix = self.base.trim_start_matches(&self.url.origin());
-        let target = format!("{prefix}/control/{path}");
+        let target = format!("{prefix}/{path}");
         let mut request = match body {
             Some(_) => Request::post(target).header(CONTENT_TYPE, "application/json"),
             None => Request::get(target),
@@ -166,7 +166,7 @@ fn broken(cause: impl std::fmt::Display) -> ApiError {
     ApiError::Unreachable(format!("no HTTP reply: {cause}"))
 }
 
-pub(super) const CALL_TIME: Duration = Duration::from_secs(10);
+pub(crate) const CALL_TIME: Duration = Duration::from_secs(10);
 
 /// More than 2,000 rows with the longest names.
 pub(super) const REPLY_BYTES_MAX: usize = 2 << 20;

@@ -1,15 +1,12 @@
 //! What the rows of AdGuard Home's DNS rewrites mean for a shared list. Pure functions.
 
-use std::net::IpAddr;
-
+pub use ::adguard::rewrites::MARKER_SUFFIX;
+use ::adguard::rewrites::{self, Inherited, Meaning};
 use hosts::{Address, HostFields, Hostname, RecordName};
 use serde::{Deserialize, Serialize};
 use shared_list::{Entry, Marker, Reading, complete};
 
 use super::ApiError;
-
-/// The end of the domain of a marker, after `CLUSTER.TOKEN`.
-pub const MARKER_SUFFIX: &str = ".shared-by.router-hosts.invalid";
 
 /// One rewrite, as AdGuard Home spells it.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Deserialize, Serialize)]
@@ -33,6 +30,12 @@ pub fn shareable(rows: &[Row], cluster: &[HostFields]) -> Vec<HostFields> {
     complete::shareable(&reading(rows), cluster)
 }
 
+/// The names in `rows` that get addresses of one type from a wildcard.
+pub fn inherited(rows: &[Row]) -> Vec<Inherited<'_>> {
+    let enabled = rows.iter().filter(|row| row.enabled);
+    rewrites::inherited(enabled.map(|row| (row.domain.as_str(), row.answer.as_str())))
+}
+
 pub(crate) fn reading(rows: &[Row]) -> Reading {
     let mut reading = Reading::default();
     for row in rows {
@@ -53,15 +56,15 @@ impl Row {
     /// The row as the merge sees it. `None` for a marker, and for a row that stays local: a disabled or blocking one, an
     /// exception, or a spelling that AdGuard Home does not match, such as a last dot.
     pub fn entry(&self) -> Option<Entry> {
-        if !self.enabled || self.is_exception() || self.marker().is_some() || !is_name(&self.domain)
-        {
+        if !self.enabled || !is_name(&self.domain) {
             return None;
         }
-        let value = match self.answer.parse::<IpAddr>() {
-            Ok(ip) if ip.to_canonical().is_unspecified() => return None,
-            Ok(ip) => Address::new(ip).to_string(),
-            Err(_) if is_target(&self.answer) => self.answer.clone(),
-            Err(_) => return None,
+        let value = match self.meaning() {
+            Meaning::Address(ip) if !ip.to_canonical().is_unspecified() => {
+                Address::new(ip).to_string()
+            }
+            Meaning::Cname(target) if is_target(target) => target.to_owned(),
+            _ => return None,
         };
         let name = self.domain.clone();
         Some(Entry { name, value })
@@ -69,7 +72,9 @@ impl Row {
 
     /// The marker, also if the row is disabled.
     pub fn marker(&self) -> Option<Marker> {
-        let (cluster, token) = self.domain.strip_suffix(MARKER_SUFFIX)?.split_once('.')?;
+        let Meaning::Marker { cluster, token } = self.meaning() else {
+            return None;
+        };
         Some(Marker {
             cluster: cluster.to_owned(),
             token: token.to_owned(),
@@ -78,7 +83,11 @@ impl Row {
 
     /// Whether the row sends queries for its domain upstream.
     pub fn is_exception(&self) -> bool {
-        ["A", "AAAA", &self.domain].contains(&self.answer.as_str())
+        self.meaning() == Meaning::Exception
+    }
+
+    fn meaning(&self) -> Meaning<'_> {
+        Meaning::of(&self.domain, &self.answer)
     }
 }
 

@@ -25,7 +25,7 @@ async fn all_calls_use_one_connection_and_one_login() {
     .await;
     assert_eq!(connections.len(), 1);
     for (text, count) in [
-        ("agh_session=0", 2),
+        ("agh_session=00000000000000000000000000000000\r", 2),
         ("agh_session=ab\r", 2),
         ("Basic YTpi", 4),
         ("POST /dns/control/login", 1),
@@ -58,6 +58,33 @@ async fn a_wrong_password_is_tried_once_in_five_minutes_and_a_new_one_at_once() 
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_failed_login_names_its_cause() {
+    let blocked = ApiError::LoginBlocked { minutes: 15 };
+    for (head, error) in [
+        ("429 No\r\nRetry-After: 899", blocked),
+        ("429 No", ApiError::Status(429)),
+        ("401 No", ApiError::NoLoginHere),
+        ("401 No\r\nWWW-Authenticate: Basic", ApiError::LoginRefused),
+    ] {
+        served(&[("401 No", ""), (head, "")], async |api| {
+            assert_eq!(api.list().await, Err(error));
+        })
+        .await;
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn only_the_start_page_of_glinet_leads_to_the_router() {
+    for (location, expected) in [("http://127.0.0.1", true), ("/login.html", false)] {
+        let head = format!("302 Go\r\nLocation: {location}");
+        served(&[(&head, "")], async |api| {
+            assert_eq!(api.is_of_glinet().await, Ok(expected));
+        })
+        .await;
+    }
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_bad_reply_is_never_an_empty_list() {
     let large = format!("[{}]", " ".repeat(link::REPLY_BYTES_MAX));
     let unknown = ["", "null", "{}", "<html>", "[", r#"[{"name":"a"}]"#];
@@ -77,6 +104,17 @@ async fn a_bad_reply_is_never_an_empty_list() {
         })
         .await;
     }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_change_without_a_reply_shows_a_busy_instance() {
+    let row = rows::parse(br#"[{"domain":"nas","answer":"10.0.0.1"}]"#)
+        .unwrap()
+        .remove(0);
+    served(&[], async |api| {
+        assert_eq!(api.add(&row).await, Err(ApiError::Busy))
+    })
+    .await;
 }
 
 #[test]

@@ -13,9 +13,13 @@ use std::net::IpAddr;
 #[derive(Clone, Default, PartialEq, Eq, Debug)]
 pub(super) struct OwnHosts {
     /// The host name of the router; `None` from a receiver of version 0.7 or earlier.
-    machine: Option<String>,
+    pub(super) machine: Option<String>,
     hosts: Vec<(String, IpAddr)>,
-    is_cut: bool,
+    pub(super) is_cut: bool,
+    /// Whether the receiver reports `missing`, and wildcards that it leaves out. Those before version 0.9 do not.
+    pub(super) reports_gaps: bool,
+    /// The first file that the settings name, and that does not exist.
+    pub(super) missing: Option<String>,
 }
 
 impl OwnHosts {
@@ -30,6 +34,8 @@ impl OwnHosts {
     pub(super) fn add(&mut self, fact: &str) {
         match fact.split_once(' ') {
             Some(("machine", name)) => self.machine = Some(printable(name)),
+            Some(("missing", path)) => _ = self.missing.get_or_insert_with(|| printable(path)),
+            Some(("reports", "gaps")) => self.reports_gaps = true,
             Some((address, name)) => {
                 if let Ok(address) = address.parse() {
                     self.hosts.push((canonical(name), address));
@@ -37,6 +43,18 @@ impl OwnHosts {
             }
             None => self.is_cut |= fact == "cut",
         }
+    }
+
+    /// The hosts as lines of a hosts file. Neighbours with one address were most likely one line.
+    pub(super) fn lines(&self) -> String {
+        let mut text = String::new();
+        for line in self.hosts.chunk_by(|one, next| one.1 == next.1) {
+            let names: Vec<_> = line.iter().map(|(name, _)| name.as_str()).collect();
+            if let Some((_, address)) = line.first() {
+                text += &format!("{address} {}\n", names.join(" "));
+            }
+        }
+        text
     }
 
     /// Compares these hosts and the `settings` with the cluster. `None` if the receiver sends no hosts.
@@ -82,7 +100,7 @@ impl OwnHosts {
 }
 
 /// The receiver leaves out further `address=` lines of a file.
-const RULES_MAX: usize = 256;
+pub(super) const RULES_MAX: usize = 256;
 
 #[cfg(test)]
 mod tests {

@@ -7,7 +7,7 @@ use super::{Keeper, Offer};
 use dns::ShortNames;
 use dns::routes::{directives, local_names};
 use dnsmasq::{Settings, Switch};
-use hosts::{Names, Revision};
+use hosts::{Names, ResolverEntries, Revision};
 use monitoring::routers::{CopiedRecords, RecordsObstacle};
 use proto::cluster::RouterEntries;
 use proto::cluster::router_copy::Fault;
@@ -32,6 +32,7 @@ pub(super) struct Rendered {
 struct Source {
     revision: Revision,
     hosts_sum: String,
+    entries: ResolverEntries,
     settings: Settings,
     own_hosts_sum: String,
     own_hosts: OwnHosts,
@@ -50,6 +51,7 @@ impl Keeper<'_> {
         let source = Source {
             revision,
             hosts_sum: hosts.sum.clone(),
+            entries: self.entries.borrow().clone(),
             settings: state.settings.clone(),
             own_hosts_sum: state.own_hosts_sum.clone(),
             own_hosts: OwnHosts::of(state),
@@ -82,14 +84,15 @@ impl Keeper<'_> {
         let order = format!("{lineage} {revision}");
         let site = self.router.site.clone();
         let hosts_order = hosts.order.clone();
-        let (_, view) = self.comparer.view().await?;
+        let (_, view) = self.comparer.cluster_view().await?;
         let render = move || {
             let visible = served.visible(site.as_ref());
+            let published = served.for_resolver(site.as_ref(), &source.entries);
             let (servers, records) = match source.obstacle {
-                Some(obstacle) => (local_names(&visible, &source.settings), Err(obstacle)),
+                Some(obstacle) => (local_names(&published, &source.settings), Err(obstacle)),
                 None => {
                     let files =
-                        directives::for_router(&visible, &source.settings, source.reads_servers);
+                        directives::for_router(&published, &source.settings, source.reads_servers);
                     (files.servers, Ok(files.records))
                 }
             };

@@ -51,7 +51,7 @@ pub struct Reply {
     /// The first file of its settings that is not sent whole.
     pub cut: Option<String>,
     /// The lines of its own files with reservations.
-    entries: String,
+    pub(super) entries: String,
     pub(super) ipv6: Ipv6Facts,
     pub(super) own_hosts: OwnHosts,
     pub end: End,

@@ -5,7 +5,7 @@ use super::watch::Found;
 use super::{Leases, State, send_if_differs};
 use cluster::tasks::PartResult;
 use dns::ShortNames;
-use hosts::{Hostname, Timestamp};
+use hosts::{Hostname, Projection, ResolverEntries, Timestamp};
 use leases::{Counts, Names};
 use proto::cluster::{LeaseLimits, LeaseStatus};
 use publish::Published;
@@ -23,6 +23,8 @@ use tokio::time::sleep;
 pub struct Outputs {
     /// The newest applied projection.
     pub applied: Receiver<Arc<Applied>>,
+    /// What the resolver has by itself. Its entries win over leases, as hosts do.
+    pub entries: Receiver<ResolverEntries>,
     /// The state of the hosts file.
     pub published: Receiver<Published>,
     /// The settings of the resolver on this machine.
@@ -87,6 +89,7 @@ impl Outputs {
             let is_due = due.names
                 || has_new_facts
                 || is_configured
+                || matches!(self.entries.has_changed(), Ok(true))
                 || !outdated.is_empty()
                 || is_known != was_known;
             was_known = is_known;
@@ -95,6 +98,7 @@ impl Outputs {
                 let found = self.settings.borrow().clone();
                 let domain = leases.config.domain.clone();
                 let facts = dnsmasq.facts.clone();
+                let entries = self.entries.borrow_and_update().clone();
                 let derive = move || {
                     // The last owner of a large state frees it.
                     drop(outdated);
@@ -108,15 +112,14 @@ impl Outputs {
                                 .iter()
                                 .all(|it| ShortNames::names_lease(it, &domain, address))
                     };
+                    let view = Projection::clone(&records.projection).beside(&entries);
                     let resolver = ResolverBeside {
-                        records: &records.projection,
+                        records: view.with_own_entries(),
                         completion: &short,
                         facts: facts.as_deref(),
                         names_lease: &names_lease,
                     };
-                    let names = state
-                        .table
-                        .names_beside(&records.projection, &resolver, now);
+                    let names = state.table.names_beside(resolver.records, &resolver, now);
                     (is_known.then(|| names.file()), Arc::new(names), state)
                 };
                 let (text, names);

@@ -5,6 +5,7 @@ use super::compare::Comparer;
 use super::unmigrated::wildcards;
 use dns::own_lines::{Claim, OwnLine};
 use dns::samples::Records;
+use dns::without_node::NeedingNode;
 use dnsmasq::Settings;
 use dnsmasq::fallback::{self, AddedLine, AddressLine, address_of, covers};
 use findings::contradiction::Contradiction;
@@ -18,26 +19,40 @@ use std::sync::Arc;
 use tokio::task::JoinError;
 
 impl ResolverCheck {
-    /// Gives the status the present lines.
+    /// Gives the status the present lines, and the names that have none.
     pub(super) async fn note_address_lines(&self) -> Result<(), JoinError> {
-        let found = self.comparer.settings.borrow().clone().unwrap_or_default();
+        let found = self.comparer.settings.borrow().clone();
+        let asks_port = found.is_some() && self.comparer.paths.records != Records::None;
+        let hides_lines = self.comparer.paths().records == Records::ByName;
+        let found = found.unwrap_or_default();
         let state = Arc::clone(&self.comparer.applied.borrow().projection);
         // Without routes, the lines answer, and the comparison of names reports them.
         let has_routes = self.comparer.paths.records == Records::ByName;
         let entries = self.comparer.entries.borrow().clone();
         let find = move || {
+            let view = Projection::clone(&state).beside(&entries);
+            let needing_node = if asks_port {
+                NeedingNode::of(&view, &found.settings, hides_lines)
+            } else {
+                NeedingNode::default()
+            };
             let ignored = if has_routes {
-                let view = Projection::clone(&state).beside(&entries);
                 ignored_lines(&found.settings, view.with_own_entries())
             } else {
                 Vec::new()
             };
-            (lines_of_deleted_names(&found.settings, &state), ignored)
+            (
+                lines_of_deleted_names(&found.settings, &state),
+                ignored,
+                needing_node,
+            )
         };
-        let (of_deleted_names, ignored) = run_blocking(self.comparer.work, find).await?;
+        let (of_deleted_names, ignored, needing_node) =
+            run_blocking(self.comparer.work, find).await?;
         self.state.send_modify(|state| {
             state.lines_of_deleted_names = of_deleted_names;
             state.ignored_lines = ignored;
+            state.needing_node = needing_node;
         });
         Ok(())
     }

@@ -19,7 +19,7 @@ use findings::connection::{Connection, ResolverKind};
 use futures::future::join_all;
 use hosts::failover::{Own, Site};
 use hosts::trust::Router;
-use hosts::{Hostname, Names, RecordName, RecordType, Revision};
+use hosts::{Hostname, Names, RecordName, RecordType, ResolverEntries, Revision};
 use monitoring::resolver::ResolverState;
 use monitoring::routers::CopiedRecords;
 use publish::Work;
@@ -56,6 +56,8 @@ pub struct Comparer {
     pub applied: watch::Receiver<Arc<Applied>>,
     /// The own verdicts of this node.
     pub own: watch::Receiver<Own>,
+    /// What the resolver has by itself. The following and the sharing of a list each set their part.
+    pub entries: watch::Sender<ResolverEntries>,
     /// The names of leases and containers.
     pub leases: watch::Receiver<Arc<leases::Names>>,
     /// The site of this node.
@@ -215,7 +217,8 @@ impl Comparer {
     /// One name of each kind and domain that `revision` has changed, or of all.
     pub async fn select(&self, revision: Option<Revision>) -> Result<Vec<RecordName>, JoinError> {
         let (applied, site) = (Arc::clone(&self.applied.borrow()), self.site.clone());
-        let names = move || Names::of(&applied.projection.visible(site.as_ref()));
+        let entries = self.entries.borrow().clone();
+        let names = move || Names::of(&applied.projection.for_resolver(site.as_ref(), &entries));
         run_blocking(self.work, move || select(&names(), revision)).await
     }
 
@@ -507,15 +510,29 @@ impl Comparer {
         paths
     }
 
-    /// The answers of the newest state, also outside the zones. Drop the state last: it frees many hosts on a thread.
+    /// What the resolver gets of the newest state, also outside the zones. Drop the state last: it frees many hosts on a thread.
     pub(crate) async fn view(&self) -> Result<(Arc<Applied>, View), JoinError> {
+        let entries = self.entries.borrow().clone();
+        self.view_beside(entries).await
+    }
+
+    /// As [`Self::view`], with all rows that the other resolvers of the site get.
+    pub(crate) async fn cluster_view(&self) -> Result<(Arc<Applied>, View), JoinError> {
+        self.view_beside(ResolverEntries::default()).await
+    }
+
+    async fn view_beside(
+        &self,
+        entries: ResolverEntries,
+    ) -> Result<(Arc<Applied>, View), JoinError> {
         let applied = Arc::clone(&self.applied.borrow());
         let (leases, site) = (Arc::clone(&self.leases.borrow()), self.site.clone());
         let (zones, own) = (self.zones.clone(), self.own.borrow().clone());
         let short = self.short_names();
         let view = move || {
             let view = View::new(&applied.projection.served(&own), site.as_ref(), zones);
-            (applied, view.with_leases(leases).with_short_names(short))
+            let view = view.beside(&entries).with_leases(leases);
+            (applied, view.with_short_names(short))
         };
         run_blocking(self.work, view).await
     }

@@ -60,8 +60,10 @@ impl Comparer {
             self.own.borrow().clone(),
         );
         let (site, scope) = (self.site.clone(), self.scope());
+        let entries = self.entries.borrow().clone();
         let hosts = move || {
-            let names = Names::of(&applied.projection.served(&own).visible(site.as_ref()));
+            let served = applied.projection.served(&own);
+            let names = Names::of(&served.for_resolver(site.as_ref(), &entries));
             let rows = names.rows().filter(|row| !row.is_record());
             let all = rows.flat_map(|row| row.names().map(|name| (name, row.data.kind())));
             let all = all.filter(|(name, _)| scope.has(name, true));

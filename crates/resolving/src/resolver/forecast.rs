@@ -12,7 +12,9 @@ impl Comparer {
     pub fn forecast(&self, planned: &Projection, deleted: &[Host]) -> Vec<Compared> {
         let settings = self.settings.borrow().clone();
         let leases = Arc::clone(&self.leases.borrow());
+        let entries = self.entries.borrow().clone();
         let view = View::new(planned, self.site.as_ref(), self.zones.clone())
+            .beside(&entries)
             .with_leases(leases)
             .with_short_names(self.short_names());
 

@@ -59,6 +59,7 @@ impl LocalDataWriter {
         let comparer = Arc::clone(&self.comparer);
         let mut own = comparer.own.clone();
         let mut leases = comparer.leases.clone();
+        let mut entries = comparer.entries.subscribe();
         let mut output = Output {
             writer: self.open().await?,
             files: Arc::clone(&self.files),
@@ -124,6 +125,7 @@ impl LocalDataWriter {
                 Ok(()) = self.published.changed() => true,
                 Ok(()) = own.changed() => true,
                 Ok(()) = leases.changed() => true,
+                Ok(()) = entries.changed() => true,
                 () = sleep(LIVENESS) => false,
             };
         }

@@ -45,6 +45,8 @@ pub struct Machine {
     pub unbound: Option<publish::unbound::Places>,
     /// The state of the resolver's own list, if the node shares it.
     pub shared_list: tokio::sync::watch::Receiver<Option<proto::cluster::SharedList>>,
+    /// The names that the resolver has without the cluster, if it is an AdGuard Home with shared rewrites.
+    pub adguard_names: Option<tokio::sync::watch::Receiver<crate::sharing::OwnNames>>,
 }
 
 impl ResolverCheck {

@@ -3,7 +3,7 @@
 use super::compare::Comparer;
 use diagnosis::wire::set_difference;
 use dns::Zone;
-use dns::check::asked;
+use dns::check::{Path, asked};
 use dns::compare::{
     Cause, Compared, Row, forwarding_remedy, host_zone_remedy, rewrites, zone_remedy,
 };
@@ -124,6 +124,9 @@ impl Comparer {
             }
             Cause::OwnData if self.paths.hosts == Hosts::Rewrites && compared.exists() => {
                 Some(Difference::of_rewrites())
+            }
+            Cause::PathMissing(Path::HostsFile) if self.paths.hosts == Hosts::Rewrites => {
+                Some(Difference::of_stopped_list())
             }
             Cause::NoTarget => {
                 let mut rows = compared.rows.iter();

@@ -44,6 +44,7 @@ impl Comparer {
             own_address: None,
             applied: self.applied.clone(),
             own: self.own.clone(),
+            entries: watch::Sender::default(),
             leases: self.leases.clone(),
             site: self.site.clone(),
             zones: Zones::new(domains.collect(), true),

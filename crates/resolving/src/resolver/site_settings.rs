@@ -49,7 +49,7 @@ impl ResolverCheck {
             let places = machine.unbound.clone();
             let node_address = machine.address;
             let short_names = self.comparer.short_names();
-            let (_, view) = self.comparer.view().await?;
+            let (_, view) = self.comparer.cluster_view().await?;
             let read = move || {
                 let settings = match places {
                     Some(places) => as_dnsmasq(&places, &mut unbound),

@@ -179,6 +179,7 @@ impl Lab {
         let (applied, settings) = (watch::Sender::default(), watch::Sender::default());
         let mut comparer = Comparer {
             own: watch::channel(None).1,
+            entries: watch::Sender::default(),
             network: resolver.clone(),
             state: Some(state.clone()),
             settings: settings.subscribe(),

@@ -1,6 +1,7 @@
 //! Reports the names that the user's files give to this resolver, and that the cluster lacks.
 
 use super::{Machine, ResolverCheck};
+use crate::sharing::OwnNames;
 use diagnosis::dns::UNMIGRATED_NAMES_MAX;
 use dns::View;
 use dns::compare::Compared;
@@ -24,7 +25,7 @@ impl ResolverCheck {
     ) -> Result<(), JoinError> {
         let comparer = &self.comparer;
         let mut unbound = UnboundLines::default();
-        let mut examined: Option<(Arc<[OwnLine]>, Names)> = None;
+        let mut examined: Option<(Arc<[OwnLine]>, Names, OwnNames)> = None;
         loop {
             files_read.notified().await;
             let Some(written) = self.written.borrow().clone() else {
@@ -35,16 +36,26 @@ impl ResolverCheck {
                 unbound = run_blocking(comparer.work, move || unbound.updated(&places)).await?;
                 lines = Arc::clone(&unbound.lines);
             }
-            if let Some((known_lines, known_names)) = &examined
+            let of_adguard = match &machine.adguard_names {
+                Some(names) => names.borrow().clone(),
+                None => Some(Arc::default()),
+            };
+            if let Some((known_lines, known_names, known_of_adguard)) = &examined
+                && *known_of_adguard == of_adguard
                 && Arc::ptr_eq(known_lines, &lines)
                 && known_names.is_clone_of(&written.names)
             {
                 continue;
             }
-            examined = Some((Arc::clone(&lines), written.names.clone()));
+            examined = Some((
+                Arc::clone(&lines),
+                written.names.clone(),
+                of_adguard.clone(),
+            ));
+            let has_unread_names = of_adguard.is_none();
             self.note_address_lines().await?;
 
-            let (applied, view) = comparer.view().await?;
+            let (applied, view) = comparer.cluster_view().await?;
             let found = comparer.settings.borrow().clone();
             let own_name = comparer.machine.clone();
             let second_file = comparer.second_file.clone();
@@ -54,6 +65,8 @@ impl ResolverCheck {
             of_machine.retain(|name| machine.container.is_none() && name.as_str() != "pi.hole");
             let leases = Arc::clone(&comparer.leases.borrow());
             let find = move || {
+                // The hosts file of a followed resolver lacks its own names.
+                let names = Names::of(view.visible());
                 let of_user = lines
                     .iter()
                     .filter(|line| second_file.as_deref() != Some(&*line.place.file));
@@ -64,7 +77,7 @@ impl ResolverCheck {
                 );
                 let outdated = outdated(&of_machine, address, &applied.projection);
                 let unclaimed = unclaimed(of_machine, address, &applied.projection, &leases);
-                let mut machine_names = missing(unclaimed, &written.names, &view);
+                let mut machine_names = missing(unclaimed, &names, &view);
                 machine_names.extend(outdated);
 
                 let mut entries: Vec<_> = of_user
@@ -74,13 +87,21 @@ impl ResolverCheck {
                 if let Some(found) = found {
                     entries.extend(wildcards(&found.settings));
                 }
-                (missing(entries, &written.names, &view), machine_names)
+                for (name, address) in of_adguard.as_deref().unwrap_or_default() {
+                    let cname = Claim::Record(Some(RecordType::CNAME));
+                    entries.extend(entry(
+                        name,
+                        address.map_or(cname, Claim::Address),
+                        &own_name,
+                    ));
+                }
+                (missing(entries, &names, &view), machine_names)
             };
             let (names, machine_names) = run_blocking(comparer.work, find).await?;
             self.state.send_modify(|state| {
                 state.unmigrated_names = names;
                 state.machine_names = machine_names;
-                state.has_unread_names = false;
+                state.has_unread_names = has_unread_names;
             });
         }
     }

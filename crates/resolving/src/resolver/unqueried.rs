@@ -42,10 +42,11 @@ impl Comparer {
         let settings = self.settings.borrow().clone();
         let site = self.site.clone();
         let second_file = self.second_file.clone();
+        let own_entries = self.entries.borrow().clone();
         let find = move || {
             let mut entries = Entries::default();
             entries.update(settings, std::iter::empty());
-            let names = Names::of(&state.visible(site.as_ref()));
+            let names = Names::of(&state.for_resolver(site.as_ref(), &own_entries));
             let rows = names
                 .rows()
                 .filter(|row| row.version == revision && !row.is_record());

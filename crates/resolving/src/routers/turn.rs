@@ -2,7 +2,7 @@
 //!
 //! The turn is that of the running node with the lowest id that reaches the router. If none does, the lowest one reports
 //! the silence. During a hand-over, and while nodes cannot reach each other, two may have the turn: the receiver then
-//! lets one of them write.
+//! lets one of them write. A node that follows the router's own entries comes before all that do not.
 
 use hosts::failover::Site;
 use hosts::trust::Router;
@@ -14,6 +14,8 @@ use std::time::Duration;
 pub(super) struct Candidate {
     pub(super) id: u64,
     pub(super) looks_after: bool,
+    /// Whether it follows the router.
+    pub(super) follows: bool,
     /// How long it has reached the router; `None` if it does not.
     pub(super) reached_for: Option<Duration>,
     /// How long it has known the row.
@@ -40,14 +42,19 @@ impl Candidate {
         let Some(report) = report_of(other, router) else {
             return is_lower && self.known_for < DELAY;
         };
+        // An earlier version knows only the order of the ids.
+        let is_first = match report.follows {
+            Some(follows) if follows != self.follows => follows,
+            _ => is_lower,
+        };
         match (report.unreached_seconds, self.reached_for) {
             _ if !report.obstacle.is_empty() => false,
-            (None, None) => is_lower || report.looks_after,
+            (None, None) => is_first || report.looks_after,
             (Some(seconds), Some(reached)) => {
                 let may_be_delay = Duration::from_secs(seconds).min(reached) < DELAY;
-                is_lower && !self.looks_after && may_be_delay
+                is_first && !self.looks_after && may_be_delay
             }
-            _ => is_lower,
+            _ => is_first,
         }
     }
 }
@@ -62,6 +69,7 @@ mod tests {
         let own = Candidate {
             id: 2,
             looks_after: looks_after == 2,
+            follows: false,
             reached_for: reached.map(Duration::from_secs),
             known_for: Duration::from_secs(60),
         };
@@ -77,6 +85,35 @@ mod tests {
             ..NodeStatus::default()
         };
         own.yields_to(&other, "hall")
+    }
+
+    #[test]
+    fn a_node_that_follows_the_router_comes_first_unless_the_other_is_of_an_earlier_version() {
+        for (follows, id, other_follows, yields) in [
+            (true, 1, Some(false), false),
+            (false, 3, Some(true), true),
+            (true, 1, Some(true), true),
+            (true, 1, None, true),
+        ] {
+            let own = Candidate {
+                id: 2,
+                looks_after: false,
+                follows,
+                reached_for: Some(Duration::from_secs(60)),
+                known_for: Duration::from_secs(60),
+            };
+            let report = RouterReport {
+                name: "hall".into(),
+                follows: other_follows,
+                ..RouterReport::default()
+            };
+            let other = NodeStatus {
+                id,
+                routers: vec![report],
+                ..NodeStatus::default()
+            };
+            assert_eq!(own.yields_to(&other, "hall"), yields);
+        }
     }
 
     #[test]

@@ -3,16 +3,20 @@
 //! The state is flushed before each commit and each write, so the node can end between any two steps.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 use std::time::Duration;
 
 use diagnosis::wire::list_fault_to_wire;
 use findings::ListFault;
-use hosts::{Actor, Command, Outcome, Projection, RequestId, Revision, shorten_to};
+use hosts::{Actor, Command, Outcome, Projection, RequestId, Revision, WaitingEdits, shorten_to};
 use proto::cluster::SharedList as Report;
-use shared_list::{ENTRIES_MAX, Edit, Entries, List, Marker, Reading, Refusal, Verb, complete};
+use shared_list::{
+    ENTRIES_MAX, Edit, Entries, Entry, List, Marker, Reading, Refusal, Verb, complete,
+};
 use tokio::time::Instant;
 
 use super::adapter::ListAdapter;
+use super::replaced::ReplacedRows;
 use super::store::{State, Store};
 
 /// One list with its state.
@@ -29,6 +33,10 @@ pub(super) struct Keeper<L> {
     is_outdated: bool,
     /// Whether the list needed no write at the last look, and nothing has changed since.
     is_at_rest: bool,
+    /// When the list will have been left alone for long enough to renew its marker.
+    renewal_from: Option<Instant>,
+    /// Whether that is all that the list lacks.
+    awaits_renewal: bool,
     /// The revision of the last plan. A later one may permit a refused edit.
     planned: Option<Revision>,
     /// Whether the exceptions in the list have changed since, which may do the same.
@@ -38,10 +46,23 @@ pub(super) struct Keeper<L> {
     failure: Option<Lasting>,
     /// Why the cluster has not answered.
     no_contact: Option<Lasting>,
+    /// The edits that the node publishes meanwhile.
+    waiting: Waiting,
     /// Why deleted rows have returned.
     undone_deletion: Option<Lasting>,
     /// The returned rows that this fault names. It ends when the cluster changes one of them.
     returned: Entries,
+    /// The warning about a new CNAME. It ends with that CNAME, or when that has an address.
+    warning: Option<(Entry, Lasting)>,
+    replaced: ReplacedRows,
+}
+
+/// The accepted edits of a queue, at a revision of the cluster.
+#[derive(Default)]
+struct Waiting {
+    queue: Vec<Edit>,
+    revision: Revision,
+    edits: Arc<WaitingEdits>,
 }
 
 /// A fault, and when the node tries again or forgets it.
@@ -65,13 +86,18 @@ impl<L: ListAdapter> Keeper<L> {
             revision: Revision::default(),
             is_outdated: false,
             is_at_rest: false,
+            renewal_from: None,
+            awaits_renewal: false,
             planned: None,
             has_new_exceptions: false,
             refusals: Vec::new(),
             failure: None,
             no_contact: None,
+            waiting: Waiting::default(),
             undone_deletion: None,
             returned: Entries::new(),
+            warning: None,
+            replaced: ReplacedRows::default(),
         }
     }
 
@@ -112,14 +138,20 @@ impl<L: ListAdapter> Keeper<L> {
         }
 
         self.has_new_exceptions |= reading.exceptions != self.reading.exceptions;
+        if reading.list != self.reading.list {
+            self.renewal_from = Some(now + RENEWAL_PAUSE);
+        }
         self.reading = reading;
         // The entries depend on the CNAMEs in the list, and then on those in the queue.
         self.listed = self.list.listed(hosts, &self.typed_cnames());
         self.is_outdated = true;
 
         let State { cluster, merge, .. } = &mut self.state;
-        if !merge.read(&self.reading, cluster, &self.listed).is_empty() {
+        let restorable = || shared_list::restorable(hosts);
+        let edits = merge.read(&self.reading, cluster, &self.listed, restorable);
+        if !edits.is_empty() {
             self.undone_deletion = None;
+            self.warning = None;
         }
         if merge.queue().is_empty() {
             self.refusals.clear();
@@ -178,6 +210,12 @@ impl<L: ListAdapter> Keeper<L> {
                 until: now + UNDONE_DELETION_SHOWN,
             });
         }
+        if let Some((entry, why)) = plan.warning.take() {
+            let edit = format!("{} to {}", entry.name, entry.value);
+            let fault = ListFault::EditWarning { edit, why };
+            let until = now + UNDONE_DELETION_SHOWN;
+            self.warning = Some((entry, Lasting { fault, until }));
+        }
         if !plan.restored.is_empty() {
             self.returned.clear();
             let names = BTreeSet::from_iter(plan.restored.iter().map(|entry| &entry.name));
@@ -220,12 +258,49 @@ impl<L: ListAdapter> Keeper<L> {
     /// Writes the list if it is due, and ends the round.
     pub(super) fn write(&mut self, hosts: &Projection, random: u128, now: Instant) -> Report {
         self.follow(hosts);
+        if self.renewal_from.take_if(|from| now >= *from).is_some() && self.awaits_renewal {
+            self.is_at_rest = false;
+        }
         if !self.is_at_rest && self.has_caught_up() && self.list.is_quiet(now) {
             self.attempt(now, |keeper| keeper.write_list(hosts, random, now));
         }
         self.undone_deletion
             .take_if(|shown| now >= shown.until || !self.returned.is_subset(&self.listed));
+        if self.is_at_rest {
+            self.warning.take_if(|(entry, shown)| {
+                now >= shown.until
+                    || !self.listed.contains(entry)
+                    || !complete::lacks_target(hosts, entry)
+            });
+        }
+        // Rows are saved before the commit that removes them from the cluster.
+        let is_settled = self.has_caught_up() && !self.state.merge.is_waiting();
+        self.replaced
+            .review(&self.store, hosts, &self.listed, is_settled);
         self.report()
+    }
+
+    /// The edits that the cluster has failed to take. With a quorum there are none, so an edit costs the resolver one reload.
+    pub(super) fn waiting_edits(&mut self, hosts: &Projection, now: Instant) -> Arc<WaitingEdits> {
+        let queue = self.state.merge.queue();
+        let is_outdated = self.waiting.queue != queue || self.waiting.revision != hosts.revision();
+        if self.no_contact.is_none() || !self.has_caught_up() {
+            self.waiting = Waiting::default();
+        } else if is_outdated && self.list.is_quiet(now) {
+            // Half of a sync could pass the guard against a mass deletion.
+            let plan = self.list.plan(hosts, queue, &self.reading, &self.listed);
+            self.waiting = Waiting {
+                queue: queue.to_vec(),
+                revision: hosts.revision(),
+                edits: Arc::new(plan.waiting(queue)),
+            };
+        }
+        Arc::clone(&self.waiting.edits)
+    }
+
+    /// The entries that the list has, and the cluster lacks.
+    pub(super) fn local_entries(&self) -> Entries {
+        &self.reading.list.entries - &self.listed
     }
 
     /// Whether the resolver has yet to load the last write.
@@ -269,6 +344,15 @@ impl<L: ListAdapter> Keeper<L> {
             return Err(too_large());
         }
 
+        // The write also removes the second row that a rename has left.
+        self.awaits_renewal = self.renewal_from.is_some()
+            && self.reading.repeated.is_empty()
+            && merge.is_only_renewal(&wanted);
+        if self.awaits_renewal {
+            self.is_at_rest = true;
+            *revision = Some(self.revision.get());
+            return self.store.save(&self.state);
+        }
         let fresh = Marker {
             cluster: cluster.clone(),
             token: format!("{:016x}", random & u128::from(u64::MAX)),
@@ -292,9 +376,9 @@ impl<L: ListAdapter> Keeper<L> {
         if is_waiting {
             lasting.push(&self.no_contact);
         }
-        let replaced = self.store.replaced();
         let faults = lasting.into_iter().flatten().map(|lasting| &lasting.fault);
-        let faults = faults.chain(&self.refusals).chain(&replaced);
+        let faults = faults.chain(self.warning.iter().map(|(_, shown)| &shown.fault));
+        let faults = faults.chain(&self.refusals).chain(self.replaced.fault());
         Report {
             program: L::PROGRAM.to_owned(),
             is_current: self.is_at_rest && !is_waiting,
@@ -389,6 +473,9 @@ const READ_ENTRIES_MAX: usize = 2 * ENTRIES_MAX;
 
 /// More than the refused edits of one list, which stay in the queue.
 const QUEUE_MAX: usize = 2 * READ_ENTRIES_MAX;
+
+/// Longer than a person pauses between two edits. Until the renewal, a backup with the present marker counts as an edit.
+const RENEWAL_PAUSE: Duration = Duration::from_mins(1);
 
 const RETRY: Duration = Duration::from_secs(2);
 const UNDONE_DELETION_SHOWN: Duration = Duration::from_secs(24 * 60 * 60);

@@ -11,6 +11,7 @@ use std::time::Duration;
 
 use findings::ListFault;
 use hosts::{Address, Projection};
+use hosts_formats::is_local_name;
 use pihole::{ComposeVariable, Document, HOSTS, Lock, Variables, rows};
 use publish::container::Directory;
 use shared_list::{ENTRIES_MAX, Entries, Entry, List, Marker, Reading};
@@ -179,9 +180,9 @@ impl PiholeList {
         let mut reading = Reading::default();
         for row in &self.rows {
             if let Some((cluster, token)) = rows::marker(row) {
-                // Pi-hole appends, so a node has already seen the rows above its marker.
+                // Pi-hole appends, so a node has already seen the rows above its marker. It has taken all but the local ones.
                 if cluster == self.cluster {
-                    reading.maybe_new.clear();
+                    reading.maybe_new.retain(|entry| is_local_name(&entry.name));
                 }
                 reading.list.markers.insert(Marker {
                     cluster: cluster.to_owned(),

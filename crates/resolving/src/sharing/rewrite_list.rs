@@ -5,17 +5,19 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use diagnosis::wire::{list_fault_to_wire, list_faults};
 use dns::ShortNames;
 use findings::ListFault;
 use hosts::Projection;
 use hosts::failover::Site;
+use proto::cluster::SharedList as Report;
 use shared_list::{
     ENTRIES_MAX, Edit, Entries, Entry, List, Marker, Plan, Reading, Step, complete, steps,
 };
 use tokio::time::Instant;
 
 use super::adapter::ListAdapter;
-use crate::adguard::{Api, ApiError, Row, rows};
+use crate::adguard::{Api, ApiError, CALL_TIME, Row, rows};
 
 /// The list of one AdGuard Home.
 pub(super) struct RewriteList {
@@ -34,6 +36,8 @@ pub(super) struct RewriteList {
     last_write: Option<LastWrite>,
     /// Why the node leaves the list alone, and until when.
     pause: Option<(ListFault, Instant)>,
+    /// Why the last write has failed. It is reported until a write succeeds, or none is needed.
+    failed_write: Option<ListFault>,
 }
 
 /// The calls of one write.
@@ -74,6 +78,7 @@ impl RewriteList {
             due: None,
             last_write: None,
             pause: None,
+            failed_write: None,
         }
     }
 
@@ -97,12 +102,42 @@ impl RewriteList {
         self.due.take()
     }
 
-    /// Notes that this write has failed.
-    pub(super) fn note_failure(&mut self, error: &ApiError, now: Instant) {
+    /// Notes how this write has ended.
+    pub(super) fn note_write(&mut self, outcome: Result<(), ApiError>, now: Instant) {
+        let Err(error) = outcome else {
+            self.failed_write = None;
+            return;
+        };
+        let fault = fault(&error, &self.url);
+        self.failed_write = Some(fault.clone());
+
         // Each attempt makes AdGuard Home save its settings, and a rejected call would be rejected again.
         let is_rejected = matches!(error, ApiError::Status(..=500));
         let time = if is_rejected { REJECTED_PAUSE } else { QUIET };
-        self.pause = Some((fault(error, &self.url), now + time));
+        self.pause = Some((fault, now + time));
+    }
+
+    /// Adds the faults that the keeper does not know to the `report` of a round.
+    pub(super) fn add_faults(&mut self, report: &mut Report) {
+        if report.is_current {
+            self.failed_write = None;
+        }
+        if !list_faults(report).iter().any(ListFault::stops_sharing) {
+            report
+                .faults
+                .extend(self.failed_write.iter().map(list_fault_to_wire));
+        }
+
+        let rows = self.polled.as_deref().unwrap_or_default();
+        for inherited in rows::inherited(rows).iter().take(INHERITED_SHOWN) {
+            report
+                .faults
+                .push(list_fault_to_wire(&ListFault::WildcardAnswers {
+                    name: inherited.name.to_owned(),
+                    kind: inherited.kind.to_owned(),
+                    wildcard: inherited.wildcard.to_owned(),
+                }));
+        }
     }
 
     /// Another node answers each write within seconds, with a new marker. A sync tool brings the same marker again.
@@ -276,6 +311,12 @@ pub(super) fn fault(error: &ApiError, url: &str) -> ListFault {
         ApiError::LoginNeeded | ApiError::LoginRefused => ListFault::LoginRefused {
             url: url.to_owned(),
         },
+        ApiError::LoginBlocked { minutes } => ListFault::LoginBlocked {
+            minutes: minutes.to_string(),
+        },
+        ApiError::Busy => ListFault::Busy {
+            seconds: CALL_TIME.as_secs().to_string(),
+        },
         other => ListFault::Unusable {
             why: other.to_string(),
         },
@@ -290,3 +331,4 @@ const CONTESTED_PAUSE: Duration = Duration::from_mins(5);
 const RIVAL_TIME: Duration = Duration::from_secs(8);
 
 const UNDONE_MAX: u32 = 5;
+const INHERITED_SHOWN: usize = 3;

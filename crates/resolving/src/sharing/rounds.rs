@@ -62,6 +62,19 @@ impl<L: ListAdapter> Rounds<L> {
             .await
     }
 
+    /// Gives the other writers for this list's resolver the edits that the cluster cannot take now.
+    pub(super) async fn publish_waiting(&self) -> Result<(), JoinError> {
+        let hosts = Arc::clone(&self.node.reads.local().projection);
+        let waiting = self.step(move |keeper| keeper.waiting_edits(&hosts, Instant::now()));
+        let waiting = waiting.await?;
+        self.node.entries.send_if_modified(|entries| {
+            let is_new = entries.waiting != waiting;
+            entries.waiting = waiting;
+            is_new
+        });
+        Ok(())
+    }
+
     /// Waits for a change of the node's answers, or for the next `poll`.
     pub(super) async fn rest(&mut self, poll: Duration) {
         // The shortest pause, in a busy cluster.

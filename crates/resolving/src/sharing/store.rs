@@ -8,13 +8,13 @@ use std::sync::Arc;
 use findings::ListFault;
 use raft_store::disk::{Disk, read_to_end, replace};
 use serde::{Deserialize, Serialize};
-use shared_list::{Entries, Merge};
+use shared_list::{Entries, Entry, Merge};
 
 /// The content of the state file, as JSON.
 #[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct State {
     pub(super) cluster: String,
-    /// The revision of the last write. A node that is behind it would take names out of the list.
+    /// The revision that the list shows. A node that is behind it would take names out of the list.
     pub(super) revision: Option<u64>,
     pub(super) merge: Merge,
     /// The CNAMEs that the node has written because their targets were missing. They do not count as typed.
@@ -110,15 +110,29 @@ impl Store {
         self.write(&self.replaced_file, String::from_iter(lines).as_bytes())
     }
 
-    /// The report of that file, until the user deletes it.
-    pub(super) fn replaced(&self) -> Option<ListFault> {
+    pub(super) fn replaced_file(&self) -> &Path {
+        &self.replaced_file
+    }
+
+    /// The size of that file; `None` if there is none.
+    pub(super) fn replaced_bytes(&self) -> Result<Option<u64>, ListFault> {
         let path = &self.replaced_file;
-        match self.disk.len(path) {
-            Ok(length) => length.map(|_| ListFault::RowsReplaced {
-                path: path.display().to_string(),
-            }),
-            Err(cause) => Some(unusable("read", path, cause)),
-        }
+        let length = self.disk.len(path);
+        length.map_err(|cause| unusable("read", path, cause))
+    }
+
+    /// The entries in that file.
+    pub(super) fn replaced(&self) -> Result<Entries, ListFault> {
+        let entry = |line: &str| {
+            let (value, name) = line.split_once(' ')?;
+            Some(Entry {
+                name: name.to_owned(),
+                value: value.to_owned(),
+            })
+        };
+        let bytes = self.read(&self.replaced_file)?.unwrap_or_default();
+        let saved = String::from_utf8_lossy(&bytes);
+        Ok(saved.lines().filter_map(entry).collect())
     }
 
     fn read(&self, path: &Path) -> Result<Option<Vec<u8>>, ListFault> {

@@ -1,5 +1,6 @@
 //! The rounds of a node on real files, beside an imitated Pi-hole and leader. The test sets the time.
 
+mod restores;
 mod rewrites;
 
 use std::fs;
@@ -47,6 +48,54 @@ fn a_typed_row_is_one_change_that_can_be_undone_and_then_nothing_is_written() {
 }
 
 #[test]
+fn a_list_that_is_right_gets_a_new_marker_only_after_a_quiet_minute() {
+    let mut home = Home::with(&[NAS, TV, "10.0.0.3 old.lan"]);
+    for _ in 0..2 {
+        home.edit(|rows| drop(rows.remove(0)));
+        let edited = home.text("pihole.toml");
+        for _ in 0..7 {
+            assert_eq!(home.settle(), []);
+        }
+        assert_eq!(home.text("pihole.toml"), edited);
+        assert!(home.round().is_current);
+    }
+    assert_eq!(home.names(), ["10.0.0.3 old.lan"]);
+
+    let edited = home.rows();
+    home.restart();
+    home.pause();
+    let renewed = home.rows();
+    assert_ne!(renewed, edited);
+    home.pause();
+    assert_eq!(home.rows(), renewed);
+}
+
+#[test]
+fn the_marker_of_another_node_is_replaced_at_once() {
+    let mut home = Home::with(&[NAS]);
+    let foreign = rows::marker_row("C", "primary");
+    home.edit(|rows| rows[1].clone_from(&foreign));
+    home.settle();
+    assert!(!home.rows().contains(&foreign));
+}
+
+#[test]
+fn a_row_for_localhost_stays_on_its_pihole() {
+    let local = ["10.0.0.5 localhost", "10.0.0.5 app.localhost"];
+    let mut home = Home::with(&local[..1]);
+    home.edit(|rows| rows.extend([local[1].into(), TV.into()]));
+    assert_eq!(home.pause(), []);
+    assert_eq!(home.names(), [TV]);
+    assert_eq!(home.shown(), [local[0], local[1], TV]);
+
+    let foreign = rows::marker_row("C", "primary");
+    home.edit(|rows| *rows = vec!["10.0.0.6 localhost".into(), TV.into(), foreign]);
+    assert_eq!(home.settle(), []);
+    assert_eq!(home.names(), [TV]);
+    assert_eq!(home.shown(), ["10.0.0.6 localhost", TV]);
+}
+
+#[test]
 fn a_request_with_an_unknown_outcome_takes_effect_once() {
     for has_arrived in [false, true] {
         let mut home = Home::with(&[NAS]);
@@ -78,6 +127,42 @@ fn edits_without_quorum_survive_a_copy_and_a_restart() {
     home.has_quorum = true;
     assert_eq!(home.settle(), []);
     assert_eq!(home.names(), [NAS, TV]);
+}
+
+#[test]
+fn only_edits_that_the_cluster_cannot_take_now_but_will_accept_are_published() {
+    let others = Vec::from_iter((3..10).map(|number| format!("10.0.0.{number} h{number}.lan")));
+    let mut rows = vec![NAS, TV];
+    rows.extend(others.iter().map(String::as_str));
+    let mut home = Home::with(&rows);
+    let waiting = |home: &mut Home<PiholeList>| {
+        let edits = home.keeper.waiting_edits(&home.hosts, home.now);
+        [&edits.deleted, &edits.added].map(|rows| {
+            let lines = rows
+                .iter()
+                .map(|row| format!("{} {}", row.data, row.hostname));
+            Vec::from_iter(lines).join(", ")
+        })
+    };
+
+    home.edit(|rows| rows.retain(|row| row != TV));
+    home.round();
+    assert_eq!(waiting(&mut home), ["", ""]);
+
+    home.has_quorum = false;
+    home.edit(|rows| rows[0] = "10.0.0.21 nas.lan".into());
+    home.settle();
+    let [deleted, added] = waiting(&mut home);
+    assert!(deleted.contains(NAS) && deleted.contains(TV), "{deleted}");
+    assert_eq!(added, "10.0.0.21 nas.lan");
+
+    home.edit(|rows| rows.retain(|row| !others.contains(row)));
+    home.settle();
+    assert_eq!(waiting(&mut home), [NAS, "10.0.0.21 nas.lan"]);
+
+    home.has_quorum = true;
+    home.settle();
+    assert_eq!(waiting(&mut home), ["", ""]);
 }
 
 #[test]
@@ -210,7 +295,7 @@ fn a_locked_or_linked_file_is_neither_taken_nor_written() {
 fn above_the_limit_the_rows_of_the_cluster_leave_the_list() {
     let blocking = "0.0.0.0 ads.example";
     let mut home = Home::with(&[blocking]);
-    let hosts = (0..shared_list::ENTRIES_MAX).map(|number| host(&format!("n{number}")));
+    let hosts = (0..ENTRIES_MAX).map(|number| host(&format!("n{number}")));
     home.as_admin(&Command::Edits(hosts.map(HostEdit::Add).collect()));
     assert_eq!(home.settle(), []);
 
@@ -396,11 +481,21 @@ impl Home<PiholeList> {
             .collect()
     }
 
-    /// The rows above the marker.
+    /// The rows beside the one marker.
     fn shown(&self) -> Vec<String> {
-        let mut all = self.rows();
-        assert!(rows::is_marker(&all.pop().unwrap()));
-        all
+        let (markers, others): (Vec<_>, _) = self
+            .rows()
+            .into_iter()
+            .partition(|row| rows::is_marker(row));
+        assert_eq!(markers.len(), 1);
+        others
+    }
+
+    /// Nobody edits for a minute.
+    fn pause(&mut self) -> Vec<Code> {
+        self.settle();
+        self.now += Duration::from_mins(1);
+        self.settle()
     }
 
     fn names(&self) -> Vec<String> {

@@ -45,9 +45,9 @@ fn an_edited_record_keeps_its_other_fields() {
 }
 
 #[test]
-fn the_rows_of_managed_names_and_the_addresses_of_a_cname_return() {
-    let applied = ["1 nas", "1 *.apps"].map(|row| tagged(record(row), "applied-by:git"));
-    let mut hosts = cluster(applied.into_iter().chain([record("nas www")]));
+fn the_rows_of_managed_names_return() {
+    let applied = ["1 nas", "1 *.apps", "nas www"].map(|row| tagged(record(row), "applied-by:git"));
+    let mut hosts = cluster(applied);
     for name in ["nas", "*.apps", "www"] {
         let plan = edit(&mut hosts, &[&format!("-1 {name}"), &format!("+2 {name}")]);
         assert_eq!((plan.edits.len(), plan.returned.len()), (0, 1), "{name}");
@@ -58,9 +58,67 @@ fn the_rows_of_managed_names_and_the_addresses_of_a_cname_return() {
 
 #[test]
 fn a_returning_row_removes_no_unrelated_local_row() {
-    let mut hosts = cluster(["1 nas", "nas www"].map(record));
-    let plan = edit(&mut hosts, &["-1 www", "+example.com out"]);
+    let mut hosts = cluster([tagged(record("1 nas"), "applied-by:git")]);
+    let plan = edit(&mut hosts, &["-1 nas", "?example.com out"]);
     assert_eq!(plan.refused(), entries(&["example.com out"]));
+}
+
+#[test]
+fn an_edit_of_the_addresses_of_a_cname_counts() {
+    let cases: [(&[&str], &[&str]); 5] = [
+        (&["-1 www", "-2 www"], &[]),
+        (&["-1 www"], &["2 www"]),
+        (&["-1 www", "+3 www"], &["2 www", "3 www"]),
+        (&["-1 www", "-2 www", "+tv www"], &["tv www"]),
+        (&["-1 www", "+3 www", "-1 nas", "+3 nas"], &["nas www"]),
+    ];
+    for (edits, expected) in cases {
+        for cname in [record("nas www"), tagged(record("nas www"), "mine")] {
+            let mut hosts = cluster(
+                ["1 nas", "2 nas", "4 tv"]
+                    .map(record)
+                    .into_iter()
+                    .chain([cname]),
+            );
+            let plan = edit(&mut hosts, edits);
+            assert!(
+                plan.refusals.is_empty() && plan.returned.is_empty(),
+                "{plan:?}"
+            );
+            let mut rows = shown(&hosts, &["nas www", "tv www"]);
+            rows.retain(|entry| entry.name == "www");
+            assert_eq!(rows, entries(expected), "{edits:?}");
+        }
+    }
+}
+
+#[test]
+fn a_half_replaced_cname_waits_for_its_other_row() {
+    let mut hosts = cluster(["1 nas", "2 nas", "nas www"].map(record));
+    let plan = edit(&mut hosts, &["-1 www", "+tv www"]);
+    assert_eq!(plan.refused(), entries(&["1 www", "tv www"]));
+    assert!(plan.edits.is_empty());
+}
+
+#[test]
+fn the_addresses_of_cnames_count_in_a_mass_deletion() {
+    let cnames = (0..6).map(|number| record(&format!("nas n{number}")));
+    let mut hosts = cluster(cnames.chain([record("1 nas")]));
+    let edits = Vec::from_iter((0..6).map(|number| format!("-1 n{number}")));
+    let plan = edit(&mut hosts, &edits);
+    assert_eq!((plan.restored.len(), plan.edits.len()), (6, 0));
+}
+
+#[test]
+fn a_typed_cname_to_an_outside_name_is_taken_with_a_warning() {
+    let mut hosts = cluster([record("1 nas.lan")]);
+    assert_eq!(edit(&mut hosts, &["+nas.lan www"]).warning, None);
+    let (cname, warning) = edit(&mut hosts, &["+example.com out"]).warning.unwrap();
+    assert!(warning.starts_with("example.com is no host"), "{warning}");
+    assert!(shown(&hosts, &[]).contains(&cname));
+
+    let above_names = edit(&mut hosts, &["+example.com *.lan"]);
+    assert_eq!(above_names.refused(), entries(&["example.com *.lan"]));
 }
 
 #[test]
@@ -79,9 +137,9 @@ fn wildcards_count_in_a_mass_deletion() {
 }
 
 #[test]
-fn a_wildcard_above_an_exception_and_a_derived_address_are_not_shareable() {
+fn a_wildcard_above_an_exception_a_derived_address_and_an_outside_target_are_not_shareable() {
     let mut reading = Reading::default();
-    reading.list.entries = entries(&["1 *.a", "1 *.b", "1 www", "nas files"]);
+    reading.list.entries = entries(&["1 *.a", "1 *.b", "1 www", "nas files", "example.com out"]);
     reading.exceptions = ["public.a", "_acme-challenge.b"].map(str::to_owned).into();
     let rows = complete::shareable(&reading, &["1 nas", "nas www"].map(record));
     assert_eq!(rows, ["1 *.b", "nas files"].map(record));

@@ -1,4 +1,5 @@
-//! Two or three lists with seeded edits, delays, crashes, copies and lost quorum. Each is written as a file, or row by row.
+//! Two or three lists with seeded edits, delays, slow reloads, crashes, copies, restores and lost quorum. Each is
+//! written as a file, or row by row.
 //!
 //! It leaves out one known limit: a copy that has a marker which the node still stores counts as an edit.
 
@@ -39,10 +40,13 @@ fn seeds(count: u64) -> impl Iterator<Item = u64> {
 
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Fault {
-    /// An edit that nobody has typed, or an offer that has revived a name.
+    /// An edit that nobody has typed or restored, or an offer that has revived a name.
     Stale(Verb),
     EditIgnored,
+    RestoreIgnored,
     NameLost,
+    /// A write that only renews the marker, while a person edits.
+    NeedlessWrite,
     EndlessWrites,
     Diverged,
 }
@@ -71,6 +75,8 @@ struct Resolver {
     loaded: List,
     /// A write that the resolver has not loaded. Each edit overwrites it.
     file: Option<List>,
+    /// A write that the resolver has read. It installs it later, over the edits since then.
+    reloading: Option<List>,
     is_row_by_row: bool,
     /// The remaining calls of such a write. Edits fall between them, and a crash drops them.
     calls: VecDeque<Step>,
@@ -84,6 +90,16 @@ struct Resolver {
     typed: BTreeSet<(Verb, Entry)>,
     /// The entries before these edits; `None` from a copy until the next loaded write.
     untouched: Option<Entries>,
+    /// Whether a person has edited the list in the last minute.
+    is_edited: bool,
+    /// The markers of its node, the oldest first.
+    written: Vec<BTreeSet<Marker>>,
+    /// The index of the newest of them that the node has read.
+    newest_read: usize,
+    /// Whether the list is a copy that the node has not read.
+    is_replaced: bool,
+    /// Whether the node has read a copy since its last write. That write is then a copy, too, if it is loaded late.
+    has_read_copy: bool,
 }
 
 struct World {
@@ -145,6 +161,8 @@ impl World {
             0..30 if !resolver.is_down || self.rng.percent(30) => {
                 self.round(resolver, Stage::Write)
             }
+            30..34 if resolver.reloading.is_none() => resolver.reloading.clone_from(&resolver.file),
+            34..36 => resolver.is_edited = false,
             30..48 => resolver.load(1 + self.rng.below(6)),
             48..58 if self.has_quorum => {
                 resolver.applied += self.rng.below(self.log.len() - resolver.applied)
@@ -169,7 +187,9 @@ impl World {
                 let copy = self.rng.pick(&[backup, other, unmarked]);
                 if self.markers == Markers::Absent || resolver.merge.origin(&copy).is_none() {
                     resolver.loaded = copy;
+                    resolver.is_replaced = true;
                     resolver.file = None;
+                    resolver.reloading = None;
                     resolver.calls.clear();
                     resolver.untouched = None;
                 }
@@ -205,11 +225,21 @@ impl World {
             let wanted = resolver
                 .merge
                 .wanted(&listed(&self.log[resolver.applied]).collect());
-            let next = resolver.merge.next(wanted, self.marker());
-            self.writes += usize::from(next.is_some());
-            if last == Stage::Write
-                && let Some(next) = next
-            {
+            if resolver.is_edited && resolver.merge.is_only_renewal(&wanted) {
+                return;
+            }
+            let is_own = resolver.own_write() == Some(resolver.newest_read);
+            let is_right = is_own && resolver.untouched.as_ref() == Some(&wanted);
+            let Some(next) = resolver.merge.next(wanted, self.marker()) else {
+                return;
+            };
+            self.expect(!(is_right && resolver.is_edited), Fault::NeedlessWrite);
+            self.writes += 1;
+            resolver.has_read_copy = false;
+            if resolver.written.last() != Some(&next.markers) {
+                resolver.written.push(next.markers.clone());
+            }
+            if last == Stage::Write {
                 self.write(resolver, next);
             }
         }
@@ -239,12 +269,28 @@ impl World {
             maybe_new: now.clone(),
             ..Reading::default()
         };
-        let known = listed(&self.log[resolver.applied]).collect();
-        let mut edits = resolver.merge.read(&reading, "cluster", &known);
+        resolver.has_read_copy |= resolver.merge.origin(&resolver.loaded).is_none();
+        let own_write = resolver.own_write();
+        let is_restore = std::mem::take(&mut resolver.is_replaced)
+            && own_write.is_some_and(|index| index < resolver.newest_read);
+        resolver.newest_read = resolver.newest_read.max(own_write.unwrap_or(0));
+
+        let hosts = &self.log[resolver.applied];
+        let known = listed(hosts).collect();
+        let merge = &mut resolver.merge;
+        let mut edits = merge.read(&reading, "cluster", &known, || restorable(hosts));
         edits.retain(|edit| edit.verb != Verb::Offer);
 
         for Edit { verb, entry, .. } in edits.clone() {
-            self.expect(resolver.typed.contains(&(verb, entry)), Fault::Stale(verb));
+            // A restore deletes no name.
+            let is_restored = is_restore
+                && now.contains(&entry) == (verb == Verb::Add)
+                && now.iter().any(|other| other.name == entry.name);
+            let is_typed = resolver.typed.contains(&(verb, entry));
+            self.expect(is_typed || is_restored, Fault::Stale(verb));
+        }
+        if is_restore {
+            self.expect_restored(resolver, &known);
         }
         if let Some(before) = &mut resolver.untouched {
             self.expect(
@@ -256,6 +302,26 @@ impl World {
         let kept = now.iter().filter(|entry| entry.name.starts_with("kept"));
         self.promised.extend(kept.cloned());
         resolver.typed.clear();
+    }
+
+    /// Each name of the list is about to get its addresses, if the cluster once had them.
+    fn expect_restored(&mut self, resolver: &Resolver, known: &Entries) {
+        let once_listed = Entries::from_iter(self.log[..=resolver.applied].iter().flat_map(listed));
+        let mut taken = resolver.merge.clone();
+        let offers = taken.queue().iter().filter(|edit| edit.verb == Verb::Offer);
+        let offers = merge::entries_of(offers);
+        taken.discard(&offers);
+        let wanted = taken.wanted(known);
+
+        let backup = &resolver.loaded.entries;
+        for Entry { name, .. } in backup {
+            let of_name = |all: &Entries| {
+                Entries::from_iter(all.iter().filter(|entry| entry.name == *name).cloned())
+            };
+            if of_name(backup).is_subset(&once_listed) {
+                self.expect(of_name(&wanted) == of_name(backup), Fault::RestoreIgnored);
+            }
+        }
     }
 
     fn commit(&mut self, merge: &mut Merge, last: Stage) {
@@ -295,6 +361,7 @@ impl World {
         for _ in 0..4 {
             for resolver in &mut *resolvers {
                 resolver.applied = self.log.len() - 1;
+                resolver.is_edited = false;
                 resolver.load(usize::MAX);
                 self.round(resolver, Stage::Write);
             }
@@ -334,15 +401,27 @@ impl Resolver {
             };
             self.untouched = self.calls.is_empty().then(|| self.intended.clone());
         }
-        if let Some(list) = self.file.take() {
-            self.untouched = Some(list.entries.clone());
+        // The file stays if the node has written it again during the reload.
+        if let Some(list) = self.reloading.take().or_else(|| self.file.clone()) {
+            self.file.take_if(|file| *file == list);
+            let is_last_write = self.written.last() == Some(&list.markers);
+            let is_known = is_last_write && !self.has_read_copy;
+            self.untouched = is_known.then(|| list.entries.clone());
+            self.is_replaced = false;
             self.loaded = list;
         }
+    }
+
+    /// The index of the list's markers among the written ones.
+    fn own_write(&self) -> Option<usize> {
+        let mut written = self.written.iter();
+        written.position(|markers| *markers == self.loaded.markers)
     }
 
     /// A user deletes the entry, or adds it if it is missing.
     fn toggle(&mut self, entry: Entry) {
         self.file = None;
+        self.is_edited = true;
         if self.loaded.entries.remove(&entry) {
             self.typed.insert((Verb::Delete, entry));
         } else {

@@ -3,13 +3,14 @@
 import { useState } from 'preact/hooks';
 import { url } from '../api.js';
 import { ChangeList, differing, fields } from '../changes.js';
-import { ago, isNodeTag, letters, moment, nodeOf, remaining, userTags, words } from '../format.js';
+import { ago, homeOf, isNodeTag, letters, moment, nodeOf, remaining, userTags, words } from '../format.js';
 import { Check, Field, Outcome, useForm } from '../forms.js';
 import { local, useRead } from '../live.js';
 import { may } from '../state.js';
 import { attempt, save } from '../toast.js';
 import { Action, Card, Empty, Head, html, Icon, Missing, Notice } from '../ui.js';
 import { Answers } from './answers.js';
+import { Followed } from './followed.js';
 import { asHost, MacField, NameAdvice, NoteFields, pathOf, PLACES, RareFields, SecondAddress, time, useRivals } from './name-form.js';
 import { aliasesAfterRename, RenameEffects, saveWithSiblings } from './rename.js';
 import { Reservation } from './reservation.js';
@@ -41,11 +42,12 @@ export default function OneName({ view, path: [id = ''] }) {
     <section>
       ${back}
       <${Head} title=${html`${letters(host)}${[nodeOf(host) && 'Node', host.type, host.disabled && 'Disabled'].map((label) => label && html`<span class="kind">${label}</span>`)}`} about=${about}>
-        <${Action} icon="trash" disabled=${isGone} onClick=${remove}>Delete<//>
+        <${Action} icon="trash" disabled=${isGone || Boolean(homeOf(host))} onClick=${remove}>Delete<//>
       <//>
       ${isGone && html`<${Notice} role="alert" title="${letters(host)} was deleted"><p>Its history below can undo that.</p><//>`}
+      ${!isGone && homeOf(host) && html`<${Followed} host=${host} />`}
       <div class="split">
-        <div class="card detail">${may('editor') ? html`<${HostForm} key=${id} host=${host} isGone=${isGone} />` : html`<${Facts} host=${host} />`}</div>
+        <div class="card detail">${may('editor') && !homeOf(host) ? html`<${HostForm} key=${id} host=${host} isGone=${isGone} />` : html`<${Facts} host=${host} />`}</div>
         <div class="column">${!isGone && html`<${Answers} name=${host.hostname} />`}${!isGone && host.mac && !host.disabled && html`<${Reservation} id=${host.id} />`}<${Past} id=${host.id} /></div>
       </div>
     </section>`;

@@ -3,7 +3,7 @@
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { API, ApiError, withQuery } from '../api.js';
 import { failoverLink, failoverNames, position } from '../cluster.js';
-import { ago, amount, amountOf, count, grouped, letters, moment, nodeOf, remaining, userTags, words } from '../format.js';
+import { ago, amount, amountOf, count, grouped, homeOf, letters, moment, nodeOf, remaining, userTags, words } from '../format.js';
 import { Confirm, Dialog, Field, FieldError, invalid, openDialog, UNASKED_MAX, useForm, Waiting } from '../forms.js';
 import { local, useRead } from '../live.js';
 import { answer, bits, parseQuery, widened } from '../query.js';
@@ -313,6 +313,7 @@ function NameRow({ row, leases, index, isPicked, toggle, draft, setDraft }) {
         ${failover && html`<${State} tone=${tone}><span>${where}${tone !== 'ok' && failover.since && html`<span class="wide"> since ${moment(failover.since)}</span>`}</span><//>`}
         ${having('expires_at').map((it) => html`<${State} tone="wait">${hosts.some((other) => !other.expires_at) ? `${it.ip_address} expires` : 'Expires'} in ${remaining(it.expires_at ?? '')}<//>`)}
         ${lagging && html`<${State} tone="warn">Still has ${lagging.ip_address}: connect it again<//>`}
+        ${own.some(homeOf) && html`<span>Lives in ${own.map(homeOf).find(Boolean)}</span>`}
         ${[...new Set(own.flatMap(userTags))].map((tag) => html`<span class="tag">${tag}</span>`)}
         ${having('comment').map((it) => editable(it, 'comment', html`<span title=${it.comment}>${it.comment}</span>`))}
         ${having('mac').map((it) => html`<span title="The address is reserved for this device">${it.mac}</span>`)}

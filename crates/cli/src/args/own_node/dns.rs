@@ -1,4 +1,4 @@
-//! Arguments of `router-hosts dns connect` and `dns park`.
+//! Arguments of `router-hosts dns connect`, `dns follow` and `dns park`.
 
 use clap::{Args, Subcommand, ValueEnum};
 use hosts::Hostname;
@@ -12,6 +12,22 @@ pub(crate) enum Dns {
     /// Let the resolver of this machine answer the names
     #[command(after_help = CONNECT_HELP)]
     Connect(Connect),
+    /// Copy the resolver's own entries, and each later edit, to all resolvers
+    #[command(after_help = FOLLOW_HELP)]
+    Follow {
+        /// Follow this router with a copy, instead of this machine's resolver
+        #[arg(long, value_name = "NAME")]
+        router: Option<String>,
+        /// Stop following; the names stay in the cluster
+        #[arg(long)]
+        off: bool,
+        /// Change nothing if it is followed already
+        #[arg(long, conflicts_with = "off")]
+        if_not_exists: bool,
+        /// Do not ask
+        #[arg(long, short)]
+        yes: bool,
+    },
     /// Keep dnsmasq from waiting for a node that was killed
     #[command(after_help = PARK_HELP)]
     Park {
@@ -63,6 +79,21 @@ pub(crate) struct Connect {
     #[arg(long, value_name = "IP")]
     pub(crate) upstream: Vec<IpAddr>,
 }
+
+const FOLLOW_HELP: &str = "\
+You keep editing hosts, wildcards, CNAMEs and static leases in dnsmasq, OpenWrt, Pi-hole or
+Unbound. The node copies them into the cluster, and changes none of them. So whoever edits
+that resolver can add names to all resolvers. The command needs root, and restarts the node.
+
+Commands cannot edit a followed name. `host take-over` makes the cluster the home of one
+name, and `migrate` that of all.
+
+A further run begins again: names that the resolver has lost become ordinary ones.
+
+Examples:
+  router-hosts dns follow
+  router-hosts dns follow --router 192.168.1.1 --yes
+  router-hosts dns follow --off";
 
 const PARK_HELP: &str = "\
 dnsmasq asks the node for wildcards and other records. A node that stops parks these

@@ -35,7 +35,7 @@ pub(in crate::commands) async fn all(
         ExportKind::Pihole => Resolver::PiHole,
         ExportKind::Unbound => Resolver::Unbound,
     };
-    let (export, revision) = render(reader, &Settings::default(), view, client).await?;
+    let (export, revision) = render(reader, &Settings::default(), &|_| false, view, client).await?;
     write(file, export.text.as_bytes(), revision, output)?;
     note_losses(&export, output);
     output

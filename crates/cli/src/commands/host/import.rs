@@ -6,6 +6,7 @@
 //! result with the parser that the nodes use.
 
 mod exact;
+mod followed;
 mod hosts_file;
 mod input;
 mod unserved;
@@ -105,6 +106,8 @@ pub(in crate::commands) async fn run(
             required => required?,
         }
     }
+    // Beside the rows of the cluster, the content lacks the aliases that it has already.
+    let names = followed::names_of(&content)?;
     let existing = existing_for(&content, mode, client).await?;
     if !existing.is_empty() {
         content = content.beside(&existing, mode).map_err(refused)?;
@@ -236,6 +239,10 @@ pub(in crate::commands) async fn run(
         Some(before) => exact::deleted_rows(before, &report, client, output).await,
         None => Vec::new(),
     };
+    // A followed name exists already, so its line of a hosts file creates no host.
+    if import.content.is_converted() || report.created < report.processed {
+        followed::take_over(&names, client, output).await?;
+    }
     output.report(&exact::ImportReport {
         imported: &report,
         deleted_rows,

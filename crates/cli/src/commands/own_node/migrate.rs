@@ -13,6 +13,7 @@ pub(in crate::commands) fn run(arguments: Arguments, global: &Global) -> ExitCod
         url: arguments.url,
         login_file: arguments.login_file,
         is_part_of_setup: false,
+        precedes_following: false,
         undo: arguments.undo,
         dry_run: arguments.dry_run,
         yes: arguments.yes,

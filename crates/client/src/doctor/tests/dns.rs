@@ -303,6 +303,24 @@ fn one_machine_with_a_static_address_ends_the_warning_about_dhcp() {
 }
 
 #[test]
+fn the_names_that_need_a_node_are_listed_with_a_command_where_one_helps() {
+    let mut nodes = vec![plain("a"), plain("b"), plain("c")];
+    for node in &mut nodes[..2] {
+        let check = node.resolver.get_or_insert_default();
+        check.names_needing_node = vec!["*.db.lan".into()];
+    }
+    let check = nodes[1].resolver.get_or_insert_default();
+    check.wildcards_without_fallback = vec!["*.apps.lan".into()];
+
+    let doctor = doctor(&status(1, nodes, None));
+    assert!(commands(&doctor).contains(&"dns connect --apply [b]".to_owned()));
+    let about = |name: &str| doctor.todo.iter().find(|step| step.text.contains(name));
+    assert!(about("*.apps.lan").unwrap().command.is_some());
+    let step = about("*.db.lan need the running node on a and b").unwrap();
+    assert_eq!(step.command, None);
+}
+
+#[test]
 fn dns_is_not_said_to_stay_without_the_only_resolver_that_has_a_name() {
     let with_entry = |mut node: pb::NodeStatus| {
         node.resolver.get_or_insert_default().unmigrated_names = vec!["tv.lan".into()];

@@ -10,7 +10,7 @@ use client::Client;
 use dns::local_domain::is_private;
 use hosts::HostFields;
 use reports::failure::Failure;
-use resolving::adguard::Row;
+use resolving::adguard::{Row, rows::inherited};
 use std::collections::BTreeSet;
 use std::path::Path;
 
@@ -21,18 +21,20 @@ pub(super) struct Home {
     cluster: Vec<HostFields>,
     /// The names of the present rewrites.
     rewritten: BTreeSet<String>,
+    /// The present rewrites.
+    list: Vec<Row>,
     lacks_login: bool,
     has_leases: bool,
     /// Whether the instance reads no hosts file of the node.
     lacks_reverse_names: bool,
-    has_names_in_rules: bool,
+    /// The names in its custom filtering rules; `None` if they are unknown.
+    rule_names: Option<BTreeSet<String>>,
     writes_flash: bool,
 }
 
 impl Home {
     pub(super) async fn read(adguard: &Instance, client: &mut Client) -> Result<Self, Failure> {
         let list = adguard.rows().await?;
-        let rules = adguard.setting("filtering/status", "user_rules").await?;
         let (rows, _) = cluster::rows(client).await?;
         let leases = client.leases(None).await?.unwrap_or_default();
 
@@ -54,8 +56,9 @@ impl Home {
             lacks_login: adguard.login.is_none(),
             has_leases: leases.iter().any(|lease| lease.used),
             lacks_reverse_names: !reads_hosts_file,
-            has_names_in_rules: rules.to_string().contains("dnsrewrite"),
+            rule_names: adguard.rule_names().await?,
             writes_flash: is_own && is_openwrt(),
+            list,
         })
     }
 
@@ -82,15 +85,16 @@ impl Home {
                 missing.push(record);
             }
         }
-        for name in listed.difference(&self.rewritten) {
-            if name.contains('.') && !is_private(name.trim_start_matches("*.")) {
-                hidden.push(format!("any public MX or TXT of {name}"));
-            }
+        let new_names = listed.difference(&self.rewritten);
+        let public = Vec::from_iter(new_names.filter(|name| may_be_public(name)).cloned());
+        let mut hidden = Vec::from_iter((!hidden.is_empty()).then(|| first_names(&hidden)));
+        if !public.is_empty() {
+            hidden.push(format!("any public MX or TXT of {}", first_names(&public)));
         }
         if !hidden.is_empty() {
             limits.push(format!(
                 "A rewrite hides the other types of its name: {}.",
-                first_names(&hidden)
+                hidden.join(", ")
             ));
         }
 
@@ -107,14 +111,12 @@ impl Home {
             ));
         }
 
+        limits.extend(self.limit_of_wildcards());
+        limits.extend(self.limit_of_rules(&(&listed | &self.rewritten)));
         for (applies, limit) in [
             (
                 self.lacks_login,
                 "AdGuard Home has no login, so the whole LAN can change the cluster's names.",
-            ),
-            (
-                self.has_names_in_rules,
-                "The names in its custom filtering rules are not shared.",
             ),
             (
                 self.writes_flash,
@@ -128,6 +130,53 @@ impl Home {
         limits.push(SYNC_TOOL.to_owned());
         limits
     }
+
+    fn limit_of_wildcards(&self) -> Option<String> {
+        let mut list = self.list.clone();
+        for row in self
+            .cluster
+            .iter()
+            .filter(|row| row.data.kind().gives_address())
+        {
+            list.extend(names_of(row).into_iter().map(|domain| Row {
+                domain,
+                answer: row.data.to_string(),
+                enabled: true,
+            }));
+        }
+        let found = inherited(&list);
+        let names = Vec::from_iter(found.iter().map(|one| format!("{} {}", one.name, one.kind)));
+        if names.is_empty() {
+            return None;
+        }
+        Some(format!(
+            "A wildcard answers the address type that a name below it lacks: {}.",
+            first_names(&names)
+        ))
+    }
+
+    /// A rewrite wins over a rule, so the rules of `rewritten` names have no effect.
+    fn limit_of_rules(&self, rewritten: &BTreeSet<String>) -> Option<String> {
+        let Some(names) = &self.rule_names else {
+            return Some(
+                "Its custom filtering rules cannot be read. Any names in them are not shared."
+                    .to_owned(),
+            );
+        };
+        let local = Vec::from_iter(names.difference(rewritten).cloned());
+        if local.is_empty() {
+            return None;
+        }
+        Some(format!(
+            "These names in its custom filtering rules are not shared: {}. To share one, enter it as a DNS rewrite.",
+            first_names(&local)
+        ))
+    }
+}
+
+fn may_be_public(name: &str) -> bool {
+    let domain = name.trim_start_matches("*.");
+    domain.contains('.') && !is_private(domain) && !dns::is_within(domain, "local")
 }
 
 /// Whether the rewrite for `pattern` answers `name`.
@@ -155,6 +204,7 @@ mod tests {
                 record("old.example.com", "A", "10.0.0.2"),
             ],
             rewritten: ["old.example.com".to_owned()].into(),
+            rule_names: Some(["old.example.com".to_owned()].into()),
             ..Home::default()
         };
         assert_eq!(home.limits(), [SYNC_TOOL]);
@@ -163,12 +213,18 @@ mod tests {
             record("wiki.apps.lan", "TXT", "a"),
             record("apps.lan", "TXT", "b"),
             record("example.com", "A", "10.0.0.3"),
+            record("example.org", "A", "10.0.0.3"),
+            record("tv.local", "A", "10.0.0.4"),
+            record("nas.apps.lan", "AAAA", "fd00::1"),
         ]);
+        home.rule_names = Some(["printer.lan", "tv.local"].map(str::to_owned).into());
         assert_eq!(
             home.limits(),
             [
-                "A rewrite hides the other types of its name: wiki.apps.lan TXT, any public MX or TXT of example.com.",
+                "A rewrite hides the other types of its name: wiki.apps.lan TXT, any public MX or TXT of example.com, example.org.",
                 "These need an upstream rule (docs/guides/adguard-home.md): apps.lan TXT.",
+                "A wildcard answers the address type that a name below it lacks: nas.apps.lan A.",
+                "These names in its custom filtering rules are not shared: printer.lan. To share one, enter it as a DNS rewrite.",
                 SYNC_TOOL
             ]
         );

@@ -10,6 +10,8 @@ use client::Client;
 use hosts::{Hostname, RecordType};
 use node_config::Environment;
 use reports::failure::{Failure, reasons};
+use resolving::adguard::Row;
+use std::collections::BTreeSet;
 
 impl Shareable for &Instance {
     fn terms(&self) -> &'static Terms {
@@ -32,6 +34,10 @@ impl Shareable for &Instance {
         other_tables::refuse_listed(&self.table.url, &config, client, user).await?;
         other_tables::refuse_moved(self, &config).await?;
         Ok(limits::Home::read(self, client).await?.limits())
+    }
+
+    async fn entry_count(&self) -> Result<usize, Failure> {
+        Ok(BTreeSet::from_iter(self.rows().await?.iter().filter_map(Row::entry)).len())
     }
 
     /// The table gets a new login, and the domains of the site.

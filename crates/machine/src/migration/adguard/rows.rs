@@ -66,7 +66,7 @@ pub(super) fn plan(
             continue;
         } else if !shared.contains(&fields) {
             let why = if is_cname(&fields) {
-                "the cluster takes a CNAME only to its own names, and without other rules for that name"
+                "a migration takes a CNAME only to a name of the cluster, and without other rules for that name"
             } else {
                 "other resolvers could not combine it with its exception or CNAME"
             };

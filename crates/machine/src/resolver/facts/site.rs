@@ -9,6 +9,7 @@ use diagnosis::dns::{Lans, Machine, SiteMap};
 use dns::domain_rules::{DomainRules, Route};
 use dns::local_domain::is_private_server;
 use dnsmasq::Settings;
+use findings::connection::ResolverKind;
 use node_config::config::Config;
 use node_config::image::system_directory;
 use proto::cluster::NodeStatus;
@@ -46,6 +47,7 @@ pub(crate) struct Site {
 #[derive(Default)]
 pub(crate) struct Peer {
     pub(crate) name: String,
+    pub(crate) kind: Option<ResolverKind>,
     /// Where devices ask it.
     pub(crate) address: Option<SocketAddr>,
     pub(crate) upstream: Vec<IpAddr>,
@@ -277,6 +279,7 @@ impl Peer {
         };
         Some(Self {
             name: node.name.clone(),
+            kind: diagnosis::wire::machine(node).connection.kind,
             address: lan_address(&check.address, &node.address),
             upstream: upstream.iter().filter_map(|ip| ip.parse().ok()).collect(),
             rules: DomainRules::parse(&lines),

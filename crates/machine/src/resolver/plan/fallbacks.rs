@@ -1,18 +1,42 @@
 //! The `address=` lines with which dnsmasq answers wildcards while the node is stopped (ADR 79).
 
-use super::Planner;
+use super::records::WILDCARDS_SINCE;
+use super::{Plan, Planner};
+use crate::resolver::facts::Installation;
 use crate::resolver::step::Step;
-use dnsmasq::fallback::{self, AddedLine};
+use dnsmasq::fallback::{self, ADDED_LINES_MAX, AddedLine, UserLines};
 use hosts::Host;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
+
+impl Plan {
+    /// Whether it adds a line for a wildcard.
+    pub(in crate::resolver) fn adds_fallbacks(&self) -> bool {
+        self.steps.iter().any(is_fallback)
+    }
+}
+
+/// Whether `step` adds a line for a wildcard. A resolver is connected without such lines.
+pub(super) fn is_fallback(step: &Step) -> bool {
+    let Step::Line { line, .. } = step else {
+        return false;
+    };
+    let value = line.strip_prefix("address=");
+    value.and_then(AddedLine::of_value).is_some()
+}
+
+impl Installation {
+    /// Whether its dnsmasq can get lines for wildcards. Only a query tells the version in a container.
+    pub(in crate::resolver) fn takes_fallbacks(&self) -> bool {
+        self.takes_lines
+            && self
+                .version
+                .is_none_or(|version| version >= WILDCARDS_SINCE)
+    }
+}
 
 impl Planner<'_> {
     /// Adds the missing lines, and removes the outdated ones. A dnsmasq gets none unless the node `can_hide` them.
     pub(super) fn fallback_lines(&mut self, can_hide: bool) {
-        // A migration has yet to decide about the user's lines.
-        if !self.wanted.follows_site {
-            return;
-        }
         let records = self.records();
         if !matches!(self.facts.remote.records, Some(Ok(_))) {
             return;
@@ -38,7 +62,6 @@ impl Planner<'_> {
             }
         }
         for line in wanted.iter().filter(|line| !present.contains(line)) {
-            self.plan.takes_site_settings = true;
             self.line(
                 line.to_string(),
                 "so the wildcard resolves while router-hosts is stopped",
@@ -57,32 +80,20 @@ impl Planner<'_> {
                 .or_default()
                 .push(&row.fields);
         }
-        let hosts = BTreeSet::from_iter(&self.facts.names);
-        let of_user = fallback::of_user(&self.settings);
-        let addressed = BTreeSet::from_iter(self.settings.addressed());
+        let user_lines = UserLines::of(&self.settings);
 
         let mut lines = Vec::new();
         for (domain, rows) in wildcards {
             let has_line = present.iter().any(|line| line.domain == *domain);
-            let Some(addresses) = fallback::only_addresses(rows.into_iter()) else {
-                if has_line {
-                    self.note(format!("*.{domain} needs the running node, because it has other data than addresses."));
-                }
-                continue;
-            };
-            let is_wanted = match of_user.get(domain) {
-                Some(kept) => kept.is_subset(&addresses) && *kept != addresses,
-                // A migrated line has become a wildcard and a host.
-                None => {
-                    (has_line || hosts.contains(domain)) && !addressed.contains(domain.as_str())
-                }
-            };
-            if !is_wanted {
-                continue;
-            }
-            if lines.len() + addresses.len() > LINES_MAX {
+            if has_line && fallback::only_addresses(rows.iter().copied()).is_none() {
                 self.note(format!(
-                    "*.{domain} and the wildcards after it need the running node, because the command adds at most {LINES_MAX} \
+                    "*.{domain} needs the running node, because it has other data than addresses."
+                ));
+            }
+            let addresses = user_lines.wanted(domain, &rows);
+            if lines.len() + addresses.len() > ADDED_LINES_MAX {
+                self.note(format!(
+                    "*.{domain} and the wildcards after it need the running node, because the command adds at most {ADDED_LINES_MAX} \
                      lines. Write `address=/DOMAIN/IP` for each of their addresses yourself."
                 ));
                 break;
@@ -95,6 +106,3 @@ impl Planner<'_> {
         lines
     }
 }
-
-/// Each domain costs 39 rules in the servers file, which dnsmasq reads after every change.
-const LINES_MAX: usize = 64;

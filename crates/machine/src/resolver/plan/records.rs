@@ -15,7 +15,7 @@ use std::net::SocketAddr;
 use std::path::Path;
 
 /// An earlier dnsmasq ignores `*.` in a rule.
-const WILDCARDS_SINCE: (u32, u32) = (2, 86);
+pub(super) const WILDCARDS_SINCE: (u32, u32) = (2, 86);
 
 /// An earlier dnsmasq does not validate the answers of the node, and does not start with a trust anchor without a key.
 const VALIDATES_SINCE: (u32, u32) = (2, 92);

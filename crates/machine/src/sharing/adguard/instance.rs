@@ -19,6 +19,7 @@ use resolving::dns::Bridges;
 use resolving::lan::DEVICE_PORT;
 use resolving::resolver::permitted_address;
 use serde_json::Value;
+use std::collections::BTreeSet;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::path::Path;
 use std::time::Duration;
@@ -159,12 +160,22 @@ impl Instance {
         listed.map_err(|cause| self.failure(&cause))
     }
 
-    /// A field of a reply. It is null if this version lacks it, or if long custom rules make the reply too large.
+    /// The names in its custom filtering rules; `None` if the reply is too large, or a proxy does not pass it on.
+    pub(crate) async fn rule_names(&self) -> Result<Option<BTreeSet<String>>, Failure> {
+        let reply = self.api.lock().await.rule_names().await;
+        match reply {
+            Ok(names) => Ok(Some(names.into_iter().map(|(name, _)| name).collect())),
+            Err(ApiError::Status(404) | ApiError::TooLarge) => Ok(None),
+            Err(cause) => Err(self.failure(&cause)),
+        }
+    }
+
+    /// A field of a reply. It is null if this version lacks it.
     pub(crate) async fn setting(&self, path: &str, field: &str) -> Result<Value, Failure> {
         let reply = self.api.lock().await.get(path).await;
         match reply {
             Ok(reply) => Ok(reply.get(field).cloned().unwrap_or_default()),
-            Err(ApiError::Status(404) | ApiError::TooLarge) => Ok(Value::Null),
+            Err(ApiError::Status(404)) => Ok(Value::Null),
             Err(cause) => Err(self.failure(&cause)),
         }
     }

@@ -33,6 +33,7 @@ pub(crate) async fn open(
     if let Some(session) = attempt(url, None).await? {
         return Ok(session);
     }
+    refuse_glinet(url).await?;
     let mut cause = ApiError::LoginNeeded;
     if given.is_none()
         && let Some(stored) = stored(table)?
@@ -63,6 +64,15 @@ pub(crate) async fn open(
     };
     let session = attempt(url, Some(line)).await?;
     session.ok_or_else(|| failed_call(url, &ApiError::LoginRefused))
+}
+
+async fn refuse_glinet(url: &str) -> Result<(), Failure> {
+    let mut api = Api::new(url, None).map_err(|cause| failed_call(url, &cause))?;
+    // A proxy may pass on only the API, and the login reports any other failure.
+    if api.is_of_glinet().await == Ok(true) {
+        return Err(failed_call(url, &ApiError::Glinet));
+    }
+    Ok(())
 }
 
 /// As [`open`], without a question.

@@ -14,9 +14,13 @@ pub(super) fn reported() -> impl Iterator<Item = Finding> {
         }
         if let Some(fault) = ListFault::from_values(*code, &list_values(*code).map(str::to_owned)) {
             let (program, url) = match code {
-                Code::ListLoginRefused | Code::ListContested | Code::ListRowReturned => {
-                    ("AdGuard Home", "http://10.0.0.9")
-                }
+                Code::ListLoginRefused
+                | Code::ListLoginBlocked
+                | Code::ListBusy
+                | Code::ListContested
+                | Code::ListEditWarning
+                | Code::ListWildcardAnswers
+                | Code::ListRowReturned => ("AdGuard Home", "http://10.0.0.9"),
                 _ => ("Pi-hole", ""),
             };
             let list = proto::cluster::SharedList {
@@ -77,9 +81,25 @@ fn example_values(code: Code) -> [&'static str; 2] {
 fn list_values(code: Code) -> [&'static str; 3] {
     let first = match code {
         Code::ListEditRefused => "delete 10.0.0.7 nas.lan and add 10.0.0.8 nas.lan",
+        Code::ListEditWarning => {
+            return [
+                "out.lan to example.com",
+                "example.com is no host or record here: dnsmasq and unbound return this CNAME without an address. Add example.com as a host",
+                "",
+            ];
+        }
+        Code::ListWildcardAnswers => return ["nas.web.lan", "AAAA", "*.web.lan"],
+        Code::ListLoginBlocked => "15",
+        Code::ListBusy => "10",
         Code::ListEditsWaiting => "no leader",
         Code::ListDeletionRefused => "40",
-        Code::ListRowsReplaced => "/var/lib/router-hosts/replaced-rows.hosts",
+        Code::ListRowsReplaced => {
+            return [
+                "/var/lib/router-hosts/replaced-rows.hosts",
+                "10.0.0.7 nas.lan (removed at revision 31)",
+                "router-hosts undo 31",
+            ];
+        }
         Code::ListLocked => "FTLCONF_dns_hosts",
         Code::ListLoginRefused | Code::ListContested => "http://10.0.0.9",
         Code::ListRowReturned => "delete 10.0.0.7 nas.lan",

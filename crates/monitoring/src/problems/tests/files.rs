@@ -64,6 +64,25 @@ fn an_own_entry_is_no_problem_unless_another_resolver_of_its_devices_is_known_to
 }
 
 #[test]
+fn unshared_names_are_offered_following_by_a_node_that_has_it() {
+    for (version, command) in [
+        ("0.8.0", "migrate"),
+        ("0.9.0", "dns follow"),
+        ("1.0.0", "dns follow"),
+    ] {
+        let survey = survey(|survey| {
+            unshared_entry(survey);
+            for id in 1..=3 {
+                node(survey, id).version = version.into();
+            }
+        });
+        let (_, text) = status(&survey);
+        let remedy = format!("run `router-hosts {command}` on n1");
+        assert!(text.contains(&remedy), "{text}");
+    }
+}
+
+#[test]
 fn a_machine_without_a_resolver_has_none_to_check() {
     let survey = survey(|survey| {
         own_entries(survey, 1, &[]);

@@ -277,6 +277,17 @@ fn copy(survey: &mut Survey) -> &mut RouterCopy {
 }
 
 #[test]
+fn the_entries_of_a_router_are_offered_following_by_a_node_that_has_it() {
+    let mut survey = survey(entry_of_router);
+    survey.routers[0].report.as_mut().unwrap().follows = Some(false);
+    let (_, text) = status(&survey);
+    assert!(
+        text.contains("run `router-hosts dns follow --router hall` as root on n"),
+        "{text}"
+    );
+}
+
+#[test]
 fn the_entries_of_a_router_and_a_node_are_compared_as_far_as_they_are_known() {
     let warned = |change: fn(&mut Survey)| {
         let mut survey = survey(entry_of_router);

@@ -1,4 +1,4 @@
-//! The warning about a new name whose rewrite in AdGuard Home hides public records that other resolvers pass on.
+//! The warnings about names that the rewrites of AdGuard Home answer otherwise than other resolvers.
 
 use dns::local_domain::is_private;
 use dns::routes::is_top_of_public_domain;
@@ -6,6 +6,11 @@ use hosts::{Consequences, Difference, Host, WarningCode};
 
 /// Adds the warnings of a cluster that shares rewrites.
 pub(super) fn warn(found: &mut Consequences, changed: &[Difference]) {
+    for warning in &mut found.shown {
+        if warning.reason == WarningCode::HidesWildcard {
+            warning.message += ". In AdGuard Home, the wildcard still answers for that name";
+        }
+    }
     for Difference { before, after } in changed {
         if let Some(row) = after
             && !before

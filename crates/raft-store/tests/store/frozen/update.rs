@@ -57,6 +57,14 @@ fn updates_and_their_rejections_keep_their_bytes() {
             record::decode_rejection,
         );
     }
+
+    let followed = Rejection::Followed(hosts::FollowedRejection {
+        name: set.name.clone(),
+        machine: "gw".to_owned(),
+        is_router: true,
+    });
+    let (encode, decode) = (record::encode_rejection, record::decode_rejection);
+    frozen("rejection_followed", &followed, encode, decode);
 }
 
 #[test]

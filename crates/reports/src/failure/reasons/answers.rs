@@ -74,6 +74,8 @@ reasons! {
     MAC_CONFLICT: Conflict settled,
         "an address has one MAC address, and a MAC address one address: change the other host, or remove its MAC \
          address with `router-hosts host update NAME --clear-mac`";
+    // The message names the resolver and the next steps.
+    FOLLOWED_NAME: Conflict settled, "";
     SNAPSHOT_TAKEN: Conflict settled, RUN_AGAIN;
     TOO_MANY_SNAPSHOTS: Failed settled, "delete some with `router-hosts snapshot delete`";
     OVERTAKEN: Conflict settled, RUN_AGAIN;

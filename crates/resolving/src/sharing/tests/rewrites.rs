@@ -1,7 +1,9 @@
 //! The same rounds beside an imitated AdGuard Home.
 
+use std::collections::BTreeSet;
+
 use super::*;
-use crate::adguard::Row;
+use crate::adguard::{ApiError, Row};
 use crate::sharing::rewrite_list::Call;
 
 #[test]
@@ -28,9 +30,17 @@ fn moving_in_keeps_every_row_and_shares_only_the_plain_ones() {
     adguard.home.undo();
     adguard.settle();
     assert_eq!(adguard.shown(), local);
+    let own = adguard.home.keeper.local_entries();
+    assert_eq!(
+        Vec::from_iter(own.iter().map(|entry| &entry.name)),
+        ["out.lan"]
+    );
 
     adguard.rows[5].answer = "example.org".into();
-    assert_eq!(adguard.settle(), [Code::ListEditRefused]);
+    assert_eq!(adguard.settle(), [Code::ListEditWarning]);
+    assert_eq!(adguard.home.hosts.records_len(), 1);
+    adguard.home.undo();
+    assert_eq!(adguard.settle(), []);
 }
 
 #[test]
@@ -49,14 +59,40 @@ fn a_cname_stays_flattened_when_its_target_is_unticked_and_restored() {
     assert_eq!(adguard.shown(), [NAS, "10.0.0.1 www.lan"]);
 
     adguard.rows.retain(|row| row.domain != "www.lan");
-    assert_eq!(adguard.settle(), [Code::ListRowReturned]);
-    assert_eq!(adguard.shown(), [NAS, "10.0.0.1 www.lan"]);
+    assert_eq!(adguard.settle(), []);
+    assert_eq!(adguard.shown(), [NAS]);
+    assert_eq!(adguard.home.hosts.records_len(), 0);
 }
 
 #[test]
-fn an_edited_address_of_a_cname_is_reverted_and_reported_until_the_cluster_changes_it() {
+fn a_failed_write_is_reported_until_one_succeeds() {
     let mut adguard = AdGuard::with(&[NAS]);
-    let cname = HostFields::parse_record("www.lan", "CNAME", "nas.lan").unwrap();
+    adguard.is_busy = true;
+    adguard.home.as_admin(&Command::AddHost(host("tv.lan")));
+    adguard.round();
+    for _ in 0..12 {
+        assert_eq!(codes(&adguard.round()), [Code::ListBusy]);
+    }
+    adguard.is_busy = false;
+    assert_eq!(adguard.settle(), []);
+    assert_eq!(adguard.shown().len(), 2);
+}
+
+#[test]
+fn an_address_from_a_wildcard_is_reported_until_the_name_has_an_exception() {
+    let mut adguard = AdGuard::with(&[NAS, "fd00::1 *.lan"]);
+    assert_eq!(adguard.settle(), [Code::ListWildcardAnswers]);
+    let mut exception = adguard.row("nas.lan").clone();
+    exception.answer = "AAAA".into();
+    adguard.rows.push(exception);
+    assert_eq!(adguard.settle(), []);
+}
+
+#[test]
+fn an_edit_of_an_applied_cname_is_reverted_and_reported_until_the_cluster_changes_it() {
+    let mut adguard = AdGuard::with(&[NAS]);
+    let mut cname = HostFields::parse_record("www.lan", "CNAME", "nas.lan").unwrap();
+    cname.tags = hosts::Tags::new(vec![hosts::Tag::parse("applied-by:git").unwrap()]).unwrap();
     adguard.home.as_admin(&Command::AddHost(cname));
     adguard.settle();
 
@@ -105,7 +141,7 @@ fn a_node_yields_to_another_node_but_not_to_a_sync_tool() {
 #[test]
 fn above_the_limit_the_rows_stay() {
     let mut adguard = AdGuard::with(&[NAS]);
-    let hosts = (0..shared_list::ENTRIES_MAX).map(|number| host(&format!("n{number}")));
+    let hosts = (0..ENTRIES_MAX).map(|number| host(&format!("n{number}")));
     adguard
         .home
         .as_admin(&Command::Edits(hosts.map(HostEdit::Add).collect()));
@@ -136,13 +172,35 @@ fn a_completed_name_follows_its_short_name() {
 }
 
 #[test]
+fn a_restore_brings_back_hosts_and_wildcards_but_makes_no_host_of_a_derived_row() {
+    let mut adguard = AdGuard::with(&[CAMERA[0], NAS, "10.0.0.3 *.apps.lan"]);
+    let cname = HostFields::parse_record("www.lan", "CNAME", "nas.lan").unwrap();
+    adguard.home.as_admin(&Command::AddHost(cname));
+    adguard.settle();
+    let backup = adguard.rows.clone();
+    let shown = BTreeSet::from_iter(adguard.shown());
+
+    adguard.remove("camera");
+    adguard.remove("*.apps.lan");
+    adguard.row("nas.lan").answer = "10.0.0.9".into();
+    adguard.settle();
+    adguard.settle();
+    adguard.rows = backup;
+    assert_eq!(adguard.settle(), []);
+    assert_eq!(BTreeSet::from_iter(adguard.shown()), shown);
+    assert_eq!(adguard.hostnames(), ["nas.lan", "camera"]);
+    assert_eq!(adguard.home.hosts.records_len(), 2);
+}
+
+#[test]
 fn no_copy_makes_a_host_of_a_completed_name() {
     let mut adguard = AdGuard::with(&CAMERA);
     assert_eq!(adguard.hostnames(), ["camera"]);
-    let backup = adguard.rows.clone();
+    let mut copy = adguard.rows.clone();
+    copy.retain(|row| row.marker().is_none());
     adguard.remove("camera");
     adguard.settle();
-    adguard.rows = backup;
+    adguard.rows = copy;
     adguard.settle();
     assert!(adguard.hostnames().is_empty() && adguard.shown().is_empty());
 }
@@ -216,6 +274,8 @@ struct AdGuard {
     home: Home<RewriteList>,
     rows: Vec<Row>,
     calls: usize,
+    /// Whether it leaves all changes unanswered.
+    is_busy: bool,
 }
 
 impl AdGuard {
@@ -241,6 +301,7 @@ impl AdGuard {
             home,
             rows: lines.iter().map(row).collect(),
             calls: 0,
+            is_busy: false,
         };
         adguard.settle();
         adguard
@@ -251,15 +312,18 @@ impl AdGuard {
             .keeper
             .list
             .note_poll(Ok(self.rows.clone()), self.home.now);
-        let report = self.home.round();
-        for call in self
-            .home
-            .keeper
-            .list
-            .take_write()
-            .into_iter()
-            .flat_map(|write| write.calls)
-        {
+        let mut report = self.home.round();
+        let list = &mut self.home.keeper.list;
+        list.add_faults(&mut report);
+        let Some(write) = list.take_write() else {
+            return report;
+        };
+        if self.is_busy {
+            list.note_write(Err(ApiError::Busy), self.home.now);
+            return report;
+        }
+        list.note_write(Ok(()), self.home.now);
+        for call in write.calls {
             self.calls += 1;
             match call {
                 Call::Add(new) => self.rows.push(new),

@@ -22,8 +22,12 @@ router_hosts_resolver_packages: "{{ [router_hosts_resolver] | intersect(['dnsmas
 # More options of `dns connect`, such as [--zone, home.example.net] or [--upstream, 192.168.1.1].
 router_hosts_connect_options: []
 
-# Whether `migrate` moves the resolver's own entries to the cluster. Otherwise they come and go as a virtual IP moves.
-router_hosts_migrate: "{{ router_hosts_vip | length > 0 or router_hosts_share | bool }}"
+# Whether the cluster follows the resolver's own entries, which another role can then keep writing. Whoever edits
+# them can add names to all resolvers.
+router_hosts_follow: false
+
+# Whether `migrate` moves those entries to the cluster instead. With neither, they come and go as a virtual IP moves.
+router_hosts_migrate: "{{ (router_hosts_vip | length > 0 and not router_hosts_follow | bool) or router_hosts_share | bool }}"
 # Whether that migration shares Pi-hole's Local DNS Records. Pi-hole's users can then change the cluster's hosts.
 router_hosts_share: false
 

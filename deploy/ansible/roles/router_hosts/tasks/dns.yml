@@ -35,6 +35,14 @@
   changed_when: router_hosts_connect.rc == 0 and (router_hosts_connect.stdout | from_json).changed
   when: router_hosts_resolver | length > 0
 
+# A migration that shares the list of a followed Pi-hole moves nothing else.
+- name: Follow the entries of the resolver
+  ansible.builtin.command: router-hosts dns follow --yes --if-not-exists --format=json
+  throttle: 1
+  register: router_hosts_following
+  changed_when: router_hosts_following.rc == 0 and (router_hosts_following.stdout | from_json).changed
+  when: router_hosts_resolver | length > 0 and router_hosts_follow | bool
+
 - name: Migrate the entries of the resolver
   ansible.builtin.command: router-hosts migrate --yes --format=json {{ '--share' if router_hosts_share | bool else '' }}
   throttle: 1
@@ -46,6 +54,9 @@
   vars:
     router_hosts_must_pin: >-
       {{ router_hosts_pin_upstream | bool and (router_hosts_connect.stdout | from_json).upstream_follows_dhcp | default(false) }}
+    router_hosts_new_entries: >-
+      {{ ansible_play_batch | map('extract', hostvars, 'router_hosts_migration') | list
+         + ansible_play_batch | map('extract', hostvars, 'router_hosts_following') | list }}
   ansible.builtin.command:
     argv: "{{ router_hosts_connect.cmd + (['--pin-upstream'] if router_hosts_must_pin | bool else []) }}"
   throttle: 1
@@ -53,7 +64,7 @@
   changed_when: router_hosts_reconnect.rc == 0 and (router_hosts_reconnect.stdout | from_json).changed
   when:
     - router_hosts_resolver | length > 0
-    - router_hosts_must_pin | bool or ansible_play_batch | map('extract', hostvars, 'router_hosts_migration') | select('changed') | list | length > 0
+    - router_hosts_must_pin | bool or router_hosts_new_entries | select('changed') | list | length > 0
 
 - name: Share the virtual IP
   ansible.builtin.command:
@@ -80,6 +91,7 @@
       # The notes of a join propose steps that the play has taken since. doctor lists those that remain.
       - stderr_lines: "{{ router_hosts_join.stderr_lines | default([]) | select('match', 'warning:') | list }}"
       - "{{ router_hosts_set }}"
+      - stderr_lines: "{{ (router_hosts_following.stdout | default('{}') | from_json).warnings | default([]) }}"
       - "{{ router_hosts_migration }}"
       - "{{ router_hosts_connect if router_hosts_reconnect is skipped else router_hosts_reconnect }}"
       - "{{ router_hosts_share }}"

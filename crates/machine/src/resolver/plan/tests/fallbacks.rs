@@ -18,7 +18,7 @@ fn changes(facts: &Facts<'_>) -> String {
 }
 
 #[test]
-fn the_added_lines_follow_the_wildcard_of_a_host() {
+fn the_added_lines_follow_their_wildcard() {
     let added = &*format!("{PREFIX}10.0.0.9");
     let kept = "address=/tv.lan/10.0.0.9";
     let home = Home::new();
@@ -34,7 +34,7 @@ fn the_added_lines_follow_the_wildcard_of_a_host() {
         ("address=/tv.lan/0.0.0.0", "A 10.0.0.9", ""),
         ("servers-file=/etc/adblock", "A 10.0.0.9", ""),
     ] {
-        let mut records = vec![record("*.no-host.lan", "A", "10.0.0.7")];
+        let mut records = vec![record("*.blocked.lan", "A", "0.0.0.0")];
         let rows = data.split(',').filter_map(|row| row.split_once(' '));
         records.extend(rows.map(|(kind, data)| record("*.tv.lan", kind, data)));
         for kind in [Kind::Dnsmasq, Kind::OpenWrt, Kind::PiHole] {
@@ -43,6 +43,15 @@ fn the_added_lines_follow_the_wildcard_of_a_host() {
             assert_eq!(changes(&facts), expected, "{data} beside {settings}");
         }
     }
+}
+
+#[test]
+fn a_wildcard_gets_its_line_although_its_domain_is_no_host() {
+    let home = Home::new();
+    let mut facts = home.native(Kind::Dnsmasq, "");
+    facts.remote.records = Some(Ok(vec![record("*.no-host.lan", "A", "10.0.0.7")]));
+    let line = "address=/*.no-host.lan/fallback.router-hosts.invalid/10.0.0.7";
+    assert_eq!(changes(&facts), line);
 }
 
 #[test]

@@ -1,0 +1,151 @@
+//! Turns the claimed rows into edits, and leaves out those that the leader would reject.
+
+use findings::faults::following::{SkipReason, SkippedEntry};
+use hosts::error_chain::chain;
+use hosts::{
+    Command, Host, HostEdit, HostFields, HostPatch, Owner, Projection, Rejection, RequestId, Stamp,
+    Tags, decide,
+};
+
+use crate::entries::Entry;
+
+/// The edits that make `rows` ordinary rows, by removing the tag of their owner.
+pub fn release<'a>(rows: impl IntoIterator<Item = &'a Host>) -> Vec<HostEdit> {
+    let edit = |row: &Host| HostEdit::Update {
+        id: row.id,
+        patch: HostPatch {
+            tags: Some(row.tags_without_owner()),
+            ..HostPatch::default()
+        },
+        expected: Some(row.version),
+    };
+    rows.into_iter().map(edit).collect()
+}
+
+/// The edits for the rows of one owner.
+#[derive(Default)]
+pub(crate) struct Changes<'a> {
+    deletions: Vec<HostEdit>,
+    replacements: Vec<(HostEdit, &'a Entry)>,
+    additions: Vec<(HostEdit, &'a Entry)>,
+}
+
+/// Makes `own` equal to `wanted`. A changed or renamed host keeps its id, its further tags and its comment.
+pub(crate) fn changes<'a>(own: &[&Host], wanted: &'a [Entry], owner: &Owner) -> Changes<'a> {
+    let likenesses: [fn(&HostFields, &HostFields) -> bool; 3] = [
+        |old, new| old.hostname == new.hostname && old.data == new.data,
+        |old, new| old.name() == new.name() && old.data.kind() == new.data.kind(),
+        |old, new| !old.is_record() && old.data == new.data,
+    ];
+    let mut changes = Changes::default();
+    let mut old_rows = own.to_vec();
+    let mut new_rows = Vec::from_iter(wanted);
+    for is_alike in likenesses {
+        new_rows.retain(|entry| {
+            let new = &entry.fields;
+            let Some(index) = old_rows
+                .iter()
+                .position(|old| is_alike(old, new) && old.is_record() == new.is_record())
+            else {
+                return true;
+            };
+            let old = old_rows.remove(index);
+            let fields = HostFields {
+                tags: with_owner(&old.tags_without_owner(), owner),
+                comment: old.comment.clone(),
+                ..new.clone()
+            };
+            if fields != old.fields {
+                let edit = HostEdit::Replace { id: old.id, fields };
+                changes.replacements.push((edit, entry));
+            }
+            false
+        });
+    }
+
+    for old in old_rows {
+        changes.deletions.push(HostEdit::Delete {
+            id: old.id,
+            expected: Some(old.version),
+        });
+    }
+    for entry in new_rows {
+        let fields = HostFields {
+            tags: with_owner(&Tags::default(), owner),
+            ..entry.fields.clone()
+        };
+        changes.additions.push((HostEdit::Add(fields), entry));
+    }
+    changes
+}
+
+/// `releases`, and all `changes` that the leader accepts with them. One rejected entry holds back no other.
+pub(crate) fn accepted(
+    hosts: &Projection,
+    owner: &Owner,
+    releases: Vec<HostEdit>,
+    changes: Changes<'_>,
+    skipped: &mut Vec<SkippedEntry>,
+) -> Vec<HostEdit> {
+    let mut edits = releases;
+    edits.extend(changes.deletions);
+
+    // A group is tried as a whole, so that two hosts can swap their MACs. A rejected one is tried again in halves.
+    let mut groups = vec![changes.additions, changes.replacements];
+    while let Some(mut group) = groups.pop() {
+        if group.is_empty() {
+            continue;
+        }
+        let known = edits.len();
+        edits.extend(group.iter().map(|(edit, _)| edit.clone()));
+        let Err(rejection) = try_edits(hosts, owner, &edits) else {
+            continue;
+        };
+        edits.truncate(known);
+        if let [(_, entry)] = group.as_slice() {
+            let reason = SkipReason::Unsupported(chain(&rejection));
+            skipped.push(entry.skipped(entry.fields.name().to_string(), reason));
+        } else {
+            let second_half = group.split_off(group.len() / 2);
+            groups.extend([second_half, group]);
+        }
+    }
+    edits
+}
+
+/// Whether a name loses data, a MAC or its owner by `edit`.
+pub(crate) fn is_loss(edit: &HostEdit, hosts: &Projection) -> bool {
+    match edit {
+        HostEdit::Add(_) => false,
+        HostEdit::Update { .. } | HostEdit::Delete { .. } => true,
+        HostEdit::Replace { id, fields } => hosts.host(*id).is_none_or(|old| {
+            let has_name = |name| fields.names().any(|new| new == name);
+            old.data != fields.data
+                || !old.names().all(has_name)
+                || (old.mac.is_some() && old.mac != fields.mac)
+        }),
+    }
+}
+
+fn try_edits(hosts: &Projection, owner: &Owner, edits: &[HostEdit]) -> Result<(), Rejection> {
+    let command = Command::Edits(edits.to_vec());
+    let stamp = Stamp {
+        at: hosts.last_stamp(),
+        clock: None,
+        by: owner.author(),
+        from: None,
+        request: RequestId::parse("trial").expect("it is short and plain"),
+        since: None,
+        fingerprint: command.fingerprint(),
+        seed: 0,
+    };
+    decide(hosts, &command, stamp).map(drop)
+}
+
+/// A row with the maximum of tags keeps only that of its owner.
+fn with_owner(tags: &Tags, owner: &Owner) -> Tags {
+    let all = tags.iter().cloned().chain([owner.tag()]).collect();
+    Tags::new(all)
+        .or_else(|_| Tags::new(vec![owner.tag()]))
+        .expect("one tag is within the limit")
+}

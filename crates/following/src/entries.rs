@@ -1,0 +1,105 @@
+//! The entries of a resolver as rows, each with its place.
+
+use std::collections::BTreeSet;
+
+use dnsmasq::Settings;
+use findings::faults::following::{SkipReason, SkippedEntry};
+use hosts::{HostFields, Hostname, Tags};
+use migrate::entries::{SettingsFile, Syntax, Unreadable, own_rows};
+
+/// The most rows that follow one resolver.
+pub const ROWS_MAX: usize = 1000;
+
+/// What the files of a resolver say, without blocking entries and the names of its machine.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct Entries {
+    pub rows: Vec<Entry>,
+    /// The entries that the cluster cannot have.
+    pub local: Vec<SkippedEntry>,
+    /// The domains in which dnsmasq answers the names of its leases, in lower case.
+    pub lease_domains: BTreeSet<String>,
+}
+
+/// A row without tags and comment, which are not followed.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Entry {
+    pub fields: HostFields,
+    /// Its file and line. No row stores them: one new line would change all rows.
+    pub place: String,
+}
+
+impl Entries {
+    /// Converts the `files` of the resolver on the machine with the host name `machine`.
+    ///
+    /// # Errors
+    /// A file is invalid as a whole, or the files have more than [`ROWS_MAX`] rows.
+    pub fn of(files: &[SettingsFile], machine: &str) -> Result<Self, Unreadable> {
+        let own = own_rows(files)?;
+        if let Some(row) = own.rows.get(ROWS_MAX) {
+            return Err(Unreadable {
+                path: row.path.clone(),
+                why: format!("the resolver has more than {ROWS_MAX} entries"),
+            });
+        }
+
+        let mut entries = Self::default();
+        let mut records = BTreeSet::new();
+        for row in own.rows {
+            let is_host = !row.fields.is_record();
+            // The importers merge equal hosts, but repeat equal records.
+            if !is_host && !records.insert((row.fields.name(), row.fields.data.clone())) {
+                continue;
+            }
+            let is_skipped = |name: &Hostname| is_host && is_of_machine(name, machine);
+            let Some(fields) = row.fields.without_names(&is_skipped) else {
+                continue;
+            };
+            entries.rows.push(Entry {
+                fields: HostFields {
+                    tags: Tags::default(),
+                    comment: None,
+                    ..fields
+                },
+                place: place(&row.path, row.line),
+            });
+        }
+        for remark in own.local {
+            entries.local.push(SkippedEntry {
+                name: format!("`{}`", remark.text),
+                place: place(&remark.path, remark.line),
+                reason: SkipReason::Unsupported(remark.why),
+            });
+        }
+        for file in files.iter().filter(|file| file.syntax == Syntax::Dnsmasq) {
+            let settings = Settings::of_file(&file.text);
+            let domains = settings.domains().map(str::to_ascii_lowercase);
+            entries.lease_domains.extend(domains);
+        }
+        Ok(entries)
+    }
+}
+
+impl Entry {
+    pub(crate) fn skipped(&self, name: String, reason: SkipReason) -> SkippedEntry {
+        SkippedEntry {
+            name,
+            place: self.place.clone(),
+            reason,
+        }
+    }
+}
+
+/// A list that is no file, such as the options of a router, has no lines that the user could find.
+fn place(path: &str, line: u32) -> String {
+    if path.starts_with('/') {
+        format!("{path}:{line}")
+    } else {
+        path.to_owned()
+    }
+}
+
+/// Such a name can stand for another address on each machine.
+fn is_of_machine(name: &Hostname, machine: &str) -> bool {
+    let label = machine.split('.').next().unwrap_or_default();
+    name.first_label().eq_ignore_ascii_case(label) || name.as_str() == "pi.hole"
+}

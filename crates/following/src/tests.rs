@@ -1,0 +1,402 @@
+//! The rules, each on a cluster in memory.
+
+mod histories;
+
+use findings::faults::following::SkipReason;
+use hosts::{
+    Actor, Address, Command, Decision, FOLLOWING_REQUEST_PREFIX, HostEdit, HostFields, HostPatch,
+    Hostname, Owner, Projection, Rejection, RequestId, Revision, Stamp, Timestamp, decide,
+};
+use migrate::entries::{SettingsFile, Syntax};
+
+use crate::{Declined, Entries, Follower, Plan, plan, release};
+
+/// A leader with its state.
+#[derive(Default)]
+struct Cluster {
+    hosts: Projection,
+}
+
+impl Cluster {
+    fn commit(&mut self, by: Actor, prefix: &str, command: &Command) -> Result<(), Rejection> {
+        let number = self.hosts.revision().get() + 1;
+        let stamp = Stamp {
+            at: Timestamp::from_millis(1_800_000_000_000 + number),
+            clock: None,
+            by,
+            from: None,
+            request: RequestId::parse(&format!("{prefix}{number}")).unwrap(),
+            since: None,
+            fingerprint: command.fingerprint(),
+            seed: u128::from(number) << 32,
+        };
+        if let Decision::Commit(change) = decide(&self.hosts, command, stamp)? {
+            self.hosts.apply(Revision::new(number), &change).unwrap();
+        }
+        Ok(())
+    }
+
+    fn by_user(&mut self, edits: Vec<HostEdit>) -> Result<(), Rejection> {
+        let user = "admin:alice".parse().unwrap();
+        self.commit(user, "cli-", &Command::Edits(edits))
+    }
+
+    fn by_follower(
+        &mut self,
+        owner: &Owner,
+        edits: Vec<HostEdit>,
+        since: Revision,
+    ) -> Result<(), Rejection> {
+        let import = Command::Edits(edits).into();
+        let command = Command::IfUnchanged { since, import };
+        self.commit(owner.author(), FOLLOWING_REQUEST_PREFIX, &command)
+    }
+
+    fn add(&mut self, row: HostFields) {
+        self.by_user(vec![HostEdit::Add(row)]).unwrap();
+    }
+
+    /// Takes the rows of `name` from their resolver, and deletes them.
+    fn delete(&mut self, name: &str) {
+        let rows = self.hosts.stored_at(&name.parse().unwrap());
+        let delete = |id| HostEdit::Delete { id, expected: None };
+        let deletions = rows.iter().map(|row| delete(row.id)).collect();
+        let releases = release(rows.into_iter().map(|row| &**row));
+        self.by_user(releases).unwrap();
+        self.by_user(deletions).unwrap();
+    }
+
+    /// Commits the plan for these options of dnsmasq, and checks that nothing is left.
+    fn follow(&mut self, node: &str, options: &str, is_start: bool) -> Plan {
+        let owner = Owner::of_resolver(node);
+        let mut follower = Follower {
+            owner: &owner,
+            site: None,
+            is_start,
+            declined: &Declined::new(),
+        };
+        let first = plan(&entries(options), &self.hosts, follower);
+        self.by_follower(&owner, first.edits.clone(), self.hosts.revision())
+            .unwrap();
+        follower.is_start = false;
+        assert_eq!(plan(&entries(options), &self.hosts, follower).edits, []);
+        first
+    }
+
+    /// Each row as `NAMES DATA [MAC] [OWNER]`, sorted.
+    fn rows(&self) -> Vec<String> {
+        let mut lines = Vec::new();
+        for row in self.hosts.hosts().chain(self.hosts.records()) {
+            let mut words: Vec<_> = row.record_sets().map(|set| set.name.to_string()).collect();
+            words.push(row.data.to_string());
+            words.extend(row.mac.map(|mac| mac.to_string()));
+            words.extend(row.applied_by().map(str::to_owned));
+            lines.push(words.join(" "));
+        }
+        lines.sort();
+        lines
+    }
+}
+
+/// `options` are separated by spaces or line ends.
+fn entries(options: &str) -> Entries {
+    let file = SettingsFile {
+        path: "/etc/dnsmasq.conf".to_owned(),
+        syntax: Syntax::Dnsmasq,
+        text: options.replace(' ', "\n"),
+        is_writable: false,
+    };
+    Entries::of(&[file], "attic").unwrap()
+}
+
+fn host(name: &str, address: &str) -> HostFields {
+    let address = Address::parse(address).unwrap();
+    HostFields::new(address, Hostname::parse(name).unwrap())
+}
+
+fn numbered(count: usize, domain: &str) -> String {
+    let line = |number| {
+        format!(
+            "host-record=h{number}.{domain},10.0.{}.{} ",
+            number / 200,
+            number % 200 + 1
+        )
+    };
+    (0..count).map(line).collect()
+}
+
+fn skipped(plan: &Plan) -> Vec<(&str, &SkipReason)> {
+    let all = plan.skipped.iter();
+    all.map(|entry| (entry.name.as_str(), &entry.reason))
+        .collect()
+}
+
+const NAS: &str = "host-record=nas.lan,10.0.0.7";
+const DHCP: &str = "dhcp-range=10.0.0.100,10.0.0.200";
+
+#[test]
+fn each_kind_of_entry_is_followed_but_no_blocked_name_and_none_of_the_machine() {
+    let mut cluster = Cluster::default();
+    let options = format!(
+        "{DHCP} {NAS} cname=files.lan,nas.lan address=/apps.lan/10.0.0.9 dhcp-host=00:00:5e:00:53:01,10.0.0.8,tv \
+         address=/ads.test/0.0.0.0 host-record=attic.lan,10.0.0.2"
+    );
+    let first = cluster.follow("a", &options, true);
+    assert_eq!(
+        cluster.rows(),
+        [
+            "*.apps.lan 10.0.0.9 resolver.a",
+            "apps.lan 10.0.0.9 resolver.a",
+            "nas.lan files.lan 10.0.0.7 resolver.a",
+            "tv 10.0.0.8 00:00:5e:00:53:01 resolver.a",
+        ]
+    );
+    assert!(!first.has_losses && first.skipped.is_empty(), "{first:?}");
+}
+
+#[test]
+fn a_repeated_record_is_one_row() {
+    let mut cluster = Cluster::default();
+    cluster.follow("a", "address=/*.apps.lan/10.0.0.8", true);
+    let repeated = "address=/*.apps.lan/10.0.0.9 address=/*.apps.lan/10.0.0.9";
+    assert_eq!(skipped(&cluster.follow("a", repeated, false)), []);
+    assert_eq!(cluster.rows(), ["*.apps.lan 10.0.0.9 resolver.a"]);
+}
+
+#[test]
+fn a_changed_or_renamed_host_keeps_its_id_and_only_an_addition_is_no_loss() {
+    let mut cluster = Cluster::default();
+    cluster.follow("a", NAS, true);
+    let id = cluster.hosts.hosts().next().unwrap().id;
+    for (options, has_losses) in [
+        (
+            "host-record=nas.lan,10.0.0.7 cname=files.lan,nas.lan",
+            false,
+        ),
+        ("host-record=nas.lan,10.0.0.7", true),
+        ("host-record=nas.lan,10.0.0.8", true),
+        ("host-record=store.lan,10.0.0.8", true),
+    ] {
+        assert_eq!(
+            cluster.follow("a", options, false).has_losses,
+            has_losses,
+            "{options}"
+        );
+        assert_eq!(cluster.hosts.hosts().next().unwrap().id, id);
+    }
+}
+
+#[test]
+fn the_first_writer_keeps_a_name_and_the_next_one_gets_it_afterwards() {
+    let mut cluster = Cluster::default();
+    cluster.follow("a", NAS, true);
+    assert_eq!(skipped(&cluster.follow("b", NAS, true)), []);
+
+    let other = "host-record=nas.lan,10.0.0.8";
+    let contradicted = cluster.follow("b", other, false);
+    assert_eq!(skipped(&contradicted), [("nas.lan", &SkipReason::Conflict)]);
+    assert_eq!(contradicted.skipped[0].place, "/etc/dnsmasq.conf:1");
+    assert_eq!(cluster.rows(), ["nas.lan 10.0.0.7 resolver.a"]);
+
+    cluster.follow("a", "", false);
+    cluster.follow("b", NAS, false);
+    assert_eq!(cluster.rows(), ["nas.lan 10.0.0.7 resolver.b"]);
+}
+
+#[test]
+fn a_host_with_a_site_keeps_no_name_from_a_resolver() {
+    let mut cluster = Cluster::default();
+    cluster.add(host("nas.lan", "10.2.0.7"));
+    let patch = HostPatch {
+        site: Some(hosts::failover::Site::parse_optional("paris").unwrap()),
+        ..HostPatch::default()
+    };
+    let id = cluster.hosts.hosts().next().unwrap().id;
+    let expected = None;
+    let update = HostEdit::Update {
+        id,
+        patch,
+        expected,
+    };
+    cluster.by_user(vec![update]).unwrap();
+
+    cluster.follow("a", NAS, true);
+    assert_eq!(
+        cluster.rows(),
+        ["nas.lan 10.0.0.7 resolver.a", "nas.lan 10.2.0.7"]
+    );
+}
+
+#[test]
+fn a_static_lease_takes_no_mac_from_another_host_and_own_ones_can_swap() {
+    let mut cluster = Cluster::default();
+    let leases = |tv, pc| {
+        format!(
+            "{DHCP} dhcp-host=00:00:5e:00:53:0{tv},10.0.0.8,tv dhcp-host=00:00:5e:00:53:0{pc},10.0.0.9,pc"
+        )
+    };
+    cluster.follow("a", &leases(1, 2), true);
+    assert_eq!(skipped(&cluster.follow("a", &leases(2, 1), false)), []);
+
+    let moved = format!("{DHCP} dhcp-host=00:00:5e:00:53:01,10.0.0.10,cam");
+    let second = cluster.follow("b", &moved, true);
+    assert_eq!(skipped(&second), [("cam", &SkipReason::LeaseConflict)]);
+    assert_eq!(
+        cluster.rows(),
+        [
+            "cam 10.0.0.10 resolver.b",
+            "pc 10.0.0.9 00:00:5e:00:53:01 resolver.a",
+            "tv 10.0.0.8 00:00:5e:00:53:02 resolver.a"
+        ]
+    );
+}
+
+#[test]
+fn an_entry_that_the_leader_would_reject_holds_back_no_other() {
+    let mut cluster = Cluster::default();
+    cluster.add(HostFields::parse_record("www.lan", "TXT", "note").unwrap());
+    cluster.add(host("web.lan", "10.0.0.5"));
+    let first = cluster.follow("a", &format!("cname=www.lan,web.lan {NAS}"), true);
+    assert!(
+        matches!(
+            skipped(&first)[..],
+            [("www.lan", SkipReason::Unsupported(_))]
+        ),
+        "{first:?}"
+    );
+    assert!(
+        cluster
+            .rows()
+            .contains(&"nas.lan 10.0.0.7 resolver.a".to_owned())
+    );
+}
+
+#[test]
+fn a_cname_is_followed_only_if_its_chain_ends_at_a_local_name() {
+    let mut cluster = Cluster::default();
+    cluster.add(host("web.example.org", "10.0.0.5"));
+    let options = "domain=lan cname=a.lan,web.example.org cname=b.lan,phone.lan cname=c.home,example.com cname=d.home,c.home";
+    let first = cluster.follow("a", options, true);
+    let public = &SkipReason::PublicTarget;
+    assert_eq!(skipped(&first), [("d.home", public), ("c.home", public)]);
+    assert_eq!(cluster.hosts.records().count(), 2);
+}
+
+#[test]
+fn a_loss_of_more_than_10_rows_and_more_than_half_is_held_but_a_new_domain_is_not() {
+    for (before, after, domain, held) in [
+        (10, 0, "lan", None),
+        (11, 0, "lan", Some(11)),
+        (22, 11, "lan", None),
+        (21, 10, "lan", Some(11)),
+        (20, 20, "home", None),
+    ] {
+        let mut cluster = Cluster::default();
+        cluster.follow("a", &numbered(before, "lan"), true);
+        assert_eq!(
+            cluster.follow("a", &numbered(after, domain), false).held,
+            held
+        );
+        let rows = if held.is_some() { before } else { after };
+        assert_eq!(cluster.rows().len(), rows);
+    }
+}
+
+#[test]
+fn a_resolver_with_more_than_1000_rows_is_not_followed() {
+    for (count, is_followed) in [(1000, true), (1001, false)] {
+        let file = SettingsFile {
+            path: "/etc/dnsmasq.conf".to_owned(),
+            syntax: Syntax::Dnsmasq,
+            text: numbered(count, "lan").replace(' ', "\n"),
+            is_writable: false,
+        };
+        assert_eq!(Entries::of(&[file], "attic").is_ok(), is_followed);
+    }
+}
+
+#[test]
+fn what_a_user_has_removed_stays_out_also_when_the_history_has_forgotten_it() {
+    let options = format!("{NAS} txt-record=note.lan,hello");
+    let mut cluster = Cluster::default();
+    cluster.follow("a", &options, true);
+    cluster.delete("nas.lan");
+    cluster.delete("note.lan");
+    let second = cluster.follow("a", &options, false);
+    let removed = &SkipReason::Removed;
+    assert_eq!(
+        skipped(&second),
+        [("nas.lan", removed), ("note.lan", removed)]
+    );
+
+    let follower = Follower {
+        owner: &Owner::of_resolver("a"),
+        site: None,
+        is_start: false,
+        declined: &second.declined,
+    };
+    let without_history = plan(&entries(&options), &Projection::new(), follower);
+    assert_eq!(without_history.edits, []);
+    assert_eq!(without_history.declined, second.declined);
+
+    // The user asks for these entries.
+    cluster.follow("a", &options, true);
+    assert_eq!(cluster.rows().len(), 2);
+}
+
+#[test]
+fn only_the_first_start_adopts_and_only_equal_rows() {
+    let mut cluster = Cluster::default();
+    cluster.add(host("nas.lan", "10.0.0.7"));
+    cluster.add(host("tv.lan", "10.0.0.9"));
+    let options = format!("{NAS} host-record=tv.lan,10.0.0.8 host-record=pc.lan,10.0.0.5");
+    cluster.follow("a", &options, true);
+    cluster.add(host("cam.lan", "10.0.0.6"));
+    cluster.follow(
+        "a",
+        &format!("{options} host-record=cam.lan,10.0.0.6"),
+        true,
+    );
+    assert_eq!(
+        cluster.rows(),
+        [
+            "cam.lan 10.0.0.6",
+            "nas.lan 10.0.0.7 resolver.a",
+            "pc.lan 10.0.0.5 resolver.a",
+            "tv.lan 10.0.0.9"
+        ]
+    );
+}
+
+#[test]
+fn a_start_with_other_files_releases_what_they_lack_and_deletes_nothing() {
+    let mut cluster = Cluster::default();
+    let both = "host-record=tv.lan,10.0.0.8 host-record=pc.lan,10.0.0.5";
+    cluster.follow("a", &format!("{NAS} cname=files.lan,nas.lan {both}"), true);
+    cluster.follow("a", &format!("{NAS} host-record=pc.lan,10.0.0.6"), true);
+    assert_eq!(
+        cluster.rows(),
+        [
+            "nas.lan files.lan 10.0.0.7",
+            "pc.lan 10.0.0.6 resolver.a",
+            "tv.lan 10.0.0.8"
+        ]
+    );
+}
+
+#[test]
+fn machines_with_long_or_equal_names_have_different_owners() {
+    let long = "n".repeat(60);
+    let owners = [
+        Owner::of_resolver("hall"),
+        Owner::of_router("hall"),
+        Owner::of_resolver(&format!("{long}1")),
+        Owner::of_resolver(&format!("{long}2")),
+        Owner::of_router("fd00::1"),
+        Owner::of_router("fd00:1::"),
+    ];
+    assert_eq!(std::collections::BTreeSet::from_iter(&owners).len(), 6);
+    for owner in owners {
+        assert_eq!(owner.to_string().parse(), Ok(owner));
+    }
+}

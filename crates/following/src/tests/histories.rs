@@ -1,0 +1,299 @@
+//! Seeded histories of three followers, with delays, crashes, cut files, lost quorum and edits by a user.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use hosts::{Data, Host, HostEdit, HostId, Owner, Projection, RecordName, Revision};
+use test_support::SeededRng;
+
+use super::{Cluster, DHCP, entries, host};
+use crate::{Declined, Follower, Plan, plan, release};
+
+#[test]
+fn the_writes_end_change_no_other_writer_and_revive_no_deleted_name() {
+    let first = test_support::seed();
+    let mut commits = 0;
+    for seed in (0..test_support::size(150, 20_000)).map(|run| first.wrapping_add(run as u64)) {
+        let mut home = Home::new(seed);
+        for _ in 0..200 {
+            home.step();
+        }
+        home.come_to_rest();
+        commits += home.commits;
+    }
+    assert!(commits > 800, "only {commits} commits");
+}
+
+struct Home {
+    seed: u64,
+    rng: SeededRng,
+    cluster: Cluster,
+    has_quorum: bool,
+    nodes: Vec<Node>,
+    /// What the user has deleted, and no writer but a follower could have added since.
+    deleted: BTreeSet<(RecordName, Data)>,
+    commits: usize,
+}
+
+struct Node {
+    owner: Owner,
+    lines: Vec<String>,
+    /// The state that it has applied.
+    known: Projection,
+    has_begun: bool,
+    declined: Declined,
+    /// A plan on its way to the leader, with the revision for which it was made.
+    sent: Option<(Plan, Revision)>,
+}
+
+impl Home {
+    fn new(seed: u64) -> Self {
+        let node = |name| Node {
+            owner: Owner::of_resolver(name),
+            lines: Vec::new(),
+            known: Projection::new(),
+            has_begun: false,
+            declined: Declined::new(),
+            sent: None,
+        };
+        let mut home = Self {
+            seed,
+            rng: SeededRng::new(seed, "following"),
+            cluster: Cluster::default(),
+            has_quorum: true,
+            nodes: ["a", "b", "c"].map(node).into(),
+            deleted: BTreeSet::new(),
+            commits: 0,
+        };
+        let lines: Vec<_> = (0..4).map(|_| home.line()).collect();
+        for index in 0..3 {
+            if home.rng.percent(60) {
+                home.nodes[index].lines = lines.clone();
+            }
+            home.send(index, None);
+            home.deliver(index, false);
+        }
+        home
+    }
+
+    fn name(&mut self) -> String {
+        format!("n{}.lan", self.rng.below(6))
+    }
+
+    fn address(&mut self) -> String {
+        format!("10.0.0.{}", 11 + self.rng.below(4))
+    }
+
+    fn line(&mut self) -> String {
+        let name = self.name();
+        let address = self.address();
+        match self.rng.below(8) {
+            0 => format!("cname={name},{}", self.name()),
+            1 => format!("address=/{name}/{address}"),
+            2 => format!("txt-record={name},note"),
+            3 => format!(
+                "dhcp-host=00:00:5e:00:53:0{},{address},{name}",
+                self.rng.below(3)
+            ),
+            4 => format!("host-record={name},{},{address}", self.name()),
+            _ => format!("host-record={name},{address}"),
+        }
+    }
+
+    fn step(&mut self) {
+        let index = self.rng.below(3);
+        match self.rng.below(16) {
+            0 | 1 => {
+                let line = self.line();
+                self.nodes[index].lines.push(line);
+            }
+            2 if !self.nodes[index].lines.is_empty() => {
+                let line = self.rng.below(self.nodes[index].lines.len());
+                self.nodes[index].lines.remove(line);
+            }
+            3 => self.nodes[index].lines = self.nodes[self.rng.below(3)].lines.clone(),
+            4 => self.has_quorum = !self.has_quorum || self.rng.percent(50),
+            5 if self.has_quorum => self.edit_by_user(),
+            6 => {
+                let bytes = self.rng.below(120);
+                self.send(index, Some(bytes));
+            }
+            7..=9 => self.send(index, None),
+            10 => self.nodes[index].sent = None,
+            11 => self.deliver(index, true),
+            12 | 13 => self.deliver(index, false),
+            _ if self.has_quorum => self.nodes[index].known = self.cluster.hosts.clone(),
+            _ => {}
+        }
+    }
+
+    fn edit_by_user(&mut self) {
+        let name = self.name();
+        let rows = self.cluster.hosts.stored_at(&name.parse().unwrap());
+        let rows: Vec<Host> = rows.into_iter().map(|row| (**row).clone()).collect();
+        match self.rng.below(3) {
+            0 => {
+                let row = host(&name, &self.address());
+                if self
+                    .cluster
+                    .by_user(vec![HostEdit::Add(row.clone())])
+                    .is_ok()
+                {
+                    self.deleted.remove(&(row.name(), row.data));
+                }
+            }
+            1 => self.cluster.by_user(release(&rows)).unwrap(),
+            _ => {
+                self.cluster.delete(&name);
+                self.deleted.extend(rows.iter().flat_map(pairs));
+            }
+        }
+    }
+
+    /// Plans on the state that the node has. A cut file is read once, so only a plan without losses is sent.
+    fn send(&mut self, index: usize, cut_at: Option<usize>) {
+        let node = &mut self.nodes[index];
+        let mut options = node.lines.join(" ");
+        options.truncate(cut_at.unwrap_or(usize::MAX));
+        if !node.has_begun {
+            node.known = self.cluster.hosts.clone();
+        }
+        let follower = Follower {
+            owner: &node.owner,
+            site: None,
+            is_start: !node.has_begun,
+            declined: &node.declined,
+        };
+        let mut planned = plan(
+            &entries(&format!("{DHCP} {options}")),
+            &node.known,
+            follower,
+        );
+        if cut_at.is_some() {
+            planned.declined.extend(node.declined.iter().cloned());
+        }
+        if cut_at.is_none() || !planned.has_losses {
+            node.sent = Some((planned, node.known.revision()));
+        }
+    }
+
+    /// The leader decides the plan of a node, which may crash before it saves its state.
+    fn deliver(&mut self, index: usize, crashes: bool) {
+        let node = &mut self.nodes[index];
+        let (Some((planned, since)), true) = (node.sent.take(), self.has_quorum) else {
+            return;
+        };
+        let before = self.cluster.hosts.clone();
+        let result = self.cluster.by_follower(&node.owner, planned.edits, since);
+        let seed = self.seed;
+        assert!(
+            result.is_ok() || since != before.revision(),
+            "seed {seed}: a current plan is rejected: {result:?}"
+        );
+        if result.is_ok() && !crashes {
+            node.has_begun = true;
+            node.declined = planned.declined;
+        }
+
+        let after = &self.cluster.hosts;
+        self.commits += usize::from(after.revision() != before.revision());
+        assert_eq!(
+            of_others(&before, &node.owner),
+            of_others(after, &node.owner),
+            "seed {seed}: a row of another writer has changed"
+        );
+        for row in rows(after).filter(|row| row.is_owned_by(&node.owner)) {
+            for pair in pairs(row) {
+                // A resolver that has the name may give it any address.
+                let stored = before.stored_at(&pair.0);
+                let had_name = stored.iter().any(|old| old.is_owned_by(&node.owner));
+                let was_deleted = self.deleted.remove(&pair);
+                assert!(
+                    had_name || !was_deleted,
+                    "seed {seed}: {pair:?} has returned"
+                );
+            }
+        }
+    }
+
+    fn come_to_rest(&mut self) {
+        self.has_quorum = true;
+        for _ in 0..PASSES_MAX {
+            let before = self.cluster.hosts.revision();
+            for index in 0..3 {
+                self.nodes[index].known = self.cluster.hosts.clone();
+                self.send(index, None);
+                self.deliver(index, false);
+            }
+            if self.cluster.hosts.revision() == before {
+                return self.check_result();
+            }
+        }
+        panic!("seed {}: the writes do not end", self.seed);
+    }
+
+    /// Each followed row is an entry of its resolver, each entry is followed or reported, and each set has one writer.
+    fn check_result(&self) {
+        let seed = self.seed;
+        let hosts = &self.cluster.hosts;
+        let stored: BTreeSet<_> = rows(hosts).flat_map(pairs).collect();
+        for node in &self.nodes {
+            let entries = entries(&format!("{DHCP} {}", node.lines.join(" ")));
+            let follower = Follower {
+                owner: &node.owner,
+                site: None,
+                is_start: false,
+                declined: &node.declined,
+            };
+            let planned = plan(&entries, hosts, follower);
+            if planned.held.is_some() {
+                continue;
+            }
+            let mut wanted = BTreeSet::new();
+            for entry in &entries.rows {
+                let is_reported = planned.skipped.iter().any(|one| one.place == entry.place);
+                for set in entry.fields.record_sets() {
+                    let pair = (set.name, entry.fields.data.clone());
+                    assert!(
+                        is_reported || stored.contains(&pair),
+                        "seed {seed}: {pair:?} is lost"
+                    );
+                    wanted.insert(pair);
+                }
+            }
+            let own = rows(hosts).filter(|row| row.is_owned_by(&node.owner));
+            for pair in own.flat_map(pairs) {
+                assert!(wanted.contains(&pair), "seed {seed}: {pair:?} is stale");
+            }
+        }
+
+        let mut writers = BTreeMap::new();
+        for row in rows(hosts).filter(|row| row.followed_from().is_some()) {
+            for set in row.record_sets() {
+                let first = *writers.entry(set).or_insert(row.applied_by());
+                assert_eq!(
+                    first,
+                    row.applied_by(),
+                    "seed {seed}: {} has two writers",
+                    row.name()
+                );
+            }
+        }
+    }
+}
+
+fn rows(hosts: &Projection) -> impl Iterator<Item = &Host> {
+    hosts.hosts().chain(hosts.records()).map(|row| &**row)
+}
+
+fn of_others<'a>(hosts: &'a Projection, owner: &Owner) -> BTreeMap<HostId, &'a Host> {
+    let others = rows(hosts).filter(|row| !row.is_owned_by(owner));
+    others.map(|row| (row.id, row)).collect()
+}
+
+fn pairs(row: &Host) -> Vec<(RecordName, Data)> {
+    let sets = row.record_sets();
+    sets.map(|set| (set.name, row.data.clone())).collect()
+}
+
+/// A name passes to its next writer, a CNAME follows its target, and the last pass writes nothing.
+const PASSES_MAX: usize = 5;

@@ -1,0 +1,120 @@
+//! A name that follows a resolver is edited there.
+
+use hosts::failover::{Policy, Site};
+use hosts::{Command, ConflictMode, HostEdit, HostFields, HostId, HostPatch, Owner, Tags};
+
+use crate::world::{World, address, aliases, delete, reason, row};
+
+const NAS: &str = "10.0.0.7 nas.lan nas";
+
+fn with_followed_host(owner: &Owner) -> (World, HostId) {
+    let mut world = World::new();
+    let tags = Tags::new(vec![owner.tag()]).unwrap();
+    let host = HostFields { tags, ..row(NAS) };
+    world.run(&Command::AddHost(host)).unwrap();
+    let id = world.hosts.hosts().next().unwrap().id;
+    (world, id)
+}
+
+fn on_attic() -> (World, HostId) {
+    with_followed_host(&Owner::of_resolver("attic"))
+}
+
+fn moved() -> HostPatch {
+    HostPatch {
+        address: Some(address("10.0.0.8")),
+        ..HostPatch::default()
+    }
+}
+
+fn released() -> HostPatch {
+    HostPatch {
+        tags: Some(Tags::default()),
+        ..HostPatch::default()
+    }
+}
+
+#[test]
+fn every_way_to_edit_it_is_rejected() {
+    for by in [
+        "editor:alice",
+        "admin:root",
+        "admin:resolver.cellar",
+        "editor:resolver.attic",
+    ] {
+        let (mut world, id) = on_attic();
+        let other = world.add("10.0.0.9 tv.lan").id;
+        world.by = by;
+        let alias = HostPatch {
+            aliases: Some(aliases("nas")),
+            ..HostPatch::default()
+        };
+        let reasons = [
+            reason(world.update(id, moved())),
+            reason(world.run(&delete(id))),
+            reason(world.run(&Command::AddHost(row("10.0.0.8 nas.lan")))),
+            reason(world.run(&Command::AddHost(row("fd00::7 nas.lan")))),
+            reason(world.update(other, alias)),
+            reason(world.import(&["10.0.0.8 nas.lan"], ConflictMode::Move)),
+            reason(world.import(&["10.0.0.9 tv.lan"], ConflictMode::Exact)),
+        ];
+        assert_eq!(reasons, ["FOLLOWED_NAME"; 7], "{by}");
+    }
+}
+
+#[test]
+fn the_rejection_names_the_place_and_both_ways_out() {
+    let (mut world, id) = on_attic();
+    assert_eq!(
+        world.run(&delete(id)).unwrap_err().to_string(),
+        "nas.lan lives in the resolver on attic: edit it there. To edit it here, run `router-hosts host take-over \
+         nas.lan`; `router-hosts migrate` on attic moves all its names"
+    );
+
+    let (mut world, id) = with_followed_host(&Owner::of_router("gw"));
+    let message = world.run(&delete(id)).unwrap_err().to_string();
+    assert!(message.contains("lives in the router gw:"), "{message}");
+    assert!(message.contains("migrate --router gw`"), "{message}");
+}
+
+#[test]
+fn its_author_edits_it_and_an_undo_passes() {
+    let (mut world, id) = on_attic();
+    world.by = "admin:resolver.attic";
+    let revision = world.update(id, moved()).unwrap().version;
+
+    world.by = "editor:alice";
+    let partial = false;
+    world.run(&Command::Undo { revision, partial }).unwrap();
+    assert_eq!(world.lines(), [NAS]);
+}
+
+#[test]
+fn a_released_host_is_an_ordinary_one() {
+    let (mut world, id) = on_attic();
+    world.update(id, released()).unwrap();
+    world.update(id, moved()).unwrap();
+    world.run(&delete(id)).unwrap();
+}
+
+#[test]
+fn one_change_can_release_a_name_and_add_to_it() {
+    let (mut world, id) = on_attic();
+    let release = HostEdit::Update {
+        id,
+        patch: released(),
+        expected: None,
+    };
+    let add = HostEdit::Add(row("fd00::7 nas.lan"));
+    world.run(&Command::Edits(vec![add, release])).unwrap();
+}
+
+#[test]
+fn a_site_can_get_an_address_of_its_own() {
+    let (mut world, _) = on_attic();
+    let host = HostFields {
+        policy: Policy::new(Some(Site::parse("berlin").unwrap()), None),
+        ..row("10.2.0.7 nas.lan")
+    };
+    world.run(&Command::AddHost(host)).unwrap();
+}

@@ -1,0 +1,363 @@
+//! Runs `dns follow`: switches the copying of a resolver's own entries into the cluster on and off (ADR 86).
+//!
+//! The switch is the `[follow]` table of this machine's node, which does all the work. No file of the resolver changes.
+
+mod report;
+mod table;
+
+pub(crate) use report::FollowReport;
+
+use crate::User;
+use crate::resolver::find::Resolver;
+use crate::resolver::{Kind, ONLY_ROOT};
+use crate::system::node_change::{self, NodeService};
+use crate::system::node_client::own_client;
+use crate::system::own_node::OwnNode;
+use crate::system::{files, require_linux, require_root};
+use client::router::kind_of_copy;
+use client::signals::Interrupt;
+use client::{Client, Release, RequestKey};
+use findings::faults::following::{FollowFault, FollowingFault};
+use findings::{Code, Finding, Subject, SubjectKind};
+use hosts::{FollowedFrom, Owner};
+use proto::cluster::FollowedResolver;
+use reports::failure::{Failure, reasons};
+use reports::user_command;
+use std::time::Duration;
+use tokio::time::{Instant, sleep};
+
+/// What the user wants from `dns follow`.
+#[derive(Clone, Default, Debug)]
+pub struct Follow {
+    /// The name or address of a router; `None` for the resolver of this machine.
+    pub router: Option<String>,
+    /// Whether to end following.
+    pub off: bool,
+    /// Whether to begin without a question.
+    pub yes: bool,
+    /// Whether a resolver that is followed already stays as it is, instead of beginning again.
+    pub if_not_exists: bool,
+}
+
+/// Runs the command, and shows its report.
+pub async fn run(arguments: &Follow, user: &impl User) -> Result<(), Failure> {
+    let node = find_node()?;
+    let mut client = own_client().await?;
+    let router = match &arguments.router {
+        // The router may have been removed from the cluster.
+        Some(name) if arguments.off && node.config.follow.routers.contains(name) => {
+            Some(name.clone())
+        }
+        Some(name) => Some(client.router(name).await?.name),
+        None => None,
+    };
+    let source = Source { node, router };
+    if arguments.off {
+        return user.report(&source.stop(&mut client).await?);
+    }
+
+    if source.is_followed() && arguments.if_not_exists {
+        return user.report(&source.until_current(&mut client).await?);
+    }
+    source.require_suitable(&mut client).await?;
+    if !source.is_followed() {
+        if !user.must_confirm(arguments.yes)? {
+            user.note(&source.consequence());
+        } else if !source.is_wanted(user).await? {
+            return Err(Failure::of(reasons::DECLINED, "nothing was changed"));
+        }
+    }
+    user.report(&source.start(&mut client, user).await?)
+}
+
+/// Fails unless this process can switch following for a router. `router add --follow` checks that before it adds one.
+pub fn require_own_node() -> Result<(), Failure> {
+    find_node()?.service.map(drop).ok_or_else(no_service)
+}
+
+/// The step of `router add --follow`, whose own report stays the only one. Returns whether it has switched following on.
+pub async fn follow_router(name: &str, user: &impl User) -> Result<bool, Failure> {
+    let source = Source::find(Some(name))?;
+    if source.is_followed() {
+        return Ok(false);
+    }
+    let mut client = own_client().await?;
+    source.require_suitable(&mut client).await?;
+    user.note(&source.consequence());
+    user.note(source.start(&mut client, user).await?.text().trim_end());
+    Ok(true)
+}
+
+fn find_node() -> Result<OwnNode, Failure> {
+    require_linux("following a resolver")?;
+    require_root(ONLY_ROOT)?;
+    OwnNode::find()
+}
+
+/// A resolver that the node of this machine can follow.
+pub(crate) struct Source {
+    node: OwnNode,
+    /// The name of a router with a copy; `None` for the resolver of this machine.
+    router: Option<String>,
+}
+
+impl Source {
+    /// Fails unless this is root on a node.
+    pub(crate) fn find(router: Option<&str>) -> Result<Self, Failure> {
+        Ok(Self {
+            node: find_node()?,
+            router: router.map(str::to_owned),
+        })
+    }
+
+    pub(crate) fn is_followed(&self) -> bool {
+        let follow = &self.node.config.follow;
+        match &self.router {
+            Some(name) => follow.routers.contains(name),
+            None => follow.resolver,
+        }
+    }
+
+    pub(crate) fn owner(&self) -> Owner {
+        match &self.router {
+            Some(name) => Owner::of_router(name),
+            None => Owner::of_resolver(&self.node.config.name),
+        }
+    }
+
+    /// The command that follows it.
+    pub(crate) fn command(&self) -> String {
+        let follow = user_command::spelled("router-hosts dns follow");
+        match &self.router {
+            Some(name) => format!("{follow} --router {}", hosts::shell::word(name)),
+            None => follow,
+        }
+    }
+
+    /// Fails with the reason if the node cannot follow it.
+    pub(crate) async fn require_suitable(&self, client: &mut Client) -> Result<(), Failure> {
+        if self.node.service.is_none() {
+            return Err(no_service());
+        }
+        if let Some(name) = &self.router {
+            if kind_of_copy(&client.router(name).await?).is_some() {
+                return Ok(());
+            }
+            let message = format!(
+                "the router {name} has no copy of the names, so no node can read its entries"
+            );
+            return Err(Failure::of(reasons::ROUTER_UNSUITABLE, message)
+                .hint("export its settings, and run `router-hosts import FILE`"));
+        }
+
+        if self.node.config.resolver.is_none() {
+            let message = "this node has no connected resolver";
+            return Err(Failure::of(reasons::NO_RESOLVER, message)
+                .hint("run `router-hosts dns connect --apply` first"));
+        }
+        match Resolver::find(None).map(|resolver| resolver.kind) {
+            Some(Kind::Dnsmasq | Kind::OpenWrt | Kind::PiHole | Kind::Unbound) => Ok(()),
+            Some(Kind::AdGuard) => {
+                let message = "AdGuard Home is not followed: it shares its DNS rewrites instead";
+                Err(Failure::of(reasons::NO_RESOLVER, message).hint("run `router-hosts migrate`"))
+            }
+            Some(Kind::Other) | None => {
+                let message = "no dnsmasq, Pi-hole or Unbound runs here, and the node can read the entries of no other resolver";
+                Err(Failure::of(reasons::NO_RESOLVER, message)
+                    .hint("start the resolver, or run `router-hosts import FILE`"))
+            }
+        }
+    }
+
+    /// Asks the one question.
+    pub(crate) async fn is_wanted(&self, user: &impl User) -> Result<bool, Failure> {
+        user.agrees(&format!("{} Follow its entries?", self.consequence()))
+            .await
+    }
+
+    pub(crate) fn consequence(&self) -> String {
+        format!(
+            "Whoever edits {} can then add names to all resolvers.",
+            self.place()
+        )
+    }
+
+    /// Switches following on, or lets it begin again. Returns when the cluster has the entries.
+    pub(crate) async fn start(
+        &self,
+        client: &mut Client,
+        user: &impl User,
+    ) -> Result<FollowReport, Failure> {
+        let _spinner = user.spinner("following the entries");
+        let config = &self.node.config;
+        resolving::following::begin_again(config, self.router.as_deref())
+            .map_err(|cause| files::unusable(&config.data_dir, cause))?;
+        self.switch(true, client).await?;
+        Ok(FollowReport {
+            changed: true,
+            ..self.until_current(client).await?
+        })
+    }
+
+    /// Ends following. The rows stay, as ordinary ones.
+    async fn stop(&self, client: &mut Client) -> Result<FollowReport, Failure> {
+        let mut changed = self.is_followed();
+        if changed || table::is_in(&self.config_text()?) {
+            self.switch(false, client).await?;
+        }
+        let released = client
+            .release(Release::Owner(&self.owner()), &RequestKey::random()?)
+            .await;
+        let released = released.map_err(|failure| {
+            failure.hint("this node follows it no longer, but its names cannot be edited yet: run the command again")
+        })?;
+        changed |= !released.value.is_empty();
+
+        let mut warnings = Vec::new();
+        if self.router.is_some() {
+            let status = client.status_without_hashes().await?;
+            let routers = status.answer.routers.iter();
+            let is_listed_elsewhere = routers
+                .filter(|router| Some(&router.name) == self.router.as_ref())
+                .any(|router| {
+                    router.report.as_ref().and_then(|report| report.follows) == Some(true)
+                });
+            if is_listed_elsewhere {
+                warnings.push(
+                    "another node follows that router, too: run the command there".to_owned(),
+                );
+            }
+        }
+        Ok(FollowReport {
+            resolver: self.place().to_string(),
+            is_followed: false,
+            rows: 0,
+            changed,
+            warnings,
+        })
+    }
+
+    async fn switch(&self, is_on: bool, client: &mut Client) -> Result<(), Failure> {
+        let mut follow = self.node.config.follow.clone();
+        match &self.router {
+            Some(name) => {
+                follow.routers.retain(|other| other != name);
+                follow.routers.extend(is_on.then(|| name.clone()));
+            }
+            None => follow.resolver = is_on,
+        }
+        let path = &self.node.path;
+        let text = table::with(&self.config_text()?, &follow).ok_or_else(|| {
+            files::unusable(
+                path,
+                "its `follow` keys are not below a plain `[follow]` line",
+            )
+            .hint("write them so, then run the command again")
+        })?;
+
+        let node = NodeService {
+            config: path.clone(),
+            service: Some(self.node.service.ok_or_else(no_service)?),
+        };
+        // A node that restarts would wait for this client.
+        client.disconnect();
+        node_change::apply(&node, &[(path, Some(&text))]).await
+    }
+
+    fn config_text(&self) -> Result<String, Failure> {
+        Ok(files::read(&self.node.path)?.unwrap_or_default())
+    }
+
+    /// Waits until a node has committed all that it can take of the entries.
+    async fn until_current(&self, client: &mut Client) -> Result<FollowReport, Failure> {
+        let mut interrupt = Interrupt::watch();
+        let deadline = Instant::now() + CURRENT_TIME;
+        loop {
+            let found = self.reported(client).await;
+            if let Ok(Some(followed)) = &found
+                && followed.is_current
+            {
+                return Ok(FollowReport {
+                    resolver: self.place().to_string(),
+                    is_followed: true,
+                    rows: followed.rows,
+                    changed: false,
+                    warnings: self.faults(followed),
+                });
+            }
+            // A node that is starting may fail to answer.
+            if Instant::now() >= deadline {
+                return Err(self.not_current(found?.as_ref()));
+            }
+            tokio::select! {
+                () = sleep(PAUSE) => {}
+                () = interrupt.comes() => {
+                    let message = "interrupted; following is switched on";
+                    return Err(Failure::of(reasons::INTERRUPTED, message));
+                }
+            }
+        }
+    }
+
+    async fn reported(&self, client: &mut Client) -> Result<Option<FollowedResolver>, Failure> {
+        let status = client.status_without_hashes().await?;
+        let nodes = status.answer.nodes.into_iter();
+        let nodes = nodes.filter(|node| self.router.is_some() || node.id == self.node.config.id);
+        let router = self.router.as_deref().unwrap_or_default();
+        Ok(nodes
+            .flat_map(|node| node.following)
+            .find(|followed| followed.router == router))
+    }
+
+    fn not_current(&self, followed: Option<&FollowedResolver>) -> Failure {
+        let faults = followed.map(|followed| self.faults(followed));
+        let cause = match faults.unwrap_or_default().into_iter().next() {
+            Some(fault) => fault,
+            None => format!("no node has read {} within {CURRENT_TIME:?}", self.place()),
+        };
+        let message = format!("following is switched on, but waits: {cause}");
+        Failure::of(reasons::RESOLVER_SETUP, message).hint(format!(
+            "the node goes on by itself, as `router-hosts status` shows; to end that, run `{} --off`",
+            self.command()
+        ))
+    }
+
+    fn faults(&self, followed: &FollowedResolver) -> Vec<String> {
+        let subject = match &self.router {
+            Some(name) => SubjectKind::Router.named(name),
+            None => Subject::node(&self.node.config.name),
+        };
+        let mut sentences = Vec::new();
+        for fault in &followed.faults {
+            let code = Code::parse(&fault.code);
+            let Some(fault) = code.and_then(|code| FollowFault::from_values(code, &fault.values))
+            else {
+                continue;
+            };
+            let is_router = self.router.is_some();
+            let finding = Finding {
+                subject: subject.clone(),
+                fault: FollowingFault { fault, is_router }.into(),
+            };
+            sentences.push(finding.describe().sentence());
+        }
+        sentences
+    }
+
+    fn place(&self) -> FollowedFrom<'_> {
+        match &self.router {
+            Some(name) => FollowedFrom::Router(name),
+            None => FollowedFrom::Node(&self.node.config.name),
+        }
+    }
+}
+
+fn no_service() -> Failure {
+    let message = "cannot switch following, because no service manager runs the node";
+    Failure::of(reasons::RESOLVER_MANUAL, message).hint(
+        "edit the [follow] table in its node.toml (docs/reference/configuration.md), and restart the node",
+    )
+}
+
+const CURRENT_TIME: Duration = Duration::from_secs(30);
+const PAUSE: Duration = Duration::from_millis(250);

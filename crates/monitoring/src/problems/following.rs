@@ -1,0 +1,41 @@
+//! What the nodes report about the resolvers that they follow.
+
+use findings::faults::following::{FollowFault, FollowingFault};
+use findings::{Code, Finding, Subject, SubjectKind};
+use proto::cluster::{FollowedResolver, NodeStatus};
+
+pub(super) fn findings(node: &NodeStatus) -> Vec<Finding> {
+    let mut findings = Vec::new();
+    for resolver in &node.following {
+        let is_router = !resolver.router.is_empty();
+        let subject = subject(node, resolver);
+        // A later version may report further codes.
+        let faults = resolver
+            .faults
+            .iter()
+            .filter_map(|fault| FollowFault::from_values(Code::parse(&fault.code)?, &fault.values));
+        for fault in faults {
+            findings.push(subject.clone().has(FollowingFault { fault, is_router }));
+        }
+    }
+    findings
+}
+
+/// The findings about `unshared` names, apart from those of followed resolvers: [`findings`] says why such a name stays.
+pub(super) fn without_followed(mut unshared: Vec<Finding>, nodes: &[NodeStatus]) -> Vec<Finding> {
+    for node in nodes {
+        for resolver in &node.following {
+            let followed = subject(node, resolver);
+            unshared.retain(|finding| finding.subject != followed);
+        }
+    }
+    unshared
+}
+
+fn subject(node: &NodeStatus, resolver: &FollowedResolver) -> Subject {
+    if resolver.router.is_empty() {
+        Subject::node(&node.name)
+    } else {
+        SubjectKind::Router.named(&resolver.router)
+    }
+}

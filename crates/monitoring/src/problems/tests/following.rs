@@ -1,0 +1,133 @@
+//! The rows about followed resolvers.
+
+use super::*;
+use proto::cluster::{Fault, FollowedResolver};
+
+pub(super) const ROWS: &[Row] = &[
+    Row {
+        code: Code::FollowIncomplete,
+        cause: |s| {
+            report(
+                s,
+                "",
+                Code::FollowIncomplete,
+                &["/etc/names", "it is missing"],
+            )
+        },
+        verdict: "healthy",
+        explanation: "all 3 nodes answer; changed and deleted entries of the resolver on n2 are not followed (/etc/names: it is missing): correct \
+            that file, or the option that names it",
+        alarms: &[],
+    },
+    Row {
+        code: Code::FollowNotLoaded,
+        cause: |s| report(s, "", Code::FollowNotLoaded, &["/etc/dnsmasq.conf"]),
+        verdict: "healthy",
+        explanation: "all 3 nodes answer; the resolver on n2 has not loaded /etc/dnsmasq.conf, so the cluster does not follow its edits: restart \
+            that resolver",
+        alarms: &[],
+    },
+    Row {
+        code: Code::FollowDeletionHeld,
+        cause: |s| report(s, "hall", Code::FollowDeletionHeld, &["20"]),
+        verdict: "healthy",
+        explanation: "all 3 nodes answer; the router hall has lost 20 entries at once, so the cluster keeps them and follows no edit there: restore \
+            the entries, or run `router-hosts dns follow` again (for a router with --router), which makes them ordinary hosts and records",
+        alarms: &[],
+    },
+    Row {
+        code: Code::FollowWaiting,
+        cause: |s| report(s, "", Code::FollowWaiting, &["no leader"]),
+        verdict: "healthy",
+        explanation: "all 3 nodes answer; edits of the resolver on n2 wait (no leader)",
+        alarms: &[],
+    },
+    Row {
+        code: Code::FollowConflict,
+        cause: |s| {
+            report(
+                s,
+                "",
+                Code::FollowConflict,
+                &["nas.lan", "/etc/hosts:4", "2"],
+            )
+        },
+        verdict: "healthy",
+        explanation: "all 3 nodes answer; only the resolver on n2 has nas.lan (/etc/hosts:4) and 2 more, because the cluster has other data for that \
+            name: correct the entry, or the name in the cluster",
+        alarms: &[],
+    },
+    Row {
+        code: Code::FollowLeaseConflict,
+        cause: |s| {
+            report(
+                s,
+                "",
+                Code::FollowLeaseConflict,
+                &["tv.lan", "/etc/ethers:1", "0"],
+            )
+        },
+        verdict: "healthy",
+        explanation: "all 3 nodes answer; only the resolver on n2 has tv.lan (/etc/ethers:1), because another host has the name, the MAC or the \
+            address of that static lease: correct the static lease, or that host",
+        alarms: &[],
+    },
+    Row {
+        code: Code::FollowRemoved,
+        cause: |s| {
+            report(
+                s,
+                "",
+                Code::FollowRemoved,
+                &["nas.lan", "/etc/hosts:4", "0"],
+            )
+        },
+        verdict: "healthy",
+        explanation: "all 3 nodes answer; only the resolver on n2 has nas.lan (/etc/hosts:4), because a user has removed it from the cluster: delete \
+            the entry, or add the name to the cluster again",
+        alarms: &[],
+    },
+    Row {
+        code: Code::FollowCnameLocal,
+        cause: |s| {
+            report(
+                s,
+                "",
+                Code::FollowCnameLocal,
+                &["blog.lan", "/etc/dnsmasq.conf:9", "0"],
+            )
+        },
+        verdict: "healthy",
+        explanation: "all 3 nodes answer; only the resolver on n2 has blog.lan (/etc/dnsmasq.conf:9), because the target of that CNAME is no local \
+            name: enter it on each resolver",
+        alarms: &[],
+    },
+    Row {
+        code: Code::FollowUnsupported,
+        cause: |s| {
+            let values = [
+                "www.lan",
+                "/etc/dnsmasq.conf:9",
+                "0",
+                "www.lan has a TXT record",
+            ];
+            report(s, "", Code::FollowUnsupported, &values);
+        },
+        verdict: "healthy",
+        explanation: "all 3 nodes answer; only the resolver on n2 has www.lan (/etc/dnsmasq.conf:9), because www.lan has a TXT record: correct it, or \
+            enter it on each resolver",
+        alarms: &[],
+    },
+];
+
+fn report(survey: &mut Survey, router: &str, code: Code, values: &[&str]) {
+    let fault = Fault {
+        code: code.as_str().to_owned(),
+        values: values.iter().map(|value| (*value).to_owned()).collect(),
+    };
+    node(survey, 2).following = vec![FollowedResolver {
+        router: router.to_owned(),
+        faults: vec![fault],
+        ..FollowedResolver::default()
+    }];
+}

@@ -1,0 +1,60 @@
+//! The tasks that follow the own entries of resolvers, by the `[follow]` table.
+
+use super::channels::Channels;
+use super::core::Core;
+use cluster::tasks::Tasks;
+use node_config::Environment;
+use node_config::config::Config;
+use node_config::data_dir::FOLLOWING;
+use proto::cluster::FollowedResolver;
+use resolving::following::{Followers, LocalResolver};
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use tokio::sync::watch;
+
+/// The parts before they run.
+pub(super) struct FollowingParts {
+    pub(super) followers: Followers,
+    local: Option<LocalResolver>,
+}
+
+impl FollowingParts {
+    pub(super) fn new(
+        core: &Core,
+        config: &Config,
+        environment: &Environment,
+        channels: &Channels,
+        reports: watch::Sender<BTreeMap<String, FollowedResolver>>,
+    ) -> Self {
+        let followers = Followers {
+            directory: config.data_dir.join(FOLLOWING),
+            disk: Arc::clone(&environment.store.disk),
+            network: Arc::clone(&environment.network),
+            handles: core.handles.clone(),
+            reads: core.reads.clone(),
+            forwarder: Arc::clone(&core.forwarder),
+            routers: config.follow.routers.clone(),
+            reports,
+        };
+        let local = environment.kernel_files.as_ref().and_then(|root| {
+            let settings = channels.resolver.settings.subscribe();
+            let view = channels.file.entries.clone();
+            LocalResolver::new(&followers, config, root, settings, view)
+        });
+        Self { followers, local }
+    }
+
+    /// A simulated node has no resolver, and gets no task.
+    pub(super) fn spawn(self, tasks: &mut Tasks, config: &Config, environment: &Environment) {
+        if environment.kernel_files.is_none() {
+            return;
+        }
+        let ending = self
+            .followers
+            .end_unfollowed(config.name.clone(), self.local.is_some());
+        tasks.try_until_stop("unfollowed", ending);
+        if let Some(local) = self.local {
+            tasks.try_until_stop("following", local.run());
+        }
+    }
+}

@@ -1,0 +1,297 @@
+//! Reads the files that a dnsmasq reads. For Pi-hole and OpenWrt, those are the generated ones. All reading blocks.
+
+use std::fs;
+use std::io::{self, ErrorKind};
+use std::path::{Path, PathBuf};
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
+
+use dnsmasq::files::{Content, Directory, Step, Walk};
+use dnsmasq::{OPENWRT_HOSTS, PathOption, Settings};
+use findings::faults::following::FollowFault;
+use migrate::entries::{SettingsFile, Syntax};
+use publish::container::Container;
+use publish::resolver_settings::{PIHOLE, ResolverSettings, USUAL, start_time};
+
+use super::readings::{Loading, Source};
+use super::text::Texts;
+
+/// The files of one dnsmasq.
+#[derive(Default)]
+pub(super) struct DnsmasqFiles {
+    /// The directory with `etc` and `var`.
+    pub(super) root: PathBuf,
+    pub(super) container: Option<Container>,
+    /// The files and directories that only the node writes.
+    pub(super) own_paths: Vec<PathBuf>,
+    /// Whether Pi-hole's host list is shared, and so no source.
+    pub(super) shares_list: bool,
+    pub(super) texts: Texts,
+    /// The arguments and the start of dnsmasq at the last reading.
+    pub(super) last: Option<(Settings, Option<SystemTime>)>,
+    /// The user's files with options, as the dnsmasq with this start has read them.
+    pub(super) loaded: Option<(SystemTime, Vec<SettingsFile>)>,
+}
+
+/// The result of a walk.
+#[derive(Default)]
+struct Found {
+    /// The user's files with options, which only a restart loads.
+    options: Vec<SettingsFile>,
+    /// The generated options, the hosts files and the static leases.
+    others: Vec<SettingsFile>,
+    /// The options in the files of the node.
+    ours: Settings,
+    gap: Option<FollowFault>,
+}
+
+impl DnsmasqFiles {
+    /// The source; `None` if nothing has changed since the last call.
+    pub(super) fn read(&mut self, settings: &ResolverSettings) -> Option<Source> {
+        let arguments = settings.settings.only(|option| option.place().is_none());
+        // The files with process ids on this machine say nothing about a container.
+        let started = match self.container {
+            Some(_) => None,
+            None => start_time(&settings.settings),
+        };
+        let present = Some((arguments.clone(), started));
+        if self.last == present && !self.texts.is_changed() {
+            return None;
+        }
+        self.last = present;
+
+        let found = self.walk(&arguments, settings.is_pihole);
+        let (options, unloaded) = self.loaded_options(found.options, started);
+        let files = options.map(|mut files| {
+            let lines = arguments.directives().map(|option| format!("{option}\n"));
+            let text: String = lines.collect();
+            files.push(file("the arguments of dnsmasq", Syntax::Dnsmasq, &text));
+            files.extend(found.others);
+            files.extend(SettingsFile::of_naming_options(&found.ours));
+            files
+        });
+        let loading = match started {
+            _ if settings.is_pihole => Loading::Generated,
+            Some(_) => Loading::Started,
+            None => Loading::Answered,
+        };
+        Some(Source {
+            files,
+            machine: String::new(),
+            gap: found.gap,
+            unloaded,
+            loading,
+        })
+    }
+
+    fn walk(&mut self, arguments: &Settings, is_pihole: bool) -> Found {
+        self.texts.begin_walk();
+        let mut found = Found::default();
+        let mut walk = Walk::new(arguments);
+        while let Some(step) = walk.next() {
+            let (path, result) = match step {
+                Step::Read(path, content) => {
+                    let result = self.add_file(&path, content, &mut walk, &mut found);
+                    (path, result)
+                }
+                Step::List(directory) => {
+                    let listed = self.list(&directory, is_pihole, arguments);
+                    let result = listed.map(|files| walk.enter(&directory, files));
+                    (directory.path, result)
+                }
+                Step::Cycle(path) => (path, Err(io::Error::other("it includes itself"))),
+            };
+            if let Err(cause) = result
+                && !(cause.kind() == ErrorKind::NotFound && self.is_optional(&path))
+            {
+                found.gap.get_or_insert_with(|| gap(&path, &cause));
+            }
+            if self.texts.paths() > PATHS_MAX {
+                let cause = io::Error::other(format!("the limit is {PATHS_MAX} files"));
+                found.gap = Some(gap(&path, &cause));
+                break;
+            }
+        }
+        found
+    }
+
+    fn add_file(
+        &mut self,
+        path: &Path,
+        content: Content,
+        walk: &mut Walk,
+        found: &mut Found,
+    ) -> io::Result<()> {
+        let Some(syntax) = Syntax::of_dnsmasq(content) else {
+            return Ok(());
+        };
+        let is_foreign = self.is_foreign(path);
+        if is_foreign && content != Content::Options {
+            return Ok(());
+        }
+        let Some(text) = self.texts.read(&self.below_root(path), syntax)? else {
+            return Ok(());
+        };
+        let read = file(&path.to_string_lossy(), syntax, &text);
+        if content != Content::Options {
+            found.others.push(read);
+            return Ok(());
+        }
+
+        let mut options = Settings::of_file_at(path, &text);
+        if let Some(container) = &self.container {
+            options = options.with_paths(|path| container.own_path(path));
+        }
+        walk.include(path, options.directives().cloned());
+        if is_foreign || read.is_ours() {
+            found.ours.extend(options);
+        } else if path == Path::new(PIHOLE) || path.starts_with(OPENWRT_OPTIONS) {
+            found.others.push(read);
+        } else {
+            found.options.push(read);
+        }
+        Ok(())
+    }
+
+    /// The files of a directory. A generated hosts file that is missing is an error, and no empty list.
+    fn list(
+        &mut self,
+        directory: &Directory,
+        is_pihole: bool,
+        arguments: &Settings,
+    ) -> io::Result<Vec<PathBuf>> {
+        let path = self.below_root(&directory.path);
+        if self.own_paths.contains(&directory.path) {
+            return Ok(Vec::new());
+        }
+        self.texts.watch(&path);
+        if !path.metadata()?.is_dir() {
+            return Ok(Vec::new());
+        }
+        let mut files = Vec::new();
+        for entry in fs::read_dir(&path)? {
+            let file = directory.path.join(entry?.file_name());
+            if directory.includes(&file) && files.len() <= PATHS_MAX {
+                files.push(file);
+            }
+        }
+
+        // The walk reports a file that is listed and missing.
+        if is_pihole && directory.path.ends_with("hosts") {
+            files.push(directory.path.join(PIHOLE_LIST));
+        }
+        if directory.path == Path::new(OPENWRT_HOSTS) {
+            let mains = arguments.paths_of(PathOption::ConfFile);
+            let names = mains.filter_map(|main| main.file_name()?.to_str());
+            let instances = names.filter_map(|name| name.strip_prefix("dnsmasq.conf."));
+            files.extend(instances.map(|name| directory.path.join(format!("dhcp.{name}"))));
+        }
+        Ok(files)
+    }
+
+    /// The options that dnsmasq has loaded, if they are known; and a file that has other options now.
+    fn loaded_options(
+        &mut self,
+        present: Vec<SettingsFile>,
+        started: Option<SystemTime>,
+    ) -> (Option<Vec<SettingsFile>>, Option<String>) {
+        let known_start = self.loaded.as_ref().map(|(start, _)| *start);
+        match started {
+            None if known_start.is_none() => return (Some(present), None),
+            Some(start) if known_start != Some(start) => {
+                let later = present
+                    .iter()
+                    .find(|file| self.is_edited_after(file, start));
+                match later {
+                    Some(file) if known_start.is_none() => return (None, Some(file.path.clone())),
+                    Some(_) => {}
+                    None => self.loaded = Some((start, present.clone())),
+                }
+            }
+            _ => {}
+        }
+        let loaded = self.loaded.clone().map(|(_, files)| files);
+        let unloaded = first_difference(loaded.as_deref().unwrap_or_default(), &present);
+        (loaded, unloaded)
+    }
+
+    /// The kernel sets the time of the last change. One in the future shows only that the clock was set back.
+    fn is_edited_after(&mut self, file: &SettingsFile, start: SystemTime) -> bool {
+        let mark = self.texts.watch(&self.below_root(Path::new(&file.path)));
+        let nanos = mark.and_then(|mark| u64::try_from(mark.changed).ok());
+        let changed = UNIX_EPOCH + Duration::from_nanos(nanos.unwrap_or_default());
+        changed > start && changed.elapsed().is_ok() && entry_lines(file).next().is_some()
+    }
+
+    /// Whether the node, odhcpd or the sharing of a list writes the file.
+    fn is_foreign(&self, path: &Path) -> bool {
+        let name = path.file_name().unwrap_or_default().to_string_lossy();
+        self.own_paths.iter().any(|own| path.starts_with(own))
+            || name.starts_with("router-hosts")
+            || name.ends_with(".router-hosts")
+            || path.parent().is_some_and(|up| up.ends_with("router-hosts"))
+            || name.starts_with("odhcpd")
+            || (self.shares_list && name == PIHOLE_LIST)
+    }
+
+    /// Whether the file is missing on ordinary machines.
+    fn is_optional(&self, path: &Path) -> bool {
+        let usual = [USUAL, "/etc/dnsmasq.d", "/etc/ethers"].map(Path::new);
+        usual.contains(&path) || self.is_foreign(path)
+    }
+
+    fn below_root(&self, path: &Path) -> PathBuf {
+        self.root.join(path.strip_prefix("/").unwrap_or(path))
+    }
+}
+
+/// A file that nobody edits through this value.
+pub(super) fn file(path: &str, syntax: Syntax, text: &str) -> SettingsFile {
+    SettingsFile {
+        path: path.to_owned(),
+        syntax,
+        text: text.to_owned(),
+        is_writable: false,
+    }
+}
+
+pub(super) fn gap(path: &Path, cause: &io::Error) -> FollowFault {
+    let why = match cause.kind() {
+        ErrorKind::NotFound => "it is missing".to_owned(),
+        _ => cause.to_string(),
+    };
+    let path = path.display().to_string();
+    FollowFault::Incomplete { path, why }
+}
+
+/// The path of a file whose entries differ between the two lists.
+fn first_difference(old: &[SettingsFile], new: &[SettingsFile]) -> Option<String> {
+    let lines_in = |files: &[SettingsFile], path: &str| -> Vec<String> {
+        let same = files.iter().filter(|file| file.path == path);
+        same.flat_map(entry_lines).map(str::to_owned).collect()
+    };
+    let mut paths = old.iter().chain(new).map(|file| &file.path);
+    paths
+        .find(|path| lines_in(old, path) != lines_in(new, path))
+        .cloned()
+}
+
+/// The options that can give a name, so that a new block list or upstream server needs no restart for us.
+fn entry_lines(file: &SettingsFile) -> impl Iterator<Item = &str> {
+    let is_entry = |line: &&str| {
+        let key = line.split('=').next().unwrap_or_default().trim();
+        let is_named = ["cname", "domain", "expand-hosts", "dns-rr"].contains(&key)
+            || key.ends_with("-record")
+            || key.ends_with("-host");
+        !key.starts_with('#') && (is_named || dnsmasq::fallback::AddressLine::parse(line).is_some())
+    };
+    file.text.lines().filter(is_entry)
+}
+
+/// The directory in which OpenWrt generates the options, and then restarts dnsmasq.
+const OPENWRT_OPTIONS: &str = "/var/etc";
+
+/// The hosts file that Pi-hole generates from its list.
+const PIHOLE_LIST: &str = "custom.list";
+
+/// The most files and directories of one dnsmasq.
+const PATHS_MAX: usize = 512;

@@ -1,0 +1,151 @@
+//! Converts what was read from a resolver, and tells when two readings have agreed.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use findings::faults::following::FollowFault;
+use following::Entries;
+use hosts::{FollowedEntries, Owner, ResolverEntries};
+use migrate::entries::{SettingsFile, Unreadable};
+use publish::Work;
+use raft_store::blocking::run_blocking;
+use tokio::sync::watch;
+use tokio::task::JoinError;
+use tokio::time::Instant;
+
+/// The entries that a resolver has loaded, as far as the node can tell.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub(crate) struct Source {
+    /// `None` if they are unknown.
+    pub(crate) files: Option<Vec<SettingsFile>>,
+    /// The host name of its machine.
+    pub(crate) machine: String,
+    /// Why `files` may lack entries.
+    pub(crate) gap: Option<FollowFault>,
+    /// A file that has other entries now than the resolver has loaded.
+    pub(crate) unloaded: Option<String>,
+    pub(crate) loading: Loading,
+}
+
+/// What shows that the resolver has loaded a new entry.
+#[derive(Copy, Clone, PartialEq, Eq, Debug, Default)]
+pub(crate) enum Loading {
+    /// It has started after the edit, and answers.
+    #[default]
+    Started,
+    /// Nothing is needed: Pi-hole generates its files while it restarts. The others must have the name at once, because
+    /// the virtual IP can move to them during that restart.
+    Generated,
+    /// It answers the new name.
+    Answered,
+}
+
+/// A [`Source`] as rows.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub(super) struct Reading {
+    pub(super) entries: Option<Arc<Entries>>,
+    pub(super) gap: Option<FollowFault>,
+    pub(super) unloaded: Option<String>,
+    pub(super) loading: Loading,
+    /// Whether a reading at least [`QUIET_TIME`] earlier had the same entries, as had all readings in between.
+    pub(super) is_confirmed: bool,
+}
+
+/// The readings of one resolver.
+pub(crate) struct Readings {
+    owner: Owner,
+    work: Work,
+    view: watch::Sender<ResolverEntries>,
+    newest: watch::Sender<Reading>,
+    /// The last source, and since when its entries are those of `newest`.
+    last: Option<(Arc<Source>, Instant)>,
+}
+
+impl Readings {
+    /// Also tells the `view` that the resolver is followed.
+    pub(crate) fn new(owner: Owner, view: watch::Sender<ResolverEntries>, work: Work) -> Self {
+        view.send_modify(|entries| {
+            entries.followed.get_or_insert_with(|| {
+                let owner = owner.clone();
+                Arc::new(FollowedEntries { owner, rows: None })
+            });
+        });
+        Self {
+            owner,
+            work,
+            view,
+            newest: watch::Sender::default(),
+            last: None,
+        }
+    }
+
+    pub(super) fn subscribe(&self) -> watch::Receiver<Reading> {
+        self.newest.subscribe()
+    }
+
+    /// Whether the newest reading needs no repetition.
+    pub(crate) fn is_confirmed(&self) -> bool {
+        self.newest.borrow().is_confirmed
+    }
+
+    /// Takes the source as it is now. An unchanged one costs a comparison of pointers.
+    pub(crate) async fn note(&mut self, source: Arc<Source>) -> Result<(), JoinError> {
+        let mut reading = self.newest.borrow().clone();
+        let mut since = self.last.as_ref().map_or_else(Instant::now, |last| last.1);
+        if self.last.as_ref().is_none_or(|last| last.0 != source) {
+            let changed = Arc::clone(&source);
+            let converted = run_blocking(self.work, move || convert(&changed)).await?;
+            if converted.entries != reading.entries || converted.gap != reading.gap {
+                since = Instant::now();
+                self.show(&converted);
+            }
+            reading = converted;
+        }
+        self.last = Some((source, since));
+
+        reading.is_confirmed = since.elapsed() >= QUIET_TIME;
+        if *self.newest.borrow() != reading {
+            self.newest.send_replace(reading);
+        }
+        Ok(())
+    }
+
+    /// The view keeps the last complete entries.
+    fn show(&self, reading: &Reading) {
+        let (Some(entries), None) = (&reading.entries, &reading.gap) else {
+            return;
+        };
+        let rows = entries.rows.iter().map(|entry| entry.fields.clone());
+        let followed = Some(Arc::new(FollowedEntries {
+            owner: self.owner.clone(),
+            rows: Some(rows.collect()),
+        }));
+        self.view.send_if_modified(|view| {
+            let is_new = view.followed != followed;
+            view.followed = followed;
+            is_new
+        });
+    }
+}
+
+fn convert(source: &Source) -> Reading {
+    let mut reading = Reading {
+        entries: None,
+        gap: source.gap.clone(),
+        unloaded: source.unloaded.clone(),
+        loading: source.loading,
+        is_confirmed: false,
+    };
+    if let Some(files) = &source.files {
+        match Entries::of(files, &source.machine) {
+            Ok(entries) => reading.entries = Some(Arc::new(entries)),
+            Err(Unreadable { path, why }) => {
+                reading.gap = Some(FollowFault::Incomplete { path, why });
+            }
+        }
+    }
+    reading
+}
+
+/// An editor or a deployment can leave a file empty or cut for a moment.
+const QUIET_TIME: Duration = Duration::from_secs(2);

@@ -1,0 +1,67 @@
+//! Ends following that is switched off, so that no row waits for a writer that does not run.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use cluster::tasks::PartResult;
+use hosts::Owner;
+use hosts::error_chain::chain;
+use raft_store::blocking::run_blocking;
+use tokio::time::sleep;
+
+use super::{Followers, state};
+
+impl Followers {
+    /// Forgets the resolvers that the node called `node` does not follow. Unless it `follows_own`, it also releases the
+    /// rows of its own resolver, whenever it finds some: a restore, an undo or an import can bring them back.
+    ///
+    /// # Errors
+    /// A thread has panicked.
+    pub async fn end_unfollowed(self, node: String, follows_own: bool) -> PartResult {
+        let own = Owner::of_resolver(&node);
+        let mut followed: Vec<_> = self
+            .routers
+            .iter()
+            .map(|name| Owner::of_router(name))
+            .collect();
+        if follows_own {
+            followed.push(own.clone());
+        }
+        let disk = Arc::clone(&self.disk);
+        let directory = self.directory.clone();
+        let forget = move || state::keep_only(&*disk, &directory, &followed);
+        if let Err(error) = run_blocking(self.handles.work, forget).await? {
+            tracing::warn!(%error, "cannot delete the state of a resolver that is no longer followed");
+        }
+        if follows_own {
+            return std::future::pending().await;
+        }
+
+        let mut applied = self.handles.applied.clone();
+        loop {
+            let hosts = Arc::clone(&applied.borrow_and_update().projection);
+            let revision = hosts.revision();
+            let owner = own.clone();
+            let find = move || {
+                let rows = hosts.hosts().chain(hosts.records());
+                let owned = rows.filter(|row| row.is_owned_by(&owner));
+                following::release(owned.map(|row| &**row))
+            };
+            let edits = run_blocking(self.handles.work, find).await?;
+            let mut is_done = true;
+            if !edits.is_empty()
+                && let Err(error) = self.commit(&own, edits, revision).await
+            {
+                tracing::debug!(error = chain(&error), "the release of followed rows waits");
+                is_done = false;
+            }
+            sleep(PAUSE).await;
+            if is_done && applied.changed().await.is_err() {
+                return std::future::pending().await;
+            }
+        }
+    }
+}
+
+/// The least time between two searches through all rows.
+const PAUSE: Duration = Duration::from_secs(2);

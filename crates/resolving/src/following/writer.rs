@@ -1,0 +1,338 @@
+//! Plans and commits the edits of one resolver, and reports what waits or stays local.
+//!
+//! An addition is committed at once. A plan with a loss needs two equal, complete readings and a resolver that answers.
+
+use std::collections::BTreeMap;
+use std::convert::Infallible;
+use std::future::pending;
+use std::io;
+use std::mem::discriminant;
+use std::net::SocketAddr;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
+
+use cluster::forward::{ReadError, WriteError};
+use findings::faults::following::{FollowFault, SkippedEntry};
+use following::{Entries, Follower, Plan};
+use hosts::error_chain::chain;
+use hosts::failover::Site;
+use hosts::{HostEdit, Owner, Projection};
+use proto::cluster::{Fault, FollowedResolver};
+use raft_store::blocking::run_blocking;
+use raft_store::disk::Disk;
+use thiserror::Error;
+use tokio::sync::watch;
+use tokio::task::JoinError;
+use tokio::time::{Instant, sleep};
+
+use super::readings::{Loading, Reading, Readings};
+use super::state::{self, State};
+use super::{CALL_TIME, Followers};
+use crate::resolver::{Presence, ask};
+
+/// A followed resolver.
+pub(crate) struct Target {
+    pub(crate) owner: Owner,
+    /// Empty for the resolver beside the node.
+    pub(crate) router: String,
+    pub(crate) site: Option<Site>,
+    pub(crate) address: SocketAddr,
+    /// That of a router. A reset gives it another one, and blank files.
+    pub(crate) host_key: String,
+}
+
+impl Followers {
+    /// Follows the `readings` until the future is dropped, which is safe at any moment. It ends only if a thread panics.
+    pub(crate) fn write(
+        &self,
+        target: Target,
+        readings: &Readings,
+    ) -> impl Future<Output = Result<Infallible, JoinError>> + use<> {
+        let writer = Writer {
+            file: state::path(&self.directory, &target.owner),
+            node: self.clone(),
+            target,
+            state: None,
+            presence: Presence::default(),
+        };
+        writer.run(readings.subscribe())
+    }
+}
+
+struct Writer {
+    node: Followers,
+    target: Target,
+    file: PathBuf,
+    /// `None` until the file is read.
+    state: Option<State>,
+    presence: Presence,
+}
+
+/// The result of one round.
+#[derive(Default)]
+struct Round {
+    report: FollowedResolver,
+    faults: Vec<FollowFault>,
+}
+
+/// Why a round is repeated.
+#[derive(Debug, Error)]
+enum Delay {
+    #[error("the resolver does not answer")]
+    Silent,
+    #[error("the resolver does not answer the new name {0}; reload it")]
+    Unanswered(String),
+    #[error("cannot read or write {0}")]
+    File(PathBuf, #[source] io::Error),
+    #[error(transparent)]
+    Read(#[from] Arc<ReadError>),
+    #[error(transparent)]
+    Write(#[from] WriteError),
+    #[error(transparent)]
+    Thread(#[from] JoinError),
+}
+
+impl Writer {
+    async fn run(
+        mut self,
+        mut readings: watch::Receiver<Reading>,
+    ) -> Result<Infallible, JoinError> {
+        let mut applied = self.node.handles.applied.clone();
+        let mut delayed_since = None;
+        self.report(Round::default());
+        loop {
+            let reading = readings.borrow_and_update().clone();
+            let hosts = Arc::clone(&applied.borrow_and_update().projection);
+            let mut round = Round::default();
+            round.faults.extend(reading.gap.clone());
+            if let Some(path) = reading.unloaded.clone() {
+                round.faults.push(FollowFault::NotLoaded { path });
+            }
+
+            match self.round(&reading, hosts, &mut round).await {
+                Ok(()) => delayed_since = None,
+                Err(Delay::Thread(cause)) => return Err(cause),
+                // A restart of the resolver, an election or a race with another writer needs no warning.
+                Err(delay) => {
+                    if delayed_since.get_or_insert_with(Instant::now).elapsed() >= WARNING_TIME {
+                        let why = chain(&delay);
+                        round.faults.push(FollowFault::Waiting { why });
+                    }
+                }
+            }
+            self.report(round);
+
+            sleep(PAUSE).await;
+            let retry = async {
+                match delayed_since {
+                    Some(since) => sleep(since.elapsed().min(RETRY_PAUSE_MAX)).await,
+                    None => pending().await,
+                }
+            };
+            tokio::select! {
+                biased;
+                Ok(()) = readings.changed() => {}
+                Ok(()) = applied.changed() => {}
+                () = retry => {}
+            }
+        }
+    }
+
+    /// Commits the plan if it is due, and then saves the state. A repetition after a failure changes no row twice.
+    async fn round(
+        &mut self,
+        reading: &Reading,
+        mut hosts: Arc<Projection>,
+        round: &mut Round,
+    ) -> Result<(), Delay> {
+        let Some(entries) = &reading.entries else {
+            return Ok(());
+        };
+        let state = self.state().await?;
+        let handles = &self.node.handles;
+        let lineage = handles.peers.lineage().unwrap_or(handles.cluster);
+        let begun_with = format!("{lineage} {}", self.target.host_key);
+        let is_start = state.begun_with != begun_with;
+        let is_due = |plan: &Plan| {
+            let is_safe = !plan.has_losses || (reading.is_confirmed && reading.gap.is_none());
+            is_safe && (reading.is_confirmed || !is_start)
+        };
+
+        // The node's own state shows whether there is work, so that a resolver at rest causes no call.
+        let mut plan = self.plan(entries, &hosts, &state, is_start).await?;
+        round.describe(&plan);
+        if is_due(&plan) && (is_start || !plan.edits.is_empty()) {
+            self.check_loaded(&plan, reading.loading).await?;
+            let newest = self.node.reads.linearizable(Instant::now() + CALL_TIME);
+            let newest = Arc::clone(&newest.await?.projection);
+            if newest.revision() != hosts.revision() {
+                hosts = newest;
+                plan = self.plan(entries, &hosts, &state, is_start).await?;
+                if is_due(&plan) {
+                    self.check_loaded(&plan, reading.loading).await?;
+                }
+            }
+        }
+        if !is_due(&plan) {
+            return Ok(());
+        }
+
+        round.report.revision = hosts.revision().get();
+        round.report.is_current = plan.edits.is_empty() && plan.held.is_none();
+        if !plan.edits.is_empty() {
+            let owner = &self.target.owner;
+            self.node
+                .commit(owner, plan.edits, hosts.revision())
+                .await?;
+        }
+
+        // An entry that is missing for a moment stays declined.
+        let mut declined = plan.declined;
+        if !is_start && (!reading.is_confirmed || reading.gap.is_some()) {
+            declined.extend(state.declined.iter().cloned());
+        }
+        let next = State {
+            begun_with,
+            declined,
+        };
+        if next != state {
+            let saved = next.clone();
+            self.with_file(move |disk, file| state::save(disk, file, &saved))
+                .await?;
+            self.state = Some(next);
+        }
+        Ok(())
+    }
+
+    async fn plan(
+        &self,
+        entries: &Arc<Entries>,
+        hosts: &Arc<Projection>,
+        state: &State,
+        is_start: bool,
+    ) -> Result<Plan, JoinError> {
+        let entries = Arc::clone(entries);
+        let hosts = Arc::clone(hosts);
+        let owner = self.target.owner.clone();
+        let site = self.target.site.clone();
+        let declined = state.declined.clone();
+        let plan = move || {
+            let follower = Follower {
+                owner: &owner,
+                site: site.as_ref(),
+                is_start,
+                declined: &declined,
+            };
+            following::plan(&entries, &hosts, follower)
+        };
+        run_blocking(self.node.handles.work, plan).await
+    }
+
+    async fn check_loaded(&self, plan: &Plan, loading: Loading) -> Result<(), Delay> {
+        if loading == Loading::Generated && !plan.has_losses {
+            return Ok(());
+        }
+        let network = &*self.node.network;
+        let address = self.target.address;
+        let presence = self.presence.ask(network, address).await;
+        presence.map_err(|_| Delay::Silent)?;
+        if loading != Loading::Answered {
+            return Ok(());
+        }
+
+        // The name of a static lease has an answer only during the lease.
+        let written = plan.edits.iter().filter_map(|edit| match edit {
+            HostEdit::Add(fields) | HostEdit::Replace { fields, .. } => Some(fields),
+            HostEdit::Update { .. } | HostEdit::Delete { .. } => None,
+        });
+        let samples = written.filter(|row| !row.is_record() && row.mac.is_none());
+        let mut result = Ok(());
+        for host in Vec::from_iter(samples.take(SAMPLES_MAX)) {
+            let answer = ask(network, address, &host.hostname, host.data.kind()).await;
+            if answer.is_ok_and(|answer| answer.data.contains(&host.data)) {
+                return Ok(());
+            }
+            result = Err(Delay::Unanswered(host.hostname.to_string()));
+        }
+        result
+    }
+
+    async fn state(&mut self) -> Result<State, Delay> {
+        if let Some(known) = &self.state {
+            return Ok(known.clone());
+        }
+        let loaded = self.with_file(state::load).await?;
+        Ok(self.state.insert(loaded).clone())
+    }
+
+    async fn with_file<T: Send + 'static>(
+        &self,
+        access: impl FnOnce(&dyn Disk, &Path) -> io::Result<T> + Send + 'static,
+    ) -> Result<T, Delay> {
+        let disk = Arc::clone(&self.node.disk);
+        let file = self.file.clone();
+        let result = run_blocking(self.node.handles.work, move || access(&*disk, &file)).await?;
+        result.map_err(|cause| Delay::File(self.file.clone(), cause))
+    }
+
+    fn report(&self, round: Round) {
+        let to_wire = |fault: &FollowFault| {
+            let (code, values) = fault.to_values();
+            let code = code.as_str().to_owned();
+            Fault { code, values }
+        };
+        let router = &self.target.router;
+        let report = FollowedResolver {
+            router: router.clone(),
+            faults: round.faults.iter().map(to_wire).collect(),
+            ..round.report
+        };
+        self.node.reports.send_modify(|all| {
+            all.insert(router.clone(), report);
+        });
+    }
+}
+
+impl Drop for Writer {
+    fn drop(&mut self) {
+        let remove = |all: &mut BTreeMap<_, _>| drop(all.remove(&self.target.router));
+        self.node.reports.send_modify(remove);
+    }
+}
+
+impl Round {
+    /// Reports the first skipped entry of each reason.
+    fn describe(&mut self, plan: &Plan) {
+        self.report.rows = u32::try_from(plan.rows).unwrap_or(u32::MAX);
+        if let Some(lost) = plan.held {
+            self.faults.push(FollowFault::DeletionHeld { lost });
+        }
+        let mut groups: Vec<(SkippedEntry, usize)> = Vec::new();
+        for entry in &plan.skipped {
+            let reason = discriminant(&entry.reason);
+            match groups
+                .iter_mut()
+                .find(|(first, _)| discriminant(&first.reason) == reason)
+            {
+                Some((_, more)) => *more += 1,
+                None => groups.push((entry.clone(), 0)),
+            }
+        }
+        for (entry, more) in groups {
+            self.faults.push(FollowFault::Skipped { entry, more });
+        }
+    }
+}
+
+/// The least time between two rounds.
+const PAUSE: Duration = Duration::from_millis(200);
+
+/// The pause before a repetition grows with the delay, up to this.
+const RETRY_PAUSE_MAX: Duration = Duration::from_secs(2);
+
+/// How long edits wait before the status says so.
+const WARNING_TIME: Duration = Duration::from_secs(3);
+
+/// The most new hosts for which the resolver is asked. One answer is enough, because a view can hide a name from the node.
+const SAMPLES_MAX: usize = 3;

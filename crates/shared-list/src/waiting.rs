@@ -1,0 +1,31 @@
+//! The edits that a node publishes for its resolver while the cluster cannot take them (ADR 87).
+
+use hosts::WaitingEdits;
+
+use crate::merge::entries_of;
+use crate::plan::parse;
+use crate::{Edit, Plan, Verb};
+
+impl Plan {
+    /// The edits of `queue` that this plan for it accepts. A mass deletion is not among them, so its names keep answering.
+    pub fn waiting(&self, queue: &[Edit]) -> WaitingEdits {
+        let mut left_out = self.refused();
+        left_out.extend(entries_of(
+            self.returned.iter().flat_map(|refusal| &refusal.edits),
+        ));
+        left_out.extend(self.declined.union(&self.restored).cloned());
+
+        let mut waiting = WaitingEdits::default();
+        for edit in queue.iter().filter(|edit| !left_out.contains(&edit.entry)) {
+            // The plan refuses an addition that is no valid row, and the cluster has no such row to delete.
+            let Ok(row) = parse(&edit.entry) else {
+                continue;
+            };
+            match edit.verb {
+                Verb::Delete => waiting.deleted.push(row),
+                Verb::Add | Verb::Offer => waiting.added.push(row),
+            }
+        }
+        waiting
+    }
+}

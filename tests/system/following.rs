@@ -1,0 +1,305 @@
+//! A cluster follows the own entries of real resolvers: A and B are followed, and C is blank.
+
+mod other_resolvers;
+
+use crate::support::namespaces::Machine;
+use crate::support::{Switch, wait_for};
+
+const A: &str = "host-record=nas.lan,10.0.0.7 cname=files.lan,nas.lan address=/apps.lan/10.0.0.9";
+
+#[test]
+fn each_edit_of_dnsmasq_reaches_the_other_resolver_also_after_a_lost_quorum() {
+    let switch = Switch::boot();
+    let a = with_dnsmasq(&switch, "a", 11);
+    a.run("echo 10.0.0.6 printer.lan >>/etc/hosts; mkdir -p /var/lib/misc");
+    let dhcp = "dhcp-range=192.168.1.100,192.168.1.150";
+    let lease = "dhcp-host=00:00:5e:00:53:01,192.168.1.20,tv";
+    deploy(&a, &format!("{A} {dhcp} {lease}"));
+    let c = with_dnsmasq(&switch, "c", 13);
+    let voter = with_dnsmasq(&switch, "voter", 14);
+    form(&a, &[&c, &voter]);
+    let files = "cat /etc/dnsmasq.d/home.conf; grep -n printer /etc/hosts";
+    let before = a.run(files);
+
+    follow(&a);
+    let names = "nas.lan files.lan wiki.apps.lan printer.lan tv.lan";
+    until_addresses(
+        &c,
+        names,
+        "10.0.0.7 10.0.0.7 10.0.0.9 10.0.0.6 192.168.1.20",
+    );
+    assert_eq!(
+        addresses(&a, "nas.lan files.lan wiki.apps.lan"),
+        "10.0.0.7 10.0.0.7 10.0.0.9"
+    );
+    assert_eq!(a.run(files), before);
+    assert_eq!(commits(&a, "a"), 1);
+    a.run("router-hosts host get tv.lan | grep 00:00:5e:00:53:01");
+    a.fails(
+        "router-hosts host update nas.lan --ip 10.0.0.1",
+        &["the resolver on a"],
+    );
+
+    a.run("router-hosts record add backup.lan CNAME nas.lan");
+    for machine in [&a, &c] {
+        until_addresses(machine, "backup.lan", "10.0.0.7");
+    }
+
+    // A change, a new name, a rename and a deletion.
+    let edited = "host-record=nas.lan,10.0.0.8 cname=share.lan,nas.lan address=/apps.lan/10.0.0.10";
+    deploy(
+        &a,
+        &format!("{edited} {dhcp} {}", lease.replace(".20", ".21")),
+    );
+    let names = "nas.lan files.lan share.lan wiki.apps.lan backup.lan tv.lan";
+    until_addresses(
+        &c,
+        names,
+        "10.0.0.8 10.0.0.8 10.0.0.10 10.0.0.8 192.168.1.21",
+    );
+    a.run(
+        "systemctl stop router-hosts; sed -i /printer/d /etc/hosts; systemctl restart router-hosts",
+    );
+    until_addresses(&c, "printer.lan", "");
+    assert_eq!(commits(&a, "a"), 3);
+
+    end_quorum(&a, [&c, &voter]);
+    deploy(&a, "host-record=nas.lan,10.0.0.18");
+    let names = "nas.lan share.lan wiki.apps.lan tv.lan";
+    until_addresses(&a, names, "10.0.0.18");
+    until_problem(&a, "FOLLOW_WAITING", "the resolver on a");
+    c.run("systemctl restart router-hosts");
+    until_addresses(&c, names, "10.0.0.18");
+}
+
+#[test]
+fn two_resolvers_with_equal_files_each_answer_their_own_and_the_first_is_the_writer() {
+    let switch = Switch::boot();
+    let [a, b, c] =
+        [("a", 11), ("b", 12), ("c", 13)].map(|(name, number)| with_dnsmasq(&switch, name, number));
+    let file = |nas: u8, rest: &str| format!("host-record=nas.lan,10.0.0.{nas} {rest}");
+    let tv = "host-record=tv.lan,10.0.0.5";
+    deploy(&a, &file(7, tv));
+    deploy(&b, &file(7, tv));
+    form(&a, &[&b, &c]);
+    follow(&a);
+    until_addresses(&c, "nas.lan", "10.0.0.7");
+    follow(&b);
+
+    // First at the writer, and then the reverse.
+    for (first, second, old, new) in [(&a, &b, 7, 8), (&b, &a, 8, 9)] {
+        deploy(first, &file(new, tv));
+        until_problem(
+            &c,
+            "FOLLOW_CONFLICT",
+            "resolver on b has nas.lan (/etc/dnsmasq.d/home.conf:1)",
+        );
+        until_addresses(first, "nas.lan", &format!("10.0.0.{new}"));
+        until_addresses(second, "nas.lan", &format!("10.0.0.{old}"));
+        until_addresses(&c, "nas.lan", &addresses(&a, "nas.lan"));
+        c.until("router-hosts status -f table | grep ^healthy");
+        deploy(second, &file(new, tv));
+        until_addresses(&c, "nas.lan", &format!("10.0.0.{new}"));
+        until_no_problem(&c, "FOLLOW_CONFLICT");
+    }
+    assert_eq!((commits(&c, "a"), commits(&c, "b")), (3, 0));
+
+    // A name that leaves only its writer moves to the other resolver, and ends with the second edit.
+    deploy(&a, &file(9, ""));
+    c.until("router-hosts host get tv.lan | grep applied-by:resolver.b");
+    until_addresses(&a, "tv.lan", "10.0.0.5");
+    deploy(&b, &file(9, ""));
+    for machine in [&a, &b, &c] {
+        until_addresses(machine, "tv.lan", "");
+    }
+    assert_eq!((commits(&c, "a"), commits(&c, "b")), (4, 2));
+}
+
+#[test]
+fn the_status_says_what_stays_local_and_why_nothing_is_deleted() {
+    let switch = Switch::boot();
+    let a = with_dnsmasq(&switch, "a", 11);
+    let twenty = |domain: &str| -> String {
+        let line = |number| format!("host-record=h{number}.{domain},10.0.1.{number} ");
+        (1..=20).map(line).collect()
+    };
+    let rows = "router-hosts export | grep -c 10.0.1.";
+    form(&a, &[]);
+    a.run(
+        "router-hosts host add nas.lan 10.0.0.1; router-hosts record add www.lan TXT note
+        echo 10.0.0.30 radio.lan >/etc/more",
+    );
+    let odd = "host-record=nas.lan,10.0.0.7 cname=www.lan,phone.lan cname=blog.lan,example.com addn-hosts=/etc/more";
+    deploy(&a, &format!("{odd} {}", twenty("lan")));
+    follow(&a);
+    until_problem(
+        &a,
+        "FOLLOW_CONFLICT",
+        "nas.lan (/etc/dnsmasq.d/home.conf:1)",
+    );
+    until_problem(
+        &a,
+        "FOLLOW_UNSUPPORTED",
+        "www.lan (/etc/dnsmasq.d/home.conf:2)",
+    );
+    until_problem(
+        &a,
+        "FOLLOW_CNAME_LOCAL",
+        "blog.lan (/etc/dnsmasq.d/home.conf:3)",
+    );
+    a.until(&format!("{rows} | grep -x 20"));
+    a.run("router-hosts host get nas.lan | grep 10.0.0.1");
+
+    a.run("mv /etc/more /etc/less");
+    until_problem(&a, "FOLLOW_INCOMPLETE", "/etc/more: it is missing");
+    a.run("echo host-record=early.lan,10.0.0.31 >/etc/dnsmasq.d/home.conf");
+    until_problem(&a, "FOLLOW_NOT_LOADED", "/etc/dnsmasq.d/home.conf");
+    a.run("systemctl restart dnsmasq");
+    until_problem(&a, "FOLLOW_DELETION_HELD", "has lost 20 entries");
+    assert_eq!(commits(&a, "a"), 1);
+
+    deploy(&a, &twenty("home"));
+    a.until("router-hosts export | grep -c 'h[0-9]*.home' | grep -x 20");
+    assert_eq!(a.run(rows), "20\n");
+
+    // Switched off, the names stay as ordinary hosts.
+    a.run("sed -i '/^follow\\./d' /etc/router-hosts/node.toml; systemctl restart router-hosts");
+    a.until("router-hosts host update h1.home --ip 10.0.1.100");
+    assert_eq!(a.run(rows), "20\n");
+}
+
+#[test]
+fn block_lists_are_not_followed_and_are_not_read_at_each_look() {
+    let switch = Switch::boot();
+    let a = with_dnsmasq(&switch, "a", 11);
+    a.run(
+        "seq -f '0.0.0.0 ad%.0f.test' 100000 >/etc/blocked; echo 10.0.0.30 radio.lan >>/etc/blocked
+        seq -f 'address=/ad%.0f.example/#' 100000 >/etc/dnsmasq.d/blocked.conf",
+    );
+    deploy(&a, "addn-hosts=/etc/blocked");
+    form(&a, &[]);
+    follow(&a);
+    a.until("router-hosts host get radio.lan");
+    assert_eq!(
+        a.json("router-hosts host list -f json")
+            .as_array()
+            .unwrap()
+            .len(),
+        1
+    );
+
+    // A deletion takes several looks at all files.
+    let read = || -> u64 {
+        let script = "awk '/^rchar/ { print $2 }' /proc/$(cat /run/router-hosts.pid)/io";
+        a.run(script).trim().parse().unwrap()
+    };
+    a.run("echo 10.0.0.31 tv.lan >>/etc/hosts");
+    a.until("router-hosts host get tv.lan");
+    let before = read();
+    a.run("sed -i /tv.lan/d /etc/hosts");
+    a.until("router-hosts host list -f json | grep -c tv.lan | grep -x 0");
+    let bytes = read() - before;
+    assert!(bytes < 8_000_000, "{bytes}");
+    assert_eq!(commits(&a, "a"), 3);
+}
+
+fn machine(switch: &Switch, name: &str, number: u8) -> Machine {
+    let machine = switch.add_machine(number);
+    machine.run(&format!(
+        "hostname {name}; echo 192.168.1.{number} >/run/address"
+    ));
+    machine
+}
+
+fn with_dnsmasq(switch: &Switch, name: &str, number: u8) -> Machine {
+    let machine = machine(switch, name, number);
+    machine.run("printf '%s\n' no-resolv domain=lan local=/lan/ expand-hosts >/etc/dnsmasq.conf; systemctl restart dnsmasq");
+    machine
+}
+
+/// Replaces the user's file with these options, and restarts dnsmasq.
+fn deploy(machine: &Machine, options: &str) {
+    machine.run(&format!(
+        "printf '%s\n' {options} >/etc/dnsmasq.d/home.conf; systemctl restart dnsmasq"
+    ));
+}
+
+/// Forms a cluster, and connects the resolvers.
+fn form(first: &Machine, others: &[&Machine]) {
+    let place = "--name $(hostname) --address $(cat /run/address) --connect";
+    first.run(&format!("router-hosts cluster init {place}"));
+    for other in others {
+        let invited = first.json("router-hosts cluster invite -f json");
+        let token = invited["token"].as_str().unwrap();
+        other.run(&format!("router-hosts cluster join {token} {place}"));
+    }
+}
+
+/// Stops the two `others` of three nodes.
+fn end_quorum(machine: &Machine, others: [&Machine; 2]) {
+    machine.until(
+        "router-hosts status -f json >/run/status || true; grep -c learner /run/status | grep -x 0",
+    );
+    for other in others {
+        other.run("systemctl stop router-hosts");
+    }
+    machine.until("router-hosts status -f table | grep -i 'no quorum'");
+}
+
+fn follow(machine: &Machine) {
+    machine.run("sed -i '1i follow.resolver = true' /etc/router-hosts/node.toml; systemctl restart router-hosts");
+    machine.until("router-hosts host list");
+}
+
+/// The number of changes in the history whose author is the resolver on `node`.
+pub(crate) fn commits(machine: &Machine, node: &str) -> usize {
+    let log = machine.json("router-hosts log -f json");
+    let author = format!("\"admin:resolver.{node}\"");
+    let changes = log.as_array().unwrap().iter();
+    changes
+        .filter(|change| change.to_string().contains(&author))
+        .count()
+}
+
+/// The addresses that the resolver of `machine` gives `names`, separated by spaces.
+fn addresses(machine: &Machine, names: &str) -> String {
+    // dig ends with status 9 while the resolver restarts.
+    let answers = machine.run(&format!(
+        "dig @127.0.0.1 +short +time=2 {names} || [ $? = 9 ]"
+    ));
+    let lines = answers.lines().filter(|line| !line.ends_with('.'));
+    lines.collect::<Vec<_>>().join(" ")
+}
+
+#[track_caller]
+fn until_addresses(machine: &Machine, names: &str, expected: &str) {
+    wait_for(&format!("{names} resolve to {expected}"), || {
+        let found = addresses(machine, names);
+        (found == expected).then_some(()).ok_or(found)
+    });
+}
+
+/// The problems of the status, which exits with an error unless the cluster is healthy.
+fn problems(machine: &Machine) -> Vec<serde_json::Value> {
+    let status = machine.json("router-hosts status -f json || true");
+    status["problems"].as_array().cloned().unwrap_or_default()
+}
+
+#[track_caller]
+pub(crate) fn until_problem(machine: &Machine, code: &str, words: &str) {
+    wait_for(&format!("the status has {code} with {words}"), || {
+        let all = problems(machine);
+        let mut with_code = all.iter().filter(|problem| problem["code"] == code);
+        let is_found = with_code.any(|problem| problem.to_string().contains(words));
+        is_found.then_some(()).ok_or(format!("{all:?}"))
+    });
+}
+
+#[track_caller]
+fn until_no_problem(machine: &Machine, code: &str) {
+    wait_for(&format!("the status has no {code}"), || {
+        let all = problems(machine);
+        let is_gone = all.iter().all(|problem| problem["code"] != code);
+        is_gone.then_some(()).ok_or(format!("{all:?}"))
+    });
+}

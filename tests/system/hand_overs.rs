@@ -1,0 +1,292 @@
+//! `dns follow`, and each way in which followed names change their home. None may lose a name at the other resolver.
+
+use serde_json::Value;
+
+use crate::dns_connect::pihole;
+use crate::support::Switch;
+use crate::support::namespaces::Machine;
+
+const ENTRIES: &str = "local=/lan/
+host-record=nas.lan,192.168.1.8,fd00::8
+host-record=tv.lan,192.168.1.7
+cname=files.lan,nas.lan
+address=/apps.lan/192.168.1.9
+";
+
+const FILE: &str = "/etc/dnsmasq.d/home.conf";
+const ANSWERS: &str = "for query in nas.lan 'nas.lan AAAA' tv.lan files.lan wiki.apps.lan; do
+    dig @127.0.0.1 +short $query | grep -v 'lan.$' || echo none; done | xargs";
+const EXPECTED: &str = "192.168.1.8 fd00::8 192.168.1.7 192.168.1.8 192.168.1.9";
+
+/// Prints the number of followed hosts and records.
+const FOLLOWED: &str = "(router-hosts host list -f csv; router-hosts record list -f csv) | grep -c applied-by:resolver || true";
+
+/// The followed machine attic, and the blank machine cellar.
+struct Home {
+    attic: Machine,
+    cellar: Machine,
+    switch: Switch,
+}
+
+impl Home {
+    fn boot() -> Self {
+        let switch = Switch::boot();
+        let attic = machine(&switch, "attic", 11);
+        attic.run(&format!(
+            "printf '{ENTRIES}' >{FILE}; systemctl restart dnsmasq; router-hosts init --follow"
+        ));
+        let cellar = machine(&switch, "cellar", 12);
+        join(&cellar, &attic, "", "--connect");
+        until_names(&cellar);
+        Self {
+            attic,
+            cellar,
+            switch,
+        }
+    }
+
+    /// Gives attic's file this text and a new host, and waits until the cluster has followed that.
+    #[track_caller]
+    fn deploy(&self, text: &str, new_name: &str) {
+        self.attic.run(&format!(
+            "printf '{text}host-record={new_name},192.168.1.77\\n' >{FILE}; systemctl restart dnsmasq"
+        ));
+        until_address(&self.cellar, new_name, "192.168.1.77");
+    }
+
+    /// Deploys `text` twice. The first new name ends with the second edit, so each loss has been followed by then.
+    #[track_caller]
+    fn deploy_and_settle(&self, text: &str) {
+        self.deploy(text, "first.lan");
+        self.deploy(text, "second.lan");
+        until_address(&self.cellar, "first.lan", "");
+    }
+}
+
+fn machine(switch: &Switch, name: &str, number: u8) -> Machine {
+    let machine = switch.add_machine(number);
+    machine.run(&format!(
+        "hostname {name}; echo no-resolv >/etc/dnsmasq.conf; systemctl restart dnsmasq"
+    ));
+    machine
+}
+
+fn join(new: &Machine, member: &Machine, invite_flags: &str, flags: &str) {
+    let token: Value = member.json(&format!("router-hosts invite {invite_flags}"))["token"].take();
+    new.run(&format!("router-hosts join {token} {flags}"));
+}
+
+#[track_caller]
+fn until_names(machine: &Machine) {
+    machine.until(&format!(
+        "found=$({ANSWERS}); echo $found; [ \"$found\" = '{EXPECTED}' ]"
+    ));
+}
+
+#[track_caller]
+fn until_address(machine: &Machine, name: &str, address: &str) {
+    machine.until(&format!(
+        "found=$(dig @127.0.0.1 +short {name}); echo $found; [ \"$found\" = '{address}' ]"
+    ));
+}
+
+#[track_caller]
+fn until_released(machine: &Machine) {
+    machine.until(&format!("[ $( {FOLLOWED}) = 0 ]"));
+}
+
+#[test]
+fn a_followed_name_says_where_it_lives_and_can_be_taken_over() {
+    let home = Home::boot();
+    let Home { attic, cellar, .. } = &home;
+    assert_eq!(attic.run(&format!("cat {FILE}")), ENTRIES);
+    for command in ["host list", "explain nas.lan", "explain wiki.apps.lan"] {
+        let shown = cellar.run(&format!("router-hosts {command} -f table"));
+        assert!(shown.contains("the resolver on attic"), "{shown}");
+    }
+    for edit in [
+        "host update tv.lan --ip 192.168.1.70",
+        "host add nas.lan 192.168.1.80",
+        "record delete '*.apps.lan' A",
+    ] {
+        let words = ["lives in the resolver on attic", "host take-over"];
+        for machine in [attic, cellar] {
+            machine.fails(&format!("router-hosts {edit}"), &words);
+        }
+    }
+
+    cellar.run("router-hosts host take-over files.lan; router-hosts host take-over '*.apps.lan'");
+    cellar.fails(
+        "router-hosts host take-over nas.lan",
+        &["follows a resolver"],
+    );
+    home.deploy_and_settle("local=/lan/\nhost-record=tv.lan,192.168.1.7\n");
+    assert_eq!(cellar.run(ANSWERS).trim(), EXPECTED);
+    cellar.run("router-hosts host update nas.lan@192.168.1.8 --comment mine");
+}
+
+#[test]
+fn a_migration_keeps_the_names_and_its_undo_follows_them_again() {
+    let home = Home::boot();
+    let Home { attic, cellar, .. } = &home;
+    let followed = attic.run(FOLLOWED);
+    attic.run("router-hosts migrate --dry-run");
+    assert_eq!(attic.run(FOLLOWED), followed);
+
+    attic.run("router-hosts migrate --yes");
+    assert_eq!(attic.run(FOLLOWED), "0\n");
+    attic.run("router-hosts migrate --undo --yes");
+    assert_eq!(attic.run(&format!("cat {FILE}")), ENTRIES);
+    assert_eq!(attic.run(FOLLOWED), followed);
+    until_names(cellar);
+
+    attic.run("router-hosts migrate --yes");
+    home.deploy_and_settle("local=/lan/\n");
+    assert_eq!(cellar.run(ANSWERS).trim(), EXPECTED);
+    until_names(attic);
+
+    // The old file revives no name that a user has deleted since.
+    cellar.run("router-hosts host delete tv.lan");
+    home.deploy(ENTRIES, "third.lan");
+    assert_eq!(cellar.run("dig @127.0.0.1 +short tv.lan"), "");
+}
+
+#[test]
+fn the_clean_up_after_an_import_loses_no_name() {
+    let home = Home::boot();
+    let followed = home.attic.run(FOLLOWED);
+    home.attic
+        .run(&format!("router-hosts import {FILE} --dry-run"));
+    assert_eq!(home.attic.run(FOLLOWED), followed);
+
+    home.attic.run(&format!("router-hosts import {FILE}"));
+    home.deploy_and_settle("local=/lan/\n");
+    assert_eq!(home.cellar.run(ANSWERS).trim(), EXPECTED);
+}
+
+#[test]
+fn switching_off_keeps_the_names_and_leaves_no_key_that_an_earlier_version_rejects() {
+    let Home {
+        attic,
+        cellar,
+        switch: _switch,
+    } = Home::boot();
+    let changed =
+        |flags: &str| attic.json(&format!("router-hosts dns follow {flags}"))["changed"].take();
+    assert_eq!(changed("--if-not-exists"), false);
+    assert_eq!(changed("--off"), true);
+    assert_eq!(changed("--off"), false);
+    assert_eq!(attic.run(FOLLOWED), "0\n");
+    assert!(
+        !attic
+            .run("cat /etc/router-hosts/node.toml")
+            .contains("[follow]")
+    );
+    until_names(&cellar);
+
+    attic.fails("router-hosts dns follow", &["without a terminal"]);
+    assert_eq!(changed("--yes"), true);
+    cellar.fails("router-hosts host delete tv.lan", &["lives in"]);
+
+    // A disconnected resolver is not followed.
+    attic.run("router-hosts dns connect --undo");
+    until_released(&cellar);
+    until_names(&cellar);
+    attic.fails("router-hosts dns follow --yes", &["dns connect --apply"]);
+}
+
+#[test]
+fn a_machine_that_leaves_keeps_each_name_once_and_so_does_the_cluster() {
+    let Home {
+        attic,
+        cellar,
+        switch: _switch,
+    } = Home::boot();
+    cellar.run("router-hosts host add radio.lan 192.168.1.20; router-hosts record add music.lan CNAME tv.lan --wait");
+    cellar.until("router-hosts status -f table | grep -w voter");
+    attic.run("router-hosts cluster leave --keep-names --yes");
+    until_released(&cellar);
+    until_names(&cellar);
+    until_names(&attic);
+
+    attic.run(&format!(
+        "sed -i s/1.7$/1.70/ {FILE}; systemctl restart dnsmasq"
+    ));
+    assert_eq!(
+        attic.run("dig @127.0.0.1 +short tv.lan radio.lan music.lan"),
+        "192.168.1.70\n192.168.1.20\ntv.lan.\n192.168.1.70\n"
+    );
+}
+
+#[test]
+fn the_names_of_a_dead_machine_outlast_its_replacement() {
+    let Home {
+        attic,
+        cellar,
+        switch,
+    } = Home::boot();
+    let garage = machine(&switch, "garage", 13);
+    join(&garage, &cellar, "", "--connect");
+    cellar.until("router-hosts status -f table | grep -c -w -e voter -e leader | grep -x 3");
+    drop(attic);
+    cellar.until("router-hosts host take-over tv.lan");
+
+    // The new machine has the old name, and blank files.
+    let new = machine(&switch, "attic", 14);
+    join(&new, &cellar, "--replaces attic", "--follow");
+    until_released(&cellar);
+    until_names(&new);
+    until_names(&cellar);
+}
+
+#[test]
+fn a_restore_on_a_blank_machine_keeps_the_names_as_ordinary_ones() {
+    let directory = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
+    let shared = directory.path().file_name().unwrap().display();
+    let backup = format!("/run/shared/{shared}/home.backup");
+    let Home {
+        attic,
+        cellar,
+        switch,
+    } = Home::boot();
+    attic.run(&format!("router-hosts backup create {backup}"));
+    drop((attic, cellar));
+
+    for (number, name, flag) in [
+        (13, "attic", "--follow"),
+        (14, "attic", "--connect"),
+        (15, "shed", "--connect"),
+    ] {
+        let new = machine(&switch, name, number);
+        new.run(&format!("router-hosts init --restore {backup} {flag}"));
+        until_released(&new);
+        until_names(&new);
+    }
+}
+
+#[test]
+fn sharing_the_list_of_a_followed_pi_hole_moves_nothing_else() {
+    let switch = Switch::boot();
+    for (number, setup) in [
+        (11, "router-hosts init --follow --share"),
+        (
+            12,
+            "router-hosts init --follow; router-hosts migrate --share --yes",
+        ),
+    ] {
+        let attic = switch.add_machine(number);
+        attic.run("hostname attic");
+        pihole::install(
+            &attic,
+            r#"pihole-FTL --config dns.hosts '["192.168.1.8 nas.lan"]'
+            pihole-FTL --config misc.dnsmasq_lines '["cname=files.lan,nas.lan"]'"#,
+        );
+        until_address(&attic, "nas.lan", "192.168.1.8");
+        attic.run(setup);
+        attic.run("grep files.lan,nas.lan /etc/pihole/pihole.toml");
+        attic.fails("router-hosts record delete files.lan CNAME", &["lives in"]);
+
+        attic.run("router-hosts host update nas.lan --ip 192.168.1.18");
+        attic.until("dig @127.0.0.1 +short files.lan | xargs | grep -x 'nas.lan. 192.168.1.18'");
+    }
+}

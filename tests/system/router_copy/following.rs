@@ -1,0 +1,51 @@
+//! A node follows the own entries of a router that has a copy.
+
+use super::{Router, dig, first_node, until_answers};
+use crate::following::{commits, until_problem};
+use crate::support::Switch;
+
+#[test]
+fn the_entries_of_a_router_are_followed_and_a_reset_deletes_none() {
+    let switch = Switch::boot();
+    let node = first_node(&switch);
+    let mut router = Router::boot(&switch, 2);
+    let deploy = |options: &str| {
+        router.run(&format!(
+            "printf '%s\n' {options} >/etc/dnsmasq.conf; /etc/init.d/dnsmasq restart"
+        ));
+    };
+    router.run(&format!(
+        "{SECTIONS}; printf '%s\n' 'config domain' 'option ip 10.0.0.30' 'option name radio.lan' >>/etc/config/dhcp"
+    ));
+    deploy("host-record=tv.lan,10.0.0.7 cname=files.lan,nas.lan address=/apps.lan/10.0.0.9");
+    router.add(&node);
+    node.run(
+        r#"sed -i '1i follow.routers = ["192.168.1.2"]' /etc/router-hosts/node.toml; systemctl restart router-hosts"#,
+    );
+    let names = "tv.lan wiki.apps.lan radio.lan";
+    for number in [11, 2] {
+        until_answers(&node, number, names, "10.0.0.7 10.0.0.9 10.0.0.30");
+    }
+    assert!(dig(&node, 11, "files.lan").ends_with("192.168.1.8"));
+    assert_eq!(commits(&node, "router.192.168.1.2"), 1);
+
+    // A block list in the same file hides no entry.
+    deploy(
+        "$(seq 300 | sed 's|.*|address=/ad&.test/0.0.0.0|') host-record=tv.lan,10.0.0.8 address=/apps.lan/10.0.0.10",
+    );
+    for number in [11, 2] {
+        until_answers(&node, number, names, "10.0.0.8 10.0.0.10 10.0.0.30");
+    }
+    until_answers(&node, 11, "files.lan", "");
+    deploy("addn-hosts=/etc/more");
+    until_problem(&node, "FOLLOW_INCOMPLETE", "/etc/more: it is missing");
+
+    router.reset();
+    router.run(&format!("{SECTIONS}; /etc/init.d/dnsmasq restart"));
+    router.add(&node);
+    node.until("router-hosts host update tv.lan --ip 10.0.0.18");
+    until_answers(&node, 2, "tv.lan radio.lan", "10.0.0.18 10.0.0.30");
+    assert_eq!(dig(&node, 11, "wiki.apps.lan"), "10.0.0.10");
+}
+
+const SECTIONS: &str = "mkdir -p /etc/config; echo config dnsmasq >/etc/config/dhcp";
