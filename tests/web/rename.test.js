@@ -1,4 +1,4 @@
-// The form of one host: a new name for its device, typing during a save, and the host of a node.
+// The form of one host: a new name for its device, typing during a save, the host of a node, and a followed name.
 
 import assert from 'node:assert/strict';
 import { button, field, prepareMocks, row, scenario, screenshot, sees, signIn, typeNewName } from './browser.js';
@@ -92,4 +92,18 @@ scenario('the host of a machine is marked as a node, and keeps its hidden tag', 
   await button(page, 'Save').click();
   await sees(page, 'attic.rename.lan saved');
   assert.deepEqual((await api('GET', `/hosts/${id}`)).tags, ['address-of-node:attic', 'dns']);
+});
+
+scenario('a followed name says where it lives, and is taken over with its other address', async ({ page }) => {
+  const tags = ['applied-by:resolver.router.gw'];
+  const edits = ['10.8.2.9', 'fd00::9'].map((ip_address) => ({ add: { hostname: 'followed.rename.lan', ip_address, tags } }));
+  await api('POST', '/edits', { edits });
+  await signIn(page, 'names/followed.rename');
+  await sees(row(page, 'followed.rename.lan'), 'Lives in the router gw');
+  await row(page, 'followed.rename.lan').getByRole('link').first().click();
+  await sees(page, 'followed.rename.lan lives in the router gw');
+  await screenshot(page, 'a followed name');
+  await button(page, 'Take over').click();
+  await field(page, 'Address').waitFor();
+  assert.deepEqual((await hostsNamed('followed.rename.lan')).map((host) => host.tags), [[], []]);
 });

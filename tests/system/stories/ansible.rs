@@ -14,12 +14,12 @@ use crate::support::Debian;
 
 #[test]
 fn the_second_run_of_the_role_changes_nothing() {
-    story(BesideResolved::Unbound);
+    story(BesideResolved::Unbound, false);
 }
 
 #[test]
 fn the_role_installs_dnsmasq_beside_systemd_resolved() {
-    story(BesideResolved::Dnsmasq);
+    story(BesideResolved::Dnsmasq, true);
 }
 
 /// The resolver whose machine has systemd-resolved. The other machine has the `resolv.conf` of a DHCP client.
@@ -29,7 +29,8 @@ enum BesideResolved {
     Unbound,
 }
 
-fn story(beside_resolved: BesideResolved) {
+/// With `follows`, the role follows the entries instead of migrating them, and the story ends after its second run.
+fn story(beside_resolved: BesideResolved, follows: bool) {
     needs::programs(&["ansible-playbook", "ssh"]);
     let lan = Lan::boot();
     let _router = lan.add_upstream(1);
@@ -78,6 +79,7 @@ fn story(beside_resolved: BesideResolved) {
         "ansible_python_interpreter": "/usr/bin/python3",
         "router_hosts_package": package,
         "router_hosts_site": "home",
+        "router_hosts_follow": follows,
         "router_hosts_resolver": "{{ 'unbound' if inventory_hostname == 'cellar' else 'dnsmasq' }}",
         "router_hosts_connect_options": "{{ ['--local', 'home.test'] if inventory_hostname == 'attic' else [] }}",
     })
@@ -92,7 +94,7 @@ fn story(beside_resolved: BesideResolved) {
 
     let first = play(&[]).unwrap();
     assert!(!first.contains("is not served"), "{first}");
-    assert!(first.contains("dnsmasq has 1 host"), "{first}");
+    assert_eq!(first.contains("dnsmasq has 1 host"), !follows, "{first}");
     assert!(!first.contains("that the cluster lacks"), "{first}");
     assert!(first.contains("Added the host attic"), "{first}");
     attic.run("grep -rx no-resolv /etc/dnsmasq.d && grep -r local=/home.test/ /etc/dnsmasq.d");
@@ -109,6 +111,10 @@ fn story(beside_resolved: BesideResolved) {
     let second = play(&[]).unwrap();
     assert_eq!(second.matches(" changed=0 ").count(), 2, "{second}");
     assert_eq!(machines.each_ref().map(state), before);
+    if follows {
+        attic.run("sudo router-hosts host get tv.lan | grep applied-by:resolver.attic");
+        return;
+    }
 
     add_entries_beside_the_cluster(attic, cellar);
     let degraded = play(&[
@@ -146,7 +152,7 @@ fn add_entries_beside_the_cluster(attic: &Debian<'_>, cellar: &Debian<'_>) {
     );
     attic.until("{ sudo router-hosts doctor || true; } | grep -F 'lacks: scanner.lan.'");
     let added = cellar.run("sudo router-hosts vip add 192.168.1.53 2>&1");
-    for words in ["lacks: scanner.lan.", "sudo router-hosts migrate"] {
+    for words in ["lacks: scanner.lan.", "sudo router-hosts dns follow"] {
         assert!(added.contains(words), "{added}");
     }
     attic.until("{ sudo router-hosts doctor || true; } | grep -F '*.lab.lan and radio.lan'");

@@ -92,7 +92,7 @@ fn an_import_has_no_default_timeout() {
     let place = ClientDir::new();
     let node = place.node();
     for (name, more) in [("nas", &[][..]), ("tv", &["--timeout", "1h"])] {
-        let path = place.write("home.hosts", &format!("10.0.0.7 {name}.lan\n"));
+        let path = place.write("home.hosts", format!("10.0.0.7 {name}.lan\n"));
         let import = ["host", "import", path.to_str().unwrap()];
         place
             .run(&[&node.address], &[&import, more].concat())

@@ -31,7 +31,9 @@ pub(super) async fn prepare(
 ) -> Result<Options, Failure> {
     let mut setup = setup.clone();
     let has_no_dns = setup.witness || machine.is_access_point();
-    if (setup.migrate || setup.follow || setup.vip.is_some()) && (has_no_dns || machine.service.is_none()) {
+    if (setup.migrate || setup.follow || setup.vip.is_some())
+        && (has_no_dns || machine.service.is_none())
+    {
         return Err(Failure::usage(
             "--follow, --migrate and --vip need a node with a service and a resolver: omit them on this machine",
         ));

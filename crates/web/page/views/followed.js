@@ -22,7 +22,7 @@ export function Followed({ host }) {
     attempt(() => save(`${letters(host)} taken over`, '/edits', { method: 'POST', body: { edits } }));
   }
   return html`
-    <${Notice} title="${letters(host)} lives in ${homeOf(host)}">
+    <${Notice} tone="accent" title="${letters(host)} lives in ${homeOf(host)}">
       <p>Edit it there: the cluster follows. To edit it here, take it over, and remove its entry there. <code>router-hosts migrate</code> moves all names of that resolver.</p>
       ${may('editor') && html`<div class="actions"><${Action} class="small" disabled=${!hosts || !records} onClick=${takeOver}>Take over<//></div>`}
     <//>`;
