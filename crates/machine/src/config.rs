@@ -121,8 +121,9 @@ pub async fn set(
     };
     if changed && let Err(failure) = node_change::apply(&node, &[(&path, Some(&new))]).await {
         let mut message = failure.message;
-        if files::read(&path) == Ok(Some(old)) {
-            message += &format!("; {} has the earlier setting", path.display());
+        let has_earlier_text = files::read(&path) == Ok(Some(old));
+        if has_earlier_text && (service.is_none() || is_open(&config.listen).await) {
+            message += "; the earlier setting is restored";
         }
         return Err(failed(message));
     }
