@@ -451,7 +451,7 @@ fn in_front_of_dnsmasq_a_terminal_is_offered_the_sharing_and_a_script_the_comman
     machine.run(&format!("router-hosts host get nas.lan; {ADD}"));
     adguard.answers("tv.lan", "192.168.1.7");
     machine.until("dig @127.0.0.1 -p 5353 +short nas.lan | grep -x 10.0.0.8");
-    machine.run(&lacks(&format!("{MIGRATE} 2>&1"), "Share them"));
+    machine.run(&lacks(&format!("{MIGRATE} 2>&1"), "'Share them'"));
 }
 
 #[test]
