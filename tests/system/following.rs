@@ -106,7 +106,7 @@ fn two_resolvers_with_equal_files_each_answer_their_own_and_the_first_is_the_wri
 
     // A name that leaves only its writer moves to the other resolver, and ends with the second edit.
     deploy(&a, &file(9, ""));
-    c.until("router-hosts host get tv.lan | grep applied-by:resolver.b");
+    c.until("router-hosts host get tv.lan | grep applied-by:resolver=b");
     until_addresses(&a, "tv.lan", "10.0.0.5");
     deploy(&b, &file(9, ""));
     for machine in [&a, &b, &c] {

@@ -95,7 +95,7 @@ scenario('the host of a machine is marked as a node, and keeps its hidden tag', 
 });
 
 scenario('a followed name says where it lives, and is taken over with its other address', async ({ page }) => {
-  const tags = ['applied-by:resolver.router.gw'];
+  const tags = ['applied-by:resolver=router.gw'];
   const edits = ['10.8.2.9', 'fd00::9'].map((ip_address) => ({ add: { hostname: 'followed.rename.lan', ip_address, tags } }));
   await api('POST', '/edits', { edits });
   await signIn(page, 'names/followed.rename');

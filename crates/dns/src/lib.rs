@@ -36,10 +36,10 @@ pub mod name_set;
 pub mod own_lines;
 pub mod query;
 mod request;
-mod response;
-mod reverse;
 #[cfg(test)]
 mod resolver_view_tests;
+mod response;
+mod reverse;
 pub mod routes;
 pub mod samples;
 mod sections;

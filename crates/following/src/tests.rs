@@ -145,10 +145,10 @@ fn each_kind_of_entry_is_followed_but_no_blocked_name_and_none_of_the_machine() 
     assert_eq!(
         cluster.rows(),
         [
-            "*.apps.lan 10.0.0.9 resolver.a",
-            "apps.lan 10.0.0.9 resolver.a",
-            "nas.lan files.lan 10.0.0.7 resolver.a",
-            "tv 10.0.0.8 00:00:5e:00:53:01 resolver.a",
+            "*.apps.lan 10.0.0.9 resolver=a",
+            "apps.lan 10.0.0.9 resolver=a",
+            "nas.lan files.lan 10.0.0.7 resolver=a",
+            "tv 10.0.0.8 00:00:5e:00:53:01 resolver=a",
         ]
     );
     assert!(!first.has_losses && first.skipped.is_empty(), "{first:?}");
@@ -160,7 +160,7 @@ fn a_repeated_record_is_one_row() {
     cluster.follow("a", "address=/*.apps.lan/10.0.0.8", true);
     let repeated = "address=/*.apps.lan/10.0.0.9 address=/*.apps.lan/10.0.0.9";
     assert_eq!(skipped(&cluster.follow("a", repeated, false)), []);
-    assert_eq!(cluster.rows(), ["*.apps.lan 10.0.0.9 resolver.a"]);
+    assert_eq!(cluster.rows(), ["*.apps.lan 10.0.0.9 resolver=a"]);
 }
 
 #[test]
@@ -196,11 +196,11 @@ fn the_first_writer_keeps_a_name_and_the_next_one_gets_it_afterwards() {
     let contradicted = cluster.follow("b", other, false);
     assert_eq!(skipped(&contradicted), [("nas.lan", &SkipReason::Conflict)]);
     assert_eq!(contradicted.skipped[0].place, "/etc/dnsmasq.conf:1");
-    assert_eq!(cluster.rows(), ["nas.lan 10.0.0.7 resolver.a"]);
+    assert_eq!(cluster.rows(), ["nas.lan 10.0.0.7 resolver=a"]);
 
     cluster.follow("a", "", false);
     cluster.follow("b", NAS, false);
-    assert_eq!(cluster.rows(), ["nas.lan 10.0.0.7 resolver.b"]);
+    assert_eq!(cluster.rows(), ["nas.lan 10.0.0.7 resolver=b"]);
 }
 
 #[test]
@@ -223,7 +223,7 @@ fn a_host_with_a_site_keeps_no_name_from_a_resolver() {
     cluster.follow("a", NAS, true);
     assert_eq!(
         cluster.rows(),
-        ["nas.lan 10.0.0.7 resolver.a", "nas.lan 10.2.0.7"]
+        ["nas.lan 10.0.0.7 resolver=a", "nas.lan 10.2.0.7"]
     );
 }
 
@@ -244,9 +244,9 @@ fn a_static_lease_takes_no_mac_from_another_host_and_own_ones_can_swap() {
     assert_eq!(
         cluster.rows(),
         [
-            "cam 10.0.0.10 resolver.b",
-            "pc 10.0.0.9 00:00:5e:00:53:01 resolver.a",
-            "tv 10.0.0.8 00:00:5e:00:53:02 resolver.a"
+            "cam 10.0.0.10 resolver=b",
+            "pc 10.0.0.9 00:00:5e:00:53:01 resolver=a",
+            "tv 10.0.0.8 00:00:5e:00:53:02 resolver=a"
         ]
     );
 }
@@ -267,7 +267,7 @@ fn an_entry_that_the_leader_would_reject_holds_back_no_other() {
     assert!(
         cluster
             .rows()
-            .contains(&"nas.lan 10.0.0.7 resolver.a".to_owned())
+            .contains(&"nas.lan 10.0.0.7 resolver=a".to_owned())
     );
 }
 
@@ -361,8 +361,8 @@ fn only_the_first_start_adopts_and_only_equal_rows() {
         cluster.rows(),
         [
             "cam.lan 10.0.0.6",
-            "nas.lan 10.0.0.7 resolver.a",
-            "pc.lan 10.0.0.5 resolver.a",
+            "nas.lan 10.0.0.7 resolver=a",
+            "pc.lan 10.0.0.5 resolver=a",
             "tv.lan 10.0.0.9"
         ]
     );
@@ -378,7 +378,7 @@ fn a_start_with_other_files_releases_what_they_lack_and_deletes_nothing() {
         cluster.rows(),
         [
             "nas.lan files.lan 10.0.0.7",
-            "pc.lan 10.0.0.6 resolver.a",
+            "pc.lan 10.0.0.6 resolver=a",
             "tv.lan 10.0.0.8"
         ]
     );
@@ -397,6 +397,7 @@ fn machines_with_long_or_equal_names_have_different_owners() {
     ];
     assert_eq!(std::collections::BTreeSet::from_iter(&owners).len(), 6);
     for owner in owners {
-        assert_eq!(owner.to_string().parse(), Ok(owner));
+        assert_eq!(owner.tag().as_str(), format!("applied-by:{owner}"));
+        assert!(owner.author().to_string().starts_with("admin:resolver."));
     }
 }

@@ -50,28 +50,28 @@ impl Owner {
         Tag::parse(&format!("{}{self}", Self::TAG_PREFIX)).expect("an owner fits into a tag")
     }
 
-    /// The owner of the rows that follow the resolver beside this node: `resolver.NAME`.
+    /// The owner of the rows that follow the resolver beside this node: `resolver=NAME`.
     pub fn of_resolver(node: &str) -> Self {
         Self::of_machine(RESOLVER_PREFIX, node)
     }
 
-    /// The same for a router with a copy: `resolver.router.NAME`. A node can have the name of a router.
+    /// The same for a router with a copy: `resolver=router.NAME`. A node can have the name of a router.
     pub fn of_router(router: &str) -> Self {
         Self::of_machine(ROUTER_PREFIX, router)
     }
 
-    /// The author of the changes that follow this resolver: `admin:OWNER`. Only an admin may set MACs.
+    /// The author of the changes that follow this resolver: `admin:resolver.NAME`. Only an admin may set MACs.
     pub fn author(&self) -> Actor {
         Actor {
             role: Role::Admin,
-            name: ActorName::parse(&self.0).expect("an owner is short and plain"),
+            name: ActorName::parse(&author_name(&self.0)).expect("an owner is short and plain"),
         }
     }
 
     /// A name that does not fit ends with a part of its hash, so that two machines get different owners.
     fn of_machine(prefix: &str, name: &str) -> Self {
-        if let Ok(owner) = format!("{prefix}{name}").parse() {
-            return owner;
+        if name.parse::<Self>().is_ok() && prefix.len() + name.len() <= OWNER_CHARS_MAX {
+            return Self(format!("{prefix}{name}"));
         }
         let hash = hex(&sha256(name.as_bytes())[..4]);
         let start: String = name
@@ -81,6 +81,11 @@ impl Owner {
             .collect();
         Self(format!("{prefix}{}_{hash}", start.to_ascii_lowercase()))
     }
+}
+
+/// The name of the author that may edit the rows of this owner.
+pub(crate) fn author_name(owner: &str) -> String {
+    owner.replace('=', ".")
 }
 
 impl FromStr for Owner {
@@ -151,6 +156,7 @@ impl HostFields {
 /// With the prefix, an owner must fit into a tag.
 const OWNER_CHARS_MAX: usize = 48;
 
-const RESOLVER_PREFIX: &str = "resolver.";
+/// No owner of `apply` can have `=`, so no applied row counts as followed.
+const RESOLVER_PREFIX: &str = "resolver=";
 
-const ROUTER_PREFIX: &str = "resolver.router.";
+const ROUTER_PREFIX: &str = "resolver=router.";

@@ -57,7 +57,9 @@ pub enum ApiError {
         "it has no login at that URL, so the path is wrong, or a proxy refuses the call (HTTP status 401)"
     )]
     NoLoginHere,
-    #[error("it runs in the mode for GL.iNet routers, which takes only the login of the router's own web interface")]
+    #[error(
+        "it runs in the mode for GL.iNet routers, which takes only the login of the router's own web interface"
+    )]
     Glinet,
     #[error("{0}")]
     Unreachable(String),

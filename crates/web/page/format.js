@@ -142,4 +142,4 @@ export function homeOf({ tags }) {
 }
 /** @param {string} tag */
 export const isResolverTag = (tag) => tag.startsWith(RESOLVER_TAG);
-const RESOLVER_TAG = 'applied-by:resolver.';
+const RESOLVER_TAG = 'applied-by:resolver=';

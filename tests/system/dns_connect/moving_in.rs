@@ -265,7 +265,7 @@ fn a_followed_cname_is_answered_after_a_boot_without_the_node() {
     let machine = with_dnsmasq("");
     machine.run(&format!(
         r#"{INIT}; {APPLY}; router-hosts host add nas.lan 10.0.0.5
-        router-hosts record add files.lan CNAME nas.lan --tag applied-by:resolver.router.gw --wait=published
+        router-hosts record add files.lan CNAME nas.lan --tag applied-by:resolver=router.gw --wait=published
         systemctl stop router-hosts; rm {SECOND_FILE}; systemctl restart dnsmasq"#
     ));
     answers(&machine, "files.lan", "10.0.0.5");

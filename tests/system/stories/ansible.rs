@@ -112,7 +112,7 @@ fn story(beside_resolved: BesideResolved, follows: bool) {
     assert_eq!(second.matches(" changed=0 ").count(), 2, "{second}");
     assert_eq!(machines.each_ref().map(state), before);
     if follows {
-        attic.run("sudo router-hosts host get tv.lan | grep applied-by:resolver.attic");
+        attic.run("sudo router-hosts host get tv.lan | grep applied-by:resolver=attic");
         return;
     }
 

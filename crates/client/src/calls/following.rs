@@ -101,6 +101,6 @@ impl Release<'_> {
 }
 
 /// A search term that finds all followed hosts, and few others.
-const PART_OF_TAGS: &str = "resolver.";
+const PART_OF_TAGS: &str = "resolver=";
 
 const ATTEMPTS_MAX: u32 = 5;

@@ -73,7 +73,8 @@ pub(super) fn check(
 /// The resolver that a row follows, unless `by` is the author of that resolver.
 fn foreign_source<'a>(row: &'a Host, by: &Actor) -> Option<FollowedFrom<'a>> {
     let source = row.followed_from()?;
-    let is_author = by.role == Role::Admin && row.applied_by() == Some(by.name.as_str());
+    let author = row.applied_by().map(crate::owner::author_name);
+    let is_author = by.role == Role::Admin && author.as_deref() == Some(by.name.as_str());
     (!is_author).then_some(source)
 }
 

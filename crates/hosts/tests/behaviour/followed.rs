@@ -35,6 +35,14 @@ fn released() -> HostPatch {
 }
 
 #[test]
+fn no_owner_of_apply_counts_as_a_resolver() {
+    let (world, id) = with_followed_host(&"resolver.attic".parse().unwrap());
+    assert_eq!(world.hosts.host(id).unwrap().followed_from(), None);
+    let of_resolver = Owner::of_resolver("attic").to_string();
+    assert!(of_resolver.parse::<Owner>().is_err());
+}
+
+#[test]
 fn every_way_to_edit_it_is_rejected() {
     for by in [
         "editor:alice",
