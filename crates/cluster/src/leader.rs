@@ -254,7 +254,7 @@ impl Leader {
         let (from, since, fingerprint) = (*from, *since, *fingerprint);
         let long = subject.is_long();
         let retention = self.settings.retention;
-        let level = self.next_level(&state.projection);
+        let level = self.next_level(&state.projection, &pending.submission.order);
         let usable = level.unwrap_or_else(|| current_level(&state.projection));
         let members = self.names_for(&pending.submission.order);
         let peers = Arc::clone(&self.peers);
@@ -317,10 +317,10 @@ impl Leader {
         }
     }
 
-    /// The record format that the next change raises the level to: every member reads it, `hosts` has a use for it, and it
-    /// is newer than their level.
-    fn next_level(&self, hosts: &Projection) -> Option<u32> {
-        let own = self.settings.newest_format.min(wanted_level(hosts));
+    /// The record format that the change of `order` raises the level to: every member reads it, the cluster has a use for
+    /// it, and it is newer than the level of `hosts`.
+    fn next_level(&self, hosts: &Projection, order: &WriteOperation) -> Option<u32> {
+        let own = self.settings.newest_format.min(wanted_level(hosts, order));
         let level = current_level(hosts);
         if level >= own {
             return None;

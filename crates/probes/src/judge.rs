@@ -69,6 +69,7 @@ impl Judge {
         let mut targets = Targets::new(self.applied.clone());
         let (mut rule, mut feeds) = (SiteRule::default(), Feeds::default());
         let (mut contact, mut failure) = (None, None);
+        let raise_from = Instant::now() + RAISE_DELAY;
         loop {
             let now = Instant::now();
             if targets.all.is_empty() {
@@ -91,7 +92,8 @@ impl Judge {
                 if members.len() == count {
                     due.extend(unobserved(&targets.all, &members));
                 }
-                if !due.is_empty() || self.must_raise_level(hosts, &members) {
+                if !due.is_empty() || (now >= raise_from && self.must_raise_level(hosts, &members))
+                {
                     let applied = Revision::new(targets.state.index().unwrap_or(0));
                     let result = if due.is_empty() {
                         self.raise_level(applied).await
@@ -231,6 +233,9 @@ const ANSWER_TIME: Duration = Duration::from_millis(250);
 
 /// The longest time between two checks of one contact. With a lease, it is shorter than [`SILENCE`].
 const GAP_MAX: Duration = Duration::from_millis(500);
+
+/// How long a node leads before it raises the format level by itself. Until then, an upgrade that fails can be taken back.
+const RAISE_DELAY: Duration = Duration::from_mins(2);
 
 /// How often the leader applies the rule without an event, while there are targets.
 const CHECK_INTERVAL: Duration = Duration::from_millis(100);

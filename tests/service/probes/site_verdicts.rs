@@ -6,7 +6,10 @@ use crate::alarms::until_noted;
 use crate::support::{Cluster, until};
 use hosts::FormatLevel;
 use hosts::failover::Mode;
+use node_config::Environment;
 use std::fs;
+use std::time::Duration;
+use tokio::time::sleep;
 
 fn level(cluster: &Cluster) -> u32 {
     let state = cluster.state(1);
@@ -65,5 +68,29 @@ async fn every_node_reports_the_move_of_one_site_and_its_end() {
     let end = "db.lan in paris has a healthy address: 10.0.0.8.";
     until(async || fs::read_to_string(&alarms).unwrap().contains(end)).await;
     assert_eq!(show(&cluster, 1).await.names.len(), 1);
+    cluster.end().await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn after_an_upgrade_the_level_rises_without_a_change_but_not_at_once() {
+    let mut cluster = Cluster::planned(1);
+    cluster.set_site(1, "paris");
+    let earlier = Environment {
+        newest_format: FormatLevel::SITE_VERDICTS - 1,
+        ..cluster.environment(1)
+    };
+    cluster.start_on(1, earlier);
+    cluster.until_ready(1).await;
+    // No node may probe this address, so there is no verdict.
+    let list = ("db.lan", None, Mode::Autonomous);
+    set_list(&cluster, 1, list, &["192.0.2.7"]).await.unwrap();
+    cluster.stop(1).await.unwrap();
+
+    cluster.start(1);
+    cluster.until_ready(1).await;
+    sleep(Duration::from_secs(100)).await;
+    assert_eq!(level(&cluster), FormatLevel::SITE_VERDICTS - 1);
+    sleep(Duration::from_secs(20)).await;
+    until(async || level(&cluster) == FormatLevel::SITE_VERDICTS).await;
     cluster.end().await;
 }

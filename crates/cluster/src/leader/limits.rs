@@ -1,9 +1,10 @@
 //! Fits a change to what every member can take: its record format and its memory.
 
-use super::submission::ProposeError;
+use super::submission::{ProposeError, WriteOperation};
 use crate::peers::Peers;
+use hosts::failover::{FailoverCommand, Mode};
 use hosts::limits::CHANGE_EVENTS_MAX;
-use hosts::{Change, Decision, Event, FormatLevel, Projection};
+use hosts::{Change, Command, Decision, Event, FormatLevel, Projection};
 use raft_store::record;
 
 /// The newest record format that changes may use now.
@@ -12,9 +13,16 @@ pub(super) fn current_level(hosts: &Projection) -> u32 {
     level.map_or(record::UNREPORTED, |level| level.format)
 }
 
-/// The newest record format that `hosts` have a use for. A cluster that needs no site verdicts can still be downgraded.
-pub(super) fn wanted_level(hosts: &Projection) -> u32 {
-    if hosts.allows_site_verdicts() || hosts.autonomous_targets().next().is_some() {
+/// The newest record format that `hosts` or `order` have a use for. A cluster that needs no site verdicts can still be
+/// downgraded.
+pub(super) fn wanted_level(hosts: &Projection, order: &WriteOperation) -> u32 {
+    let sets_shared_list = matches!(order, WriteOperation::Command(command)
+        if matches!(&**command, Command::Failover(FailoverCommand::Set(set))
+            if set.mode() == Mode::Autonomous && set.site().is_none()));
+    if sets_shared_list
+        || hosts.allows_site_verdicts()
+        || hosts.autonomous_targets().next().is_some()
+    {
         record::FORMAT
     } else {
         FormatLevel::SITE_VERDICTS - 1
