@@ -285,6 +285,8 @@ fn the_image_connects_pi_hole_as_the_guide_says() {
     ));
     assert_eq!(cellar.in_project("cat etc-pihole/pihole.toml"), before);
 
+    // The wildcard was added after the connection, so `doctor` would suggest this for its fallback line.
+    attic.run(&format!("{IN_IMAGE} dns connect --apply"));
     let doctor = attic.run(&format!("{IN_IMAGE} doctor -f table || true"));
     assert!(
         !["vip add", "sudo", "backup schedule", "dns connect"]

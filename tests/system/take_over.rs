@@ -31,6 +31,7 @@ impl Home {
             router-hosts host add xbox 10.0.0.7
             router-hosts host add nas.lan 10.0.0.5 --site berlin
             router-hosts record add '*.apps.lan' A 10.0.0.6
+            router-hosts dns connect --apply
             router-hosts vip add {ADDRESS} --router-id 7 --no-upstream-check
             router-hosts host add dns.lan {ADDRESS}
             mkdir {nas}/backups

@@ -48,6 +48,10 @@ const NOT_RUN: &[(&str, &str)] = &[
     ("router-hosts config set address", RESTARTS),
     ("router-hosts config unset", RESTARTS),
     ("router-hosts config unset site", RESTARTS),
+    (
+        "router-hosts dns follow",
+        "it restarts a service; tests/system/hand_overs.rs runs it",
+    ),
     ("router-hosts cluster init", SETS_UP),
     ("router-hosts cluster join", SETS_UP),
     ("router-hosts cluster rejoin", SETS_UP),
