@@ -1,8 +1,10 @@
 //! The whole settings of a resolver: the planned rows can be imported, and an edit can be taken back.
 
-use migrate::entries::{Cluster, NewerEntries, Returned, SettingsFile, Syntax, plan, restored};
+use migrate::entries::{
+    Cluster, NewerEntries, Returned, SettingsFile, Syntax, own_rows, plan, restored,
+};
 
-/// Plans the migration of a text in each syntax.
+/// Reads a text in each syntax as a follower does, and plans its migration.
 pub(crate) fn run(bytes: &[u8]) {
     for syntax in [
         Syntax::Dnsmasq,
@@ -19,6 +21,9 @@ pub(crate) fn run(bytes: &[u8]) {
             text: String::from_utf8_lossy(bytes).into_owned(),
             is_writable: true,
         };
+        if let Ok(own) = own_rows(std::slice::from_ref(&file)) {
+            assert!(own.rows.iter().all(|row| row.path == file.path));
+        }
         let Ok(plan) = plan(&[file], Cluster::default()) else {
             continue;
         };
