@@ -382,7 +382,8 @@ fn the_links_of_version_0_7_are_converted_and_a_later_line_is_checked() {
         &["other records resolve at", "If you sync Pi-holes"],
     );
     let fallback = "address=/*.apps.lan/fallback.router-hosts.invalid/10.0.0.9\n";
-    assert_eq!(machine.run(&state).replace(fallback, ""), converted);
+    let with_wildcard = machine.run(&state);
+    assert_eq!(with_wildcard.replace(fallback, ""), converted);
 
     let local = format!("{APPLY} --local example.org");
     machine.restarts();
@@ -391,7 +392,7 @@ fn the_links_of_version_0_7_are_converted_and_a_later_line_is_checked() {
         &local,
         &["dnsmasq-test", "the earlier settings are restored"],
     );
-    assert_eq!(machine.run(&state), converted);
+    assert_eq!(machine.run(&state), with_wildcard);
     assert_eq!(machine.restarts(), "");
 
     machine.run(&format!(
