@@ -11,6 +11,7 @@ version=$("$binary" --version | awk 'NR == 1 { print $2 }')
 case $version in
 0.6.0) commit=c0ccbefd ;;
 0.7.0) commit=23c39e8d ;;
+0.8.0) commit=fa449abf ;;
 *) commit=v$version ;;
 esac
 git cat-file -e "$commit" || {
