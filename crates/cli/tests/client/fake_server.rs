@@ -177,7 +177,7 @@ impl FakeServer {
         self.add_hosts_as("busy", count);
     }
 
-    /// Adds hosts with this name, as another client would.
+    /// Adds hosts whose names begin with `name`, as another client would.
     pub(crate) fn add_hosts_as(&self, name: &str, count: usize) {
         self.service.add_hosts_as(name, count);
     }
@@ -312,9 +312,14 @@ impl Service {
     fn add_hosts_as(&self, name: &str, count: usize) {
         for n in 0..count {
             let host = format!("192.168.{}.{}", n / 250, n % 250 + 1);
+            // Each further address of one name would cost more than the one before.
+            let hostname = match n {
+                0 => format!("{name}.lan"),
+                _ => format!("{name}-{n}.lan"),
+            };
             let host = HostFields::new(
                 Address::parse(&host).unwrap(),
-                Hostname::parse(&format!("{name}.lan")).unwrap(),
+                Hostname::parse(&hostname).unwrap(),
             );
             let command = Command::AddHost(host);
             let id = format!("{name}-{n}");
