@@ -9,5 +9,6 @@ mod lan;
 mod newcomer;
 mod one_router;
 mod raspberry_pi;
+mod timings;
 mod two_machines;
 mod two_sites;

@@ -78,7 +78,7 @@ fn each_edit_reaches_the_virtual_ip_and_outlasts_its_source_and_the_nodes() {
     chapter("end");
 }
 
-fn install_attic(lan: &Lan) -> Debian<'_> {
+pub(super) fn install_attic(lan: &Lan) -> Debian<'_> {
     let attic = lan.add_debian("attic", 11);
     attic.write("/etc/dnsmasq.d/lan.conf", DNSMASQ_SETTINGS);
     attic.install("dnsmasq keepalived");
@@ -86,7 +86,7 @@ fn install_attic(lan: &Lan) -> Debian<'_> {
     attic
 }
 
-fn install_cellar(lan: &Lan) -> Debian<'_> {
+pub(super) fn install_cellar(lan: &Lan) -> Debian<'_> {
     let cellar = lan.add_debian("cellar", 12);
     let own = "host-record=scanner.lan,192.168.1.5 cname=scans.lan,scanner.lan";
     cellar.write(Resolver::Unbound.file(), &Resolver::Unbound.text(own));
@@ -162,8 +162,8 @@ fn boot_without_node(machine: &mut Debian<'_>) {
     );
 }
 
-const ATTIC: &str = "192.168.1.11";
-const CELLAR: &str = "192.168.1.12";
+pub(super) const ATTIC: &str = "192.168.1.11";
+pub(super) const CELLAR: &str = "192.168.1.12";
 const VIP: &str = "192.168.1.53";
 const MAC: &str = "00:00:5e:00:53:01";
 

@@ -1,0 +1,100 @@
+//! Prints how long an edit in one resolver takes to the other one, and a machine from its power-on to its first answer.
+//!
+//! `ROUTER_HOSTS_OUTAGES` sets the number of runs. No time makes the test fail, but a missing answer does.
+
+use std::thread;
+use std::time::{SystemTime, UNIX_EPOCH};
+
+use super::followed_names::{ATTIC, CELLAR, install_attic, install_cellar};
+use super::lan::Lan;
+use crate::following::resolver::Resolver;
+
+#[test]
+fn an_edit_and_a_boot_lead_to_an_answer() {
+    let lan = Lan::boot();
+    let _router = lan.add_upstream(1);
+    let mut attic = install_attic(&lan);
+    let mut cellar = install_cellar(&lan);
+    let token = attic.json("sudo router-hosts init --follow -f json")["next"]["token"].take();
+    cellar.run(&format!("sudo router-hosts join {token} --follow"));
+    attic.run("sudo router-hosts host add nas.lan 192.168.1.7");
+    lan.until_answer(&[ATTIC, CELLAR], "nas.lan", "192.168.1.7");
+    // After unanswered requests, the device would ask for a MAC address only once a second.
+    lan.device().run(&format!(
+        "ip neighbour replace {ATTIC} lladdr 02:00:00:00:01:0b dev eth0
+        ip neighbour replace {CELLAR} lladdr 02:00:00:00:01:0c dev eth0"
+    ));
+    let runs: u8 = test_support::number("ROUTER_HOSTS_OUTAGES", 1);
+
+    for (title, source, resolver, other) in [
+        ("dnsmasq", &attic, Resolver::Dnsmasq, CELLAR),
+        ("unbound", &cellar, Resolver::Unbound, ATTIC),
+    ] {
+        let mut options = String::new();
+        let edits = (1..=runs).map(|run| {
+            let name = format!("{title}{run}.lan");
+            let address = format!("192.168.2.{run}");
+            options += &format!("host-record={name},{address} ");
+            // The test restarts the resolver more often than systemd allows.
+            source.run(&format!("sudo systemctl reset-failed {title}"));
+            seconds_until_answer(&lan, other, &name, &address, || {
+                source.write(resolver.file(), &resolver.text(&options));
+                source.run(&format!("sudo {}", resolver.restart()));
+            })
+        });
+        report(&format!("edit in {title}"), edits.collect());
+    }
+
+    for (title, machine, server) in [
+        ("dnsmasq", &mut attic, ATTIC),
+        ("unbound", &mut cellar, CELLAR),
+    ] {
+        let boots = (0..runs).map(|_| {
+            machine.cut_power();
+            seconds_until_answer(&lan, server, "nas.lan", "192.168.1.7", || {
+                machine.power_on();
+            })
+        });
+        report(&format!("boot with {title}"), boots.collect());
+    }
+}
+
+/// The time from the start of `action` until `server` answers `name` with `address`.
+fn seconds_until_answer(
+    lan: &Lan,
+    server: &str,
+    name: &str,
+    address: &str,
+    action: impl FnOnce(),
+) -> f64 {
+    let script = format!("python3 -c '{DEVICE}' {server} {name} {address}");
+    thread::scope(|scope| {
+        let device = scope.spawn(|| lan.device().run(&script));
+        let begun = SystemTime::now().duration_since(UNIX_EPOCH).unwrap();
+        action();
+        let answered: f64 = device.join().unwrap().trim().parse().unwrap();
+        answered - begun.as_secs_f64()
+    })
+}
+
+fn report(title: &str, mut seconds: Vec<f64>) {
+    seconds.sort_by(f64::total_cmp);
+    let median = seconds[seconds.len() / 2];
+    eprintln!("{title}: median {median:.2} s of {seconds:.2?}");
+}
+
+/// Asks a server every 20 ms for a name, and prints the time of the first answer with the address.
+const DEVICE: &str = r#"
+import select, socket, sys, time
+server, name, address = sys.argv[1:]
+labels = b"".join(bytes([len(label)]) + label.encode() for label in name.split("."))
+device = socket.socket(type=socket.SOCK_DGRAM)
+for _ in range(6000):
+    device.sendto(b"id\1\0\0\1\0\0\0\0\0\0" + labels + b"\0\0\1\0\1", (server, 53))
+    time.sleep(0.02)
+    while select.select([device], [], [], 0)[0]:
+        if device.recv(512).endswith(socket.inet_aton(address)):
+            print(time.time())
+            sys.exit()
+sys.exit(f"{server} has not answered {name} with {address} in 120 s")
+"#;
