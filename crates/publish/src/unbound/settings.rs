@@ -240,6 +240,11 @@ fn forwarder(statement: &str) -> Option<SocketAddr> {
     Some(SocketAddr::new(ip.parse().ok()?, port.parse().ok()?))
 }
 
+/// Whether Unbound expands `path`, which then names no file or directory by itself.
+fn is_pattern(path: &Path) -> bool {
+    path.to_string_lossy().contains(['*', '?', '[', '{', '~'])
+}
+
 struct Reader<'a> {
     found: Settings,
     /// Relative paths begin there. `None`: no file is included.
@@ -377,16 +382,15 @@ impl<'a> Reader<'a> {
         self.matching_files(&own);
 
         // A pattern may match nothing, but a plain path must exist. Unbound keeps the entries of such a file until it reloads.
-        let is_plain = !pattern
-            .to_string_lossy()
-            .contains(['*', '?', '[', '{', '~']);
-        if is_plain && !own.exists() && self.found.marks.len() < SETTINGS_FILES_MAX {
+        if !is_pattern(pattern) && !own.exists() && self.found.marks.len() < SETTINGS_FILES_MAX {
             self.found.marks.push((own, None));
         }
     }
 
     fn matching_files(&mut self, pattern: &Path) {
-        if let Some(directory) = pattern.parent() {
+        if let Some(directory) = pattern.parent()
+            && !is_pattern(directory)
+        {
             let marks = &mut self.found.marks;
             if marks.len() < SETTINGS_FILES_MAX && marks.iter().all(|(other, _)| other != directory)
             {
@@ -517,7 +521,8 @@ mod tests {
     fn a_missing_include_is_among_the_paths_unless_it_is_a_pattern() {
         let dir = tempfile::tempdir().unwrap();
         let main = dir.path().join("unbound.conf");
-        fs::write(&main, "include: *.zone\ninclude: more\n").unwrap();
+        let text = "include: *.zone\ninclude: more\ninclude-toplevel: \"conf.[d]/a.conf\"\n";
+        fs::write(&main, text).unwrap();
         let found = Settings::read(&main, None);
         let missing = Vec::from_iter(found.paths().filter(|path| !path.exists()));
         assert_eq!(missing, [dir.path().join("more")]);
