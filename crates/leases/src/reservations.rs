@@ -5,7 +5,7 @@
 use std::net::Ipv4Addr;
 
 use hosts::failover::Site;
-use hosts::{Address, Host, Hostname, Mac, Projection, sort};
+use hosts::{Address, Host, Hostname, Mac, Projection, ResolverEntries, sort};
 
 use crate::dhcp_settings::{DhcpSettings, may_be_repeated, quoted};
 use crate::grant::Grant;
@@ -104,6 +104,20 @@ impl<'a> Server<'a> {
     pub fn remedy(&self, grant: &Grant) -> String {
         let file = self.settings.lease_file();
         grant.remedy(file.filter(|_| *grant.node == *self.name))
+    }
+
+    /// As [`Self::reservations`], for a server whose resolver has these `entries`. The file lacks its followed static
+    /// leases, but their devices can lag like any other.
+    pub fn reservations_beside(
+        &self,
+        hosts: &Projection,
+        entries: &ResolverEntries,
+    ) -> Reservations {
+        let mut all = self.reservations(&hosts.reserving_for(entries));
+        if entries.followed.is_some() {
+            all.lags = self.reservations(hosts).lags;
+        }
+        all
     }
 
     /// The file and the report of this server.

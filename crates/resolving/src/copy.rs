@@ -400,7 +400,7 @@ impl Keeper<'_> {
                         .beside_odhcpd(serves_dhcpv6),
                     leases: &leases,
                 };
-                let all = server.reservations(&hosts.reserving_for(&entries));
+                let all = server.reservations_beside(&hosts, &entries);
                 let order = format!("{lineage} {revision}");
                 let offer = Offer::new("reservations", all.text.clone().into_bytes(), &order);
                 (offer, report(&server, all, &applied))

@@ -164,7 +164,7 @@ impl ReservationWriter {
             leases,
         };
         let entries = self.entries.borrow().clone();
-        let all = server.reservations(&hosts.reserving_for(&entries));
+        let all = server.reservations_beside(hosts, &entries);
         let write = |it| reservation_file::write(&*self.files, it, &all.text);
         let written = directory.map_or(Ok(false), write);
         let known = found.filter(|it| it.problem.is_none());

@@ -120,6 +120,34 @@ fn only_a_lease_for_another_address_in_the_network_is_a_finding() {
 }
 
 #[test]
+fn the_device_of_a_followed_static_lease_lags_although_the_file_lacks_it() {
+    let owner = hosts::Owner::of_resolver("attic");
+    let mut house = House::new();
+    house.add(HostFields {
+        mac: Some(NAS),
+        tags: hosts::Tags::new(vec![owner.tag()]).unwrap(),
+        ..record("nas.lan A 10.0.0.20")
+    });
+    house.write(ATTIC, &house.line(ATTIC, 1, 120, "nas", HOUR));
+    let text = format!("{RANGE}dhcp-host=02:00:00:00:00:01,10.0.0.20,nas");
+    let leases = house.names(ATTIC);
+    let server = Server {
+        name: "attic",
+        site: None,
+        settings: DhcpSettings::parse(&text, ""),
+        leases: &leases,
+    };
+    let entries = hosts::ResolverEntries {
+        followed: Some(hosts::FollowedEntries { owner, rows: None }.into()),
+        ..Default::default()
+    };
+
+    let all = server.reservations_beside(&house.records, &entries);
+    assert_eq!(all.lags.first().map(|lag| lag.leased), Some(ip(120)));
+    assert!(all.addresses.is_empty());
+}
+
+#[test]
 fn a_device_has_moved_once_it_leases_the_address_of_an_edited_entry() {
     let edited = "dhcp-host=02:00:00:00:00:01,nas,10.0.0.60";
     for (leased, expected) in [(20, None), (120, None), (60, Some(ip(60)))] {
