@@ -203,5 +203,7 @@ fn the_names_that_need_the_node_are_divided_by_whether_a_line_can_answer_them() 
     let added = "address=/*.apps.lan/fallback.router-hosts.invalid/10.0.0.9";
     assert_eq!(needing("", true), ["*.apps.lan", "*.db.lan files.lan"]);
     assert_eq!(needing(added, true), ["", "*.db.lan files.lan"]);
+    let outdated = "address=/*.apps.lan/fallback.router-hosts.invalid/10.0.0.1";
+    assert_eq!(needing(outdated, true), needing("", true));
     assert_eq!(needing("", false), ["", "*.apps.lan *.db.lan files.lan"]);
 }

@@ -17,7 +17,7 @@ use std::collections::{BTreeMap, BTreeSet};
 /// The names whose records a dnsmasq lacks after a boot without its node.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct NeedingNode {
-    /// The first wildcards to which `dns connect` would give their `address=` lines.
+    /// The first wildcards to which `dns connect` would give their `address=` lines, or current ones.
     pub without_fallback: Vec<String>,
     /// The first other names, for which no command changes that.
     pub others: Vec<String>,
@@ -36,13 +36,17 @@ impl NeedingNode {
         }
         let in_hosts_file = followed_aliases(view);
         let in_hosts_file = BTreeSet::from_iter(in_hosts_file.iter().map(HostFields::name));
-        let with_lines = BTreeSet::from_iter(fallback::wildcards(settings).map(|(name, _)| name));
+        let with_lines = BTreeMap::from_iter(fallback::wildcards(settings));
         let user_lines = UserLines::of(settings);
 
         let mut found = Self::default();
         for (name, rows) in by_name {
-            // The status warns about lines that differ from their wildcard.
-            let has_lines = has_routes && with_lines.contains(&name);
+            // The status warns about a line of the user that differs from its wildcard. An outdated added line is hidden.
+            let has_lines = has_routes
+                && with_lines.get(&name).is_some_and(|addresses| {
+                    user_lines.answer(&name.hostname)
+                        || fallback::is_current(addresses, rows.iter().copied())
+                });
             if has_lines || in_hosts_file.contains(&name) {
                 continue;
             }

@@ -132,6 +132,11 @@ impl UserLines {
         }
     }
 
+    /// Whether one of them is an [`AddressLine`] for exactly `domain`.
+    pub fn answer(&self, domain: &Hostname) -> bool {
+        self.addresses.contains_key(domain)
+    }
+
     /// The addresses of the lines to add for the wildcard of `domain`, which has these `rows`. That is all of them, unless
     /// it has other data or blocks names, or the user's lines decide.
     pub fn wanted(&self, domain: &Hostname, rows: &[&HostFields]) -> BTreeSet<IpAddr> {

@@ -247,12 +247,13 @@ fn a_dnsmasq_without_the_address_line_answers_its_wildcard_while_the_node_is_sto
     machine.run("systemctl restart router-hosts");
     machine.until("router-hosts record add '*.nas.lan' A 10.0.0.7");
     answers(&machine, "x.nas.lan", "10.0.0.5 10.0.0.7");
-    status_with(&machine, "ADDRESS_LINE_IGNORED");
-    machine.run(APPLY);
+    machine.until(&format!("{doctor} | grep -F 'does not answer *.nas.lan'"));
     machine.until(&script::lacks(
         "router-hosts status -f json",
         "ADDRESS_LINE_IGNORED",
     ));
+    machine.run(APPLY);
+    machine.until(&script::lacks(doctor, "nas.lan"));
 
     machine
         .run("for ip in 10.0.0.5 10.0.0.7; do router-hosts record delete '*.nas.lan' A $ip; done");

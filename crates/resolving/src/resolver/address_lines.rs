@@ -7,7 +7,7 @@ use dns::own_lines::{Claim, OwnLine};
 use dns::samples::Records;
 use dns::without_node::NeedingNode;
 use dnsmasq::Settings;
-use dnsmasq::fallback::{self, AddedLine, AddressLine, address_of, covers};
+use dnsmasq::fallback::{self, AddedLine, AddressLine, UserLines, address_of, covers};
 use findings::contradiction::Contradiction;
 use findings::faults::resolver::Difference;
 use hosts::{Address, Data, Host, Hostname, Projection, RecordName, Removed};
@@ -77,15 +77,17 @@ impl Comparer {
     }
 }
 
-/// The first lines that stay hidden while the node is stopped.
+/// The first lines that stay hidden while the node is stopped. An outdated line of `dns connect` only leaves its wildcard
+/// without a fallback, which [`NeedingNode`] reports.
 pub(super) fn ignored_lines(settings: &Settings, state: &Projection) -> Vec<Difference> {
     let (contradicted, mut found): (Vec<_>, Vec<_>) =
         contradicted_lines(settings, state).into_iter().unzip();
+    let user_lines = UserLines::of(settings);
     for (name, of_lines) in fallback::wildcards(settings) {
         let is_reported = contradicted
             .iter()
             .any(|line| line.domains.contains(&name.hostname));
-        if found.len() < LINES_MAX && !is_reported {
+        if found.len() < LINES_MAX && !is_reported && user_lines.answer(&name.hostname) {
             found.extend(ended_fallback(settings, state, &name, &of_lines));
         }
     }

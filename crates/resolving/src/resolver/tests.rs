@@ -727,8 +727,8 @@ fn each_end_of_a_fallback_is_reported_once() {
         (kept, "*.a.lan AAAA fd00::9", Some(false)),
         (kept, "*.a.lan CNAME b.lan", Some(false)),
         (added, "*.a.lan A 10.0.0.9", None),
-        (added, "*.a.lan A 10.0.0.8", Some(true)),
-        (added, "*.a.lan A 10.0.0.9; *.a.lan TXT a", Some(true)),
+        (added, "*.a.lan A 10.0.0.8", None),
+        (added, "*.a.lan A 10.0.0.9; *.a.lan TXT a", None),
         (added, "", None),
         (below_other, "", Some(true)),
     ] {
