@@ -351,6 +351,21 @@ fn a_downgrade_keeps_the_names(resolver: Resolver) {
 }
 
 #[test]
+fn a_migration_revives_no_name_whose_deletion_is_not_followed_yet() {
+    let home = Home::boot(Resolver::Dnsmasq);
+    let Home { attic, cellar, .. } = &home;
+    let entries = "local=/lan/\naddn-hosts=/etc/more\nhost-record=nas.lan,192.168.1.8\n";
+    home.resolver.deploy(attic, entries);
+    attic.fails("router-hosts migrate --yes", &["/etc/more: it is missing"]);
+    until_address(attic, "tv.lan", "");
+
+    attic.run("touch /etc/more; router-hosts migrate --yes");
+    for machine in [attic, cellar] {
+        until_address(machine, "nas.lan tv.lan", "192.168.1.8");
+    }
+}
+
+#[test]
 fn an_undo_takes_its_claim_from_the_rows_that_another_resolver_has_adopted() {
     let home = Home::boot(Resolver::Dnsmasq);
     let Home { attic, cellar, .. } = &home;

@@ -321,30 +321,8 @@ impl Source {
     }
 
     fn faults(&self, followed: &FollowedResolver) -> Vec<String> {
-        let subject = match &self.router {
-            Some(name) => SubjectKind::Router.named(name),
-            None => Subject::node(&self.node.config.name),
-        };
-        let mut sentences = Vec::new();
-        for fault in &followed.faults {
-            let code = Code::parse(&fault.code);
-            let Some(fault) = code.and_then(|code| FollowFault::from_values(code, &fault.values))
-            else {
-                continue;
-            };
-            let is_router = self.router.is_some();
-            let finding = Finding {
-                subject: subject.clone(),
-                fault: FollowingFault {
-                    fault,
-                    is_router,
-                    awaited: None,
-                }
-                .into(),
-            };
-            sentences.push(finding.describe().sentence());
-        }
-        sentences
+        let describe = |fault| sentence(&self.node.config.name, followed, fault);
+        known_faults(followed).map(describe).collect()
     }
 
     fn place(&self) -> FollowedFrom<'_> {
@@ -353,6 +331,32 @@ impl Source {
             None => FollowedFrom::Node(&self.node.config.name),
         }
     }
+}
+
+/// The faults in a report, without those of later versions.
+pub(crate) fn known_faults(followed: &FollowedResolver) -> impl Iterator<Item = FollowFault> {
+    let faults = followed.faults.iter();
+    faults.filter_map(|fault| FollowFault::from_values(Code::parse(&fault.code)?, &fault.values))
+}
+
+/// The sentence of the status for a `fault` in the report `followed` of `node`.
+pub(crate) fn sentence(node: &str, followed: &FollowedResolver, fault: FollowFault) -> String {
+    let is_router = !followed.router.is_empty();
+    let subject = if is_router {
+        SubjectKind::Router.named(&followed.router)
+    } else {
+        Subject::node(node)
+    };
+    let fault = FollowingFault {
+        fault,
+        is_router,
+        awaited: None,
+    };
+    let finding = Finding {
+        subject,
+        fault: fault.into(),
+    };
+    finding.describe().sentence()
 }
 
 fn no_service() -> Failure {

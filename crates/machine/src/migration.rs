@@ -367,6 +367,7 @@ enum Verdict {
 
 impl<P: Place, U: User> Migration<'_, P, U> {
     async fn begin(&mut self, unconnected: Option<Unconnected>) -> Result<(), Failure> {
+        self.require_current_rows().await?;
         self.choose_sharing().await?;
         let mut entries = self.entries().await?;
         if self.retries_held(&entries) {

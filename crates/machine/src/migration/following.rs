@@ -6,17 +6,21 @@ use super::repeated::{self, Consent};
 use super::report::Outcome;
 use super::{Migrate, Migration, Place, Unconnected, cluster, own_directory, pihole, unconnected};
 use crate::User;
-use crate::following::Source;
+use crate::following::{Source, known_faults, sentence};
 use crate::resolver::local::LocalResolver;
 use crate::sharing::pihole::rows::hide_list;
 use crate::system::node_client::own_client;
 use client::{Client, Release};
 use dns_compare::Connecting;
+use findings::faults::following::FollowFault;
 use hosts::{Hostname, Owner, RecordType, counted};
 use migrate::entries::own_rows;
+use proto::cluster::NodeStatus;
 use proto::convert::plan_to_wire;
 use reports::escape_controls;
 use reports::failure::{Failure, reasons};
+use std::time::Duration;
+use tokio::time::{Instant, sleep};
 
 /// The step of `init` and `join` with `--follow`. With `share`, Pi-hole's list is shared first.
 pub(crate) async fn follow_at_setup(
@@ -185,6 +189,39 @@ async fn follow(
 }
 
 impl<P: Place, U: User> Migration<'_, P, U> {
+    /// Waits until the followed rows of this resolver have all edits of its files, or fails. The resolver gets a row
+    /// once it is released, so an outdated one would bring a deleted name or an old address back.
+    pub(super) async fn require_current_rows(&mut self) -> Result<(), Failure> {
+        let Some(owner) = self.place.owner()? else {
+            return Ok(());
+        };
+        let rows = self.client.followed_rows().await?.value;
+        if !rows.iter().any(|row| row.is_owned_by(&owner)) {
+            return Ok(());
+        }
+
+        let _spinner = self.user.spinner("following the last edits");
+        let deadline = Instant::now() + CURRENT_TIME;
+        let cause = loop {
+            sleep(READING_TIME).await;
+            let nodes = self.client.status_without_hashes().await?.answer.nodes;
+            match why_outdated(&nodes, &owner) {
+                None => return Ok(()),
+                Some(cause) if Instant::now() >= deadline => break cause,
+                Some(_) => {}
+            }
+        };
+
+        let message = format!(
+            "nothing was changed, because the cluster may have outdated names of {}: {cause}",
+            self.place.name()
+        );
+        Err(Failure::of(reasons::MIGRATION_CONFLICT, message).hint(
+            "correct that, then run the command again; or end following with `router-hosts dns follow --off` \
+             (for a router with --router), and correct those names yourself",
+        ))
+    }
+
     /// Makes the followed rows of this resolver ordinary ones. Its node would otherwise delete them with their entries.
     pub(super) async fn release_followed(&mut self) -> Result<(), Failure> {
         let Some(owner) = self.place.owner()? else {
@@ -281,3 +318,38 @@ impl<P: Place, U: User> Migration<'_, P, U> {
         Ok(())
     }
 }
+
+/// Why the rows of `owner` may differ from the files of its resolver; `None` if its node reports them as current.
+fn why_outdated(nodes: &[NodeStatus], owner: &Owner) -> Option<String> {
+    for node in nodes {
+        for followed in &node.following {
+            let reported = match followed.router.as_str() {
+                "" => Owner::of_resolver(&node.name),
+                router => Owner::of_router(router),
+            };
+            if reported != *owner {
+                continue;
+            }
+
+            // Current rows are those of the entries that the resolver has loaded, and a migration reads its files.
+            let obstacle = known_faults(followed).find(|fault| match fault {
+                FollowFault::NotLoaded { .. } => true,
+                FollowFault::Skipped { .. } => false,
+                _ => !followed.is_current,
+            });
+            if let Some(fault) = obstacle {
+                return Some(sentence(&node.name, followed, fault));
+            }
+            if followed.is_current {
+                return None;
+            }
+        }
+    }
+    Some("no node reports that it has followed the last edits".to_owned())
+}
+
+/// The time in which a node notices an edit of its resolver. Until then, it reports the rows as current.
+const READING_TIME: Duration = Duration::from_secs(1);
+
+/// The longest wait for the last edits. A deletion needs two readings that are 2 s apart.
+const CURRENT_TIME: Duration = Duration::from_secs(15);
