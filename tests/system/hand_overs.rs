@@ -366,6 +366,21 @@ fn a_migration_revives_no_name_whose_deletion_is_not_followed_yet() {
 }
 
 #[test]
+fn an_undo_compares_the_answers_after_following_has_begun_again() {
+    let resolver = Resolver::Dnsmasq;
+    let switch = Switch::boot();
+    let attic = machine(resolver, &switch, "attic", 11);
+    resolver.deploy(&attic, ENTRIES);
+    attic.run("router-hosts init --connect --follow; router-hosts migrate --yes");
+
+    // The report has the result of the comparison.
+    let at_report = attic.run(&format!(
+        "router-hosts migrate --undo --yes -f table | {{ read -r line; {FOLLOWED}; cat >/dev/null; }}"
+    ));
+    assert_ne!(at_report, "0\n");
+}
+
+#[test]
 fn an_undo_takes_its_claim_from_the_rows_that_another_resolver_has_adopted() {
     let home = Home::boot(Resolver::Dnsmasq);
     let Home { attic, cellar, .. } = &home;

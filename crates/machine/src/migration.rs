@@ -339,7 +339,7 @@ async fn run(
             migration.begin(unconnected).await
         }
     };
-    migration.follow_again().await;
+    migration.follow_remaining().await;
     result
 }
 

@@ -273,20 +273,22 @@ impl<P: Place, U: User> Migration<'_, P, U> {
         self.client.apply_plan(&parts, &key).await.map(drop)
     }
 
-    /// Follows the entries again that this run has left enabled, or has given back. A failure is a warning, because it
-    /// loses no name.
-    pub(super) async fn follow_again(&mut self) {
+    /// Follows the entries again that a completed migration has left enabled.
+    pub(super) async fn follow_remaining(&mut self) {
         let has_entries = match self.report.state {
             Outcome::Migrated if self.report.keeps_static_leases() => true,
-            Outcome::Undone | Outcome::RolledBack => true,
             Outcome::Migrated => {
                 self.moves_only_list || self.only_repeated || !self.held.is_empty()
             }
             _ => false,
         };
-        if !has_entries {
-            return;
+        if has_entries {
+            self.follow_again().await;
         }
+    }
+
+    /// Lets following begin again. A failure is a warning, because it loses no name.
+    pub(super) async fn follow_again(&mut self) {
         if let Err(failure) = self.try_follow_again().await {
             self.user.warn(&format!(
                 "edits of the earlier entries may not be followed: {}; run `router-hosts dns follow` again",
@@ -305,6 +307,7 @@ impl<P: Place, U: User> Migration<'_, P, U> {
             // The node adopts rows only while it has none.
             self.release_followed().await?;
             source.start(self.client, self.user).await?;
+            cluster::until_loaded(self.client).await?;
         } else if let Some(name) = router
             && let Some(report) = self.client.router(name).await?.report
             && report.follows == Some(true)

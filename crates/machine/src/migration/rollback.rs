@@ -131,6 +131,8 @@ impl<P: Place, U: User> Migration<'_, P, U> {
             self.report.notes.push(note);
         }
         self.journal.forget_last()?;
+        // Until then, a followed resolver gets its released rows from the node, which can change answers.
+        self.follow_again().await;
         Ok(self.compare(record).await)
     }
 
