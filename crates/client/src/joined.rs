@@ -68,6 +68,9 @@ pub struct Joined {
     /// Whether an earlier command has created the node.
     #[serde(skip)]
     pub is_repeated: bool,
+    /// Whether that resolver has entries of its own, which may be followed.
+    #[serde(skip)]
+    pub has_entries: bool,
     /// Whether the next step is to migrate the entries of that resolver.
     #[serde(skip)]
     pub suggests_migration: bool,
@@ -171,7 +174,7 @@ impl Joined {
                 text += "Most devices ask the router. Give it the names; `--help` lists the kinds, such as openwrt:\n";
                 text += &self.command(&format!("router add {router} --kind KIND"));
             }
-            if !self.suggests_migration && self.link.is_none() {
+            if !self.has_entries && self.link.is_none() {
                 text += "Add a first name:\n";
                 text += &self.command("host add nas.lan 192.168.1.8");
             }
@@ -469,8 +472,22 @@ mod tests {
     }
 
     #[test]
+    fn a_followed_resolver_with_entries_needs_no_first_name() {
+        let report = Joined {
+            has_entries: true,
+            ..joined(1, true)
+        };
+        let text = report.table(Page {
+            width: None,
+            color: false,
+        });
+        assert!(!text.contains("host add"), "{text}");
+    }
+
+    #[test]
     fn a_migration_takes_the_place_of_the_first_name() {
         let report = Joined {
+            has_entries: true,
             suggests_migration: true,
             ..joined(1, true)
         };

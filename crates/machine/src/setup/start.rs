@@ -97,9 +97,10 @@ pub(super) async fn finish(
     for detail in &offered.details {
         tracing::info!("{detail}");
     }
-    report.suggests_migration = offered.connected.is_some()
-        && !(setup.is_guided || setup.migrate || setup.follow)
-        && Box::pin(has_entries_here(config.peer_address())).await;
+    report.has_entries =
+        offered.connected.is_some() && Box::pin(has_entries_here(config.peer_address())).await;
+    report.suggests_migration =
+        report.has_entries && !(setup.is_guided || setup.migrate || setup.follow);
     report.resolver = offered.connected;
     report.details = offered.details;
 
