@@ -120,6 +120,11 @@ impl Lines {
             }
             names.extend(short_for(leased));
             self.add(row, leased, names);
+        } else if input.resolver.has_static_lease(&row.name) {
+            // The resolver has neither the lease nor its host.
+            let mut names = vec![row.name.clone()];
+            names.extend(short_for(leased));
+            self.add(row, leased, names);
         } else if let Some(short) = short_for(leased)
             && stored_addresses(input, &short).is_empty()
             && input.records.reverse(leased) == Some(&row.name)

@@ -16,6 +16,12 @@ pub trait LocalResolver {
         true
     }
 
+    /// Whether `name` is that of one of its own static leases, and so in no hosts file of the node. dnsmasq answers such a
+    /// name only while it has the lease.
+    fn has_static_lease(&self, _name: &Hostname) -> bool {
+        false
+    }
+
     /// Whether its DHCP server may give this address to any device.
     fn has_in_pool(&self, _address: Ipv4Addr) -> bool {
         true

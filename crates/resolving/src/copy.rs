@@ -441,8 +441,9 @@ impl Keeper<'_> {
 
     /// The second file; `None` until the leases are known.
     async fn names(&mut self) -> Result<Option<Offer>, Failure> {
+        let entries = self.entries.borrow().clone();
         let text = match &mut self.leases {
-            Some(leases) => leases.exchange().await?,
+            Some(leases) => leases.exchange(entries).await?,
             None => Some(leases::Names::default().file()),
         };
         Ok(text.map(|text| Offer::new("names", text.into_bytes(), "")))

@@ -5,12 +5,16 @@ use hosts::{Address, Hostname};
 use super::*;
 use crate::LocalResolver;
 
-/// A dnsmasq without names of its own, whose pool begins at 10.0.0.100.
+/// A dnsmasq whose only own entry is a static lease for `cam`, and whose pool begins at 10.0.0.100.
 struct Dnsmasq;
 
 impl LocalResolver for Dnsmasq {
     fn has_in_pool(&self, address: Ipv4Addr) -> bool {
         address >= ip(100)
+    }
+
+    fn has_static_lease(&self, name: &Hostname) -> bool {
+        name.as_str() == "cam.lan"
     }
 
     fn accepts_short_name(&self, _: &Hostname, _: Ipv4Addr, _: Address) -> bool {
@@ -81,6 +85,22 @@ fn a_kept_lease_has_its_short_name_after_its_server_has_lost_the_file() {
     for at in [ATTIC, SHED] {
         assert_eq!(lines(&house, at), ["10.0.0.1 phone.lan phone"]);
     }
+}
+
+#[test]
+fn an_own_static_lease_has_a_line_while_the_resolver_lacks_the_lease() {
+    let mut house = House::new();
+    house.add(record("cam.lan A 10.0.0.9"));
+    house.add(record("cam A 10.0.0.9"));
+    lease(&mut house, ATTIC, &[(9, "cam")]);
+    assert!(lines(&house, ATTIC).is_empty());
+
+    house.start(ATTIC, "");
+    house.settle();
+    assert_eq!(lines(&house, ATTIC), ["10.0.0.9 cam.lan cam"]);
+
+    lease(&mut house, ATTIC, &[(9, "cam")]);
+    assert!(lines(&house, ATTIC).is_empty());
 }
 
 #[test]

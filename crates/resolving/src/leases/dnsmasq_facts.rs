@@ -3,7 +3,7 @@
 use dns::ShortNames;
 use dns::own_lines::{Claim, of_dnsmasq};
 use dnsmasq::{Key, Line, Settings};
-use hosts::{Address, Hostname, Projection};
+use hosts::{Address, Hostname, Projection, RecordName};
 use leases::{DhcpSettings, LocalResolver, Names, SECOND_FILE_HEADER};
 use proto::cluster::LeaseLimits;
 use publish::Work;
@@ -183,7 +183,8 @@ fn short_names(
 
 /// The resolver of a node or a router, beside one state of the records.
 pub(super) struct ResolverBeside<'a> {
-    pub(super) records: &'a Projection,
+    /// A result of [`Projection::beside`].
+    pub(super) view: &'a Projection,
     /// The completion that gives hosts further names.
     pub(super) completion: &'a ShortNames,
     /// `None` unless it is a dnsmasq with known settings.
@@ -194,12 +195,22 @@ pub(super) struct ResolverBeside<'a> {
 
 impl LocalResolver for ResolverBeside<'_> {
     fn completed(&self, name: &Hostname) -> Vec<Address> {
-        let hosts = self.completion.completed(self.records, name.as_str());
+        let records = self.view.with_own_entries();
+        let hosts = self.completion.completed(records, name.as_str());
         hosts.iter().filter_map(|host| host.address()).collect()
     }
 
     fn names_lease(&self, address: Ipv4Addr) -> bool {
         (self.names_lease)(address)
+    }
+
+    fn has_static_lease(&self, name: &Hostname) -> bool {
+        let name = RecordName::from(name.clone());
+        if !self.view.leaves_to_resolver(&name) {
+            return false;
+        }
+        let rows = self.view.with_own_entries().stored_at(&name);
+        rows.iter().any(|row| row.mac.is_some())
     }
 
     fn has_in_pool(&self, address: Ipv4Addr) -> bool {
@@ -260,6 +271,39 @@ const FILES_MAX: usize = 32;
 #[cfg(test)]
 mod tests {
     use super::*;
+    use hosts::{FollowedEntries, HostFields, Owner, ResolverEntries};
+
+    #[test]
+    fn only_a_followed_entry_with_a_mac_is_an_own_static_lease() {
+        let host = |name: &str, number: u8, mac: &str| HostFields {
+            mac: mac.parse().ok(),
+            ..HostFields::new(
+                Address::new([10, 0, 0, number].into()),
+                Hostname::parse(name).unwrap(),
+            )
+        };
+        let followed = FollowedEntries {
+            owner: Owner::of_resolver("attic"),
+            rows: Some(vec![
+                host("cam.lan", 1, "02:00:00:00:00:01"),
+                host("nas.lan", 2, ""),
+            ]),
+        };
+        let entries = ResolverEntries {
+            followed: Some(Arc::new(followed)),
+            ..ResolverEntries::default()
+        };
+        let cluster = Projection::new().with_rows(&[host("tv.lan", 3, "02:00:00:00:00:03")]);
+        let resolver = ResolverBeside {
+            view: &cluster.beside(&entries),
+            completion: &ShortNames::default(),
+            facts: None,
+            names_lease: &|_| true,
+        };
+        let found = ["cam.lan", "nas.lan", "tv.lan"]
+            .map(|name| resolver.has_static_lease(&Hostname::parse(name).unwrap()));
+        assert_eq!(found, [true, false, false]);
+    }
 
     #[test]
     fn a_short_name_is_accepted_unless_dnsmasq_has_another_use_for_it() {
@@ -285,7 +329,7 @@ mod tests {
             let settings = Settings::of_file(options);
             let facts = DnsmasqFacts::new(&settings, &settings.dhcp_lines(), hosts);
             let resolver = ResolverBeside {
-                records: &Projection::new(),
+                view: &Projection::new(),
                 completion: &ShortNames::default(),
                 facts: Some(&facts),
                 names_lease: &|_| true,

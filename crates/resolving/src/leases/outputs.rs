@@ -114,12 +114,14 @@ impl Outputs {
                     };
                     let view = Projection::clone(&records.projection).beside(&entries);
                     let resolver = ResolverBeside {
-                        records: view.with_own_entries(),
+                        view: &view,
                         completion: &short,
                         facts: facts.as_deref(),
                         names_lease: &names_lease,
                     };
-                    let names = state.table.names_beside(resolver.records, &resolver, now);
+                    let names = state
+                        .table
+                        .names_beside(view.with_own_entries(), &resolver, now);
                     (is_known.then(|| names.file()), Arc::new(names), state)
                 };
                 let (text, names);

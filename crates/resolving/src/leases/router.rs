@@ -8,7 +8,7 @@ use super::{Leases, Shown};
 use crate::copy::reply::Reply;
 use dns::ShortNames;
 use hosts::trust::{Router, RouterKind};
-use hosts::{Hostname, Revision, Timestamp};
+use hosts::{Hostname, Projection, ResolverEntries, Revision, Timestamp};
 use leases::{DhcpSettings, Names, Now, Settings, Table, default_network};
 use proto::cluster::LeaseLimits;
 use raft_store::blocking::run_blocking;
@@ -42,6 +42,8 @@ pub(crate) struct RouterLeases {
     has_old_receiver: bool,
     /// The last names, and the revision of the records beside them.
     names: Option<(Revision, Names)>,
+    /// The own entries of the router, as of `names`.
+    entries: ResolverEntries,
 }
 
 impl RouterLeases {
@@ -69,6 +71,7 @@ impl RouterLeases {
             has_read: false,
             has_old_receiver: false,
             names: None,
+            entries: ResolverEntries::default(),
         }
     }
 
@@ -130,7 +133,10 @@ impl RouterLeases {
     }
 
     /// Exchanges the lists, and returns the router's second file; `None` until the leases are known.
-    pub(crate) async fn exchange(&mut self) -> Result<Option<String>, JoinError> {
+    pub(crate) async fn exchange(
+        &mut self,
+        entries: ResolverEntries,
+    ) -> Result<Option<String>, JoinError> {
         let (leases, there) = (&*self.leases, self.now());
         let (mut state, here) = (leases.lock().await, leases.now());
         let (nodes, routers) = leases.nodes_and_routers();
@@ -165,6 +171,7 @@ impl RouterLeases {
         let records = Arc::clone(&leases.applied.borrow().projection);
         let revision = records.revision();
         if due.names
+            || entries != self.entries
             || self
                 .names
                 .as_ref()
@@ -173,14 +180,16 @@ impl RouterLeases {
             let table = self.table.clone();
             let facts = self.facts.clone();
             let names_leases = self.names_leases;
+            self.entries = entries.clone();
             let derive = move || {
+                let view = Projection::clone(&records).beside(&entries);
                 let resolver = ResolverBeside {
-                    records: &records,
+                    view: &view,
                     completion: &ShortNames::default(),
                     facts: facts.as_ref(),
                     names_lease: &|_| names_leases,
                 };
-                table.names_beside(&records, &resolver, there)
+                table.names_beside(view.with_own_entries(), &resolver, there)
             };
             let names = run_blocking(leases.work, derive).await?;
             self.names = Some((revision, names));
