@@ -288,6 +288,12 @@ fn a_static_lease_without_a_name_is_reported_unless_dhcp_is_off() {
 }
 
 #[test]
+fn a_static_lease_without_an_address_is_not_reported() {
+    let found = entries(&format!("{DHCP} dhcp-host=00:00:5e:00:53:01,desk"));
+    assert!(found.rows.is_empty() && found.local.is_empty(), "{found:?}");
+}
+
+#[test]
 fn an_entry_that_the_leader_would_reject_holds_back_no_other() {
     let mut cluster = Cluster::default();
     cluster.add(HostFields::parse_record("www.lan", "TXT", "note").unwrap());

@@ -14,6 +14,7 @@ pub struct OwnRows {
     /// The hosts, and then the records.
     pub rows: Vec<OwnRow>,
     /// The entries that no row replaces, apart from blocking ones and the static leases of a DHCP server that is off.
+    /// A static lease without an address is not listed either: its name reaches the other resolvers with its lease.
     pub local: Vec<Remark>,
 }
 
@@ -48,8 +49,9 @@ pub fn own_rows(files: &[SettingsFile]) -> Result<OwnRows, Unreadable> {
 
     reading.kept.retain(|number, _| {
         items.get(*number).is_some_and(|item| {
+            let reserves_address = reading.serves_dhcp && item.addresses().next().is_some();
             !item.is_blocking_or_local()
-                && (reading.serves_dhcp || item.kind != Some(EntryKind::Lease))
+                && (reserves_address || item.kind != Some(EntryKind::Lease))
         })
     });
     let local = remarks(&items, &reading.kept);
