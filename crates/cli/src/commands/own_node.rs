@@ -95,8 +95,9 @@ fn options(setup: SetupArgs, mode: NodeMode, output: &Output) -> Options {
     let migrate = takes_entries && !node.follow;
     let connect =
         node.connect || node.install || node.vip.is_some() || takes_entries || node.follow;
-    // With these options, a script of version 0.7 can run in a terminal. It must get no further hosts.
-    let may_be_script = node.connect || node.take_over.is_some() || if_not_exists;
+    // With these options, a script of version 0.7 can run in a terminal. It must get no further hosts. It has no `--follow`.
+    let has_earlier_options = (node.connect || node.take_over.is_some()) && !node.follow;
+    let may_be_script = has_earlier_options || if_not_exists;
     Options {
         if_not_exists,
         dir,

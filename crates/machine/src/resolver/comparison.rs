@@ -21,13 +21,15 @@ use std::time::Duration;
 use tokio::time::timeout;
 
 /// Notes the result; nothing unless both nodes have a resolver. It cannot fail, because the setup must go on.
-pub(crate) async fn with_first(user: &impl User) {
+///
+/// The names of the first machine are compared unless a later step of the setup `adds_machine_names`.
+pub(crate) async fn with_first(adds_machine_names: bool, user: &impl User) {
     let Ok(OwnNode { config, .. }) = OwnNode::find() else {
         return;
     };
     let Some(own) = config.resolver else { return };
-    let site = Site::ask(&config).await;
-    let Some(first) = site.peers.first() else {
+    let mut site = Site::ask(&config).await;
+    let Some(first) = site.peers.first_mut() else {
         if let Some(cause) = &site.unknown {
             user.note(&format!(
                 "Whether this machine answers like the others is unknown: {cause}."
@@ -35,6 +37,9 @@ pub(crate) async fn with_first(user: &impl User) {
         }
         return;
     };
+    if !adds_machine_names {
+        first.own_names.append(&mut first.machine_names);
+    }
 
     let unknown = |cause: &str| {
         format!(

@@ -209,7 +209,9 @@ async fn set_up_dns(
             dns_steps::take_entries(setup, connected.unconnected, user).await?;
             Box::pin(dns_steps::offer_front(setup, user)).await?;
             if offered.connected.is_some() {
-                Box::pin(comparison::with_first(user)).await;
+                let adds_machine_names =
+                    setup.adds_machine_names || setup.vip.is_some() || choice.has_address();
+                Box::pin(comparison::with_first(adds_machine_names, user)).await;
             }
         }
         Ok::<_, Failure>(has_resolver)

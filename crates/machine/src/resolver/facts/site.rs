@@ -54,6 +54,8 @@ pub(crate) struct Peer {
     pub(crate) rules: DomainRules,
     /// The first names that it has by its own files.
     pub(crate) own_names: Vec<String>,
+    /// The names of its machine that the cluster lacks.
+    pub(crate) machine_names: Vec<String>,
     pub(crate) is_unread: bool,
     /// Whether its node is too old to give it the record that reveals a forwarding loop.
     pub(crate) lacks_marker: bool,
@@ -284,6 +286,7 @@ impl Peer {
             upstream: upstream.iter().filter_map(|ip| ip.parse().ok()).collect(),
             rules: DomainRules::parse(&lines),
             own_names: check.unmigrated_names.clone(),
+            machine_names: check.machine_names.clone(),
             lacks_marker: check.site_settings.is_none(),
             is_unread: check
                 .site_settings
