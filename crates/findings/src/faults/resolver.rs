@@ -332,7 +332,7 @@ fn unshared(
     } else if can_follow {
         let task = Task::RunAsRoot(&["dns", "follow"]);
         machine.run(task, "set `follow.resolver`").noting(&format!(
-            "or move the entries to the cluster with `router-hosts migrate`; {MOVE_HELD_ENTRIES}"
+            "let the cluster follow the entries, or move them there with `router-hosts migrate`; {MOVE_HELD_ENTRIES}"
         ))
     } else {
         machine
