@@ -7,7 +7,7 @@ mod command;
 pub(crate) mod decide;
 mod event;
 pub(crate) mod expiry;
-mod followed;
+pub(crate) mod followed;
 pub(crate) mod id_seeds;
 pub(crate) mod import;
 pub(crate) mod plan;

@@ -1,10 +1,11 @@
 //! The rule that a name which follows a resolver is edited there (ADR 86). It looks at the effect of a change, so it holds
 //! for every command.
 //!
-//! Only the leader checks it. The node of the resolver corrects what an earlier leader, an undo or a rollback has changed.
+//! Only the leader checks it. The node of the resolver corrects what an earlier leader or a rollback has changed.
 
 use std::collections::BTreeSet;
 use std::fmt;
+use std::sync::Arc;
 
 use crate::change::plan::Plan;
 use crate::change::{Change, Reply};
@@ -31,10 +32,7 @@ pub(super) fn check(
     change: &Change,
     plan: &Plan,
 ) -> Result<(), FollowedRejection> {
-    if matches!(
-        change.reply,
-        Reply::Undone(_) | Reply::RolledBack(_) | Reply::Expired(_)
-    ) {
+    if matches!(change.reply, Reply::RolledBack(_) | Reply::Expired(_)) {
         return Ok(());
     }
     let by = &change.stamp.by;
@@ -67,6 +65,24 @@ pub(super) fn check(
         }
     }
     Ok(())
+}
+
+/// `row` as an undo or a rollback restores it. If its name follows no resolver now, it returns as an ordinary row: the
+/// files may lack the entry, and their node would delete the row again.
+pub(crate) fn restored(hosts: &Projection, row: Arc<Host>) -> Arc<Host> {
+    if row.followed_from().is_none() {
+        return row;
+    }
+    let is_followed_now = row.record_sets().next().is_some_and(|set| {
+        let mut present = hosts.stored_at(&set.name).into_iter();
+        present.any(|other| other.followed_from().is_some() && is_in(other, &set))
+    });
+    if is_followed_now {
+        return row;
+    }
+    let mut released = Host::clone(&row);
+    released.fields.tags = row.tags_without_owner();
+    Arc::new(released)
 }
 
 /// Whether the row keeps its owner, and changes in more than its claims.

@@ -10,7 +10,7 @@ use thiserror::Error;
 
 use crate::change::decide::{Draft, Drafted, difference_events};
 use crate::change::plan::count;
-use crate::change::{EditCounts, Event, Expected, Outcome, Reply};
+use crate::change::{EditCounts, Event, Expected, Outcome, Reply, followed};
 use crate::history::HistoryEntry;
 use crate::host::Host;
 use crate::limits::UNDO_NAMES_MAX;
@@ -84,6 +84,7 @@ pub(crate) fn undo(
                     host.fields.expires = None;
                     Some(Arc::new(host))
                 }
+                Some(host) if now.is_none() => Some(followed::restored(hosts, Arc::clone(host))),
                 _ => before.clone(),
             },
         });

@@ -2,11 +2,11 @@
 
 use crate::change::decide::{Drafted, difference_events, new_snapshot_id, unconditional};
 use crate::change::plan::count;
-use crate::change::{Event, Outcome, Rejection, Reply, RollbackCounts};
+use crate::change::{Event, Outcome, Rejection, Reply, RollbackCounts, followed};
 use crate::projection::Projection;
 use crate::record::RecordCounts;
 use crate::retention::Retention;
-use crate::snapshot::{BEFORE_ROLLBACK, Label, Point, SnapshotId};
+use crate::snapshot::{BEFORE_ROLLBACK, Difference, Label, Point, SnapshotId};
 use crate::value::Stamp;
 
 /// Decides a rollback to the snapshot `to`. The same change creates a snapshot of the current hosts. `to` itself is
@@ -17,12 +17,21 @@ pub(crate) fn roll_back(
     stamp: &Stamp,
     retention: &Retention,
 ) -> Result<Drafted, Rejection> {
-    let (Some(snapshot), Some(all)) = (
+    let (Some(snapshot), Some(mut all)) = (
         hosts.snapshot(to),
         hosts.differences(Point::Now, Point::Snapshot(to)),
     ) else {
         return Err(Rejection::SnapshotNotFound { id: to });
     };
+
+    // The resolver keeps a row that it has now, also under another name.
+    for Difference { before, after } in &mut all {
+        if before.iter().all(|row| row.followed_from().is_none()) {
+            *after = after.take().map(|row| followed::restored(hosts, row));
+        }
+    }
+    all.retain(Difference::is_change);
+
     let mut counts = RollbackCounts {
         backup: None,
         hosts: snapshot.hosts,

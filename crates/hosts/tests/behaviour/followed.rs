@@ -86,15 +86,44 @@ fn the_rejection_names_the_place_and_both_ways_out() {
 }
 
 #[test]
-fn its_author_edits_it_and_an_undo_passes() {
+fn its_author_edits_it_and_nobody_undoes_that() {
     let (mut world, id) = on_attic();
     world.by = "admin:resolver.attic";
     let revision = world.update(id, moved()).unwrap().version;
 
     world.by = "editor:alice";
     let partial = false;
-    world.run(&Command::Undo { revision, partial }).unwrap();
-    assert_eq!(world.lines(), [NAS]);
+    let undone = world.run(&Command::Undo { revision, partial });
+    assert_eq!(reason(undone), "FOLLOWED_NAME");
+}
+
+#[test]
+fn an_undo_or_a_rollback_restores_a_deleted_name_as_an_ordinary_one() {
+    let (mut world, id) = on_attic();
+    let snapshot = Command::CreateSnapshot {
+        name: None,
+        trigger: None,
+    };
+    world.run(&snapshot).unwrap();
+    let to = world.hosts.snapshots().next().unwrap().id;
+    world.by = "admin:resolver.attic";
+    let revision = world.run(&delete(id)).unwrap().revision;
+
+    world.by = "editor:alice";
+    let partial = false;
+    for command in [
+        Command::Undo { revision, partial },
+        Command::RollBack { to },
+    ] {
+        let mut world = world.clone();
+        let restored = world.run(&command).unwrap().revision;
+        assert_eq!(world.lines(), [NAS]);
+        assert_eq!(world.hosts.host(id).unwrap().followed_from(), None);
+
+        // A further rollback does not give it back to the resolver.
+        world.run(&Command::RollBack { to }).unwrap();
+        assert_eq!(world.hosts.revision(), restored);
+    }
 }
 
 #[test]
