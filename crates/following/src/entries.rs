@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use dnsmasq::Settings;
+use dnsmasq::{SYSTEM_HOSTS, Settings};
 use findings::faults::following::{SkipReason, SkippedEntry};
 use hosts::{HostFields, Hostname, Tags};
 use migrate::entries::{SettingsFile, Syntax, Unreadable, loopback_entries, own_rows};
@@ -18,7 +18,12 @@ pub struct Entries {
     pub local: Vec<SkippedEntry>,
     /// The domains in which dnsmasq answers the names of its leases, in lower case.
     pub lease_domains: BTreeSet<String>,
+    /// The rows that the next boot removes from the files.
+    pub transient: Transient,
 }
+
+/// Rows that only a generated /etc/hosts has, and not its template (ADR 89), each as `NAME TYPE`.
+pub type Transient = BTreeSet<String>;
 
 /// A row without tags and comment, which are not followed.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -82,6 +87,48 @@ impl Entries {
         }
         Ok(entries)
     }
+
+    /// As [`Self::of`], for a machine that generates /etc/hosts from `template` at each boot.
+    ///
+    /// # Errors
+    /// As [`Self::of`].
+    pub fn of_generated(
+        files: &[SettingsFile],
+        machine: &str,
+        template: &str,
+    ) -> Result<Self, Unreadable> {
+        let template = BTreeSet::from_iter(template.lines().map(words));
+        let mut next_files = files.to_vec();
+        for file in &mut next_files {
+            if file.path == SYSTEM_HOSTS {
+                let lines = file.text.split_inclusive('\n');
+                file.text = lines
+                    .filter(|line| template.contains(&words(line)))
+                    .collect();
+            }
+        }
+
+        let mut entries = Self::of(files, machine)?;
+        let lasting = Self::of(&next_files, machine)?.keys();
+        entries.transient = &entries.keys() - &lasting;
+        Ok(entries)
+    }
+
+    /// All rows, in the form of [`Transient`].
+    pub fn keys(&self) -> BTreeSet<String> {
+        self.rows.iter().map(|entry| key(&entry.fields)).collect()
+    }
+}
+
+/// The element of [`Transient`] for a row.
+pub(crate) fn key(row: &HostFields) -> String {
+    format!("{} {}", row.name(), row.data.kind())
+}
+
+/// The address and the names in a line of a hosts file.
+fn words(line: &str) -> Vec<&str> {
+    let entry = line.split('#').next().unwrap_or_default();
+    entry.split_whitespace().collect()
 }
 
 impl Entry {

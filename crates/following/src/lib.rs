@@ -14,7 +14,7 @@ mod entries;
 mod plan;
 
 pub use edits::release;
-pub use entries::{Entries, Entry, ROWS_MAX};
+pub use entries::{Entries, Entry, ROWS_MAX, Transient};
 pub use plan::{Declined, Follower, LOST_ROWS_FREE, Plan, plan};
 
 #[cfg(test)]

@@ -8,7 +8,7 @@ use hosts::{Host, HostEdit, HostFields, Owner, Projection, RecordName};
 
 use crate::claims::Claims;
 use crate::edits;
-use crate::entries::Entries;
+use crate::entries::{Entries, Transient, key};
 
 /// A plan may lose this many rows, or half of all, without being held.
 pub const LOST_ROWS_FREE: usize = 10;
@@ -27,6 +27,10 @@ pub struct Follower<'a> {
     pub is_start: bool,
     /// [`Plan::declined`] of the previous plan.
     pub declined: &'a Declined,
+    /// [`Plan::transient`] of the previous plan.
+    pub transient: &'a Transient,
+    /// Those of them that the files have lacked since the node started. A boot has removed them, and no user.
+    pub lost_at_boot: &'a Transient,
 }
 
 /// What makes the rows of an owner equal to its entries.
@@ -41,6 +45,8 @@ pub struct Plan {
     /// The entries that the cluster does not take. One that another writer has with equal data is not listed.
     pub skipped: Vec<SkippedEntry>,
     pub declined: Declined,
+    /// The rows that have come from transient entries. The follower stores them, because it needs them after a boot.
+    pub transient: Transient,
     /// The number of rows that the owner has before the edits.
     pub rows: usize,
 }
@@ -52,6 +58,7 @@ pub fn plan(entries: &Entries, hosts: &Projection, follower: Follower<'_>) -> Pl
     let mut own: Vec<&Host> = owned.map(|row| &**row).collect();
     let mut plan = Plan {
         rows: own.len(),
+        transient: transient_rows(entries, &own, follower),
         ..Plan::default()
     };
 
@@ -62,6 +69,8 @@ pub fn plan(entries: &Entries, hosts: &Projection, follower: Follower<'_>) -> Pl
         own = adoptable(entries, hosts);
     } else if follower.is_start {
         released.extend(own.extract_if(.., |row| !is_in_files(row, entries)));
+    } else {
+        released.extend(own.extract_if(.., |row| follower.lost_at_boot.contains(&key(row))));
     }
 
     // Rows count, and not names: a new domain renames all names, and loses none.
@@ -81,6 +90,18 @@ pub fn plan(entries: &Entries, hosts: &Projection, follower: Follower<'_>) -> Pl
     plan.has_losses = plan.edits.iter().any(|edit| edits::is_loss(edit, hosts));
     plan.skipped.extend(entries.local.iter().cloned());
     plan
+}
+
+/// A row that the template once had does not become transient: a user has deleted it there, so the boot deletes it, too.
+fn transient_rows(entries: &Entries, own: &[&Host], follower: Follower<'_>) -> Transient {
+    let owned = BTreeSet::from_iter(own.iter().map(|row| key(row)));
+    let mut rows = entries.transient.clone();
+    if !follower.is_start {
+        rows.retain(|row| follower.transient.contains(row) || !owned.contains(row));
+    }
+    // These still wait for their release.
+    rows.extend(follower.lost_at_boot.intersection(&owned).cloned());
+    rows
 }
 
 /// The rows without an owner that equal an entry, apart from their tags and comments.

@@ -9,7 +9,7 @@ use hosts::{
 };
 use migrate::entries::{SettingsFile, Syntax};
 
-use crate::{Declined, Entries, Follower, Plan, plan, release};
+use crate::{Declined, Entries, Follower, Plan, Transient, plan, release};
 
 /// A leader with its state.
 #[derive(Default)]
@@ -74,6 +74,8 @@ impl Cluster {
             site: None,
             is_start,
             declined: &Declined::new(),
+            transient: &Transient::new(),
+            lost_at_boot: &Transient::new(),
         };
         let first = plan(&entries(options), &self.hosts, follower);
         self.by_follower(&owner, first.edits.clone(), self.hosts.revision())
@@ -376,6 +378,8 @@ fn what_a_user_has_removed_stays_out_also_when_the_history_has_forgotten_it() {
         site: None,
         is_start: false,
         declined: &second.declined,
+        transient: &Transient::new(),
+        lost_at_boot: &Transient::new(),
     };
     let without_history = plan(&entries(&options), &Projection::new(), follower);
     assert_eq!(without_history.edits, []);
@@ -423,6 +427,50 @@ fn a_start_with_other_files_releases_what_they_lack_and_deletes_nothing() {
             "pc.lan 10.0.0.6 resolver=a",
             "tv.lan 10.0.0.8"
         ]
+    );
+}
+
+#[test]
+fn a_boot_deletes_only_the_names_that_a_user_has_deleted_from_the_template() {
+    let owner = Owner::of_resolver("a");
+    let mut cluster = Cluster::default();
+    let mut transient = Transient::new();
+    let mut follow = |hosts: &str, template: &str, has_booted: bool| {
+        let file = SettingsFile {
+            path: dnsmasq::SYSTEM_HOSTS.to_owned(),
+            syntax: Syntax::Hosts,
+            text: hosts.to_owned(),
+            is_writable: false,
+        };
+        let entries = Entries::of_generated(&[file], "attic", template).unwrap();
+        let mut lost_at_boot = Transient::new();
+        if has_booted {
+            lost_at_boot = &transient - &entries.keys();
+        }
+        let follower = Follower {
+            owner: &owner,
+            site: None,
+            is_start: false,
+            declined: &Declined::new(),
+            transient: &transient,
+            lost_at_boot: &lost_at_boot,
+        };
+        let planned = plan(&entries, &cluster.hosts, follower);
+        transient = planned.transient;
+        let since = cluster.hosts.revision();
+        cluster.by_follower(&owner, planned.edits, since).unwrap();
+        cluster.rows()
+    };
+
+    let tv = "10.0.0.8 tv.lan\n";
+    let template = format!("127.0.1.1 {{{{fqdn}}}}\n{tv}10.0.0.9\tpc.lan # old\n");
+    let edited = format!("{tv}10.0.0.9 pc.lan\n10.0.0.7 nas.lan\n");
+    let with_cam = format!("{edited}10.0.0.6 cam.lan\n");
+    assert_eq!(follow(&with_cam, &template, false).len(), 4);
+    assert_eq!(follow(&edited, tv, false).len(), 3);
+    assert_eq!(
+        follow(tv, tv, true),
+        ["nas.lan 10.0.0.7", "tv.lan 10.0.0.8 resolver=a"]
     );
 }
 

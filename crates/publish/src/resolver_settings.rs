@@ -361,6 +361,12 @@ pub fn text(path: &Path) -> String {
     read.ok().flatten().unwrap_or_default()
 }
 
+/// Whether the `text` of /etc/hosts has the comment that cloud-init's templates begin with.
+pub fn is_generated_hosts(text: &str) -> bool {
+    text.lines()
+        .any(|line| line.starts_with('#') && line.contains("manage_etc_hosts"))
+}
+
 /// The paths that were looked at, with their metadata before the reading.
 pub(crate) type Marks = Vec<(PathBuf, Option<FileMark>)>;
 

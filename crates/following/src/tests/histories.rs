@@ -6,7 +6,7 @@ use hosts::{Data, Host, HostEdit, HostId, Owner, Projection, RecordName, Revisio
 use test_support::SeededRng;
 
 use super::{Cluster, DHCP, entries, host};
-use crate::{Declined, Follower, Plan, plan, release};
+use crate::{Declined, Follower, Plan, Transient, plan, release};
 
 #[test]
 fn the_writes_end_change_no_other_writer_and_revive_no_deleted_name() {
@@ -162,6 +162,8 @@ impl Home {
             site: None,
             is_start: !node.has_begun,
             declined: &node.declined,
+            transient: &Transient::new(),
+            lost_at_boot: &Transient::new(),
         };
         let mut planned = plan(
             &entries(&format!("{DHCP} {options}")),
@@ -243,6 +245,8 @@ impl Home {
                 site: None,
                 is_start: false,
                 declined: &node.declined,
+                transient: &Transient::new(),
+                lost_at_boot: &Transient::new(),
             };
             let planned = plan(&entries, hosts, follower);
             if planned.held.is_some() {

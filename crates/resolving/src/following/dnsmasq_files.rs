@@ -6,11 +6,13 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use dnsmasq::files::{Content, Directory, Step, Walk};
-use dnsmasq::{OPENWRT_HOSTS, PathOption, Settings};
+use dnsmasq::{OPENWRT_HOSTS, PathOption, SYSTEM_HOSTS, Settings};
 use findings::faults::following::FollowFault;
 use migrate::entries::{SettingsFile, Syntax, UCI_FILE, has_dhcp_pool};
 use publish::container::Container;
-use publish::resolver_settings::{PIHOLE, ResolverSettings, USUAL, start_time};
+use publish::resolver_settings::{
+    self, PIHOLE, ResolverSettings, USUAL, is_generated_hosts, start_time,
+};
 
 use super::readings::{Loading, Source};
 use super::text::Texts;
@@ -60,6 +62,7 @@ impl DnsmasqFiles {
         self.last = present;
 
         let found = self.walk(&arguments, settings.is_pihole);
+        let hosts_template = self.hosts_template(&found.others);
         let (options, unloaded) = self.loaded_options(found.options, started);
         let files = options.map(|mut files| {
             let lines = arguments.directives().map(|option| format!("{option}\n"));
@@ -76,6 +79,7 @@ impl DnsmasqFiles {
         };
         Some(Source {
             files,
+            hosts_template,
             machine: String::new(),
             gap: found.gap,
             unloaded,
@@ -117,6 +121,28 @@ impl DnsmasqFiles {
             self.add_dhcp_pool(&mut found);
         }
         found
+    }
+
+    /// The templates of cloud-init for all distributions, if it generates the /etc/hosts among `files`. One that cannot be
+    /// read counts as empty, so that a boot deletes none of its names.
+    fn hosts_template(&mut self, files: &[SettingsFile]) -> Option<String> {
+        let hosts = files.iter().find(|file| file.path == SYSTEM_HOSTS)?;
+        if !is_generated_hosts(&hosts.text) {
+            return None;
+        }
+        let directory = self.below_root(Path::new(CLOUD_TEMPLATES));
+        let paths = hosts_templates(&directory).unwrap_or_else(|cause| {
+            tracing::debug!(%cause, "cannot list the templates of cloud-init");
+            Vec::new()
+        });
+
+        let mut template = String::new();
+        for path in paths {
+            self.texts.watch(&path);
+            template += &resolver_settings::text(&path);
+            template.push('\n');
+        }
+        Some(template)
     }
 
     fn add_dhcp_pool(&mut self, found: &mut Found) {
@@ -279,6 +305,19 @@ pub(super) fn gap(path: &Path, cause: &io::Error) -> FollowFault {
     FollowFault::Incomplete { path, why }
 }
 
+/// The files `hosts.DISTRIBUTION.tmpl` in `directory`.
+fn hosts_templates(directory: &Path) -> io::Result<Vec<PathBuf>> {
+    let mut paths = Vec::new();
+    for entry in fs::read_dir(directory)?.take(PATHS_MAX) {
+        let name = entry?.file_name();
+        let name = name.to_string_lossy();
+        if matches!(Vec::from_iter(name.split('.'))[..], ["hosts", _, "tmpl"]) {
+            paths.push(directory.join(&*name));
+        }
+    }
+    Ok(paths)
+}
+
 /// Whether this is `dhcp.INSTANCE.PID`, which OpenWrt writes beside the present hosts file, and then renames.
 fn is_being_generated(path: &Path) -> bool {
     let Ok(name) = path.strip_prefix(OPENWRT_HOSTS) else {
@@ -315,6 +354,8 @@ fn entry_lines(file: &SettingsFile) -> impl Iterator<Item = &str> {
 
 /// The directory in which OpenWrt generates the options, and then restarts dnsmasq.
 const OPENWRT_OPTIONS: &str = "/var/etc";
+
+const CLOUD_TEMPLATES: &str = "/etc/cloud/templates";
 
 /// The hosts file that Pi-hole generates from its list.
 const PIHOLE_LIST: &str = "custom.list";

@@ -18,6 +18,8 @@ use tokio::time::Instant;
 pub(crate) struct Source {
     /// `None` if they are unknown.
     pub(crate) files: Option<Vec<SettingsFile>>,
+    /// The template from which each boot generates the /etc/hosts among `files`, if it does.
+    pub(crate) hosts_template: Option<String>,
     /// The host name of its machine.
     pub(crate) machine: String,
     /// Why `files` may lack entries.
@@ -137,7 +139,11 @@ fn convert(source: &Source) -> Reading {
         is_confirmed: false,
     };
     if let Some(files) = &source.files {
-        match Entries::of(files, &source.machine) {
+        let entries = match &source.hosts_template {
+            Some(template) => Entries::of_generated(files, &source.machine, template),
+            None => Entries::of(files, &source.machine),
+        };
+        match entries {
             Ok(entries) => reading.entries = Some(Arc::new(entries)),
             Err(Unreadable { path, why }) => {
                 reading.gap = Some(FollowFault::Incomplete { path, why });

@@ -1,9 +1,9 @@
-//! What a follower stores: that it has begun, and the entries that stay out. All calls block.
+//! What a follower stores: that it has begun, the entries that stay out, and those that a boot removes. All calls block.
 
 use std::io;
 use std::path::{Path, PathBuf};
 
-use following::Declined;
+use following::{Declined, Transient};
 use hosts::Owner;
 use raft_store::disk::Disk;
 use serde::{Deserialize, Serialize};
@@ -14,6 +14,8 @@ pub(super) struct State {
     /// The lineage of the cluster, and the host key of a router. With another one, following begins again.
     pub(super) begun_with: String,
     pub(super) declined: Declined,
+    #[serde(default)]
+    pub(super) transient: Transient,
 }
 
 pub(super) fn path(directory: &Path, owner: &Owner) -> PathBuf {

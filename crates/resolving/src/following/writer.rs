@@ -12,7 +12,7 @@ use std::time::Duration;
 
 use cluster::forward::{ReadError, WriteError};
 use findings::faults::following::{FollowFault, SkippedEntry};
-use following::{Entries, Follower, Plan};
+use following::{Entries, Follower, Plan, Transient};
 use hosts::error_chain::chain;
 use hosts::failover::Site;
 use hosts::{HostEdit, Owner, Projection};
@@ -56,6 +56,7 @@ impl Followers {
             node: self.clone(),
             target,
             state: None,
+            lost_at_boot: Transient::new(),
             presence: Presence::default(),
         };
         writer.run(readings.subscribe())
@@ -68,6 +69,8 @@ struct Writer {
     file: StateFile,
     /// `None` until the file is read.
     state: Option<State>,
+    /// The transient rows of the stored state that no reading of this process has had.
+    lost_at_boot: Transient,
     presence: Presence,
 }
 
@@ -152,6 +155,9 @@ impl Writer {
             return Ok(());
         };
         let state = self.state().await?;
+        if !self.lost_at_boot.is_empty() {
+            self.lost_at_boot = &self.lost_at_boot - &entries.keys();
+        }
         let handles = &self.node.handles;
         let lineage = handles.peers.lineage().unwrap_or(handles.cluster);
         let begun_with = format!("{lineage} {}", self.target.host_key);
@@ -197,6 +203,7 @@ impl Writer {
         let next = State {
             begun_with,
             declined,
+            transient: plan.transient,
         };
         if next != state {
             self.file.save(next.clone()).await??;
@@ -217,12 +224,16 @@ impl Writer {
         let owner = self.target.owner.clone();
         let site = self.target.site.clone();
         let declined = state.declined.clone();
+        let transient = state.transient.clone();
+        let lost_at_boot = self.lost_at_boot.clone();
         let plan = move || {
             let follower = Follower {
                 owner: &owner,
                 site: site.as_ref(),
                 is_start,
                 declined: &declined,
+                transient: &transient,
+                lost_at_boot: &lost_at_boot,
             };
             following::plan(&entries, &hosts, follower)
         };
@@ -262,7 +273,8 @@ impl Writer {
         if let Some(known) = &self.state {
             return Ok(known.clone());
         }
-        let loaded = self.file.load().await??;
+        let loaded: State = self.file.load().await??;
+        self.lost_at_boot.clone_from(&loaded.transient);
         Ok(self.state.insert(loaded).clone())
     }
 

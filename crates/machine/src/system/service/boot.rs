@@ -3,6 +3,7 @@
 use super::{UNITS, unwritten, with_this_program};
 use crate::system::files;
 use dnsmasq::SYSTEM_HOSTS;
+use publish::resolver_settings::{self, is_generated_hosts};
 use reports::failure::Failure;
 use std::fs;
 use std::os::unix::fs::symlink;
@@ -44,11 +45,9 @@ pub(super) fn paths() -> Vec<PathBuf> {
     paths
 }
 
-/// Whether /etc/hosts has the comment that cloud-init's templates begin with.
+/// Whether /etc/hosts is written by cloud-init at each boot.
 pub(crate) fn has_generated_hosts() -> bool {
-    let text = publish::resolver_settings::text(Path::new(SYSTEM_HOSTS));
-    text.lines()
-        .any(|line| line.starts_with('#') && line.contains("manage_etc_hosts"))
+    is_generated_hosts(&resolver_settings::text(Path::new(SYSTEM_HOSTS)))
 }
 
 fn in_units(name: &str) -> PathBuf {
