@@ -84,7 +84,9 @@ pub use record::{
     Data, InvalidRecord, InvalidTtl, Record, RecordAnswer, RecordCommand, RecordCounts,
     RecordImport, RecordMatch, RecordName, RecordRejection, RecordType, Ttl, zone_words,
 };
-pub use removed::{FOLLOWING_REQUEST_PREFIX, MIGRATION_REQUEST_PREFIX, Removed};
+pub use removed::{
+    FOLLOWING_REQUEST_PREFIX, MIGRATION_REQUEST_PREFIX, RELEASE_REQUEST_KIND, Removed,
+};
 pub use reservation::MacRejection;
 pub use resolver_view::{FollowedEntries, ResolverEntries, WaitingEdits};
 pub use retention::Retention;

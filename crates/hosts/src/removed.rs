@@ -26,6 +26,9 @@ pub const MIGRATION_REQUEST_PREFIX: &str = "migrate-";
 /// The start of the request ids of the changes that follow a resolver.
 pub const FOLLOWING_REQUEST_PREFIX: &str = "follow-";
 
+/// The start of the request id with which the leader releases the rows of a resolver that has left the cluster.
+pub const RELEASE_REQUEST_KIND: &str = "release";
+
 impl Removed {
     /// Reads the whole history of a node.
     pub fn of(state: &Projection) -> Self {

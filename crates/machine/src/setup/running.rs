@@ -113,7 +113,8 @@ pub(super) async fn settled_status(files: &ClientFiles) -> Result<Status, Failur
     repeat(START_TIME, async || files.status(Vec::new(), None).await).await
 }
 
-fn others(config: &Config) -> Vec<String> {
+/// The addresses of the other members.
+pub(super) fn others(config: &Config) -> Vec<String> {
     let others = config.initial.iter().filter(|it| it.id != config.id);
     others.map(|it| it.address.clone()).collect()
 }

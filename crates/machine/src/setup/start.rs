@@ -232,6 +232,7 @@ async fn set_up_dns(
         failures.extend(pinning::refuse_loop("add the virtual IP").await.err());
     }
     let is_unfit = !failures.is_empty();
+    failures.extend(choice.warn_of_following(machine, user).err());
     failures.extend(choice.apply(machine, is_unfit, user).err());
     if has_resolver && !is_unfit {
         failures.extend(

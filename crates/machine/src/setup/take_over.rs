@@ -3,6 +3,7 @@
 //! Addresses and the daily backup are set up by the commands that a user would type, so they pass the same checks, and the
 //! command of a part that fails is its remedy.
 
+mod following;
 mod offers;
 
 use super::machine::{Machine, refused};
@@ -43,6 +44,7 @@ impl Remembered {
         Self {
             rows: Vec::from_iter(rows.map(|row| (trust::Machine::clone(row), Standing::Vacant))),
             backup: backup.filter(|it| it.node.is_some()),
+            followed: following::in_backup(hosts),
             is_for_access_point: false,
         }
     }
@@ -66,6 +68,7 @@ impl Remembered {
         Ok(Self {
             rows: rows.collect(),
             backup: status.backup.and_then(|it| it.schedule).filter(has_left),
+            followed: Vec::new(),
             is_for_access_point: machine.is_access_point(),
         })
     }
@@ -106,6 +109,8 @@ pub(super) struct Choice {
     has_offered_address: bool,
     /// Whether the user lets apt install keepalived.
     installs_keepalived: bool,
+    /// The machine that this one succeeds, if the cluster followed its resolver.
+    followed: Option<String>,
     /// Why a node that has joined could not choose.
     failure: Option<Failure>,
 }
@@ -160,6 +165,11 @@ impl Choice {
                 break;
             }
         }
+
+        let old = remembered.predecessor(name, &choice.accepted);
+        choice.followed = old
+            .map(str::to_owned)
+            .filter(|old| remembered.followed.contains(old));
         Ok(choice)
     }
 
@@ -172,7 +182,18 @@ impl Choice {
     ) -> Self {
         let chosen = match Remembered::in_cluster(machine, config).await {
             Ok(remembered) => {
-                let chosen = Self::among(&remembered, &config.name, setup, false, user).await;
+                let mut chosen = Self::among(&remembered, &config.name, setup, false, user).await;
+                if let Ok(choice) = &mut chosen
+                    && let Some(old) = remembered.predecessor(&config.name, &choice.accepted)
+                {
+                    match Box::pin(following::was_in_cluster(machine, config, old)).await {
+                        Ok(true) => choice.followed = Some(old.to_owned()),
+                        Ok(false) => {}
+                        Err(Failure { message, .. }) => user.note(&format!(
+                            "no member tells whether the cluster followed the old machine's resolver: {message}"
+                        )),
+                    }
+                }
                 let own = chosen
                     .as_ref()
                     .map_or(setup.site.as_ref(), |it| it.site(setup));
@@ -197,6 +218,22 @@ impl Choice {
             failure: Some(failure.hint(NOTHING_TAKEN)),
             ..Self::default()
         })
+    }
+
+    /// Warns if following has ended with the old machine, unless the setup has begun it here.
+    pub(super) fn warn_of_following(
+        &self,
+        machine: &Machine,
+        user: &impl User,
+    ) -> Result<(), Failure> {
+        let Some(old) = &self.followed else {
+            return Ok(());
+        };
+        let config = Config::load(&machine.config).map_err(refused)?;
+        if !config.follow.resolver && !config.is_witness {
+            user.warn(&following::ended(old));
+        }
+        Ok(())
     }
 
     /// The site of `setup`, or else the chosen one.

@@ -6,7 +6,7 @@
 use super::core::Core;
 use cluster::reads::Reads;
 use cluster::tasks::Tasks;
-use hosts::{Command, HostEdit, HostPatch, Owner, Projection, Revision};
+use hosts::{Command, HostEdit, HostPatch, Owner, Projection, RELEASE_REQUEST_KIND, Revision};
 use node_config::Environment;
 use probes::own_changes::{OwnChanges, SUBMIT_TIME, while_leading};
 use raft_store::Applied;
@@ -71,7 +71,8 @@ impl Releaser {
         let edits = self.edits(state).await?;
         let rows = edits.len();
         let command = Command::Edits(edits);
-        if let Some(answer) = self.changes.submit("release", command, applied).await? {
+        let submitted = self.changes.submit(RELEASE_REQUEST_KIND, command, applied);
+        if let Some(answer) = submitted.await? {
             tracing::info!(rows, revision = %answer.revision, "the names of a former resolver are released");
         }
         Ok(())

@@ -13,6 +13,8 @@ pub(in crate::setup) struct Remembered {
     pub(super) rows: Vec<(Machine, Standing)>,
     /// The daily backup, if its machine is no member any more.
     pub(super) backup: Option<Schedule>,
+    /// The machines whose resolvers a backup has followed. A running cluster is asked for one machine, after the choice.
+    pub(super) followed: Vec<String>,
     /// Whether the new node is on an access point, which has no resolver.
     pub(super) is_for_access_point: bool,
 }
@@ -103,6 +105,21 @@ impl Remembered {
             )));
         }
         Ok(offers)
+    }
+
+    /// The name of the machine that the node `name` succeeds: by its invitation, by the `accepted` offer, or by its name.
+    pub(super) fn predecessor(&self, name: &str, accepted: &Offer) -> Option<&str> {
+        let vacant = |name: &str| {
+            self.rows.iter().find(|(row, standing)| {
+                *standing == Standing::Vacant && row.name.eq_ignore_ascii_case(name)
+            })
+        };
+        let mut rows = self.rows.iter();
+        let replaced = rows.find(|(_, standing)| *standing == Standing::Replaced);
+        let (row, _) = replaced
+            .or_else(|| vacant(&accepted.from))
+            .or_else(|| vacant(name))?;
+        Some(&row.name)
     }
 
     fn offer(
