@@ -212,6 +212,73 @@ fn block_lists_are_not_followed_and_are_not_read_at_each_look() {
     assert_eq!(commits(&a, "a"), 3);
 }
 
+#[test]
+fn a_boot_with_a_generated_hosts_file_deletes_no_name_and_an_undo_lasts() {
+    let switch = Switch::boot();
+    let a = with_dnsmasq(&switch, "a", 11);
+    form(&a, &[]);
+    let template = "/etc/cloud/templates/hosts.debian.tmpl";
+    a.run(&format!(
+        "mkdir -p /etc/cloud/templates
+        printf '%s\n' '# manage_etc_hosts' '10.0.0.8 tv.lan' '10.0.0.9 pc.lan' | tee {template} >>/etc/hosts
+        echo 10.0.0.7 nas.lan >>/etc/hosts; systemctl restart dnsmasq"
+    ));
+    a.run("router-hosts dns follow --yes");
+
+    a.run(&format!(
+        "systemctl stop router-hosts; sed -i /pc.lan/d {template}; cat {template} >/etc/hosts
+        systemctl restart dnsmasq; systemctl restart router-hosts"
+    ));
+    a.until("router-hosts host list -f json >/run/hosts; grep -c pc.lan /run/hosts | grep -x 0 && grep tv.lan /run/hosts");
+    until_addresses(&a, "nas.lan tv.lan", "10.0.0.7 10.0.0.8");
+
+    a.run("sed -i /tv.lan/d /etc/hosts; systemctl restart dnsmasq");
+    a.until("router-hosts host list -f json >/run/hosts; grep -c tv.lan /run/hosts | grep -x 0 && grep nas.lan /run/hosts");
+    let log = a.json("router-hosts log -f json");
+    let changes = log.as_array().unwrap().iter();
+    let deletion = changes
+        .filter(|change| change.to_string().contains("tv.lan"))
+        .filter_map(|change| change["revision"].as_u64())
+        .max()
+        .unwrap();
+    a.run(&format!("router-hosts undo {deletion}"));
+    until_addresses(&a, "tv.lan", "10.0.0.8");
+}
+
+#[test]
+fn a_replacement_prints_the_command_that_follows_again() {
+    let switch = Switch::boot();
+    let a = with_dnsmasq(&switch, "a", 11);
+    deploy(&a, A);
+    let c = with_dnsmasq(&switch, "c", 13);
+    form(&c, &[&a]);
+    a.run("router-hosts dns follow --yes");
+
+    until_two_machines(&c);
+    let new = with_dnsmasq(&switch, "new", 12);
+    let invited = c.json("router-hosts invite --replaces a -f json");
+    let token = invited["token"].as_str().unwrap();
+    let printed = new.run(&format!(
+        "router-hosts join {token} --name new --address 192.168.1.12 --connect -f table 2>&1"
+    ));
+    assert!(
+        printed.contains("following has ended with the old machine a")
+            && printed.contains("router-hosts dns follow\n"),
+        "{printed}"
+    );
+
+    deploy(&new, A);
+    new.run("router-hosts dns follow --yes");
+    deploy(&new, "host-record=nas.lan,10.0.0.8");
+    until_addresses(&c, "nas.lan files.lan", "10.0.0.8");
+}
+
+/// Waits until the cluster remembers what its two machines have.
+#[track_caller]
+pub(crate) fn until_two_machines(machine: &Machine) {
+    machine.until("router-hosts status -f json | grep -o replaced_by | wc -l | grep -x 2");
+}
+
 /// The bytes that the node has read since its start.
 fn bytes_read(machine: &Machine) -> u64 {
     let script = "awk '/^rchar/ { print $2 }' /proc/$(cat /run/router-hosts.pid)/io";

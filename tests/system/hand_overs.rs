@@ -291,6 +291,7 @@ fn a_restore_on_a_blank_machine_keeps_the_names_as_ordinary_ones(resolver: Resol
         switch,
         ..
     } = Home::boot(resolver);
+    crate::following::until_two_machines(&attic);
     attic.run(&format!("router-hosts backup create {backup}"));
     drop((attic, cellar));
 
@@ -300,7 +301,11 @@ fn a_restore_on_a_blank_machine_keeps_the_names_as_ordinary_ones(resolver: Resol
         (15, "shed", "--connect"),
     ] {
         let new = machine(resolver, &switch, name, number);
-        new.run(&format!("router-hosts init --restore {backup} {flag}"));
+        let shown = new.run(&format!(
+            "router-hosts init --restore {backup} {flag} -f table 2>&1"
+        ));
+        let has_ended = name == "attic" && flag == "--connect";
+        assert_eq!(shown.contains("following has ended"), has_ended, "{shown}");
         until_released(&new);
         until_names(&new);
     }
