@@ -405,13 +405,16 @@ impl Series<'_> {
     }
 }
 
-/// The targets whose success ends the time that `target` has to boot. Any address of an autonomous name may serve, also one
-/// that was down before the start. A name that fails back has only the better addresses, to which it would return anyway.
+/// The targets whose success ends the time that `target` has to boot. Any address of an autonomous or elected name may serve,
+/// also one that was down before the start. A name that fails back has only the better addresses, to which it would return anyway.
 fn standbys(hosts: &Projection, target: &Target, state: &TargetState) -> Vec<Target> {
-    let mut modes = state.hosts.iter().map(|it| it.mode());
-    let is_autonomous = modes.clone().all(|it| it == Some(Mode::Autonomous));
-    if !modes.all(|it| matches!(it, Some(Mode::Autonomous | Mode::Failback))) {
-        return Vec::new();
+    let mut takes_any = true;
+    for host in &state.hosts {
+        match host.mode() {
+            Some(Mode::Autonomous | Mode::Elected) => {}
+            Some(Mode::Failback) => takes_any = false,
+            Some(Mode::Stay { .. }) | None => return Vec::new(),
+        }
     }
     let place = |it: &Candidate| (it.priority.site.is_none(), it.priority.number);
     let usable = state.hosts.iter().flat_map(|host| {
@@ -419,8 +422,8 @@ fn standbys(hosts: &Projection, target: &Target, state: &TargetState) -> Vec<Tar
         let answer = selection.answer().map(place).min();
         let all = selection.candidates.into_iter();
         all.filter(move |it| match it.standing {
-            Standing::Answer | Standing::Standby => is_autonomous,
-            Standing::Down => is_autonomous || Some(place(it)) < answer,
+            Standing::Answer | Standing::Standby => takes_any,
+            Standing::Down => takes_any || Some(place(it)) < answer,
             Standing::Drained | Standing::Disabled | Standing::OtherSite => false,
         })
     });
