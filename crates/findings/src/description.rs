@@ -20,6 +20,8 @@ pub struct Description {
     pub remedy: Remedy,
     /// The hostnames whose answers differ.
     pub names: Vec<String>,
+    /// For the move of a failover name: the nodes that cannot publish it.
+    pub unpublished_on: Vec<String>,
     /// Whether the status shows it while the cluster has no majority.
     pub matters_without_majority: bool,
     /// The [`Self::key`] of the finding that explains this one, if that finding holds, too.
@@ -55,6 +57,7 @@ impl Code {
             advice: String::new(),
             remedy,
             names: Vec::new(),
+            unpublished_on: Vec::new(),
             matters_without_majority: self.matters_without_majority(),
             cause: None,
             alarm: None,
@@ -87,7 +90,8 @@ impl Description {
     pub fn plural(&self) -> Option<&'static str> {
         match self.code {
             Code::NameDown => Some("names have no healthy address"),
-            Code::NameMoved => Some("names have moved"),
+            Code::NameMoved if self.unpublished_on.is_empty() => Some("names have moved"),
+            Code::NameMoved => Some("names should move, but a node cannot write its hosts file"),
             Code::AddressDown if self.remedy == Remedy::Wait => {
                 Some("addresses are up again, and wait for their return")
             }

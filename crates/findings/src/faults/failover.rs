@@ -49,6 +49,8 @@ pub struct Name {
     pub lost_family: Option<&'static str>,
     /// Whether the service that it lacks works again, and only waits for its verdict.
     pub is_recovering: bool,
+    /// The nodes that should publish the answer, and cannot write their hosts files.
+    pub unpublished_on: Vec<String>,
     /// The verdicts from which this follows.
     pub source: Source,
 }
@@ -121,6 +123,14 @@ pub fn last_known(text: &str, site: &str) -> String {
     format!("{text} (last known; no node of {site} answers)")
 }
 
+/// Qualifies a move that `nodes` cannot publish. They may have published it before their writes began to fail.
+pub fn unpublished_move(nodes: &[String]) -> String {
+    let nodes = nodes.join(", ");
+    format!(
+        "(devices may still get the old address from {nodes}, whose hosts file cannot be written)"
+    )
+}
+
 impl Source {
     /// Adapts a description to its verdicts. After old ones, the service may run again.
     fn marks(&self, mut described: Description) -> Description {
@@ -186,7 +196,12 @@ impl Name {
             answer,
             ..
         } = self;
-        let mut fact = format!("{label} has moved to {answer}");
+        let mut fact = if self.unpublished_on.is_empty() {
+            format!("{label} has moved to {answer}")
+        } else {
+            let caveat = unpublished_move(&self.unpublished_on);
+            format!("{label} should move to {answer} {caveat}")
+        };
         if self.is_unchecked && self.why == Why::Failover {
             fact += " (not checked, so it may be down, too)";
         }
@@ -213,11 +228,15 @@ impl Name {
         let ends = format!("{label} is no longer on a standby because of a failure.");
         // No node reports the address while this one decides alone.
         let left = self.left.as_deref().filter(|_| self.source != Source::Own);
-        Code::NameMoved
+        let described = Code::NameMoved
             .remarks(fact, remedy)
             .following(AlarmKind::AddressDown, left)
             .raises((AlarmKind::NameMoved, "", self.reporter()), begins, ends)
-            .about(label)
+            .about(label);
+        Description {
+            unpublished_on: self.unpublished_on.clone(),
+            ..described
+        }
     }
 }
 

@@ -22,6 +22,8 @@ pub struct Alarm {
     pub subject: Subject,
     /// Whether the problem follows from the own verdicts of this node.
     pub is_alone: bool,
+    /// For the move of a failover name: the nodes that cannot publish it.
+    pub unpublished_on: Vec<String>,
     /// One sentence with the problem and the next step.
     pub text: String,
     /// One sentence for the time when it is over, unless the poll at that time has a better one.

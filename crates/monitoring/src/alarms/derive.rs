@@ -223,6 +223,7 @@ fn alarm(cluster: ClusterId, survey: &Survey, problem: &Description, text: &Alar
         code: problem.code,
         subject: problem.subject.clone(),
         is_alone: text.kind.is_about_names() && text.reporter == Reporter::Everyone,
+        unpublished_on: problem.unpublished_on.clone(),
         text: text.begins.clone(),
         text_at_end: text.ends.clone(),
         since: survey.now,

@@ -5,6 +5,7 @@
 
 use super::{Alarm, AlarmKind, OpenAlarm};
 use crate::problems::alarm_id;
+use findings::faults::failover::unpublished_move;
 use hosts::sort;
 use identity::uri_name::ClusterId;
 use std::collections::BTreeMap;
@@ -142,18 +143,16 @@ impl Seen {
         let moved = self.alarms.iter().filter(|it| {
             it.kind == AlarmKind::NameMoved && it.follows.iter().any(|(id, _)| *id == cause.id)
         });
-        let text = match &Vec::from_iter(moved)[..] {
-            [] => return cause.clone(),
-            [one] => format!("{} {} has moved.", cause.text, one.object),
-            all => format!(
-                "{} {} names have moved: {}",
-                cause.text,
-                all.len(),
-                objects(all)
-            ),
+        let moved = Vec::from_iter(moved);
+        let names = match (&moved[..], should_move(&moved)) {
+            ([], _) => return cause.clone(),
+            ([one], None) => format!("{} has moved.", one.object),
+            ([one], Some(words)) => format!("{} {words}.", one.object),
+            (all, None) => format!("{} names have moved: {}", all.len(), objects(all)),
+            (all, Some(words)) => format!("{} names {words}: {}", all.len(), objects(all)),
         };
         Alarm {
-            text,
+            text: format!("{} {names}", cause.text),
             ..cause.clone()
         }
     }
@@ -168,10 +167,11 @@ impl Seen {
         );
         let first = *all.iter().min_by_key(|it| it.began)?;
         let (count, listed) = (all.len(), objects(&all));
-        let words = if count == 1 {
-            summary.one
-        } else {
-            summary.many
+        let words = match (count, should_move(&all)) {
+            (1, None) => summary.one.to_owned(),
+            (1, Some(words)) => format!("name {words}"),
+            (_, None) => summary.many.to_owned(),
+            (_, Some(words)) => format!("names {words}"),
         };
         Some(Alarm {
             id: self.summary_id(summary.kind),
@@ -188,6 +188,16 @@ impl Seen {
     fn summary_id(&self, kind: AlarmKind) -> String {
         alarm_id(self.cluster, kind.as_str(), "", SUMMARY)
     }
+}
+
+/// The words in the place of "have moved", if a node cannot publish the move of one of these alarms.
+fn should_move(alarms: &[&Alarm]) -> Option<String> {
+    let nodes = alarms.iter().flat_map(|alarm| &alarm.unpublished_on);
+    let nodes = Vec::from_iter(sort::set(nodes.cloned()));
+    if nodes.is_empty() {
+        return None;
+    }
+    Some(format!("should move {}", unpublished_move(&nodes)))
 }
 
 /// The objects of the first alarms.

@@ -68,10 +68,11 @@ impl Outages {
         for hostname in hosts.policy_names() {
             let found = outsiders(hosts, hostname).into_iter();
             outages.outsiders.extend(found.filter(|it| !it.is_usual));
-            for site in hosts.answering_sites(hostname) {
+            let sites = hosts.answering_sites(hostname);
+            for site in &sites {
                 let selection = hosts.select(hostname, site.as_ref());
                 let list = match selection.why {
-                    _ if is_vacant(&site) => &mut outages.unobserved,
+                    _ if is_vacant(site) => &mut outages.unobserved,
                     _ if selection.own.is_none()
                         && is_overruled(nodes, hostname, site.as_ref()) =>
                     {
@@ -112,12 +113,15 @@ impl Outages {
                     left: left.filter(|_| selection.why == Why::Failover),
                     lost_family: selection.lost_family,
                     is_recovering,
+                    unpublished_on: unable_to_publish(nodes, site.as_ref(), &sites),
                 });
             }
         }
-        for names in [&mut outages.down, &mut outages.moved] {
-            hosts::sort::by(names, |a, b| a.source.cmp(&b.source));
-        }
+        hosts::sort::by(&mut outages.down, |a, b| a.source.cmp(&b.source));
+        // The status groups only neighbours with the same words.
+        hosts::sort::by_key(&mut outages.moved, |name| {
+            (name.unpublished_on.is_empty(), name.source.clone())
+        });
         outages
     }
 
@@ -365,6 +369,22 @@ fn is_overruled(nodes: &[NodeStatus], hostname: &Hostname, site: Option<&Site>) 
         .flat_map(|node| &node.alone)
         .flat_map(|alone| &alone.moves);
     moves.any(|moved| moved.name == hostname.as_str())
+}
+
+/// The nodes that give the answer for `site`, and report that they cannot write their hosts files. A node whose site is not
+/// among the `answering` ones gives the answer without a site.
+fn unable_to_publish(
+    nodes: &[NodeStatus],
+    site: Option<&Site>,
+    answering: &[Option<Site>],
+) -> Vec<String> {
+    let is_unable = |node: &&NodeStatus| {
+        let mut sites = answering.iter().flatten();
+        node.published.iter().any(|file| !file.error.is_empty())
+            && sites.find(|listed| listed.as_str() == node.site) == site
+    };
+    let unable = nodes.iter().filter(is_unable);
+    unable.map(|node| node.name.clone()).collect()
 }
 
 fn source_of(is_own: bool, site: Option<&Site>, nodes: &[NodeStatus]) -> Source {

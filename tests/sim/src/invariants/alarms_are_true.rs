@@ -50,6 +50,8 @@ pub(crate) struct AlarmsAreTrue {
     /// When a node has last been restarted.
     started_at: Option<u64>,
     has_had_faults: bool,
+    /// Whether a hosts file has been unwritable. Only then may a message doubt a move.
+    has_had_full_disk: bool,
     /// Since when each present problem has lasted without a break.
     since: BTreeMap<Cause, u64>,
     /// By id.
@@ -124,6 +126,7 @@ impl AlarmsAreTrue {
             changed_at: 0,
             started_at: None,
             has_had_faults: false,
+            has_had_full_disk: false,
             since: BTreeMap::new(),
             open: BTreeMap::new(),
             gossip: BTreeMap::new(),
@@ -139,6 +142,7 @@ impl AlarmsAreTrue {
             self.started_at = Some(now);
         }
         self.has_had_faults |= *world != World::default();
+        self.has_had_full_disk |= !world.full.is_empty();
         let causes = self.subjects.iter().map(|it| it.cause);
         let since = |cause| (cause, self.since.get(&cause).copied().unwrap_or(now));
         self.since = causes.filter(|it| world.has(*it)).map(since).collect();
@@ -252,10 +256,16 @@ impl AlarmsAreTrue {
     /// With `--summary`, only the `text` about the address of a `service` tells of the names that it has moved.
     fn check_moved_names(&self, service: Service, text: &str) -> Result<(), String> {
         let is_moved = |it: &&Subject| it.kind == "NAME_MOVED" && it.cause == Cause::Name(service);
+        let doubts = |names: &str| {
+            self.has_had_full_disk && text.contains(&format!(" {names} should move ("))
+        };
         let is_counted = match &Vec::from_iter(self.subjects.iter().filter(is_moved))[..] {
-            [] => !text.contains("moved"),
-            [one] => text.ends_with(&format!(" {} has moved.", one.label)),
-            all => text.contains(&format!(" {} names have moved: ", all.len())),
+            [] => !text.contains("move"),
+            [one] => text.ends_with(&format!(" {} has moved.", one.label)) || doubts(&one.label),
+            all => {
+                let names = format!("{} names", all.len());
+                text.contains(&format!(" {names} have moved: ")) || doubts(&names)
+            }
         };
         match is_counted {
             true => Ok(()),

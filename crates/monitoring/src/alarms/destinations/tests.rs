@@ -66,6 +66,7 @@ impl<'a> Cluster<'a> {
             code: findings::Code::NodeSilent,
             subject: findings::Subject::cluster(),
             is_alone: false,
+            unpublished_on: Vec::new(),
             is_reported_here: false,
             is_present: true,
             prolonged_since: None,
@@ -277,6 +278,31 @@ fn a_flood_of_names_has_a_limit_and_a_summary_and_delays_no_alarm_of_the_cluster
     );
     cluster.see(&[]);
     assert_eq!(cluster.pass(seconds).len(), 10 + arrived.len());
+}
+
+#[test]
+fn no_summary_claims_a_move_that_a_node_cannot_publish() {
+    for (summary, count, expected) in [
+        (true, 1, "silent 0.lan should move (devices"),
+        (true, 13, "silent 13 names should move (devices"),
+        (false, 300, " more names should move (devices"),
+    ] {
+        let phone = Destination {
+            summary,
+            ..destination(false)
+        };
+        let mut cluster = Cluster::new(&phone);
+        let mut alarms = cluster.dead_proxy(count);
+        for name in &mut alarms[..count] {
+            name.follows = Some(("proxy".into(), cluster.now()));
+            name.unpublished_on = vec!["b1".into()];
+        }
+        cluster.see_all(&alarms);
+        let arrived = cluster.pass(600).join("\n");
+        assert!(arrived.contains(expected), "{arrived}");
+        assert!(arrived.contains("from b1, whose"), "{arrived}");
+        assert!(!arrived.contains("moved"), "{arrived}");
+    }
 }
 
 #[test]

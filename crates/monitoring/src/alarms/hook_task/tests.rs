@@ -87,6 +87,7 @@ fn silent(began: Instant) -> Alarm {
         code: findings::Code::NodeSilent,
         subject: findings::Subject::cluster(),
         is_alone: false,
+        unpublished_on: Vec::new(),
         is_reported_here: true,
         is_present: true,
         prolonged_since: None,

@@ -226,6 +226,33 @@ fn a_name_that_stays_is_moved_until_it_returns_and_its_alarm_names_the_site() {
 }
 
 #[test]
+fn a_move_names_the_nodes_of_its_list_that_cannot_publish_it() {
+    let moved = |list: Option<&str>, site: &str| {
+        let mut hosts = named(Mode::Failback, 2, list);
+        judge(&mut hosts, &[1], Some(Fault::Refused));
+        let mut full = NodeStatus {
+            name: "b1".into(),
+            site: site.into(),
+            reachable: true,
+            ..NodeStatus::default()
+        };
+        full.published.get_or_insert_default().error = "no space".into();
+        let outages = Outages::without(&hosts, &[], &[full]);
+        outages.problems().next().unwrap()
+    };
+    let held = moved(Some("paris"), "paris");
+    let fact = "db.lan in paris should move to 10.0.0.2 (devices may still get the old address from b1, whose hosts \
+                file cannot be written)";
+    assert_eq!(held.fact, fact);
+    assert!(held.plural().unwrap().starts_with("names should move"));
+    assert!(held.alarm.unwrap().begins.starts_with(fact));
+    assert_eq!(moved(None, "paris").unpublished_on, ["b1"]);
+    assert_eq!(moved(None, "").unpublished_on, ["b1"]);
+    let elsewhere = moved(Some("paris"), "berlin");
+    assert_eq!(elsewhere.fact, "db.lan in paris has moved to 10.0.0.2");
+}
+
+#[test]
 fn the_list_of_a_site_without_a_node_has_no_problem() {
     let mut hosts = named(Mode::STAY, 2, Some("paris"));
     judge(&mut hosts, &[1], Some(Fault::Timeout));
