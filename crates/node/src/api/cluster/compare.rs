@@ -15,8 +15,9 @@ use hosts::{Host, Position, Projection, RecordName, Revision, Row};
 use monitoring::cluster_status::StatusCollector;
 use node_config::limits;
 use proto::DifferenceCause;
-use proto::cluster::{CompareRequest, CompareResponse, Comparison};
+use proto::cluster::{CompareRequest, CompareResponse, ComparedName, Comparison};
 use proto::convert::planned_row_from_wire;
+use publish::Published;
 use resolving::resolver::compare::{Comparer, REPEAT_TIME};
 use std::sync::Arc;
 use std::time::Duration;
@@ -196,17 +197,8 @@ async fn compare_one(
                     .names
                     .extend(contradicted.map_err(grpc_status::internal)?);
             }
-            let file = published.borrow();
-            let failure = file.servers_error.as_ref();
-            if let Some(cause) = failure.filter(|_| comparer.router.is_none()) {
-                for name in comparison.names.iter_mut().filter(|it| {
-                    DifferenceCause::from(it.cause.as_str()) == DifferenceCause::OwnData
-                }) {
-                    set_difference(
-                        name,
-                        Difference::by_hand(cause, "see `router-hosts status`"),
-                    );
-                }
+            if comparer.router.is_none() {
+                replace_guesses(&mut comparison.names, &published.borrow());
             }
             why
         }
@@ -214,6 +206,21 @@ async fn compare_one(
     };
     why.clone_into(&mut comparison.not_compared);
     Ok(comparison)
+}
+
+/// Gives a failed write as the cause of those differences for which the comparison can only guess one.
+fn replace_guesses(names: &mut [ComparedName], file: &Published) {
+    let Some(failure) = file.error.as_ref().or(file.servers_error.as_ref()) else {
+        return;
+    };
+    for name in names {
+        if DifferenceCause::from(name.cause.as_str()) == DifferenceCause::OwnData {
+            set_difference(
+                name,
+                Difference::by_hand(failure, "see `router-hosts status`"),
+            );
+        }
+    }
 }
 
 fn names(request: &CompareRequest) -> Result<Vec<RecordName>, Status> {
@@ -254,4 +261,32 @@ fn planned(request: &CompareRequest) -> Result<Option<(Projection, Vec<Host>)>, 
 /// Leaves time for an answer to arrive before `deadline`.
 fn before(deadline: Instant) -> Instant {
     deadline - ANSWER_GRACE.min(deadline.saturating_duration_since(Instant::now()) / 2)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_failed_write_replaces_only_a_guessed_cause() {
+        for (error, servers_error, expected) in [
+            (None, None, "as compared"),
+            (Some("no space"), None, "no space"),
+            (None, Some("read-only"), "read-only"),
+            (Some("no space"), Some("read-only"), "no space"),
+        ] {
+            let file = Published {
+                error: error.map(str::to_owned),
+                servers_error: servers_error.map(str::to_owned),
+                ..Published::nothing("/etc/hosts".into())
+            };
+            let mut names = ["OWN_DATA", "BLOCK_LIST"].map(|cause| ComparedName {
+                cause: cause.into(),
+                fact: "as compared".into(),
+                ..ComparedName::default()
+            });
+            replace_guesses(&mut names, &file);
+            assert_eq!(names.map(|name| name.fact), [expected, "as compared"]);
+        }
+    }
 }
