@@ -145,7 +145,8 @@ fn can_continue(status: &Status, left: &[&Machine<'_>]) -> bool {
     status.alone.is_none() && left.iter().any(is_survivor)
 }
 
-/// Without a majority, only autonomous names move. The list of a site matters only while the site has a node.
+/// Without a majority, only autonomous names move. The list of a site matters only while the site has a node. A move may
+/// not reach the devices that ask a machine with an outdated hosts file.
 fn failover(names: &[Name], changes: Outcome, left: &[&Machine<'_>]) -> Option<Outcome> {
     let is_checked = |name: &&Name| name.candidates.iter().any(|it| it.check.is_some());
     let mut checked = names.iter().filter(is_checked).peekable();
@@ -154,12 +155,21 @@ fn failover(names: &[Name], changes: Outcome, left: &[&Machine<'_>]) -> Option<O
     let (autonomous, shared): (Vec<&Name>, Vec<_>) = checked
         .filter(|name| name.site.as_ref().is_none_or(has_site))
         .partition(|name| name.autonomous);
-    Some(match changes {
+    let decided = match changes {
         _ if left.is_empty() || (autonomous.is_empty() && shared.is_empty()) => Outcome::Ends,
         _ if shared.is_empty() => Outcome::Continues,
         Outcome::Ends if !autonomous.is_empty() => Outcome::Partly,
         changes => changes,
-    })
+    };
+
+    let may_miss_move = |name: &&Name| {
+        let mut outdated = left.iter().filter(|machine| machine.is_outdated);
+        outdated.any(|machine| name.site.is_none() || name.site.as_deref() == machine.site)
+    };
+    if decided != Outcome::Ends && autonomous.iter().chain(&shared).any(may_miss_move) {
+        return Some(Outcome::Unknown);
+    }
+    Some(decided)
 }
 
 fn backups(status: &Status, part: Part, left: &[&Machine<'_>]) -> Option<Outcome> {

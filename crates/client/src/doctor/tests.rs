@@ -434,6 +434,40 @@ fn each_of_two_sites_has_its_own_dns_and_its_own_lists() {
 }
 
 #[test]
+fn a_survivor_that_cannot_write_its_file_supports_no_promise() {
+    use Outcome::{Continues, Unknown};
+    let holds = Some(State::Holds);
+    let standby = Some(State::Standby);
+    for (of_a, of_b, without_c) in [
+        (None, None, Continues),
+        (standby, holds, Continues),
+        (holds, standby, Unknown),
+    ] {
+        let mut full = node("a", "berlin", of_a);
+        full.published.get_or_insert_default().error = "no space".into();
+        let nodes = vec![full, node("b", "berlin", of_b), node("c", "paris", None)];
+        let status = status(1, nodes, None);
+        let rows = |site| {
+            let failures = examine(&status, Some(&[name(site, "autonomous")])).failures;
+            [0, 1, 2].map(|row| {
+                (
+                    failures[row].dns[0].outcome,
+                    failures[row].failover.unwrap(),
+                )
+            })
+        };
+        let expected = [
+            (Continues, Continues),
+            (Unknown, Unknown),
+            (without_c, Unknown),
+        ];
+        assert_eq!(rows("berlin"), expected);
+        assert_eq!(rows(""), expected);
+        assert_eq!(rows("paris")[1], (Unknown, Continues));
+    }
+}
+
+#[test]
 fn the_caveat_names_the_node_that_alone_answers_short_lease_names() {
     for (source, resolver, is_named) in [
         ("pihole", "unbound", true),

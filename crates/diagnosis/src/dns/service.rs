@@ -135,7 +135,7 @@ impl<'a> Service<'a> {
     pub fn standbys(&self) -> impl Iterator<Item = &Member<'a>> {
         self.members
             .iter()
-            .filter(|member| !member.holds() && member.serves().is_seen())
+            .filter(|member| !member.holds() && member.serves_changes().is_seen())
     }
 
     /// Whether devices get the right answers now. Of the resolvers of a site, one is enough.
@@ -166,6 +166,7 @@ impl<'a> Service<'a> {
 
     /// Whether devices get answers without the machines that are `lost`. What these have seen of the others still counts. A
     /// machine whose node is silent counts as lost. Single wrong names do not count: the failure does not cause them.
+    /// An outdated hosts file counts, because the failure may take the only machine that has the changes.
     pub fn without(&self, lost: &dyn Fn(&Machine<'_>) -> bool) -> Evidence {
         if let Kind::Router(router) = self.kind {
             return self.router_without(router, lost);
@@ -175,7 +176,7 @@ impl<'a> Service<'a> {
             .iter()
             .filter(|it| it.machine.node.reachable && !lost(&it.machine));
         let left = Vec::from_iter(left);
-        let of_best = best(left.iter().map(|member| member.serves()));
+        let of_best = best(left.iter().map(|member| member.serves_changes()));
         if of_best.has_ended() {
             return self.unless_cut_off(of_best, lost);
         }
@@ -192,7 +193,7 @@ impl<'a> Service<'a> {
         let staying = Vec::from_iter(left.iter().filter(|member| member.holds()));
         match (&staying[..], self.now_at_address()) {
             ([], _) if self.holders().next().is_some() => Evidence::Seen,
-            ([holder], _) if holder.serves().is_seen() => Evidence::Seen,
+            ([holder], _) if holder.serves_changes().is_seen() => Evidence::Seen,
             (_, Evidence::Unknown(doubt) | Evidence::Failed(doubt)) => Evidence::Unknown(doubt),
             (_, Evidence::Seen) => Evidence::Seen,
         }
@@ -319,6 +320,15 @@ impl<'a> Member<'a> {
             Evidence::Unknown(Doubt::Starting(_)) => self.answers.clone(),
             _ => self.names.clone().and(self.answers.clone()),
         }
+    }
+
+    /// As [`Self::serves`], and the hosts file of the machine follows the changes of the cluster.
+    fn serves_changes(&self) -> Evidence {
+        if !self.machine.is_outdated {
+            return self.serves();
+        }
+        let old = Doubt::OldNames(self.machine.name().to_owned());
+        self.serves().and(Evidence::Failed(old))
     }
 
     /// Whether the devices that ask this machine get the right answer for each name.

@@ -78,6 +78,7 @@ const FAULTS: &[Change] = &[
             .differences
             .push(Default::default())
     },
+    |it| it.published.get_or_insert_default().error = "no space".into(),
     |it| it.site = "paris".into(),
 ];
 
