@@ -81,6 +81,8 @@ pub struct Reading {
     pub maybe_new: Entries,
     /// For each further name in a row, the first name of that row.
     pub first_names: BTreeMap<Entry, String>,
+    /// The place of each entry in the list. Empty if their order means nothing.
+    pub positions: BTreeMap<Entry, usize>,
     /// The names that the resolver sends upstream, also below a wildcard.
     pub exceptions: BTreeSet<String>,
     /// The entries that are in several rows of a [`complete`] list.

@@ -113,6 +113,8 @@ impl Merge {
             self.sent = List::default();
         }
 
+        // The stored queue keeps the order of the list, which decides the reverse names.
+        edits.sort_by_key(|edit| reading.positions.get(&edit.entry));
         self.seen = now.clone();
         self.discard(&entries_of(&edits));
         self.queue.extend(edits.iter().cloned());

@@ -10,8 +10,8 @@ use std::sync::Arc;
 
 use hosts::error_chain::chain;
 use hosts::{
-    Actor, ActorName, Command, Host, HostEdit, HostFields, Hostname, Projection, Rejection,
-    RequestId, Revision, Role, Stamp, decide, preview,
+    Actor, ActorName, Command, Difference, Host, HostEdit, HostFields, Hostname, Projection,
+    Rejection, RequestId, Revision, Role, Stamp, decide, preview,
 };
 
 use crate::complete::{CNAMES_MAX, lacks_target};
@@ -137,7 +137,8 @@ pub(crate) fn plan_among(
             }
         }
     }
-    let differences = after.changed_since(hosts);
+    let mut differences = after.changed_since(hosts);
+    sort_new_hosts(&mut differences, queue);
     plan.edits = differences
         .iter()
         .filter_map(host_edits::combined)
@@ -146,6 +147,23 @@ pub(crate) fn plan_among(
         plan.suspended = suspended(hosts, &after, queue);
     }
     plan
+}
+
+/// Puts new hosts in the order of the `queue`, because the oldest host of an address gives its reverse name, as the first
+/// row of a list does. Changed and deleted rows come before them, and new records after them.
+fn sort_new_hosts(differences: &mut [Difference], queue: &[Edit]) {
+    let positions = BTreeMap::from_iter(queue.iter().map(|edit| &edit.entry).zip(0..));
+    differences.sort_by_cached_key(|difference| {
+        let (None, Some(new)) = (&difference.before, &difference.after) else {
+            return None;
+        };
+        let entry = new.address().map(|address| Entry {
+            name: new.hostname.to_string(),
+            value: address.to_string(),
+        });
+        let position = entry.and_then(|entry| positions.get(&entry).copied());
+        Some(position.unwrap_or(queue.len()))
+    });
 }
 
 /// The entries whose names leave the list without an edit of their own.

@@ -197,6 +197,8 @@ impl PiholeList {
                 if *first != entry.name {
                     reading.first_names.insert(entry.clone(), first.clone());
                 }
+                let position = reading.positions.len();
+                reading.positions.entry(entry.clone()).or_insert(position);
                 reading.maybe_new.insert(entry.clone());
                 reading.list.entries.insert(entry);
             }

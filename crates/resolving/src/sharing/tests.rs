@@ -48,6 +48,19 @@ fn a_typed_row_is_one_change_that_can_be_undone_and_then_nothing_is_written() {
 }
 
 #[test]
+fn rows_become_hosts_in_the_order_of_the_list() {
+    let rows = ["10.0.0.9 ha.lan", "10.0.0.3 proxy.lan", "10.0.0.3 ha.lan"];
+    let mut home = Home::with(&rows);
+    let later = ["10.0.0.4 tv.lan", "10.0.0.4 films.lan"];
+    home.edit(|rows| rows.extend(later.map(str::to_owned)));
+    home.settle();
+
+    let oldest_first = home.hosts.by_id().values();
+    let lines = oldest_first.map(|host| format!("{} {}", host.data, host.hostname));
+    assert_eq!(Vec::from_iter(lines), [&rows[..], &later[..]].concat());
+}
+
+#[test]
 fn a_list_that_is_right_gets_a_new_marker_only_after_a_quiet_minute() {
     let mut home = Home::with(&[NAS, TV, "10.0.0.3 old.lan"]);
     for _ in 0..2 {
