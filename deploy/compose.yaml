@@ -15,7 +15,7 @@ services:
     cap_add: [CHOWN, DAC_OVERRIDE, FOWNER, KILL]
     volumes:
       - ./data:/data
-      # The settings of the resolver, as in its own compose file. AdGuard Home needs no such line.
+      # The settings of the resolver, as in its own compose file; also /etc/dnsmasq.d if it reads that. AdGuard Home needs no such line.
       - ../etc-pihole:/etc/pihole
       # Better on another disk.
       - ./backups:/backups

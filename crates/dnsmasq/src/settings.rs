@@ -173,6 +173,27 @@ impl Settings {
         )
     }
 
+    /// The [unmounted](Directive::is_unmounted) paths that can have entries. `/usr` has only files of the image, such as the
+    /// trust anchors.
+    pub fn unmounted_sources(&self) -> impl Iterator<Item = &Path> {
+        let unmounted = self.directives().filter(|option| option.is_unmounted());
+        let sources = unmounted.filter(|option| {
+            matches!(
+                option.key,
+                Key::Path(
+                    PathOption::ConfFile
+                        | PathOption::ConfDir
+                        | PathOption::AddnHosts
+                        | PathOption::HostsDir
+                        | PathOption::DhcpHostsFile
+                        | PathOption::DhcpHostsDir
+                )
+            )
+        });
+        let paths = sources.filter_map(Directive::path);
+        paths.filter(|path| !path.starts_with("/usr"))
+    }
+
     /// Whether dnsmasq gives addresses, and answers no names.
     pub fn is_only_for_dhcp(&self) -> bool {
         self.address().is_none() && self.has_dhcp()

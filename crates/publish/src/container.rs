@@ -94,6 +94,10 @@ pub const COPIES: &str = "router-hosts";
 /// The name of the hook that delivers the copies.
 pub const HOOK: &str = "reload-container";
 
+/// Why the entries at a path without an [own path](Container::own_path) are not read, and what to do.
+pub const UNMOUNTED: &str = "the node cannot read the entries at this path of the container; mount it there, and in the node's \
+                             container if it has one, then run `router-hosts dns connect --apply`";
+
 const HOSTS: &str = "hosts";
 
 impl Container {

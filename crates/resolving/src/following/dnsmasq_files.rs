@@ -9,7 +9,7 @@ use dnsmasq::files::{Content, Directory, Step, Walk};
 use dnsmasq::{OPENWRT_HOSTS, PathOption, SYSTEM_HOSTS, Settings};
 use findings::faults::following::FollowFault;
 use migrate::entries::{SettingsFile, Syntax, UCI_FILE, has_dhcp_pool};
-use publish::container::Container;
+use publish::container::{Container, UNMOUNTED};
 use publish::resolver_settings::{
     self, PIHOLE, ResolverSettings, USUAL, is_generated_hosts, start_time,
 };
@@ -114,6 +114,14 @@ impl DnsmasqFiles {
                 found.gap = Some(gap(&path, &cause));
                 break;
             }
+        }
+
+        // The walk skips these paths.
+        let options = walk.options();
+        let mut unmounted = options.unmounted_sources();
+        if let Some(path) = unmounted.find(|path| !self.is_foreign(path)) {
+            let cause = io::Error::other(UNMOUNTED);
+            found.gap.get_or_insert_with(|| gap(path, &cause));
         }
 
         let mut mains = arguments.paths_of(PathOption::ConfFile);
@@ -362,3 +370,43 @@ const PIHOLE_LIST: &str = "custom.list";
 
 /// The most files and directories of one dnsmasq.
 const PATHS_MAX: usize = 512;
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_path_of_the_container_that_can_have_entries_and_is_not_mounted_is_a_gap() {
+        let directory = tempfile::tempdir().unwrap();
+        let main = directory.path().join("dnsmasq.conf");
+        let arguments = Settings::of_file(&format!("conf-file={}\nno-hosts", main.display()));
+        let gap_with = |line: &str| {
+            fs::write(&main, line).unwrap();
+            let container = Container {
+                program: "pihole-FTL".into(),
+                directory: "/etc/pihole".into(),
+                mounts: [("/etc/pihole".into(), directory.path().into())].into(),
+                options: Vec::new(),
+            };
+            let mut files = DnsmasqFiles {
+                root: "/".into(),
+                container: Some(container),
+                ..DnsmasqFiles::default()
+            };
+            files.walk(&arguments, true).gap
+        };
+
+        for (option, path) in [("conf-dir", "/etc/dnsmasq.d"), ("addn-hosts", "/srv/names")] {
+            let expected = gap(Path::new(path), &io::Error::other(UNMOUNTED));
+            assert_eq!(gap_with(&format!("{option}={path}")), Some(expected));
+        }
+        for line in [
+            "conf-dir=/etc/pihole,*.router-hosts",
+            "conf-file=/usr/share/dnsmasq/trust-anchors.conf",
+            "dhcp-leasefile=/var/lib/misc/dnsmasq.leases",
+            "addn-hosts=/run/router-hosts/leases",
+        ] {
+            assert_eq!(gap_with(line), None, "{line}");
+        }
+    }
+}

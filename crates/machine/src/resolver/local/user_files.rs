@@ -5,7 +5,7 @@ use crate::system::files;
 use dnsmasq::Settings;
 use dnsmasq::files::{Step, Walk};
 use migrate::entries::{Remark, SettingsFile, Syntax};
-use publish::container::{COPIES, Originals};
+use publish::container::{COPIES, Originals, UNMOUNTED};
 use reports::failure::{Failure, reasons};
 use rustix::fs::{Access, access};
 use std::collections::{BTreeMap, BTreeSet};
@@ -16,7 +16,7 @@ use std::path::{Path, PathBuf};
 /// Paths on this machine, in the order in which the resolver reads them. They may repeat, or be missing.
 pub(crate) type EntryFiles = Vec<(PathBuf, Syntax)>;
 
-/// The files of `resolver` without `ours`, and a remark for each that is too large.
+/// The files of `resolver` without `ours`, and a remark for each that is not read.
 pub(super) fn read(
     resolver: &Resolver,
     ours: &Originals,
@@ -35,7 +35,8 @@ pub(super) fn read(
     let own_paths = [&copies, &ours.leases, &ours.servers, &ours.reservations];
 
     let mut files = Vec::from_iter(arguments(&resolver.settings));
-    let mut unread = Vec::new();
+    let unmounted = resolver.settings.unmounted_sources();
+    let mut unread = Vec::from_iter(unmounted.map(|path| remark(path, UNMOUNTED)));
     let mut seen = BTreeSet::new();
     let mut bytes_left = BYTES_MAX;
     for (path, syntax) in paths {
