@@ -103,6 +103,26 @@ impl Projection {
         self
     }
 
+    /// This view without the `listed` rows, each with one name, which the resolver has in its shared list. The first name of
+    /// an address stays if the address keeps another name, which would otherwise become its reverse name.
+    #[must_use]
+    pub fn without_listed(mut self, listed: &[HostFields]) -> Self {
+        let mut unlisted = self.clone();
+        for row in listed {
+            unlisted.remove_entry(row);
+        }
+
+        for row in listed {
+            let guards_reverse_name = row.address().is_some_and(|address| {
+                unlisted.reverse(address).is_some() && self.reverse(address) == Some(&row.hostname)
+            });
+            if !guards_reverse_name {
+                self.remove_entry(row);
+            }
+        }
+        self
+    }
+
     /// All that the resolver of this view answers: the view, and its own entries for the other record sets. A CNAME finds
     /// its target here.
     pub fn with_own_entries(&self) -> &Self {

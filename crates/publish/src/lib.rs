@@ -24,7 +24,7 @@ use std::{io, mem};
 
 use futures::future::BoxFuture;
 use hosts::failover::{Own, Site};
-use hosts::{Names, Projection, ResolverEntries, Revision};
+use hosts::{HostFields, Names, Projection, ResolverEntries, Revision};
 use raft_store::Applied;
 use raft_store::histogram::Histogram;
 use raft_store::log::Log;
@@ -155,6 +155,8 @@ pub struct PublishOptions {
     pub own: watch::Receiver<Own>,
     /// What the resolver has by itself, and so does not get from the node.
     pub entries: watch::Receiver<ResolverEntries>,
+    /// The rows in Pi-hole's shared list. They leave the file at a stop, so that an edit of the list counts without the node.
+    pub listed: Option<watch::Receiver<Arc<[HostFields]>>>,
     /// The log, whose commit index is flushed before a revision with an autonomous name is written.
     pub log: Option<Log>,
     /// Named in the file's header: the revision of another cluster's file does not count.
@@ -200,6 +202,7 @@ impl PublishOptions {
             site: None,
             own: watch::channel(None).1,
             entries: watch::Sender::default().subscribe(),
+            listed: None,
             log: None,
             cluster,
             debounce: Duration::from_millis(100),
@@ -228,7 +231,8 @@ pub enum PublishError {
 }
 
 /// Keeps the hosts file at the newest applied projection until `stop`, and reports its state in `published`. A write in
-/// progress is finished before the return. If `source` is closed, its last value stays valid.
+/// progress is finished before the return, and the [listed](PublishOptions::listed) rows leave the file.
+/// If `source` is closed, its last value stays valid.
 ///
 /// # Errors
 /// [`PublishError`] if the worker thread panics, or the log fails.
@@ -251,7 +255,9 @@ pub async fn run(
         let next_check = output.next_check();
         tokio::select! {
             biased;
-            () = stop.cancelled() => return Ok(()),
+            () = stop.cancelled() => {
+                return output.leave_to_list(served(&mut source, &mut own)).await;
+            }
             () = outdated.notified() => output.forget_revision(),
             () = reached(due) => {
                 let large = Some(served(&mut source, &mut own)).filter(|it| it.len() >= limits::LARGE_FILE_HOSTS);

@@ -11,7 +11,7 @@ mod servers;
 
 use std::sync::Arc;
 
-use hosts::{Projection, RenderOptions, ResolverEntries, Revision, failover};
+use hosts::{HostFields, Projection, RenderOptions, ResolverEntries, Revision, failover};
 use hosts_formats::Rendering;
 use hosts_formats::block::Shadows;
 use hosts_formats::render::Header;
@@ -199,7 +199,7 @@ impl Output {
         let revision = projection.revision();
         let done = match self.state {
             None => self.inspect(revision).await?,
-            Some(state) => self.write(state, projection).await?,
+            Some(state) => self.write(state, projection, Arc::default()).await?,
         };
         // Reading alone must not delay the first write.
         if let Some(succeeded) = done {
@@ -209,6 +209,23 @@ impl Output {
             self.schedule.ended(revision, began, succeeded);
         }
         Ok(())
+    }
+
+    /// The last step before a stop: writes the file without the rows of the shared list. A file stays as it is unless the
+    /// last attempt has succeeded. The next start writes all rows again, as for any file that differs from its rendering.
+    pub(super) async fn leave_to_list(
+        &mut self,
+        projection: Arc<Projection>,
+    ) -> Result<(), PublishError> {
+        let (Some(state), Some(listed)) = (self.state, &self.options.listed) else {
+            return Ok(());
+        };
+        let listed = Arc::clone(&listed.borrow());
+        let is_behind = projection.revision() < self.published.borrow().revision;
+        if listed.is_empty() || state.rendering.is_none() || is_behind {
+            return Ok(());
+        }
+        self.write(state, projection, listed).await.map(drop)
     }
 
     /// Treats a file that is ahead of this node as that of another cluster. It stays until the first change.
@@ -363,11 +380,12 @@ impl Output {
         flushed.unwrap_or(Ok(())).map_err(PublishError::Log)
     }
 
-    /// Renders `projection` and replaces the file.
+    /// Renders `projection` without the `listed` rows, and replaces the file.
     async fn write(
         &mut self,
         state: FileState,
         projection: Arc<Projection>,
+        listed: Arc<[HostFields]>,
     ) -> Result<Option<bool>, PublishError> {
         self.flush_commit(&projection).await?;
         let revision = projection.revision();
@@ -411,8 +429,9 @@ impl Output {
             let entries = attempt.entries();
             let names = has_reader.then(|| attempt.names());
             let lines = dns::without_node::followed_aliases(hosts);
-            if !lines.is_empty() {
-                attempt.projection = Arc::new(hosts.clone().with_rows(&lines));
+            if !lines.is_empty() || !listed.is_empty() {
+                let view = hosts.clone().with_rows(&lines).without_listed(&listed);
+                attempt.projection = Arc::new(view);
             }
             let result = attempt.run(&mut last);
             (entries, names, last, result, servers, has_routes, aliases)
@@ -436,7 +455,8 @@ impl Output {
         match result {
             Ok(result) => {
                 // Another content at the same revision is no damage then.
-                let has_moved = self.offset != offset || self.beside != beside;
+                let has_moved =
+                    self.offset != offset || self.beside != beside || self.options.listed.is_some();
                 self.offset = offset;
                 self.beside = beside;
                 let header = state.header.filter(|_| !has_moved);

@@ -94,16 +94,19 @@ impl Parking {
     }
 }
 
-/// Parks the file of a node that has one, and logs the result: the node ends or is suspended in any case.
-pub async fn park(parking: Option<Parking>, own: Option<Published>) {
+/// Parks the file of a node that has one, and logs the result: the node ends or is suspended in any case. Returns whether
+/// the hooks have run.
+pub async fn park(parking: Option<Parking>, own: Option<Published>) -> bool {
     let Some(parking) = parking else {
-        return;
+        return false;
     };
-    match Box::pin(parking.park(own)).await {
+    let parked = Box::pin(parking.park(own)).await;
+    match &parked {
         Ok(true) => tracing::info!("the servers file is parked"),
         Ok(false) | Err(ParkError::NodeRuns) => {}
         Err(error) => tracing::warn!(%error, "queries for DNS records may time out"),
     }
+    matches!(parked, Ok(true) | Err(ParkError::Hook(_)))
 }
 
 /// How long the write may take: a disk that hangs must not keep the node from ending.

@@ -28,7 +28,7 @@ use cluster::tasks::PartResult;
 use diagnosis::wire::{list_fault_to_wire, list_faults};
 use findings::ListFault;
 use hosts::failover::{Own, Site};
-use hosts::{ResolverEntries, Revision};
+use hosts::{HostFields, ResolverEntries, Revision};
 use node_config::config::{SharedList, SharedRewrites};
 use node_config::data_dir::{REPLACED_ROWS, SHARED_LIST};
 use proto::cluster::SharedList as Report;
@@ -76,6 +76,8 @@ pub struct Outputs {
     pub report: watch::Sender<Option<Report>>,
     /// The last revision whose list Pi-hole has loaded, or whose write must wait.
     pub handled: watch::Sender<Revision>,
+    /// The rows that Pi-hole has loaded from its list, for the last hosts file before a stop.
+    pub loaded_rows: watch::Sender<Arc<[HostFields]>>,
     /// The lists of AdGuard Home by their URLs, for the status.
     pub rewrites: watch::Sender<BTreeMap<String, Report>>,
     /// The names that this machine's AdGuard Home has without the cluster.
@@ -97,6 +99,8 @@ impl Sharing {
         loop {
             let report = rounds.round().await?;
             rounds.publish_waiting().await?;
+            let rows = rounds.step(Keeper::loaded_rows).await?;
+            outputs.loaded_rows.send_replace(rows);
             let revision = Revision::new(report.revision);
             outputs.report.send_replace(Some(report));
             if !rounds.step(|keeper| keeper.is_loading()).await? {

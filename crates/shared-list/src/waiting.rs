@@ -1,10 +1,17 @@
-//! The edits that a node publishes for its resolver while the cluster cannot take them (ADR 87).
+//! What a list contributes to the view of its resolver (ADR 87): its rows, and the edits that the cluster cannot take now.
 
-use hosts::WaitingEdits;
+use hosts::{HostFields, WaitingEdits};
 
 use crate::merge::entries_of;
 use crate::plan::parse;
-use crate::{Edit, Plan, Verb};
+use crate::{Edit, List, Plan, Verb};
+
+impl List {
+    /// Its entries that the cluster can have, each as a row with one name.
+    pub fn rows(&self) -> impl Iterator<Item = HostFields> {
+        self.entries.iter().filter_map(|entry| parse(entry).ok())
+    }
+}
 
 impl Plan {
     /// The edits of `queue` that this plan for it accepts. A mass deletion is not among them, so its names keep answering.

@@ -83,6 +83,26 @@ fn a_pihole_without_quorum_answers_its_changed_and_deleted_rows() {
 }
 
 #[test]
+fn a_pihole_with_a_stopped_node_answers_its_changed_and_deleted_rows() {
+    let machine = Machine::boot();
+    install(
+        &machine,
+        &format!(r#"{LIST} '["10.0.0.21 nas.lan", "10.0.0.20 tv.lan"]'"#),
+    );
+    machine.run(&format!(
+        "{INIT}; router-hosts dns connect --apply; {SHARE}; systemctl stop router-hosts"
+    ));
+    answers(&machine, "tv.lan", "10.0.0.20");
+
+    machine.run(r#"sed -i 's/10.0.0.21 nas/10.0.0.22 nas/; s/10.0.0.20 tv.lan/10.0.0.23 new.lan/' /etc/pihole/pihole.toml"#);
+    answers(&machine, "nas.lan", "10.0.0.22");
+    answers(&machine, "tv.lan", "NXDOMAIN");
+
+    machine.run("systemctl restart router-hosts");
+    machine.until("grep '10.0.0.22 nas.lan' /etc/hosts");
+}
+
+#[test]
 fn the_waiting_edit_of_a_pihole_arrives_after_the_confirmation() {
     let machine = Machine::boot();
     install(&machine, &format!(r#"{LIST} '["10.0.0.21 nas.lan"]'"#));

@@ -68,14 +68,19 @@ impl Channels {
             let path = config.leases.as_ref().and_then(|own| own.path.clone());
             leases.second_file = path.map(|path| LeaseFile::new(path, environment.store.work));
         }
+        let sharing = resolving::sharing::Outputs::default();
+        let mut file = HostsFile::new(config, environment, &resolver, &leases, &port);
+        if config.shared_list.is_some() {
+            file.options.listed = Some(sharing.loaded_rows.subscribe());
+        }
         Self {
-            file: HostsFile::new(config, environment, &resolver, &leases, &port),
+            file,
             hooks: HookChannels::default(),
             alarms: AlarmChannels::default(),
             resolver,
             leases,
             port,
-            sharing: resolving::sharing::Outputs::default(),
+            sharing,
             saved_hosts: watch::Sender::default(),
             saved_changes: watch::Sender::default(),
         }

@@ -10,6 +10,7 @@ use hosts::failover::Own;
 use node_config::config::Config;
 use node_config::limits;
 use probes::read_own;
+use publish::hooks::by_hand;
 use publish::servers_file::{PortReach, ServersFile};
 use publish::{PublishOptions, Published};
 use resolving::parking::{Parking, park};
@@ -98,6 +99,10 @@ impl HostsFile {
         let parking = Parking::of(config, environment);
         let present = published.subscribe();
         let last = published.subscribe();
+        let shares_list = options.listed.is_some();
+        let shell = Arc::clone(&environment.shell);
+        let hooks = config.hooks.clone();
+        let name = config.name.clone();
 
         tasks.spawn("publish", |stop| async move {
             let _port_stop = port_stop.drop_guard();
@@ -112,7 +117,14 @@ impl HostsFile {
                 }
             };
             let last = last.borrow().clone();
-            park(parking, Some(last)).await;
+            let has_run_hooks = park(parking, Some(last.clone())).await;
+            // The rows of the list have left the file, and the task of the hooks has ended.
+            if shares_list
+                && !has_run_hooks
+                && let Err(error) = Box::pin(by_hand::after_parking(&*shell, &hooks, &name, &last)).await
+            {
+                tracing::warn!(%error, "Pi-hole may keep answering rows that are deleted from its list");
+            }
             Ok(ended?)
         });
     }

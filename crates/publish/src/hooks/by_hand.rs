@@ -24,8 +24,8 @@ pub async fn after_withdrawal(hook: &Hook, node: &str, file: &Path) -> Result<()
     run(&RealShell, hook, &facts(node, file, "0".to_owned(), &what)).await
 }
 
-/// Runs the hooks for a written file after `node` has parked its servers file, within [`PARK_HOOKS_TIME`] in all. `file` is
-/// the state of the hosts file.
+/// Runs the hooks for a written file after `node` has written its files for a stop, within [`PARK_HOOKS_TIME`] in all. `file`
+/// is the state of the hosts file.
 ///
 /// # Errors
 /// The first hook that fails, and how. The later ones run all the same.

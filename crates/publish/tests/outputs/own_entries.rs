@@ -84,3 +84,36 @@ async fn a_cname_is_in_the_file_while_it_is_followed() {
     publisher.until_at(revision).await;
     assert_eq!(fs::read(&path).unwrap(), history.rendered());
 }
+
+#[tokio::test]
+async fn the_rows_of_a_shared_list_leave_the_file_while_the_node_is_stopped() {
+    let directory = tempfile::tempdir().unwrap();
+    let path = directory.path().join("hosts");
+    let history = History::of_lines(
+        "10.0.0.1 nas.lan files.lan\n10.0.0.2 new.lan\n10.0.0.3 proxy.lan unlisted.lan\n",
+    );
+    let listed = [
+        ("nas.lan", "10.0.0.1"),
+        ("files.lan", "10.0.0.1"),
+        ("new.lan", "10.0.0.9"),
+        ("proxy.lan", "10.0.0.3"),
+    ];
+    let listed = listed.map(|(name, ip)| HostFields::parse_record(name, "A", ip).unwrap());
+    let listed = watch::Sender::new(Arc::<[_]>::from(listed));
+
+    // The second node knows nothing of the list, as one of version 0.8.
+    for listed in [Some(listed.subscribe()), None] {
+        let shares_list = listed.is_some();
+        let mut options = options(&path);
+        options.listed = listed;
+        let mut publisher = Publisher::start_with(Arc::new(RealFiles::new()), options, &history);
+        assert_eq!(publisher.until(|now| now.writes == 1).await.repairs, 0);
+        assert_eq!(fs::read(&path).unwrap(), history.rendered());
+
+        publisher.stop().await;
+        let text = fs::read_to_string(&path).unwrap();
+        assert_eq!(text.contains("10.0.0.1 "), !shares_list, "{text}");
+        assert!(text.contains("10.0.0.2 new.lan\n"), "{text}");
+        assert!(text.contains("10.0.0.3 proxy.lan unlisted.lan\n"), "{text}");
+    }
+}

@@ -8,7 +8,9 @@ use std::time::Duration;
 
 use diagnosis::wire::list_fault_to_wire;
 use findings::ListFault;
-use hosts::{Actor, Command, Outcome, Projection, RequestId, Revision, WaitingEdits, shorten_to};
+use hosts::{
+    Actor, Command, HostFields, Outcome, Projection, RequestId, Revision, WaitingEdits, shorten_to,
+};
 use proto::cluster::SharedList as Report;
 use shared_list::{
     ENTRIES_MAX, Edit, Entries, Entry, List, Marker, Reading, Refusal, Verb, complete,
@@ -26,6 +28,8 @@ pub(super) struct Keeper<L> {
     pub(super) author: Actor,
     state: State,
     reading: Reading,
+    /// The rows of that reading, once they were asked for.
+    rows: Option<Arc<[HostFields]>>,
     /// The entries of the cluster at `revision`; one more than the limit at most.
     listed: Entries,
     revision: Revision,
@@ -82,6 +86,7 @@ impl<L: ListAdapter> Keeper<L> {
                 ..State::default()
             },
             reading: Reading::default(),
+            rows: None,
             listed: Entries::new(),
             revision: Revision::default(),
             is_outdated: false,
@@ -142,6 +147,7 @@ impl<L: ListAdapter> Keeper<L> {
             self.renewal_from = Some(now + RENEWAL_PAUSE);
         }
         self.reading = reading;
+        self.rows = None;
         // The entries depend on the CNAMEs in the list, and then on those in the queue.
         self.listed = self.list.listed(hosts, &self.typed_cnames());
         self.is_outdated = true;
@@ -296,6 +302,15 @@ impl<L: ListAdapter> Keeper<L> {
             };
         }
         Arc::clone(&self.waiting.edits)
+    }
+
+    /// The rows that the resolver has loaded from its list; none after a failure, as they may be gone.
+    pub(super) fn loaded_rows(&mut self) -> Arc<[HostFields]> {
+        if self.failure.is_some() {
+            return Arc::default();
+        }
+        let list = &self.reading.list;
+        Arc::clone(self.rows.get_or_insert_with(|| list.rows().collect()))
     }
 
     /// The entries that the list has, and the cluster lacks.

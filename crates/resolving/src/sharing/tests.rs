@@ -179,6 +179,22 @@ fn only_edits_that_the_cluster_cannot_take_now_but_will_accept_are_published() {
 }
 
 #[test]
+fn the_loaded_rows_are_those_of_the_list_and_none_after_a_failure() {
+    let mut home = Home::with(&[NAS]);
+    assert_eq!(*home.keeper.loaded_rows(), [host("nas.lan")]);
+
+    home.edit(Vec::clear);
+    home.round();
+    assert!(home.keeper.loaded_rows().is_empty());
+    home.settle();
+    assert_eq!(home.keeper.loaded_rows().len(), 1);
+
+    fs::remove_file(home.path("pihole.toml")).unwrap();
+    home.round();
+    assert!(home.keeper.loaded_rows().is_empty());
+}
+
+#[test]
 fn the_replaced_rows_of_a_copy_are_saved() {
     let mut home = Home::with(&[NAS]);
     let copy = [
