@@ -118,16 +118,19 @@ impl Process {
             _ => None,
         })?;
         let id = id.to_str()?;
-        is_container_id(id).then(|| (engine, id.to_owned()))
+        if !is_container_id(id) {
+            return None;
+        }
+
+        // With the network of another container, it has the /etc/hostname of that one.
+        let groups = self.text("cgroup");
+        let id = separate_id(&groups, &Self::own().text("cgroup")).unwrap_or(id);
+        Some((engine, id.to_owned()))
     }
 
     fn container_by_control_group(self) -> Option<(&'static str, String)> {
         let groups = self.text("cgroup");
-        let id = groups.lines().find_map(|group| {
-            group
-                .rsplit(['/', '-', '.'])
-                .find(|word| is_container_id(word))
-        })?;
+        let id = id_in(&groups)?;
         let engine = if groups.contains("libpod") {
             "podman"
         } else {
@@ -156,6 +159,21 @@ impl Process {
     }
 }
 
+/// The id of the container in these control groups, unless the node is in that container, too: an engine inside a
+/// container may create no groups.
+fn separate_id<'a>(groups: &'a str, own_groups: &str) -> Option<&'a str> {
+    id_in(groups).filter(|id| id_in(own_groups) != Some(*id))
+}
+
+/// The id of the innermost container in these control groups.
+fn id_in(groups: &str) -> Option<&str> {
+    groups.lines().find_map(|group| {
+        group
+            .rsplit(['/', '-', '.'])
+            .find(|word| is_container_id(word))
+    })
+}
+
 fn is_container_id(word: &str) -> bool {
     word.len() == 64 && word.bytes().all(|byte| byte.is_ascii_hexdigit())
 }
@@ -165,6 +183,16 @@ mod tests {
     use super::*;
     use std::os::unix::process::ExitStatusExt as _;
     use std::process::{Command, Stdio};
+
+    #[test]
+    fn a_control_group_names_a_container_unless_the_node_has_the_same() {
+        let [outer, inner] = ["a", "b"].map(|digit| digit.repeat(64));
+        let own = format!("0::/docker/{outer}");
+        let nested = format!("{own}/system.slice/docker-{inner}.scope");
+        assert_eq!(separate_id(&nested, &own), Some(inner.as_str()));
+        assert_eq!(separate_id(&own, &own), None);
+        assert_eq!(separate_id("0::/", &own), None);
+    }
 
     #[test]
     fn a_process_without_a_handler_gets_no_signal() {
