@@ -6,6 +6,7 @@
 # ARCH is amd64, arm64 or armhf. PROFILE is one of:
 #
 #   release         the normal program, with all commands; `optimized` is the same
+#   release-quick   the same with a quicker build, and larger
 #   router          the program for routers, without test commands, as in a published release
 #   router-quick    the same with a quicker build, and larger
 #
@@ -25,11 +26,11 @@ if ! choose_processor "$arch"; then
     exit 2
 fi
 case $profile in
-release | optimized) kind=normal features='' flags='' ;;
+release | optimized | release-quick) kind=normal features='' flags='' ;;
 # Fewer tables for backtraces make a smaller program.
 router | router-quick) kind=router features="--no-default-features --features web" flags=" -C force-unwind-tables=no" ;;
 *)
-    echo "$profile is not one of release, optimized, router, router-quick" >&2
+    echo "$profile is not one of release, optimized, release-quick, router, router-quick" >&2
     exit 2
     ;;
 esac

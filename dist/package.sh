@@ -24,11 +24,11 @@
 # The script runs on Linux, without root. It downloads Rust's standard library for ARCH. If other
 # tools are missing, it prints the command that installs them, and builds nothing.
 #
-# The build takes about 25 minutes on two cores, and 4 GiB of memory. Later runs reuse it: deb and
+# The build takes about 16 minutes on two cores, and 4 GiB of memory. Later runs reuse it: deb and
 # tar.gz share the normal program, the other formats the program for routers.
 #
-# --optimized makes a smaller program for routers, and needs 7 GiB of memory. The normal program
-# is always optimized.
+# --optimized makes a smaller program. It takes about 25 minutes, and needs 5 GiB of memory, or
+# 7 GiB for the program for routers.
 set -eu
 
 main() {
@@ -76,12 +76,12 @@ has() {
 }
 
 read_arguments() {
-    router_profile=router-quick
+    variant=-quick
     for argument; do
         shift
         case $argument in
         -h | --help) usage && exit ;;
-        --optimized) router_profile=router ;;
+        --optimized) variant='' ;;
         -*) refuse "there is no option $argument" ;;
         *) set -- "$@" "$argument" ;;
         esac
@@ -90,8 +90,8 @@ read_arguments() {
     arch=$1 format=$2
     choose_processor "$arch" || refuse "ARCH is '$arch', which is not one of amd64, arm64, armhf"
     case $format in
-    deb | tar.gz) kind=normal profile=release ;;
-    ipk | apk | oci) kind=router profile=$router_profile ;;
+    deb | tar.gz) kind=normal profile=release$variant ;;
+    ipk | apk | oci) kind=router profile=router$variant ;;
     *) refuse "FORMAT is '$format', which is not one of deb, ipk, apk, tar.gz, oci" ;;
     esac
 }
@@ -150,21 +150,19 @@ lacks() {
 
 # Says what the build needs, and warns if this machine has less memory.
 announce_build() {
-    gib_needed=4
-    [ "$profile" != router ] || gib_needed=7
-    echo "The first build takes about 25 minutes on two cores, and needs $gib_needed GiB of memory." >&2
-    [ "$profile" = router-quick ] || echo "Its last step takes many minutes, and shows no progress." >&2
+    case $profile in
+    *-quick) minutes=16 gib_needed=4 way="set CARGO_BUILD_JOBS=1, or build on a PC" ;;
+    release) minutes=25 gib_needed=5 way="leave out --optimized" ;;
+    router) minutes=25 gib_needed=7 way="leave out --optimized" ;;
+    esac
+    echo "The first build takes about $minutes minutes on two cores, and needs $gib_needed GiB of memory." >&2
+    [ -n "$variant" ] || echo "Its last step takes many minutes, and shows no progress." >&2
     mib=$(memory_mib)
     shortage="this machine has only $mib MiB of memory"
     case $host in
     arm* | i?86-*) [ "$mib" -le 3072 ] || mib=3072 shortage="a 32-bit compiler can use only about 3 GiB of memory" ;;
     esac
     [ "$mib" -lt $((gib_needed * 1024)) ] || return 0
-    case $profile in
-    release) way="set CARGO_BUILD_JOBS=1 and CARGO_PROFILE_RELEASE_LTO=off, or build on a PC" ;;
-    router) way="leave out --optimized" ;;
-    router-quick) way="set CARGO_BUILD_JOBS=1, or build on a PC" ;;
-    esac
     echo "warning: $shortage, so the system may end the build: $way" >&2
 }
 

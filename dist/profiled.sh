@@ -3,7 +3,7 @@
 #
 #   dist/profiled.sh
 #
-# The program does the same as the default build, and needs less processor time: the compiler learns from a program that
+# The program does the same as that of dist/build.sh, and needs less processor time: the compiler learns from a program that
 # counts its steps, under the load of a cluster, which parts run often. This takes about three times as long. Two runs make
 # different programs, because the counts differ.
 #

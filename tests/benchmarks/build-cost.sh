@@ -1,5 +1,5 @@
 #!/bin/sh
-# Compares `dist/package.sh amd64 deb` without LTO, with thin LTO, and with the default, fat LTO:
+# Compares `dist/package.sh amd64 deb` without LTO (the default), with thin LTO, and with fat LTO (--optimized):
 #
 #   tests/benchmarks/build-cost.sh OUT [RUNS]
 #
@@ -21,7 +21,7 @@ build() {
     rm -rf "$folder"
     git clone -q . "$folder/source"
     CARGO_TARGET_DIR=target CARGO_PROFILE_RELEASE_LTO=$1 RUSTC_WRAPPER='' \
-        /usr/bin/time -o "$folder/time" -f '%U %S %e %M' "$folder/source/dist/package.sh" amd64 deb >&2
+        /usr/bin/time -o "$folder/time" -f '%U %S %e %M' "$folder/source/dist/package.sh" --optimized amd64 deb >&2
     mv "$folder"/source/packages/*.deb "$folder/package.deb"
     rm -rf "$folder/source"
     dpkg-deb --extract "$folder/package.deb" "$folder/files"

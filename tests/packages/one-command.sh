@@ -101,7 +101,7 @@ stand_in qemu-aarch64 "$emulate"
 stand_in qemu-arm-static "$emulate"
 
 for arch in amd64 arm64 armhf; do
-    for format in deb:release tar.gz:release ipk:router-quick apk:router-quick oci:router-quick; do
+    for format in deb:release-quick tar.gz:release-quick ipk:router-quick apk:router-quick oci:router-quick; do
         package 0 1 $arch "${format%:*}"
         grep -q -- "--profile ${format#*:} " "$sandbox/builds" || fail "$format: another profile was built"
         [ -s "$(sed -n 's/^The package is //p' "$sandbox/output")" ] || fail "$arch $format: the named package does not exist"
@@ -140,7 +140,9 @@ stand_in getconf 'case $1 in _PHYS_PAGES) echo 524288 ;; PAGESIZE) echo 4096 ;; 
 package 0 1 arm64 deb
 printed "needs 4 GiB of memory"
 printed "warning: this machine has only 2048 MiB"
-printed CARGO_PROFILE_RELEASE_LTO=off
+printed CARGO_BUILD_JOBS=1
+package 0 1 --optimized arm64 deb
+printed "needs 5 GiB of memory"
 package 0 1 --optimized arm64 ipk
 printed "needs 7 GiB of memory"
 printed "leave out --optimized"
