@@ -86,7 +86,7 @@ pub(crate) fn restored(hosts: &Projection, row: Arc<Host>) -> Arc<Host> {
 }
 
 /// Whether the row keeps its owner, and changes in more than its claims.
-fn is_edit(old: &HostFields, new: &HostFields) -> bool {
+pub(crate) fn is_edit(old: &HostFields, new: &HostFields) -> bool {
     new.applied_by() == old.applied_by() && without_claims(new) != without_claims(old)
 }
 

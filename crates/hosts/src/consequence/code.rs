@@ -53,7 +53,7 @@ crate::text_enum! {
         OutsideRouter = "OUTSIDE_ROUTER",
         /// The resolver of a node does not get a host, because that is outside its zones.
         OutsideZones = "OUTSIDE_ZONES",
-        /// The next `router-hosts apply` reverts the change.
+        /// The next `router-hosts apply`, or the node of a followed resolver, reverts the change.
         OwnedName = "OWNED_NAME",
         /// A DHCP server has an entry of its own for a reservation.
         OwnEntry = "OWN_ENTRY",

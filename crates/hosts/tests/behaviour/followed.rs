@@ -3,7 +3,7 @@
 use hosts::failover::{Policy, Site};
 use hosts::{Command, ConflictMode, HostEdit, HostFields, HostId, HostPatch, Owner, Tag, Tags};
 
-use crate::world::{World, address, aliases, delete, reason, row};
+use crate::world::{World, address, aliases, between, delete, reason, row};
 
 const NAS: &str = "10.0.0.7 nas.lan nas";
 
@@ -124,6 +124,50 @@ fn an_undo_or_a_rollback_restores_a_deleted_name_as_an_ordinary_one() {
         world.run(&Command::RollBack { to }).unwrap();
         assert_eq!(world.hosts.revision(), restored);
     }
+}
+
+#[test]
+fn a_rollback_warns_of_each_followed_name_that_it_changes_or_deletes() {
+    let (mut world, nas) = on_attic();
+    let tags = Tags::new(vec![Owner::of_resolver("attic").tag()]).unwrap();
+    let snapshot = Command::CreateSnapshot {
+        name: None,
+        trigger: None,
+    };
+    world.run(&snapshot).unwrap();
+    let to = world.hosts.snapshots().next().unwrap().id;
+    world.add("10.0.0.5 ordinary.lan");
+    world.by = "admin:resolver.attic";
+    world.update(nas, moved()).unwrap();
+    for line in ["10.0.0.9 tv.lan", "fd00::9 tv.lan"] {
+        let tags = tags.clone();
+        let host = HostFields { tags, ..row(line) };
+        world.run(&Command::AddHost(host)).unwrap();
+    }
+
+    world.by = "editor:alice";
+    let before = world.hosts.clone();
+    world.run(&Command::RollBack { to }).unwrap();
+    let warnings = between(&before, &world.hosts).shown.into_iter();
+    let mut warnings: Vec<_> = warnings
+        .map(|warning| format!("{}: {}", warning.reason, warning.message))
+        .collect();
+    warnings.sort();
+    let expected = ["nas.lan", "tv.lan"].map(|name| {
+        format!(
+            "OWNED_NAME: {name} lives in the resolver on attic: its node reverts this change, unless you make it \
+             there, too"
+        )
+    });
+    assert_eq!(warnings, expected);
+}
+
+#[test]
+fn taking_a_name_from_its_resolver_has_no_warning() {
+    let (mut world, id) = on_attic();
+    let before = world.hosts.clone();
+    world.update(id, released()).unwrap();
+    assert_eq!(between(&before, &world.hosts).shown, []);
 }
 
 #[test]
