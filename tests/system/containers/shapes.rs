@@ -186,6 +186,15 @@ fn a_macvlan_container_gets_hosts_and_is_not_called_right() {
     );
     assert!(printed.contains("old.lan has another answer"), "{printed}");
 
+    for option in ["--follow", "--share"] {
+        let printed = host.run(&format!(
+            "router-hosts init --if-not-exists {option} -f table"
+        ));
+        assert!(
+            printed.contains("entries are not followed, shared or migrated"),
+            "{printed}"
+        );
+    }
     host.fails(
         "router-hosts migrate --yes",
         &["macvlan", "migrate --accept-differences"],

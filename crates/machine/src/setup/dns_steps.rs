@@ -115,6 +115,25 @@ pub(super) async fn take_entries(
     optional(result, step, user)
 }
 
+/// Warns if an option asks for the entries of a resolver that the node cannot query.
+pub(super) fn warn_of_local_entries(
+    machine: &Machine,
+    setup: &Options,
+    user: &impl User,
+) -> Result<(), Failure> {
+    if !(setup.follow || setup.migrate) {
+        return Ok(());
+    }
+    if let Some(obstacle) = load(&machine.config)?.connection.obstacle {
+        user.warn(&format!(
+            "the resolver's own entries are not followed, shared or migrated, because {}; to move them into the \
+             cluster, run `router-hosts migrate --accept-differences`",
+            obstacle.fact()
+        ));
+    }
+    Ok(())
+}
+
 /// Offers to share the rewrites of an AdGuard Home in front of the resolver. A script only gets the command.
 pub(super) async fn offer_front(setup: &Options, user: &impl User) -> Result<(), Failure> {
     if setup.is_guided {

@@ -213,6 +213,8 @@ async fn set_up_dns(
                     setup.adds_machine_names || setup.vip.is_some() || choice.has_address();
                 Box::pin(comparison::with_first(adds_machine_names, user)).await;
             }
+        } else {
+            dns_steps::warn_of_local_entries(machine, setup, user)?;
         }
         Ok::<_, Failure>(has_resolver)
     };
