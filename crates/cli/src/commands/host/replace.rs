@@ -53,11 +53,13 @@ pub(super) async fn ask(
     Ok(is_agreed.then(|| old.clone()))
 }
 
-/// An alias must not move its whole host, and an address that `expires` must not end a permanent one.
+/// An alias must not move its whole host, and an address that `expires` must not end a permanent one. A followed
+/// host is edited in its resolver.
 fn is_replaceable(old: &HostFields, new: &HostFields, expires: bool) -> bool {
     old.hostname == new.hostname
         && old.data != new.data
         && old.failover().is_none()
+        && old.followed_from().is_none()
         && (!expires || old.expires.is_some())
 }
 
@@ -84,7 +86,7 @@ pub(super) fn patch(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use hosts::{Address, Hostname};
+    use hosts::{Address, Hostname, Owner};
 
     fn host(name: &str, address: &str) -> HostFields {
         HostFields::new(
@@ -100,5 +102,12 @@ mod tests {
         assert!(is_replaceable(&old, &host("nas.lan", "10.0.0.8"), false));
         assert!(!is_replaceable(&old, &host("nas.lan", "10.0.0.8"), true));
         assert!(!is_replaceable(&old, &host("files.lan", "10.0.0.8"), false));
+    }
+
+    #[test]
+    fn a_followed_host_is_not_offered() {
+        let mut old = host("nas.lan", "10.0.0.7");
+        old.tags = tags(vec![Owner::of_resolver("attic").tag()]).unwrap();
+        assert!(!is_replaceable(&old, &host("nas.lan", "10.0.0.8"), false));
     }
 }
