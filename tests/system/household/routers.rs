@@ -28,8 +28,6 @@ pub(crate) struct Router {
     flash: Answers,
     /// What it may offer to the device of each host. Its reservations are in flash at once.
     offers: Answers,
-    /// Whether it has the receiver of the released program, which takes no records.
-    is_outdated: bool,
 }
 
 /// A router answers a change within this time.
@@ -112,7 +110,6 @@ impl House {
                 memory: Answers::new(),
                 flash: Answers::new(),
                 offers: Answers::new(),
-                is_outdated: !self.outdated.is_empty(),
             });
             let (address, name) = (address(gate), name(gate));
             let add = format!("router-hosts router add {address} --kind openwrt --name {name}");
@@ -179,7 +176,6 @@ impl House {
                 let command = until(|| self.printed_command(gate))?;
                 self.log_in(&command)?;
                 self.routers[gate].flash.clear();
-                self.routers[gate].is_outdated = !self.outdated.is_empty();
             }
             Mishap::Link | Mishap::Dnsmasq => {}
         }
@@ -240,10 +236,6 @@ impl House {
                 let no_records =
                     Answers::from(WILDCARDS.map(|name| (name, [NO_ADDRESS.to_owned()].into())));
                 merge(&mut router.flash, &no_records);
-                let mut right = right.clone();
-                if router.is_outdated {
-                    right.extend(no_records);
-                }
                 // Without dnsmasq, the test cannot see when the file has arrived.
                 if self.model.router_state(gate) == "right" {
                     router.memory.clear();
@@ -278,23 +270,12 @@ impl House {
             return Ok(());
         }
         let status = self.on(0).output("router-hosts status").json;
-        // Only the new program counts the wildcards that an earlier receiver lacks.
-        let has_wildcard = WILDCARDS
-            .iter()
-            .any(|name| model.data.names.entries.contains_key(name));
-        let lacks_records =
-            |gate: Gate| has_wildcard && self.outdated.is_empty() && self.routers[gate].is_outdated;
         let is_true = |gate: Gate| {
             let state = model.router_state(gate);
-            let shown = if state == "right" && lacks_records(gate) {
-                "wrong"
-            } else {
-                state
-            };
-            status["routers"][gate]["state"] == shown
+            status["routers"][gate]["state"] == state
                 && problem(&status, gate).is_some() == (state != "right")
         };
-        let verdict = if model.faults.is_empty() && !(0..2).any(lacks_records) {
+        let verdict = if model.faults.is_empty() {
             "healthy"
         } else {
             "degraded"
@@ -350,13 +331,7 @@ fn problem(status: &Value, gate: Gate) -> Option<&Value> {
     let words = format!("router {}", name(gate));
     list(&status["problems"])
         .iter()
-        // After an upgrade, the status says to replace the receiver.
-        .filter(|it| {
-            !it["text"]
-                .to_string()
-                .contains("its receiver is that of version")
-        })
-        // An earlier receiver lacks the wildcards, which the state of the router shows.
+        // Differing names are a warning, and do not show whether the router works.
         .find(|it| it["code"] != "NAMES_DIFFER" && it["fact"].to_string().contains(&words))
 }
 

@@ -39,9 +39,7 @@ fn devices_get_their_names_from_the_installation_to_the_removal() {
 
     chapter("cluster");
     let created = attic.run("sudo router-hosts cluster init --connect -f table");
-    let join = created
-        .lines()
-        .find(|line| line.contains("router-hosts join rh"));
+    let join = created.lines().find(|line| line.contains(" join rh1-"));
     let joined = cellar.run(&format!(
         "sudo {} --connect -f table",
         join.expect(&created)
