@@ -13,7 +13,7 @@ mod source;
 use crate::following::readings::Readings;
 use crate::following::{Followers, Target};
 use crate::leases::{Leases, RouterLeases};
-use crate::reservations::following::{Following, Observations};
+use crate::reservations::following::{Following, Observation, Observations};
 use crate::reservations::{report, with_result};
 use crate::resolver::compare::Comparer;
 use cluster::Handles;
@@ -239,10 +239,12 @@ impl Keeper<'_> {
         self.is_outdated = false;
         loop {
             state = self.look(&mut session, state).await?;
-            match &mut readings {
-                Some(readings) => readings.note(Arc::new(source::of(&state))).await?,
-                None => observations.note(state.static_leases(), state.needs_restart),
+            let mut observation = state.static_leases();
+            if let Some(readings) = &mut readings {
+                readings.note(Arc::new(source::of(&state))).await?;
+                observation = observation.map(Observation::without_deletions);
             }
+            observations.note(observation, state.needs_restart);
             let has_settled_leases = match &mut self.leases {
                 Some(leases) => leases.read(&state).await?,
                 None => true,

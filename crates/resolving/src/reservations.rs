@@ -177,13 +177,15 @@ impl ReservationWriter {
             ..report(&server, all, applied)
         };
 
-        // The static leases of a followed resolver are among its entries.
-        let is_followed = known.is_some() && !state.is_unread && entries.followed.is_none();
-        let observation = is_followed.then(|| Observation {
+        let is_complete = known.is_some() && !state.is_unread;
+        let mut observation = is_complete.then(|| Observation {
             text: text.clone(),
             routes,
             odhcpd_macs: ipv6.odhcpd_macs(),
         });
+        if entries.followed.is_some() {
+            observation = observation.map(Observation::without_deletions);
+        }
         observations.note(observation, state.needs_restart);
         Some((is_written, with_result(state, revision, written.err())))
     }

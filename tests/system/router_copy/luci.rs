@@ -20,6 +20,7 @@ fn a_router_with_a_copy_hands_its_sections_over() {
         other: &other,
     };
     home.reload_without_a_range("/etc/ranges");
+    home.edit_the_lease_of_an_ordinary_host();
     home.migrate_and_undo(&format!(
         "{TYPING} router-hosts migrate --router 192.168.1.2 --yes"
     ));
@@ -47,6 +48,7 @@ fn a_router_with_a_node_hands_its_sections_over() {
         other: &other,
     };
     home.reload_without_a_range("/etc/dnsmasq.conf");
+    home.edit_the_lease_of_an_ordinary_host();
     home.migrate_and_undo("router-hosts migrate --yes");
     home.leave("router-hosts cluster leave --yes --keep-names");
 }
@@ -74,6 +76,25 @@ impl Home<'_> {
         (self.on_router)(&format!(
             "rm {next_hosts}; echo {RANGE} >>{ranges}; /etc/init.d/dnsmasq restart"
         ));
+    }
+
+    /// The host follows a new address, as without following, and stays when the user removes the entry.
+    fn edit_the_lease_of_an_ordinary_host(&self) {
+        (self.on_router)(
+            r"printf '%s\n' 'config host fax' 'option name fax' 'option mac 02:00:00:00:00:90' 'option ip 192.168.1.90' \
+                >>/etc/config/dhcp; /etc/init.d/dnsmasq restart",
+        );
+        self.other.until("router-hosts host take-over fax.lan");
+        self.admin.until(&is_observed("192.168.1.90"));
+        self.edit("s/1.90/1.91/");
+        until_answers(self.other, 11, "fax.lan", "192.168.1.91");
+
+        self.admin.until(&is_observed("192.168.1.91"));
+        self.edit("/^config host fax/,$d");
+        self.admin
+            .until(&format!("! {}", is_observed("192.168.1.91")));
+        let host = self.other.json("router-hosts host get fax.lan -f json");
+        assert_eq!(host["disabled"], false);
     }
 
     fn migrate_and_undo(&self, migrate: &str) {
@@ -153,6 +174,13 @@ impl Home<'_> {
             until_answers(self.other, number, &addresses, expected);
         }
     }
+}
+
+/// A command that succeeds if the node's last look at the static leases has found this address.
+fn is_observed(address: &str) -> String {
+    format!(
+        "grep -rqsF {address} /etc/router-hosts/data/STATIC_LEASES /var/lib/router-hosts/STATIC_LEASES"
+    )
 }
 
 const SECTIONS: &str = r"mkdir -p /etc/config

@@ -51,6 +51,17 @@ pub(crate) struct Observation {
     pub(crate) odhcpd_macs: Option<BTreeSet<Mac>>,
 }
 
+impl Observation {
+    /// For a followed resolver (ADR 86), whose edits still reach the hosts that its follower does not own. A deletion must
+    /// not: the user removes an entry after `host take-over`, and the host is meant to stay.
+    pub(crate) fn without_deletions(self) -> Self {
+        Self {
+            odhcpd_macs: None,
+            ..self
+        }
+    }
+}
+
 /// The newest observation; `None` while the server is not connected, or its settings are incomplete.
 #[derive(Clone, Default)]
 pub(crate) struct Observations(watch::Sender<Option<Observation>>);
