@@ -308,6 +308,26 @@ router-hosts cluster status | jq -c '.nodes[0] as {$revision, $digest, $hosts}
 stop KILL
 prolong "$pair"
 
+# Two nodes without a third vote. cellar is killed; attic continues alone after a confirmation, and is killed, too.
+alone=$work/alone
+machine "$alone/attic" 50051 init
+until_healthy "$alone/attic/client.toml"
+machine "$alone/cellar" 50052 join "$(invitation)"
+until_status '[.nodes[] | select(.role == "voter" or .role == "leader")] | length == 2'
+router-hosts host add nas.home.arpa 192.168.7.10 --wait=published
+kill -9 "${node%% *}"
+node=${node#* }
+until router-hosts cluster continue --yes; do sleep 0.1; done
+router-hosts host add alone.home.arpa 192.168.7.50 --wait=published
+{
+    cut='{alone}'
+    ask cluster status
+    cut=.
+    ask host list
+} >"$release/alone.jsonl"
+stop KILL
+prolong "$alone"
+
 # One node beside a dnsmasq, whose upstream server is in the row of the machine, and whose own static lease the node follows.
 # The copy has no resolver, as the test has none.
 upstream=$work/upstream
@@ -318,9 +338,10 @@ printf '%s\n' no-resolv server=192.0.2.53 "addn-hosts=$upstream/attic/hosts" "dh
     dhcp-host=00:00:5e:00:53:02,nas,192.168.7.10 >"$work/etc/dnsmasq.conf"
 mount --bind "$work/etc" /etc
 dnsmasq --pid-file="$work/dnsmasq.pid"
-settings="$settings
+with_resolver="$settings
 [resolver]
-address = '127.0.0.1:53'
+address = '127.0.0.1:53'"
+settings="$with_resolver
 [reservations]
 directory = '$work/reservations'"
 machine "$upstream/attic" 50051 init
@@ -332,9 +353,33 @@ cut='{nodes: [.nodes[] | {name, revision, digest}], machines}'
 ask cluster status >"$release/upstream.jsonl"
 stop TERM
 kill "$(cat "$work/dnsmasq.pid")"
-umount --lazy /etc
 sed -i '/^\[resolver]/,+3d' "$upstream/attic/node.toml"
 prolong "$upstream"
+
+# One node that follows its dnsmasq. One name is taken over and deleted, so its entry stays out.
+followed=$work/followed
+printf '%s\n' no-resolv no-hosts "addn-hosts=$followed/attic/hosts" host-record=nas.home.arpa,192.168.7.10 \
+    host-record=tv.home.arpa,192.168.7.30 address=/apps.home.arpa/192.168.7.60 >"$work/etc/dnsmasq.conf"
+until dnsmasq --pid-file="$work/dnsmasq.pid"; do sleep 0.1; done
+settings="$with_resolver
+[follow]
+resolver = true"
+machine "$followed/attic" 50051 init
+export ROUTER_HOSTS_CONFIG="$followed/attic/client.toml"
+until router-hosts host get tv.home.arpa; do sleep 0.1; done
+router-hosts host take-over tv.home.arpa
+router-hosts host delete tv.home.arpa
+until grep -qrs tv.home.arpa "$followed/attic/data/FOLLOWING"; do sleep 0.1; done
+{
+    cut='{nodes: [.nodes[] | {name, role}]}'
+    ask cluster status
+    cut=.
+    ask host list --at "$(router-hosts cluster status | jq '.nodes[0].revision')"
+} >"$release/followed.jsonl"
+stop TERM
+kill "$(cat "$work/dnsmasq.pid")"
+umount --lazy /etc
+prolong "$followed"
 
 # shellcheck source=tests/released/shared.sh
 . "$here/shared.sh"
@@ -343,7 +388,7 @@ prolong "$work/shared"
 
 # The store makes this again from snapshot and log, as ARCHITECTURE.md says; the first node of each cluster keeps it.
 rm -r "$dev"/n[23]/data/raft/state "$joined/cellar/data/raft/state" "$joined/shed/data/raft/state"
-add_to_archive "$archive" "$release"/* "$dev" "$box" "$joined" "$pair" "$upstream" "$work/shared"
+add_to_archive "$archive" "$release"/* "$dev" "$box" "$joined" "$pair" "$alone" "$upstream" "$followed" "$work/shared"
 
 # A backup, with its recovery key.
 sh "$here/make_backup.sh" "$work/bin/router-hosts" "$2"

@@ -36,3 +36,19 @@ pub(super) fn keep_only(disk: &dyn Disk, directory: &Path, followed: &[Owner]) -
     }
     Ok(())
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_state_that_version_0_9_has_stored_is_read() {
+        let stored = r#"{"begun_with":"01MBFHRQG4BT3ZMXS0HXTFDRH1 ","declined":["tv.home.arpa A 192.168.7.30"],"transient":[]}"#;
+        let expected = State {
+            begun_with: "01MBFHRQG4BT3ZMXS0HXTFDRH1 ".to_owned(),
+            declined: ["tv.home.arpa A 192.168.7.30".to_owned()].into(),
+            transient: Transient::new(),
+        };
+        assert_eq!(serde_json::from_str::<State>(stored).unwrap(), expected);
+    }
+}
