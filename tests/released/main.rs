@@ -18,7 +18,7 @@ use std::{
 use copy::{Copy, Release, answer_of, copy_all, program, releases_with};
 use rustix::process::Signal;
 use serde::Deserialize;
-use serde_json::Value;
+use serde_json::{Value, json};
 use test_support::{LIMIT, Process, free_ports, wait_for};
 
 #[test]
@@ -73,6 +73,47 @@ fn nodes_that_have_joined_a_release_continue_with_their_clients() {
 fn two_nodes_of_a_release_continue_with_the_changes_of_the_holder_of_the_third_vote() {
     for release in releases_with("pair") {
         continued(&release, "pair", &pair_of(&release), &["attic", "cellar"]);
+    }
+}
+
+#[test]
+fn a_node_of_a_release_stays_alone_until_the_other_one_has_its_changes() {
+    for release in releases_with("alone") {
+        let copy = Copy::of(&release.join("alone"));
+        let attic = continued(&release, "alone", &copy, &["attic"]).remove(0);
+
+        let cellar = Cluster::of_node("cellar", &copy);
+        wait_for("cellar has the change that attic has made alone", || {
+            cellar.ask(&["host", "get", "alone.home.arpa", "--consistency", "local"])
+        });
+        wait_for("attic is no longer alone", || {
+            let status = attic.ask(&["cluster", "status"])?;
+            same("", &status, &json!({"verdict": "healthy", "alone": null}))
+        });
+    }
+}
+
+#[test]
+fn a_node_recognises_the_names_that_it_has_followed_with_a_release() {
+    for release in releases_with("followed") {
+        let copy = Copy::of(&release.join("followed"));
+        let config = copy.path("attic/node.toml");
+        run(&["config", "check", "--node", &config]).unwrap();
+
+        // The test has no resolver, so the node ends following, and releases the rows that it has owned.
+        let mut tables: toml::Table = fs::read_to_string(&config).unwrap().parse().unwrap();
+        tables.retain(|name, _| !matches!(name, "resolver" | "follow"));
+        fs::write(&config, tables.to_string()).unwrap();
+
+        let attic = started(&release, "followed", &copy, &["attic"]).remove(0);
+        wait_for("nas.home.arpa is an ordinary host", || {
+            let host = attic.ask(&["host", "get", "nas.home.arpa"])?;
+            same(
+                "",
+                &host,
+                &json!({"ip_address": "192.168.7.10", "tags": []}),
+            )
+        });
     }
 }
 
@@ -181,11 +222,7 @@ fn started(release: &Release, name: &str, copy: &Copy, nodes: &[&str]) -> Vec<Cl
     for port in 50051..=50053 {
         copy.replace(&format!("127.0.0.1:{port}"), &free_address());
     }
-    let start = |node: &&str| {
-        let config = copy.path(&format!("{node}/node.toml"));
-        let client = format!("{node}/client.toml");
-        Cluster::start(&["serve", "--config", &config], copy, &client)
-    };
+    let start = |node: &&str| Cluster::of_node(node, copy);
     let mut running: Vec<_> = nodes.iter().map(start).collect();
     // Its client has asked the release: a request id belongs to its caller.
     let first = running.first_mut().unwrap();
@@ -238,7 +275,7 @@ fn the_virtual_address_of_a_release_keeps_its_settings() {
         let all = vip::read(&file).unwrap();
         let has_key = fs::read_to_string(file).unwrap().contains("no_upstream");
         assert!(all.iter().all(|vip| vip.no_upstream_check == has_key));
-        let then = serde_json::json!([{
+        let then = json!([{
             "address": "192.168.7.53", "interface": "lan", "router_id": 7, "prefer": true, "ipv6": "fd42:7a10::53",
         }]);
         same("", &serde_json::to_value(all).unwrap(), &then).unwrap();
@@ -286,6 +323,13 @@ impl Cluster {
             log,
             client: copy.path(client),
         }
+    }
+
+    /// Starts the node that has its files in this folder of the copy.
+    fn of_node(folder: &str, copy: &Copy) -> Self {
+        let config = copy.path(&format!("{folder}/node.toml"));
+        let client = format!("{folder}/client.toml");
+        Self::start(&["serve", "--config", &config], copy, &client)
     }
 
     fn ask(&self, words: &[&str]) -> Result<Value, String> {

@@ -34,7 +34,7 @@ fn a_node_of_a_release_continues_with_its_shared_list_and_its_notes() {
             let edited = text.replace("192.168.7.30 tv.lan", "192.168.7.31 tv.lan");
             fs::write(copy.path(file), edited).unwrap();
         }
-        let node = Cluster::start(&["serve", "--config", &config], &copy, "attic/client.toml");
+        let node = Cluster::of_node("attic", &copy);
         wait_for("the cluster has the edit", || {
             node.ask(&["host", "get", "tv.lan@192.168.7.31"])
         });
