@@ -24,7 +24,7 @@
 # The script runs on Linux, without root. It downloads Rust's standard library for ARCH. If other
 # tools are missing, it prints the command that installs them, and builds nothing.
 #
-# The build takes about 16 minutes on two cores, and 4 GiB of memory. Later runs reuse it: deb and
+# The build takes about 10 minutes on two cores, and 4 GiB of memory. Later runs reuse it: deb and
 # tar.gz share the normal program, the other formats the program for routers.
 #
 # --optimized makes a smaller program. It takes about 25 minutes, and needs 5 GiB of memory, or
