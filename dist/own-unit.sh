@@ -1,5 +1,5 @@
 #!/bin/sh
-# Removes the unit that `router-hosts cluster init` or `join` has written for a program without a package, or an unchanged one
+# Removes the unit that `router-hosts init` or `join` has written for a program without a package, or an unchanged one
 # from before there were packages: it would hide the unit of the package. The .deb package contains these lines, too.
 set -eu
 own=/etc/systemd/system/router-hosts.service

@@ -37,7 +37,7 @@ for journal in /etc/router-hosts/migration/*.json /etc/router-hosts/migration/ad
 done
 [ ! -x /etc/init.d/router-hosts-names ] || /etc/init.d/router-hosts-names remove
 rm -rf /etc/router-hosts /var/lib/router-hosts
-# `router-hosts cluster init` and `join` write these.
+# `router-hosts init` and `join` write these.
 rm -rf /etc/systemd/system/router-hosts.service /etc/systemd/system/router-hosts.service.d
 rm -f /etc/systemd/system/multi-user.target.wants/router-hosts.service
 for unit in router-hosts-early.service router-hosts-boot.service; do

@@ -52,7 +52,7 @@ impl NodeCopy {
         let CommandOutput { status, stderr, .. } = cluster.serve(&self.name);
         let written = writers.stop();
         assert_eq!(status, 64, "{stderr}");
-        for words in ["this node runs twice", "router-hosts cluster invite"] {
+        for words in ["this node runs twice", "router-hosts invite"] {
             assert!(stderr.contains(words), "{stderr}");
         }
         // Until it knows, it may forward a change to the leader.

@@ -87,7 +87,7 @@ on install -d -o nobody /tmp/lan
 ! on router-hosts cluster init --hosts /tmp/lan/hosts 2>"$work/errors" || fail "the service cannot write this file"
 grep -q "belongs to another user" "$work/errors" || fail "$(cat "$work/errors")"
 ! on router-hosts host list 2>"$work/errors" || fail "there is no cluster yet"
-grep -q "cluster init" "$work/errors" || fail "$(cat "$work/errors")"
+grep -q "router-hosts init" "$work/errors" || fail "$(cat "$work/errors")"
 
 # `cluster leave` undoes `cluster init`.
 on router-hosts cluster init >/dev/null || fail "cluster init"

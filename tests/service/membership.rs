@@ -35,7 +35,7 @@ async fn assert_ends_as_removed(cluster: &mut Cluster, id: u64) {
     let words = chain(&error);
     assert!(error.requires_intervention(), "{words}");
     assert!(words.contains("was removed from the cluster"), "{words}");
-    assert!(words.contains("cluster join INVITATION"), "{words}");
+    assert!(words.contains("router-hosts join INVITATION"), "{words}");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

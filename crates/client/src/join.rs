@@ -289,7 +289,7 @@ impl NotGreeted {
             Self::Unreachable(cause) => cause,
             Self::Closed => "the invitation has ended, or was cancelled",
             Self::Revoked => {
-                "it refuses the certificate of this node as revoked: run `router-hosts cluster join INVITATION` here"
+                "it refuses the certificate of this node as revoked: run `router-hosts join INVITATION` here"
             }
             Self::Old => "it has a version without invitations, or is not a node",
             Self::Foreign(cause) => cause,

@@ -42,7 +42,7 @@ pub struct Pin([u8; PIN_BYTES]);
 pub enum InvalidJoinToken {
     /// The text does not begin like a token.
     #[error(
-        "this is not an invitation, which begins with `rh1-`: copy the line that `router-hosts cluster invite` prints"
+        "this is not an invitation, which begins with `rh1-`: copy the line that `router-hosts invite` prints"
     )]
     NotAToken,
     /// The token has a format that this version does not know.
@@ -409,7 +409,7 @@ mod tests {
             written.replace('-', " \u{2013} "),
             format!("`{written}`."),
             format!("\u{201c}{written}\u{201d}%"),
-            format!("[12:01] Bob: ```sudo router-hosts cluster join {written}```"),
+            format!("[12:01] Bob: ```sudo router-hosts join {written}```"),
         ] {
             assert_eq!(text.parse(), Ok(usual()), "{text}");
         }

@@ -640,8 +640,7 @@ fn confirm_second(
 }
 
 /// The advice for a machine that is no node.
-const SET_UP: &str =
-    "run `router-hosts cluster init` on the first machine, and `cluster join` on the others";
+const SET_UP: &str = "run `router-hosts init` on the first machine, and `join` on the others";
 
 /// A leader of version 0.4 stores a row after 16 s.
 const STORE_TIME: Duration = Duration::from_secs(20);

@@ -58,7 +58,7 @@ const LINKS = [
   [/^router-hosts (?:cluster )?status$/, 'Nodes', '#/nodes'],
   [/^router-hosts vip list$/, 'Setup', '#/setup'],
   [/^router-hosts alarm test \S+$/, 'the test under Setup', '#/setup'],
-  [/^router-hosts cluster invite --cancel$/, 'its button under Access or Nodes', '#/nodes'],
+  [/^router-hosts (?:cluster )?invite --cancel$/, 'its button under Access or Nodes', '#/nodes'],
   [/^router-hosts (?:record add.*|lease keep)$/, 'the Names page', '#/names'],
 ];
 

@@ -146,7 +146,7 @@ fn a_backup_that_is_not_intact_or_a_wrong_key_is_refused_with_the_cause() {
     verify(home.path(), None).refused(2, "INVALID_BACKUP");
     let imported = cli.run(&["import", path.to_str().unwrap()]);
     let hint = imported.refused(2, "INVALID_ARGUMENT").hint;
-    assert!(hint.contains("cluster init --restore"), "{hint}");
+    assert!(hint.contains("router-hosts init --restore"), "{hint}");
 
     let (start, end) = text.split_at(20);
     let utf16 = format!("\u{feff}{text}\r\n");
@@ -236,8 +236,8 @@ fn a_command_that_is_typed_in_another_way_names_the_right_one() {
     }
     let restore = "cluster init --dir node --address 127.0.0.1 --no-service --restore";
     for (typed, answer) in [
-        ("backup restore a".to_owned(), "cluster init --restore"),
-        ("restore a.backup".to_owned(), "cluster init --restore"),
+        ("backup restore a".to_owned(), "router-hosts init --restore"),
+        ("restore a.backup".to_owned(), "router-hosts init --restore"),
         ("restore first".to_owned(), "snapshot rollback"),
         ("backup list".to_owned(), "backup --help"),
         ("backup verfy".to_owned(), "'verify'"),

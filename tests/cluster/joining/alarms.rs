@@ -290,7 +290,7 @@ fn root_keeps_its_access_and_a_removed_node_joins_again_with_its_settings() {
     });
     let said = cellar.client().run(&["status"]).stderr;
     assert!(
-        said.contains("this node was removed") && said.contains("cluster join"),
+        said.contains("this node was removed") && said.contains("router-hosts join"),
         "{said}"
     );
     assert!(cellar.set_up(&["join", &token]).stderr.contains("--yes"));

@@ -26,7 +26,7 @@ fn identity(machine: &Machine) -> [Vec<u8>; 2] {
 /// Runs the `cluster join` that `message` advises. Only `--yes` is added, because there is no terminal.
 #[track_caller]
 fn follow(message: &str, token: &str) -> CommandOutput {
-    let advised = message.split_once("`router-hosts cluster join ");
+    let advised = message.split_once("`router-hosts join ");
     let (words, _) = advised.expect(message).1.split_once('`').unwrap();
     assert!(words.contains("--dir"), "{message}");
     let mut command = binary(["cluster", "join", "--yes", "-f", "json"]);

@@ -1,6 +1,6 @@
 //! Validates the commands quoted in help texts, hints and documents (tests only).
 
-use super::Cli;
+use super::{Cli, short_form};
 use clap::error::ErrorKind;
 use clap::{Arg, Command, CommandFactory as _};
 use std::fs;
@@ -203,6 +203,14 @@ fn rejection(line: &str) -> Option<String> {
     }
 }
 
+/// The error for the long form of a command that the manual spells without `cluster`.
+fn long_form(line: &str) -> Option<String> {
+    let name = line.strip_prefix("cluster ")?.split(' ').next()?;
+    short_form::NAMES
+        .contains(&name)
+        .then(|| format!("`{line}`: write it without `cluster`"))
+}
+
 #[test]
 fn each_command_that_a_source_file_quotes_is_valid() {
     let wrong = "run `router-hosts host \\\n purge` or `sudo router-hosts vip add {ip} --fast`, `router-hosts vip add 10.0.0.256`";
@@ -213,6 +221,7 @@ fn each_command_that_a_source_file_quotes_is_valid() {
             .count(),
         3
     );
+    assert!(long_form("cluster invite --witness").is_some());
 
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
     let mut paths = Vec::from(["crates", "proto", "deploy", "dist"].map(|it| root.join(it)));
@@ -229,11 +238,10 @@ fn each_command_that_a_source_file_quotes_is_valid() {
         }
         let commands = quoted_commands(&String::from_utf8_lossy(&fs::read(&path).unwrap()));
         count += commands.len();
-        errors.extend(
-            commands
-                .iter()
-                .filter_map(|it| Some(format!("{}: {}", path.display(), rejection(it)?))),
-        );
+        for command in &commands {
+            let error = rejection(command).or_else(|| long_form(command));
+            errors.extend(error.map(|error| format!("{}: {error}", path.display())));
+        }
     }
     assert!(
         count > 200 && errors.is_empty(),

@@ -3,7 +3,7 @@
 use super::cluster::Cluster;
 use clap::{ArgMatches, Command, FromArgMatches, Subcommand};
 
-const NAMES: [&str; 4] = ["status", "init", "invite", "join"];
+pub(super) const NAMES: [&str; 4] = ["status", "init", "invite", "join"];
 
 /// A command of `cluster`, typed without that word. Its definition is a copy, so both forms have the same arguments.
 #[derive(Debug)]

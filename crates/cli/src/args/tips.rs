@@ -53,7 +53,7 @@ pub(super) fn right_form(program: &Command, words: &[&str], unknown: &str) -> Op
     match unknown {
         "version" => return Some(line(&["--version"])),
         "restore" if matches!(path[..], ["backup" | "cluster"]) || next.contains("backup") => {
-            return Some(line(&["cluster", "init", "--restore", "FILE"]));
+            return Some(line(&["init", "--restore", "FILE"]));
         }
         _ => {}
     }

@@ -48,7 +48,8 @@ pub(super) async fn run(arguments: Join, output: &Output) -> Result<(), Failure>
 /// lines. In a pipe, other lines may come first, as in the output of `cluster invite`.
 async fn ask() -> Result<Result<JoinToken, InvalidJoinToken>, Failure> {
     let (mut interrupt, is_terminal) = (Interrupt::watch(), io::stdin().is_terminal());
-    let mut question = "Paste the invitation that `router-hosts cluster invite` prints on a machine of the cluster: ";
+    let mut question =
+        "Paste the invitation that `router-hosts invite` prints on a machine of the cluster: ";
     let (mut text, mut parsed) = (String::new(), Err(InvalidJoinToken::NotAToken));
     for _ in 0..LINES_MAX {
         let line = prompt::line(question, &mut interrupt).await?;
@@ -61,7 +62,7 @@ async fn ask() -> Result<Result<JoinToken, InvalidJoinToken>, Failure> {
             Err(InvalidJoinToken::NotAToken) if !is_terminal => text.clear(),
             _ if text.contains(" --") => {
                 return Err(Failure::usage(
-                    "this command has options: add them to `router-hosts cluster join`, and paste only the invitation",
+                    "this command has options: add them to `router-hosts join`, and paste only the invitation",
                 ));
             }
             Err(InvalidJoinToken::Truncated) => question = "Its end is missing. Paste the rest: ",

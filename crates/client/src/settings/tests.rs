@@ -171,12 +171,7 @@ fn settings_without_a_node_name_the_first_step() {
     );
     for (has_file, client, node, step) in [
         (false, closed, closed, "run the command with sudo"),
-        (
-            false,
-            absent,
-            absent,
-            "create one with `router-hosts cluster init`",
-        ),
+        (false, absent, absent, "create one with `router-hosts init`"),
         // A node that was set up by hand.
         (false, absent, None, "name one with --server"),
         (true, absent, absent, "name one with --server"),

@@ -229,7 +229,7 @@ fn no_majority(
     };
     let in_alarm = match &next_step {
         Some(step) => format!("; {step}"),
-        None if silent.is_empty() => "; see `router-hosts cluster status`".to_owned(),
+        None if silent.is_empty() => "; see `router-hosts status`".to_owned(),
         None => String::new(),
     };
     let remedy = match (next_step, stop) {

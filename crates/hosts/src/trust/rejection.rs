@@ -64,7 +64,7 @@ pub enum TrustRejection {
     },
     /// There would be too many invitations.
     #[error(
-        "{INVITATIONS_MAX} invitations are open: cancel one with `router-hosts cluster invite --cancel`, or wait until \
+        "{INVITATIONS_MAX} invitations are open: cancel one with `router-hosts invite --cancel`, or wait until \
          one has ended"
     )]
     TooManyInvitations,

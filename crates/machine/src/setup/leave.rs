@@ -272,9 +272,8 @@ pub async fn refuse_copy(dir: Option<&path::Path>) -> Result<(), Failure> {
         return Ok(());
     }
     let message = "this machine is a copy of a node that runs on another one";
-    Err(Failure::of(reasons::NOT_SET, message).hint(
-        "run `router-hosts cluster leave` here, which keeps the original, then `cluster join`",
-    ))
+    Err(Failure::of(reasons::NOT_SET, message)
+        .hint("run `router-hosts cluster leave` here, which keeps the original, then `join`"))
 }
 
 /// Asks a question, and fails unless the user says yes.

@@ -150,7 +150,7 @@ const NO_MAJORITY: &str = "start the other nodes, and run the command again. If 
 
 /// The same for two nodes without a third vote.
 const NO_MAJORITY_OF_TWO: &str = "run `router-hosts cluster continue` on the other node, and then this command again. If that \
-    node has version 0.8 or earlier, run `router-hosts cluster recover` there, which prints a `cluster join` command";
+    node has version 0.8 or earlier, run `router-hosts cluster recover` there, which prints a `join` command";
 
 /// The failure for a configuration with which a node cannot join again.
 fn cannot_rejoin(error: ConfigError) -> Failure {
@@ -162,7 +162,7 @@ fn cannot_rejoin(error: ConfigError) -> Failure {
     let failure = refused(error);
     match is_lost {
         true => failure.hint(
-            "without its certificate, a node needs an invitation: run `router-hosts cluster invite --replaces NAME` on \
+            "without its certificate, a node needs an invitation: run `router-hosts invite --replaces NAME` on \
              another node",
         ),
         false => failure,

@@ -103,7 +103,7 @@ pub fn explain(mut failure: Failure, settings: &Settings) -> Failure {
             "this node was removed from its cluster: {}",
             failure.message
         );
-        let hint = "run `router-hosts cluster invite` on a machine of the cluster, and `router-hosts cluster join INVITATION` here";
+        let hint = "run `router-hosts invite` on a machine of the cluster, and `router-hosts join INVITATION` here";
         return failure.hint(for_directory(hint, &path));
     }
     let moved = (failure.exit == Exit::Unavailable).then(|| has_moved(settings));

@@ -42,7 +42,7 @@ pub async fn recover(arguments: &Options, user: &impl User) -> Result<(), Failur
         );
         return Err(Failure::of(reasons::SETUP, message).hint(
             "run the command on a machine that is left, or name its directory with --dir; if none is left, restore a backup \
-             with `router-hosts cluster init --restore FILE`",
+             with `router-hosts init --restore FILE`",
         ));
     }
     let config = Config::load(&machine.config).map_err(refused)?;

@@ -56,12 +56,10 @@ pub(crate) fn restore_command(config: &Config) -> Option<String> {
         return None;
     }
     if Path::new(BACKUP).exists() {
-        return Some(format!("router-hosts cluster init --restore {BACKUP}"));
+        return Some(format!("router-hosts init --restore {BACKUP}"));
     }
     Path::new(SAVED_HOSTS).exists().then(|| {
-        format!(
-            "mv {DATA} {DATA}.old && router-hosts cluster init && router-hosts import {SAVED_HOSTS}"
-        )
+        format!("mv {DATA} {DATA}.old && router-hosts init && router-hosts import {SAVED_HOSTS}")
     })
 }
 

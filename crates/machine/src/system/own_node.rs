@@ -21,7 +21,7 @@ impl OwnNode {
         let path = config_path();
         if !path.exists() {
             return Err(Failure::usage(format!(
-                "this machine is no node, because {} does not exist: run `router-hosts cluster init` or `cluster join`",
+                "this machine is no node, because {} does not exist: run `router-hosts init` or `join`",
                 path.display()
             )));
         }

@@ -96,7 +96,7 @@ pub async fn run(say: &dyn Fn(&str)) -> io::Result<()> {
     };
     if node.start_at.is_none() {
         say(
-            "this container is no node yet: run `router-hosts cluster init` or `router-hosts cluster join INVITATION` in it",
+            "this container is no node yet: run `router-hosts init` or `router-hosts join INVITATION` in it",
         );
     }
     let mut backups = pin!(image_backups::make_backups(say));

@@ -36,7 +36,7 @@ pub enum EnrolError {
     /// Another node has the address.
     #[error(
         "{address} is the address of {node}: name that of the new machine with --address, or use an invitation from \
-         `router-hosts cluster invite --replaces {node}`"
+         `router-hosts invite --replaces {node}`"
     )]
     AddressTaken { address: String, node: String },
     /// The leader cannot connect to the new node.
@@ -54,7 +54,7 @@ pub enum EnrolError {
     Authority(AuthorityError),
     /// The invitation of a client lacks a name.
     #[error(
-        "name the client in its invitation, as in `router-hosts cluster invite --role editor alice`: this cluster has \
+        "name the client in its invitation, as in `router-hosts invite --role editor alice`: this cluster has \
          external certificates, and the client could choose the name of one"
     )]
     NoName,

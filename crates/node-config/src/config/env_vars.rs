@@ -35,7 +35,7 @@ pub(super) fn read<T: DeserializeOwned>(
 }
 
 const OF_EARLIER_SERVER: &str = "this is the configuration of the earlier single server. A node needs the one that \
-    `router-hosts cluster init` writes: see docs/guides/earlier-server.md";
+    `router-hosts init` writes: see docs/guides/earlier-server.md";
 
 /// The key whose value the shell expands.
 const SHELL_KEY: &str = "command";

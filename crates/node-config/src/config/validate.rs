@@ -228,7 +228,7 @@ impl Check<'_> {
             "cluster",
             format!(
                 "missing field `cluster`, and the node in {} belongs to no cluster: create one with `router-hosts \
-                 cluster init`, or join one with `router-hosts cluster join`",
+                 init`, or join one with `router-hosts join`",
                 data_dir.display()
             ),
         )
@@ -251,7 +251,7 @@ impl Check<'_> {
         if let Some(name) = name.filter(|name| *name != own.name) {
             let message = format!(
                 "`{name}` is called `{}` in its cluster: use that name, or rename the node with `router-hosts cluster leave` \
-                 and `router-hosts cluster join --name`",
+                 and `router-hosts join --name`",
                 own.name
             );
             return Err(self.invalid("node.name", message));

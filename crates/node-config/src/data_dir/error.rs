@@ -49,7 +49,7 @@ pub enum FormationError {
     /// The cluster has removed this node.
     #[error(
         "this node was removed from the cluster, or the cluster was recovered without it; its hosts file stays as it is.{saved} \
-         To join again, run `router-hosts cluster join INVITATION` here, which replaces the data in {directory}"
+         To join again, run `router-hosts join INVITATION` here, which replaces the data in {directory}"
     )]
     Removed {
         directory: PathBuf,
@@ -59,7 +59,7 @@ pub enum FormationError {
     /// Another node continues the cluster. This one keeps the key of the authority: the restore may be a mistake.
     #[error(
         "this node was removed from the cluster by a restore, or the cluster was recovered without it; its hosts file \
-         stays as it is.{saved} `router-hosts cluster join INVITATION` replaces the data in {directory}. If the restore or recovery was a mistake, \
+         stays as it is.{saved} `router-hosts join INVITATION` replaces the data in {directory}. If the restore or recovery was a mistake, \
          stop the new cluster, and delete only REMOVED{} here (docs/operate/recovery.md, Former nodes)",
         if saved.is_empty() { "" } else { " and saved-hosts-*" }
     )]
@@ -71,7 +71,7 @@ pub enum FormationError {
     /// The cluster has revoked the certificate of this node.
     #[error(
         "the other nodes refuse the certificate of this node as revoked; its hosts file stays as it is.{saved} If it was removed, or \
-         the cluster was recovered without it, run `router-hosts cluster join INVITATION` here, which replaces its \
+         the cluster was recovered without it, run `router-hosts join INVITATION` here, which replaces its \
          data; else use its newest certificate and key"
     )]
     Revoked {
@@ -81,7 +81,7 @@ pub enum FormationError {
     /// Another process runs under the id of this node.
     #[error(
         "this node runs twice: a machine or its data was copied, and the other one takes part in the cluster. To make this \
-         machine a new node, delete {directory} and the configuration, run `router-hosts cluster invite` on another machine, \
+         machine a new node, delete {directory} and the configuration, run `router-hosts invite` on another machine, \
          and its command here. If this is the original, stop the copy for good, and start this node again"
     )]
     Copy { directory: PathBuf },

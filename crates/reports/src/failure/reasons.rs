@@ -79,10 +79,10 @@ pub fn all() -> impl Iterator<Item = FailureReason> {
     lists.into_iter().flatten().copied()
 }
 
-const SEE_STATUS: &str = "see `router-hosts cluster status`";
+const SEE_STATUS: &str = "see `router-hosts status`";
 const REPORT: &str = "this is a bug in router-hosts: please report it";
 const INVITE_AGAIN: &str =
-    "get a new invitation with `router-hosts cluster invite` on a machine of the cluster";
+    "get a new invitation with `router-hosts invite` on a machine of the cluster";
 const IN_PARTS: &str = "import the file in parts";
 const SEE_CHAOS: &str = "see `router-hosts chaos status`";
 const OTHER_DIRECTORY: &str = "name another directory with --dir";
@@ -185,7 +185,7 @@ reasons! {
         "get a new client certificate, or set this machine's clock if it is wrong";
     /// The client certificate has expired so long ago that the cluster, which has issued it, does not renew it.
     TLS_OWN_ENDED = "TLS_EXPIRED": NotPermitted,
-        "get a new invitation: root on a node can create it with `router-hosts cluster invite --role ROLE NAME`; or \
+        "get a new invitation: root on a node can create it with `router-hosts invite --role ROLE NAME`; or \
          set this machine's clock if it is wrong";
     TLS_OWN_NOT_YET_VALID = "TLS_NOT_YET_VALID": NotPermitted,
         "set this machine's clock if it is behind; compare it with the node's";
@@ -195,7 +195,7 @@ reasons! {
     TLS_OWN_REFUSED = "TLS_CERTIFICATE_REFUSED": NotPermitted,
         "use a client certificate of this cluster; the log of the node has the cause";
     TLS_OWN_REVOKED = "TLS_CERTIFICATE_REFUSED": NotPermitted,
-        "ask an admin of the cluster for an invitation: `router-hosts cluster invite` prints it";
+        "ask an admin of the cluster for an invitation: `router-hosts invite` prints it";
     /// The client certificate has no identity of a client.
     TLS_OWN_ROLE = "TLS_CERTIFICATE_REFUSED": NotPermitted,
         "use a client certificate, with a name like router-hosts://CLUSTER/admin/NAME (or editor, or viewer)";
@@ -205,26 +205,26 @@ reasons! {
         "check that the nodes run and that --server names them; `-v` shows each attempt";
     /// A read found no majority, and one node alone could answer it.
     NO_QUORUM_FOR_READ = "NO_QUORUM": Unavailable,
-        "read what one node has with --consistency local, or see `router-hosts cluster status`; if quorum is \
+        "read what one node has with --consistency local, or see `router-hosts status`; if quorum is \
          lost for good, run `router-hosts cluster recover` on a machine that is left";
     INTERRUPTED: Interrupted, "nothing was changed; run the command again";
     /// The user has answered a question with no.
     DECLINED = "INTERRUPTED": Interrupted, "";
     /// A committed change is not in the hosts file of every reachable node.
     NOT_PUBLISHED: Failed,
-        "the change itself is committed; `router-hosts cluster status` shows what each node has published";
+        "the change itself is committed; `router-hosts status` shows what each node has published";
     /// The resolver of a reachable node does not answer a committed change, or no node checks one.
     NOT_ANSWERING: Failed,
-        "the change itself is committed; `router-hosts cluster status` shows the state of each resolver";
+        "the change itself is committed; `router-hosts status` shows the state of each resolver";
     /// A node reports that rows of an import failed.
     IMPORT_FAILED: Failed, "fix the file, or see the log of the node that answered; `-v` names it";
     /// The answer of a node does not follow the protocol.
     MALFORMED_ANSWER: Failed,
-        "the node may have another version: see `router-hosts cluster status`";
+        "the node may have another version: see `router-hosts status`";
     /// The suffix of an output file names no format.
     UNKNOWN_SUFFIX = "INVALID_ARGUMENT": Usage,
         "name the format with --to hosts, --to json or --to csv";
-    UNHEALTHY: Failed, "`router-hosts cluster status` shows the whole cluster";
+    UNHEALTHY: Failed, "`router-hosts status` shows the whole cluster";
     /// `doctor` has found a node whose failure would end changes or DNS.
     AT_RISK: Failed, "follow the list of things to do";
     /// The port of a node for health checks does not answer.
@@ -249,7 +249,7 @@ reasons! {
     // Load tests and assertions.
     /// No node has the role that a load test needs.
     NO_NODE: Unavailable,
-        "name all nodes with --server; `router-hosts cluster status` shows their roles";
+        "name all nodes with --server; `router-hosts status` shows their roles";
     /// A load test with readers, and the cluster has no hosts.
     NOTHING_TO_READ: NotFound,
         "add some: `router-hosts bench --writers 1 --for 2s`, or `host import`";
@@ -262,7 +262,7 @@ reasons! {
         "hosts that were deleted meanwhile count, too; otherwise keep the data of all nodes and report it";
     /// The file of acknowledged writes cannot be used.
     ACKED: Failed, "check that the disk has free space for the file of --acked";
-    ASSERTION: Failed, "`router-hosts cluster status` shows what each node has";
+    ASSERTION: Failed, "`router-hosts status` shows what each node has";
     /// The JUnit file was not written by this program.
     JUNIT_FOREIGN = "JUNIT": Usage,
         "name a new file with --junit, or one that an assertion or `chaos run` has created";
@@ -278,7 +278,7 @@ reasons! {
     INVITATION = "INVITATION_INVALID": Usage, "";
     /// The node at an address of the invitation is not one of its cluster.
     INVITATION_FOREIGN: NotPermitted,
-        "nothing was sent to it; get a new invitation with `router-hosts cluster invite`";
+        "nothing was sent to it; get a new invitation with `router-hosts invite`";
     /// The cluster has no open invitation.
     INVITATION_CLOSED = "INVITATION_ENDED": Conflict, INVITE_AGAIN;
     /// The node has a version without invitations.
@@ -300,7 +300,7 @@ reasons! {
         "name another directory with --dir, and use it with --config; or delete that file if its access has ended";
     /// The invitation is for a node, which this program cannot run.
     NEEDS_NODE: Usage,
-        "run the command on the new machine, or get an invitation for a client with `router-hosts cluster invite \
+        "run the command on the new machine, or get an invitation for a client with `router-hosts invite \
          --role editor`";
     /// The address of a new node cannot be used on this machine.
     ADDRESS_IN_USE: Usage,
@@ -310,16 +310,16 @@ reasons! {
         "the node is set up: correct that, then start its service, or run the node with `router-hosts serve`";
     /// Only root can read the settings of this machine.
     NEEDS_ROOT = "NO_SERVER": Usage,
-        "run the command with sudo; for access of your own, run `sudo router-hosts cluster invite --role editor NAME`";
+        "run the command with sudo; for access of your own, run `sudo router-hosts invite --role editor NAME`";
     /// Nothing is set up on this machine.
     NO_CLUSTER = "NO_SERVER": Usage,
-        "create one with `router-hosts cluster init`, or join one with `router-hosts cluster join`; or name a node \
+        "create one with `router-hosts init`, or join one with `router-hosts join`; or name a node \
          with --server or --config";
     /// The files of a node cannot be deleted while it runs.
     NODE_RUNS: Conflict, "stop the node, then run the command again";
     /// A node that has a majority needs no recovery.
     MAJORITY_EXISTS: Conflict,
-        "start the node if it does not run, and replace a lost one with `router-hosts cluster invite --replaces NAME`";
+        "start the node if it does not run, and replace a lost one with `router-hosts invite --replaces NAME`";
     /// Another node has a newer log than the one that is to continue alone. The message names the next step.
     NEWER_SURVIVOR: Conflict, "";
     /// A node without a vote or without its data cannot continue alone. The message names the next step.

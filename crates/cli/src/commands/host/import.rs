@@ -68,7 +68,7 @@ pub(in crate::commands) async fn run(
             "{name} is a backup of a cluster, and no file of hosts"
         ));
         return Err(failure.hint(
-            "restore it with `router-hosts cluster init --restore FILE`, on a machine that is no node",
+            "restore it with `router-hosts init --restore FILE`, on a machine that is no node",
         ));
     }
     let refused = |error| not_imported(&name, &error);

@@ -65,7 +65,7 @@ impl Report for Recovered {
             Some(next) => format!("{}\n{}", escape_controls(&text), next.table(page)),
             None => escape_controls(&format!(
                 "{text}\nInvite the next machine:\n  {}{flag}\n",
-                user_command::spelled("router-hosts cluster invite")
+                user_command::spelled("router-hosts invite")
             )),
         }
     }

@@ -40,20 +40,20 @@ pub enum Refusal {
     /// It has no vote, and so lacks the key of the authority.
     #[error(
         "{name} has no vote: run this on a voter. If none is left, save what {name} has with `router-hosts backup create \
-         --consistency local`, and restore that with `router-hosts cluster init --restore`"
+         --consistency local`, and restore that with `router-hosts init --restore`"
     )]
     Learner { name: String },
     /// It votes, but has not got the key of the authority. Voters that return would delete the last copies.
     #[error(
         "{name} lacks the cluster's CA key, so it could admit no node and renew no certificate: run this on \
          another voter. If none is left, save what {name} has with `router-hosts backup create --consistency local`, and \
-         restore that with `router-hosts cluster init --restore`"
+         restore that with `router-hosts init --restore`"
     )]
     NoKey { name: String },
     /// The cluster continues without it.
     #[error(
         "another node refuses {name}, because the cluster has removed it or was recovered without it: to join \
-         again, run `router-hosts cluster join INVITATION` here (docs/operate/recovery.md, Former nodes)"
+         again, run `router-hosts join INVITATION` here (docs/operate/recovery.md, Former nodes)"
     )]
     Excluded { name: String },
 }

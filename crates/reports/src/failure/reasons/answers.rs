@@ -13,7 +13,7 @@ const SEE_RECORDS: &str = "`router-hosts record list NAME` lists the records of 
 const STAGE_AGAIN: &str =
     "open another one with `router-hosts session start`, and stage the changes again";
 /// The hint while no leader has a majority.
-const NO_MAJORITY: &str = "see `router-hosts cluster status`; if quorum is lost for good, run \
+const NO_MAJORITY: &str = "see `router-hosts status`; if quorum is lost for good, run \
     `router-hosts cluster recover` on a machine that is left";
 
 reasons! {
@@ -142,7 +142,7 @@ reasons! {
     SHUTTING_DOWN: Unavailable, SEE_STATUS;
     NODE_SUSPENDED: Unavailable, "name another node first with --server";
     NO_AUTHORITY_KEY: Unavailable,
-        "start the nodes that do not answer in `router-hosts cluster status`, then run the command again";
+        "start the nodes that do not answer in `router-hosts status`, then run the command again";
     OLD_LEADER: Failed, "upgrade all nodes, then run the command again";
     /// A member cannot read a change. The message names the nodes and the next step.
     OLD_MEMBER: Failed settled, "";
@@ -166,7 +166,7 @@ reasons! {
     // The message names the node and the next step.
     NO_PASS: Conflict, "";
     TOO_MANY_NODES: Failed,
-        "remove a node with `router-hosts cluster remove`, or replace one with `router-hosts cluster invite \
+        "remove a node with `router-hosts cluster remove`, or replace one with `router-hosts invite \
          --replaces`";
     // The message names the node, the cause and the next step.
     VOTE_FOLDER: Conflict, "";
@@ -179,7 +179,7 @@ reasons! {
     NO_THIRD_VOTE: NotFound, "add one with `router-hosts cluster vote add`";
     REMOVED: Unavailable, "name another node first with --server";
     NO_ANSWER: Unavailable,
-        "see `router-hosts cluster status`; if nothing has changed, run the command again";
+        "see `router-hosts status`; if nothing has changed, run the command again";
     /// A change was sent and not answered: it may have been applied.
     OUTCOME_UNKNOWN: OutcomeUnknown, SEE_STATUS;
     TOO_LARGE: Usage, "send less at once";
@@ -191,7 +191,7 @@ reasons! {
 pub const UNIMPLEMENTED: FailureReason = row(
     "UNIMPLEMENTED",
     Exit::Failed,
-    "upgrade all nodes: `router-hosts cluster status` shows their versions",
+    "upgrade all nodes: `router-hosts status` shows their versions",
 );
 
 /// Whether a node's reason proves that no attempt at the request was applied; false for unknown reasons.
@@ -222,7 +222,7 @@ fn of_code(code: Code) -> FailureReason {
         C::DeadlineExceeded => row(
             "DEADLINE_EXCEEDED",
             Exit::Unavailable,
-            "give it more time with --timeout, or see `router-hosts cluster status`",
+            "give it more time with --timeout, or see `router-hosts status`",
         ),
         C::Cancelled => row("CANCELLED", Exit::Unavailable, SEE_STATUS),
         C::PermissionDenied => row("PERMISSION_DENIED", Exit::NotPermitted, CERTIFICATE),
