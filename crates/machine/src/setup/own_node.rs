@@ -74,12 +74,9 @@ pub fn for_directory(advice: &str, path: &Path) -> String {
         shell_word(&directory.to_string_lossy())
     );
     let complete = |advice: String, command| {
-        advice.replace(
-            &format!("cluster {command}`"),
-            &format!("cluster {command} {flags}`"),
-        )
+        advice.replace(&format!("{command}`"), &format!("{command} {flags}`"))
     };
-    ["join INVITATION", "leave", "rejoin"]
+    ["join INVITATION", "cluster leave", "cluster rejoin"]
         .into_iter()
         .fold(advice.to_owned(), complete)
 }
