@@ -151,7 +151,7 @@ lacks() {
 # Says what the build needs, and warns if this machine has less memory.
 announce_build() {
     case $profile in
-    *-quick) minutes=16 gib_needed=4 way="set CARGO_BUILD_JOBS=1, or build on a PC" ;;
+    *-quick) minutes=10 gib_needed=4 way="set CARGO_BUILD_JOBS=1, or build on a PC" ;;
     release) minutes=25 gib_needed=5 way="leave out --optimized" ;;
     router) minutes=25 gib_needed=7 way="leave out --optimized" ;;
     esac
