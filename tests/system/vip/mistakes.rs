@@ -26,7 +26,7 @@ fn mistakes_that_other_machines_show_are_refused_or_get_a_warning() {
         alone.contains("warning: this machine is no node"),
         "{alone}"
     );
-    second.fails(ADD, &["is no node", "cluster join"]);
+    second.fails(ADD, &["is no node", "`join` on the others"]);
 
     first.run("router-hosts cluster init");
     let invitation = first.json("router-hosts cluster invite")["token"].to_string();
