@@ -1,5 +1,17 @@
 //! States and causes that nodes report as text.
 
+use hosts::FollowedFrom;
+
+impl crate::cluster::FollowedResolver {
+    /// The resolver that this report of `node` is about.
+    pub fn resolver<'a>(&'a self, node: &'a str) -> FollowedFrom<'a> {
+        match self.router.as_str() {
+            "" => FollowedFrom::Node(node),
+            router => FollowedFrom::Router(router),
+        }
+    }
+}
+
 crate::text_enum! {
     /// Why a resolver answers a name otherwise than the cluster: `ComparedName.cause`.
     DifferenceCause {

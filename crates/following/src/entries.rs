@@ -4,13 +4,13 @@ use std::collections::BTreeSet;
 
 use dnsmasq::{SYSTEM_HOSTS, Settings};
 use findings::faults::following::{SkipReason, SkippedEntry};
-use hosts::{HostFields, Hostname, Tags};
+use hosts::{HostFields, Tags};
 use migrate::entries::{SettingsFile, Syntax, Unreadable, loopback_entries, own_rows};
 
 /// The most rows that follow one resolver.
 pub const ROWS_MAX: usize = 1000;
 
-/// What the files of a resolver say, without blocking entries and the names of its machine.
+/// What the files of a resolver say, without blocking entries.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Entries {
     pub rows: Vec<Entry>,
@@ -34,11 +34,11 @@ pub struct Entry {
 }
 
 impl Entries {
-    /// Converts the `files` of the resolver on the machine with the host name `machine`.
+    /// Converts the `files` of a resolver.
     ///
     /// # Errors
     /// A file is invalid as a whole, or the files have more than [`ROWS_MAX`] rows.
-    pub fn of(files: &[SettingsFile], machine: &str) -> Result<Self, Unreadable> {
+    pub fn of(files: &[SettingsFile]) -> Result<Self, Unreadable> {
         let own = own_rows(files)?;
         if let Some(row) = own.rows.get(ROWS_MAX) {
             return Err(Unreadable {
@@ -55,24 +55,18 @@ impl Entries {
             if !is_host && !records.insert((row.fields.name(), row.fields.data.clone())) {
                 continue;
             }
-            let is_skipped = |name: &Hostname| is_host && is_of_machine(name, machine);
-            let Some(fields) = row.fields.without_names(&is_skipped) else {
-                continue;
-            };
             entries.rows.push(Entry {
                 fields: HostFields {
                     tags: Tags::default(),
                     comment: None,
-                    ..fields
+                    ..row.fields
                 },
                 place: place(&row.path, row.line),
             });
         }
 
         let mut local = own.local;
-        for file in files {
-            local.extend(loopback_entries(file, &|name| is_of_machine(name, machine)));
-        }
+        local.extend(files.iter().flat_map(loopback_entries));
         for remark in local {
             entries.local.push(SkippedEntry {
                 name: format!("`{}`", remark.text),
@@ -92,11 +86,7 @@ impl Entries {
     ///
     /// # Errors
     /// As [`Self::of`].
-    pub fn of_generated(
-        files: &[SettingsFile],
-        machine: &str,
-        template: &str,
-    ) -> Result<Self, Unreadable> {
+    pub fn of_generated(files: &[SettingsFile], template: &str) -> Result<Self, Unreadable> {
         let template = BTreeSet::from_iter(template.lines().map(words));
         let mut next_files = files.to_vec();
         for file in &mut next_files {
@@ -108,8 +98,8 @@ impl Entries {
             }
         }
 
-        let mut entries = Self::of(files, machine)?;
-        let lasting = Self::of(&next_files, machine)?.keys();
+        let mut entries = Self::of(files)?;
+        let lasting = Self::of(&next_files)?.keys();
         entries.transient = &entries.keys() - &lasting;
         Ok(entries)
     }
@@ -150,8 +140,23 @@ fn place(path: &str, line: u32) -> String {
     }
 }
 
-/// Such a name can stand for another address on each machine.
-fn is_of_machine(name: &Hostname, machine: &str) -> bool {
-    let label = machine.split('.').next().unwrap_or_default();
-    name.first_label().eq_ignore_ascii_case(label) || name.as_str() == "pi.hole"
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_address_decides_whether_a_name_of_the_machine_is_followed() {
+        let text = "127.0.0.1 localhost attic\n127.0.1.1 attic.lan attic\n0.0.0.0 pi.hole\n\
+            10.0.0.20 attic.example.com\nfd00::2 attic.lan\n10.0.0.21 pi.hole\n";
+        let file = SettingsFile {
+            path: SYSTEM_HOSTS.to_owned(),
+            syntax: Syntax::Hosts,
+            text: text.to_owned(),
+            is_writable: false,
+        };
+        let entries = Entries::of(&[file]).unwrap();
+        let expected = ["attic.example.com A", "attic.lan AAAA", "pi.hole A"];
+        assert_eq!(Vec::from_iter(entries.keys()), expected);
+        assert_eq!(entries.local, []);
+    }
 }

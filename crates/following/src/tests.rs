@@ -108,7 +108,7 @@ fn entries(options: &str) -> Entries {
         text: options.replace(' ', "\n"),
         is_writable: false,
     };
-    Entries::of(&[file], "attic").unwrap()
+    Entries::of(&[file]).unwrap()
 }
 
 fn host(name: &str, address: &str) -> HostFields {
@@ -149,6 +149,7 @@ fn each_kind_of_entry_is_followed_but_no_blocked_name_and_none_of_the_machine() 
         [
             "*.apps.lan 10.0.0.9 resolver=a",
             "apps.lan 10.0.0.9 resolver=a",
+            "attic.lan 10.0.0.2 resolver=a",
             "nas.lan files.lan 10.0.0.7 resolver=a",
             "tv 10.0.0.8 00:00:5e:00:53:01 resolver=a",
         ]
@@ -157,7 +158,7 @@ fn each_kind_of_entry_is_followed_but_no_blocked_name_and_none_of_the_machine() 
 }
 
 #[test]
-fn a_loopback_entry_is_reported_unless_it_is_of_the_machine_or_in_a_block_list() {
+fn a_loopback_entry_is_reported_unless_it_is_of_localhost_or_in_a_block_list() {
     for (syntax, line) in [
         (Syntax::Dnsmasq, "address=/NAME/127.0.0.1\n"),
         (Syntax::Dnsmasq, "host-record=NAME,127.0.0.11,60\n"),
@@ -174,11 +175,11 @@ fn a_loopback_entry_is_reported_unless_it_is_of_the_machine_or_in_a_block_list()
                     .collect(),
                 is_writable: false,
             };
-            let entries = Entries::of(&[file], "attic").unwrap();
+            let entries = Entries::of(&[file]).unwrap();
             assert_eq!(entries.rows, [], "{line}");
             Vec::from_iter(entries.local.into_iter().map(|entry| entry.place))
         };
-        let names = ["localhost", "localhost.lan", "attic.lan", "dev.lan"];
+        let names = ["localhost", "localhost.lan", "db.localhost", "dev.lan"];
         assert_eq!(reported(&names), ["/etc/names:4"], "{line}");
         assert_eq!(reported(&["ads.test"; 50]).len(), 50, "{line}");
         assert_eq!(reported(&["ads.test"; 51]).len(), 0, "{line}");
@@ -355,7 +356,7 @@ fn a_resolver_with_more_than_1000_rows_is_not_followed() {
             text: numbered(count, "lan").replace(' ', "\n"),
             is_writable: false,
         };
-        assert_eq!(Entries::of(&[file], "attic").is_ok(), is_followed);
+        assert_eq!(Entries::of(&[file]).is_ok(), is_followed);
     }
 }
 
@@ -442,7 +443,7 @@ fn a_boot_deletes_only_the_names_that_a_user_has_deleted_from_the_template() {
             text: hosts.to_owned(),
             is_writable: false,
         };
-        let entries = Entries::of_generated(&[file], "attic", template).unwrap();
+        let entries = Entries::of_generated(&[file], template).unwrap();
         let mut lost_at_boot = Transient::new();
         if has_booted {
             lost_at_boot = &transient - &entries.keys();

@@ -51,6 +51,8 @@ pub struct ResolverState {
     pub machine_names: Vec<String>,
     /// Whether these two lists are still unknown.
     pub has_unread_names: bool,
+    /// What is wrong with the own entries of a resolver that is not followed.
+    pub entry_faults: Vec<proto::cluster::Fault>,
     /// The first `address=` lines that answer a name that was deleted in the cluster.
     pub lines_of_deleted_names: Vec<String>,
     /// The first `address=` lines whose address the wildcard of the cluster lacks.
@@ -119,6 +121,7 @@ impl ResolverState {
             unmigrated_names: Vec::new(),
             machine_names: Vec::new(),
             has_unread_names: true,
+            entry_faults: Vec::new(),
             lines_of_deleted_names: Vec::new(),
             ignored_lines: Vec::new(),
             needing_node: NeedingNode {
@@ -204,6 +207,7 @@ impl ResolverState {
             unmigrated_names: self.unmigrated_names.clone(),
             machine_names: self.machine_names.clone(),
             has_unread_names: self.has_unread_names,
+            entry_faults: self.entry_faults.clone(),
             lines_of_deleted_names: self.lines_of_deleted_names.clone(),
             ignored_lines: self.ignored_lines.iter().map(cause_to_wire).collect(),
             wildcards_without_fallback: self.needing_node.without_fallback.clone(),

@@ -241,7 +241,9 @@ impl Keeper<'_> {
             state = self.look(&mut session, state).await?;
             let mut observation = state.static_leases();
             if let Some(readings) = &mut readings {
-                readings.note(Arc::new(source::of(&state))).await?;
+                readings
+                    .note(Arc::new(source::of(&state, self.router.kind)))
+                    .await?;
                 observation = observation.map(Observation::without_deletions);
             }
             observations.note(observation, state.needs_restart);

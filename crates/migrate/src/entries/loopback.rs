@@ -1,5 +1,7 @@
 //! Finds the entries that give a name a loopback address on purpose, as for development. No row replaces them.
 
+use std::net::Ipv4Addr;
+
 use hosts::Hostname;
 use hosts_formats::hosts_file;
 
@@ -7,24 +9,18 @@ use super::item::{EntryKind, Form, Item, line_items};
 use super::{Remark, SettingsFile, shown};
 
 /// The entries with a loopback address in a `file` of dnsmasq or Unbound, unless it is a block list. The usual lines for
-/// `localhost` and for a name that `is_of_machine` are left out.
-pub fn loopback_entries(
-    file: &SettingsFile,
-    is_of_machine: &dyn Fn(&Hostname) -> bool,
-) -> Vec<Remark> {
+/// `localhost`, and Debian's line for the name of the machine, are left out.
+pub fn loopback_entries(file: &SettingsFile) -> Vec<Remark> {
     let mut items = line_items(file);
     items.retain(Item::is_blocking_or_local);
     if file.is_ours() || items.len() > BLOCKING_ENTRIES_MAX {
         return Vec::new();
     }
 
-    let is_usual = |name: &Hostname| {
-        is_of_machine(name) || name.as_str().split('.').any(|label| label == "localhost")
-    };
     items.retain(|item| {
         matches!(item.kind, Some(EntryKind::Host | EntryKind::Wildcard))
             && item.addresses().any(|address| address.is_loopback())
-            && !names(item).iter().all(is_usual)
+            && !is_usual(item)
     });
     let remark = |item: &Item<'_>| Remark {
         path: file.path.clone(),
@@ -33,6 +29,14 @@ pub fn loopback_entries(
         why: "a loopback address blocks a name, or concerns only one machine".to_owned(),
     };
     items.iter().map(remark).collect()
+}
+
+/// Whether an operating system writes such an entry. Some add the name of the machine to the line of `localhost`.
+fn is_usual(item: &Item<'_>) -> bool {
+    let is_localhost = |name: &str| name.split('.').any(|label| label == "localhost");
+    item.addresses().any(|address| address == DEBIAN_MACHINE)
+        || item.words().any(is_localhost)
+        || names(item).is_empty()
 }
 
 /// The names of a host or a wildcard. In a hosts file, those that operating systems add do not count.
@@ -52,6 +56,9 @@ fn names(item: &Item<'_>) -> Vec<Hostname> {
         }
     }
 }
+
+/// The address that Debian gives the name of the machine in /etc/hosts.
+const DEBIAN_MACHINE: Ipv4Addr = Ipv4Addr::new(127, 0, 1, 1);
 
 /// A file with more entries that block a name or have a loopback address is a block list.
 const BLOCKING_ENTRIES_MAX: usize = 50;

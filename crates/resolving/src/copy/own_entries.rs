@@ -48,10 +48,15 @@ impl OwnHosts {
         }
     }
 
-    /// The hosts as lines of a hosts file. Neighbours with one address were most likely one line.
-    pub(super) fn lines(&self) -> String {
+    /// The hosts as lines of a hosts file, without the name `generated`. Neighbours with one address were most likely one line.
+    pub(super) fn lines(&self, generated: Option<&str>) -> String {
+        let mut hosts = Vec::from_iter(&self.hosts);
+        if let Some(generated) = generated {
+            hosts.retain(|(name, _)| !name.eq_ignore_ascii_case(generated));
+        }
+
         let mut text = String::new();
-        for line in self.hosts.chunk_by(|one, next| one.1 == next.1) {
+        for line in hosts.chunk_by(|one, next| one.1 == next.1) {
             let names: Vec<_> = line.iter().map(|(name, _)| name.as_str()).collect();
             if let Some((_, address)) = line.first() {
                 text += &format!("{address} {}\n", names.join(" "));
@@ -75,6 +80,7 @@ impl OwnHosts {
             unmigrated_names: missing(self.entries(settings, machine), names, view),
             has_unread_names: self.is_cut || rules.count() >= RULES_MAX,
             host_name: machine.clone(),
+            entry_faults: Vec::new(),
         })
     }
 

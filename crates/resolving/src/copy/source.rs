@@ -2,6 +2,7 @@
 
 use dnsmasq::Value;
 use findings::faults::following::FollowFault;
+use hosts::trust::RouterKind;
 use migrate::entries::{SettingsFile, Syntax};
 
 use super::own_entries::RULES_MAX;
@@ -10,7 +11,7 @@ use crate::following::readings::Source;
 
 /// The receiver sends no paths, so a place is one of these lists. A reply that is cut gives no entries at all: a part of a
 /// block list could pass for wildcards.
-pub(super) fn of(state: &Reply) -> Source {
+pub(super) fn of(state: &Reply, kind: RouterKind) -> Source {
     let incomplete = |path: &str, why: &str| Source {
         gap: Some(FollowFault::Incomplete {
             path: path.to_owned(),
@@ -21,7 +22,7 @@ pub(super) fn of(state: &Reply) -> Source {
     let hosts = &state.own_hosts;
     let options = state.settings.directives();
     let rules = options.filter(|option| matches!(option.value(), Value::Rule(_)));
-    let Some(machine) = hosts.machine.clone() else {
+    let Some(machine) = hosts.machine.as_deref() else {
         return incomplete("its receiver", OUTDATED);
     };
     if !hosts.reports_gaps && rules.count() >= RULES_MAX {
@@ -43,6 +44,8 @@ pub(super) fn of(state: &Reply) -> Source {
         };
     }
 
+    // OpenWrt generates a host with its host name for each of its addresses.
+    let generated = (kind == RouterKind::OpenWrt).then_some(machine);
     let options = state.settings.directives();
     let files = [
         (
@@ -50,7 +53,7 @@ pub(super) fn of(state: &Reply) -> Source {
             Syntax::Dnsmasq,
             options.map(|option| format!("{option}\n")).collect(),
         ),
-        ("its hosts files", Syntax::Hosts, hosts.lines()),
+        ("its hosts files", Syntax::Hosts, hosts.lines(generated)),
         (
             "its static leases",
             Syntax::Dnsmasq,
@@ -69,7 +72,6 @@ pub(super) fn of(state: &Reply) -> Source {
     }
     Source {
         files: Some(files),
-        machine,
         gap: hosts.missing.clone().map(|path| FollowFault::Incomplete {
             path,
             why: "it is missing".to_owned(),

@@ -23,6 +23,8 @@ pub(super) struct DnsmasqFiles {
     /// The directory with `etc` and `var`.
     pub(super) root: PathBuf,
     pub(super) container: Option<Container>,
+    /// That of the machine.
+    pub(super) host_name: String,
     /// The files and directories that only the node writes.
     pub(super) own_paths: Vec<PathBuf>,
     /// Whether Pi-hole's host list is shared, and so no source.
@@ -80,7 +82,6 @@ impl DnsmasqFiles {
         Some(Source {
             files,
             hosts_template,
-            machine: String::new(),
             gap: found.gap,
             unloaded,
             loading,
@@ -181,7 +182,10 @@ impl DnsmasqFiles {
         let Some(text) = self.texts.read(&self.below_root(path), syntax)? else {
             return Ok(());
         };
-        let read = file(&path.to_string_lossy(), syntax, &text);
+        let mut read = file(&path.to_string_lossy(), syntax, &text);
+        if path.starts_with(OPENWRT_HOSTS) {
+            read.text = without_generated_hosts(&text, &self.host_name);
+        }
         if content != Content::Options {
             found.others.push(read);
             return Ok(());
@@ -334,6 +338,20 @@ fn is_being_generated(path: &Path) -> bool {
     let name = name.to_string_lossy();
     let parts = Vec::from_iter(name.split('.'));
     matches!(parts[..], ["dhcp", _, process] if process.parse::<u32>().is_ok())
+}
+
+/// A hosts file of OpenWrt without the line that it generates for each of its addresses, which has only its host name. LuCI
+/// has no entry for that line, and routers often have the same name.
+fn without_generated_hosts(text: &str, host_name: &str) -> String {
+    let mut kept = String::new();
+    for line in text.lines() {
+        let names = Vec::from_iter(line.split_whitespace().skip(1));
+        if names != [host_name] {
+            kept.push_str(line);
+        }
+        kept.push('\n');
+    }
+    kept
 }
 
 /// The path of a file whose entries differ between the two lists.

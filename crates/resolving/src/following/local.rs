@@ -65,6 +65,7 @@ impl LocalResolver {
                 let files = DnsmasqFiles {
                     root: root.to_owned(),
                     container: config.container().map(|own| own.container.clone()),
+                    host_name: rustix::system::uname().nodename().to_string_lossy().into(),
                     own_paths: own_paths(config),
                     shares_list: config.shared_list.is_some(),
                     ..DnsmasqFiles::default()
@@ -114,17 +115,12 @@ async fn poll(
         // It gets a first value, or its sender is dropped.
         _ = settings.changed().await;
     }
-    let machine = rustix::system::uname()
-        .nodename()
-        .to_string_lossy()
-        .into_owned();
     let mut source = Arc::default();
     loop {
         let changed;
         (changed, files) = run_blocking(work, move || (files.read(), files)).await?;
         if let Some(changed) = changed {
-            let machine = machine.clone();
-            source = Arc::new(Source { machine, ..changed });
+            source = Arc::new(changed);
         }
         readings.note(Arc::clone(&source)).await?;
         sleep(INTERVAL).await;

@@ -20,8 +20,6 @@ pub(crate) struct Source {
     pub(crate) files: Option<Vec<SettingsFile>>,
     /// The template from which each boot generates the /etc/hosts among `files`, if it does.
     pub(crate) hosts_template: Option<String>,
-    /// The host name of its machine.
-    pub(crate) machine: String,
     /// Why `files` may lack entries.
     pub(crate) gap: Option<FollowFault>,
     /// A file that has other entries now than the resolver has loaded.
@@ -140,8 +138,8 @@ fn convert(source: &Source) -> Reading {
     };
     if let Some(files) = &source.files {
         let entries = match &source.hosts_template {
-            Some(template) => Entries::of_generated(files, &source.machine, template),
-            None => Entries::of(files, &source.machine),
+            Some(template) => Entries::of_generated(files, template),
+            None => Entries::of(files),
         };
         match entries {
             Ok(entries) => reading.entries = Some(Arc::new(entries)),

@@ -268,6 +268,7 @@ fn entry_of_router(survey: &mut Survey) {
         unmigrated_names: vec!["tv.lan".into()],
         has_unread_names: false,
         host_name: "OpenWrt".into(),
+        entry_faults: Vec::new(),
     });
 }
 
