@@ -39,6 +39,7 @@ mod quorum;
 mod reads;
 mod records;
 mod regressions;
+mod reserved_spellings;
 mod roles;
 mod router_check;
 mod sessions;

@@ -3,12 +3,35 @@
 mod other_resolvers;
 pub(crate) mod resolver;
 mod two_sources;
+mod way_back;
 
 use crate::support::namespaces::Machine;
 use crate::support::{Switch, wait_for};
 use resolver::{Resolver, with_each_resolver};
 
 const A: &str = "host-record=nas.lan,10.0.0.7 cname=files.lan,nas.lan address=/apps.lan/10.0.0.9";
+
+#[test]
+fn a_changed_address_arrives_while_the_files_keep_changing_but_only_once_it_is_answered() {
+    let switch = Switch::boot();
+    let a = with_dnsmasq(&switch, "a", 11);
+    a.run("mkdir /etc/names; echo 10.0.0.7 nas.lan >/etc/names/nas");
+    deploy(&a, "addn-hosts=/etc/names");
+    form(&a, &[]);
+    a.run("router-hosts dns follow --yes");
+
+    // No two readings are equal.
+    a.run(
+        "(for n in $(seq 250); do echo 10.0.1.$n h$n.lan >>/etc/names/more; sleep 0.3; done) >/dev/null 2>&1 &
+        echo $! >/run/writer",
+    );
+    a.until("router-hosts host get h2.lan");
+    a.run("echo 10.0.0.8 nas.lan >/etc/names/new; mv /etc/names/new /etc/names/nas");
+    until_problem(&a, "FOLLOW_WAITING", "nas.lan");
+    a.run("router-hosts host get nas.lan | grep 10.0.0.7; systemctl restart dnsmasq");
+    a.until("router-hosts host get nas.lan | grep 10.0.0.8");
+    a.run("test $(wc -l </etc/names/more) -lt 250; kill $(cat /run/writer)");
+}
 
 #[test]
 fn each_edit_of_dnsmasq_reaches_the_other_resolver_also_after_a_lost_quorum() {

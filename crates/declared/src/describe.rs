@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use hosts::failover::{Failover, Mode};
 use hosts::limits::CHECK_INTERVAL;
-use hosts::{HostFields, Owner, breaks_a_line, is_invisible};
+use hosts::{HostFields, Tag, breaks_a_line, is_invisible};
 
 /// Keys with their values as YAML.
 pub(crate) type Fields = Vec<(&'static str, String)>;
@@ -24,8 +24,7 @@ pub fn describe(row: &HostFields) -> Vec<(&'static str, String)> {
         fields.extend(list_fields(failover));
     }
     fields.extend(row.expires.map(|time| ("expires", time.to_string())));
-    let tags = row.tags.iter();
-    let owners = tags.filter_map(|tag| tag.as_str().strip_prefix(Owner::TAG_PREFIX));
+    let owners = row.tags.iter().filter_map(Tag::owner);
     if row.applied_by().is_some() {
         fields.push(("owner", one_or_list(owners.map(scalar).collect())));
     }
@@ -43,10 +42,7 @@ pub(crate) fn own_fields(row: &HostFields) -> Fields {
         fields.extend(row.site().map(|site| ("site", scalar(site))));
     }
     fields.extend(row.ttl.map(|ttl| ("ttl", ttl.to_string())));
-    let tags = row
-        .tags
-        .iter()
-        .filter(|tag| !tag.as_str().starts_with(Owner::TAG_PREFIX));
+    let tags = row.tags.iter().filter(|tag| tag.owner().is_none());
     let tags: Vec<_> = tags.map(scalar).collect();
     if !tags.is_empty() {
         fields.push(("tags", list(tags)));

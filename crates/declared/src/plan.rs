@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use hosts::failover::{Mode, Policy};
 use hosts::{
-    Aliases, Command, Data, Hasher, Host, HostEdit, HostFields, HostId, Hostname, Mac, Owner,
+    Aliases, Command, Data, Hasher, Home, Host, HostEdit, HostFields, HostId, Hostname, Mac,
     RecordName, RecordSet, Tag, hex, sort,
 };
 
@@ -305,7 +305,10 @@ pub(crate) fn has_tag(row: &HostFields, tag: &Tag) -> bool {
 /// The tag of the file or of the DNS key that has written `row`.
 pub(crate) fn owner_tag(row: &HostFields) -> Option<&Tag> {
     row.tags.iter().find(|tag| {
-        tag.as_str().starts_with(Owner::TAG_PREFIX) || tag.as_str().starts_with("tsig:")
+        matches!(
+            tag.home(),
+            Some(Home::File(_) | Home::Resolver(_) | Home::DnsKey(_))
+        )
     })
 }
 

@@ -245,6 +245,9 @@ codes! {
         FollowRemoved "FOLLOW_REMOVED" Other
             "A followed resolver has an entry that a user has removed from the cluster."
             "Only this resolver answers the name."
+        FollowRepeated "FOLLOW_REPEATED" Other
+            "An entry of a resolver repeats a name that lives in the cluster."
+            "If you delete or change that entry, the cluster keeps the name as it is."
         FollowCnameLocal "FOLLOW_CNAME_LOCAL" Other
             "A followed resolver has a CNAME to a public name, which the others would answer without an address."
             "Only this resolver answers the name."

@@ -4,18 +4,18 @@ use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
 
 use findings::faults::following::{SkipReason, SkippedEntry};
-use hosts::{
-    Aliases, Data, Host, HostFields, HostId, Hostname, Projection, RecordName, RecordSet,
-    RecordType, Removed,
-};
+use hosts::{Aliases, Data, Host, HostFields, HostId, Projection, RecordSet, Removed};
 
 use crate::entries::{Entries, Entry};
 use crate::plan::{Declined, Follower};
+use crate::targets::has_local_target;
 
 /// The entries, reduced to what the follower may write.
 #[derive(Default)]
-pub(crate) struct Claims {
+pub(crate) struct Claims<'a> {
     pub(crate) rows: Vec<Entry>,
+    /// The sets for which another writer has the same data.
+    pub(crate) shared: Vec<(RecordSet, &'a Entry)>,
     pub(crate) skipped: Vec<SkippedEntry>,
     pub(crate) declined: Declined,
 }
@@ -41,29 +41,24 @@ enum Claim {
     Skipped(SkipReason),
 }
 
-impl Claims {
+impl<'a> Claims<'a> {
     /// `own` are the rows that the follower may change. If it `revives`, it also takes what users have removed.
     pub(crate) fn decide(
-        entries: &Entries,
+        entries: &'a Entries,
         hosts: &Projection,
         own: &[&Host],
         follower: Follower<'_>,
         revives: bool,
     ) -> Self {
-        let mut context = Context {
+        let context = Context {
             entries,
             hosts,
             follower,
             own: own.iter().map(|row| row.id).collect(),
-            wanted: BTreeMap::new(),
+            wanted: data_by_set(entries.rows.iter().map(|entry| &entry.fields)),
             removed: OnceCell::new(),
             revives,
         };
-        for Entry { fields, .. } in &entries.rows {
-            for set in fields.record_sets() {
-                context.wanted.entry(set).or_default().insert(&fields.data);
-            }
-        }
 
         let mut claims = Self::default();
         let leases = context.other_leases();
@@ -73,7 +68,7 @@ impl Claims {
         claims
     }
 
-    fn add(&mut self, entry: &Entry, context: &Context<'_>, leases: &[&Host]) {
+    fn add(&mut self, entry: &'a Entry, context: &Context<'_>, leases: &[&Host]) {
         let mut granted = BTreeSet::new();
         let mut first_skipped = None;
         for set in entry.fields.record_sets() {
@@ -81,7 +76,7 @@ impl Claims {
                 Claim::Granted => {
                     granted.insert(set.name.hostname);
                 }
-                Claim::Shared => {}
+                Claim::Shared => self.shared.push((set, entry)),
                 Claim::Skipped(reason) => {
                     if reason == SkipReason::Removed {
                         self.declined.insert(key(&set, &entry.fields));
@@ -117,8 +112,7 @@ impl Claims {
 
 impl<'a> Context<'a> {
     fn claim(&self, set: &RecordSet, entry: &HostFields) -> Claim {
-        let mut rows = self.hosts.stored_at(&set.name);
-        rows.retain(|row| row.record_sets().any(|other| other == *set));
+        let rows = rows_of(self.hosts, set);
         let (own, mut others): (Vec<_>, Vec<_>) =
             rows.into_iter().partition(|row| self.own.contains(&row.id));
 
@@ -150,7 +144,7 @@ impl<'a> Context<'a> {
     }
 
     fn grant(&self, entry: &HostFields) -> Claim {
-        if self.has_local_target(entry) {
+        if has_local_target(entry, self.entries, self.hosts, &self.own) {
             Claim::Granted
         } else {
             Claim::Skipped(SkipReason::PublicTarget)
@@ -158,7 +152,7 @@ impl<'a> Context<'a> {
     }
 
     fn is_removed(&self, set: &RecordSet, entry: &HostFields, is_change: bool) -> bool {
-        if self.follower.declined.contains(&key(set, entry)) {
+        if self.follower.memory.declined.contains(&key(set, entry)) {
             return !self.revives;
         }
         if self.revives || is_change {
@@ -182,63 +176,29 @@ impl<'a> Context<'a> {
         let rows = reserved.map(|(.., row)| &**row);
         rows.filter(|row| !self.own.contains(&row.id)).collect()
     }
-
-    /// False for a CNAME whose chain leaves the local names. Only its own resolver asks upstream for the address.
-    fn has_local_target(&self, entry: &HostFields) -> bool {
-        let mut row = entry;
-        for _ in 0..CHAIN_MAX {
-            let Some(target) = cname_target(row) else {
-                return true;
-            };
-            if self.may_be_lease(&target) {
-                return true;
-            }
-            match self.row_for(&target) {
-                Some(next) => row = next,
-                None => return false,
-            }
-        }
-        false
-    }
-
-    fn may_be_lease(&self, name: &Hostname) -> bool {
-        match name.as_str().split_once('.') {
-            Some((_, domain)) => self.entries.lease_domains.contains(domain),
-            None => true,
-        }
-    }
-
-    /// An entry, or a row of another writer, that gives `name` an address or a CNAME, also as a wildcard.
-    fn row_for(&self, name: &Hostname) -> Option<&'a HostFields> {
-        let parent = |name: &Hostname| Hostname::parse(name.as_str().split_once('.')?.1).ok();
-        let domains = std::iter::successors(parent(name), parent);
-        let wildcards = domains.map(|hostname| RecordName {
-            hostname,
-            wildcard: true,
-        });
-        let mut names = std::iter::once(RecordName::from(name.clone())).chain(wildcards);
-        names.find_map(|name| {
-            let set = RecordSet { name, kind: None };
-            let stored = self.hosts.stored_at(&set.name).into_iter();
-            let others = stored.filter(|row| !self.own.contains(&row.id));
-            let entries = self.entries.rows.iter().map(|entry| &entry.fields);
-            let mut rows = others.map(|row| &row.fields).chain(entries);
-            rows.find(|row| row.record_sets().any(|other| other == set))
-        })
-    }
 }
 
-fn cname_target(row: &HostFields) -> Option<Hostname> {
-    if row.data.kind() != RecordType::CNAME {
-        return None;
+/// The data that `rows` give each of their sets.
+pub(crate) fn data_by_set<'a>(
+    rows: impl IntoIterator<Item = &'a HostFields>,
+) -> BTreeMap<RecordSet, BTreeSet<&'a Data>> {
+    let mut sets = BTreeMap::<_, BTreeSet<_>>::new();
+    for row in rows {
+        for set in row.record_sets() {
+            sets.entry(set).or_default().insert(&row.data);
+        }
     }
-    row.record()?.target()
+    sets
+}
+
+/// The stored rows that belong to `set`.
+pub(crate) fn rows_of<'a>(hosts: &'a Projection, set: &RecordSet) -> Vec<&'a Host> {
+    let rows = hosts.stored_at(&set.name).into_iter().map(|row| &**row);
+    rows.filter(|row| row.record_sets().any(|other| other == *set))
+        .collect()
 }
 
 /// The element of [`Declined`] for one name of an entry.
 fn key(set: &RecordSet, entry: &HostFields) -> String {
     format!("{} {} {}", set.name, entry.data.kind(), entry.data)
 }
-
-/// The most CNAMEs in a chain.
-const CHAIN_MAX: usize = 8;

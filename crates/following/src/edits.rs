@@ -113,21 +113,12 @@ pub(crate) fn accepted(
     edits
 }
 
-/// Whether a name loses data, a MAC or its owner by `edit`.
-pub(crate) fn is_loss(edit: &HostEdit, hosts: &Projection) -> bool {
-    match edit {
-        HostEdit::Add(_) => false,
-        HostEdit::Update { .. } | HostEdit::Delete { .. } => true,
-        HostEdit::Replace { id, fields } => hosts.host(*id).is_none_or(|old| {
-            let has_name = |name| fields.names().any(|new| new == name);
-            old.data != fields.data
-                || !old.names().all(has_name)
-                || (old.mac.is_some() && old.mac != fields.mac)
-        }),
-    }
-}
-
-fn try_edits(hosts: &Projection, owner: &Owner, edits: &[HostEdit]) -> Result<(), Rejection> {
+/// Decides `edits` as the leader would.
+pub(crate) fn try_edits(
+    hosts: &Projection,
+    owner: &Owner,
+    edits: &[HostEdit],
+) -> Result<(), Rejection> {
     let command = Command::Edits(edits.to_vec());
     let stamp = Stamp {
         at: hosts.last_stamp(),

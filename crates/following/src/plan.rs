@@ -2,20 +2,44 @@
 
 use std::collections::BTreeSet;
 
-use findings::faults::following::SkippedEntry;
+use findings::faults::following::{RepeatedEntry, SkippedEntry};
 use hosts::failover::Site;
-use hosts::{Host, HostEdit, HostFields, Owner, Projection, RecordName};
+use hosts::{DeletionGuard, Host, HostEdit, HostFields, Origin, Owner, Projection, RecordName};
+use serde::{Deserialize, Serialize};
 
+use crate::adoption::{self, Adoption};
 use crate::claims::Claims;
 use crate::edits;
+use crate::effect::Effect;
 use crate::entries::{Entries, Transient, key};
 
-/// A plan may lose this many rows, or half of all, without being held.
-pub const LOST_ROWS_FREE: usize = 10;
-
-/// The entries that stay out because a user has removed them from the cluster, each as `NAME TYPE DATA`. The follower
-/// stores them, because the history forgets.
+/// The entries that stay out because a user has removed them from the cluster, each as `NAME TYPE DATA`.
 pub type Declined = BTreeSet<String>;
+
+/// What one plan leaves for the next. The follower stores it, because the history forgets, and so does a boot.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub struct Memory {
+    pub declined: Declined,
+    /// The rows that have come from transient entries.
+    #[serde(default)]
+    pub transient: Transient,
+    /// The revisions at which the present orphans have lost their resolver.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub orphaned_at: BTreeSet<u64>,
+}
+
+/// Why a follower plans. Only after [`Self::Reading`] does a missing entry mean that a user has deleted it.
+#[derive(Copy, Clone, PartialEq, Eq, Debug)]
+pub enum Occasion {
+    /// The files or the cluster have changed.
+    Reading,
+    /// The cluster was restored, or the router was reset.
+    Replacement,
+    /// The node has no memory of this resolver. If that has no rows either, a user has just switched following on.
+    NoMemory,
+    /// A user has run `dns follow`, or has undone a migration.
+    Request,
+}
 
 /// The writer that follows one resolver.
 #[derive(Copy, Clone, Debug)]
@@ -23,13 +47,10 @@ pub struct Follower<'a> {
     pub owner: &'a Owner,
     /// The site of the resolver.
     pub site: Option<&'a Site>,
-    /// Whether following begins with this plan. The files may then be those of a blank machine, so it deletes nothing.
-    pub is_start: bool,
-    /// [`Plan::declined`] of the previous plan.
-    pub declined: &'a Declined,
-    /// [`Plan::transient`] of the previous plan.
-    pub transient: &'a Transient,
-    /// Those of them that the files have lacked since the node started. A boot has removed them, and no user.
+    pub occasion: Occasion,
+    /// [`Plan::memory`] of the previous plan.
+    pub memory: &'a Memory,
+    /// The transient rows that the files have lacked since the node started. A boot has removed them, and no user.
     pub lost_at_boot: &'a Transient,
 }
 
@@ -38,56 +59,91 @@ pub struct Follower<'a> {
 pub struct Plan {
     /// One change that the leader accepts from [`Owner::author`], inside `Command::IfUnchanged`.
     pub edits: Vec<HostEdit>,
-    /// Whether a name loses data, a MAC or its owner by these edits.
-    pub has_losses: bool,
+    /// Whether the rows that these edits leave without an owner are orphans.
+    pub leaves_orphans: bool,
+    /// Whether the edits only split rows for an adoption. The next plan then has the same occasion.
+    pub is_preparation: bool,
+    pub effect: Effect,
     /// The number of lost rows, if they are too many. There are no edits then.
     pub held: Option<usize>,
-    /// The entries that the cluster does not take. One that another writer has with equal data is not listed.
+    /// The entries that the cluster does not take.
     pub skipped: Vec<SkippedEntry>,
-    pub declined: Declined,
-    /// The rows that have come from transient entries. The follower stores them, because it needs them after a boot.
-    pub transient: Transient,
+    /// The entries whose deletion would do nothing, unless that is normal.
+    pub repeated: Vec<RepeatedEntry>,
+    pub memory: Memory,
     /// The number of rows that the owner has before the edits.
     pub rows: usize,
 }
 
-/// Plans the change that follows `entries`. It reads all rows of `hosts` once.
+impl Plan {
+    /// The origin of its change.
+    pub const fn origin(&self) -> Origin {
+        if self.leaves_orphans {
+            Origin::Orphaning
+        } else {
+            Origin::Following
+        }
+    }
+}
+
+/// Plans the change that follows `entries`. It reads all rows of `hosts` twice.
 pub fn plan(entries: &Entries, hosts: &Projection, follower: Follower<'_>) -> Plan {
     let rows = hosts.hosts().chain(hosts.records());
     let owned = rows.filter(|row| row.is_owned_by(follower.owner));
     let mut own: Vec<&Host> = owned.map(|row| &**row).collect();
     let mut plan = Plan {
         rows: own.len(),
-        transient: transient_rows(entries, &own, follower),
+        memory: Memory {
+            declined: follower.memory.declined.clone(),
+            transient: transient_rows(entries, &own, follower),
+            orphaned_at: adoption::orphaned_at(hosts, follower.memory),
+        },
         ..Plan::default()
     };
+    let is_requested = match follower.occasion {
+        Occasion::Request => true,
+        Occasion::NoMemory => own.is_empty(),
+        Occasion::Reading | Occasion::Replacement => false,
+    };
+    let revives = is_requested && own.is_empty();
 
-    // An owner with rows has begun earlier, so a row that is not its own was taken from it on purpose.
-    let is_new = follower.is_start && own.is_empty();
+    // What no user has deleted becomes an orphan.
     let mut released = Vec::new();
-    if is_new {
-        own = adoptable(entries, hosts);
-    } else if follower.is_start {
-        released.extend(own.extract_if(.., |row| !is_in_files(row, entries)));
-    } else {
+    if follower.occasion == Occasion::Reading {
         released.extend(own.extract_if(.., |row| follower.lost_at_boot.contains(&key(row))));
+
+        // Rows count, and not names: a new domain renames all names, and loses none.
+        let kept = entries.rows.len();
+        let lost = own.len().saturating_sub(kept);
+        if DeletionGuard::FOLLOWED_ROWS.holds(lost, kept) {
+            plan.held = Some(lost);
+            return plan;
+        }
+    } else {
+        released.extend(own.extract_if(.., |row| !is_in_files(row, entries)));
     }
 
-    // Rows count, and not names: a new domain renames all names, and loses none.
-    let lost = own.len().saturating_sub(entries.rows.len());
-    if !follower.is_start && lost > LOST_ROWS_FREE && 2 * lost > own.len() {
-        plan.held = Some(lost);
-        plan.declined = follower.declined.clone();
-        return plan;
+    let adoption = Adoption::new(entries, hosts, &own, follower, &plan.memory.orphaned_at);
+    let adopted = adoption.select(is_requested);
+    if !adopted.splits.is_empty() {
+        return Plan {
+            edits: adopted.splits,
+            leaves_orphans: adopted.splits_orphans,
+            is_preparation: true,
+            ..plan
+        };
     }
+    own.extend(adopted.rows);
 
-    let claims = Claims::decide(entries, hosts, &own, follower, is_new);
+    let claims = Claims::decide(entries, hosts, &own, follower, revives);
     let changes = edits::changes(&own, &claims.rows, follower.owner);
+    plan.repeated = adoption.repeated(&claims.shared);
     plan.skipped = claims.skipped;
-    plan.declined = claims.declined;
+    plan.memory.declined = claims.declined;
+    plan.leaves_orphans = !released.is_empty();
     let releases = edits::release(released);
     plan.edits = edits::accepted(hosts, follower.owner, releases, changes, &mut plan.skipped);
-    plan.has_losses = plan.edits.iter().any(|edit| edits::is_loss(edit, hosts));
+    plan.effect = Effect::of(&plan.edits, hosts);
     plan.skipped.extend(entries.local.iter().cloned());
     plan
 }
@@ -96,41 +152,12 @@ pub fn plan(entries: &Entries, hosts: &Projection, follower: Follower<'_>) -> Pl
 fn transient_rows(entries: &Entries, own: &[&Host], follower: Follower<'_>) -> Transient {
     let owned = BTreeSet::from_iter(own.iter().map(|row| key(row)));
     let mut rows = entries.transient.clone();
-    if !follower.is_start {
-        rows.retain(|row| follower.transient.contains(row) || !owned.contains(row));
+    if follower.occasion == Occasion::Reading {
+        rows.retain(|row| follower.memory.transient.contains(row) || !owned.contains(row));
     }
     // These still wait for their release.
     rows.extend(follower.lost_at_boot.intersection(&owned).cloned());
     rows
-}
-
-/// The rows without an owner that equal an entry, apart from their tags and comments.
-fn adoptable<'a>(entries: &Entries, hosts: &'a Projection) -> Vec<&'a Host> {
-    let mut found = Vec::new();
-    for entry in &entries.rows {
-        let mut rows = hosts.stored_at(&entry.fields.name()).into_iter();
-        let equal = rows.find(|row| {
-            let plain = HostFields {
-                hostname: entry.fields.hostname.clone(),
-                aliases: entry.fields.aliases.clone(),
-                tags: entry.fields.tags.clone(),
-                comment: None,
-                ..row.fields.clone()
-            };
-            let names = BTreeSet::from_iter(row.names());
-            plain == entry.fields
-                && names == entry.fields.names().collect()
-                && !has_other_writer(row)
-        });
-        found.extend(equal.map(|row| &**row));
-    }
-    found
-}
-
-/// Whether a file, a resolver, a DNS key or `vip add` maintains the row.
-fn has_other_writer(row: &HostFields) -> bool {
-    let is_of_key = row.tags.iter().any(|tag| tag.as_str().starts_with("tsig:"));
-    row.applied_by().is_some() || row.is_of_node() || is_of_key
 }
 
 /// Whether the files still have each name of `row` with its type, and its MAC.

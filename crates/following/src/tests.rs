@@ -1,15 +1,17 @@
 //! The rules, each on a cluster in memory.
 
+mod adoption;
 mod histories;
 
 use findings::faults::following::SkipReason;
 use hosts::{
-    Actor, Address, Command, Decision, FOLLOWING_REQUEST_PREFIX, HostEdit, HostFields, HostPatch,
-    Hostname, Owner, Projection, Rejection, RequestId, Revision, Stamp, Timestamp, decide,
+    Actor, Address, Command, Decision, HostEdit, HostFields, HostPatch, Hostname, Owner,
+    Projection, Rejection, RequestId, Revision, Stamp, Timestamp, decide,
 };
 use migrate::entries::{SettingsFile, Syntax};
 
-use crate::{Declined, Entries, Follower, Plan, Transient, plan, release};
+use crate::Occasion::{Reading, Replacement, Request};
+use crate::{Effect, Entries, Follower, Memory, Occasion, Plan, Transient, plan, release};
 
 /// A leader with its state.
 #[derive(Default)]
@@ -18,14 +20,14 @@ struct Cluster {
 }
 
 impl Cluster {
-    fn commit(&mut self, by: Actor, prefix: &str, command: &Command) -> Result<(), Rejection> {
+    fn commit(&mut self, by: Actor, kind: &str, command: &Command) -> Result<(), Rejection> {
         let number = self.hosts.revision().get() + 1;
         let stamp = Stamp {
             at: Timestamp::from_millis(1_800_000_000_000 + number),
             clock: None,
             by,
             from: None,
-            request: RequestId::parse(&format!("{prefix}{number}")).unwrap(),
+            request: RequestId::parse(&format!("{kind}-{number}")).unwrap(),
             since: None,
             fingerprint: command.fingerprint(),
             seed: u128::from(number) << 32,
@@ -38,18 +40,18 @@ impl Cluster {
 
     fn by_user(&mut self, edits: Vec<HostEdit>) -> Result<(), Rejection> {
         let user = "admin:alice".parse().unwrap();
-        self.commit(user, "cli-", &Command::Edits(edits))
+        self.commit(user, "cli", &Command::Edits(edits))
     }
 
     fn by_follower(
         &mut self,
         owner: &Owner,
-        edits: Vec<HostEdit>,
+        plan: &Plan,
         since: Revision,
     ) -> Result<(), Rejection> {
-        let import = Command::Edits(edits).into();
+        let import = Command::Edits(plan.edits.clone()).into();
         let command = Command::IfUnchanged { since, import };
-        self.commit(owner.author(), FOLLOWING_REQUEST_PREFIX, &command)
+        self.commit(owner.author(), plan.origin().kind(), &command)
     }
 
     fn add(&mut self, row: HostFields) {
@@ -66,23 +68,24 @@ impl Cluster {
         self.by_user(deletions).unwrap();
     }
 
-    /// Commits the plan for these options of dnsmasq, and checks that nothing is left.
-    fn follow(&mut self, node: &str, options: &str, is_start: bool) -> Plan {
+    /// Commits plans for these options of dnsmasq until one is empty. Returns the first that is no preparation.
+    fn follow(&mut self, node: &str, options: &str, mut occasion: Occasion) -> Plan {
         let owner = Owner::of_resolver(node);
-        let mut follower = Follower {
-            owner: &owner,
-            site: None,
-            is_start,
-            declined: &Declined::new(),
-            transient: &Transient::new(),
-            lost_at_boot: &Transient::new(),
-        };
-        let first = plan(&entries(options), &self.hosts, follower);
-        self.by_follower(&owner, first.edits.clone(), self.hosts.revision())
-            .unwrap();
-        follower.is_start = false;
-        assert_eq!(plan(&entries(options), &self.hosts, follower).edits, []);
-        first
+        let mut first = None;
+        for _ in 0..PLANS_MAX {
+            let planned = plan_for(&owner, options, &self.hosts, occasion, &Memory::default());
+            self.by_follower(&owner, &planned, self.hosts.revision())
+                .unwrap();
+            if planned.is_preparation {
+                continue;
+            }
+            occasion = Reading;
+            if planned.edits.is_empty() {
+                return first.unwrap_or(planned);
+            }
+            first.get_or_insert(planned);
+        }
+        panic!("the plans do not end");
     }
 
     /// Each row as `NAMES DATA [MAC] [OWNER]`, sorted.
@@ -98,6 +101,26 @@ impl Cluster {
         lines.sort();
         lines
     }
+}
+
+/// A release, a split, an adoption, and an empty plan.
+const PLANS_MAX: usize = 4;
+
+fn plan_for(
+    owner: &Owner,
+    options: &str,
+    hosts: &Projection,
+    occasion: Occasion,
+    memory: &Memory,
+) -> Plan {
+    let follower = Follower {
+        owner,
+        site: None,
+        occasion,
+        memory,
+        lost_at_boot: &Transient::new(),
+    };
+    plan(&entries(options), hosts, follower)
 }
 
 /// `options` are separated by spaces or line ends.
@@ -143,7 +166,7 @@ fn each_kind_of_entry_is_followed_but_no_blocked_name_and_none_of_the_machine() 
         "{DHCP} {NAS} cname=files.lan,nas.lan address=/apps.lan/10.0.0.9 dhcp-host=00:00:5e:00:53:01,10.0.0.8,tv \
          address=/ads.test/0.0.0.0 host-record=attic.lan,10.0.0.2"
     );
-    let first = cluster.follow("a", &options, true);
+    let first = cluster.follow("a", &options, Request);
     assert_eq!(
         cluster.rows(),
         [
@@ -154,7 +177,10 @@ fn each_kind_of_entry_is_followed_but_no_blocked_name_and_none_of_the_machine() 
             "tv 10.0.0.8 00:00:5e:00:53:01 resolver=a",
         ]
     );
-    assert!(!first.has_losses && first.skipped.is_empty(), "{first:?}");
+    assert!(
+        first.effect == Effect::Adds && first.skipped.is_empty(),
+        "{first:?}"
+    );
 }
 
 #[test]
@@ -189,29 +215,32 @@ fn a_loopback_entry_is_reported_unless_it_is_of_localhost_or_in_a_block_list() {
 #[test]
 fn a_repeated_record_is_one_row() {
     let mut cluster = Cluster::default();
-    cluster.follow("a", "address=/*.apps.lan/10.0.0.8", true);
+    cluster.follow("a", "address=/*.apps.lan/10.0.0.8", Request);
     let repeated = "address=/*.apps.lan/10.0.0.9 address=/*.apps.lan/10.0.0.9";
-    assert_eq!(skipped(&cluster.follow("a", repeated, false)), []);
+    assert_eq!(skipped(&cluster.follow("a", repeated, Reading)), []);
     assert_eq!(cluster.rows(), ["*.apps.lan 10.0.0.9 resolver=a"]);
 }
 
 #[test]
-fn a_changed_or_renamed_host_keeps_its_id_and_only_an_addition_is_no_loss() {
+fn a_changed_or_renamed_host_keeps_its_id_and_only_a_missing_name_is_a_loss() {
     let mut cluster = Cluster::default();
-    cluster.follow("a", NAS, true);
+    cluster.follow("a", NAS, Request);
     let id = cluster.hosts.hosts().next().unwrap().id;
-    for (options, has_losses) in [
+    for (options, effect) in [
         (
             "host-record=nas.lan,10.0.0.7 cname=files.lan,nas.lan",
-            false,
+            Effect::Adds,
         ),
-        ("host-record=nas.lan,10.0.0.7", true),
-        ("host-record=nas.lan,10.0.0.8", true),
-        ("host-record=store.lan,10.0.0.8", true),
+        ("host-record=nas.lan,10.0.0.7", Effect::Loses),
+        (
+            "host-record=nas.lan,10.0.0.8",
+            Effect::Changes(vec![host("nas.lan", "10.0.0.8")]),
+        ),
+        ("host-record=store.lan,10.0.0.8", Effect::Loses),
     ] {
         assert_eq!(
-            cluster.follow("a", options, false).has_losses,
-            has_losses,
+            cluster.follow("a", options, Reading).effect,
+            effect,
             "{options}"
         );
         assert_eq!(cluster.hosts.hosts().next().unwrap().id, id);
@@ -219,19 +248,51 @@ fn a_changed_or_renamed_host_keeps_its_id_and_only_an_addition_is_no_loss() {
 }
 
 #[test]
+fn another_target_of_a_cname_is_a_change_but_one_address_less_or_a_lost_mac_is_a_loss() {
+    let both = format!("{NAS} host-record=tv.lan,10.0.0.8");
+    let lease = format!("{DHCP} dhcp-host=00:00:5e:00:53:01,10.0.0.8,tv");
+    for (before, after, effect) in [
+        (
+            format!("{both} cname=files.lan,nas.lan"),
+            format!("{both} cname=files.lan,tv.lan"),
+            Effect::Changes(vec![host("files.lan", "10.0.0.8")]),
+        ),
+        (
+            format!("{NAS} host-record=nas.lan,10.0.0.8"),
+            "host-record=nas.lan,10.0.0.9".to_owned(),
+            Effect::Loses,
+        ),
+        (
+            NAS.to_owned(),
+            "host-record=nas.lan,fd00::7".to_owned(),
+            Effect::Loses,
+        ),
+        (lease, "host-record=tv,10.0.0.8".to_owned(), Effect::Loses),
+    ] {
+        let mut cluster = Cluster::default();
+        cluster.follow("a", &before, Request);
+        assert_eq!(
+            cluster.follow("a", &after, Reading).effect,
+            effect,
+            "{after}"
+        );
+    }
+}
+
+#[test]
 fn the_first_writer_keeps_a_name_and_the_next_one_gets_it_afterwards() {
     let mut cluster = Cluster::default();
-    cluster.follow("a", NAS, true);
-    assert_eq!(skipped(&cluster.follow("b", NAS, true)), []);
+    cluster.follow("a", NAS, Request);
+    assert_eq!(skipped(&cluster.follow("b", NAS, Request)), []);
 
     let other = "host-record=nas.lan,10.0.0.8";
-    let contradicted = cluster.follow("b", other, false);
+    let contradicted = cluster.follow("b", other, Reading);
     assert_eq!(skipped(&contradicted), [("nas.lan", &SkipReason::Conflict)]);
     assert_eq!(contradicted.skipped[0].place, "/etc/dnsmasq.conf:1");
     assert_eq!(cluster.rows(), ["nas.lan 10.0.0.7 resolver=a"]);
 
-    cluster.follow("a", "", false);
-    cluster.follow("b", NAS, false);
+    cluster.follow("a", "", Reading);
+    cluster.follow("b", NAS, Reading);
     assert_eq!(cluster.rows(), ["nas.lan 10.0.0.7 resolver=b"]);
 }
 
@@ -252,7 +313,7 @@ fn a_host_with_a_site_keeps_no_name_from_a_resolver() {
     };
     cluster.by_user(vec![update]).unwrap();
 
-    cluster.follow("a", NAS, true);
+    cluster.follow("a", NAS, Request);
     assert_eq!(
         cluster.rows(),
         ["nas.lan 10.0.0.7 resolver=a", "nas.lan 10.2.0.7"]
@@ -267,11 +328,11 @@ fn a_static_lease_takes_no_mac_from_another_host_and_own_ones_can_swap() {
             "{DHCP} dhcp-host=00:00:5e:00:53:0{tv},10.0.0.8,tv dhcp-host=00:00:5e:00:53:0{pc},10.0.0.9,pc"
         )
     };
-    cluster.follow("a", &leases(1, 2), true);
-    assert_eq!(skipped(&cluster.follow("a", &leases(2, 1), false)), []);
+    cluster.follow("a", &leases(1, 2), Request);
+    assert_eq!(skipped(&cluster.follow("a", &leases(2, 1), Reading)), []);
 
     let moved = format!("{DHCP} dhcp-host=00:00:5e:00:53:01,10.0.0.10,cam");
-    let second = cluster.follow("b", &moved, true);
+    let second = cluster.follow("b", &moved, Request);
     assert_eq!(skipped(&second), [("cam", &SkipReason::LeaseConflict)]);
     assert_eq!(
         cluster.rows(),
@@ -301,7 +362,7 @@ fn an_entry_that_the_leader_would_reject_holds_back_no_other() {
     let mut cluster = Cluster::default();
     cluster.add(HostFields::parse_record("www.lan", "TXT", "note").unwrap());
     cluster.add(host("web.lan", "10.0.0.5"));
-    let first = cluster.follow("a", &format!("cname=www.lan,web.lan {NAS}"), true);
+    let first = cluster.follow("a", &format!("cname=www.lan,web.lan {NAS}"), Request);
     assert!(
         matches!(
             skipped(&first)[..],
@@ -321,7 +382,7 @@ fn a_cname_is_followed_only_if_its_chain_ends_at_a_local_name() {
     let mut cluster = Cluster::default();
     cluster.add(host("web.example.org", "10.0.0.5"));
     let options = "domain=lan cname=a.lan,web.example.org cname=b.lan,phone.lan cname=c.home,example.com cname=d.home,c.home";
-    let first = cluster.follow("a", options, true);
+    let first = cluster.follow("a", options, Request);
     let public = &SkipReason::PublicTarget;
     assert_eq!(skipped(&first), [("d.home", public), ("c.home", public)]);
     assert_eq!(cluster.hosts.records().count(), 2);
@@ -337,9 +398,9 @@ fn a_loss_of_more_than_10_rows_and_more_than_half_is_held_but_a_new_domain_is_no
         (20, 20, "home", None),
     ] {
         let mut cluster = Cluster::default();
-        cluster.follow("a", &numbered(before, "lan"), true);
+        cluster.follow("a", &numbered(before, "lan"), Request);
         assert_eq!(
-            cluster.follow("a", &numbered(after, domain), false).held,
+            cluster.follow("a", &numbered(after, domain), Reading).held,
             held
         );
         let rows = if held.is_some() { before } else { after };
@@ -364,67 +425,51 @@ fn a_resolver_with_more_than_1000_rows_is_not_followed() {
 fn what_a_user_has_removed_stays_out_also_when_the_history_has_forgotten_it() {
     let options = format!("{NAS} txt-record=note.lan,hello");
     let mut cluster = Cluster::default();
-    cluster.follow("a", &options, true);
+    cluster.follow("a", &options, Request);
     cluster.delete("nas.lan");
     cluster.delete("note.lan");
-    let second = cluster.follow("a", &options, false);
+    let second = cluster.follow("a", &options, Reading);
     let removed = &SkipReason::Removed;
     assert_eq!(
         skipped(&second),
         [("nas.lan", removed), ("note.lan", removed)]
     );
 
-    let follower = Follower {
-        owner: &Owner::of_resolver("a"),
-        site: None,
-        is_start: false,
-        declined: &second.declined,
-        transient: &Transient::new(),
-        lost_at_boot: &Transient::new(),
-    };
-    let without_history = plan(&entries(&options), &Projection::new(), follower);
+    let owner = Owner::of_resolver("a");
+    let without_history = plan_for(
+        &owner,
+        &options,
+        &Projection::new(),
+        Reading,
+        &second.memory,
+    );
     assert_eq!(without_history.edits, []);
-    assert_eq!(without_history.declined, second.declined);
+    assert_eq!(without_history.memory, second.memory);
 
     // The user asks for these entries.
-    cluster.follow("a", &options, true);
+    cluster.follow("a", &options, Request);
     assert_eq!(cluster.rows().len(), 2);
-}
-
-#[test]
-fn only_the_first_start_adopts_and_only_equal_rows() {
-    let mut cluster = Cluster::default();
-    cluster.add(host("nas.lan", "10.0.0.7"));
-    cluster.add(host("tv.lan", "10.0.0.9"));
-    let options = format!("{NAS} host-record=tv.lan,10.0.0.8 host-record=pc.lan,10.0.0.5");
-    cluster.follow("a", &options, true);
-    cluster.add(host("cam.lan", "10.0.0.6"));
-    cluster.follow(
-        "a",
-        &format!("{options} host-record=cam.lan,10.0.0.6"),
-        true,
-    );
-    assert_eq!(
-        cluster.rows(),
-        [
-            "cam.lan 10.0.0.6",
-            "nas.lan 10.0.0.7 resolver=a",
-            "pc.lan 10.0.0.5 resolver=a",
-            "tv.lan 10.0.0.9"
-        ]
-    );
 }
 
 #[test]
 fn a_start_with_other_files_releases_what_they_lack_and_deletes_nothing() {
     let mut cluster = Cluster::default();
     let both = "host-record=tv.lan,10.0.0.8 host-record=pc.lan,10.0.0.5";
-    cluster.follow("a", &format!("{NAS} cname=files.lan,nas.lan {both}"), true);
-    cluster.follow("a", &format!("{NAS} host-record=pc.lan,10.0.0.6"), true);
+    cluster.follow(
+        "a",
+        &format!("{NAS} cname=files.lan,nas.lan {both}"),
+        Request,
+    );
+    cluster.follow(
+        "a",
+        &format!("{NAS} host-record=pc.lan,10.0.0.6"),
+        Replacement,
+    );
     assert_eq!(
         cluster.rows(),
         [
-            "nas.lan files.lan 10.0.0.7",
+            "files.lan 10.0.0.7",
+            "nas.lan 10.0.0.7 resolver=a",
             "pc.lan 10.0.0.6 resolver=a",
             "tv.lan 10.0.0.8"
         ]
@@ -435,7 +480,7 @@ fn a_start_with_other_files_releases_what_they_lack_and_deletes_nothing() {
 fn a_boot_deletes_only_the_names_that_a_user_has_deleted_from_the_template() {
     let owner = Owner::of_resolver("a");
     let mut cluster = Cluster::default();
-    let mut transient = Transient::new();
+    let mut memory = Memory::default();
     let mut follow = |hosts: &str, template: &str, has_booted: bool| {
         let file = SettingsFile {
             path: dnsmasq::SYSTEM_HOSTS.to_owned(),
@@ -446,20 +491,19 @@ fn a_boot_deletes_only_the_names_that_a_user_has_deleted_from_the_template() {
         let entries = Entries::of_generated(&[file], template).unwrap();
         let mut lost_at_boot = Transient::new();
         if has_booted {
-            lost_at_boot = &transient - &entries.keys();
+            lost_at_boot = &memory.transient - &entries.keys();
         }
         let follower = Follower {
             owner: &owner,
             site: None,
-            is_start: false,
-            declined: &Declined::new(),
-            transient: &transient,
+            occasion: Reading,
+            memory: &memory,
             lost_at_boot: &lost_at_boot,
         };
         let planned = plan(&entries, &cluster.hosts, follower);
-        transient = planned.transient;
         let since = cluster.hosts.revision();
-        cluster.by_follower(&owner, planned.edits, since).unwrap();
+        cluster.by_follower(&owner, &planned, since).unwrap();
+        memory = planned.memory;
         cluster.rows()
     };
 

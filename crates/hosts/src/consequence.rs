@@ -9,6 +9,7 @@ mod file;
 mod keys;
 mod owned;
 mod records;
+mod reserved;
 mod rows;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -81,6 +82,7 @@ pub fn consequences(
     };
     let mut found = Consequences::default();
     owned::find(step, &mut found);
+    reserved::find(step, &mut found);
     keys::find(step, &mut found);
     rows::find(step, &mut found);
     failover::find(step, &mut found);

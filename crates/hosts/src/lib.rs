@@ -25,13 +25,16 @@ pub mod dynamic_update;
 pub mod error_chain;
 pub mod failover;
 mod history;
+mod home;
 mod host;
 mod host_lines;
 mod host_lookup;
 mod labels;
 pub mod limits;
 mod machine_host;
+mod mass_deletion;
 pub mod memory;
+mod origin;
 mod owner;
 mod projection;
 mod query;
@@ -68,11 +71,13 @@ pub use consequence::{
 pub use counted::counted;
 pub use digest::{Digest, Fingerprint, Hasher, Sha256, hex, sha256};
 pub use history::{HistoryEntry, HistoryUnavailable};
+pub use home::Home;
 pub use host::{Host, HostFields, HostId, InvalidHostId};
 pub use host_lines::{RenderOptions, write_host};
 pub use host_lookup::{HostLookupError, HostRef, Target};
 pub use labels::Labels;
-pub use machine_host::NODE_TAG_PREFIX;
+pub use mass_deletion::DeletionGuard;
+pub use origin::Origin;
 pub use owner::{FollowedFrom, InvalidOwner, Owner, RecordSet};
 pub use projection::format_level::FormatLevel;
 pub use projection::load::RestoreError;
@@ -84,9 +89,7 @@ pub use record::{
     Data, InvalidRecord, InvalidTtl, Record, RecordAnswer, RecordCommand, RecordCounts,
     RecordImport, RecordMatch, RecordName, RecordRejection, RecordType, Ttl, zone_words,
 };
-pub use removed::{
-    FOLLOWING_REQUEST_PREFIX, MIGRATION_REQUEST_PREFIX, RELEASE_REQUEST_KIND, Removed,
-};
+pub use removed::Removed;
 pub use reservation::MacRejection;
 pub use resolver_view::{FollowedEntries, ResolverEntries, WaitingEdits};
 pub use retention::Retention;

@@ -2,11 +2,9 @@
 //!
 //! The user has not asked for them, so they yield a name to any other host with that name and their address.
 
+use crate::home::Home;
 use crate::host::HostFields;
 use crate::value::{Aliases, Hostname, Tag};
-
-/// The start of the tag that names the node whose address a host follows.
-pub const NODE_TAG_PREFIX: &str = "address-of-node:";
 
 impl HostFields {
     /// Whether this host has the tag of a node.
@@ -15,7 +13,7 @@ impl HostFields {
     }
 
     /// Whether commands move this host with its node. A reservation or a file of `apply` fixes its address.
-    pub fn follows_node(&self) -> bool {
+    pub fn moves_with_node(&self) -> bool {
         self.is_of_node() && self.mac.is_none() && self.applied_by().is_none()
     }
 
@@ -48,5 +46,5 @@ impl HostFields {
 }
 
 fn is_node_tag(tag: &Tag) -> bool {
-    tag.as_str().starts_with(NODE_TAG_PREFIX)
+    matches!(tag.home(), Some(Home::Machine(_)))
 }

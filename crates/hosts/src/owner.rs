@@ -1,5 +1,5 @@
 //! The owner of the rows that `router-hosts apply` has written from one file, or that follow the entries of one resolver
-//! (ADR 86). A tag marks them.
+//! (ADR 86). A tag marks them (`home.rs`).
 
 use std::str::FromStr;
 
@@ -9,7 +9,7 @@ use crate::digest::{hex, sha256};
 use crate::failover::{Failover, with_failover};
 use crate::host::HostFields;
 use crate::record::{RecordName, RecordType};
-use crate::value::{Actor, ActorName, Role, Tag, Tags, Timestamp, shorten};
+use crate::value::{Actor, ActorName, Role, Timestamp, shorten};
 
 /// The owner of applied rows: 1–48 lower case letters, digits, `-`, `_` and `.`.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, derive_more::Display)]
@@ -42,22 +42,8 @@ pub struct RecordSet {
 }
 
 impl Owner {
-    /// The start of the tag. Users already have tags such as `owner:alice`, which must not permit a deletion.
-    pub const TAG_PREFIX: &str = "applied-by:";
-
-    /// The tag of its rows.
-    pub fn tag(&self) -> Tag {
-        Tag::parse(&format!("{}{self}", Self::TAG_PREFIX)).expect("an owner fits into a tag")
-    }
-
-    /// The owner of the rows that follow the resolver beside this node: `resolver=NAME`.
-    pub fn of_resolver(node: &str) -> Self {
-        Self::of_machine(RESOLVER_PREFIX, node)
-    }
-
-    /// The same for a router with a copy: `resolver=router.NAME`. A node can have the name of a router.
-    pub fn of_router(router: &str) -> Self {
-        Self::of_machine(ROUTER_PREFIX, router)
+    pub(crate) fn as_str(&self) -> &str {
+        &self.0
     }
 
     /// The author of the changes that follow this resolver: `admin:resolver.NAME`. Only an admin may set MACs.
@@ -69,7 +55,7 @@ impl Owner {
     }
 
     /// A name that does not fit ends with a part of its hash, so that two machines get different owners.
-    fn of_machine(prefix: &str, name: &str) -> Self {
+    pub(crate) fn of_machine(prefix: &str, name: &str) -> Self {
         if name.parse::<Self>().is_ok() && prefix.len() + name.len() <= OWNER_CHARS_MAX {
             return Self(format!("{prefix}{name}"));
         }
@@ -101,33 +87,6 @@ impl FromStr for Owner {
 }
 
 impl HostFields {
-    /// The name of the [`Owner`] in its tags.
-    pub fn applied_by(&self) -> Option<&str> {
-        let mut tags = self.tags.iter();
-        tags.find_map(|tag| tag.as_str().strip_prefix(Owner::TAG_PREFIX))
-    }
-
-    /// Whether it has the tag of `owner`.
-    pub fn is_owned_by(&self, owner: &Owner) -> bool {
-        self.applied_by() == Some(owner.0.as_str())
-    }
-
-    /// The resolver whose entries it follows, if any.
-    pub fn followed_from(&self) -> Option<FollowedFrom<'_>> {
-        let owner = self.applied_by()?;
-        if let Some(router) = owner.strip_prefix(ROUTER_PREFIX) {
-            return Some(FollowedFrom::Router(router));
-        }
-        owner.strip_prefix(RESOLVER_PREFIX).map(FollowedFrom::Node)
-    }
-
-    /// Its tags without that of an [`Owner`].
-    pub fn tags_without_owner(&self) -> Tags {
-        let mut tags = self.tags.as_slice().to_vec();
-        tags.retain(|tag| !tag.as_str().starts_with(Owner::TAG_PREFIX));
-        Tags::new(tags).expect("the list has not grown")
-    }
-
     /// The sets that it belongs to: that of its hostname, then those of its aliases.
     pub fn record_sets(&self) -> impl Iterator<Item = RecordSet> {
         let kind = Some(self.data.kind()).filter(|kind| !kind.gives_address());
@@ -155,8 +114,3 @@ impl HostFields {
 
 /// With the prefix, an owner must fit into a tag.
 const OWNER_CHARS_MAX: usize = 48;
-
-/// No owner of `apply` can have `=`, so no applied row counts as followed.
-const RESOLVER_PREFIX: &str = "resolver=";
-
-const ROUTER_PREFIX: &str = "resolver=router.";

@@ -6,7 +6,9 @@
 use std::collections::BTreeSet;
 use std::net::IpAddr;
 
+use crate::change::Outcome;
 use crate::host::HostFields;
+use crate::origin::Origin;
 use crate::projection::Projection;
 use crate::record::{Data, RecordName, RecordType};
 use crate::snapshot::Difference;
@@ -19,15 +21,6 @@ pub struct Removed {
     addresses: BTreeSet<(RecordName, Option<IpAddr>)>,
     other_records: BTreeSet<(RecordName, Data)>,
 }
-
-/// The start of the request ids of all migrations.
-pub const MIGRATION_REQUEST_PREFIX: &str = "migrate-";
-
-/// The start of the request ids of the changes that follow a resolver.
-pub const FOLLOWING_REQUEST_PREFIX: &str = "follow-";
-
-/// The start of the request id with which the leader releases the rows of a resolver that has left the cluster.
-pub const RELEASE_REQUEST_KIND: &str = "release";
 
 impl Removed {
     /// Reads the whole history of a node.
@@ -47,7 +40,9 @@ impl Removed {
             if let Some(differences) = &change.differences
                 && let Some(row) = state.request_at(change.revision)
             {
-                if counts_following || !row.request.as_str().starts_with(FOLLOWING_REQUEST_PREFIX) {
+                let origin = Origin::of(&row.request);
+                let is_following = matches!(origin, Some(Origin::Following | Origin::Orphaning));
+                if counts_following || !is_following {
                     removed.add_change(row.answer.outcome.action(), &row.request, differences);
                 } else {
                     removed.forget_written(differences);
@@ -59,8 +54,8 @@ impl Removed {
 
     /// Adds the next change of a history that a client has listed. `action` is that of its [`crate::Outcome`].
     pub fn add_change(&mut self, action: &str, request: &RequestId, differences: &[Difference]) {
-        let is_reversal = matches!(action, "undo" | "rollback")
-            || request.as_str().starts_with(MIGRATION_REQUEST_PREFIX);
+        let is_reversal =
+            Outcome::is_reversal(action) || Origin::of(request) == Some(Origin::Migration);
         if !is_reversal {
             let replaced = differences.iter().filter_map(|one| one.before.as_deref());
             for row in replaced {

@@ -3,7 +3,7 @@
 mod agreement;
 mod containers;
 mod files;
-mod following;
+mod lease_edits;
 mod lines;
 mod lists;
 mod reservations;

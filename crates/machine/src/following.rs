@@ -350,6 +350,10 @@ pub(crate) fn sentence(node: &str, followed: &FollowedResolver, fault: FollowFau
     let fault = FollowingFault {
         fault,
         is_router,
+        machine: findings::Machine {
+            name: node.to_owned(),
+            ..findings::Machine::default()
+        },
         awaited: None,
     };
     let finding = Finding {

@@ -10,8 +10,8 @@ use client::choices::Wait;
 use client::client_files::ClientFiles;
 use client::{Client, Request, RequestKey, View, atomic_file};
 use hosts::{
-    Address, Aliases, Host, HostFields, HostPatch, HostRef, Hostname, NODE_TAG_PREFIX, RecordName,
-    RequestId, Tag, Tags, sort,
+    Address, Aliases, Home, Host, HostFields, HostPatch, HostRef, Hostname, RecordName, RequestId,
+    Tag, Tags, sort,
 };
 use node_config::config::Config;
 use proto::cluster::{NodeStatus, StatusResponse};
@@ -318,10 +318,10 @@ fn machines_of<'a>(status: &'a StatusResponse, is_wanted: &Selection<'_>) -> Vec
 
 async fn tagged_hosts(client: &mut Client) -> Result<Vec<Host>, Failure> {
     let mut hosts = client
-        .search_hosts(NODE_TAG_PREFIX, View::default())
+        .search_hosts(Home::SEARCH_FOR_MACHINES, View::default())
         .await?
         .value;
-    hosts.retain(|host| host.follows_node());
+    hosts.retain(|host| host.moves_with_node());
     Ok(hosts)
 }
 
@@ -371,7 +371,7 @@ fn follows(host: &Host, node: &NodeStatus) -> bool {
 
 /// `None` if the node's name does not fit into a tag.
 fn tag_of(node: &NodeStatus) -> Option<Tag> {
-    Tag::parse(&format!("{NODE_TAG_PREFIX}{}", node.name)).ok()
+    Tag::of_machine(&node.name)
 }
 
 fn new_key() -> Result<RequestKey, Failure> {

@@ -13,7 +13,7 @@ mod source;
 use crate::following::readings::Readings;
 use crate::following::{Followers, Target};
 use crate::leases::{Leases, RouterLeases};
-use crate::reservations::following::{Following, Observation, Observations};
+use crate::reservations::lease_edits::{LeaseEdits, Observation, Observations};
 use crate::reservations::{report, with_result};
 use crate::resolver::compare::Comparer;
 use cluster::Handles;
@@ -54,7 +54,7 @@ pub struct Copier {
     /// `None` without `[leases]`.
     pub leases: Option<Arc<Leases>>,
     /// Commits the edits of the own static leases of a router.
-    pub following: Following,
+    pub lease_edits: LeaseEdits,
     /// Commits all own entries of the routers that this node follows.
     pub followers: Followers,
     /// For the files of the SSH client; `None` if the node may start no real process.
@@ -98,9 +98,9 @@ impl Copier {
         loop {
             let began = Instant::now();
             let observations = Observations::default();
-            let following = self
-                .following
-                .run(&router.name, router.site.as_ref(), &observations);
+            let lease_edits =
+                self.lease_edits
+                    .run(&router.name, router.site.as_ref(), &observations);
             let (readings, writer) = self.follower(router, comparer).unzip();
             let writer = async {
                 match writer {
@@ -112,7 +112,7 @@ impl Copier {
                 biased;
                 ended = keeper.connect(&mut login, &observations, readings) => ended,
                 ended = writer => ended.map_err(Failure::from),
-                ended = following => ended.map_err(Failure::from),
+                ended = lease_edits => ended.map_err(Failure::from),
             };
             // The client or its files may have been deleted.
             login.take_if(|_| failure.fault == Fault::NoClient);
@@ -154,10 +154,12 @@ impl Copier {
         let readings = Readings::new(owner.clone(), comparer.entries.clone(), self.handles.work);
         let target = Target {
             owner,
-            router: router.name.clone(),
+            router: Some(crate::following::Router {
+                name: router.name.clone(),
+                host_key: router.login.as_ref()?.host_key.clone(),
+            }),
             site: router.site.clone(),
             address: router.address,
-            host_key: router.login.as_ref()?.host_key.clone(),
         };
         let writer = self.followers.write(target, &readings);
         Some((readings, writer))

@@ -16,24 +16,24 @@ mod unfollowed;
 mod writer;
 
 use std::collections::BTreeMap;
-use std::io::{self, ErrorKind};
+use std::io;
 use std::path::PathBuf;
 use std::sync::Arc;
 
 use cluster::Handles;
-use cluster::forward::{FirstAttempt, Forwarder, WriteError, WriteRequest};
+use cluster::forward::{Forwarder, WriteError};
 use cluster::network::Network;
 use cluster::reads::Reads;
-use hosts::{Command, FOLLOWING_REQUEST_PREFIX, HostEdit, Owner, RequestId, Revision};
+use hosts::{Command, HostEdit, Origin, Owner, Revision};
 use node_config::config::Config;
-use node_config::data_dir::FOLLOWING;
 use proto::cluster::FollowedResolver;
 use raft_store::disk::Disk;
 use tokio::sync::watch;
-use tokio::time::Instant;
+
+use crate::commit::commit;
 
 pub use local::LocalResolver;
-pub(crate) use writer::Target;
+pub(crate) use writer::{Router, Target};
 
 /// What a node needs to follow resolvers.
 #[derive(Clone)]
@@ -51,17 +51,14 @@ pub struct Followers {
     pub reports: watch::Sender<BTreeMap<String, FollowedResolver>>,
 }
 
-/// Makes the next start of the node begin to follow its resolver, or `router`, anew: it deletes no name then.
+/// Asks the node to adopt all names that equal the entries of its resolver, or of `router`, and to delete none. Only its
+/// next start takes the request, so that it reads the present files.
 ///
 /// # Errors
-/// The state cannot be deleted.
+/// The request cannot be stored.
 pub fn begin_again(config: &Config, router: Option<&str>) -> io::Result<()> {
     let owner = router.map_or_else(|| Owner::of_resolver(&config.name), Owner::of_router);
-    let file = state::path(&config.data_dir.join(FOLLOWING), &owner);
-    match std::fs::remove_file(file) {
-        Err(cause) if cause.kind() == ErrorKind::NotFound => Ok(()),
-        result => result,
-    }
+    state::add_request(&config.data_dir, &owner)
 }
 
 impl Followers {
@@ -69,27 +66,15 @@ impl Followers {
     async fn commit(
         &self,
         owner: &Owner,
+        origin: Origin,
         edits: Vec<HostEdit>,
         planned: Revision,
     ) -> Result<Revision, WriteError> {
-        let request = format!("{FOLLOWING_REQUEST_PREFIX}{:x}", self.handles.clock.seed());
+        let request = origin.request_id(self.handles.clock.seed());
         let command = Command::IfUnchanged {
             since: planned,
             import: Arc::new(Command::Edits(edits)),
         };
-        let write = WriteRequest {
-            command: Arc::new(command),
-            by: owner.author(),
-            from: None,
-            key: None,
-            request: RequestId::parse(&request).expect("it is short and plain"),
-            since: FirstAttempt::New(planned),
-            fingerprint: None,
-        };
-        let answer = self.forwarder.write(write, Instant::now() + CALL_TIME);
-        Ok(answer.await?.revision)
+        commit(&self.forwarder, owner.author(), request, command, planned).await
     }
 }
-
-/// The time for one read or write of the cluster.
-const CALL_TIME: std::time::Duration = std::time::Duration::from_secs(3);

@@ -9,6 +9,7 @@
 #![forbid(unsafe_code)]
 
 pub mod adguard;
+mod commit;
 pub mod copy;
 pub mod dns;
 pub mod following;

@@ -1,13 +1,13 @@
 //! Keeps the reservations of this node's site in the directory that its dnsmasq reads (ADR 60). It also reports a
 //! dnsmasq that serves DHCP without them.
 
-pub mod following;
+pub mod lease_edits;
 
 use crate::copy::ipv6::Ipv6Facts;
 use crate::leases::routes;
 use cluster::tasks::PartResult;
-use following::{Following, Observation, Observations};
 use hosts::failover::Site;
+use lease_edits::{LeaseEdits, Observation, Observations};
 use leases::{DhcpSettings, Names, Reservations, Server};
 use proto::cluster::{NodeLease, ReservationFile, ReservationLag};
 use publish::resolver_settings::{
@@ -52,7 +52,7 @@ pub struct ReservationWriter {
     /// The settings of dnsmasq. It gets a first value, or its sender is dropped.
     pub settings: watch::Receiver<Option<Arc<ResolverSettings>>>,
     /// Commits the edits of the own static leases of dnsmasq.
-    pub following: Following,
+    pub lease_edits: LeaseEdits,
     /// Starts the hooks.
     pub run_hooks: Arc<Notify>,
     /// Receives the state for the status.
@@ -66,13 +66,13 @@ impl ReservationWriter {
     /// A thread has panicked.
     pub async fn run(self) -> PartResult {
         let observations = Observations::default();
-        let following = self.following.clone();
+        let lease_edits = self.lease_edits.clone();
         let name = self.name.clone();
         let site = self.site.clone();
         tokio::select! {
             biased;
             ended = self.keep_file(&observations) => ended,
-            Err(cause) = following.run(&name, site.as_ref(), &observations) => Err(cause.into()),
+            Err(cause) = lease_edits.run(&name, site.as_ref(), &observations) => Err(cause.into()),
         }
     }
 

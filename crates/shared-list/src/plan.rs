@@ -10,8 +10,8 @@ use std::sync::Arc;
 
 use hosts::error_chain::chain;
 use hosts::{
-    Actor, ActorName, Command, Difference, Host, HostEdit, HostFields, Hostname, Projection,
-    Rejection, RequestId, Revision, Role, Stamp, decide, preview,
+    Actor, ActorName, Command, DeletionGuard, Difference, Host, HostEdit, HostFields, Hostname,
+    Projection, Rejection, RequestId, Revision, Role, Stamp, decide, preview,
 };
 
 use crate::complete::{CNAMES_MAX, lacks_target};
@@ -204,7 +204,7 @@ fn mass_deletion(shown: impl Iterator<Item = Entry>, queue: &[Edit]) -> Entries 
     let (deletions, additions): (Vec<_>, Vec<_>) =
         queue.iter().partition(|edit| edit.verb == Verb::Delete);
     let deleted = entries_of(deletions);
-    if deleted.len() <= DELETED_NAMES_MAX {
+    if !DeletionGuard::NAMES.holds(deleted.len(), 0) {
         return Entries::new();
     }
 
@@ -216,7 +216,7 @@ fn mass_deletion(shown: impl Iterator<Item = Entry>, queue: &[Edit]) -> Entries 
     let staying = BTreeSet::from_iter(kept.iter().map(|entry| &entry.name));
     let touched = BTreeSet::from_iter(gone.iter().map(|entry| &entry.name));
     let gone_names = touched.difference(&staying).count();
-    if gone_names <= DELETED_NAMES_MAX.max(names / 2) {
+    if !DeletionGuard::NAMES.holds(gone_names, names - gone_names) {
         gone.clear();
     }
     gone
@@ -384,6 +384,3 @@ pub(crate) fn parse(Entry { name, value }: &Entry) -> Result<HostFields, String>
     };
     HostFields::parse_record(name, kind, value).map_err(|error| chain(&error))
 }
-
-/// So many names can be deleted at once even if they are more than half of all.
-const DELETED_NAMES_MAX: usize = 5;

@@ -1,7 +1,7 @@
 //! Releases rows that follow a resolver: they lose the tag of their owner, and stay as ordinary rows (ADR 86).
 
 use crate::{Answer, Client, Listing, RequestKey, View, required};
-use hosts::{Host, HostFields, Owner, RecordName};
+use hosts::{Home, Host, HostFields, Owner, RecordName};
 use proto::convert::plan_to_wire;
 use reports::failure::{Failure, reasons};
 use std::collections::BTreeSet;
@@ -66,7 +66,7 @@ impl Client {
     /// The hosts and records that follow any resolver. None of them is older than the revision of the answer.
     pub async fn followed_rows(&mut self) -> Result<Answer<Vec<Host>>, Failure> {
         let listing = Listing {
-            filter: Some(PART_OF_TAGS.to_owned()),
+            filter: Some(Home::SEARCH_FOR_RESOLVERS.to_owned()),
             ..Listing::default()
         };
         let mut rows = self.list_hosts(&listing).await?;
@@ -99,8 +99,5 @@ impl Release<'_> {
         }
     }
 }
-
-/// A search term that finds all followed hosts, and few others.
-const PART_OF_TAGS: &str = "resolver=";
 
 const ATTEMPTS_MAX: u32 = 5;

@@ -6,7 +6,7 @@ use crate::output::shell_word;
 use diagnosis::dns::{Completion, IncompleteName, Judgement, Kind, Machine, Service, is_wrong};
 use diagnosis::wire;
 use findings::connection::ResolverKind;
-use hosts::{Hostname, NODE_TAG_PREFIX, Tag, sort};
+use hosts::{Hostname, Tag, sort};
 use reports::doctor::{Advice, Level};
 use std::net::SocketAddr;
 
@@ -134,7 +134,7 @@ fn machine_host(service: &Service<'_>, machine: &Machine<'_>) -> Option<Advice> 
     for alias in aliases {
         command += &format!(" --alias {alias}");
     }
-    if let Ok(tag) = Tag::parse(&format!("{NODE_TAG_PREFIX}{}", machine.name())) {
+    if let Some(tag) = Tag::of_machine(machine.name()) {
         command += &format!(" --tag {}", shell_word(tag.as_str()));
     }
     let text = format!(

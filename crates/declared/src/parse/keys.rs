@@ -3,9 +3,7 @@
 use std::collections::BTreeMap;
 use std::error::Error;
 
-use hosts::{
-    Aliases, Comment, HostFields, Hostname, InvalidTtl, Mac, Owner, Tag, Tags, Ttl, shorten,
-};
+use hosts::{Aliases, Comment, HostFields, Hostname, InvalidTtl, Mac, Tag, Tags, Ttl, shorten};
 
 use super::domain::Domain;
 use crate::yaml::{LineError, Node};
@@ -120,10 +118,7 @@ impl<'a> Keys<'a> {
             let tags = Tags::new(tags.collect::<Result<_, _>>()?);
             row.tags = tags.map_err(|error| node.invalid(&error))?;
             if row.applied_by().is_some() {
-                let prefix = Owner::TAG_PREFIX;
-                return Err(node.error(format!(
-                    "remove the `{prefix}` tag: the key `owner` sets it"
-                )));
+                return Err(node.error("remove the `applied-by:` tag: the key `owner` sets it"));
             }
         }
         // An editor that saves `é` as two characters must not cause drift.

@@ -1,7 +1,8 @@
 //! Why the cluster does not follow all entries of a resolver (ADR 86). The subject is its node, or the router.
 
 use super::pair::advice_for_edits;
-use crate::{Code, Description, Remedy};
+use crate::{Code, Description, Machine, Remedy};
+use hosts::shell::Task;
 
 /// What the follower of one resolver reports. Each is a warning, because the resolver itself answers its entries.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -16,6 +17,18 @@ pub enum FollowFault {
     Waiting { why: String },
     /// The first entry that is skipped for one reason, and the number of the others.
     Skipped { entry: SkippedEntry, more: usize },
+    /// The first entry that repeats a name of the cluster, and the number of the others with the same remedy.
+    Repeated { entry: RepeatedEntry, more: usize },
+}
+
+/// An entry that equals a name of the cluster, so that its deletion would do nothing.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct RepeatedEntry {
+    pub name: String,
+    /// Its file, and its line if that is known.
+    pub place: String,
+    /// Whether `dns follow` gives the name to the resolver. It does not if the row has another writer, or further fields.
+    pub is_adoptable: bool,
 }
 
 /// An entry of a resolver that the cluster does not take.
@@ -48,11 +61,25 @@ pub enum SkipReason {
 pub struct FollowingFault {
     pub fault: FollowFault,
     pub is_router: bool,
+    /// The machine of the node that reports it.
+    pub machine: Machine,
     /// The absent node of a pair, if changes wait for it or for a confirmation.
     pub awaited: Option<String>,
 }
 
 impl FollowFault {
+    /// The one warning for all repeated `entries` of a resolver. Those that a command adopts come first.
+    pub fn of_repeated(entries: &[RepeatedEntry]) -> Option<Self> {
+        let is_adoptable = entries.iter().any(|entry| entry.is_adoptable);
+        let mut alike = entries
+            .iter()
+            .filter(|entry| entry.is_adoptable == is_adoptable);
+        Some(Self::Repeated {
+            entry: alike.next()?.clone(),
+            more: alike.count(),
+        })
+    }
+
     /// Its code and its data on the wire.
     pub fn to_values(&self) -> (Code, Vec<String>) {
         match self.clone() {
@@ -73,6 +100,11 @@ impl FollowFault {
                     }
                 };
                 (code, values)
+            }
+            Self::Repeated { entry, more } => {
+                let is_adoptable = entry.is_adoptable.to_string();
+                let values = vec![entry.name, entry.place, more.to_string(), is_adoptable];
+                (Code::FollowRepeated, values)
             }
         }
     }
@@ -104,6 +136,14 @@ impl FollowFault {
             Code::FollowRemoved => skipped(SkipReason::Removed),
             Code::FollowCnameLocal => skipped(SkipReason::PublicTarget),
             Code::FollowUnsupported => skipped(SkipReason::Unsupported(value(3)?)),
+            Code::FollowRepeated => Some(Self::Repeated {
+                entry: RepeatedEntry {
+                    name: value(0)?,
+                    place: value(1)?,
+                    is_adoptable: value(3)?.parse().ok()?,
+                },
+                more: value(2)?.parse().ok()?,
+            }),
             _ => None,
         }
     }
@@ -145,12 +185,33 @@ impl FollowingFault {
                 )
             }
             FollowFault::Skipped { entry, more } => skipped(&resolver, entry, *more),
+            FollowFault::Repeated { entry, more } => {
+                let RepeatedEntry { name, place, .. } = entry;
+                let others = and_more(*more);
+                let fact = format!(
+                    "{resolver} repeats {name} ({place}){others} from the cluster, so edits of these entries are not followed"
+                );
+                if entry.is_adoptable {
+                    (fact, self.follow(subject))
+                } else {
+                    (fact, Remedy::by_hand("delete the entry; the name stays"))
+                }
+            }
         };
         let (code, _) = self.fault.to_values();
         if remedy == Remedy::Wait {
             return code.remarks(fact, remedy);
         }
         code.remarks(fact, remedy).advised(": ")
+    }
+
+    fn follow(&self, subject: &str) -> Remedy {
+        let mut words = vec!["dns", "follow"];
+        if self.is_router {
+            words.extend(["--router", subject]);
+        }
+        let achieve = "switch the [follow] table off and on again";
+        self.machine.run(Task::RunAsRoot(&words), achieve)
     }
 }
 
@@ -174,11 +235,15 @@ fn skipped(resolver: &str, entry: &SkippedEntry, more: usize) -> (String, Remedy
         ),
         SkipReason::Unsupported(why) => (why.as_str(), "correct it, or enter it on each resolver"),
     };
-    let others = match more {
-        0 => String::new(),
-        _ => format!(" and {more} more"),
-    };
+    let others = and_more(more);
     let SkippedEntry { name, place, .. } = entry;
     let fact = format!("only {resolver} has {name} ({place}){others}, because {why}");
     (fact, Remedy::by_hand(remedy))
+}
+
+fn and_more(more: usize) -> String {
+    if more == 0 {
+        return String::new();
+    }
+    format!(" and {more} more")
 }

@@ -1,12 +1,14 @@
-//! Seeded histories of three followers, with delays, crashes, cut files, lost quorum and edits by a user.
+//! Seeded histories of three followers, with delays, crashes, cut files, lost quorum, blank machines and edits by a user.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use hosts::{Data, Host, HostEdit, HostId, Owner, Projection, RecordName, Revision};
+use hosts::{
+    Data, Host, HostEdit, HostId, Origin, Owner, Projection, RecordName, RecordType, Revision,
+};
 use test_support::SeededRng;
 
-use super::{Cluster, DHCP, entries, host};
-use crate::{Declined, Follower, Plan, Transient, plan, release};
+use super::{Cluster, DHCP, entries, host, plan_for};
+use crate::{Effect, Memory, Occasion, Plan, release};
 
 #[test]
 fn the_writes_end_change_no_other_writer_and_revive_no_deleted_name() {
@@ -39,8 +41,8 @@ struct Node {
     lines: Vec<String>,
     /// The state that it has applied.
     known: Projection,
-    has_begun: bool,
-    declined: Declined,
+    occasion: Occasion,
+    memory: Memory,
     /// A plan on its way to the leader, with the revision for which it was made.
     sent: Option<(Plan, Revision)>,
 }
@@ -51,8 +53,8 @@ impl Home {
             owner: Owner::of_resolver(name),
             lines: Vec::new(),
             known: Projection::new(),
-            has_begun: false,
-            declined: Declined::new(),
+            occasion: Occasion::NoMemory,
+            memory: Memory::default(),
             sent: None,
         };
         let mut home = Self {
@@ -118,12 +120,21 @@ impl Home {
                 self.send(index, Some(bytes));
             }
             7..=9 => self.send(index, None),
+            10 if self.rng.percent(20) => self.replace(index),
             10 => self.nodes[index].sent = None,
             11 => self.deliver(index, true),
             12 | 13 => self.deliver(index, false),
             _ if self.has_quorum => self.nodes[index].known = self.cluster.hosts.clone(),
             _ => {}
         }
+    }
+
+    /// A later step may give it the files of another node.
+    fn replace(&mut self, index: usize) {
+        let node = &mut self.nodes[index];
+        node.lines.clear();
+        node.sent = None;
+        node.occasion = Occasion::Replacement;
     }
 
     fn edit_by_user(&mut self) {
@@ -149,31 +160,29 @@ impl Home {
         }
     }
 
-    /// Plans on the state that the node has. A cut file is read once, so only a plan without losses is sent.
+    /// Plans on the state that the node has. A cut file is read once, so only a plan that adds is sent.
     fn send(&mut self, index: usize, cut_at: Option<usize>) {
         let node = &mut self.nodes[index];
         let mut options = node.lines.join(" ");
         options.truncate(cut_at.unwrap_or(usize::MAX));
-        if !node.has_begun {
+        if node.occasion != Occasion::Reading {
             node.known = self.cluster.hosts.clone();
         }
-        let follower = Follower {
-            owner: &node.owner,
-            site: None,
-            is_start: !node.has_begun,
-            declined: &node.declined,
-            transient: &Transient::new(),
-            lost_at_boot: &Transient::new(),
-        };
-        let mut planned = plan(
-            &entries(&format!("{DHCP} {options}")),
+        let options = format!("{DHCP} {options}");
+        let mut planned = plan_for(
+            &node.owner,
+            &options,
             &node.known,
-            follower,
+            node.occasion,
+            &node.memory,
         );
         if cut_at.is_some() {
-            planned.declined.extend(node.declined.iter().cloned());
+            planned
+                .memory
+                .declined
+                .extend(node.memory.declined.iter().cloned());
         }
-        if cut_at.is_none() || !planned.has_losses {
+        if cut_at.is_none() || planned.effect == Effect::Adds {
             node.sent = Some((planned, node.known.revision()));
         }
     }
@@ -185,15 +194,15 @@ impl Home {
             return;
         };
         let before = self.cluster.hosts.clone();
-        let result = self.cluster.by_follower(&node.owner, planned.edits, since);
+        let result = self.cluster.by_follower(&node.owner, &planned, since);
         let seed = self.seed;
         assert!(
             result.is_ok() || since != before.revision(),
             "seed {seed}: a current plan is rejected: {result:?}"
         );
-        if result.is_ok() && !crashes {
-            node.has_begun = true;
-            node.declined = planned.declined;
+        if result.is_ok() && !crashes && !planned.is_preparation {
+            node.occasion = Occasion::Reading;
+            node.memory = planned.memory;
         }
 
         let after = &self.cluster.hosts;
@@ -207,7 +216,9 @@ impl Home {
             for pair in pairs(row) {
                 // A resolver that has the name may give it any address.
                 let stored = before.stored_at(&pair.0);
-                let had_name = stored.iter().any(|old| old.is_owned_by(&node.owner));
+                let had_name = stored
+                    .iter()
+                    .any(|old| old.is_owned_by(&node.owner) || is_orphan(&before, old));
                 let was_deleted = self.deleted.remove(&pair);
                 assert!(
                     had_name || !was_deleted,
@@ -239,16 +250,15 @@ impl Home {
         let hosts = &self.cluster.hosts;
         let stored: BTreeSet<_> = rows(hosts).flat_map(pairs).collect();
         for node in &self.nodes {
-            let entries = entries(&format!("{DHCP} {}", node.lines.join(" ")));
-            let follower = Follower {
-                owner: &node.owner,
-                site: None,
-                is_start: false,
-                declined: &node.declined,
-                transient: &Transient::new(),
-                lost_at_boot: &Transient::new(),
-            };
-            let planned = plan(&entries, hosts, follower);
+            let options = format!("{DHCP} {}", node.lines.join(" "));
+            let entries = entries(&options);
+            let planned = plan_for(
+                &node.owner,
+                &options,
+                hosts,
+                Occasion::Reading,
+                &node.memory,
+            );
             if planned.held.is_some() {
                 continue;
             }
@@ -260,6 +270,17 @@ impl Home {
                     assert!(
                         is_reported || stored.contains(&pair),
                         "seed {seed}: {pair:?} is lost"
+                    );
+                    let is_dead = rows(hosts)
+                        .any(|row| row.applied_by().is_none() && pairs(row).contains(&pair));
+                    let is_named =
+                        is_reported || planned.repeated.iter().any(|one| one.place == entry.place);
+                    assert!(
+                        is_named
+                            || !is_dead
+                            || entry.fields.mac.is_some()
+                            || entry.fields.data.kind() == RecordType::CNAME,
+                        "seed {seed}: {pair:?} is dead in silence"
                     );
                     wanted.insert(pair);
                 }
@@ -290,8 +311,12 @@ fn rows(hosts: &Projection) -> impl Iterator<Item = &Host> {
 }
 
 fn of_others<'a>(hosts: &'a Projection, owner: &Owner) -> BTreeMap<HostId, &'a Host> {
-    let others = rows(hosts).filter(|row| !row.is_owned_by(owner));
+    let others = rows(hosts).filter(|row| !row.is_owned_by(owner) && !is_orphan(hosts, row));
     others.map(|row| (row.id, row)).collect()
+}
+
+fn is_orphan(hosts: &Projection, row: &Host) -> bool {
+    row.applied_by().is_none() && hosts.origin_at(row.version) == Some(Origin::Orphaning)
 }
 
 fn pairs(row: &Host) -> Vec<(RecordName, Data)> {
@@ -299,5 +324,6 @@ fn pairs(row: &Host) -> Vec<(RecordName, Data)> {
     sets.map(|set| (set.name, row.data.clone())).collect()
 }
 
-/// A name passes to its next writer, a CNAME follows its target, and the last pass writes nothing.
-const PASSES_MAX: usize = 5;
+/// An orphan is released and split, a name passes to its next writer, a CNAME follows its target, and the last pass
+/// writes nothing.
+const PASSES_MAX: usize = 8;

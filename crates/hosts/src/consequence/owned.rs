@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use super::{Consequences, Step, WarningCode};
 use crate::change::followed;
+use crate::home::Home;
 use crate::host::Host;
 use crate::record::RecordName;
 use crate::snapshot::Difference;
@@ -80,8 +81,8 @@ fn find_declared(step: Step<'_>, found: &mut Consequences) {
 }
 
 fn file_owner(row: &Host) -> Option<&str> {
-    if row.followed_from().is_some() {
-        return None;
+    match row.home() {
+        Home::File(owner) => Some(owner),
+        _ => None,
     }
-    row.applied_by()
 }

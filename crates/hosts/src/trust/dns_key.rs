@@ -4,7 +4,7 @@ use std::str::FromStr;
 
 use thiserror::Error;
 
-use crate::value::{Actor, ActorName, Hostname, InvalidHostname, Role, Tag};
+use crate::value::{Actor, ActorName, Hostname, InvalidHostname, Role};
 
 /// The name of a DNS key: a label, and the domain that the key may change. `k8s.lan` is for `lan`, `kea` for all.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, derive_more::Display)]
@@ -53,11 +53,6 @@ impl KeyName {
             role: Role::Editor,
             name: name.expect("a short host name is the name of an actor"),
         }
-    }
-
-    /// The tag of the rows that it owns: `tsig:k8s.lan`.
-    pub fn tag(&self) -> Tag {
-        Tag::parse(&format!("tsig:{self}")).expect("the name is short enough for a tag")
     }
 
     /// The domain that it may change; empty for the root.

@@ -16,14 +16,6 @@ use crate::value::composed;
 pub struct Tag(Arc<str>);
 
 impl Tag {
-    /// The start of a claim: the tag by which a migration keeps a row from the undo of another one.
-    pub const CLAIM_PREFIX: &str = "migrated-";
-
-    /// Whether it begins with [`Self::CLAIM_PREFIX`].
-    pub fn is_claim(&self) -> bool {
-        self.as_str().starts_with(Self::CLAIM_PREFIX)
-    }
-
     /// Parses a tag and trims it.
     ///
     /// # Errors

@@ -125,7 +125,7 @@ fn suitability(host: &HostFields) -> Option<(bool, bool)> {
     let ip = host.address()?.ip();
     let is_constant = host.enabled && host.policy.is_none() && host.expires.is_none();
     let is_device = !(ip.is_unspecified() || ip.is_loopback() || ip.is_multicast());
-    if !is_constant || !is_device || host.follows_node() {
+    if !is_constant || !is_device || host.moves_with_node() {
         return None;
     }
     Some((host.hostname.as_str().contains('.'), is_private(ip)))

@@ -6,7 +6,7 @@ use super::cluster;
 use super::journal::Move;
 use super::rewrite::{Rewrites, key_of, rewrite};
 use client::Client;
-use hosts::{Host, HostId, MIGRATION_REQUEST_PREFIX, Revision, Tag};
+use hosts::{Host, HostId, Origin, Revision, Tag};
 use reports::failure::Failure;
 use std::collections::BTreeSet;
 
@@ -14,9 +14,7 @@ use std::collections::BTreeSet;
 pub(super) fn new_claim(router: Option<&str>, revision: Revision) -> String {
     // The name only helps a reader, so any machine can do without it.
     let machine = std::fs::read_to_string("/proc/sys/kernel/hostname").unwrap_or_default();
-    let name = router.unwrap_or(&machine).trim();
-    let name = name.replace(|letter: char| !letter.is_ascii_alphanumeric(), "-");
-    format!("{}{name:.32}-{}", Tag::CLAIM_PREFIX, revision.get())
+    Tag::claim_text(router.unwrap_or(&machine).trim(), revision)
 }
 
 /// Claims those of the `shared` rows that the undo of another migration could take away.
@@ -65,7 +63,7 @@ async fn safe_rows(client: &mut Client, record: &Move) -> Result<BTreeSet<HostId
     for change in client.list_changes(&cluster::ALL_CHANGES).await?.value {
         let request = change.request.to_string();
         let is_own = record.imports.iter().any(|import| import.id == request);
-        let is_other_migration = request.starts_with(MIGRATION_REQUEST_PREFIX) && !is_own;
+        let is_other_migration = Origin::of(&change.request) == Some(Origin::Migration) && !is_own;
         if is_other_migration && change.differences.is_empty() {
             // The change is too large for the history, and may have extended any host.
             return Ok(BTreeSet::new());

@@ -5,14 +5,11 @@ use super::saved_rows::{Reversal, SavedRow};
 use super::{Entries, Place};
 use client::choices::Wait;
 use client::{Client, ImportFile, ImportRun, Listing, Request, RequestKey, View, required};
-use hosts::{
-    Address, ConflictMode, Difference, Host, MIGRATION_REQUEST_PREFIX, Removed, RequestId, Revision,
-};
+use hosts::{Address, ConflictMode, Difference, Host, Origin, Removed, Revision};
 use migrate::entries::{Cluster, Plan};
 use proto::convert::{Consistency, ListChanges};
 use reports::failure::{Failure, reasons};
 use reports::import::not_imported;
-use resolving::reservations::following;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -195,19 +192,16 @@ pub(super) async fn way_back(
         .find(|change| change.request.to_string() == request.id)
     {
         // An edit of a static lease that has stayed in the resolver must not block the way back.
-        let has_followed = changes.iter().any(|later| {
+        let has_lease_edit = changes.iter().any(|later| {
             later.revision > change.revision
-                && later
-                    .request
-                    .to_string()
-                    .starts_with(following::REQUEST_PREFIX)
+                && Origin::of(&later.request) == Some(Origin::StaticLease)
         });
         // Nor must a row that a followed resolver has adopted, and may have edited since.
         let imported = BTreeSet::from_iter(change.differences.iter().filter_map(Difference::id));
         let is_adopted = present
             .iter()
             .any(|row| row.followed_from().is_some() && imported.contains(&row.id));
-        let needs_journal = reversal.have_claims_changed || has_followed || is_adopted;
+        let needs_journal = reversal.have_claims_changed || has_lease_edit || is_adopted;
         if !change.differences.is_empty() && !needs_journal {
             return Ok(WayBack::History(change.revision));
         }
@@ -243,11 +237,8 @@ pub(super) fn new_key() -> Result<RequestKey, Failure> {
             format!("cannot generate a request id: {cause}"),
         )
     })?;
-    let id = RequestId::parse(&format!(
-        "{MIGRATION_REQUEST_PREFIX}{:032x}",
-        u128::from_be_bytes(bits)
-    ));
-    Ok(RequestKey::new(id.map_err(Failure::usage)?, None))
+    let id = Origin::Migration.request_id(u128::from_be_bytes(bits));
+    Ok(RequestKey::new(id, None))
 }
 
 pub(super) const ALL_CHANGES: ListChanges = ListChanges {

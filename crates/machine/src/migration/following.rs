@@ -337,7 +337,7 @@ fn why_outdated(nodes: &[NodeStatus], owner: &Owner) -> Option<String> {
             // Current rows are those of the entries that the resolver has loaded, and a migration reads its files.
             let obstacle = known_faults(followed).find(|fault| match fault {
                 FollowFault::NotLoaded { .. } => true,
-                FollowFault::Skipped { .. } => false,
+                FollowFault::Skipped { .. } | FollowFault::Repeated { .. } => false,
                 _ => !followed.is_current,
             });
             if let Some(fault) = obstacle {

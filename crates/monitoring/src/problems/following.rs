@@ -18,6 +18,7 @@ pub(super) fn findings(node: &NodeStatus, awaited: Option<&str>) -> Vec<Finding>
             findings.push(subject.clone().has(FollowingFault {
                 fault,
                 is_router,
+                machine: diagnosis::wire::machine(node),
                 awaited: awaited.map(str::to_owned),
             }));
         }

@@ -1,12 +1,12 @@
-//! The task that releases the rows of resolvers that have left the cluster, while this node leads (ADR 86).
+//! The task that makes orphans of the rows of resolvers that have left the cluster, while this node leads (ADR 86).
 //!
-//! Nobody could edit those rows otherwise. One rule covers every way to lose a node or a router: leaving, removal,
+//! No user could edit those rows otherwise. One rule covers every way to lose a node or a router: leaving, removal,
 //! replacement, recovery and restore. The task reads all rows only when a term begins, and when the machines change.
 
 use super::core::Core;
 use cluster::reads::Reads;
 use cluster::tasks::Tasks;
-use hosts::{Command, HostEdit, HostPatch, Owner, Projection, RELEASE_REQUEST_KIND, Revision};
+use hosts::{Command, HostEdit, Origin, Owner, Projection, Revision};
 use node_config::Environment;
 use probes::own_changes::{OwnChanges, SUBMIT_TIME, while_leading};
 use raft_store::Applied;
@@ -71,7 +71,9 @@ impl Releaser {
         let edits = self.edits(state).await?;
         let rows = edits.len();
         let command = Command::Edits(edits);
-        let submitted = self.changes.submit(RELEASE_REQUEST_KIND, command, applied);
+        let submitted = self
+            .changes
+            .submit(Origin::Orphaning.kind(), command, applied);
         if let Some(answer) = submitted.await? {
             tracing::info!(rows, revision = %answer.revision, "the names of a former resolver are released");
         }
@@ -97,17 +99,9 @@ fn owners(state: &Applied) -> Vec<Owner> {
 /// The edits that release the followed rows of all other owners.
 fn releases(hosts: &Projection, owners: &[Owner]) -> Vec<HostEdit> {
     let rows = hosts.hosts().chain(hosts.records());
-    rows.filter(|row| row.followed_from().is_some())
-        .filter(|row| !owners.iter().any(|owner| row.is_owned_by(owner)))
-        .map(|row| HostEdit::Update {
-            id: row.id,
-            patch: HostPatch {
-                tags: Some(row.tags_without_owner()),
-                ..HostPatch::default()
-            },
-            expected: Some(row.version),
-        })
-        .collect()
+    let followed = rows.filter(|row| row.followed_from().is_some());
+    let lost = followed.filter(|row| !owners.iter().any(|owner| row.is_owned_by(owner)));
+    following::release(lost.map(|row| &**row))
 }
 
 const RETRY_PAUSE: Duration = Duration::from_secs(1);

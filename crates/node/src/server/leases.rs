@@ -10,7 +10,7 @@ use proto::cluster::{LeaseStatus, ReservationFile};
 use publish::lease_file::{self, LeaseFile};
 use resolving::leases::{Leases, Outputs};
 use resolving::reservations::ReservationWriter;
-use resolving::reservations::following::Following;
+use resolving::reservations::lease_edits::LeaseEdits;
 use std::sync::Arc;
 use tokio::sync::watch;
 
@@ -74,8 +74,8 @@ impl LeaseParts {
 }
 
 /// The part that lets hosts follow the static leases of a DHCP server.
-pub(super) fn following(core: &Core, config: &Config, environment: &Environment) -> Following {
-    Following {
+pub(super) fn lease_edits(core: &Core, config: &Config, environment: &Environment) -> LeaseEdits {
+    LeaseEdits {
         directory: config.data_dir.join(STATIC_LEASES),
         disk: Arc::clone(&environment.store.disk),
         handles: core.handles.clone(),
@@ -109,7 +109,7 @@ pub(super) fn reservations(
         entries: channels.file.entries.subscribe(),
         published: channels.file.published.subscribe(),
         settings: channels.resolver.settings.subscribe(),
-        following: following(core, config, environment),
+        lease_edits: lease_edits(core, config, environment),
         run_hooks: Arc::clone(&channels.hooks.run_again),
         status,
     })

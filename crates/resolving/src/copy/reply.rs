@@ -4,7 +4,7 @@
 
 use super::ipv6::Ipv6Facts;
 use super::own_entries::OwnHosts;
-use crate::reservations::following::Observation;
+use crate::reservations::lease_edits::Observation;
 use dnsmasq::{Settings, Switch};
 use std::io::{self, ErrorKind};
 use tokio::io::{AsyncBufRead, AsyncBufReadExt as _, AsyncReadExt as _};

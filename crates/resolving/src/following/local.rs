@@ -91,10 +91,9 @@ impl LocalResolver {
     pub async fn run(self) -> PartResult {
         let target = Target {
             owner: self.owner,
-            router: String::new(),
+            router: None,
             site: self.site,
             address: self.address,
-            host_key: String::new(),
         };
         let writer = self.followers.write(target, &self.readings);
         let Err(cause) = tokio::select! {

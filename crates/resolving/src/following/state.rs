@@ -1,40 +1,70 @@
-//! What a follower stores: that it has begun, the entries that stay out, and those that a boot removes. All calls block.
+//! The files of a follower: its state, and a request of `dns follow` that it has not carried out yet. All calls block.
 
-use std::io;
 use std::path::{Path, PathBuf};
+use std::{fs, io};
 
-use following::{Declined, Transient};
+use following::Memory;
 use hosts::Owner;
+use node_config::data_dir::FOLLOWING;
 use raft_store::disk::Disk;
 use serde::{Deserialize, Serialize};
 
 /// The state for one resolver.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub(super) struct State {
-    /// The lineage of the cluster, and the host key of a router. With another one, following begins again.
+    /// The lineage of the cluster, and the host key of a router; empty without a file. With another one, the files may be
+    /// those of a blank machine.
     pub(super) begun_with: String,
-    pub(super) declined: Declined,
-    #[serde(default)]
-    pub(super) transient: Transient,
+    #[serde(flatten)]
+    pub(super) memory: Memory,
 }
 
 pub(super) fn path(directory: &Path, owner: &Owner) -> PathBuf {
     directory.join(format!("{owner}.json"))
 }
 
-/// Deletes the states of all resolvers but the `followed` ones.
-pub(super) fn keep_only(disk: &dyn Disk, directory: &Path, followed: &[Owner]) -> io::Result<()> {
-    let names = match disk.list(directory) {
-        Err(cause) if cause.kind() == io::ErrorKind::NotFound => return Ok(()),
-        listed => listed?,
-    };
-    for file in names.iter().map(|name| directory.join(name)) {
-        if followed.iter().all(|owner| path(directory, owner) != file) {
-            disk.remove(&file)?;
-            disk.sync_dir(directory)?;
+/// The file is empty.
+pub(super) fn request_path(directory: &Path, owner: &Owner) -> PathBuf {
+    directory.join(format!("{owner}.request"))
+}
+
+/// Stores a request from another process than the node.
+pub(super) fn add_request(data_dir: &Path, owner: &Owner) -> io::Result<()> {
+    let directory = data_dir.join(FOLLOWING);
+    if !directory.exists() {
+        fs::create_dir(&directory)?;
+        // The node may run as another user than the command.
+        #[cfg(unix)]
+        {
+            use std::os::unix::fs::{MetadataExt, chown};
+            let parent = fs::metadata(data_dir)?;
+            chown(&directory, Some(parent.uid()), Some(parent.gid()))?;
         }
     }
-    Ok(())
+    fs::write(request_path(&directory, owner), "")
+}
+
+/// The files of all followers.
+pub(super) fn files(disk: &dyn Disk, directory: &Path) -> io::Result<Vec<PathBuf>> {
+    match disk.list(directory) {
+        Err(cause) if cause.kind() == io::ErrorKind::NotFound => Ok(Vec::new()),
+        listed => Ok(listed?.iter().map(|name| directory.join(name)).collect()),
+    }
+}
+
+/// Deletes the files that `is_obsolete` selects, and returns them.
+pub(super) fn delete(
+    disk: &dyn Disk,
+    directory: &Path,
+    is_obsolete: impl Fn(&PathBuf) -> bool,
+) -> io::Result<Vec<PathBuf>> {
+    let mut obsolete = files(disk, directory)?;
+    obsolete.retain(is_obsolete);
+    for file in &obsolete {
+        disk.remove(file)?;
+        disk.sync_dir(directory)?;
+    }
+    Ok(obsolete)
 }
 
 #[cfg(test)]
@@ -42,13 +72,16 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_state_that_version_0_9_has_stored_is_read() {
+    fn the_state_that_version_0_9_has_stored_is_read_and_written() {
         let stored = r#"{"begun_with":"01MBFHRQG4BT3ZMXS0HXTFDRH1 ","declined":["tv.home.arpa A 192.168.7.30"],"transient":[]}"#;
         let expected = State {
             begun_with: "01MBFHRQG4BT3ZMXS0HXTFDRH1 ".to_owned(),
-            declined: ["tv.home.arpa A 192.168.7.30".to_owned()].into(),
-            transient: Transient::new(),
+            memory: Memory {
+                declined: ["tv.home.arpa A 192.168.7.30".to_owned()].into(),
+                ..Memory::default()
+            },
         };
+        assert_eq!(serde_json::to_string(&expected).unwrap(), stored);
         assert_eq!(serde_json::from_str::<State>(stored).unwrap(), expected);
     }
 }

@@ -4,8 +4,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use cluster::tasks::PartResult;
-use hosts::Owner;
 use hosts::error_chain::chain;
+use hosts::{Origin, Owner};
 use raft_store::blocking::run_blocking;
 use tokio::time::sleep;
 
@@ -27,16 +27,29 @@ impl Followers {
         if follows_own {
             followed.push(own.clone());
         }
+        let mut kept = Vec::new();
+        for owner in &followed {
+            kept.push(state::path(&self.directory, owner));
+            kept.push(state::request_path(&self.directory, owner));
+        }
         let disk = Arc::clone(&self.disk);
         let directory = self.directory.clone();
-        let forget = move || state::keep_only(&*disk, &directory, &followed);
-        if let Err(error) = run_blocking(self.handles.work, forget).await? {
+        let forget = move || state::delete(&*disk, &directory, |file| !kept.contains(file));
+        let forgotten = run_blocking(self.handles.work, forget).await?;
+        let forgotten = forgotten.unwrap_or_else(|error| {
             tracing::warn!(%error, "cannot delete the state of a resolver that is no longer followed");
-        }
+            Vec::new()
+        });
         if follows_own {
             return std::future::pending().await;
         }
 
+        // With a state, a user has switched following off. Without one, the rows are those of an earlier machine.
+        let origin = if forgotten.contains(&state::path(&self.directory, &own)) {
+            Origin::Following
+        } else {
+            Origin::Orphaning
+        };
         let mut applied = self.handles.applied.clone();
         loop {
             let hosts = Arc::clone(&applied.borrow_and_update().projection);
@@ -50,7 +63,7 @@ impl Followers {
             let edits = run_blocking(self.handles.work, find).await?;
             let mut is_done = true;
             if !edits.is_empty()
-                && let Err(error) = self.commit(&own, edits, revision).await
+                && let Err(error) = self.commit(&own, origin, edits, revision).await
             {
                 tracing::debug!(error = chain(&error), "the release of followed rows waits");
                 is_done = false;

@@ -1,10 +1,12 @@
 //! Plans and commits the edits of one resolver, and reports what waits or stays local.
 //!
-//! An addition is committed at once. A plan with a loss needs two equal, complete readings and a resolver that answers.
+//! An addition is committed at once, and a changed address as soon as the resolver answers it. A plan with a loss needs
+//! two equal, complete readings and a resolver that answers.
 
 use std::collections::BTreeMap;
 use std::convert::Infallible;
 use std::future::pending;
+use std::io;
 use std::mem::discriminant;
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -12,10 +14,10 @@ use std::time::Duration;
 
 use cluster::forward::{ReadError, WriteError};
 use findings::faults::following::{FollowFault, SkippedEntry};
-use following::{Entries, Follower, Plan, Transient};
+use following::{Effect, Entries, Follower, Occasion, Plan, Transient};
 use hosts::error_chain::chain;
 use hosts::failover::Site;
-use hosts::{HostEdit, Owner, Projection};
+use hosts::{HostEdit, HostFields, Owner, Projection};
 use proto::cluster::{Fault, FollowedResolver};
 use raft_store::blocking::run_blocking;
 use thiserror::Error;
@@ -23,21 +25,33 @@ use tokio::sync::watch;
 use tokio::task::JoinError;
 use tokio::time::{Instant, sleep};
 
+use super::Followers;
 use super::readings::{Loading, Reading, Readings};
 use super::state::{self, State};
-use super::{CALL_TIME, Followers};
 use crate::resolver::{Presence, ask};
 use crate::state_file::{FileError, StateFile};
 
 /// A followed resolver.
 pub(crate) struct Target {
     pub(crate) owner: Owner,
-    /// Empty for the resolver beside the node.
-    pub(crate) router: String,
+    /// `None` for the resolver beside the node.
+    pub(crate) router: Option<Router>,
     pub(crate) site: Option<Site>,
     pub(crate) address: SocketAddr,
-    /// That of a router. A reset gives it another one, and blank files.
+}
+
+/// A followed router.
+pub(crate) struct Router {
+    pub(crate) name: String,
+    /// A reset gives it another one, and blank files.
     pub(crate) host_key: String,
+}
+
+impl Target {
+    /// The key of its report, which is empty for the resolver beside the node.
+    fn name_on_wire(&self) -> &str {
+        self.router.as_ref().map_or("", |router| &router.name)
+    }
 }
 
 impl Followers {
@@ -56,6 +70,7 @@ impl Followers {
             node: self.clone(),
             target,
             state: None,
+            has_request: false,
             lost_at_boot: Transient::new(),
             presence: Presence::default(),
         };
@@ -69,6 +84,8 @@ struct Writer {
     file: StateFile,
     /// `None` until the file is read.
     state: Option<State>,
+    /// Whether `dns follow` has left a request before this writer began, which is not carried out yet.
+    has_request: bool,
     /// The transient rows of the stored state that no reading of this process has had.
     lost_at_boot: Transient,
     presence: Presence,
@@ -88,6 +105,8 @@ enum Delay {
     Silent,
     #[error("the resolver does not answer the new name {0}; reload it")]
     Unanswered(String),
+    #[error("cannot read or delete the request of `dns follow` in the data directory")]
+    Request(#[source] io::Error),
     #[error(transparent)]
     File(#[from] FileError),
     #[error(transparent)]
@@ -160,56 +179,67 @@ impl Writer {
         }
         let handles = &self.node.handles;
         let lineage = handles.peers.lineage().unwrap_or(handles.cluster);
-        let begun_with = format!("{lineage} {}", self.target.host_key);
-        let is_start = state.begun_with != begun_with;
-        let is_due = |plan: &Plan| {
-            let is_safe = !plan.has_losses || (reading.is_confirmed && reading.gap.is_none());
-            is_safe && (reading.is_confirmed || !is_start)
-        };
+        let router = self.target.router.as_ref();
+        let begun_with = format!("{lineage} {}", router.map_or("", |router| &router.host_key));
+        let occasion = self.occasion(&state, &begun_with);
+        let is_routine = occasion == Occasion::Reading;
 
         // The node's own state shows whether there is work, so that a resolver at rest causes no call.
-        let mut plan = self.plan(entries, &hosts, &state, is_start).await?;
+        let mut plan = self.plan(entries, &hosts, &state, occasion).await?;
         round.describe(&plan);
-        if is_due(&plan) && (is_start || !plan.edits.is_empty()) {
-            self.check_loaded(&plan, reading.loading).await?;
-            let newest = self.node.reads.linearizable(Instant::now() + CALL_TIME);
+        if !is_routine || !plan.edits.is_empty() {
+            if !self.is_due(&plan, reading, occasion).await? {
+                return Ok(());
+            }
+            let newest = self.node.reads.linearizable(Instant::now() + READ_TIME);
             let newest = Arc::clone(&newest.await?.projection);
             if newest.revision() != hosts.revision() {
                 hosts = newest;
-                plan = self.plan(entries, &hosts, &state, is_start).await?;
-                if is_due(&plan) {
-                    self.check_loaded(&plan, reading.loading).await?;
+                plan = self.plan(entries, &hosts, &state, occasion).await?;
+                if !self.is_due(&plan, reading, occasion).await? {
+                    return Ok(());
                 }
             }
         }
-        if !is_due(&plan) {
-            return Ok(());
-        }
 
-        round.report.revision = hosts.revision().get();
-        round.report.is_current = plan.edits.is_empty() && plan.held.is_none();
+        let is_current = plan.edits.is_empty() && plan.held.is_none();
         if !plan.edits.is_empty() {
             let owner = &self.target.owner;
             self.node
-                .commit(owner, plan.edits, hosts.revision())
+                .commit(owner, plan.origin(), plan.edits, hosts.revision())
                 .await?;
+        }
+        round.report.revision = hosts.revision().get();
+        round.report.is_current = is_current;
+        if plan.is_preparation {
+            return Ok(());
         }
 
         // An entry that is missing for a moment stays declined.
-        let mut declined = plan.declined;
-        if !is_start && (!reading.is_confirmed || reading.gap.is_some()) {
-            declined.extend(state.declined.iter().cloned());
+        let mut memory = plan.memory;
+        if is_routine && !reading.is_settled() {
+            memory
+                .declined
+                .extend(state.memory.declined.iter().cloned());
         }
-        let next = State {
-            begun_with,
-            declined,
-            transient: plan.transient,
-        };
+        let next = State { begun_with, memory };
         if next != state {
             self.file.save(next.clone()).await??;
             self.state = Some(next);
         }
-        Ok(())
+        self.end_request().await
+    }
+
+    fn occasion(&self, state: &State, begun_with: &str) -> Occasion {
+        if self.has_request {
+            Occasion::Request
+        } else if state.begun_with.is_empty() {
+            Occasion::NoMemory
+        } else if state.begun_with != begun_with {
+            Occasion::Replacement
+        } else {
+            Occasion::Reading
+        }
     }
 
     async fn plan(
@@ -217,22 +247,20 @@ impl Writer {
         entries: &Arc<Entries>,
         hosts: &Arc<Projection>,
         state: &State,
-        is_start: bool,
+        occasion: Occasion,
     ) -> Result<Plan, JoinError> {
         let entries = Arc::clone(entries);
         let hosts = Arc::clone(hosts);
         let owner = self.target.owner.clone();
         let site = self.target.site.clone();
-        let declined = state.declined.clone();
-        let transient = state.transient.clone();
+        let memory = state.memory.clone();
         let lost_at_boot = self.lost_at_boot.clone();
         let plan = move || {
             let follower = Follower {
                 owner: &owner,
                 site: site.as_ref(),
-                is_start,
-                declined: &declined,
-                transient: &transient,
+                occasion,
+                memory: &memory,
                 lost_at_boot: &lost_at_boot,
             };
             following::plan(&entries, &hosts, follower)
@@ -240,8 +268,33 @@ impl Writer {
         run_blocking(self.node.handles.work, plan).await
     }
 
+    /// False if `plan` waits for another reading, and an error if it waits for the resolver.
+    async fn is_due(
+        &self,
+        plan: &Plan,
+        reading: &Reading,
+        occasion: Occasion,
+    ) -> Result<bool, Delay> {
+        if occasion != Occasion::Reading && !reading.is_confirmed {
+            return Ok(false);
+        }
+        if plan.effect == Effect::Adds || reading.is_settled() {
+            self.check_loaded(plan, reading.loading).await?;
+            return Ok(true);
+        }
+        match &plan.effect {
+            Effect::Changes(rows) if reading.gap.is_none() && rows.len() <= CHANGES_ASKED_MAX => {
+                for row in rows {
+                    self.check_answered(row).await?;
+                }
+                Ok(true)
+            }
+            _ => Ok(false),
+        }
+    }
+
     async fn check_loaded(&self, plan: &Plan, loading: Loading) -> Result<(), Delay> {
-        if loading == Loading::Generated && !plan.has_losses {
+        if loading == Loading::Generated && plan.effect == Effect::Adds {
             return Ok(());
         }
         let network = &*self.node.network;
@@ -260,13 +313,30 @@ impl Writer {
         let samples = written.filter(|row| !row.is_record() && row.mac.is_none());
         let mut result = Ok(());
         for host in Vec::from_iter(samples.take(SAMPLES_MAX)) {
-            let answer = ask(network, address, &host.hostname, host.data.kind()).await;
-            if answer.is_ok_and(|answer| answer.data.contains(&host.data)) {
-                return Ok(());
+            result = self.check_answered(host).await;
+            if result.is_ok() {
+                break;
             }
-            result = Err(Delay::Unanswered(host.hostname.to_string()));
         }
         result
+    }
+
+    async fn check_answered(&self, row: &HostFields) -> Result<(), Delay> {
+        let unanswered = || Delay::Unanswered(row.name().to_string());
+        let name = dns::check::asked(&row.name()).ok_or_else(unanswered)?;
+        let answer = ask(
+            &*self.node.network,
+            self.target.address,
+            &name,
+            row.data.kind(),
+        )
+        .await;
+        // The answer has the data of a wildcard as those of a host.
+        let wanted = row.data.to_string();
+        if answer.is_ok_and(|answer| answer.data.iter().any(|data| data.to_string() == wanted)) {
+            return Ok(());
+        }
+        Err(unanswered())
     }
 
     async fn state(&mut self) -> Result<State, Delay> {
@@ -274,8 +344,28 @@ impl Writer {
             return Ok(known.clone());
         }
         let loaded: State = self.file.load().await??;
-        self.lost_at_boot.clone_from(&loaded.transient);
+        let disk = Arc::clone(&self.node.disk);
+        let directory = self.node.directory.clone();
+        let list = move || state::files(&*disk, &directory);
+        let files = run_blocking(self.node.handles.work, list).await?;
+        let request = state::request_path(&self.node.directory, &self.target.owner);
+        self.has_request = files.map_err(Delay::Request)?.contains(&request);
+        self.lost_at_boot.clone_from(&loaded.memory.transient);
         Ok(self.state.insert(loaded).clone())
+    }
+
+    async fn end_request(&mut self) -> Result<(), Delay> {
+        if !self.has_request {
+            return Ok(());
+        }
+        let disk = Arc::clone(&self.node.disk);
+        let directory = self.node.directory.clone();
+        let request = state::request_path(&directory, &self.target.owner);
+        let delete = move || state::delete(&*disk, &directory, |file| *file == request);
+        let deleted = run_blocking(self.node.handles.work, delete).await?;
+        deleted.map_err(Delay::Request)?;
+        self.has_request = false;
+        Ok(())
     }
 
     fn report(&self, round: Round) {
@@ -284,27 +374,34 @@ impl Writer {
             let code = code.as_str().to_owned();
             Fault { code, values }
         };
-        let router = &self.target.router;
+        let router = self.target.name_on_wire();
         let report = FollowedResolver {
-            router: router.clone(),
+            router: router.to_owned(),
             faults: round.faults.iter().map(to_wire).collect(),
             ..round.report
         };
         self.node.reports.send_modify(|all| {
-            all.insert(router.clone(), report);
+            all.insert(router.to_owned(), report);
         });
     }
 }
 
 impl Drop for Writer {
     fn drop(&mut self) {
-        let remove = |all: &mut BTreeMap<_, _>| drop(all.remove(&self.target.router));
+        let remove = |all: &mut BTreeMap<_, _>| drop(all.remove(self.target.name_on_wire()));
         self.node.reports.send_modify(remove);
     }
 }
 
+impl Reading {
+    /// Whether a missing entry is really gone.
+    const fn is_settled(&self) -> bool {
+        self.is_confirmed && self.gap.is_none()
+    }
+}
+
 impl Round {
-    /// Reports the first skipped entry of each reason.
+    /// Reports the first skipped entry of each reason, and the first repeated one.
     fn describe(&mut self, plan: &Plan) {
         self.report.rows = u32::try_from(plan.rows).unwrap_or(u32::MAX);
         if let Some(lost) = plan.held {
@@ -329,8 +426,15 @@ impl Round {
         for (entry, more) in groups {
             self.faults.push(FollowFault::Skipped { entry, more });
         }
+        self.faults.extend(FollowFault::of_repeated(&plan.repeated));
     }
 }
+
+/// The time for one read of the cluster.
+const READ_TIME: Duration = Duration::from_secs(3);
+
+/// A plan that changes more rows waits for the second reading.
+const CHANGES_ASKED_MAX: usize = 32;
 
 /// The least time between two rounds.
 const PAUSE: Duration = Duration::from_millis(200);

@@ -177,7 +177,7 @@ fn outdated(names: &[Hostname], address: Option<IpAddr>, rows: &Projection) -> B
         let holders = rows.stored_at(&RecordName::from((*name).clone()));
         holders
             .iter()
-            .any(|row| row.enabled && row.follows_node() && row.address() != Some(address))
+            .any(|row| row.enabled && row.moves_with_node() && row.address() != Some(address))
     };
     names
         .iter()

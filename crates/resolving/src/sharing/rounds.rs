@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use cluster::forward::{FirstAttempt, WriteError, WriteRequest};
+use cluster::forward::WriteError;
 use hosts::error_chain::chain;
 use hosts::failover::Own;
 use hosts::{Actor, Command, Projection, RequestId};
@@ -18,6 +18,7 @@ use tokio::time::{Instant, sleep};
 use super::Sharing;
 use super::adapter::ListAdapter;
 use super::keeper::Keeper;
+use crate::commit::commit;
 
 /// A keeper on a running node.
 pub(super) struct Rounds<L> {
@@ -128,17 +129,16 @@ impl<L: ListAdapter> Rounds<L> {
         request: RequestId,
         command: Command,
     ) -> Result<(), WriteError> {
-        let write = WriteRequest {
-            command: Arc::new(command),
-            by: self.author.clone(),
-            from: None,
-            key: None,
+        let author = self.author.clone();
+        commit(
+            &self.node.forwarder,
+            author,
             request,
-            since: FirstAttempt::New(hosts.revision()),
-            fingerprint: None,
-        };
-        let deadline = Instant::now() + WRITE_TIME;
-        self.node.forwarder.write(write, deadline).await.map(drop)
+            command,
+            hosts.revision(),
+        )
+        .await
+        .map(drop)
     }
 
     pub(super) async fn step<T: Send + 'static>(
@@ -151,7 +151,6 @@ impl<L: ListAdapter> Rounds<L> {
 }
 
 const READ_TIME: Duration = Duration::from_secs(1);
-const WRITE_TIME: Duration = Duration::from_secs(5);
 
 /// To withdraw an earlier request, to send a new one, and to see its answer.
 pub(super) const COMMIT_STEPS_MAX: usize = 3;

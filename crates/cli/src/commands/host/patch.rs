@@ -1,7 +1,7 @@
 //! Makes the patch of an update from its flags.
 
 use crate::args::host::{Fields, Remark};
-use hosts::{Aliases, Host, HostPatch, Hostname, Owner, Tag, Tags};
+use hosts::{Aliases, Host, HostPatch, Hostname, Tag, Tags};
 use reports::failure::Failure;
 use std::fmt::Display;
 
@@ -125,7 +125,7 @@ pub(super) fn tags(tags: Vec<Tag>) -> Result<Tags, Failure> {
 
 /// Adds the `applied-by:` tag of `row` to its `new` tags, unless these name an owner or are empty (`--clear-tags`).
 pub(in crate::commands) fn with_owner_tag(new: &[Tag], row: &Host) -> Vec<Tag> {
-    let is_owner = |tag: &Tag| tag.as_str().starts_with(Owner::TAG_PREFIX);
+    let is_owner = |tag: &Tag| tag.owner().is_some();
     let mut tags = new.to_vec();
     if !new.is_empty() && !new.iter().any(is_owner) {
         tags.extend(row.tags.iter().filter(|tag| is_owner(tag)).cloned());

@@ -50,6 +50,11 @@ pub enum Outcome {
 }
 
 impl Outcome {
+    /// Whether a change with this [`Self::action`] restores earlier rows.
+    pub(crate) fn is_reversal(action: &str) -> bool {
+        matches!(action, "undo" | "rollback")
+    }
+
     /// The kind of the command in one or two words, stable across versions.
     pub fn action(&self) -> &'static str {
         match self {

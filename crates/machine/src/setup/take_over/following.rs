@@ -4,7 +4,7 @@
 
 use crate::setup::machine::Machine;
 use crate::setup::running;
-use hosts::{Owner, Projection, RELEASE_REQUEST_KIND};
+use hosts::{Origin, Owner, Projection};
 use node_config::config::Config;
 use proto::convert::{Consistency, ListChanges};
 use reports::failure::{Failure, escaped};
@@ -45,7 +45,11 @@ pub(super) async fn was_in_cluster(
         earlier.any(|row| row.is_owned_by(&owner))
     });
     let last = of_owner.max_by_key(|change| change.revision);
-    Ok(last.is_some_and(|change| change.request.to_string().starts_with(RELEASE_REQUEST_KIND)))
+    let origin = last.and_then(|change| Origin::of(&change.request));
+    Ok(matches!(
+        origin,
+        Some(Origin::Orphaning | Origin::EarlierRelease)
+    ))
 }
 
 /// The warning for the successor of `node`.

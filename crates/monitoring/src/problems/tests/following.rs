@@ -88,6 +88,17 @@ pub(super) const ROWS: &[Row] = &[
         alarms: &[],
     },
     Row {
+        code: Code::FollowRepeated,
+        cause: |s| {
+            let values = ["nas.lan", "/etc/hosts:4", "2", "true"];
+            report(s, "", Code::FollowRepeated, &values);
+        },
+        verdict: "healthy",
+        explanation: "all 3 nodes answer; the resolver on n2 repeats nas.lan (/etc/hosts:4) and 2 more from the cluster, so edits of these entries \
+            are not followed: run `router-hosts dns follow` on n2",
+        alarms: &[],
+    },
+    Row {
         code: Code::FollowCnameLocal,
         cause: |s| {
             report(

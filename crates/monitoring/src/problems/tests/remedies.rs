@@ -84,6 +84,7 @@ AddressLost n2: sudo router-hosts config set address 10.0.0.200
 BackupMissing n3: sudo router-hosts backup schedule '/mnt/nas/dns backups'
 DeletedNameAnswered n1: sudo router-hosts migrate
 DestinationFails : router-hosts alarm test phone
+FollowRepeated n2: sudo router-hosts dns follow
 HookOutdated n2: sudo router-hosts dns connect --apply
 HostsSaved n2: sudo router-hosts import /data/saved-hosts-41.json --base /data/saved-base-41.json
 MachineNameUnshared n1: sudo router-hosts vip add 10.0.0.53 --prefer
@@ -126,6 +127,7 @@ fn each_problem_with_a_command_has_a_test_that_runs_it() {
     let tests = [
         include_str!("../../../../../tests/system/remedies.rs"),
         include_str!("../../../../../tests/system/dns_connect/pihole.rs"),
+        include_str!("../../../../../tests/system/following/way_back.rs"),
         include_str!("../../../../../tests/system/vip/scenarios.rs"),
         include_str!("../../../../../tests/system/vip/scenarios/upstream.rs"),
     ];

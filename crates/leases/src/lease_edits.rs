@@ -8,8 +8,8 @@ use std::net::Ipv4Addr;
 use dnsmasq::{HostEntry, Word};
 use hosts::failover::Site;
 use hosts::{
-    Actor, Address, Aliases, Command, Host, HostEdit, HostPatch, Hostname, Mac, Projection,
-    Rejection, RequestId, Stamp, decide, preview,
+    Actor, Address, Aliases, Command, DeletionGuard, Host, HostEdit, HostPatch, Hostname, Mac,
+    Projection, Rejection, RequestId, Stamp, decide, preview,
 };
 use serde::{Deserialize, Serialize};
 
@@ -53,7 +53,7 @@ impl Edited<'_> {
         };
         let mut steps = self.steps(hosts, &plan.entries);
         let deletions = steps.iter().filter(|step| step.is_deletion()).count();
-        if deletions > DELETIONS_MAX.max(plan.entries.len()) {
+        if DeletionGuard::NAMES.holds(deletions, plan.entries.len()) {
             steps.retain(|step| !step.is_deletion());
         }
 
@@ -298,6 +298,3 @@ fn renaming(
         ..HostPatch::default()
     })
 }
-
-/// More deletions at once are a cleanup or a restore, if they are also more than half of the entries.
-const DELETIONS_MAX: usize = 5;

@@ -6,7 +6,7 @@ use hosts::{Aliases, Tags};
 
 use super::*;
 use crate::DhcpSettings;
-use crate::following::{Base, Edited};
+use crate::lease_edits::{Base, Edited};
 
 const ENTRIES: &str = "M1,@50,phone M2,@51,cam";
 const HOSTS: &str = "M1,@50,phone.lan,phone M2,@51,cam.lan,cam";

@@ -1,4 +1,4 @@
-//! Commits the edits of one DHCP server's own static leases, and stores their base. [`leases::following`] has the rules.
+//! Commits the edits of one DHCP server's own static leases, and stores their base. [`leases::lease_edits`] has the rules.
 //!
 //! A deletion counts only if this task has seen the entry, and the server has been connected ever since. A reset or a
 //! restore of a router ends the process or the SSH session, so it disables no host.
@@ -11,16 +11,14 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use cluster::Handles;
-use cluster::forward::{FirstAttempt, Forwarder, ReadError, WriteError, WriteRequest};
+use cluster::forward::{Forwarder, ReadError, WriteError};
 use cluster::reads::Reads;
 use dnsmasq::HostEntry;
 use hosts::error_chain::chain;
 use hosts::failover::Site;
-use hosts::{
-    Actor, ActorName, Command, HostEdit, Mac, Projection, RequestId, Revision, Role, hex, sha256,
-};
+use hosts::{Actor, ActorName, Command, Mac, Origin, Projection, Revision, Role, hex, sha256};
 use leases::DhcpSettings;
-use leases::following::{Base, Edited};
+use leases::lease_edits::{Base, Edited};
 use raft_store::blocking::run_blocking;
 use raft_store::disk::Disk;
 use thiserror::Error;
@@ -28,11 +26,12 @@ use tokio::sync::watch;
 use tokio::task::JoinError;
 use tokio::time::{Instant, sleep};
 
+use crate::commit::commit;
 use crate::state_file::{FileError, StateFile};
 
-/// What a node needs to follow static leases.
+/// What a node needs to copy the edits of static leases.
 #[derive(Clone)]
-pub struct Following {
+pub struct LeaseEdits {
     /// Has the base of each server.
     pub directory: PathBuf,
     pub disk: Arc<dyn Disk>,
@@ -75,8 +74,8 @@ impl Observations {
     }
 }
 
-impl Following {
-    /// Follows the node or router `server` until the future is dropped, which is safe at any moment.
+impl LeaseEdits {
+    /// Copies the edits at the node or router `server` until the future is dropped, which is safe at any moment.
     ///
     /// # Errors
     /// A thread has panicked.
@@ -88,7 +87,7 @@ impl Following {
     ) -> Result<Infallible, JoinError> {
         let name =
             ActorName::parse(&format!("dhcp-{server}")).or_else(|_| ActorName::parse("dhcp"));
-        let mut follower = Follower {
+        let mut writer = Writer {
             node: self,
             author: Actor {
                 role: Role::Admin,
@@ -108,9 +107,9 @@ impl Following {
         let mut has_warned = false;
         loop {
             let observation = newest.borrow_and_update().clone();
-            match follower.follow(observation).await {
+            match writer.round(observation).await {
                 Ok(()) => has_warned = false,
-                Err(FollowError::Thread(cause)) => return Err(cause),
+                Err(Delay::Thread(cause)) => return Err(cause),
                 Err(error) => {
                     if !has_warned {
                         tracing::warn!(
@@ -132,8 +131,8 @@ impl Following {
 }
 
 /// The state for one server.
-struct Follower<'a> {
-    node: &'a Following,
+struct Writer<'a> {
+    node: &'a LeaseEdits,
     author: Actor,
     site: Option<&'a Site>,
     file: StateFile,
@@ -145,7 +144,7 @@ struct Follower<'a> {
 }
 
 #[derive(Debug, Error)]
-enum FollowError {
+enum Delay {
     #[error(transparent)]
     File(#[from] FileError),
     #[error(transparent)]
@@ -156,9 +155,9 @@ enum FollowError {
     Thread(#[from] JoinError),
 }
 
-impl Follower<'_> {
+impl Writer<'_> {
     /// Commits the edits, and then saves the base. A repetition after a failure changes no host twice.
-    async fn follow(&mut self, observation: Option<Observation>) -> Result<(), FollowError> {
+    async fn round(&mut self, observation: Option<Observation>) -> Result<(), Delay> {
         let Some(observation) = observation else {
             self.is_current = false;
             self.deletable = Deletable::default();
@@ -204,7 +203,10 @@ impl Follower<'_> {
         };
         let (plan, deletable, base) = run_blocking(work, plan).await?;
         if !plan.edits.is_empty() {
-            revision = self.commit(plan.edits, revision).await?;
+            let request = Origin::StaticLease.request_id(self.node.handles.clock.seed());
+            let author = self.author.clone();
+            let command = Command::Edits(plan.edits);
+            revision = commit(&self.node.forwarder, author, request, command, revision).await?;
         }
 
         let next = Base {
@@ -221,7 +223,7 @@ impl Follower<'_> {
     }
 
     /// The base for an observation at the revision `now`.
-    async fn base_at(&mut self, now: Revision) -> Result<Base, FollowError> {
+    async fn base_at(&mut self, now: Revision) -> Result<Base, Delay> {
         let mut base = match self.base.take() {
             Some(known) => known,
             None => self.file.load().await??,
@@ -233,25 +235,6 @@ impl Follower<'_> {
         self.base = Some(base.clone());
         self.is_current = false;
         Ok(base)
-    }
-
-    async fn commit(
-        &self,
-        edits: Vec<HostEdit>,
-        planned: Revision,
-    ) -> Result<Revision, WriteError> {
-        let request = format!("{REQUEST_PREFIX}{:x}", self.node.handles.clock.seed());
-        let write = WriteRequest {
-            command: Arc::new(Command::Edits(edits)),
-            by: self.author.clone(),
-            from: None,
-            key: None,
-            request: RequestId::parse(&request).expect("it is short and plain"),
-            since: FirstAttempt::New(planned),
-            fingerprint: None,
-        };
-        let deadline = Instant::now() + CALL_TIME;
-        Ok(self.node.forwarder.write(write, deadline).await?.revision)
     }
 }
 
@@ -293,10 +276,7 @@ impl Deletable {
     }
 }
 
-/// How the request ids of these changes begin.
-pub const REQUEST_PREFIX: &str = "static-lease-";
-
-/// The time for one read or write of the cluster.
+/// The time for one read of the cluster.
 const CALL_TIME: Duration = Duration::from_secs(3);
 
 const RETRY_PAUSE: Duration = Duration::from_secs(1);

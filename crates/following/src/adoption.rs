@@ -1,0 +1,209 @@
+//! Decides which names of the cluster go to a follower with equal entries, and reports the entries whose names stay.
+//!
+//! An orphan is a row that has lost its resolver, and that no change has touched since. Every plan adopts equal orphans.
+//! Other rows live in the cluster on purpose, so they need a request.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use findings::faults::following::RepeatedEntry;
+use hosts::{Home, Host, HostEdit, HostFields, HostId, Hostname, Origin, Projection, RecordSet};
+
+use crate::claims::rows_of;
+use crate::edits::try_edits;
+use crate::entries::{Entries, Entry};
+use crate::plan::{Follower, Memory};
+use crate::targets::has_local_target;
+
+/// The next [`Memory::orphaned_at`].
+pub(crate) fn orphaned_at(hosts: &Projection, memory: &Memory) -> BTreeSet<u64> {
+    let mut revisions = BTreeSet::new();
+    for row in hosts.hosts().chain(hosts.records()) {
+        let revision = row.version.get();
+        let is_orphaning = memory.orphaned_at.contains(&revision)
+            || hosts.origin_at(row.version) == Some(Origin::Orphaning);
+        if is_orphaning && row.home() == Home::Cluster {
+            revisions.insert(revision);
+        }
+    }
+    revisions
+}
+
+/// The entries of one follower, beside the rows of the cluster.
+pub(crate) struct Adoption<'a> {
+    entries: &'a Entries,
+    hosts: &'a Projection,
+    follower: Follower<'a>,
+    own: BTreeSet<HostId>,
+    orphaned_at: BTreeSet<u64>,
+    by_set: BTreeMap<RecordSet, Vec<&'a HostFields>>,
+}
+
+/// What one plan adopts.
+#[derive(Default)]
+pub(crate) struct Adopted<'a> {
+    /// The rows whose names are all adopted.
+    pub(crate) rows: Vec<&'a Host>,
+    /// Edits that divide rows into the adopted names and the others. They change no answer, and no owner.
+    pub(crate) splits: Vec<HostEdit>,
+    /// Whether those rows are orphans. Both parts must stay what they were, so one change has only one kind.
+    pub(crate) splits_orphans: bool,
+}
+
+impl<'a> Adoption<'a> {
+    pub(crate) fn new(
+        entries: &'a Entries,
+        hosts: &'a Projection,
+        own: &[&Host],
+        follower: Follower<'a>,
+        orphaned_at: &BTreeSet<u64>,
+    ) -> Self {
+        let mut by_set = BTreeMap::<_, Vec<_>>::new();
+        for Entry { fields, .. } in &entries.rows {
+            for set in fields.record_sets() {
+                by_set.entry(set).or_default().push(fields);
+            }
+        }
+        Self {
+            entries,
+            hosts,
+            follower,
+            own: own.iter().map(|row| row.id).collect(),
+            orphaned_at: orphaned_at.clone(),
+            by_set,
+        }
+    }
+
+    /// The equal orphans; if that `is_requested`, all equal names without another writer.
+    pub(crate) fn select(&self, is_requested: bool) -> Adopted<'a> {
+        let mut taken = BTreeMap::<HostId, (&Host, BTreeSet<Hostname>)>::new();
+        for set in self.by_set.keys() {
+            let rows = self.adoptable(set);
+            if is_requested || rows.iter().all(|row| self.is_orphan(row)) {
+                for row in rows {
+                    let (_, names) = taken.entry(row.id).or_insert((row, BTreeSet::new()));
+                    names.insert(set.name.hostname.clone());
+                }
+            }
+        }
+
+        let mut adopted = Adopted::default();
+        for (row, names) in taken.into_values() {
+            let Some(split) = split(row, &names) else {
+                adopted.rows.push(row);
+                continue;
+            };
+            if adopted.splits.is_empty() {
+                adopted.splits_orphans = self.is_orphan(row);
+            }
+            let is_accepted = try_edits(self.hosts, self.follower.owner, &split).is_ok();
+            if is_accepted && adopted.splits_orphans == self.is_orphan(row) {
+                adopted.splits.extend(split);
+            }
+        }
+        adopted
+    }
+
+    /// Those of the `shared` sets whose entries are dead: one for each entry.
+    pub(crate) fn repeated(&self, shared: &[(RecordSet, &Entry)]) -> Vec<RepeatedEntry> {
+        let mut repeated = Vec::new();
+        let mut reported = None;
+        for (set, entry) in shared {
+            let mut rows = rows_of(self.hosts, set).into_iter();
+            let is_dead = rows.any(|row| row.data == entry.fields.data && self.is_dead(entry, row));
+            if is_dead && reported.replace(entry) != Some(entry) {
+                repeated.push(RepeatedEntry {
+                    name: set.name.to_string(),
+                    place: entry.place.clone(),
+                    is_adoptable: !self.adoptable(set).is_empty(),
+                });
+            }
+        }
+        repeated
+    }
+
+    /// Whether a user should know that `row` outlasts the equal `entry`.
+    fn is_dead(&self, entry: &Entry, row: &Host) -> bool {
+        // Equal files are normal, and so is the name of a machine in its own files.
+        if matches!(row.home(), Home::Resolver(_) | Home::Machine(_)) {
+            return false;
+        }
+        // In these cases the resolver needs its entry.
+        let is_of_other_site = row.site().is_some() && row.site() != self.follower.site;
+        if is_of_other_site || !self.has_local_target(&entry.fields) {
+            return false;
+        }
+        // `migrate` leaves static leases in the resolver, and their edits still reach the host (ADR 60).
+        let is_migrated = self.hosts.origin_at(row.version) == Some(Origin::Migration);
+        let is_lease = entry.fields.mac.is_some() && row.mac == entry.fields.mac;
+        !(is_lease && (is_migrated || self.has_further_names(row)))
+    }
+
+    /// The rows of `set` without an owner and a site, if the entries can take the place of all of them. Otherwise none.
+    fn adoptable(&self, set: &RecordSet) -> Vec<&'a Host> {
+        let mut rows = rows_of(self.hosts, set);
+        rows.retain(|row| !self.own.contains(&row.id) && row.site().is_none());
+        if !rows.iter().all(|row| self.can_replace(row, set)) {
+            rows.clear();
+        }
+        rows
+    }
+
+    /// Whether an entry says all about this name that `row` does, apart from its tags and its comment.
+    fn can_replace(&self, row: &Host, set: &RecordSet) -> bool {
+        if row.home() != Home::Cluster {
+            return false;
+        }
+        if row.mac.is_some() {
+            // A further name of a migrated static lease is a CNAME, which must move with its host.
+            let stays_whole = !self.is_orphan(row) && self.has_further_names(row);
+            if stays_whole || !self.has_lease(row) {
+                return false;
+            }
+        }
+        self.by_set.get(set).into_iter().flatten().any(|entry| {
+            let as_entry = HostFields {
+                hostname: entry.hostname.clone(),
+                aliases: entry.aliases.clone(),
+                tags: entry.tags.clone(),
+                comment: None,
+                mac: entry.mac,
+                ..row.fields.clone()
+            };
+            as_entry == **entry && self.has_local_target(entry)
+        })
+    }
+
+    fn has_lease(&self, row: &Host) -> bool {
+        let first = row.record_sets().take(1);
+        let mut entries = first.filter_map(|set| self.by_set.get(&set)).flatten();
+        entries.any(|entry| entry.reservation() == row.reservation())
+    }
+
+    fn has_further_names(&self, row: &Host) -> bool {
+        row.record_sets().any(|set| !self.by_set.contains_key(&set))
+    }
+
+    fn has_local_target(&self, entry: &HostFields) -> bool {
+        has_local_target(entry, self.entries, self.hosts, &self.own)
+    }
+
+    fn is_orphan(&self, row: &Host) -> bool {
+        self.orphaned_at.contains(&row.version.get())
+    }
+}
+
+/// The edits that separate `names` from the other names of `row`; `None` if it has no others. The part with the first
+/// name keeps the id, and so the MAC and the reverse name.
+fn split(row: &Host, names: &BTreeSet<Hostname>) -> Option<[HostEdit; 2]> {
+    let is_with_first = |name: &Hostname| names.contains(name) == names.contains(&row.hostname);
+    let first = row.without_names(&|name| !is_with_first(name))?;
+    let second = HostFields {
+        mac: None,
+        ..row.without_names(&is_with_first)?
+    };
+    let shortening = HostEdit::Replace {
+        id: row.id,
+        fields: first,
+    };
+    Some([shortening, HostEdit::Add(second)])
+}

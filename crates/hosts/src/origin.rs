@@ -1,0 +1,113 @@
+//! Which part of the product has made a change. The request id stores that, and only this module knows its spellings.
+
+use crate::projection::Projection;
+use crate::value::{RequestId, Revision};
+
+/// A part whose changes other rules treat differently from those of a user.
+#[derive(Copy, Clone, PartialEq, Eq, Debug)]
+pub enum Origin {
+    /// `migrate`, or its undo.
+    Migration,
+    /// A node has copied an edit of a followed resolver.
+    Following,
+    /// A node has released rows that have lost their resolver. They are orphans until their next change (ADR 86).
+    Orphaning,
+    /// The same by a leader of version 0.9. Those rows are no orphans, because an upgrade gives no name to a resolver.
+    EarlierRelease,
+    /// A node has copied an edit of a static lease (ADR 60).
+    StaticLease,
+}
+
+impl Origin {
+    /// `None` for any other request, such as that of a user.
+    pub fn of(request: &RequestId) -> Option<Self> {
+        // `release-1.2` is a likely id of a pipeline.
+        if Self::EarlierRelease.has_made(request) {
+            return Some(Self::EarlierRelease);
+        }
+        let by_prefix = [
+            Self::Migration,
+            Self::Orphaning,
+            Self::Following,
+            Self::StaticLease,
+        ];
+        by_prefix
+            .into_iter()
+            .find(|origin| origin.after_kind(request).is_some())
+    }
+
+    /// The word with which its request ids begin. Version 0.9 takes an orphaning for following, and so for no act of a user.
+    pub const fn kind(self) -> &'static str {
+        match self {
+            Self::Migration => "migrate",
+            Self::Following => "follow",
+            Self::Orphaning => "follow-orphans",
+            Self::EarlierRelease => "release",
+            Self::StaticLease => "static-lease",
+        }
+    }
+
+    /// A request id of this origin.
+    pub fn request_id(self, random: u128) -> RequestId {
+        RequestId::parse(&format!("{}-{random:032x}", self.kind())).expect("it is short and plain")
+    }
+
+    /// The warning for a caller of the API whose `request` only looks like one of the product.
+    pub fn warning_for(request: &RequestId) -> Option<String> {
+        let origin = Self::of(request).filter(|origin| !origin.has_made(request))?;
+        Some(format!(
+            "request ids that begin with `{}-` are reserved, so this change does not count as that of a user, and an old \
+             entry of a resolver can undo it: choose other ids",
+            origin.kind()
+        ))
+    }
+
+    /// Whether `request` is one of [`Self::request_id`], or a part of one.
+    fn has_made(self, request: &RequestId) -> bool {
+        let random = self
+            .after_kind(request)
+            .and_then(|rest| rest.split('/').next());
+        random.is_some_and(|digits| {
+            digits.len() == 32 && digits.bytes().all(|digit| digit.is_ascii_hexdigit())
+        })
+    }
+
+    fn after_kind(self, request: &RequestId) -> Option<&str> {
+        request
+            .as_str()
+            .strip_prefix(self.kind())?
+            .strip_prefix('-')
+    }
+}
+
+impl Projection {
+    /// The origin of the change at `revision`; `None` for that of a user, or if the request table has dropped it.
+    pub fn origin_at(&self, revision: Revision) -> Option<Origin> {
+        Origin::of(&self.request_at(revision)?.request)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn stored_ids_give_the_origin_and_only_an_imitation_gets_a_warning() {
+        let random = "0123456789abcdef0123456789abcdef";
+        for (text, origin, warns) in [
+            ("migrate-RANDOM", Some(Origin::Migration), false),
+            ("migrate-RANDOM/2", Some(Origin::Migration), false),
+            ("migrate-1", Some(Origin::Migration), true),
+            ("follow-7f", Some(Origin::Following), true),
+            ("follow-orphans-RANDOM", Some(Origin::Orphaning), false),
+            ("static-lease-7f", Some(Origin::StaticLease), true),
+            ("release-RANDOM", Some(Origin::EarlierRelease), false),
+            ("release-1.2", None, false),
+            ("migrated", None, false),
+        ] {
+            let request = RequestId::parse(&text.replace("RANDOM", random)).unwrap();
+            assert_eq!(Origin::of(&request), origin, "{text}");
+            assert_eq!(Origin::warning_for(&request).is_some(), warns, "{text}");
+        }
+    }
+}
