@@ -6,7 +6,7 @@ mod address;
 pub use address::NewAddress;
 
 use crate::User;
-use crate::machine_names::follow_addresses;
+use crate::machine_names::update_addresses;
 use crate::resolver::move_own_name;
 use crate::system::files;
 use crate::system::load;
@@ -153,7 +153,7 @@ pub async fn set(
         address::wait_for_certificate(&config, user).await;
     }
     if service.is_some() && address::old_hosts(old, &config).is_some() {
-        follow_addresses(&config, user).await;
+        update_addresses(&config, user).await;
     }
     let warnings = [
         address::leftover(old, &config, &new),

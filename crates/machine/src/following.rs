@@ -136,37 +136,45 @@ impl Source {
 
     /// Fails with the reason if the node cannot follow it.
     pub(crate) async fn require_suitable(&self, client: &mut Client) -> Result<(), Failure> {
-        if self.node.service.is_none() {
-            return Err(no_service());
-        }
-        if let Some(name) = &self.router {
-            if kind_of_copy(&client.router(name).await?).is_some() {
-                return Ok(());
-            }
-            let message = format!(
-                "the router {name} has no copy of the names, so no node can read its entries"
-            );
-            return Err(Failure::of(reasons::ROUTER_UNSUITABLE, message)
-                .hint("export its settings, and run `router-hosts import FILE`"));
-        }
+        self.obstacle(client).await?.map_or(Ok(()), Err)
+    }
 
-        if self.node.config.resolver.is_none() {
-            let message = "this node has no connected resolver";
-            return Err(Failure::of(reasons::NO_RESOLVER, message)
-                .hint("run `router-hosts dns connect --apply` first"));
+    /// Why the node cannot follow it. An error means that this is unknown.
+    pub(crate) async fn obstacle(&self, client: &mut Client) -> Result<Option<Failure>, Failure> {
+        if self.node.service.is_none() {
+            return Ok(Some(no_service()));
         }
-        match Resolver::find(None).map(|resolver| resolver.kind) {
-            Some(Kind::Dnsmasq | Kind::OpenWrt | Kind::PiHole | Kind::Unbound) => Ok(()),
-            Some(Kind::AdGuard) => {
-                let message = "AdGuard Home is not followed: it shares its DNS rewrites instead";
-                Err(Failure::of(reasons::NO_RESOLVER, message).hint("run `router-hosts migrate`"))
-            }
-            Some(Kind::Other) | None => {
-                let message = "no dnsmasq, Pi-hole or Unbound runs here, and the node can read the entries of no other resolver";
-                Err(Failure::of(reasons::NO_RESOLVER, message)
-                    .hint("start the resolver, or run `router-hosts import FILE`"))
-            }
+        let Some(name) = &self.router else {
+            return Ok(self.obstacle_here());
+        };
+        if kind_of_copy(&client.router(name).await?).is_some() {
+            return Ok(None);
         }
+        let message =
+            format!("the router {name} has no copy of the names, so no node can read its entries");
+        let obstacle = Failure::of(reasons::ROUTER_UNSUITABLE, message);
+        Ok(Some(obstacle.hint(
+            "export its settings, and run `router-hosts import FILE`",
+        )))
+    }
+
+    fn obstacle_here(&self) -> Option<Failure> {
+        let (message, hint) = match Resolver::find(None).map(|resolver| resolver.kind) {
+            _ if self.node.config.resolver.is_none() => (
+                "this node has no connected resolver",
+                "run `router-hosts dns connect --apply` first",
+            ),
+            Some(Kind::Dnsmasq | Kind::OpenWrt | Kind::PiHole | Kind::Unbound) => return None,
+            Some(Kind::AdGuard) => (
+                "AdGuard Home is not followed: it shares its DNS rewrites instead",
+                "run `router-hosts migrate`",
+            ),
+            Some(Kind::Other) | None => (
+                "no dnsmasq, Pi-hole or Unbound runs here, and the node can read the entries of no other resolver",
+                "start the resolver, or run `router-hosts import FILE`",
+            ),
+        };
+        Some(Failure::of(reasons::NO_RESOLVER, message).hint(hint))
     }
 
     pub(crate) fn question(&self) -> String {
@@ -301,10 +309,9 @@ impl Source {
         let status = client.status_without_hashes().await?;
         let nodes = status.answer.nodes.into_iter();
         let nodes = nodes.filter(|node| self.router.is_some() || node.id == self.node.config.id);
-        let router = self.router.as_deref().unwrap_or_default();
         Ok(nodes
             .flat_map(|node| node.following)
-            .find(|followed| followed.router == router))
+            .find(|followed| router_of(followed) == self.router.as_deref()))
     }
 
     fn not_current(&self, followed: Option<&FollowedResolver>) -> Failure {
@@ -333,6 +340,11 @@ impl Source {
     }
 }
 
+/// The router of a report; `None` for the resolver beside its node.
+pub(crate) fn router_of(followed: &FollowedResolver) -> Option<&str> {
+    Some(followed.router.as_str()).filter(|name| !name.is_empty())
+}
+
 /// The faults in a report, without those of later versions.
 pub(crate) fn known_faults(followed: &FollowedResolver) -> impl Iterator<Item = FollowFault> {
     let faults = followed.faults.iter();
@@ -341,15 +353,14 @@ pub(crate) fn known_faults(followed: &FollowedResolver) -> impl Iterator<Item = 
 
 /// The sentence of the status for a `fault` in the report `followed` of `node`.
 pub(crate) fn sentence(node: &str, followed: &FollowedResolver, fault: FollowFault) -> String {
-    let is_router = !followed.router.is_empty();
-    let subject = if is_router {
-        SubjectKind::Router.named(&followed.router)
-    } else {
-        Subject::node(node)
+    let router = router_of(followed);
+    let subject = match router {
+        Some(name) => SubjectKind::Router.named(name),
+        None => Subject::node(node),
     };
     let fault = FollowingFault {
         fault,
-        is_router,
+        is_router: router.is_some(),
         machine: findings::Machine {
             name: node.to_owned(),
             ..findings::Machine::default()

@@ -1,6 +1,6 @@
 //! Keeps the names of the machines of a virtual IP or a site in the cluster. Otherwise each resolver knows only its own machine.
 //!
-//! A machine has one host, with aliases. Its tag names the node whose address it follows (ADR 75).
+//! A machine has one host, with aliases. Its tag names the node whose address it has (ADR 75).
 
 mod wanted;
 
@@ -51,7 +51,7 @@ impl MachineNames {
         machines: &[&NodeStatus],
     ) -> Result<Self, Failure> {
         let tagged = tagged_hosts(client).await?;
-        let mut plan = Self::following(&tagged, &status.nodes);
+        let mut plan = Self::moves(&tagged, &status.nodes);
 
         for node in machines {
             let Some(address) = address_of(node) else {
@@ -59,7 +59,7 @@ impl MachineNames {
             };
             let stored = tagged
                 .iter()
-                .filter(|host| host.enabled && follows(host, node));
+                .filter(|host| host.enabled && is_of_node(host, node));
             let stored_names = stored.clone().flat_map(|host| {
                 // An alias such as `dns` is the user's.
                 host.names()
@@ -79,10 +79,10 @@ impl MachineNames {
     }
 
     /// Moves the `tagged` hosts to the present addresses of their nodes.
-    fn following(tagged: &[Host], nodes: &[NodeStatus]) -> Self {
+    fn moves(tagged: &[Host], nodes: &[NodeStatus]) -> Self {
         let mut plan = Self::default();
         for host in tagged {
-            let is_removed = nodes.iter().all(|node| !follows(host, node));
+            let is_removed = nodes.iter().all(|node| !is_of_node(host, node));
             let is_reused = nodes.iter().any(|node| address_of(node) == host.address());
             if is_removed && is_reused && host.is_automatic() {
                 plan.deletions.push(host.clone());
@@ -90,7 +90,7 @@ impl MachineNames {
 
             let node = nodes
                 .iter()
-                .find(|node| node.reachable && follows(host, node));
+                .find(|node| node.reachable && is_of_node(host, node));
             if let Some(address) = node.and_then(address_of)
                 && host.address() != Some(address)
             {
@@ -113,7 +113,7 @@ impl MachineNames {
             let holders = holders(client, &name).await?;
             if holders
                 .iter()
-                .any(|row| row.address() == Some(address) || follows(row, node))
+                .any(|row| row.address() == Some(address) || is_of_node(row, node))
             {
                 continue;
             }
@@ -256,9 +256,9 @@ pub(crate) async fn share_in_site(config: &Config, user: &impl User) {
 }
 
 /// Gives the machines' hosts the addresses of their nodes, after the node of `config` has moved or replaced another one.
-pub(crate) async fn follow_addresses(config: &Config, user: &impl User) {
+pub(crate) async fn update_addresses(config: &Config, user: &impl User) {
     let files = ClientFiles::new(atomic_file::directory(&config.path));
-    let follow = async {
+    let update = async {
         let mut client = client_of_node(&files, Some(CALL_TIME)).await?;
         let tagged = tagged_hosts(&mut client).await?;
         if tagged.is_empty() {
@@ -270,14 +270,14 @@ pub(crate) async fn follow_addresses(config: &Config, user: &impl User) {
             config.peer_address().clone_into(&mut node.address);
             node.reachable = true;
         }
-        let moves = MachineNames::following(&tagged, &nodes);
+        let moves = MachineNames::moves(&tagged, &nodes);
         if let Err(Failure { message, .. }) = moves.apply(&mut client, user).await {
             user.warn(&format!("the names of the machines may still have old addresses: {message}; see `router-hosts status`"));
         }
         Ok::<(), Failure>(())
     };
     // Without quorum it is unknown whether any host needs a move. The status reports one that does.
-    if let Err(failure) = Box::pin(follow).await {
+    if let Err(failure) = Box::pin(update).await {
         tracing::info!(
             error = failure.message,
             "cannot look for the hosts of the machines"
@@ -365,7 +365,7 @@ fn is_in_lan(ip: IpAddr) -> bool {
     !ip.is_loopback() && (interfaces.have(ip.into()) || interfaces.lan_of(ip).is_some())
 }
 
-fn follows(host: &Host, node: &NodeStatus) -> bool {
+fn is_of_node(host: &Host, node: &NodeStatus) -> bool {
     tag_of(node).is_some_and(|tag| host.tags.as_slice().contains(&tag))
 }
 

@@ -17,7 +17,7 @@ pub mod adguard;
 mod claims;
 mod cluster;
 mod first_read;
-pub(crate) mod following;
+mod following;
 pub(crate) mod give_back;
 mod journal;
 mod leases;
@@ -25,24 +25,29 @@ mod local;
 mod marker;
 mod pihole;
 mod place;
-mod repeated;
+pub(crate) mod repeated;
 mod report;
 mod restoration;
 mod rewrite;
 mod rollback;
 pub mod router;
 mod saved_rows;
+mod scope;
 mod second_try;
 mod sharing;
 mod steps;
 mod unconnected;
 mod unshare;
 
+pub(crate) use cluster::entries_of;
 pub(crate) use journal::discard_journals;
 pub use journal::lasting_edits;
+pub(crate) use pihole::CONSEQUENCES as SHARING_CONSEQUENCES;
 pub use pihole::can_offer_sharing;
 pub use place::Entries;
-pub(crate) use report::NOT_COMPARED;
+pub(crate) use place::Place;
+pub(crate) use report::{NOT_COMPARED, first_names};
+pub use scope::{Caller, Scope};
 pub use unconnected::Unconnected;
 pub use unshare::undo_connection;
 
@@ -59,7 +64,6 @@ use hosts::counted;
 use journal::{Journal, Move, Phase, UserStep};
 use migrate::entries::{Cluster, Plan};
 use node_config::image::system_directory;
-use place::Place;
 use report::{MigrationReport, Outcome};
 use reports::failure::{Failure, reasons};
 use reports::user_command;
@@ -87,17 +91,13 @@ pub struct Migrate {
     pub share: bool,
     /// Whether only to end that sharing.
     pub unshare: bool,
-    /// Whether `init` or `join` runs it, which has a report of its own.
-    pub is_part_of_setup: bool,
-    /// Whether that setup will follow the resolver. It has told the user what sharing means.
-    pub precedes_following: bool,
-    /// Whether only to disable the entries that repeat those of a followed resolver. The setup has listed them.
-    pub only_repeated: bool,
+    /// Who runs it.
+    pub caller: Caller,
 }
 
 impl Migrate {
     /// The command for the same resolver, without further flags.
-    fn command(&self) -> String {
+    pub(crate) fn command(&self) -> String {
         let migrate = user_command::spelled("router-hosts migrate");
         if let Some(url) = &self.url {
             return format!("{migrate} --url {}", hosts::shell::word(url));
@@ -190,6 +190,26 @@ pub(crate) async fn at_setup(
     Ok(())
 }
 
+/// Shares Pi-hole's list, and moves no other entry. The caller has told the user what sharing means.
+pub(crate) async fn share_list(
+    unconnected: Option<Unconnected>,
+    user: &impl User,
+) -> Result<(), Failure> {
+    let arguments = Migrate {
+        yes: true,
+        share: true,
+        caller: Caller::Step(Scope::List),
+        ..Migrate::default()
+    };
+    at_setup(&arguments, unconnected, user).await
+}
+
+/// Whether the last migration of this machine's resolver has neither ended nor been rolled back.
+pub(crate) fn is_unfinished() -> Result<bool, Failure> {
+    let (_, last) = Journal::read(&own_directory(), None)?;
+    Ok(last.is_some_and(|last| last.phase != Phase::Done))
+}
+
 /// Whether a migration has work on this machine.
 pub(crate) async fn is_due(may_share: bool) -> Result<bool, Failure> {
     let Ok(place) = LocalResolver::find() else {
@@ -203,9 +223,7 @@ pub(crate) async fn is_due(may_share: bool) -> Result<bool, Failure> {
     }
     let held = last.map(|last| last.held).unwrap_or_default();
     let mut client = own_client().await?;
-    Ok(cluster::entries_of(&place, &mut client, &held)
-        .await?
-        .are_movable())
+    Ok(entries_of(&place, &mut client, &held).await?.are_movable())
 }
 
 /// Whether the resolver of the node at `address`, on this machine, has entries to migrate. It needs no quorum.
@@ -251,11 +269,7 @@ async fn offer(
     let can_share = router.is_none() && can_offer_sharing();
     let (_, last) = Journal::read(journal_directory, router.as_deref())?;
     let held = last.map(|last| last.held).unwrap_or_default();
-    if !can_share
-        && !cluster::entries_of(place, client, &held)
-            .await?
-            .are_movable()
-    {
+    if !can_share && !entries_of(place, client, &held).await?.are_movable() {
         return Ok(());
     }
     if router.is_some() {
@@ -309,6 +323,11 @@ async fn run(
     } else {
         Journal::lock(journal_directory, router)?
     };
+    let scope = match arguments.caller {
+        Caller::Step(scope @ (Scope::List | Scope::Repeated)) => scope,
+        _ if arguments.share && router.is_none() && place.owner()?.is_some() => Scope::List,
+        _ => Scope::All,
+    };
     let mut migration = Migration {
         report: MigrationReport::new(place.name(), arguments),
         place,
@@ -317,10 +336,7 @@ async fn run(
         user,
         journal,
         held: last.iter().flat_map(|last| last.held.clone()).collect(),
-        only_repeated: arguments.only_repeated,
-        moves_only_list: arguments.share
-            && router.is_none()
-            && (arguments.precedes_following || place.owner()?.is_some()),
+        scope,
     };
     let terms = place.list()?.map(|list| list.terms());
     migration.report.complete_list = terms.filter(|terms| terms.is_complete);
@@ -352,10 +368,7 @@ struct Migration<'a, P, U> {
     journal: Journal,
     /// As [`Move::held`].
     held: Vec<String>,
-    /// As [`Move::moves_only_list`].
-    moves_only_list: bool,
-    /// As [`Move::only_repeated`].
-    only_repeated: bool,
+    scope: Scope,
     report: MigrationReport,
 }
 
@@ -399,7 +412,7 @@ impl<P: Place, U: User> Migration<'_, P, U> {
         let has_complete_list = self.report.complete_list.is_some();
         if entries.are_movable() || has_complete_list {
             self.confirm(needs_connection).await?;
-        } else if !self.moves_only_list {
+        } else if self.scope != Scope::List {
             self.user.tell(&self.report.inventory());
         }
         if self.report.starts_sharing
@@ -450,10 +463,10 @@ impl<P: Place, U: User> Migration<'_, P, U> {
         let Migrate {
             yes,
             dry_run,
-            is_part_of_setup,
+            caller,
             ..
         } = *self.arguments;
-        let can_ask = self.user.is_present() && !yes && !dry_run && !is_part_of_setup;
+        let can_ask = self.user.is_present() && !yes && !dry_run && caller == Caller::Command;
         let has_other_work = entries.are_movable() || self.report.starts_sharing;
         can_ask && !has_other_work && !entries.plan.held.is_empty()
     }
@@ -470,8 +483,7 @@ impl<P: Place, U: User> Migration<'_, P, U> {
         Ok(Move {
             held: self.held.clone(),
             starts_sharing: self.report.starts_sharing,
-            moves_only_list: self.moves_only_list,
-            only_repeated: self.only_repeated,
+            scope: self.scope.into(),
             url: self.arguments.url.clone(),
             ..Move::new(answers, manual, self.place.connection()?, claim)
         })
@@ -494,12 +506,11 @@ impl<P: Place, U: User> Migration<'_, P, U> {
     }
 
     async fn confirm(&self, needs_connection: bool) -> Result<(), Failure> {
-        if self.only_repeated {
+        // The setup has listed these entries.
+        if self.scope == Scope::Repeated {
             return Ok(());
         }
-        // In a setup, the question about sharing has covered the entries.
-        let has_agreed = self.arguments.is_part_of_setup && self.report.starts_sharing;
-        if !self.user.must_confirm(self.arguments.yes || has_agreed)? {
+        if !self.user.must_confirm(self.arguments.yes)? {
             self.user.note(self.report.inventory().trim_end());
             return Ok(());
         }
@@ -525,7 +536,7 @@ impl<P: Place, U: User> Migration<'_, P, U> {
     }
 
     async fn resume(&mut self, mut record: Move) -> Result<(), Failure> {
-        self.only_repeated = record.only_repeated;
+        self.scope = record.scope.into();
         self.resume_sharing(&mut record).await?;
         // An interrupted restart may have left the resolver stopped.
         if !self.arguments.dry_run
@@ -680,11 +691,11 @@ impl<P: Place, U: User> Migration<'_, P, U> {
     async fn entries(&mut self) -> Result<Entries, Failure> {
         let selection = Cluster {
             held: &self.held,
-            only_repeated: self.only_repeated,
+            only_repeated: self.scope == Scope::Repeated,
             ..Cluster::default()
         };
         let mut entries = cluster::selected_entries(self.place, self.client, selection).await?;
-        if self.moves_only_list {
+        if self.scope == Scope::List {
             // The node adds the names of the list when it first reads it.
             entries.plan = Plan::default();
         } else if self.report.starts_sharing {
@@ -703,7 +714,7 @@ impl<P: Place, U: User> Migration<'_, P, U> {
 
     fn show(&mut self, outcome: Outcome) -> Result<(), Failure> {
         self.report.state = outcome;
-        if self.arguments.is_part_of_setup {
+        if self.arguments.caller != Caller::Command {
             self.user.note(self.report.brief().trim_end());
             return Ok(());
         }

@@ -94,7 +94,7 @@ pub struct Connect {
     /// The upstream servers of the machine whose place this one takes. The command tries them first.
     pub inherited_upstream: Vec<IpAddr>,
     /// Whether the resolver takes the settings that it lacks from the others of its site.
-    pub follows_site: bool,
+    pub copies_site: bool,
 }
 
 /// Lists the steps that connect the resolver, and performs them if `arguments` say so.
@@ -319,7 +319,7 @@ async fn perform(node: &OwnNode, plan: &Plan, arguments: &Connect) -> Result<Con
     }
     let before = Additions::read(&node.path)?;
     let mut after = before.with(&plan.steps, plan.store);
-    if arguments.follows_site {
+    if arguments.copies_site {
         after.set_site_deferred(plan.defers_site);
     }
     let earlier = match plan.steps.is_empty() || plan.is_unreachable {

@@ -2,6 +2,7 @@
 
 mod blank;
 mod dns_steps;
+mod entries;
 mod existing;
 mod gateway;
 mod leave;
@@ -22,6 +23,7 @@ mod virtual_ip;
 mod vote_folder;
 mod withdraw;
 
+pub use entries::offer_for_router;
 pub use existing::keep_existing;
 pub use gateway::Gateway;
 pub use leave::{leave, refuse_copy, report::Left};

@@ -190,7 +190,7 @@ pub(super) fn dns(command: Dns, global: &Global) -> ExitCode {
                 pin_upstream: arguments.pin_upstream || !arguments.upstream.is_empty(),
                 upstream: arguments.upstream,
                 inherited_upstream: Vec::new(),
-                follows_site: true,
+                copies_site: true,
             };
             let report =
                 resolver::connect(&wanted, migration::lasting_edits, &Terminal(output)).await?;

@@ -12,7 +12,7 @@ use client::signals::Interrupt;
 use client::{Client, StoredRouter};
 use hosts::trust::RouterKind;
 #[cfg(feature = "node")]
-use machine::{following, migration::router as migration};
+use machine::{following, migration::router as migration, setup};
 use proto::cluster::AddRouterRequest;
 use proto::convert::router_address;
 use reports::escape_controls;
@@ -179,7 +179,7 @@ async fn add(arguments: Add, client: &mut Client, output: &Output) -> Result<(),
         drop(interrupt);
         let user = Terminal(output);
         let name = &stored.router.name;
-        let offer = migration::offer(name, login.client, login.unconnected, client, &user);
+        let offer = setup::offer_for_router(name, login.client, login.unconnected, client, &user);
         super::offer::optional(Box::pin(offer).await, output)?;
     }
     Ok(())

@@ -14,7 +14,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 /// Reads the entries of a resolver beside the present names of the cluster.
-pub(super) async fn entries_of(
+pub(crate) async fn entries_of(
     place: &impl Place,
     client: &mut Client,
     held: &[String],

@@ -1,192 +1,19 @@
-//! Where a migration meets a followed resolver (ADR 86): a setup offers following in its place, and a migration takes
-//! the followed rows over.
+//! The migration of a followed resolver (ADR 86): it takes the followed rows over, and gives them back.
 
-use super::journal::{Journal, Phase};
-use super::repeated::{self, Consent};
 use super::report::Outcome;
-use super::{Migrate, Migration, Place, Unconnected, cluster, own_directory, pihole, unconnected};
+use super::{Migration, Place, Scope, cluster};
 use crate::User;
-use crate::following::{Source, known_faults, sentence};
-use crate::resolver::local::LocalResolver;
+use crate::following::{Source, known_faults, router_of, sentence};
 use crate::sharing::pihole::rows::hide_list;
-use crate::system::node_client::own_client;
-use client::{Client, Release};
-use dns_compare::Connecting;
+use client::Release;
 use findings::faults::following::FollowFault;
-use hosts::{Hostname, Owner, RecordType, counted};
+use hosts::{Hostname, Owner, RecordType};
 use migrate::entries::own_rows;
 use proto::cluster::NodeStatus;
 use proto::convert::plan_to_wire;
-use reports::escape_controls;
 use reports::failure::{Failure, reasons};
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
-
-/// The step of `init` and `join` with `--follow`. With `share`, Pi-hole's list is shared first.
-pub(crate) async fn follow_at_setup(
-    share: bool,
-    unconnected: Option<Unconnected>,
-    user: &impl User,
-) -> Result<(), Failure> {
-    let source = Source::find(None)?;
-    source.require_suitable(&mut own_client().await?).await?;
-    if share && pihole::can_offer_sharing() {
-        user.note(pihole::CONSEQUENCES);
-    }
-    if !source.is_followed() {
-        user.note(&source.consequence());
-    }
-    share_and_follow(share, Consent::Follow, unconnected, user).await
-}
-
-/// Whether a setup asks about following. Otherwise it turns to the migration, which also continues an unfinished one,
-/// and reports a journal or a node that cannot be used.
-pub(crate) async fn can_offer_following() -> bool {
-    let check = async {
-        let (_, last) = Journal::read(&own_directory(), None)?;
-        let source = Source::find(None)?;
-        source.require_suitable(&mut own_client().await?).await?;
-        Ok::<_, Failure>(last.is_none_or(|last| last.phase == Phase::Done))
-    };
-    check.await == Ok(true)
-}
-
-/// The question of `init` and `join`. It is silent without entries, and the answer no is no failure.
-pub(crate) async fn offer_following_here(
-    unconnected: Option<Unconnected>,
-    user: &impl User,
-) -> Result<(), Failure> {
-    let source = Source::find(None)?;
-    if source.is_followed() || !super::is_due(true).await? {
-        return Ok(());
-    }
-    let share = pihole::can_offer_sharing();
-    let place = LocalResolver::find()?;
-    let offer = repeated::describe(&place, None, share, &mut own_client().await?).await?;
-    let question = if share {
-        user.tell(&format!("{}\n", pihole::CONSEQUENCES));
-        "Share the list, and follow Pi-hole's other entries?".to_owned()
-    } else {
-        source.question()
-    };
-    let consent = repeated::ask(&question, offer, user).await?;
-    if consent == Consent::Declined {
-        note_declined(&source, &Migrate::default(), user);
-        return Ok(());
-    }
-    share_and_follow(share, consent, unconnected, user).await
-}
-
-/// The same question for a router that `router add` has just given a copy.
-pub(super) async fn offer_for_router(
-    source: &Source,
-    place: &impl Place,
-    name: &str,
-    mut unconnected: Option<Unconnected>,
-    client: &mut Client,
-    user: &impl User,
-) -> Result<(), Failure> {
-    if source.is_followed() || !cluster::entries_of(place, client, &[]).await?.are_movable() {
-        return Ok(());
-    }
-    let offer = repeated::describe(place, Some(name), false, client).await?;
-    let consent = repeated::ask(&source.question(), offer, user).await?;
-    if consent == Consent::Declined {
-        let arguments = Migrate {
-            router: Some(name.to_owned()),
-            ..Migrate::default()
-        };
-        note_declined(source, &arguments, user);
-        return Ok(());
-    }
-    if consent == Consent::DisableAndFollow {
-        repeated::disable(place, Some(name), unconnected.take(), client, user).await?;
-    }
-    follow(source, place, unconnected, client, user).await
-}
-
-fn note_declined(source: &Source, arguments: &Migrate, user: &impl User) {
-    user.note(&format!(
-        "To follow later: {}\nTo move the entries instead: {}",
-        source.command(),
-        arguments.command()
-    ));
-}
-
-async fn share_and_follow(
-    share: bool,
-    consent: Consent,
-    mut unconnected: Option<Unconnected>,
-    user: &impl User,
-) -> Result<(), Failure> {
-    if share {
-        let arguments = Migrate {
-            yes: true,
-            share: true,
-            precedes_following: true,
-            is_part_of_setup: true,
-            ..Migrate::default()
-        };
-        super::at_setup(&arguments, unconnected.take(), user).await?;
-    }
-    if consent == Consent::DisableAndFollow {
-        let place = LocalResolver::find()?;
-        let mut client = own_client().await?;
-        repeated::disable(&place, None, unconnected.take(), &mut client, user).await?;
-    }
-
-    // Both steps may have changed the node's settings.
-    let source = Source::find(None)?;
-    if source.is_followed() {
-        return Ok(());
-    }
-    let place = LocalResolver::find()?;
-    follow(&source, &place, unconnected, &mut own_client().await?, user).await
-}
-
-async fn follow(
-    source: &Source,
-    place: &impl Place,
-    unconnected: Option<Unconnected>,
-    client: &mut Client,
-    user: &impl User,
-) -> Result<(), Failure> {
-    user.note(source.start(client, user).await?.text().trim_end());
-
-    let entries = cluster::entries_of(place, client, &[]).await?;
-    let owner = source.owner();
-    let mut repeated = client.followed_rows().await?.value;
-    repeated.retain(|row| entries.plan.shared.contains(&row.id) && !row.is_owned_by(&owner));
-    if let Some(first) = repeated.iter().find_map(|row| row.followed_from()) {
-        user.note(&format!(
-            "It repeats {} of {first}, and would revive what you delete there. Unless you deploy the same entries to both, remove them here.",
-            counted(repeated.len(), "name")
-        ));
-    }
-
-    // What the connection has changed is reported, as by a migration.
-    let Some(Unconnected {
-        mut answers,
-        dhcp_domain,
-    }) = unconnected
-    else {
-        return Ok(());
-    };
-    answers.allow(Connecting {
-        cluster_names: unconnected::cluster_names(client).await?,
-        dhcp_domain,
-        own_name: entries.own_name(),
-    });
-    let progress = user.progress("comparing the answers");
-    let comparison = answers.compare(place.server(), &progress).await;
-    drop(progress);
-    for difference in &comparison.differences {
-        user.warn(&escape_controls(&format!(
-            "the setup has changed an answer: {difference}"
-        )));
-    }
-    Ok(())
-}
 
 impl<P: Place, U: User> Migration<'_, P, U> {
     /// Waits until the followed rows of this resolver have all edits of its files, or fails. The resolver gets a row
@@ -227,7 +54,7 @@ impl<P: Place, U: User> Migration<'_, P, U> {
         let Some(owner) = self.place.owner()? else {
             return Ok(());
         };
-        if self.moves_only_list {
+        if self.scope == Scope::List {
             self.separate_cnames(&owner).await?;
         }
         let key = cluster::new_key()?;
@@ -277,9 +104,7 @@ impl<P: Place, U: User> Migration<'_, P, U> {
     pub(super) async fn follow_remaining(&mut self) {
         let has_entries = match self.report.state {
             Outcome::Migrated if self.report.keeps_static_leases() => true,
-            Outcome::Migrated => {
-                self.moves_only_list || self.only_repeated || !self.held.is_empty()
-            }
+            Outcome::Migrated => self.scope != Scope::All || !self.held.is_empty(),
             _ => false,
         };
         if has_entries {
@@ -326,9 +151,9 @@ impl<P: Place, U: User> Migration<'_, P, U> {
 fn why_outdated(nodes: &[NodeStatus], owner: &Owner) -> Option<String> {
     for node in nodes {
         for followed in &node.following {
-            let reported = match followed.router.as_str() {
-                "" => Owner::of_resolver(&node.name),
-                router => Owner::of_router(router),
+            let reported = match router_of(followed) {
+                None => Owner::of_resolver(&node.name),
+                Some(router) => Owner::of_router(router),
             };
             if reported != *owner {
                 continue;

@@ -2,6 +2,7 @@
 
 use super::marker::Marker;
 use super::saved_rows::SavedRow;
+use super::scope::StoredScope;
 use crate::sharing::Saved;
 use crate::system::remove_file;
 use dns_compare::SavedAnswers;
@@ -74,12 +75,8 @@ pub(super) struct Move {
     /// Whether the user has chosen to share the resolver's list.
     #[serde(default)]
     pub(super) starts_sharing: bool,
-    /// Whether the other entries stay, because the cluster follows them.
-    #[serde(default)]
-    pub(super) moves_only_list: bool,
-    /// Whether it only disables the entries that repeat those of a followed resolver.
-    #[serde(default)]
-    pub(super) only_repeated: bool,
+    #[serde(flatten)]
+    pub(super) scope: StoredScope,
     #[serde(flatten)]
     pub(super) saved: Saved,
     /// The `--url` of the run that has begun it.
@@ -154,8 +151,7 @@ impl Move {
             is_given_back: false,
             remainders: Vec::new(),
             starts_sharing: false,
-            moves_only_list: false,
-            only_repeated: false,
+            scope: StoredScope::default(),
             saved: Saved::default(),
             url: None,
         }
@@ -456,6 +452,7 @@ const BYTES_MAX: u64 = 256 * 1024 * 1024;
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::migration::Scope;
     use migrate::entries::{Cluster, SettingsFile, Syntax, plan};
     use node_config::image::UNFINISHED_MIGRATION;
 
@@ -490,6 +487,38 @@ mod tests {
         assert!(!earlier.has_manual_entries(&plan_of("")));
         assert!(!current.has_manual_entries(&with_line));
         assert!(current.has_manual_entries(&plan_of("host-record=tv.lan,10.0.0.7\n")));
+    }
+
+    #[test]
+    fn a_scope_is_stored_in_the_two_fields_of_earlier_versions() {
+        for (scope, fields) in [
+            (Scope::All, [false, false]),
+            (Scope::List, [true, false]),
+            (Scope::Repeated, [false, true]),
+        ] {
+            let blank = Move::new(
+                SavedAnswers::default(),
+                Vec::new(),
+                String::new(),
+                String::new(),
+            );
+            let record = Move {
+                scope: scope.into(),
+                ..blank
+            };
+            let text = serde_json::to_string(&record).unwrap();
+            let [list, repeated] = fields;
+            let expected = format!(
+                r#""starts_sharing":false,"moves_only_list":{list},"only_repeated":{repeated},"#
+            );
+            assert!(text.contains(&expected), "{text}");
+
+            let read: Move = serde_json::from_str(&text).unwrap();
+            assert_eq!(Scope::from(read.scope), scope);
+            let without = text.replace(&expected, "");
+            let earlier: Move = serde_json::from_str(&without).unwrap();
+            assert_eq!(Scope::from(earlier.scope), Scope::All);
+        }
     }
 
     #[test]

@@ -54,7 +54,7 @@ const TERMS: Terms = Terms {
     consequences: CONSEQUENCES,
 };
 
-pub(super) const CONSEQUENCES: &str = "\
+pub(crate) const CONSEQUENCES: &str = "\
 Pi-hole's Local DNS Records can list the cluster's hosts. An edit there then reaches all resolvers.
 So Pi-hole's users can change the cluster's names; without a Pi-hole password, the whole LAN can.
 Teleporter backups keep the hosts, but lack the cluster's static leases and other records.";

@@ -10,7 +10,7 @@ use resolver_control::Target;
 use std::path::PathBuf;
 
 /// The entries of a resolver, and its connection. The defaults are those of a resolver that is always connected.
-pub(super) trait Place {
+pub(crate) trait Place {
     /// Its name in messages, such as `Pi-hole`.
     fn name(&self) -> String;
 
@@ -159,7 +159,7 @@ impl Entries {
     }
 
     /// Whether there is anything to import or to disable. Contradicting entries are neither.
-    pub(super) fn are_movable(&self) -> bool {
+    pub(crate) fn are_movable(&self) -> bool {
         !(self.plan.rows.is_empty() && self.plan.edits.is_empty() && self.plan.manual.is_empty())
     }
 

@@ -466,7 +466,7 @@ impl Report for MigrationReport {
 }
 
 /// The first names, and the number of the others.
-pub(super) fn first_names(names: &[String]) -> String {
+pub(crate) fn first_names(names: &[String]) -> String {
     let first = names.iter().take(KEPT_SHOWN_MAX).map(String::as_str);
     let mut shown = Vec::from_iter(first).join(", ");
     if names.len() > KEPT_SHOWN_MAX {

@@ -1,11 +1,8 @@
 //! Runs `migrate --router`: gives the migration the settings of a router with a copy.
 
-use super::following::offer_for_router;
 use super::leases::native_lease_file;
 use super::{Entries, Migrate, Place, Unconnected};
 use crate::User;
-use crate::following::{self, Source};
-use crate::system::node_client::own_client;
 use client::router::{RouterSettings, destination, kind_of_copy};
 use client::{Client, Observer};
 use dns_compare::Server;
@@ -52,38 +49,18 @@ pub async fn run(
     .await
 }
 
-/// Offers following in a terminal, if the router has a copy and entries of its own. Only root on a node can switch that on,
-/// so others are offered the migration. `login` is that of `router add`.
-pub async fn offer(
-    name: &str,
-    login: Child,
+/// Offers the migration of a router that `router add` has just given a copy.
+pub(crate) async fn offer(
+    place: &RemoteResolver<'_>,
     unconnected: Option<Unconnected>,
     client: &mut Client,
     user: &impl User,
 ) -> Result<(), Failure> {
-    if !user.is_present() {
-        return Ok(());
-    }
-    let router = client.router(name).await?;
-    if kind_of_copy(&router).is_none() {
-        return Ok(());
-    }
-    let place = RemoteResolver::open(&router, Some(login), client, user).await?;
-    if following::require_own_node().is_ok() {
-        let source = Source::find(Some(&router.name))?;
-        let mut own = own_client().await?;
-        // The user may have named another cluster than that of this machine.
-        if source.require_suitable(&mut own).await.is_ok() {
-            // A node that restarts would wait for this client.
-            client.disconnect();
-            let name = &router.name;
-            return offer_for_router(&source, &place, name, unconnected, &mut own, user).await;
-        }
-    }
+    let name = Some(place.shell.router.name.clone());
     super::offer(
-        &place,
+        place,
         client,
-        Some(router.name),
+        name,
         unconnected,
         &journal_directory()?,
         user,
@@ -117,7 +94,8 @@ fn journal_directory() -> Result<PathBuf, Failure> {
     Ok(settings.join("migration"))
 }
 
-struct RemoteResolver<'a> {
+/// The dnsmasq of a router with a copy, reached with SSH.
+pub(crate) struct RemoteResolver<'a> {
     shell: RouterShell,
     /// What a node has reported; `None` if no node looks after the router.
     copy: Option<RouterCopy>,
@@ -125,7 +103,7 @@ struct RemoteResolver<'a> {
 }
 
 impl<'a> RemoteResolver<'a> {
-    async fn open(
+    pub(crate) async fn open(
         router: &Router,
         earlier_login: Option<Child>,
         client: &mut Client,

@@ -7,7 +7,7 @@ mod size;
 mod tests;
 
 use super::journal::Move;
-use super::{Migration, Place, cluster, steps};
+use super::{Caller, Migration, Place, Scope, cluster, steps};
 use crate::User;
 use crate::sharing::{self, InstalledNode, List, Node};
 use client::Client;
@@ -17,7 +17,7 @@ use migrate::entries::Plan;
 use reports::failure::{Failure, reasons};
 
 /// The list of a [`Place`], with what a migration must know and do around its sharing.
-pub(super) trait Shareable: List {
+pub(crate) trait Shareable: List {
     fn terms(&self) -> &'static Terms;
 
     /// Whether the node shared it when this command began.
@@ -45,7 +45,7 @@ pub(super) trait Shareable: List {
 }
 
 /// What a kind of list is for its resolver, and for the user.
-pub(super) struct Terms {
+pub(crate) struct Terms {
     /// Its name on the resolver's page.
     pub(super) name: &'static str,
     /// Whether it is the only source of its resolver. It is then always shared, and takes the place of a connection.
@@ -94,7 +94,7 @@ impl<P: Place, U: User> Migration<'_, P, U> {
             self.report.starts_sharing = self.ask_to_share(terms).await?;
             return Ok(());
         }
-        if !terms.is_complete && !arguments.precedes_following {
+        if !terms.is_complete && arguments.caller != Caller::Step(Scope::List) {
             self.user.note(terms.consequences);
         }
         self.report.starts_sharing = true;
@@ -122,12 +122,7 @@ impl<P: Place, U: User> Migration<'_, P, U> {
 
     async fn ask_to_share(&self, terms: &Terms) -> Result<bool, Failure> {
         self.user.tell(&format!("{}\n", terms.consequences));
-        let question = if self.arguments.is_part_of_setup {
-            "Share the list, and move any other entries to the cluster?"
-        } else {
-            "Share the list?"
-        };
-        let has_agreed = self.user.agrees(question).await?;
+        let has_agreed = self.user.agrees("Share the list?").await?;
         if self.arguments.share && !has_agreed {
             return Err(Failure::of(reasons::DECLINED, "nothing was changed"));
         }
@@ -142,7 +137,6 @@ impl<P: Place, U: User> Migration<'_, P, U> {
             record.starts_sharing = !list.is_shared();
         }
         self.report.starts_sharing = record.starts_sharing;
-        self.moves_only_list = record.moves_only_list;
         Ok(())
     }
 

@@ -1,10 +1,11 @@
 //! The answers of a resolver before `init`, `join` or `router add` connects it, for the migration that they then offer.
 
-use super::{Entries, Place as _, cluster, entries_here};
+use super::{Entries, Place, cluster, entries_here};
 use crate::User;
 use client::Client;
-use dns_compare::{Questions, SavedAnswers, Server};
+use dns_compare::{Connecting, Questions, SavedAnswers, Server};
 use hosts::Address;
+use reports::escape_controls;
 use reports::failure::Failure;
 use std::collections::BTreeSet;
 use std::net::{IpAddr, SocketAddr};
@@ -57,6 +58,30 @@ impl Unconnected {
             dhcp_domain: place.missing_dhcp_domain(),
             ..Self::ask(place.server(), own_address, &entries, user).await
         }
+    }
+
+    /// Warns of each answer that has changed since, if no migration compares them. The resolver has these `entries` now.
+    pub(crate) async fn warn_of_changes(
+        mut self,
+        place: &impl Place,
+        entries: &Entries,
+        client: &mut Client,
+        user: &impl User,
+    ) -> Result<(), Failure> {
+        self.answers.allow(Connecting {
+            cluster_names: cluster_names(client).await?,
+            dhcp_domain: self.dhcp_domain,
+            own_name: entries.own_name(),
+        });
+        let progress = user.progress("comparing the answers");
+        let comparison = self.answers.compare(place.server(), &progress).await;
+        drop(progress);
+        for difference in &comparison.differences {
+            user.warn(&escape_controls(&format!(
+                "the setup has changed an answer: {difference}"
+            )));
+        }
+        Ok(())
     }
 }
 

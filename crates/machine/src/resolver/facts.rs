@@ -290,7 +290,7 @@ impl Remote {
         {
             remote.other_ports = cluster::other_ports(config).await;
         }
-        if wanted.follows_site || wanted.pin_upstream {
+        if wanted.copies_site || wanted.pin_upstream {
             remote.site = Site::ask(config).await;
         }
         if facts.resolver.kind == Kind::Unbound {

@@ -73,7 +73,7 @@ pub(crate) async fn offer(
     }
     let _sync_note = SyncNote::watch(user);
     let arguments = Connect {
-        follows_site: true,
+        copies_site: true,
         inherited_upstream: inherited.unwrap_or_default().to_vec(),
         ..Connect::default()
     };

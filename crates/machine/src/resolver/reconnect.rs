@@ -88,7 +88,7 @@ async fn would_take_site_settings(node: &OwnNode, resolver: &Resolver) -> Result
         return Ok(false);
     }
     let arguments = Connect {
-        follows_site: true,
+        copies_site: true,
         ..Connect::default()
     };
     let plan = make_plan(node, resolver.clone(), &arguments, &[]).await?;

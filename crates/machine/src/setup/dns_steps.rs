@@ -1,10 +1,10 @@
 //! Connects the resolver of a node that has just started, and follows or migrates its entries.
 
-use super::Options;
 use super::machine::Machine;
 use super::take_over::Choice;
+use super::{Options, entries};
 use crate::User;
-use crate::migration::{self, Migrate, Unconnected, adguard::offer as adguard, following};
+use crate::migration::{self, Caller, Migrate, Scope, Unconnected, adguard::offer as adguard};
 use crate::resolver::Kind;
 use crate::resolver::offer::{Offered, offer, until_published};
 use crate::system::load;
@@ -90,29 +90,34 @@ pub(super) async fn take_entries(
     user: &impl User,
 ) -> Result<(), Failure> {
     if setup.follow {
-        return Box::pin(following::follow_at_setup(setup.share, unconnected, user)).await;
+        return Box::pin(entries::follow_here(setup.share, unconnected, user)).await;
     }
     if !(setup.migrate || setup.is_guided) || adguard::runs_here() {
         return Ok(());
     }
 
-    let (step, result) = if !setup.migrate && following::can_offer_following().await {
-        let offer = following::offer_following_here(unconnected, user);
-        ("dns follow", Box::pin(offer).await)
-    } else {
-        let arguments = Migrate {
-            yes: setup.migrate,
-            share: setup.share,
-            is_part_of_setup: true,
-            ..Migrate::default()
-        };
-        let migration = migration::at_setup(&arguments, unconnected, user);
-        ("migrate", Box::pin(migration).await)
-    };
-    if setup.migrate {
-        return result;
+    if !setup.migrate {
+        match entries::can_offer_following().await {
+            Ok(true) => {
+                let offered = Box::pin(entries::offer_here(unconnected, user)).await;
+                return optional(offered, "dns follow", user);
+            }
+            Ok(false) => {}
+            Err(failure) => return optional(Err(failure), "dns follow", user),
+        }
     }
-    optional(result, step, user)
+
+    let arguments = Migrate {
+        yes: setup.migrate,
+        share: setup.share,
+        caller: Caller::Step(Scope::All),
+        ..Migrate::default()
+    };
+    let migrated = Box::pin(migration::at_setup(&arguments, unconnected, user)).await;
+    if setup.migrate {
+        return migrated;
+    }
+    optional(migrated, "migrate", user)
 }
 
 /// Warns if an option asks for the entries of a resolver that the node cannot query.

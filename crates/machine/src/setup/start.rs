@@ -85,7 +85,7 @@ pub(super) async fn finish(
     warn_of_machine(machine, config, user);
     // The hosts of a replaced machine would contradict the line that connecting writes into /etc/hosts.
     if report.is_running && !is_first {
-        crate::machine_names::follow_addresses(config, user).await;
+        crate::machine_names::update_addresses(config, user).await;
     }
     let schedule = match origin.restored {
         _ if origin.choice.has_backup() => None,

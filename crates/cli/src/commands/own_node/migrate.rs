@@ -5,7 +5,7 @@ use crate::args::own_node::migrate::Migrate as Arguments;
 use crate::args::purpose::Purpose;
 use crate::commands::{set_up, with_client};
 use client::flags::Global;
-use machine::migration::{self, Migrate};
+use machine::migration::{self, Caller, Migrate};
 use std::process::ExitCode;
 
 pub(in crate::commands) fn run(arguments: Arguments, global: &Global) -> ExitCode {
@@ -13,9 +13,7 @@ pub(in crate::commands) fn run(arguments: Arguments, global: &Global) -> ExitCod
         router: None,
         url: arguments.url,
         login_file: arguments.login_file,
-        is_part_of_setup: false,
-        precedes_following: false,
-        only_repeated: false,
+        caller: Caller::Command,
         undo: arguments.undo,
         dry_run: arguments.dry_run,
         yes: arguments.yes,

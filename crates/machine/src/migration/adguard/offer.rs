@@ -3,7 +3,7 @@
 
 use super::{CONSEQUENCE, run};
 use crate::User;
-use crate::migration::Migrate;
+use crate::migration::{Caller, Migrate, Scope};
 use crate::resolver::Kind;
 use crate::resolver::find::Resolver;
 use crate::sharing::adguard::{is_own_resolver, parse_url, web_address};
@@ -80,7 +80,7 @@ pub(crate) async fn share(
     let arguments = Migrate {
         url,
         yes: true,
-        is_part_of_setup: true,
+        caller: Caller::Step(Scope::All),
         login_file: login_file.map(Path::to_owned),
         ..Migrate::default()
     };

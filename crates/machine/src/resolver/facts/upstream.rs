@@ -49,7 +49,7 @@ impl Upstream {
             let is_fresh = facts.is_new() && has_only_added_gateway(settings, &own, &gateways());
             return choice.make(is_fresh).await;
         }
-        if !wanted.follows_site || !facts.is_new() || !facts.resolver.is_own_dnsmasq() {
+        if !wanted.copies_site || !facts.is_new() || !facts.resolver.is_own_dnsmasq() {
             return Ok(Self::default());
         }
 

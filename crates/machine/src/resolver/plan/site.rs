@@ -32,7 +32,7 @@ impl Planner<'_> {
         let facts = self.facts;
         let kind = facts.resolver.kind;
         let takes_settings =
-            self.wanted.follows_site && (kind.has_dnsmasq() || kind == Kind::Unbound);
+            self.wanted.copies_site && (kind.has_dnsmasq() || kind == Kind::Unbound);
         if !takes_settings || !facts.is_first_connection() {
             return;
         }
@@ -77,7 +77,7 @@ _ => {}
     /// A new dnsmasq without rules about domains takes those of the first resolver. Each one completes short names if
     /// another resolver does, unless it has another domain.
     pub(super) fn site_rules(&mut self) {
-        if !self.wanted.follows_site {
+        if !self.wanted.copies_site {
             return;
         }
         let facts = self.facts;

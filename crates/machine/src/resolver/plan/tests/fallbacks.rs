@@ -5,7 +5,7 @@ const PREFIX: &str = "address=/*.tv.lan/fallback.router-hosts.invalid/";
 /// The addresses of the removed and the added lines.
 fn changes(facts: &Facts<'_>) -> String {
     let wanted = Connect {
-        follows_site: true,
+        copies_site: true,
         ..Connect::default()
     };
     let plan = Plan::new(facts, &wanted, &[]).unwrap();

@@ -15,7 +15,7 @@ fn second(home: &Home, kind: Kind, settings: &str) -> Plan {
     Plan::new(
         &facts,
         &Connect {
-            follows_site: true,
+            copies_site: true,
             ..Connect::default()
         },
         &[],
@@ -95,7 +95,7 @@ fn a_new_resolver_that_takes_no_upstream_servers_says_so() {
 #[test]
 fn a_new_resolver_leaves_the_settings_of_an_unknown_site_to_the_next_run() {
     let wanted = Connect {
-        follows_site: true,
+        copies_site: true,
         ..Connect::default()
     };
     for kind in [Kind::Dnsmasq, Kind::Unbound] {
@@ -120,7 +120,7 @@ fn the_rules_of_a_lost_resolver_are_taken_or_named() {
     ]
     .map(str::to_owned);
     let wanted = Connect {
-        follows_site: true,
+        copies_site: true,
         ..Connect::default()
     };
     for (settings, is_taken) in [("", true), ("domain=home", false)] {
