@@ -28,6 +28,7 @@ mod suspects;
 mod uci_leases;
 mod uci_return;
 mod uci_sections;
+mod unread;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -53,6 +54,7 @@ use reading::Reading;
 pub use suspects::{ChangedAnswer, suspects};
 pub use uci_return::{UCI_FILE, move_to_uci};
 pub use uci_sections::has_dhcp_pool;
+pub use unread::unread_sources;
 
 /// The format of a file of a resolver.
 #[derive(Copy, Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -156,7 +158,7 @@ pub struct Plan {
     pub conflicts: Vec<Remark>,
     /// The entries that stay because of [`Cluster::held`].
     pub held: Vec<Remark>,
-    /// The other entries that stay, apart from block lists and lines about the machine itself.
+    /// The other entries that stay, apart from block lists and lines about the machine itself; and the [`unread_sources`].
     pub kept: Vec<Remark>,
 }
 
@@ -232,6 +234,7 @@ pub fn plan(files: &[SettingsFile], cluster: Cluster<'_>) -> Result<Plan, Unread
     plan.rows = missing.rows;
     plan.shared = missing.shared;
     plan.kept = remarks(&items, &reading.kept);
+    plan.kept.extend(unread_sources(files));
     plan.add_warnings(&items, &missing.sources);
     let fallbacks = plan.add_fallbacks(files, &items, &reading, cluster)?;
     let imported_earlier = &fallbacks - &missing.sources;

@@ -6,7 +6,7 @@ use hosts::HostFields;
 
 use super::item::{EntryKind, Items};
 use super::reading::Reading;
-use super::{Cluster, Remark, SettingsFile, Unreadable, remarks};
+use super::{Cluster, Remark, SettingsFile, Unreadable, remarks, unread_sources};
 
 /// The entries of a resolver, converted for an empty cluster. So a CNAME is an alias only of a host in the same files.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -15,6 +15,7 @@ pub struct OwnRows {
     pub rows: Vec<OwnRow>,
     /// The entries that no row replaces, apart from blocking ones and the static leases of a DHCP server that is off.
     /// A static lease without an address is not listed either: its name reaches the other resolvers with its lease.
+    /// The [`unread_sources`] come last.
     pub local: Vec<Remark>,
 }
 
@@ -54,6 +55,7 @@ pub fn own_rows(files: &[SettingsFile]) -> Result<OwnRows, Unreadable> {
                 && (reserves_address || item.kind != Some(EntryKind::Lease))
         })
     });
-    let local = remarks(&items, &reading.kept);
+    let mut local = remarks(&items, &reading.kept);
+    local.extend(unread_sources(files));
     Ok(OwnRows { rows, local })
 }
