@@ -4,7 +4,7 @@
 
 use crate::compare::{Compared, Row};
 use crate::zone::is_within;
-use dnsmasq::{Directive, Settings, Value};
+use dnsmasq::{Directive, Key, Page, Settings, Switch, Value};
 use findings::faults::resolver::Difference;
 use hosts::{Address, Data, RecordType};
 use std::net::IpAddr;
@@ -31,9 +31,6 @@ pub enum Claim {
     Domain,
 }
 
-/// The directories whose files Pi-hole and OpenWrt generate from their own settings.
-const GENERATED: [&str; 3] = ["/etc/pihole", "/tmp/hosts", "/var/etc"];
-
 /// The names in options of dnsmasq, each with the claim of its option.
 pub fn of_dnsmasq(settings: &Settings) -> Vec<(String, Claim)> {
     settings.directives().flat_map(claims).collect()
@@ -55,6 +52,35 @@ pub fn lines_of_dnsmasq(settings: &Settings) -> Vec<OwnLine> {
         }
     }
     lines
+}
+
+/// The domain that dnsmasq adds to the short names of hosts files.
+pub fn expansion(settings: &Settings) -> Option<&str> {
+    if !settings.is_on(Switch::ExpandHosts) {
+        return None;
+    }
+    settings.domains().last()
+}
+
+/// The names in a line of a hosts file, unless it blocks them. A name without a dot is also one in `domain`.
+pub fn of_hosts_line(text: &str, domain: Option<&str>) -> Vec<(String, Claim)> {
+    let mut words = text.split('#').take(1).flat_map(str::split_whitespace);
+    let address = words.next().and_then(|word| word.parse::<IpAddr>().ok());
+    let Some(address) = address.filter(|address| !address.is_unspecified()) else {
+        return Vec::new();
+    };
+
+    let claim = Claim::Address(address);
+    let mut claims = Vec::new();
+    for name in words {
+        if let Some(domain) = domain
+            && !name.contains('.')
+        {
+            claims.push((canonical(&format!("{name}.{domain}")), claim));
+        }
+        claims.push((canonical(name), claim));
+    }
+    claims
 }
 
 fn claims(directive: &Directive) -> Vec<(String, Claim)> {
@@ -130,6 +156,16 @@ fn has_further(row: &Row, ip: IpAddr) -> bool {
     row.further().any(|further| *further == data)
 }
 
+impl Claim {
+    /// An option of dnsmasq with such a claim, as far as a [`Page`] depends on it.
+    pub fn key(self) -> Key {
+        if self == Self::Record(Some(RecordType::CNAME)) {
+            return Key::Cname;
+        }
+        Key::Other
+    }
+}
+
 impl OwnLine {
     /// The line as the cause of a wrong answer, with the remedy.
     pub fn difference(&self) -> Difference {
@@ -139,17 +175,16 @@ impl OwnLine {
             Claim::Record(_) => "gives the name another record".to_owned(),
             Claim::Domain => format!("decides the answers in {}", self.name),
         };
-        // The directory of a Pi-hole in a container can be anywhere.
-        let is_generated = GENERATED.iter().any(|it| place.file.starts_with(it))
-            || place.file.ends_with("custom.list");
-        let remedy = match is_generated {
-            true => "delete that entry in the settings from which the file is generated",
-            false => "delete that line, and restart the resolver",
-        };
-        Difference::by_hand(
-            format!("the resolver's own entry in {place} {effect}"),
-            remedy,
-        )
+        match Page::of(&place.file, self.claim.key()) {
+            Some(page) => Difference::by_hand(
+                format!("the resolver's own entry in {page} {effect}"),
+                format!("delete that entry in {page}"),
+            ),
+            None => Difference::by_hand(
+                format!("the resolver's own entry in {place} {effect}"),
+                "delete that line, and restart the resolver",
+            ),
+        }
     }
 }
 
@@ -204,6 +239,23 @@ mod tests {
                 .collect();
             assert_eq!(found, expected, "{line}");
         }
+    }
+
+    #[test]
+    fn a_line_of_a_generated_file_is_named_by_its_page() {
+        let line = OwnLine {
+            place: Place {
+                file: std::path::Path::new("/tmp/hosts/dhcp.cfg01411c").into(),
+                line: 8,
+            },
+            name: "nas.lan".to_owned(),
+            claim: Claim::Address([10, 0, 0, 7].into()),
+        };
+        let expected = Difference::by_hand(
+            "the resolver's own entry in LuCI's Network > DHCP and DNS gives the name another address",
+            "delete that entry in LuCI's Network > DHCP and DNS",
+        );
+        assert_eq!(line.difference(), expected);
     }
 
     #[test]

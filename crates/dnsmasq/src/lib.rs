@@ -9,6 +9,7 @@
 //! | `settings` | all options of a dnsmasq, from its files or its arguments, and what follows from them |
 //! | `fallback` | the `address=` lines that answer wildcards while the node is stopped |
 //! | `files` | which file comes next |
+//! | `page` | the path of a generated file, as the page of LuCI or Pi-hole that has its entries |
 //!
 //! The parsers accept any text, and keep what they recognise. They read no file.
 
@@ -21,6 +22,7 @@ mod host_entry;
 mod ipv6_dns;
 mod key;
 mod line;
+mod page;
 mod record;
 mod settings;
 
@@ -30,6 +32,7 @@ pub use domain::{Domain, DomainRule, Scope, Target};
 pub use host_entry::{HostEntry, MacPattern};
 pub use key::{Key, PathOption, RecordOption, Switch};
 pub use line::Line;
+pub use page::Page;
 pub use record::{Cname, HostRecord, Record, RecordData};
 pub use settings::{
     OPENWRT_HOSTS, Rule, SYSTEM_HOSTS, Settings, is_block_list, is_included, resolv_conf, version,

@@ -2,11 +2,10 @@
 
 use super::{Marks, ResolverSettings, SETTINGS_FILES_MAX, mark};
 use crate::{RealFiles, current_file};
-use dns::own_lines::{Claim, OwnLine, Place, canonical};
-use dnsmasq::{Switch, is_included};
+use dns::own_lines::{OwnLine, Place, expansion, of_hosts_line};
+use dnsmasq::is_included;
 use hosts_formats::{block, render};
 use std::fs;
-use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -49,11 +48,7 @@ impl Entries {
         let found = self.sources.0.clone().unwrap_or_default();
         self.all
             .extend(found.own_lines.iter().take(ENTRIES_MAX).cloned());
-        let domain = found
-            .settings
-            .domains()
-            .last()
-            .filter(|_| found.settings.is_on(Switch::ExpandHosts));
+        let domain = expansion(&found.settings);
         for (file, mark) in self.sources.1.clone() {
             // The publisher reports an own file that cannot be read, and a directory has no lines.
             let read = mark
@@ -85,23 +80,11 @@ impl Entries {
 
     /// Adds the names in a line of a hosts file. A name without a dot is also one in `domain`.
     fn add(&mut self, place: &Place, text: &str, domain: Option<&str>) {
-        let mut words = text.split('#').take(1).flat_map(str::split_whitespace);
-        let address = words.next().and_then(|it| it.parse::<IpAddr>().ok());
-        let Some(address) = address.filter(|it| !it.is_unspecified()) else {
-            return;
-        };
-        let names = words.flat_map(|name| {
-            let full = domain
-                .filter(|_| !name.contains('.'))
-                .map(|it| format!("{name}.{it}"));
-            full.into_iter().chain([name.to_owned()])
-        });
         let room = ENTRIES_MAX - self.all.len();
-        self.all.extend(names.take(room).map(|name| OwnLine {
-            place: place.clone(),
-            name: canonical(&name),
-            claim: Claim::Address(address),
-        }));
+        for (name, claim) in of_hosts_line(text, domain).into_iter().take(room) {
+            let place = place.clone();
+            self.all.push(OwnLine { place, name, claim });
+        }
     }
 }
 

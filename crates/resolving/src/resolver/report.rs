@@ -17,9 +17,6 @@ use hosts::{Address, Data, Lookup, RecordName, RecordType};
 use proto::cluster::{ComparedAnswer, ComparedName};
 use std::sync::Arc;
 
-const DELETE_IN_PIHOLE: &str =
-    "delete that entry under Local DNS Records in Pi-hole's web UI (the `dns.hosts` setting)";
-
 impl Comparer {
     /// The message for one name.
     pub fn report(&self, compared: &Compared) -> ComparedName {
@@ -207,7 +204,7 @@ impl Comparer {
             ));
         }
 
-        let mut difference = self.difference_of_line(line);
+        let mut difference = line.difference();
         let data = match line.claim {
             Claim::Address(ip) => Some(Data::from(Address::new(ip))),
             Claim::Record(kind) => {
@@ -240,17 +237,6 @@ impl Comparer {
         let is_stored = answered.any(|data| rows.iter().any(|row| row.data == *data));
         let data = if is_stored { data } else { None };
         Contradiction { name, data, rows }.remedy(removal)
-    }
-
-    /// A line of the user as a cause, with the remedy for this kind of resolver.
-    pub(super) fn difference_of_line(&self, line: &OwnLine) -> Difference {
-        let mut difference = line.difference();
-        if self.connection.kind == Some(ResolverKind::PiHole)
-            && line.place.file.ends_with("custom.list")
-        {
-            DELETE_IN_PIHOLE.clone_into(&mut difference.by_hand);
-        }
-        difference
     }
 
     /// The line of the user that wins over the local data of Unbound for `name`, or over its zone with that name.

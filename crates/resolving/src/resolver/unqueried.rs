@@ -70,7 +70,7 @@ impl Comparer {
                 is_answered: true,
                 ..ComparedName::default()
             };
-            set_difference(&mut report, self.difference_of_line(line));
+            set_difference(&mut report, line.difference());
             report
         });
         Ok(reports.collect())
