@@ -1,11 +1,15 @@
 //! The entries of a resolver as rows, each with its place.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
-use dnsmasq::{SYSTEM_HOSTS, Settings};
+use dnsmasq::{Key, SYSTEM_HOSTS, Settings};
 use findings::faults::following::{SkipReason, SkippedEntry};
-use hosts::{HostFields, Tags};
-use migrate::entries::{SettingsFile, Syntax, Unreadable, loopback_entries, own_rows};
+use hosts::{HostFields, RecordType, Tags};
+use migrate::entries::{Syntax, Unreadable, loopback_entries, own_rows};
+
+mod list;
+
+pub use list::{EntryList, Location};
 
 /// The most rows that follow one resolver.
 pub const ROWS_MAX: usize = 1000;
@@ -29,17 +33,18 @@ pub type Transient = BTreeSet<String>;
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Entry {
     pub fields: HostFields,
-    /// Its file and line. No row stores them: one new line would change all rows.
+    /// Where the user edits it, as [`Location::place`] shows that. No row stores them: one new line would change all rows.
     pub place: String,
 }
 
 impl Entries {
-    /// Converts the `files` of a resolver.
+    /// Converts the `lists` of a resolver.
     ///
     /// # Errors
     /// A file is invalid as a whole, or the files have more than [`ROWS_MAX`] rows.
-    pub fn of(files: &[SettingsFile]) -> Result<Self, Unreadable> {
-        let own = own_rows(files)?;
+    pub fn of(lists: &[EntryList]) -> Result<Self, Unreadable> {
+        let files = Vec::from_iter(lists.iter().map(EntryList::to_file));
+        let own = own_rows(&files)?;
         if let Some(row) = own.rows.get(ROWS_MAX) {
             return Err(Unreadable {
                 path: row.path.clone(),
@@ -47,6 +52,8 @@ impl Entries {
             });
         }
 
+        let paths = files.iter().map(|file| file.path.as_str());
+        let by_path = BTreeMap::from_iter(paths.zip(lists));
         let mut entries = Self::default();
         let mut records = BTreeSet::new();
         for row in own.rows {
@@ -55,24 +62,25 @@ impl Entries {
             if !is_host && !records.insert((row.fields.name(), row.fields.data.clone())) {
                 continue;
             }
+            let option = option_of(&row.fields);
+            let list = by_path.get(row.path.as_str());
+            let place = list.map(|list| list.location.place(row.line, option));
             entries.rows.push(Entry {
                 fields: HostFields {
                     tags: Tags::default(),
                     comment: None,
                     ..row.fields
                 },
-                place: place(&row.path, row.line),
+                place: place.unwrap_or_default(),
             });
         }
 
         let mut local = own.local;
         local.extend(files.iter().flat_map(loopback_entries));
         for remark in local {
-            entries.local.push(SkippedEntry {
-                name: format!("`{}`", remark.text),
-                place: place(&remark.path, remark.line),
-                reason: SkipReason::Unsupported(remark.why),
-            });
+            let list = by_path.get(remark.path.as_str());
+            let skipped = list.map(|list| list.location.skipped(remark));
+            entries.local.extend(skipped);
         }
         for file in files.iter().filter(|file| file.syntax == Syntax::Dnsmasq) {
             let settings = Settings::of_file(&file.text);
@@ -86,20 +94,20 @@ impl Entries {
     ///
     /// # Errors
     /// As [`Self::of`].
-    pub fn of_generated(files: &[SettingsFile], template: &str) -> Result<Self, Unreadable> {
+    pub fn of_generated(lists: &[EntryList], template: &str) -> Result<Self, Unreadable> {
         let template = BTreeSet::from_iter(template.lines().map(words));
-        let mut next_files = files.to_vec();
-        for file in &mut next_files {
-            if file.path == SYSTEM_HOSTS {
-                let lines = file.text.split_inclusive('\n');
-                file.text = lines
+        let mut next_lists = lists.to_vec();
+        for list in &mut next_lists {
+            if list.location == Location::File(SYSTEM_HOSTS.into()) {
+                let lines = list.text.split_inclusive('\n');
+                list.text = lines
                     .filter(|line| template.contains(&words(line)))
                     .collect();
             }
         }
 
-        let mut entries = Self::of(files)?;
-        let lasting = Self::of(&next_files)?.keys();
+        let mut entries = Self::of(lists)?;
+        let lasting = Self::of(&next_lists)?.keys();
         entries.transient = &entries.keys() - &lasting;
         Ok(entries)
     }
@@ -131,12 +139,14 @@ impl Entry {
     }
 }
 
-/// A list that is no file, such as the options of a router, has no lines that the user could find.
-fn place(path: &str, line: u32) -> String {
-    if path.starts_with('/') {
-        format!("{path}:{line}")
+/// The option of dnsmasq for a row, as far as its place depends on that.
+fn option_of(row: &HostFields) -> Key {
+    if row.mac.is_some() {
+        Key::DhcpHost
+    } else if row.data.kind() == RecordType::CNAME {
+        Key::Cname
     } else {
-        path.to_owned()
+        Key::Other
     }
 }
 
@@ -144,17 +154,57 @@ fn place(path: &str, line: u32) -> String {
 mod tests {
     use super::*;
 
+    fn list(path: &str, syntax: Syntax, text: &str) -> EntryList {
+        EntryList {
+            location: Location::File(path.into()),
+            syntax,
+            text: text.to_owned(),
+        }
+    }
+
+    #[test]
+    fn the_place_of_a_generated_entry_is_its_page() {
+        let host = "10.0.0.7 nas.lan";
+        let cname = "cname=files.lan,nas.lan";
+        let lease = "dhcp-range=10.0.0.100,10.0.0.200\ndhcp-host=00:00:5e:00:53:01,10.0.0.8,tv";
+        for (path, syntax, text, place) in [
+            ("/etc/hosts", Syntax::Hosts, host, "/etc/hosts:1"),
+            ("/tmp/hosts/mine", Syntax::Hosts, host, "/tmp/hosts/mine:1"),
+            (
+                "/tmp/hosts/dhcp.cfg01411c",
+                Syntax::Hosts,
+                host,
+                "LuCI's Network > DHCP and DNS",
+            ),
+            (
+                "/srv/pihole/hosts/custom.list",
+                Syntax::Hosts,
+                host,
+                "Pi-hole's Local DNS Records",
+            ),
+            (
+                "/etc/pihole/dnsmasq.conf",
+                Syntax::Dnsmasq,
+                cname,
+                "Pi-hole's Local DNS Records",
+            ),
+            (
+                "/etc/pihole/dnsmasq.conf",
+                Syntax::Dnsmasq,
+                lease,
+                "Pi-hole's DHCP settings",
+            ),
+        ] {
+            let entries = Entries::of(&[list(path, syntax, text)]).unwrap();
+            assert_eq!(entries.rows[0].place, place);
+        }
+    }
+
     #[test]
     fn the_address_decides_whether_a_name_of_the_machine_is_followed() {
         let text = "127.0.0.1 localhost attic\n127.0.1.1 attic.lan attic\n0.0.0.0 pi.hole\n\
             10.0.0.20 attic.example.com\nfd00::2 attic.lan\n10.0.0.21 pi.hole\n";
-        let file = SettingsFile {
-            path: SYSTEM_HOSTS.to_owned(),
-            syntax: Syntax::Hosts,
-            text: text.to_owned(),
-            is_writable: false,
-        };
-        let entries = Entries::of(&[file]).unwrap();
+        let entries = Entries::of(&[list(SYSTEM_HOSTS, Syntax::Hosts, text)]).unwrap();
         let expected = ["attic.example.com A", "attic.lan AAAA", "pi.hole A"];
         assert_eq!(Vec::from_iter(entries.keys()), expected);
         assert_eq!(entries.local, []);

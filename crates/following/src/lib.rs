@@ -18,7 +18,7 @@ mod targets;
 
 pub use edits::release;
 pub use effect::Effect;
-pub use entries::{Entries, Entry, ROWS_MAX, Transient};
+pub use entries::{Entries, Entry, EntryList, Location, ROWS_MAX, Transient};
 pub use plan::{Declined, Follower, Memory, Occasion, Plan, plan};
 
 #[cfg(test)]

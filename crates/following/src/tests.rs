@@ -131,7 +131,7 @@ fn entries(options: &str) -> Entries {
         text: options.replace(' ', "\n"),
         is_writable: false,
     };
-    Entries::of(&[file]).unwrap()
+    Entries::of(&[file.into()]).unwrap()
 }
 
 fn host(name: &str, address: &str) -> HostFields {
@@ -201,7 +201,7 @@ fn a_loopback_entry_is_reported_unless_it_is_of_localhost_or_in_a_block_list() {
                     .collect(),
                 is_writable: false,
             };
-            let entries = Entries::of(&[file]).unwrap();
+            let entries = Entries::of(&[file.into()]).unwrap();
             assert_eq!(entries.rows, [], "{line}");
             Vec::from_iter(entries.local.into_iter().map(|entry| entry.place))
         };
@@ -417,7 +417,7 @@ fn a_resolver_with_more_than_1000_rows_is_not_followed() {
             text: numbered(count, "lan").replace(' ', "\n"),
             is_writable: false,
         };
-        assert_eq!(Entries::of(&[file]).is_ok(), is_followed);
+        assert_eq!(Entries::of(&[file.into()]).is_ok(), is_followed);
     }
 }
 
@@ -488,7 +488,7 @@ fn a_boot_deletes_only_the_names_that_a_user_has_deleted_from_the_template() {
             text: hosts.to_owned(),
             is_writable: false,
         };
-        let entries = Entries::of_generated(&[file], template).unwrap();
+        let entries = Entries::of_generated(&[file.into()], template).unwrap();
         let mut lost_at_boot = Transient::new();
         if has_booted {
             lost_at_boot = &memory.transient - &entries.keys();

@@ -22,6 +22,7 @@ mod list;
 mod machine;
 mod maintenance;
 mod members;
+mod own_entries;
 mod pair;
 mod reservations;
 mod resolver;

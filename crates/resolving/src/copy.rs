@@ -35,6 +35,7 @@ use raft_store::Applied;
 use raft_store::blocking::run_blocking;
 use reply::End;
 use session::{Failure, Login, Session};
+use source::RouterSource;
 use std::convert::Infallible;
 use std::future::pending;
 use std::mem::replace;
@@ -238,14 +239,16 @@ impl Keeper<'_> {
         };
         let mut session = Session::open(login).await?;
         let mut state = reply::Reply::default();
+        let mut source = Arc::<RouterSource>::default();
         self.is_outdated = false;
         loop {
             state = self.look(&mut session, state).await?;
+            if !state.is_same {
+                source = Arc::new(RouterSource::of(&state, self.router.kind));
+            }
             let mut observation = state.static_leases();
             if let Some(readings) = &mut readings {
-                readings
-                    .note(Arc::new(source::of(&state, self.router.kind)))
-                    .await?;
+                readings.note(Arc::clone(&source.source)).await?;
                 observation = observation.map(Observation::without_deletions);
             }
             observations.note(observation, state.needs_restart);
@@ -268,7 +271,7 @@ impl Keeper<'_> {
                     .deliver(&mut session, &state.sums, &mut of_hosts)
                     .await?;
                 // `router add` reads the completed names as soon as the report has the revision.
-                let rendered = self.render(revision, &hosts, &state).await?;
+                let rendered = self.render(revision, &hosts, &state, &source).await?;
                 if refusal.is_none() {
                     self.report.send_if_modified(|it| {
                         replace(&mut it.revision, revision.get()) != revision.get()
@@ -319,6 +322,7 @@ impl Keeper<'_> {
                     let time = reply.time;
                     reply = last;
                     reply.time = time;
+                    reply.is_same = true;
                     return Ok(reply);
                 }
                 End::Ok => return Ok(reply),

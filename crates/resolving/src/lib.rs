@@ -4,7 +4,7 @@
 //! resolver answers. [`parking`] stops it from asking a closed port. [`routers`] looks after resolvers outside the
 //! cluster, and [`reservations`] gives dnsmasq the fixed addresses. [`sharing`] keeps the list of a Pi-hole, or of an
 //! AdGuard Home ([`adguard`]), equal to the hosts.
-//! [`following`] copies the own entries of a resolver into the cluster.
+//! [`following`] copies the own entries of a resolver into the cluster, and [`own_entries`] compares them with it.
 //! The crates `dns`, `leases`, `following` and `shared-list` have the rules; this crate has the sockets, files and tasks.
 #![forbid(unsafe_code)]
 
@@ -15,6 +15,7 @@ pub mod dns;
 pub mod following;
 pub mod lan;
 pub mod leases;
+pub mod own_entries;
 pub mod parking;
 pub mod reservations;
 pub mod resolver;

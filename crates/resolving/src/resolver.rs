@@ -14,6 +14,7 @@ mod delivery;
 mod differences;
 mod examine;
 mod files;
+mod followed_host;
 mod forecast;
 mod lan_check;
 mod left_over;
@@ -30,7 +31,7 @@ mod site_settings;
 mod tests;
 mod transport;
 mod unbound_answers;
-pub(crate) mod unmigrated;
+mod unmigrated;
 mod unqueried;
 
 pub(crate) use ask::ask_as;
@@ -135,25 +136,25 @@ impl ResolverCheck {
         let wanted = &self.comparer.queries.wanted;
         let paths = async {
             match self.samples_paths {
-                true => self.follow_paths(wanted).await,
-                false => self.follow_changes(wanted).await,
+                true => self.watch_paths(wanted).await,
+                false => self.watch_changes(wanted).await,
             }
         };
         let all = try_join4(
             paths,
-            self.follow_all_names(),
-            self.follow_differences(wanted),
-            self.follow_machine(),
+            self.watch_all_names(),
+            self.watch_differences(wanted),
+            self.watch_machine(),
         );
         tokio::select! {
             biased;
-            () = self.follow_reloads() => Ok(()),
+            () = self.watch_reloads() => Ok(()),
             ended = all => ended.map(drop),
         }
     }
 
     /// Has one name of each kind and domain compared after each change.
-    async fn follow_changes(&self, wanted: &watch::Sender<Wanted>) -> Result<(), JoinError> {
+    async fn watch_changes(&self, wanted: &watch::Sender<Wanted>) -> Result<(), JoinError> {
         let mut written = self.written.clone();
         loop {
             next(&mut written).await;
@@ -161,7 +162,7 @@ impl ResolverCheck {
         }
     }
 
-    async fn follow_paths(&self, wanted: &watch::Sender<Wanted>) -> Result<(), JoinError> {
+    async fn watch_paths(&self, wanted: &watch::Sender<Wanted>) -> Result<(), JoinError> {
         let (mut written, mut settings) = (self.written.clone(), self.comparer.settings.clone());
         let (Written { revision, names }, avoided) = (next(&mut written).await, self.avoided());
         let scope = self.comparer.scope();
@@ -179,6 +180,7 @@ impl ResolverCheck {
         };
         wanted.send_modify(|wanted| wanted.survey = true);
         settings.mark_changed();
+        let mut entries = self.comparer.entries.subscribe();
         let (mut pause, mut due) = (PAUSES.first, Instant::now() + PAUSES.first);
         loop {
             let is_right = rounds.failing.is_empty();
@@ -203,6 +205,7 @@ impl ResolverCheck {
                     self.comparer.queries.ask_all();
                     true
                 }
+                Ok(()) = entries.changed() => true,
                 () = self.comparer.queries.again.notified() => true,
                 () = self.until_stopped(), if is_right => true,
             };
@@ -307,7 +310,7 @@ impl Rounds<'_> {
     /// Asks the queries of the open round or a new one, and the samples of the other paths.
     async fn attempt(&mut self) -> Result<(), JoinError> {
         if self.check.answered().is_none() || !self.failing.is_empty() {
-            self.task.comparer.follow_access_rules().await;
+            self.task.comparer.note_access_rules().await;
         }
         if let Some(revision) = self.check.round() {
             self.task.comparer.until_reloaded(revision).await;
@@ -427,6 +430,9 @@ impl Rounds<'_> {
         }
         if let Err(cause) = answer(false) {
             wrong.insert(Path::Resolver, cause.finding());
+        }
+        if !wrong.contains_key(&Path::Resolver) && !queries.iter().any(|query| query.is_in_file) {
+            self.task.confirm_followed_host().await;
         }
         if right.contains(&Path::Port) {
             comparer.queries.port_passed.send_replace(Some(began));

@@ -72,7 +72,7 @@ const RELOAD_TIME: Duration = Duration::from_millis(1500);
 const PAUSE: Duration = Duration::from_millis(50);
 
 impl Routers {
-    /// Follows the rows. A changed row begins anew.
+    /// Watches the rows. A changed row begins anew.
     ///
     /// # Errors
     /// A thread has panicked.
@@ -90,7 +90,7 @@ impl Routers {
             }
             for row in rows {
                 if begun.iter().all(|(other, _)| *other != row) {
-                    let (future, handle) = abortable(Box::pin(self.follow(Arc::clone(&row))));
+                    let (future, handle) = abortable(Box::pin(self.watch(Arc::clone(&row))));
                     running.push(future);
                     begun.push((row, handle));
                 }
@@ -106,7 +106,7 @@ impl Routers {
     }
 
     /// Looks after one router whenever it is the turn of this node. Returns only with an error.
-    async fn follow(&self, router: Arc<Router>) -> PartResult {
+    async fn watch(&self, router: Arc<Router>) -> PartResult {
         let (reach, began) = (Reach::new(Way::Unknown), Instant::now());
         let turns = async {
             loop {
@@ -248,7 +248,7 @@ impl Routers {
         tokio::select! {
             biased;
             ended = self.copier.run(router, &comparer, &copy), if router.login.is_some() => ended,
-            ended = follow_names(&comparer, &written) => ended,
+            ended = watch_names(&comparer, &written) => ended,
             ended = check.run() => Ok(ended?),
             ended = reports => ended,
         }
@@ -256,7 +256,7 @@ impl Routers {
 }
 
 /// Tells the check what a node of this site publishes. The hosts file of this node may be late, or not exist.
-async fn follow_names(comparer: &Comparer, written: &watch::Sender<Option<Written>>) -> PartResult {
+async fn watch_names(comparer: &Comparer, written: &watch::Sender<Option<Written>>) -> PartResult {
     let (mut applied, mut own) = (comparer.applied.clone(), comparer.own.clone());
     let mut entries = comparer.entries.subscribe();
     loop {

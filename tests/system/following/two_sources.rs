@@ -10,7 +10,49 @@ with_each_resolver!(
     a_renamed_or_moved_entry_ends_with_one_writer,
     two_sites_keep_their_own_address_for_one_name,
     a_setup_offers_to_disable_the_copies,
+    a_copy_on_a_resolver_that_is_not_followed_is_reported_until_it_is,
 );
+
+fn a_copy_on_a_resolver_that_is_not_followed_is_reported_until_it_is(resolver: Resolver) {
+    let switch = Switch::boot();
+    let a = resolver.machine(&switch, "a", 11);
+    resolver.deploy(&a, "host-record=nas.lan,10.0.0.7");
+    form(&a, &[]);
+    a.run("router-hosts host add nas.lan 10.0.0.7");
+    until_problem(
+        &a,
+        "FOLLOW_REPEATED",
+        &format!("nas.lan ({})", resolver.place(1)),
+    );
+
+    a.run("router-hosts dns follow --yes");
+    until_no_problem(&a, "FOLLOW_REPEATED");
+    resolver.deploy(&a, "");
+    until_addresses(&a, "nas.lan", "");
+}
+
+#[test]
+fn a_zone_file_that_only_one_resolver_has_is_reported() {
+    let switch = Switch::boot();
+    let a = Resolver::Unbound.machine(&switch, "a", 11);
+    let b = Resolver::Dnsmasq.machine(&switch, "b", 12);
+    a.run(
+        "printf '%s
+' '@ 60 SOA ns admin 1 60 60 60 60' 'nas 60 A 10.0.0.7' >/etc/unbound/home.zone
+        printf '%s
+' auth-zone: 'name: home.example.com' 'zonefile: /etc/unbound/home.zone' >/etc/unbound/unbound.conf.d/zone.conf
+        systemctl restart unbound",
+    );
+    form(&a, &[&b]);
+    let place = "/etc/unbound/unbound.conf.d/zone.conf:3";
+    until_problem(&b, "FOLLOW_UNSUPPORTED", place);
+    for command in ["migrate --dry-run", "dns follow --yes"] {
+        a.run(&format!(
+            "router-hosts {command} -f table 2>&1 | grep {place}"
+        ));
+    }
+    until_problem(&b, "FOLLOW_UNSUPPORTED", place);
+}
 
 fn with_equal_files_each_answers_its_own_and_the_first_is_the_writer(resolver: Resolver) {
     let switch = Switch::boot();

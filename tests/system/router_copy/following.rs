@@ -49,6 +49,26 @@ fn the_entries_of_a_router_are_followed_and_a_reset_deletes_none() {
 }
 
 #[test]
+fn a_router_whose_hosts_are_all_followed_from_it_is_confirmed() {
+    let switch = Switch::boot();
+    let node = first_node(&switch);
+    let router = Router::boot(&switch, 2);
+    router.run(&format!(
+        "{SECTIONS}; printf '%s
+' 'config domain' 'option ip 192.168.1.8' 'option name nas.lan' >>/etc/config/dhcp
+        /etc/init.d/dnsmasq restart"
+    ));
+    router.add(&node);
+    until_problem(&node, "FOLLOW_REPEATED", "nas.lan (LuCI");
+
+    node.run("router-hosts dns follow --router 192.168.1.2 --yes");
+    node.until("router-hosts host get nas.lan | grep resolver=router");
+    // A new check has asked for no host of the copy.
+    node.run("systemctl restart router-hosts");
+    node.until("router-hosts router list -f json | grep 'answered_host.*nas.lan'");
+}
+
+#[test]
 fn router_add_offers_to_disable_the_copies() {
     let switch = Switch::boot();
     let node = first_node(&switch);
@@ -67,6 +87,38 @@ fn router_add_offers_to_disable_the_copies() {
     for number in [11, 2] {
         until_answers(&node, number, "tv.lan radio.lan", "10.0.0.8");
     }
+}
+
+#[test]
+fn a_blank_router_is_followed_also_after_its_reset_and_by_the_successor_of_its_node() {
+    let switch = Switch::boot();
+    let node = first_node(&switch);
+    let mut router = Router::boot(&switch, 2);
+    let deploy = |router: &Router, options: &str| {
+        router.run(&format!(
+            "{SECTIONS}; printf '%s\n' {options} >/etc/dnsmasq.conf; /etc/init.d/dnsmasq restart"
+        ));
+    };
+    deploy(&router, "");
+    router.trust_at(&node);
+    let (shown, succeeded) = node.type_in(&router.add_command());
+    assert!(succeeded && !shown.contains("[Y/") && !shown.contains("first name"), "{shown}");
+    deploy(&router, "host-record=tv.lan,10.0.0.7");
+    until_answers(&node, 11, "tv.lan", "10.0.0.7");
+
+    router.reset();
+    deploy(&router, "");
+    router.trust_at(&node);
+    let (shown, succeeded) = node.type_in(&router.add_command());
+    assert!(succeeded && shown.contains("restore its backup"), "{shown}");
+
+    deploy(&router, "host-record=tv.lan,10.0.0.7");
+    node.until("router-hosts host get tv.lan | grep applied-by:resolver=router");
+    node.run("router-hosts backup create /tmp/home.backup; router-hosts backup key -f json >/tmp/key");
+    node.run("systemctl stop router-hosts; rm -r /etc/router-hosts /var/lib/router-hosts");
+    let restore = "router-hosts init --restore /tmp/home.backup --recovery-key-file /tmp/key --no-connect";
+    let printed = node.run(&format!("{restore} -f table 2>&1"));
+    assert!(printed.contains("router-hosts dns follow --router 192.168.1.2\n"), "{printed}");
 }
 
 const SECTIONS: &str = "mkdir -p /etc/config; echo config dnsmasq >/etc/config/dhcp";

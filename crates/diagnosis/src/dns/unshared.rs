@@ -1,6 +1,7 @@
 //! Finds the names that depend on which machine a device asks, because they are in the files of only some resolvers.
 
 use super::{Kind, Machine, Service};
+use hosts::FollowedFrom;
 use proto::cluster::Router;
 use proto::cluster::router_copy::Fault;
 
@@ -20,7 +21,8 @@ impl Machine<'_> {
         let numbers = self.node.version.split('.');
         let numbers: Vec<u32> = numbers.map_while(|number| number.parse().ok()).collect();
         let mut following = self.node.following.iter();
-        numbers >= vec![0, 9] && !following.any(|followed| followed.router.is_empty())
+        let own = FollowedFrom::Node(&self.node.name);
+        numbers >= vec![0, 9] && !following.any(|report| report.resolver(&self.node.name) == own)
     }
 }
 

@@ -2,7 +2,8 @@
 
 use super::{
     Maintenance, Outages, certificates, clients, clocks, data, failover, files, following, leader,
-    machine, members, pair, reservations, resolver, routers, settings, third_vote, vacancies, vip,
+    machine, members, own_entries, pair, reservations, resolver, routers, settings, third_vote,
+    vacancies, vip,
 };
 use cluster::clock_skew::TOLERANCE_MS;
 use diagnosis::dns::{Judgement, Outage, Reports, judge};
@@ -105,7 +106,9 @@ impl Survey {
         all.extend(resolver::closed_to_devices(&self.judgement()));
         all.extend(resolver::differences(&self.nodes));
         let unshared = resolver::unshared(&self.judgement(), &self.routers, &self.starting);
+        let of_entries = own_entries::findings(&self.judgement(), &self.routers, &unshared);
         all.extend(following::without_followed(unshared, &self.nodes));
+        all.extend(following::without_followed(of_entries, &self.nodes));
         all.extend(resolver::unshared_machine_names(&self.judgement()));
         all.extend(resolver::incomplete_names(&self.judgement()));
         all.extend(resolver::unchecked(&self.nodes));

@@ -35,6 +35,8 @@ pub(super) struct Channels {
 pub(super) struct ResolverChannels {
     /// The settings of the dnsmasq that reads the files of this node; `None` if there is none.
     pub(super) settings: watch::Sender<Option<Arc<ResolverSettings>>>,
+    /// The entries in the files of the resolver; `None` before the first reading.
+    pub(super) own_entries: watch::Sender<Option<Arc<resolving::own_entries::OwnEntries>>>,
     /// The result of the resolver check, if the node has one.
     pub(super) state: Option<watch::Sender<ResolverState>>,
 }

@@ -1,4 +1,4 @@
-//! The tasks that follow the own entries of resolvers, by the `[follow]` table.
+//! The tasks that read the own entries of resolvers, and follow them by the `[follow]` table.
 
 use super::channels::Channels;
 use super::core::Core;
@@ -39,7 +39,8 @@ impl FollowingParts {
         let local = environment.kernel_files.as_ref().and_then(|root| {
             let settings = channels.resolver.settings.subscribe();
             let view = channels.file.entries.clone();
-            LocalResolver::new(&followers, config, root, settings, view)
+            let own_entries = channels.resolver.own_entries.clone();
+            LocalResolver::new(&followers, config, root, settings, view, own_entries)
         });
         Self { followers, local }
     }
@@ -49,12 +50,13 @@ impl FollowingParts {
         if environment.kernel_files.is_none() {
             return;
         }
+        let is_followed = self.local.as_ref().is_some_and(LocalResolver::is_followed);
         let ending = self
             .followers
-            .end_unfollowed(config.name.clone(), self.local.is_some());
+            .end_unfollowed(config.name.clone(), is_followed);
         tasks.try_until_stop("unfollowed", ending);
         if let Some(local) = self.local {
-            tasks.try_until_stop("following", local.run());
+            tasks.try_until_stop("own-entries", local.run());
         }
     }
 }

@@ -131,6 +131,7 @@ pub(super) fn build(
         .filter_map(|(path, file)| Some((path, file?)));
     let machine = environment.kernel_files.is_some().then(|| Machine {
         shared_list: channels.sharing.report.subscribe(),
+        own_entries: channels.resolver.own_entries.subscribe(),
         adguard_names: config
             .resolver_rewrites()
             .map(|_| channels.sharing.own_names.subscribe()),

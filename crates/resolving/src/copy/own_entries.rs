@@ -1,12 +1,7 @@
-//! Reports the names that the user's files give to a router, and that the cluster lacks.
+//! The user's hosts files, as the receiver of a router reports them.
 
-use super::reply::{Reply, printable};
-use crate::resolver::unmigrated::{Entry, entry_of_line, missing, wildcards};
-use dns::View;
-use dns::own_lines::{Claim, canonical, of_dnsmasq};
-use dnsmasq::{Settings, Switch, Value};
-use hosts::Names;
-use proto::cluster::RouterEntries;
+use super::reply::printable;
+use dns::own_lines::canonical;
 use std::net::IpAddr;
 
 /// What a receiver says about the user's hosts files.
@@ -25,13 +20,6 @@ pub(super) struct OwnHosts {
 }
 
 impl OwnHosts {
-    /// Those of `state`. Settings that are cut can name further files.
-    pub(super) fn of(state: &Reply) -> Self {
-        let mut own = state.own_hosts.clone();
-        own.is_cut |= state.cut.is_some();
-        own
-    }
-
     /// Takes a line of the reply, without its tag.
     pub(super) fn add(&mut self, fact: &str) {
         match fact.split_once(' ') {
@@ -63,85 +51,5 @@ impl OwnHosts {
             }
         }
         text
-    }
-
-    /// Compares these hosts and the `settings` with the cluster. `None` if the receiver sends no hosts.
-    pub(super) fn report(
-        &self,
-        settings: &Settings,
-        names: &Names,
-        view: &View,
-    ) -> Option<RouterEntries> {
-        let machine = self.machine.as_ref()?;
-        let rules = settings
-            .directives()
-            .filter(|directive| matches!(directive.value(), Value::Rule(_)));
-        Some(RouterEntries {
-            unmigrated_names: missing(self.entries(settings, machine), names, view),
-            has_unread_names: self.is_cut || rules.count() >= RULES_MAX,
-            host_name: machine.clone(),
-            entry_faults: Vec::new(),
-        })
-    }
-
-    /// Completes short names as a node does for its own resolver, because the status compares the two lists.
-    fn entries(&self, settings: &Settings, machine: &str) -> Vec<Entry> {
-        let expands = settings.is_on(Switch::ExpandHosts);
-        let domain = settings.domains().last().map(canonical);
-        let mut claims = of_dnsmasq(settings);
-        for (name, address) in &self.hosts {
-            let claim = Claim::Address(*address);
-            claims.push((name.clone(), claim));
-            if let Some(domain) = &domain
-                && expands
-                && !name.contains('.')
-            {
-                claims.push((format!("{name}.{domain}"), claim));
-            }
-        }
-
-        let mut entries = wildcards(settings);
-        for (name, claim) in claims {
-            entries.extend(entry_of_line(&name, claim, machine));
-        }
-        entries
-    }
-}
-
-/// The receiver leaves out further `address=` lines of a file.
-pub(super) const RULES_MAX: usize = 256;
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::copy::reply::read;
-    use dns::Zones;
-    use hosts::Projection;
-
-    async fn reported(facts: &str) -> Option<RouterEntries> {
-        let state = read(&mut format!("{facts}ok\n").as_bytes()).await.unwrap();
-        let view = View::new(&Projection::default(), None, Zones::new(Vec::new(), true));
-        OwnHosts::of(&state).report(&state.settings, &Names::default(), &view)
-    }
-
-    #[tokio::test]
-    async fn all_entries_count_but_blocked_names_and_those_of_the_router() {
-        let facts = "named machine Hall\nnamed 10.0.0.1 hall\nnamed 10.0.0.7 TV\nnamed ff02::1 all\n\
-            set expand-hosts\nset domain=lan\nset cname=film.lan,tv.lan\n\
-            set address=/apps.lan/10.0.0.9\nset address=/ads.example/0.0.0.0\n";
-        let entries = reported(facts).await.unwrap();
-        let expected = ["*.apps.lan", "film.lan", "tv", "tv.lan"];
-        assert_eq!(entries.unmigrated_names, expected);
-        assert!(!entries.has_unread_names);
-    }
-
-    #[tokio::test]
-    async fn what_the_receiver_does_not_send_is_unknown() {
-        assert_eq!(reported("set host-record=tv.lan,10.0.0.7\n").await, None);
-        let rules = "set address=/ads.example/\n".repeat(RULES_MAX);
-        for cut in ["named cut\n", "cut /etc/dnsmasq.conf\n", &rules] {
-            let entries = reported(&format!("named machine hall\n{cut}")).await;
-            assert!(entries.unwrap().has_unread_names, "{cut}");
-        }
     }
 }

@@ -1,13 +1,13 @@
 //! The records and the servers file of a copy. Both depend on the router's own settings.
 
-use super::own_entries::OwnHosts;
 use super::reply::{End, Reply};
 use super::session::{Failure, Session};
+use super::source::RouterSource;
 use super::{Keeper, Offer};
 use dns::ShortNames;
 use dns::routes::{directives, local_names};
 use dnsmasq::{Settings, Switch};
-use hosts::{Names, ResolverEntries, Revision};
+use hosts::{ResolverEntries, Revision};
 use monitoring::routers::{CopiedRecords, RecordsObstacle};
 use proto::cluster::RouterEntries;
 use proto::cluster::router_copy::Fault;
@@ -35,7 +35,7 @@ struct Source {
     entries: ResolverEntries,
     settings: Settings,
     own_hosts_sum: String,
-    own_hosts: OwnHosts,
+    own_entries: Arc<RouterSource>,
     reads_servers: bool,
     obstacle: Option<RecordsObstacle>,
 }
@@ -47,6 +47,7 @@ impl Keeper<'_> {
         revision: Revision,
         hosts: &Offer,
         state: &Reply,
+        own_entries: &Arc<RouterSource>,
     ) -> Result<Arc<Rendered>, Failure> {
         let source = Source {
             revision,
@@ -54,7 +55,7 @@ impl Keeper<'_> {
             entries: self.entries.borrow().clone(),
             settings: state.settings.clone(),
             own_hosts_sum: state.own_hosts_sum.clone(),
-            own_hosts: OwnHosts::of(state),
+            own_entries: Arc::clone(own_entries),
             // An earlier dnsmasq would hide all names below a host, and a rule in a file that is cut would be passed over.
             reads_servers: state.reads_servers
                 && state.version >= Some(WILDCARDS_SINCE)
@@ -83,6 +84,7 @@ impl Keeper<'_> {
         let lineage = handles.peers.lineage().unwrap_or(handles.cluster);
         let order = format!("{lineage} {revision}");
         let site = self.router.site.clone();
+        let address = self.router.address.ip();
         let hosts_order = hosts.order.clone();
         let (_, view) = self.comparer.cluster_view().await?;
         let render = move || {
@@ -106,9 +108,7 @@ impl Keeper<'_> {
                 }),
                 completed_names: ShortNames::of(&source.settings)
                     .added_names(&visible, COMPLETED_NAMES_MAX),
-                own_entries: source
-                    .own_hosts
-                    .report(&source.settings, &Names::of(&visible), &view),
+                own_entries: source.own_entries.report(address, &view),
                 source,
             })
         };

@@ -1,83 +1,116 @@
 //! The own entries of a router, from the reply of its receiver.
 
+use std::net::IpAddr;
+use std::sync::Arc;
+
+use dns::View;
 use dnsmasq::Value;
 use findings::faults::following::FollowFault;
+use following::{EntryList, Location};
 use hosts::trust::RouterKind;
 use migrate::entries::{SettingsFile, Syntax};
+use proto::cluster::RouterEntries;
 
-use super::own_entries::RULES_MAX;
 use super::reply::Reply;
 use crate::following::readings::Source;
+use crate::own_entries::OwnEntries;
 
-/// The receiver sends no paths, so a place is one of these lists. A reply that is cut gives no entries at all: a part of a
-/// block list could pass for wildcards.
-pub(super) fn of(state: &Reply, kind: RouterKind) -> Source {
-    let incomplete = |path: &str, why: &str| Source {
-        gap: Some(FollowFault::Incomplete {
-            path: path.to_owned(),
-            why: why.to_owned(),
-        }),
-        ..Source::default()
-    };
-    let hosts = &state.own_hosts;
-    let options = state.settings.directives();
-    let rules = options.filter(|option| matches!(option.value(), Value::Rule(_)));
-    let Some(machine) = hosts.machine.as_deref() else {
-        return incomplete("its receiver", OUTDATED);
-    };
-    if !hosts.reports_gaps && rules.count() >= RULES_MAX {
-        return incomplete("its receiver", OUTDATED);
-    }
-    if let Some(path) = &state.cut {
-        return incomplete(path, "it is beyond the limits of the receiver");
-    }
-    if hosts.is_cut {
-        return incomplete(
-            "its own names",
-            "they are beyond the limits of the receiver",
-        );
-    }
-    if state.needs_restart {
-        return Source {
-            unloaded: Some("its settings".to_owned()),
+/// One reply, converted for the follower and for the warnings about the router's entries.
+#[derive(PartialEq, Eq, Default)]
+pub(super) struct RouterSource {
+    pub(super) source: Arc<Source>,
+    /// `None` if the receiver sends no hosts.
+    host_name: Option<String>,
+    has_unread_names: bool,
+}
+
+impl RouterSource {
+    pub(super) fn of(state: &Reply, kind: RouterKind) -> Self {
+        let hosts = &state.own_hosts;
+        let options = state.settings.directives();
+        let rules = options.filter(|option| matches!(option.value(), Value::Rule(_)));
+        let may_lack_rules = rules.count() >= RULES_MAX;
+        let lists = lists(state, kind);
+        let mut source = Source {
+            own: Arc::new(OwnEntries::of_dnsmasq(&lists)),
+            gap: cut(state, may_lack_rules),
             ..Source::default()
         };
+
+        // The follower gets nothing from a reply that is cut: a part of a block list could pass for wildcards.
+        if source.gap.is_none() && state.needs_restart {
+            source.unloaded = Some(Location::Settings);
+        } else if source.gap.is_none() {
+            source.lists = Some(lists);
+            let missing = hosts
+                .missing
+                .as_ref()
+                .map(|path| Location::File(path.into()));
+            source.gap = missing.map(|file| file.incomplete("it is missing"));
+        }
+        Self {
+            source: Arc::new(source),
+            host_name: hosts.machine.clone(),
+            // Settings that are cut can name further files.
+            has_unread_names: hosts.is_cut || state.cut.is_some() || may_lack_rules,
+        }
     }
 
+    /// Compares the entries of the router at `address` with the cluster. `None` if the receiver sends no hosts.
+    pub(super) fn report(&self, address: IpAddr, view: &View) -> Option<RouterEntries> {
+        let host_name = self.host_name.clone()?;
+        let own = &self.source.own;
+        let of_router = own.machine_names(&host_name, address);
+        Some(RouterEntries {
+            unmigrated_names: own.unshared(&of_router, view),
+            has_unread_names: self.has_unread_names,
+            entry_faults: own.faults(&of_router, view.visible()),
+            host_name,
+        })
+    }
+}
+
+/// Why the reply may lack entries of the files that the receiver has found.
+fn cut(state: &Reply, may_lack_rules: bool) -> Option<FollowFault> {
+    let hosts = &state.own_hosts;
+    if hosts.machine.is_none() || (may_lack_rules && !hosts.reports_gaps) {
+        return Some(Location::Receiver.incomplete(OUTDATED));
+    }
+    if let Some(path) = &state.cut {
+        let file = Location::File(path.into());
+        return Some(file.incomplete("it is beyond the limits of the receiver"));
+    }
+    if hosts.is_cut {
+        return Some(Location::Settings.incomplete("they are beyond the limits of the receiver"));
+    }
+    None
+}
+
+fn lists(state: &Reply, kind: RouterKind) -> Vec<EntryList> {
+    let hosts = &state.own_hosts;
     // OpenWrt generates a host with its host name for each of its addresses.
-    let generated = (kind == RouterKind::OpenWrt).then_some(machine);
-    let options = state.settings.directives();
-    let files = [
-        (
-            "its options",
-            Syntax::Dnsmasq,
-            options.map(|option| format!("{option}\n")).collect(),
-        ),
-        ("its hosts files", Syntax::Hosts, hosts.lines(generated)),
-        (
-            "its static leases",
-            Syntax::Dnsmasq,
-            lease_options(&state.entries),
-        ),
-    ];
-    let files = files.map(|(path, syntax, text)| SettingsFile {
-        path: path.to_owned(),
+    let (location, generated) = if kind == RouterKind::OpenWrt {
+        (Location::OpenWrtSettings, hosts.machine.as_deref())
+    } else {
+        (Location::Settings, None)
+    };
+    let list = |syntax, text| EntryList {
+        location: location.clone(),
         syntax,
         text,
-        is_writable: false,
-    });
-    let mut files = Vec::from(files);
+    };
+
+    let options = state.settings.directives();
+    let options = options.map(|option| format!("{option}\n"));
+    let mut lists = vec![
+        list(Syntax::Dnsmasq, options.collect()),
+        list(Syntax::Hosts, hosts.lines(generated)),
+        list(Syntax::Dnsmasq, lease_options(&state.entries)),
+    ];
     if hosts.has_dhcp_pool {
-        files.push(SettingsFile::of_dhcp_pool());
+        lists.push(SettingsFile::of_dhcp_pool().into());
     }
-    Source {
-        files: Some(files),
-        gap: hosts.missing.clone().map(|path| FollowFault::Incomplete {
-            path,
-            why: "it is missing".to_owned(),
-        }),
-        ..Source::default()
-    }
+    lists
 }
 
 /// The lines of `dhcp-hostsfile` have commas, and those of /etc/ethers spaces.
@@ -93,3 +126,58 @@ fn lease_options(entries: &str) -> String {
 }
 
 const OUTDATED: &str = "it is too old to send all entries; `router add` replaces it";
+
+/// The receiver leaves out further `address=` lines of a file.
+const RULES_MAX: usize = 256;
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::copy::reply::read;
+    use dns::Zones;
+    use following::Entries;
+    use hosts::Projection;
+
+    async fn converted(facts: &str, kind: RouterKind) -> RouterSource {
+        let state = read(&mut format!("{facts}ok\n").as_bytes()).await.unwrap();
+        RouterSource::of(&state, kind)
+    }
+
+    async fn reported(facts: &str) -> Option<RouterEntries> {
+        let view = View::new(&Projection::default(), None, Zones::new(Vec::new(), true));
+        let source = converted(facts, RouterKind::Dnsmasq).await;
+        source.report([10, 0, 0, 1].into(), &view)
+    }
+
+    #[tokio::test]
+    async fn all_entries_count_but_blocked_names_and_those_of_the_router() {
+        let facts = "named machine Hall\nnamed 10.0.0.1 hall\nnamed 10.0.0.7 TV\nnamed ff02::1 all\n\
+            set expand-hosts\nset domain=lan\nset cname=film.lan,tv.lan\n\
+            set address=/apps.lan/10.0.0.9\nset address=/ads.example/0.0.0.0\n";
+        let entries = reported(facts).await.unwrap();
+        let expected = ["*.apps.lan", "film.lan", "tv", "tv.lan"];
+        assert_eq!(entries.unmigrated_names, expected);
+        assert!(!entries.has_unread_names);
+    }
+
+    #[tokio::test]
+    async fn what_the_receiver_does_not_send_is_unknown() {
+        assert_eq!(reported("set host-record=tv.lan,10.0.0.7\n").await, None);
+        let rules = "set address=/ads.example/\n".repeat(RULES_MAX);
+        for cut in ["named cut\n", "cut /etc/dnsmasq.conf\n", &rules] {
+            let entries = reported(&format!("named machine hall\n{cut}")).await;
+            assert!(entries.unwrap().has_unread_names, "{cut}");
+        }
+    }
+
+    #[tokio::test]
+    async fn only_the_generated_hosts_of_openwrt_for_itself_are_not_followed() {
+        let facts = "named machine Hall\nnamed 10.0.0.1 Hall\nnamed 10.0.0.20 hall.example.com\n";
+        for (kind, count) in [(RouterKind::OpenWrt, 1), (RouterKind::Dnsmasq, 2)] {
+            let source = converted(facts, kind).await.source;
+            let keys = Entries::of(source.lists.as_ref().unwrap()).unwrap().keys();
+            assert!(keys.contains("hall.example.com A"), "{keys:?}");
+            assert_eq!(keys.len(), count, "{keys:?}");
+        }
+    }
+}

@@ -3,11 +3,14 @@
 use std::fs;
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
+use dnsmasq::fallback::AddressLine;
 use dnsmasq::files::{Content, Directory, Step, Walk};
-use dnsmasq::{OPENWRT_HOSTS, PathOption, SYSTEM_HOSTS, Settings};
+use dnsmasq::{Key, Line, OPENWRT_HOSTS, PathOption, SYSTEM_HOSTS, Settings, Switch};
 use findings::faults::following::FollowFault;
+use following::{EntryList, Location};
 use migrate::entries::{SettingsFile, Syntax, UCI_FILE, has_dhcp_pool};
 use publish::container::{Container, UNMOUNTED};
 use publish::resolver_settings::{
@@ -16,6 +19,7 @@ use publish::resolver_settings::{
 
 use super::readings::{Loading, Source};
 use super::text::Texts;
+use crate::own_entries::OwnEntries;
 
 /// The files of one dnsmasq.
 #[derive(Default)]
@@ -25,6 +29,8 @@ pub(super) struct DnsmasqFiles {
     pub(super) container: Option<Container>,
     /// That of the machine.
     pub(super) host_name: String,
+    /// That of the node. It can have lines of the user around the node's block.
+    pub(super) hosts_file: PathBuf,
     /// The files and directories that only the node writes.
     pub(super) own_paths: Vec<PathBuf>,
     /// Whether Pi-hole's host list is shared, and so no source.
@@ -65,26 +71,58 @@ impl DnsmasqFiles {
 
         let found = self.walk(&arguments, settings.is_pihole);
         let hosts_template = self.hosts_template(&found.others);
+        let lines = arguments.directives().map(|option| format!("{option}\n"));
+        let mut others = vec![EntryList {
+            location: Location::Arguments,
+            syntax: Syntax::Dnsmasq,
+            text: lines.collect(),
+        }];
+        let naming_options = SettingsFile::of_naming_options(&found.ours);
+        others.extend(
+            found
+                .others
+                .into_iter()
+                .chain(naming_options)
+                .map(EntryList::from),
+        );
+        let with_others = |options: Vec<SettingsFile>| -> Vec<EntryList> {
+            let options = options.into_iter().map(EntryList::from);
+            options.chain(others.iter().cloned()).collect()
+        };
+
+        let own = Arc::new(OwnEntries::of_dnsmasq(&with_others(found.options.clone())));
         let (options, unloaded) = self.loaded_options(found.options, started);
-        let files = options.map(|mut files| {
-            let lines = arguments.directives().map(|option| format!("{option}\n"));
-            let text: String = lines.collect();
-            files.push(file("the arguments of dnsmasq", Syntax::Dnsmasq, &text));
-            files.extend(found.others);
-            files.extend(SettingsFile::of_naming_options(&found.ours));
-            files
-        });
         let loading = match started {
             _ if settings.is_pihole => Loading::Generated,
             Some(_) => Loading::Started,
             None => Loading::Answered,
         };
         Some(Source {
-            files,
+            lists: options.map(with_others),
+            own,
             hosts_template,
             gap: found.gap,
-            unloaded,
+            unloaded: unloaded.map(|path| Location::File(path.into())),
             loading,
+        })
+    }
+
+    /// As [`Self::read`], while the node finds no settings. Only the names in its hosts file are known then.
+    pub(super) fn read_without_settings(&mut self) -> Option<Source> {
+        let options = format!("no-hosts\naddn-hosts={}", self.hosts_file.display());
+        let arguments = Settings::of_file(&options);
+        let present = Some((arguments.clone(), None));
+        if self.last == present && !self.texts.is_changed() {
+            return None;
+        }
+        self.last = present;
+
+        let files = self.walk(&arguments, false).others;
+        let lists = Vec::from_iter(files.into_iter().map(EntryList::from));
+        Some(Source {
+            own: Arc::new(OwnEntries::of_dnsmasq(&lists)),
+            gap: Some(Location::Settings.incomplete("the node finds none that name its files")),
+            ..Source::default()
         })
     }
 
@@ -182,7 +220,7 @@ impl DnsmasqFiles {
         let Some(text) = self.texts.read(&self.below_root(path), syntax)? else {
             return Ok(());
         };
-        let mut read = file(&path.to_string_lossy(), syntax, &text);
+        let mut read = file(path, syntax, &text);
         if path.starts_with(OPENWRT_HOSTS) {
             read.text = without_generated_hosts(&text, &self.host_name);
         }
@@ -194,6 +232,10 @@ impl DnsmasqFiles {
         let mut options = Settings::of_file_at(path, &text);
         if let Some(container) = &self.container {
             options = options.with_paths(|path| container.own_path(path));
+            // That path shows that nobody edits the file.
+            if container.own_path(Path::new(PIHOLE)).as_deref() == Some(path) {
+                PIHOLE.clone_into(&mut read.path);
+            }
         }
         walk.include(path, options.directives().cloned());
         if is_foreign || read.is_ours() {
@@ -299,9 +341,9 @@ impl DnsmasqFiles {
 }
 
 /// A file that nobody edits through this value.
-pub(super) fn file(path: &str, syntax: Syntax, text: &str) -> SettingsFile {
+pub(super) fn file(path: &Path, syntax: Syntax, text: &str) -> SettingsFile {
     SettingsFile {
-        path: path.to_owned(),
+        path: path.display().to_string(),
         syntax,
         text: text.to_owned(),
         is_writable: false,
@@ -313,8 +355,7 @@ pub(super) fn gap(path: &Path, cause: &io::Error) -> FollowFault {
         ErrorKind::NotFound => "it is missing".to_owned(),
         _ => cause.to_string(),
     };
-    let path = path.display().to_string();
-    FollowFault::Incomplete { path, why }
+    Location::File(path.to_owned()).incomplete(&why)
 }
 
 /// The files `hosts.DISTRIBUTION.tmpl` in `directory`.
@@ -368,12 +409,20 @@ fn first_difference(old: &[SettingsFile], new: &[SettingsFile]) -> Option<String
 
 /// The options that can give a name, so that a new block list or upstream server needs no restart for us.
 fn entry_lines(file: &SettingsFile) -> impl Iterator<Item = &str> {
-    let is_entry = |line: &&str| {
-        let key = line.split('=').next().unwrap_or_default().trim();
-        let is_named = ["cname", "domain", "expand-hosts", "dns-rr"].contains(&key)
-            || key.ends_with("-record")
-            || key.ends_with("-host");
-        !key.starts_with('#') && (is_named || dnsmasq::fallback::AddressLine::parse(line).is_some())
+    let is_entry = |text: &&str| match Line::parse(text).map(|line| Key::of(&line.name)) {
+        Some(Key::Address) => AddressLine::parse(text).is_some(),
+        Some(key) => matches!(
+            key,
+            Key::Cname
+                | Key::DhcpHost
+                | Key::Domain
+                | Key::HostRecord
+                | Key::InterfaceName
+                | Key::OtherRecords
+                | Key::Record(_)
+                | Key::Switch(Switch::ExpandHosts)
+        ),
+        None => false,
     };
     file.text.lines().filter(is_entry)
 }
@@ -392,6 +441,60 @@ const PATHS_MAX: usize = 512;
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    /// The texts of the hosts files below `root`; `None` if nothing has changed.
+    fn hosts_texts(files: &mut DnsmasqFiles, options: &str) -> Option<String> {
+        let settings = ResolverSettings {
+            settings: Settings::of_file(&format!("no-hosts\n{options}")),
+            ..ResolverSettings::default()
+        };
+        let source = files.read(&settings)?;
+        assert_eq!(source.gap, None);
+        let lists = source.lists.unwrap().into_iter();
+        let hosts = lists.filter(|list| list.syntax == Syntax::Hosts);
+        Some(hosts.map(|list| list.text).collect())
+    }
+
+    fn files_below(root: &Path, directories: &[&str]) -> DnsmasqFiles {
+        for directory in directories {
+            fs::create_dir_all(root.join(directory)).unwrap();
+        }
+        DnsmasqFiles {
+            root: root.to_owned(),
+            host_name: "OpenWrt".to_owned(),
+            ..DnsmasqFiles::default()
+        }
+    }
+
+    #[test]
+    fn an_edit_behind_a_symbolic_link_is_noticed() {
+        let root = tempfile::tempdir().unwrap();
+        let mut files = files_below(root.path(), &["home/git", "etc/hosts.d"]);
+        let checkout = root.path().join("home/git/names");
+        fs::write(&checkout, "10.0.0.7 nas\n").unwrap();
+        std::os::unix::fs::symlink(&checkout, root.path().join("etc/hosts.d/names")).unwrap();
+        let mut read = || hosts_texts(&mut files, "hostsdir=/etc/hosts.d");
+        assert_eq!(read().unwrap(), "10.0.0.7 nas\n");
+
+        fs::write(&checkout, "10.0.0.17 nas\n").unwrap();
+        assert_eq!(read().unwrap(), "10.0.0.17 nas\n");
+
+        // Git replaces the file.
+        let next = checkout.with_extension("next");
+        fs::write(&next, "10.0.0.27 nas\n").unwrap();
+        fs::rename(&next, &checkout).unwrap();
+        assert_eq!(read().unwrap(), "10.0.0.27 nas\n");
+    }
+
+    #[test]
+    fn only_the_generated_lines_of_openwrt_for_itself_are_no_entries() {
+        let root = tempfile::tempdir().unwrap();
+        let mut files = files_below(root.path(), &["tmp/hosts"]);
+        let text = "10.0.0.1 OpenWrt\nfd00::1 OpenWrt\n10.0.0.20 OpenWrt.example.com\n";
+        fs::write(root.path().join("tmp/hosts/dhcp.main"), text).unwrap();
+        let read = hosts_texts(&mut files, "addn-hosts=/tmp/hosts");
+        assert_eq!(read.unwrap(), "\n\n10.0.0.20 OpenWrt.example.com\n");
+    }
 
     #[test]
     fn a_path_of_the_container_that_can_have_entries_and_is_not_mounted_is_a_gap() {

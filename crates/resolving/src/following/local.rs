@@ -1,14 +1,14 @@
-//! Follows the resolver beside this node: polls the metadata of its files, and reads those that have changed.
+//! Reads the own entries of the resolver beside this node: polls the metadata of its files, and reads those that have changed.
+//! The resolver check gets each reading, and so does the follower, if there is one.
 
 use std::convert::Infallible;
-use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
 use cluster::tasks::PartResult;
-use findings::faults::following::FollowFault;
-use hosts::failover::Site;
+use dns::samples::Hosts;
+use following::{EntryList, Location};
 use hosts::{Owner, ResolverEntries};
 use migrate::entries::Syntax;
 use node_config::config::Config;
@@ -23,18 +23,21 @@ use tokio::time::sleep;
 
 use super::dnsmasq_files::{DnsmasqFiles, file, gap};
 use super::readings::{Loading, Readings, Source};
-use super::text::Texts;
+use super::text::{Extent, Texts};
 use super::{Followers, Target};
+use crate::dns::{hosts_path, local_resolver};
+use crate::own_entries::OwnEntries;
 
-/// The task of a node with `follow.resolver`.
+/// The task of a node beside a dnsmasq or an Unbound.
 pub struct LocalResolver {
     followers: Followers,
-    owner: Owner,
-    site: Option<Site>,
-    address: SocketAddr,
-    readings: Readings,
     files: Files,
+    own_entries: OwnEntriesSender,
+    /// `None` without `follow.resolver`.
+    followed: Option<(Target, Readings)>,
 }
+
+type OwnEntriesSender = watch::Sender<Option<Arc<OwnEntries>>>;
 
 enum Files {
     Dnsmasq(
@@ -45,7 +48,8 @@ enum Files {
 }
 
 impl LocalResolver {
-    /// `None` unless the resolver is followed. Call it before the publisher starts: it tells `view` so.
+    /// `None` if the node reads no files of a resolver. Call it before the publisher starts: it tells `view` whether the
+    /// resolver is followed.
     ///
     /// `root` is the directory with `etc`, and `settings` has those of a dnsmasq.
     pub fn new(
@@ -54,51 +58,75 @@ impl LocalResolver {
         root: &Path,
         settings: watch::Receiver<Option<Arc<ResolverSettings>>>,
         view: watch::Sender<ResolverEntries>,
+        own_entries: OwnEntriesSender,
     ) -> Option<Self> {
-        if !config.follow.resolver {
+        let mut followed = None;
+        let mut extent = Extent::Beginning;
+        if config.follow.resolver
+            && let Some(address) = config.resolver
+        {
+            let owner = Owner::of_resolver(&config.name);
+            let readings = Readings::new(owner.clone(), view, followers.handles.work);
+            let target = Target {
+                owner,
+                router: None,
+                site: config.site.clone(),
+                address,
+            };
+            followed = Some((target, readings));
+            extent = Extent::Whole;
+        }
+        let has_files = matches!(hosts_path(config), Hosts::File | Hosts::LocalData)
+            && local_resolver(config).is_some();
+        if !has_files && followed.is_none() {
+            own_entries.send_replace(Some(Arc::default()));
             return None;
         }
-        let address = config.resolver?;
+
+        let texts = Texts::new(extent);
         let files = match config.unbound.clone() {
-            Some(places) => Files::Unbound(places, None, Texts::default()),
+            Some(places) => Files::Unbound(places, None, texts),
             None => {
                 let files = DnsmasqFiles {
                     root: root.to_owned(),
                     container: config.container().map(|own| own.container.clone()),
                     host_name: rustix::system::uname().nodename().to_string_lossy().into(),
+                    hosts_file: config.hosts_path.clone(),
                     own_paths: own_paths(config),
                     shares_list: config.shared_list.is_some(),
+                    texts,
                     ..DnsmasqFiles::default()
                 };
                 Files::Dnsmasq(Box::new(files), settings)
             }
         };
-        let owner = Owner::of_resolver(&config.name);
         Some(Self {
-            readings: Readings::new(owner.clone(), view, followers.handles.work),
             followers: followers.clone(),
-            owner,
-            site: config.site.clone(),
-            address,
             files,
+            own_entries,
+            followed,
         })
     }
 
-    /// Follows the files.
+    /// Whether the cluster follows the entries.
+    pub const fn is_followed(&self) -> bool {
+        self.followed.is_some()
+    }
+
+    /// Reads the files after each change.
     ///
     /// # Errors
     /// A thread has panicked.
     pub async fn run(self) -> PartResult {
-        let target = Target {
-            owner: self.owner,
-            router: None,
-            site: self.site,
-            address: self.address,
+        let work = self.followers.handles.work;
+        let Some((target, readings)) = self.followed else {
+            let Err(cause) = poll(self.files, self.own_entries, None, work).await;
+            return Err(cause.into());
         };
-        let writer = self.followers.write(target, &self.readings);
+        let writer = self.followers.write(target, &readings);
         let Err(cause) = tokio::select! {
             biased;
-            ended = poll(self.files, self.readings, self.followers.handles.work) => ended,
+            ended = poll(self.files, self.own_entries, Some(readings), work) => ended,
             ended = writer => ended,
         };
         Err(cause.into())
@@ -107,7 +135,8 @@ impl LocalResolver {
 
 async fn poll(
     mut files: Files,
-    mut readings: Readings,
+    own_entries: OwnEntriesSender,
+    mut readings: Option<Readings>,
     work: Work,
 ) -> Result<Infallible, JoinError> {
     if let Files::Dnsmasq(_, settings) = &mut files {
@@ -118,6 +147,15 @@ async fn poll(
     loop {
         let changed;
         (changed, files) = run_blocking(work, move || (files.read(), files)).await?;
+        if let Some(changed) = &changed {
+            own_entries.send_replace(Some(Arc::clone(&changed.own)));
+        }
+
+        let Some(readings) = &mut readings else {
+            drop(changed);
+            sleep(UNFOLLOWED_INTERVAL).await;
+            continue;
+        };
         if let Some(changed) = changed {
             source = Arc::new(changed);
         }
@@ -132,17 +170,10 @@ impl Files {
         match self {
             Self::Dnsmasq(files, settings) => {
                 let found = settings.borrow().clone();
-                if let Some(found) = found {
-                    return files.read(&found);
+                match found {
+                    Some(found) => files.read(&found),
+                    None => files.read_without_settings(),
                 }
-                files.last = None;
-                Some(Source {
-                    gap: Some(FollowFault::Incomplete {
-                        path: "its settings".to_owned(),
-                        why: "the node finds none that name its files".to_owned(),
-                    }),
-                    ..Source::default()
-                })
             }
             Self::Unbound(places, last, texts) => {
                 if last.as_ref().is_some_and(|last| !last.is_changed()) {
@@ -157,27 +188,27 @@ impl Files {
 }
 
 /// No file tells when Unbound has reloaded.
-fn read_unbound(settings: &UnboundSettings, texts: &mut Texts) -> Source {
+fn read_unbound(settings: &mut UnboundSettings, texts: &mut Texts) -> Source {
     let mut source = Source {
         loading: Loading::Answered,
         ..Source::default()
     };
-    let mut files = Vec::new();
+    let mut lists = Vec::<EntryList>::new();
     texts.begin_walk();
     for path in settings.paths() {
         match texts.read(path, Syntax::Unbound) {
-            Ok(Some(text)) => files.push(file(&path.to_string_lossy(), Syntax::Unbound, &text)),
+            Ok(Some(text)) => lists.push(file(path, Syntax::Unbound, &text).into()),
             Ok(None) => {}
             Err(cause) => _ = source.gap.get_or_insert_with(|| gap(path, &cause)),
         }
     }
-    if let Some(why) = settings.problem.clone() {
-        let path = "its settings".to_owned();
-        source
-            .gap
-            .get_or_insert(FollowFault::Incomplete { path, why });
+    if let Some(why) = &settings.problem {
+        source.gap.get_or_insert(Location::Settings.incomplete(why));
     }
-    source.files = Some(files);
+
+    let lines = std::mem::take(&mut settings.lines);
+    source.own = Arc::new(OwnEntries::of_unbound(&lines, &lists));
+    source.lists = Some(lists);
     source
 }
 
@@ -199,3 +230,6 @@ fn own_paths(config: &Config) -> Vec<PathBuf> {
 
 /// The time between two looks at the metadata. A new CNAME of Pi-hole must be committed before its restart ends.
 const INTERVAL: Duration = Duration::from_millis(400);
+
+/// The same if only warnings depend on the files.
+const UNFOLLOWED_INTERVAL: Duration = Duration::from_secs(1);

@@ -4,26 +4,30 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use findings::faults::following::FollowFault;
-use following::Entries;
+use following::{Entries, EntryList, Location};
 use hosts::{FollowedEntries, Owner, ResolverEntries};
-use migrate::entries::{SettingsFile, Unreadable};
+use migrate::entries::Unreadable;
 use publish::Work;
 use raft_store::blocking::run_blocking;
 use tokio::sync::watch;
 use tokio::task::JoinError;
 use tokio::time::Instant;
 
+use crate::own_entries::OwnEntries;
+
 /// The entries that a resolver has loaded, as far as the node can tell.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub(crate) struct Source {
     /// `None` if they are unknown.
-    pub(crate) files: Option<Vec<SettingsFile>>,
-    /// The template from which each boot generates the /etc/hosts among `files`, if it does.
+    pub(crate) lists: Option<Vec<EntryList>>,
+    /// The names that its files have now, as far as they could be read.
+    pub(crate) own: Arc<OwnEntries>,
+    /// The template from which each boot generates the /etc/hosts among `lists`, if it does.
     pub(crate) hosts_template: Option<String>,
-    /// Why `files` may lack entries.
+    /// Why `lists` may lack entries.
     pub(crate) gap: Option<FollowFault>,
     /// A file that has other entries now than the resolver has loaded.
-    pub(crate) unloaded: Option<String>,
+    pub(crate) unloaded: Option<Location>,
     pub(crate) loading: Loading,
 }
 
@@ -132,14 +136,14 @@ fn convert(source: &Source) -> Reading {
     let mut reading = Reading {
         entries: None,
         gap: source.gap.clone(),
-        unloaded: source.unloaded.clone(),
+        unloaded: source.unloaded.as_ref().map(Location::to_string),
         loading: source.loading,
         is_confirmed: false,
     };
-    if let Some(files) = &source.files {
+    if let Some(lists) = &source.lists {
         let entries = match &source.hosts_template {
-            Some(template) => Entries::of_generated(files, template),
-            None => Entries::of(files),
+            Some(template) => Entries::of_generated(lists, template),
+            None => Entries::of(lists),
         };
         match entries {
             Ok(entries) => reading.entries = Some(Arc::new(entries)),

@@ -8,19 +8,39 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use dnsmasq::fallback::MARKER_NAME;
+use dnsmasq::{DomainRule, Key, Line, Target};
 use hosts_formats::block;
+use hosts_formats::unbound::{self, Directive, ZoneType};
 use migrate::entries::Syntax;
 use publish::{FileMark, Files as _, RealFiles};
 
 /// The texts of the last walk through the files, so that a block list is read again only if it has changed.
 #[derive(Default)]
 pub(super) struct Texts {
+    extent: Extent,
     known: BTreeMap<PathBuf, (Option<FileMark>, Arc<str>)>,
     /// The paths of the present walk, with their metadata before the reading.
     marks: BTreeMap<PathBuf, Option<FileMark>>,
 }
 
+/// How much of a file is read.
+#[derive(Copy, Clone, PartialEq, Eq, Default)]
+pub(super) enum Extent {
+    /// A file beyond the limits is an error, because a missing entry would delete its name.
+    #[default]
+    Whole,
+    /// Enough for the warnings about a resolver that is not followed, and little enough for a small router.
+    Beginning,
+}
+
 impl Texts {
+    pub(super) fn new(extent: Extent) -> Self {
+        Self {
+            extent,
+            ..Self::default()
+        }
+    }
+
     /// Whether a path of the last walk has changed.
     pub(super) fn is_changed(&self) -> bool {
         self.marks.iter().any(|(path, last)| mark(path) != *last)
@@ -54,7 +74,8 @@ impl Texts {
         if !path.metadata()?.is_file() {
             return Ok(None);
         }
-        let text: Arc<str> = filtered(BufReader::new(File::open(path)?), syntax)?.into();
+        let input = BufReader::new(File::open(path)?);
+        let text: Arc<str> = filtered(input, syntax, self.extent)?.into();
         self.known
             .insert(path.to_owned(), (present, Arc::clone(&text)));
         Ok(Some(text))
@@ -66,14 +87,18 @@ fn mark(path: &Path) -> Option<FileMark> {
 }
 
 /// The text with empty lines in place of those that are left out.
-fn filtered(input: impl BufRead, syntax: Syntax) -> io::Result<String> {
-    let mut input = input.take(FILE_BYTES_MAX);
+fn filtered(input: impl BufRead, syntax: Syntax, extent: Extent) -> io::Result<String> {
+    let (file_bytes_max, mut bytes_wanted) = match extent {
+        Extent::Whole => (FILE_BYTES_MAX, usize::MAX),
+        Extent::Beginning => (BEGINNING_FILE_BYTES, BEGINNING_TEXT_BYTES),
+    };
+    let mut input = input.take(file_bytes_max);
     let mut text = String::new();
     let mut bytes = Vec::new();
     let mut is_in_block = false;
     let mut blocking_lines = 0;
     let mut empty_lines = 0;
-    loop {
+    while bytes_wanted > 0 {
         bytes.clear();
         let mut rest = input.by_ref().take(TEXT_BYTES_MAX as u64);
         if rest.read_until(b'\n', &mut bytes)? == 0 {
@@ -81,15 +106,19 @@ fn filtered(input: impl BufRead, syntax: Syntax) -> io::Result<String> {
         }
         let line = String::from_utf8_lossy(&bytes);
         let line = line.trim();
-        let is_ours = is_in_block || line == block::BEGIN || line.contains(MARKER_NAME);
+        let is_ours = is_in_block
+            || line == block::BEGIN
+            || line.contains(MARKER_NAME)
+            || line.ends_with(block::OWN_NAME_MARK);
         is_in_block = line == block::BEGIN || (is_in_block && line != block::END);
 
         // The first ones stay: a rule such as `local=/lan/` decides what a wildcard covers.
-        let is_blocking = is_blocking(line, syntax);
+        let meaning = Meaning::of(line, syntax);
+        let is_blocking = matches!(meaning, Meaning::Blocks | Meaning::SinkData(_));
         blocking_lines += usize::from(is_blocking);
         let is_surplus = is_blocking && blocking_lines > BLOCKING_LINES_MAX;
-        if is_surplus && line.starts_with("local-data") {
-            empty_lines += remove_redirect_zone(&mut text, line);
+        if is_surplus && let Meaning::SinkData(name) = meaning {
+            empty_lines += remove_redirect_zone(&mut text, name);
         }
         if is_ours || is_surplus || line.is_empty() {
             empty_lines += 1;
@@ -102,50 +131,75 @@ fn filtered(input: impl BufRead, syntax: Syntax) -> io::Result<String> {
         text.extend(std::iter::repeat_n('\n', empty_lines));
         text.extend([line, "\n"]);
         empty_lines = 0;
+        bytes_wanted = bytes_wanted.saturating_sub(line.len());
     }
-    if input.limit() == 0 {
+    if input.limit() == 0 && extent == Extent::Whole {
         return Err(io::Error::other(TOO_LARGE));
     }
     Ok(text)
 }
 
-fn is_blocking(line: &str, syntax: Syntax) -> bool {
-    let is_sink = |word: &str| {
-        let ip = word.parse::<IpAddr>();
-        ip.is_ok_and(|ip| ip.is_unspecified() || ip.is_loopback())
-    };
-    match syntax {
-        Syntax::Hosts => line.split_whitespace().next().is_some_and(is_sink),
-        Syntax::Dnsmasq => {
-            let target = line.rsplit('/').next().unwrap_or_default();
-            let is_rule = |key| line.starts_with(key);
-            is_rule("server=/")
-                || is_rule("local=/")
-                || (is_rule("address=/") && (matches!(target, "" | "#") || is_sink(target)))
+/// What a line means for a block list.
+#[derive(PartialEq, Eq)]
+enum Meaning {
+    /// It blocks or forwards names.
+    Blocks,
+    /// Unbound's `local-data` that blocks this name.
+    SinkData(String),
+    /// Unbound's `redirect` zone with this name: a wildcard, unless its data block it.
+    Redirect(String),
+    Other,
+}
+
+impl Meaning {
+    fn of(line: &str, syntax: Syntax) -> Self {
+        let blocks = match syntax {
+            Syntax::Unbound => return Self::of_unbound(line),
+            Syntax::Hosts => line.split_whitespace().next().is_some_and(is_sink),
+            Syntax::Dnsmasq => Line::parse(line).is_some_and(|option| is_blocking_rule(&option)),
+            Syntax::DhcpHosts | Syntax::Ethers | Syntax::PiHole | Syntax::Uci => false,
+        };
+        if blocks { Self::Blocks } else { Self::Other }
+    }
+
+    fn of_unbound(line: &str) -> Self {
+        let statements = unbound::Reader::default().line(1, line).statements;
+        let [statement] = statements.as_slice() else {
+            return Self::Other;
+        };
+        let directive = statement.directive();
+        let owner = || directive.owner().unwrap_or_default();
+        match directive {
+            Directive::LocalZone(_, ZoneType::Redirect) => Self::Redirect(owner()),
+            Directive::LocalZone(..) => Self::Blocks,
+            Directive::LocalData(record) if is_sink(record.data) => Self::SinkData(owner()),
+            _ => Self::Other,
         }
-        Syntax::Unbound => {
-            let last = line
-                .trim_end_matches(['"', '\''])
-                .rsplit([' ', '\t'])
-                .next();
-            let last = last.unwrap_or_default();
-            (line.starts_with("local-zone:") && !line.contains("redirect"))
-                || (line.starts_with("local-data:") && is_sink(last))
-        }
-        Syntax::DhcpHosts | Syntax::Ethers | Syntax::PiHole | Syntax::Uci => false,
     }
 }
 
-/// Removes the last line of `text` if it declares the zone of the blocking `data`. Returns the number of removed lines.
-fn remove_redirect_zone(text: &mut String, data: &str) -> usize {
-    let name = |line: &str| {
-        let word = line.split_whitespace().nth(1).unwrap_or_default();
-        word.trim_matches(['"', '\'', '.']).to_owned()
-    };
+fn is_blocking_rule(option: &Line<'_>) -> bool {
+    let key = Key::of(&option.name);
+    if !matches!(key, Key::Server | Key::Address) {
+        return false;
+    }
+    DomainRule::parse(key, &option.value).is_some_and(|rule| match rule.target {
+        Target::Local | Target::Server(_) => true,
+        Target::Address(address) => address == "#" || is_sink(address),
+    })
+}
+
+fn is_sink(address: &str) -> bool {
+    let ip = address.parse::<IpAddr>();
+    ip.is_ok_and(|ip| ip.is_unspecified() || ip.is_loopback())
+}
+
+/// Removes the last line of `text` if it declares the `redirect` zone `name`. Returns the number of removed lines.
+fn remove_redirect_zone(text: &mut String, name: String) -> usize {
     let lines = text.trim_end();
     let start = lines.rfind('\n').map_or(0, |end| end + 1);
     let (_, last) = lines.split_at(start);
-    if !last.starts_with("local-zone:") || name(last) != name(data) {
+    if Meaning::of_unbound(last) != Meaning::Redirect(name) {
         return 0;
     }
     text.truncate(start);
@@ -158,6 +212,10 @@ const BLOCKING_LINES_MAX: usize = 256;
 /// The most bytes of a file, and of the lines that are kept.
 const FILE_BYTES_MAX: u64 = 256 << 20;
 const TEXT_BYTES_MAX: usize = 8 << 20;
+
+/// The same for [`Extent::Beginning`], which then has about 10,000 entries.
+const BEGINNING_FILE_BYTES: u64 = 16 << 20;
+const BEGINNING_TEXT_BYTES: usize = 256 << 10;
 
 const TOO_LARGE: &str = "the limits are 256 MiB, and 8 MiB without blocking lines";
 
@@ -184,7 +242,7 @@ mod tests {
             let lines =
                 (0..2000).map(|number| blocking.replace("NAME", &format!("ad{number}.test")));
             let file = format!("{}\n{entry}\n", lines.collect::<Vec<_>>().join("\n"));
-            let text = filtered(file.as_bytes(), syntax).unwrap();
+            let text = filtered(file.as_bytes(), syntax, Extent::Whole).unwrap();
             assert_eq!(text.lines().count(), file.lines().count());
             assert_eq!(text.lines().last(), Some(entry));
             let kept = text.lines().filter(|line| line.contains(".test")).count();
@@ -218,12 +276,20 @@ mod tests {
             block::BEGIN,
             block::END
         );
-        let text = filtered(file.as_bytes(), Syntax::Hosts).unwrap();
+        let text = filtered(file.as_bytes(), Syntax::Hosts, Extent::Whole).unwrap();
         assert_eq!(text, "\n\n\n10.0.0.8 tv\n");
     }
 
     #[test]
     fn a_file_beyond_the_limit_is_not_read_in_part() {
-        assert!(filtered(BufReader::new(io::repeat(b'x')), Syntax::Hosts).is_err());
+        let endless = BufReader::new(io::repeat(b'x'));
+        assert!(filtered(endless, Syntax::Hosts, Extent::Whole).is_err());
+    }
+
+    #[test]
+    fn the_beginning_of_a_large_file_has_whole_lines() {
+        let file = "10.0.0.7 nas.lan\n".repeat(50_000);
+        let text = filtered(file.as_bytes(), Syntax::Hosts, Extent::Beginning).unwrap();
+        assert_eq!(text, "10.0.0.7 nas.lan\n".repeat(BEGINNING_TEXT_BYTES / 16));
     }
 }

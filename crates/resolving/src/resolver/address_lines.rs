@@ -2,7 +2,7 @@
 
 use super::ResolverCheck;
 use super::compare::Comparer;
-use super::unmigrated::wildcards;
+use crate::own_entries::wildcards;
 use dns::own_lines::{Claim, OwnLine};
 use dns::samples::Records;
 use dns::without_node::NeedingNode;

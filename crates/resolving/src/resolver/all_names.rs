@@ -23,7 +23,7 @@ const QUERY_PAUSE: Duration = Duration::from_millis(5);
 
 impl ResolverCheck {
     /// Never returns, unless a thread panics.
-    pub(super) async fn follow_all_names(&self) -> Result<(), JoinError> {
+    pub(super) async fn watch_all_names(&self) -> Result<(), JoinError> {
         let mut due = self.comparer.queries.all_due.subscribe();
         for turn in 0.. {
             // Without a change, the hour is over.

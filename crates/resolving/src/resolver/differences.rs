@@ -52,7 +52,7 @@ const REPEATED_MAX: usize = 4;
 
 impl ResolverCheck {
     /// Never returns, unless a thread panics.
-    pub(super) async fn follow_differences(
+    pub(super) async fn watch_differences(
         &self,
         wanted: &watch::Sender<Wanted>,
     ) -> Result<(), JoinError> {

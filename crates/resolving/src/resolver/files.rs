@@ -21,7 +21,7 @@ use tokio::time::sleep;
 
 impl ResolverCheck {
     /// Notifies `files_read` after each look. Never returns, unless a thread panics.
-    pub(super) async fn follow_files(
+    pub(super) async fn watch_files(
         &self,
         machine: &Machine,
         files_read: &Notify,

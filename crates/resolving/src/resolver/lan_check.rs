@@ -18,7 +18,7 @@ use tokio::time::{Instant, sleep, timeout};
 
 impl ResolverCheck {
     /// Returns only if there is nothing to test, or a thread panics.
-    pub(super) async fn follow_lan(&self, machine: &Machine) -> Result<(), JoinError> {
+    pub(super) async fn watch_lan(&self, machine: &Machine) -> Result<(), JoinError> {
         let mut state = self.state.subscribe();
         let resolver = state.borrow().address;
         let is_unbound = self
@@ -93,8 +93,10 @@ impl ResolverCheck {
         let (Some(name), Some(written)) = (name, written) else {
             return Ok(None);
         };
+        let followed = self.followed_hosts();
         let find = move || {
-            let hosts = written.names.rows().filter(|row| !row.is_record());
+            let published = written.names.rows().map(|row| &row.fields);
+            let hosts = published.filter(|row| !row.is_record()).chain(&followed);
             let named = hosts.filter(|row| row.names().any(|other| *other == name));
             let addresses = Vec::from_iter(named.map(|row| row.data.clone()));
             (!addresses.is_empty()).then_some((name, addresses))

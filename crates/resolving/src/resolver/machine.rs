@@ -45,29 +45,31 @@ pub struct Machine {
     pub unbound: Option<publish::unbound::Places>,
     /// The state of the resolver's own list, if the node shares it.
     pub shared_list: tokio::sync::watch::Receiver<Option<proto::cluster::SharedList>>,
+    /// The entries in the files of the resolver; `None` before the first reading.
+    pub own_entries: tokio::sync::watch::Receiver<Option<Arc<crate::own_entries::OwnEntries>>>,
     /// The names that the resolver has without the cluster, if it is an AdGuard Home with shared rewrites.
     pub adguard_names: Option<tokio::sync::watch::Receiver<crate::sharing::OwnNames>>,
 }
 
 impl ResolverCheck {
     /// Never returns, unless the machine is simulated or a thread panics.
-    pub(super) async fn follow_machine(&self) -> Result<(), JoinError> {
+    pub(super) async fn watch_machine(&self) -> Result<(), JoinError> {
         let Some(machine) = &self.machine else {
             return Ok(());
         };
         let files_read = Notify::new();
         try_join5(
-            self.follow_site_settings(machine),
-            self.follow_files(machine, &files_read),
-            self.follow_lan(machine),
-            self.follow_steps(machine),
-            self.follow_unmigrated(machine, &files_read),
+            self.watch_site_settings(machine),
+            self.watch_files(machine, &files_read),
+            self.watch_lan(machine),
+            self.watch_steps(machine),
+            self.watch_unmigrated(machine, &files_read),
         )
         .await
         .map(drop)
     }
 
-    async fn follow_steps(&self, machine: &Machine) -> Result<(), JoinError> {
+    async fn watch_steps(&self, machine: &Machine) -> Result<(), JoinError> {
         let (mut examined, mut had_upstream, mut asked) = (None, false, None);
         loop {
             // The settings are read first.

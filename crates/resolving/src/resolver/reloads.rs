@@ -14,7 +14,7 @@ use tokio::time::{Instant, timeout};
 
 impl ResolverCheck {
     /// Notes when the queries for a revision may begin, and when their wrong answers count. Never returns.
-    pub(super) async fn follow_reloads(&self) {
+    pub(super) async fn watch_reloads(&self) {
         let queries = &self.comparer.queries;
         join(
             self.follow_hooks(&queries.hooks_ended, SLOW_RELOAD_TIME),

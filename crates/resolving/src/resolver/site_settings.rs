@@ -29,7 +29,7 @@ pub async fn forwards_back(network: &dyn Network, server: IpAddr) -> Option<bool
 
 impl ResolverCheck {
     /// Never returns, unless a thread panics.
-    pub(super) async fn follow_site_settings(&self, machine: &Machine) -> Result<(), JoinError> {
+    pub(super) async fn watch_site_settings(&self, machine: &Machine) -> Result<(), JoinError> {
         let mut report = SiteSettings {
             is_unread: true,
             ..SiteSettings::default()

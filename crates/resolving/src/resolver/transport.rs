@@ -72,7 +72,7 @@ impl Comparer {
     }
 
     /// Moves the check to the LAN address of an AdGuard Home that serves only its LAN.
-    pub(super) async fn follow_access_rules(&self) {
+    pub(super) async fn note_access_rules(&self) {
         if self.connection.asked() == Some(ResolverKind::AdGuard)
             && let Some(state) = &self.state
         {

@@ -82,6 +82,46 @@ fn unshared_names_are_offered_following_by_a_node_that_has_it() {
     }
 }
 
+/// The codes of all problems if the resolver of n1 reports this fault of its entries, and after the `change`.
+fn codes_with_entry_fault(code: Code, last_value: &str, change: fn(&mut Survey)) -> Vec<Code> {
+    let mut survey = survey(|_| ());
+    own_entries(&mut survey, 2, &[]);
+    let values = ["tv.lan", "/etc/hosts:3", "0", last_value];
+    let check = node(&mut survey, 1).resolver.get_or_insert_default();
+    check.entry_faults.push(proto::cluster::Fault {
+        code: code.as_str().to_owned(),
+        values: values.map(str::to_owned).into(),
+    });
+    change(&mut survey);
+    let problems = survey.problems();
+    problems.iter().map(|problem| problem.code).collect()
+}
+
+#[test]
+fn a_resolver_that_repeats_the_cluster_has_one_warning() {
+    let codes = |change| codes_with_entry_fault(Code::FollowRepeated, "true", change);
+    assert_eq!(codes(|_| ()), [Code::FollowRepeated]);
+    assert_eq!(
+        codes(|survey| own_entries(survey, 1, &["pc.lan"])),
+        [Code::NamesUnshared]
+    );
+    // The follower has its own report.
+    assert_eq!(
+        codes(|survey| node(survey, 1).following.push(Default::default())),
+        []
+    );
+}
+
+#[test]
+fn an_unread_source_is_a_warning_if_another_resolver_lacks_it() {
+    let codes = |change| codes_with_entry_fault(Code::FollowUnsupported, "why", change);
+    assert_eq!(codes(|_| ()), [Code::FollowUnsupported]);
+    assert_eq!(
+        codes(|survey| node(survey, 2).resolver = node(survey, 1).resolver.clone()),
+        []
+    );
+}
+
 #[test]
 fn a_machine_without_a_resolver_has_none_to_check() {
     let survey = survey(|survey| {

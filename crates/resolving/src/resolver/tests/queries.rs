@@ -20,6 +20,29 @@ async fn a_resolver_that_replies_gets_a_tcp_connection_only_for_a_truncated_answ
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_resolver_with_only_followed_hosts_is_asked_for_one_of_them() {
+    Lab::run(async |lab| {
+        lab.answer("nas.lan A 10.0.0.8");
+        lab.write(2, "");
+        sleep(Duration::from_secs(100)).await;
+
+        let row = |name| HostFields::parse_record(name, "A", "10.0.0.8").unwrap();
+        let followed = hosts::FollowedEntries {
+            owner: hosts::Owner::of_resolver("attic"),
+            rows: Some(vec![row("unloaded.lan"), row("nas.lan")]),
+        };
+        lab.comparer
+            .entries
+            .send_modify(|entries| entries.followed = Some(Arc::new(followed)));
+        sleep(Duration::from_secs(2)).await;
+        let state = lab.state.borrow().clone();
+        assert_eq!(state.answered_host.unwrap().as_str(), "nas.lan");
+        assert!(state.wrong.is_empty(), "{:?}", state.wrong);
+    })
+    .await;
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_lost_datagram_is_sent_again() {
     Lab::run(async |lab| {
         lab.set(Behaviour::Silent);
