@@ -27,7 +27,7 @@
 //! | `replaced-rows.hosts` | the rows of that list that the cluster has replaced | `resolving::sharing` |
 //! | `SHARED_REWRITES/`, `replaced-rewrites-*.txt` | the same two files for each AdGuard Home | `resolving::sharing` |
 //! | `STATIC_LEASES/` | the own static leases of each DHCP server, as last seen | `resolving::reservations::lease_edits` |
-//! | `FOLLOWING/` | for each followed resolver: that following has begun, and the entries that stay out | `resolving::following` |
+//! | `FOLLOWING/` | for each followed resolver: its state, and an open request of `dns follow` | `resolving::following` |
 //! | `ssh/` | the key and the host key for each router that the node looks after | `resolving::copy` |
 //! | `raft/` | identity, log, snapshots and state store | `raft_store` |
 //!
