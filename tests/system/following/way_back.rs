@@ -13,7 +13,7 @@ fn the_names_of_a_removed_node_go_to_the_resolver_that_gets_its_files_later() {
     for machine in [&a, &b] {
         machine.run("router-hosts dns follow --yes");
     }
-    b.run("router-hosts leave --yes");
+    b.run("router-hosts cluster leave --yes");
     a.until("router-hosts host update tv.lan --comment mine");
 
     deploy(&a, &format!("{A} host-record=tv.lan,10.0.0.5"));
