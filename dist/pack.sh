@@ -94,7 +94,7 @@ lay_out() {
     [ -z "$notices" ] || compressed <"$notices" >"$tree/$licences/third-party.txt.gz"
     examples=usr/share/doc/router-hosts/examples
     for file in node.toml client.toml dnsmasq/node.toml dnsmasq/dnsmasq.conf openwrt/node.toml \
-        systemd/etc-hosts.conf systemd/signal-resolver.conf prometheus/alerts.yml grafana/router-hosts.json; do
+        systemd/etc-hosts.conf systemd/following.conf systemd/signal-resolver.conf prometheus/alerts.yml grafana/router-hosts.json; do
         put 644 deploy/$file $examples/$file
     done
     for file in home-assistant.sh mail.sh ntfy.sh; do put 755 deploy/alarms/$file $examples/alarms/$file; done

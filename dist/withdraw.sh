@@ -12,7 +12,7 @@ withdraw_names() {
         echo "This machine no longer takes the virtual IPs. If no other one does, give the devices another DNS server."
 }
 
-# restore_settings PROGRAM: before the node starts. An upgrade finds nothing to restore, and renews the units for the boot.
+# restore_settings PROGRAM: before the node starts. An upgrade finds nothing to restore, and renews units and drop-ins.
 restore_settings() {
     if [ -d /run/systemd/system ] && [ -e /etc/systemd/system/router-hosts.service.d/hosts-file.conf ]; then
         "$1" dns prepare --install --format table >/dev/null ||

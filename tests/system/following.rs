@@ -2,6 +2,7 @@
 
 mod other_resolvers;
 pub(crate) mod resolver;
+mod setup;
 mod two_sources;
 mod way_back;
 
@@ -20,17 +21,15 @@ fn a_changed_address_arrives_while_the_files_keep_changing_but_only_once_it_is_a
     form(&a, &[]);
     a.run("router-hosts dns follow --yes");
 
-    // No two readings are equal.
+    // No two readings are equal. The cluster takes none of these entries, so no hook reloads dnsmasq.
     a.run(
-        "(for n in $(seq 250); do echo 10.0.1.$n h$n.lan >>/etc/names/more; sleep 0.3; done) >/dev/null 2>&1 &
-        echo $! >/run/writer",
+        "(n=0; while n=$((n + 1)); do echo 127.0.0.1 dev$n.lan >/etc/names/dev; sleep 0.3; done) >/dev/null 2>&1 &",
     );
-    a.until("router-hosts host get h2.lan");
-    a.run("echo 10.0.0.8 nas.lan >/etc/names/new; mv /etc/names/new /etc/names/nas");
+    until_problem(&a, "FOLLOW_UNSUPPORTED", "/etc/names/dev");
+    a.run("echo 10.0.0.8 nas.lan >/etc/new; mv /etc/new /etc/names/nas");
     until_problem(&a, "FOLLOW_WAITING", "nas.lan");
     a.run("router-hosts host get nas.lan | grep 10.0.0.7; systemctl restart dnsmasq");
     a.until("router-hosts host get nas.lan | grep 10.0.0.8");
-    a.run("test $(wc -l </etc/names/more) -lt 250; kill $(cat /run/writer)");
 }
 
 #[test]

@@ -6,6 +6,7 @@ mod costs;
 mod dhcp;
 mod dhcp_servers;
 mod internet;
+mod lost_dhcp;
 mod router_loss;
 mod site;
 mod unshared;
@@ -13,6 +14,7 @@ mod without_node;
 
 pub use announced::{ipv6_warning, probe_result, server_list};
 pub use internet::try_internet;
+pub use lost_dhcp::{find_lost_dhcp, unserved_static_leases};
 pub use router_loss::{completing_routers, short_name_warning, short_name_warnings};
 pub use unshared::migration_advice;
 

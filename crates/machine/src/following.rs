@@ -1,4 +1,4 @@
-//! Runs `dns follow`: switches the copying of a resolver's own entries into the cluster on and off (ADR 86).
+//! Switches the copying of a resolver's own entries into the cluster on and off (ADR 86).
 //!
 //! The switch is the `[follow]` table of this machine's node, which does all the work. No file of the resolver changes.
 
@@ -11,8 +11,8 @@ use crate::User;
 use crate::resolver::find::Resolver;
 use crate::resolver::{Kind, ONLY_ROOT};
 use crate::system::node_change::{self, NodeService};
-use crate::system::node_client::own_client;
 use crate::system::own_node::OwnNode;
+use crate::system::service::read_access;
 use crate::system::{files, require_linux, require_root};
 use client::router::kind_of_copy;
 use client::signals::Interrupt;
@@ -23,69 +23,20 @@ use hosts::{FollowedFrom, Owner};
 use proto::cluster::FollowedResolver;
 use reports::failure::{Failure, reasons};
 use reports::user_command;
+use std::fmt::Display;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
-
-/// What the user wants from `dns follow`.
-#[derive(Clone, Default, Debug)]
-pub struct Follow {
-    /// The name or address of a router; `None` for the resolver of this machine.
-    pub router: Option<String>,
-    /// Whether to end following.
-    pub off: bool,
-    /// Whether to begin without a question.
-    pub yes: bool,
-    /// Whether a resolver that is followed already stays as it is, instead of beginning again.
-    pub if_not_exists: bool,
-}
-
-/// Runs the command, and shows its report.
-pub async fn run(arguments: &Follow, user: &impl User) -> Result<(), Failure> {
-    let node = find_node()?;
-    let mut client = own_client().await?;
-    let router = match &arguments.router {
-        // The router may have been removed from the cluster.
-        Some(name) if arguments.off && node.config.follow.routers.contains(name) => {
-            Some(name.clone())
-        }
-        Some(name) => Some(client.router(name).await?.name),
-        None => None,
-    };
-    let source = Source { node, router };
-    if arguments.off {
-        return user.report(&source.stop(&mut client).await?);
-    }
-
-    if source.is_followed() && arguments.if_not_exists {
-        return user.report(&source.until_current(&mut client).await?);
-    }
-    source.require_suitable(&mut client).await?;
-    if !source.is_followed() {
-        if !user.must_confirm(arguments.yes)? {
-            user.note(&source.consequence());
-        } else if !user.agrees(&source.question()).await? {
-            return Err(Failure::of(reasons::DECLINED, "nothing was changed"));
-        }
-    }
-    user.report(&source.start(&mut client, user).await?)
-}
 
 /// Fails unless this process can switch following for a router. `router add --follow` checks that before it adds one.
 pub fn require_own_node() -> Result<(), Failure> {
     find_node()?.service.map(drop).ok_or_else(no_service)
 }
 
-/// The step of `router add --follow`, whose own report stays the only one. Returns whether it has switched following on.
-pub async fn follow_router(name: &str, user: &impl User) -> Result<bool, Failure> {
-    let source = Source::find(Some(name))?;
-    if source.is_followed() {
-        return Ok(false);
-    }
-    let mut client = own_client().await?;
-    source.require_suitable(&mut client).await?;
-    user.note(&source.consequence());
-    user.note(source.start(&mut client, user).await?.text().trim_end());
-    Ok(true)
+/// What the user gains by following `resolver`, and what that permits to others.
+pub(crate) fn consequence(resolver: impl Display) -> String {
+    format!(
+        "You can keep editing names in {resolver}: all resolvers get them, whoever has entered them."
+    )
 }
 
 fn find_node() -> Result<OwnNode, Failure> {
@@ -108,6 +59,11 @@ impl Source {
             node: find_node()?,
             router: router.map(str::to_owned),
         })
+    }
+
+    /// The name of the router, if it is one.
+    pub(crate) fn router(&self) -> Option<&str> {
+        self.router.as_deref()
     }
 
     pub(crate) fn is_followed(&self) -> bool {
@@ -178,14 +134,11 @@ impl Source {
     }
 
     pub(crate) fn question(&self) -> String {
-        format!("{} Follow its entries?", self.consequence())
+        format!("{}\nFollow its entries?", self.consequence())
     }
 
     pub(crate) fn consequence(&self) -> String {
-        format!(
-            "Whoever edits {} can then add names to all resolvers.",
-            self.place()
-        )
+        consequence(self.place())
     }
 
     /// Switches following on, or lets it begin again. Returns when the cluster has the entries.
@@ -199,6 +152,11 @@ impl Source {
         resolving::following::begin_again(config, self.router.as_deref())
             .map_err(|cause| files::unusable(&config.data_dir, cause))?;
         self.switch(true, client).await?;
+        self.after_start(client).await
+    }
+
+    /// The report of a command that has let following begin.
+    pub(crate) async fn after_start(&self, client: &mut Client) -> Result<FollowReport, Failure> {
         Ok(FollowReport {
             changed: true,
             ..self.until_current(client).await?
@@ -206,7 +164,7 @@ impl Source {
     }
 
     /// Ends following. The rows stay, as ordinary ones.
-    async fn stop(&self, client: &mut Client) -> Result<FollowReport, Failure> {
+    pub(crate) async fn stop(&self, client: &mut Client) -> Result<FollowReport, Failure> {
         let mut changed = self.is_followed();
         if changed || table::is_in(&self.config_text()?) {
             self.switch(false, client).await?;
@@ -238,6 +196,7 @@ impl Source {
             resolver: self.place().to_string(),
             is_followed: false,
             rows: 0,
+            has_migrated_names: false,
             changed,
             warnings,
         })
@@ -265,9 +224,11 @@ impl Source {
             config: path.clone(),
             service: Some(self.node.service.ok_or_else(no_service)?),
         };
+        let mut texts = vec![(path.as_path(), Some(text.as_str()))];
+        texts.extend(read_access::drop_in(&self.node, follow.resolver)?);
         // A node that restarts would wait for this client.
         client.disconnect();
-        node_change::apply(&node, &[(path, Some(&text))]).await
+        node_change::apply(&node, &texts).await
     }
 
     fn config_text(&self) -> Result<String, Failure> {
@@ -275,7 +236,7 @@ impl Source {
     }
 
     /// Waits until a node has committed all that it can take of the entries.
-    async fn until_current(&self, client: &mut Client) -> Result<FollowReport, Failure> {
+    pub(crate) async fn until_current(&self, client: &mut Client) -> Result<FollowReport, Failure> {
         let mut interrupt = Interrupt::watch();
         let deadline = Instant::now() + CURRENT_TIME;
         loop {
@@ -287,6 +248,7 @@ impl Source {
                     resolver: self.place().to_string(),
                     is_followed: true,
                     rows: followed.rows,
+                    has_migrated_names: false,
                     changed: false,
                     warnings: self.faults(followed),
                 });

@@ -23,6 +23,7 @@ mod journal;
 mod leases;
 mod local;
 mod marker;
+pub(crate) mod migrated;
 mod pihole;
 mod place;
 pub(crate) mod repeated;

@@ -167,7 +167,9 @@ async fn make_plan(
     spared: &[Hostname],
 ) -> Result<Plan, Failure> {
     let facts = Facts::gather(node, resolver, arguments).await?;
-    Plan::new(&facts, arguments, spared)
+    let mut plan = Plan::new(&facts, arguments, spared)?;
+    reverse_name::keep(&mut plan, &facts).await;
+    Ok(plan)
 }
 
 /// Gives the machine's own line in /etc/hosts a new address of the node, if [`connect`] has written that line.

@@ -88,7 +88,7 @@ fn the_steps_of_the_readme_leave_no_warning() {
 }
 
 #[test]
-fn the_reverse_name_of_the_machine_stays_or_its_change_is_reported() {
+fn the_reverse_name_of_the_machine_stays() {
     let machine = super::moving_in::with_dnsmasq("addn-hosts=/etc/more");
     let hosts = "127.0.1.1\tattic\n192.168.10.2 dns.lan\n";
     machine.run(&format!(
@@ -107,10 +107,12 @@ fn the_reverse_name_of_the_machine_stays_or_its_change_is_reported() {
 
     // dnsmasq reads all other files after /etc/hosts.
     machine.run("sed 1d /etc/hosts >/etc/more; sed -i 2d /etc/hosts; systemctl restart dnsmasq");
-    has(
-        &machine.run(init),
-        &["The reverse name of 192.168.10.2 is now attic instead of dns.lan"],
-    );
+    let reverse = "dig @127.0.0.1 +short -x 192.168.10.2";
+    let printed = machine.run(init);
+    assert!(!printed.contains("reverse name"), "{printed}");
+    assert_eq!(machine.run(reverse), "dns.lan.\n");
+    machine.run(&format!(": >/etc/more; systemctl restart dnsmasq; {APPLY}"));
+    assert_eq!(machine.run(reverse), "attic.\n");
 
     machine.run("router-hosts cluster leave --yes --keep-names; systemctl restart dnsmasq");
     super::moving_in::answers(&machine, "attic", "192.168.10.2");

@@ -5,7 +5,7 @@ use crate::support::Switch;
 use crate::support::namespaces::Machine;
 use crate::support::small_router::{SmallRouter, TYPING};
 
-const FOLLOWING: &str = "Follow its entries? ";
+const FOLLOWING: &str = "Follow its entries?";
 const GATEWAY: &str = "If the router 192.168.1.1 runs openwrt";
 const VIP: &str = "Virtual IP for failover";
 const INIT: &str = "router-hosts cluster init";
@@ -38,7 +38,7 @@ fn enter_follows_the_entries_and_a_second_run_finishes_the_setup() {
     let attic = with_entry(&switch, "attic", 11);
     let shown = typed(&attic, INIT, "\n\n\n\n");
     assert!(
-        shown.contains(FOLLOWING) && !shown.contains(GATEWAY),
+        shown.contains("and follow its entries?") && !shown.contains(FOLLOWING) && !shown.contains(GATEWAY),
         "{shown}"
     );
     assert!(has_entry(&attic), "{shown}");

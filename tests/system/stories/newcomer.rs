@@ -50,7 +50,7 @@ fn a_laptop_keeps_its_names_after_one_command_on_each_machine() {
     cellar.run("test ! -e /etc/router-hosts/node.toml -a ! -e /etc/dnsmasq.d");
 
     let [init, join] = readme_commands();
-    let created = type_briefly(&attic, init, "\n\n192.168.1.53\n");
+    let created = type_briefly(&attic, init, "\n192.168.1.53\n");
     let invitation = created.split_whitespace().last().unwrap();
     let joined = type_briefly(&cellar, &join.replace("INVITATION", invitation), "\n\n");
     assert!(joined.contains("2001:db8:1::1, which lacks"), "{joined}");

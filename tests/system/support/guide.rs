@@ -62,7 +62,7 @@ impl Guide {
     fn take(&mut self, step: &Step<'_>, machine: &Machine, output: Option<&str>) {
         let mut script = step.script.replace("INVITATION", &self.invitation);
         // That question follows a probe of the gateway.
-        if output.is_some_and(|output| output.contains("Log in with SSH?")) {
+        if output.is_some_and(|output| output.contains("Log in with SSH")) {
             script.insert_str(0, "export ROUTER_HOSTS_NO_LAN_PROBE=\n");
         }
         // In a function, `sudo` also finds the stand-ins of the machine.

@@ -31,6 +31,7 @@ pub(super) async fn run(
     };
     let mut doctor = client::doctor::examine(&status, names.as_deref());
     client::doctor::try_internet(client, &status, Duration::ZERO, &mut doctor).await?;
+    client::doctor::find_lost_dhcp(client, &status, &mut doctor).await?;
     output.report(&doctor)?;
     let Some(danger) = doctor.danger else {
         return Ok(());

@@ -3,7 +3,7 @@
 use super::own_node::terminal::Terminal;
 use super::prompt::Confirmation;
 use super::router;
-use crate::args::router::{Add, Router};
+use crate::args::router::Add;
 use client::output::{Format, Output};
 use machine::migration;
 use machine::setup::{Gateway, Started};
@@ -60,13 +60,19 @@ async fn add_gateway(started: Started, output: &Output) -> Result<(), Failure> {
     };
     let again =
         format!("to repeat this step, run `router-hosts router add {gateway} --kind {kind}`");
-    let command = Router::Add(Box::new(Add {
+    let arguments = Add {
         address: gateway.to_string(),
         kind: kind.to_owned(),
         ..Add::default()
-    }));
+    };
     let mut client = started.client.client(Vec::new(), None).await?;
-    let added = Box::pin(router::run(command, &mut client, output)).await;
+    let added = Box::pin(router::add(
+        arguments,
+        router::Caller::Setup,
+        &mut client,
+        output,
+    ))
+    .await;
     added.map_err(|mut failure| match failure.hint.take() {
         Some(hint) if failure.exit != Exit::Interrupted => failure.hint(format!("{hint}; {again}")),
         _ => failure.hint(again),

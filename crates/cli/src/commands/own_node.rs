@@ -17,9 +17,9 @@ use client::command::{ended, in_one_thread, log, output_without_settings};
 use client::flags::Global;
 use client::output::{Format, Output};
 use identity::join_token::{Invitee, JoinToken};
+use machine::migration;
 use machine::resolver::{self, Connect, Kind};
 use machine::setup::{self, Options, TakeOver};
-use machine::{following, migration};
 use reports::existing::WithChanged;
 use reports::failure::Failure;
 use std::io::{IsTerminal as _, stdout};
@@ -207,13 +207,13 @@ pub(super) fn dns(command: Dns, global: &Global) -> ExitCode {
             if_not_exists,
             yes,
         } => set_up(global, async |output| {
-            let wanted = following::Follow {
+            let wanted = setup::Follow {
                 router,
                 off,
                 yes,
                 if_not_exists,
             };
-            following::run(&wanted, &Terminal(output)).await
+            setup::follow(&wanted, &Terminal(output)).await
         }),
         Dns::Withdraw { undo } => set_up(global, async |output| {
             if undo {

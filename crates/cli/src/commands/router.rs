@@ -13,12 +13,12 @@ use client::{Client, StoredRouter};
 use hosts::trust::RouterKind;
 #[cfg(feature = "node")]
 use machine::{following, migration::router as migration, setup};
-use proto::cluster::AddRouterRequest;
+use proto::cluster::{self as pb, AddRouterRequest};
 use proto::convert::router_address;
 use reports::escape_controls;
 use reports::existing::WithChanged;
 use reports::failure::{Failure, reasons};
-use reports::router::setup::step;
+use reports::router::setup::{first_names, step};
 use reports::router::{Routers, add_command, steps_text};
 use resolver_control::ssh::receiver;
 use std::collections::BTreeSet;
@@ -45,7 +45,7 @@ pub(super) async fn run(
                 changed: false,
             })
         }
-        Router::Add(arguments) => add(*arguments, client, output).await,
+        Router::Add(arguments) => add(*arguments, Caller::Command, client, output).await,
         Router::List => output.report(&Routers(client.status_without_hashes().await?.routers)),
         Router::Remove { name, keep_names } => {
             let keep_names = keep_names || wants_names_kept(&name, client).await?;
@@ -71,7 +71,25 @@ async fn wants_names_kept(name: &str, client: &mut Client) -> Result<bool, Failu
     }
 }
 
-async fn add(arguments: Add, client: &mut Client, output: &Output) -> Result<(), Failure> {
+/// Who adds a router.
+#[derive(Copy, Clone, PartialEq, Eq)]
+pub(super) enum Caller {
+    Command,
+    /// `init`, whose question about the router has included following.
+    #[cfg(feature = "node")]
+    Setup,
+}
+
+pub(super) async fn add(
+    arguments: Add,
+    #[cfg_attr(
+        not(feature = "node"),
+        expect(unused_variables, reason = "only a node follows a router")
+    )]
+    caller: Caller,
+    client: &mut Client,
+    output: &Output,
+) -> Result<(), Failure> {
     let copy = RouterKind::parse(&arguments.kind).filter(|it| it.is_copy());
     if arguments.if_not_exists
         && let Some(found) = existing::find(&arguments, client).await?
@@ -95,8 +113,9 @@ async fn add(arguments: Add, client: &mut Client, output: &Output) -> Result<(),
         host_key: arguments.host_key.unwrap_or_default(),
         domains: arguments.domain,
     };
+    let mut earlier = None;
     if copy.is_some() && !request.host_key.is_empty() {
-        require_stored(&request.address, client).await?;
+        earlier = require_stored(&request.address, client).await?;
     }
     let mut interrupt = Interrupt::watch();
     let logs_in = copy.is_some() && !arguments.print && request.host_key.is_empty();
@@ -115,6 +134,7 @@ async fn add(arguments: Add, client: &mut Client, output: &Output) -> Result<(),
                 &mut interrupt,
             )
             .await?;
+            earlier.clone_from(&login.earlier);
             (stored, Some(login))
         }
         _ => (client.add_router(request, &new_request()?).await?, None),
@@ -163,9 +183,31 @@ async fn add(arguments: Add, client: &mut Client, output: &Output) -> Result<(),
         () = interrupt.comes() => Err(interrupted(&format!("{} is stored, and unchecked", stored.router.name))),
     };
     drop(bar);
-    let added = added?;
+    let mut added = added?;
+    let is_followed = earlier.as_ref().is_some_and(is_followed);
+    #[cfg(feature = "node")]
+    let will_follow = arguments.follow
+        || (earlier.is_none()
+            && login.is_some()
+            && super::offer::has_user(output)
+            && following::require_own_node().is_ok());
+    #[cfg(not(feature = "node"))]
+    let will_follow = false;
+    // The names of a followed router are entered in the router. A program keeps getting the step.
+    if (is_followed || will_follow) && output.format() == Format::Table {
+        added
+            .steps
+            .retain(|step| *step != first_names(&stored.router));
+    }
     warn(&added.warnings);
     output.report(&WithChanged::created(added))?;
+    if is_followed
+        && earlier
+            .as_ref()
+            .is_some_and(|earlier| is_reset(earlier, &stored.router))
+    {
+        output.note(AFTER_RESET);
+    }
     #[cfg(feature = "node")]
     if arguments.follow {
         drop(interrupt);
@@ -179,11 +221,35 @@ async fn add(arguments: Add, client: &mut Client, output: &Output) -> Result<(),
         drop(interrupt);
         let user = Terminal(output);
         let name = &stored.router.name;
-        let offer = setup::offer_for_router(name, login.client, login.unconnected, client, &user);
+        let consent = match caller {
+            Caller::Setup => setup::Consent::Given,
+            Caller::Command if earlier.is_none() => setup::Consent::Implied,
+            Caller::Command => setup::Consent::Missing,
+        };
+        let offer = setup::offer_for_router(
+            name,
+            login.client,
+            consent,
+            login.unconnected,
+            client,
+            &user,
+        );
         super::offer::optional(Box::pin(offer).await, output)?;
     }
     Ok(())
 }
+
+fn is_followed(router: &pb::Router) -> bool {
+    router.report.as_ref().and_then(|report| report.follows) == Some(true)
+}
+
+/// A reset or a replacement gives a router a new host key.
+fn is_reset(earlier: &pb::Router, present: &pb::Router) -> bool {
+    !earlier.host_key.is_empty() && earlier.host_key != present.host_key
+}
+
+const AFTER_RESET: &str = "The cluster still follows this router, and keeps the names that it had before its reset. To edit \
+    them there, restore its backup, or enter them again. Its other settings, such as DHCP, do not return by themselves.";
 
 /// Refuses `--follow` before anything changes.
 #[cfg(feature = "node")]
@@ -203,21 +269,19 @@ fn require_followable(kind: &str) -> Result<(), Failure> {
 async fn follow(name: &str, client: &mut Client, output: &Output) -> Result<bool, Failure> {
     // A node that restarts would wait for this client.
     client.disconnect();
-    Box::pin(following::follow_router(name, &Terminal(output))).await
+    Box::pin(setup::follow_router(name, &Terminal(output))).await
 }
 
-/// Refuses a host key for a router that is not stored: its new row would have another key than the pasted one.
-async fn require_stored(address: &str, client: &mut Client) -> Result<(), Failure> {
-    let routers = client.status_without_hashes().await?.routers;
+/// Returns the stored router. Refuses a host key for any other one: its new row would have another key than the pasted one.
+async fn require_stored(address: &str, client: &mut Client) -> Result<Option<pb::Router>, Failure> {
+    let routers = client.status_without_hashes().await?.answer.routers;
     // The node explains an invalid address.
     let Some(wanted) = router_address(address) else {
-        return Ok(());
+        return Ok(None);
     };
-    if routers
-        .iter()
-        .any(|it| router_address(&it.address) == Some(wanted))
-    {
-        return Ok(());
+    let mut routers = routers.into_iter();
+    if let Some(stored) = routers.find(|router| router_address(&router.address) == Some(wanted)) {
+        return Ok(Some(stored));
     }
     let message =
         format!("there is no router {address}, so the cluster has no key that it accepts");
@@ -233,6 +297,8 @@ struct Login {
         expect(dead_code, reason = "only a migration needs the login")
     )]
     client: Child,
+    /// The router as the cluster had it before; `None` if it is new.
+    earlier: Option<pb::Router>,
     #[cfg(feature = "node")]
     unconnected: Option<machine::migration::Unconnected>,
 }
@@ -264,6 +330,12 @@ async fn install(
         ..
     } = client.add_router(first, &new_request()?).await?;
     let steps = async {
+        // The answer to a change has no report.
+        let earlier = if is_new {
+            None
+        } else {
+            Some(client.router(&router.name).await?)
+        };
         let mut wanted = router.clone();
         if request.ssh_port > 0 {
             wanted.ssh_port = request.ssh_port;
@@ -303,6 +375,7 @@ async fn install(
             .extend_from_slice(&installed.warnings);
         let login = Login {
             client: installed.keep().await?,
+            earlier,
             #[cfg(feature = "node")]
             unconnected,
         };

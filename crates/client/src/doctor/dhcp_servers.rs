@@ -26,6 +26,12 @@ impl<'a> DhcpServers<'a> {
         }
     }
 
+    /// Whether all nodes have reported, and none of them and no router with a copy serves DHCP.
+    pub(super) fn are_absent(&self) -> bool {
+        let may_serve = |node: &NodeStatus| !node.reachable || self.has_other_kind(&node.site);
+        self.networks.is_empty() && !self.nodes.iter().any(may_serve)
+    }
+
     /// The worst outcome among the networks; `None` unless a node serves DHCP.
     pub(super) fn without(&self, part: Part, name: &str) -> Option<Outcome> {
         if self

@@ -12,20 +12,37 @@ pub(crate) struct FollowReport {
     pub(super) is_followed: bool,
     /// The hosts and records that follow it.
     pub(super) rows: u32,
+    /// Whether a migration has taken entries out of the resolver, so that their names cannot be edited there.
+    #[serde(skip)]
+    pub(super) has_migrated_names: bool,
     pub(super) changed: bool,
-    /// The entries that the cluster does not take.
+    /// The entries that the cluster does not take, and the migrated ones.
     pub(super) warnings: Vec<String>,
 }
 
 impl FollowReport {
+    /// Adds a warning of this command.
+    pub(crate) fn warn(&mut self, text: String) {
+        self.warnings.push(text);
+    }
+
+    /// Adds the `warning` that names of this resolver live in the cluster.
+    pub(crate) fn warn_of_migrated_names(&mut self, warning: String) {
+        self.has_migrated_names = true;
+        self.warn(warning);
+    }
+
     /// The lines of the report, which a setup shows among its own.
     pub(crate) fn text(&self) -> String {
         let resolver = &self.resolver;
         let mut lines = vec![if self.is_followed {
             let rows = self.rows;
-            format!(
-                "The cluster follows {resolver} (hosts and records: {rows}). Keep editing them there."
-            )
+            let advice = if self.has_migrated_names {
+                ""
+            } else {
+                " Keep editing them there."
+            };
+            format!("The cluster follows {resolver} (hosts and records: {rows}).{advice}")
         } else if self.changed {
             format!(
                 "The cluster follows {resolver} no longer. Its names stay; `router-hosts migrate` disables their entries."

@@ -112,7 +112,7 @@ impl<P: Place, U: User> Migration<'_, P, U> {
         }
     }
 
-    /// Lets following begin again. A failure is a warning, because it loses no name.
+    /// Lets following begin again, which adopts all equal names. A failure is a warning, because it loses no name.
     pub(super) async fn follow_again(&mut self) {
         if let Err(failure) = self.try_follow_again().await {
             self.user.warn(&format!(
@@ -129,8 +129,6 @@ impl<P: Place, U: User> Migration<'_, P, U> {
         let router = self.arguments.router.as_deref();
         // Any administrator can migrate a router, also from a machine that is no node.
         if let Some(source) = Source::find(router).ok().filter(Source::is_followed) {
-            // The node adopts rows only while it has none.
-            self.release_followed().await?;
             source.start(self.client, self.user).await?;
             cluster::until_loaded(self.client).await?;
         } else if let Some(name) = router
@@ -138,8 +136,7 @@ impl<P: Place, U: User> Migration<'_, P, U> {
             && report.follows == Some(true)
         {
             self.user.note(&format!(
-                "To follow its earlier entries again, run `router-hosts dns follow --router {0} --off` on the node that follows it, \
-                 and then the same without --off.",
+                "To follow its earlier entries again, run `router-hosts dns follow --router {}` on the node that follows it.",
                 hosts::shell::word(name)
             ));
         }

@@ -153,6 +153,10 @@ impl Place for LocalResolver {
         reconnect::state()
     }
 
+    fn is_connected_in(&self, earlier: &str) -> Result<bool, Failure> {
+        reconnect::is_connected_in(earlier)
+    }
+
     async fn restore_connection(&self, earlier: &str) -> Result<Option<String>, Failure> {
         reconnect::restore(earlier).await
     }

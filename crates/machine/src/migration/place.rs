@@ -103,6 +103,11 @@ pub(crate) trait Place {
         Ok(String::new())
     }
 
+    /// Whether it was connected at an earlier result of [`Self::connection`].
+    fn is_connected_in(&self, _earlier: &str) -> Result<bool, Failure> {
+        Ok(true)
+    }
+
     /// Returns to an earlier result of [`Self::connection`]. This may leave a step to the user, too.
     async fn restore_connection(&self, _earlier: &str) -> Result<Option<String>, Failure> {
         Ok(None)

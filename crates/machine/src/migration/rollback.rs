@@ -274,13 +274,20 @@ impl<P: Place, U: User> Migration<'_, P, U> {
         Ok(())
     }
 
-    /// Leaves the resolver connected if it serves names that the cluster has got after the migration.
+    /// Leaves the resolver connected if it is followed, or serves names that the cluster has got after the migration.
     async fn keep_needed_connection(&mut self, record: &mut Move) -> Result<(), Failure> {
         // Without its complete list, a resolver does not follow the cluster.
         if record.phase != Phase::Done
             || self.report.complete_list.is_some()
             || record.connection_after.as_ref() == Some(&record.connection_before)
         {
+            return Ok(());
+        }
+        if self.place.owner()?.is_some()
+            && !self.place.is_connected_in(&record.connection_before)?
+        {
+            record.connection_after = Some(record.connection_before.clone());
+            self.note_connection("the cluster follows it");
             return Ok(());
         }
         let (rows, _) = cluster::rows(self.client).await?;

@@ -49,6 +49,12 @@ impl Resolver {
             .find(|server| server.settings.is_only_for_dhcp())
     }
 
+    /// Whether a dnsmasq on this machine gives addresses to devices.
+    pub(crate) fn serves_dhcp_here() -> bool {
+        let mut servers = Self::find(None).into_iter().chain(Self::only_for_dhcp());
+        servers.any(|server| server.settings.has_dhcp())
+    }
+
     pub(crate) fn native(kind: Kind) -> Option<Self> {
         Some(Self {
             kind,

@@ -29,20 +29,31 @@ pub(crate) struct Offered {
     pub(crate) details: Vec<String>,
 }
 
-/// Connects the resolver of a node whose service was just started, if that `is_ordered` or the user agrees. Otherwise
+/// Whether the user has decided on connecting.
+#[derive(PartialEq, Eq)]
+pub(crate) enum Wish {
+    /// An option or an earlier answer has ordered it.
+    Ordered,
+    Ask,
+    /// The question includes following, and comes after this line about it.
+    AskWithFollowing(String),
+}
+
+/// Connects the resolver of a node whose service was just started, if that is ordered or the user agrees. Otherwise
 /// a note names the command. `inherited` has the upstream servers of a machine whose place this one takes.
 /// `before_change` runs once, before the first change of the resolver.
 ///
 /// # Errors
 /// The resolver was to be connected, and is not. The node runs all the same.
 pub(crate) async fn offer(
-    is_ordered: bool,
+    wish: &Wish,
     inherited: Option<&[IpAddr]>,
     config: &Config,
     client: &ClientFiles,
     mut before_change: impl AsyncFnMut(),
     user: &impl User,
 ) -> Result<Offered, Failure> {
+    let is_ordered = *wish == Wish::Ordered;
     if config.is_witness || (config.resolver.is_some() && !is_ordered) {
         return Ok(Offered::default());
     }
@@ -84,8 +95,16 @@ pub(crate) async fn offer(
             user.tell(&report.summary());
             return Ok(Offered::default());
         }
-        let question =
-            format!("{kind} runs here. Let it answer the names of the cluster? It restarts once.");
+        let question = match wish {
+            Wish::AskWithFollowing(consequence) => format!(
+                "{consequence}\nLet {kind} answer the names of the cluster, and follow its entries? It restarts once."
+            ),
+            Wish::Ask | Wish::Ordered => {
+                format!(
+                    "{kind} runs here. Let it answer the names of the cluster? It restarts once."
+                )
+            }
+        };
         if !user.agrees(&question).await? {
             user.note(&command);
             return Ok(Offered::default());

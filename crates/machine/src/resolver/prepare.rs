@@ -5,7 +5,7 @@ use super::find::Resolver;
 use super::withdraw::reload_resolver;
 use crate::User;
 use crate::system::own_node::OwnNode;
-use crate::system::service::boot;
+use crate::system::service::{boot, read_access};
 use crate::system::{Service, files, require_linux, require_root};
 use dnsmasq::SYSTEM_HOSTS;
 use hosts_formats::block;
@@ -79,7 +79,12 @@ fn install_units(node: &OwnNode) -> Result<(), Failure> {
     if node.service != Some(Service::Systemd) || config.uid() != 0 {
         return Ok(());
     }
-    if boot::install()? {
+    let mut is_changed = boot::install()?;
+    // Version 0.9 has followed without it.
+    if let Some((path, text)) = read_access::drop_in(node, node.config.follow.resolver)? {
+        is_changed |= files::write(path, text)?;
+    }
+    if is_changed {
         Service::Systemd.reload()?;
     }
     Ok(())

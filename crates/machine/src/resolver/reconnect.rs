@@ -120,6 +120,13 @@ pub(crate) fn state() -> Result<String, Failure> {
     serde_json::to_string(&Additions::read(&config_path())?.saved()).map_err(unusable)
 }
 
+/// Whether the node had a resolver at an earlier [`state`].
+pub(crate) fn is_connected_in(earlier: &str) -> Result<bool, Failure> {
+    let present = Additions::read(&config_path())?;
+    let earlier = present.with_saved(serde_json::from_str(earlier).map_err(unusable)?);
+    Ok(earlier.has_resolver())
+}
+
 /// Returns to the additions of an earlier [`state`]. The result is the step that is left to the user.
 pub(crate) async fn restore(earlier: &str) -> Result<Option<String>, Failure> {
     let node = OwnNode::find()?;

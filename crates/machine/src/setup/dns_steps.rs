@@ -1,12 +1,13 @@
 //! Connects the resolver of a node that has just started, and follows or migrates its entries.
 
+use super::Options;
+use super::entries::{self, Consent};
 use super::machine::Machine;
 use super::take_over::Choice;
-use super::{Options, entries};
 use crate::User;
 use crate::migration::{self, Caller, Migrate, Scope, Unconnected, adguard::offer as adguard};
 use crate::resolver::Kind;
-use crate::resolver::offer::{Offered, offer, until_published};
+use crate::resolver::offer::{Offered, Wish, offer, until_published};
 use crate::system::load;
 use node_config::config::Config;
 use reports::failure::{Exit, Failure};
@@ -15,7 +16,9 @@ use reports::failure::{Exit, Failure};
 #[derive(Default)]
 pub(super) struct Connected {
     pub(super) offered: Offered,
-    /// Its earlier answers, if a migration may follow.
+    /// What the user has said about following.
+    pub(super) consent: Consent,
+    /// Its earlier answers, for a migration or for following.
     pub(super) unconnected: Option<Unconnected>,
 }
 
@@ -47,6 +50,23 @@ pub(super) async fn connect(
 
     let is_ordered = (setup.connect.is_some() && !machine.is_access_point())
         || (choice.connects() && config.resolver.is_none());
+    let consequence = entries::consequence_of_connecting(setup);
+    let consent = if config.resolver.is_some() {
+        Consent::Missing
+    } else if choice.includes_following() || (!is_ordered && consequence.is_some()) {
+        Consent::Given
+    } else if setup.if_not_exists {
+        // A script can run in a terminal.
+        Consent::Missing
+    } else {
+        Consent::Implied
+    };
+    let wish = match consequence {
+        _ if is_ordered => Wish::Ordered,
+        Some(consequence) => Wish::AskWithFollowing(consequence),
+        None => Wish::Ask,
+    };
+
     let mut unconnected = None;
     let save = async || {
         if may_migrate {
@@ -54,7 +74,7 @@ pub(super) async fn connect(
         }
     };
     let offered = offer(
-        is_ordered,
+        &wish,
         choice.upstream(),
         config,
         &machine.client,
@@ -68,6 +88,7 @@ pub(super) async fn connect(
     })?;
     Ok(Connected {
         offered,
+        consent,
         unconnected,
     })
 }
@@ -86,6 +107,7 @@ pub(super) fn has_resolver(machine: &Machine) -> Result<bool, Failure> {
 /// is a warning.
 pub(super) async fn take_entries(
     setup: &Options,
+    consent: Consent,
     unconnected: Option<Unconnected>,
     user: &impl User,
 ) -> Result<(), Failure> {
@@ -99,7 +121,7 @@ pub(super) async fn take_entries(
     if !setup.migrate {
         match entries::can_offer_following().await {
             Ok(true) => {
-                let offered = Box::pin(entries::offer_here(unconnected, user)).await;
+                let offered = Box::pin(entries::offer_here(consent, unconnected, user)).await;
                 return optional(offered, "dns follow", user);
             }
             Ok(false) => {}
@@ -149,7 +171,11 @@ pub(super) async fn offer_front(setup: &Options, user: &impl User) -> Result<(),
 }
 
 /// Turns the failure of an offered step into a warning. Ctrl-C stays a failure.
-fn optional(result: Result<(), Failure>, step: &str, user: &impl User) -> Result<(), Failure> {
+pub(super) fn optional(
+    result: Result<(), Failure>,
+    step: &str,
+    user: &impl User,
+) -> Result<(), Failure> {
     match result {
         Err(failure) if failure.exit != Exit::Interrupted => {
             let hint = failure.hint.unwrap_or_else(|| "correct that".to_owned());

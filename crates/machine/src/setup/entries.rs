@@ -1,11 +1,18 @@
 //! The questions of `init`, `join` and `router add` about the entries of a resolver that they have connected (ADR 86).
 
+mod command;
 mod copies;
 
+pub use command::{Follow, follow, follow_router};
+
+use super::Options;
 use crate::User;
 use crate::following::{self, Source};
+use crate::migration::repeated::{self, Repeated};
 use crate::migration::router::RemoteResolver;
-use crate::migration::{self, Migrate, Place, SHARING_CONSEQUENCES, Unconnected, repeated};
+use crate::migration::{self, Migrate, Place, SHARING_CONSEQUENCES, Unconnected};
+use crate::resolver::Kind;
+use crate::resolver::find::Resolver;
 use crate::resolver::local::LocalResolver;
 use crate::system::node_client::own_client;
 use client::Client;
@@ -14,12 +21,39 @@ use hosts::counted;
 use reports::failure::Failure;
 use tokio::process::Child;
 
+/// What the user has said about following before this step.
+#[derive(Copy, Clone, Default, PartialEq, Eq, Debug)]
+pub enum Consent {
+    /// The question about connecting has included it.
+    Given,
+    /// The user has ordered the connection. That includes following a resolver without entries, which changes no answer.
+    Implied,
+    /// An earlier command has connected the resolver, and the user may have ended following since.
+    #[default]
+    Missing,
+}
+
 /// The answer to the question about following.
 #[derive(Copy, Clone, PartialEq, Eq)]
 enum Decision {
     Decline,
     Follow,
     DisableCopiesAndFollow,
+}
+
+/// The line before a question about connecting, if that question includes following.
+///
+/// Pi-hole and AdGuard Home have questions of their own, about their lists.
+pub(super) fn consequence_of_connecting(setup: &Options) -> Option<String> {
+    if !setup.is_guided || setup.migrate || setup.no_service {
+        return None;
+    }
+    match Resolver::find(None)?.kind {
+        kind @ (Kind::Dnsmasq | Kind::OpenWrt | Kind::Unbound) => {
+            Some(following::consequence(kind))
+        }
+        Kind::PiHole | Kind::AdGuard | Kind::Other => None,
+    }
 }
 
 /// The step of `init` and `join` with `--follow`. With `share`, Pi-hole's list is shared first.
@@ -48,37 +82,43 @@ pub(super) async fn can_offer_following() -> Result<bool, Failure> {
     Ok(source.obstacle(&mut own_client().await?).await?.is_none())
 }
 
-/// The question of `init` and `join`. It is silent without entries, and the answer no is no failure.
+/// The step of `init` and `join` in a terminal. The answer no is no failure.
 pub(super) async fn offer_here(
+    consent: Consent,
     unconnected: Option<Unconnected>,
     user: &impl User,
 ) -> Result<(), Failure> {
     let source = Source::find(None)?;
-    if source.is_followed() || !migration::is_due(true).await? {
+    if source.is_followed() {
+        return Ok(());
+    }
+    let has_entries = migration::is_due(true).await?;
+    if !has_entries && consent == Consent::Missing {
         return Ok(());
     }
     let share = migration::can_offer_sharing();
     let place = LocalResolver::find()?;
     let copies = repeated::find(&place, None, share, &mut own_client().await?).await?;
-    let question = if share {
+    let decision = if share {
         user.tell(&format!("{SHARING_CONSEQUENCES}\n"));
-        "Share the list, and follow Pi-hole's other entries?".to_owned()
+        let question = "Share the list, and follow Pi-hole's other entries?";
+        copies::ask(question, &place, copies, user).await?
     } else {
-        source.question()
+        decide(&source, consent, has_entries, &place, copies, user).await?
     };
-    let decision = copies::ask(&question, &place, copies, user).await?;
     if decision == Decision::Decline {
-        note_declined(&source, None, user);
+        note_declined(&source, user);
         return Ok(());
     }
     share_and_follow(share, decision, unconnected, user).await
 }
 
-/// Offers following in a terminal, if the router has a copy and entries of its own. Only root on a node can switch that on,
+/// Offers following in a terminal, if the router has a copy. Only root on a node can switch that on,
 /// so others are offered the migration. `login` is that of `router add`.
 pub async fn offer_for_router(
     name: &str,
     login: Child,
+    consent: Consent,
     unconnected: Option<Unconnected>,
     client: &mut Client,
     user: &impl User,
@@ -98,8 +138,7 @@ pub async fn offer_for_router(
         if source.require_suitable(&mut own).await.is_ok() {
             // A node that restarts would wait for this client.
             client.disconnect();
-            let name = &router.name;
-            return ask_for_router(&source, &place, name, unconnected, &mut own, user).await;
+            return ask_for_router(&source, &place, consent, unconnected, &mut own, user).await;
         }
     }
     migration::router::offer(&place, unconnected, client, user).await
@@ -108,33 +147,67 @@ pub async fn offer_for_router(
 async fn ask_for_router(
     source: &Source,
     place: &impl Place,
-    name: &str,
+    consent: Consent,
     mut unconnected: Option<Unconnected>,
     client: &mut Client,
     user: &impl User,
 ) -> Result<(), Failure> {
-    if source.is_followed()
-        || !migration::entries_of(place, client, &[])
-            .await?
-            .are_movable()
-    {
+    if source.is_followed() {
         return Ok(());
     }
-    let copies = repeated::find(place, Some(name), false, client).await?;
-    let decision = copies::ask(&source.question(), place, copies, user).await?;
+    let has_entries = migration::entries_of(place, client, &[])
+        .await?
+        .are_movable();
+    if !has_entries && consent == Consent::Missing {
+        return Ok(());
+    }
+    let copies = repeated::find(place, source.router(), false, client).await?;
+    let decision = decide(source, consent, has_entries, place, copies, user).await?;
     if decision == Decision::Decline {
-        note_declined(source, Some(name), user);
+        note_declined(source, user);
         return Ok(());
     }
     if decision == Decision::DisableCopiesAndFollow {
-        repeated::disable(place, Some(name), unconnected.take(), client, user).await?;
+        repeated::disable(place, source.router(), unconnected.take(), client, user).await?;
     }
-    follow(source, place, unconnected, client, user).await
+    follow_and_compare(source, place, unconnected, client, user).await
 }
 
-fn note_declined(source: &Source, router: Option<&str>, user: &impl User) {
+/// Asks about following, unless the `consent` covers it. Only the user knows whether `copies` must stay.
+async fn decide(
+    source: &Source,
+    consent: Consent,
+    has_entries: bool,
+    place: &impl Place,
+    copies: Option<Repeated>,
+    user: &impl User,
+) -> Result<Decision, Failure> {
+    match consent {
+        Consent::Given if copies.is_none() => Ok(Decision::Follow),
+        Consent::Implied if !has_entries => {
+            user.note(&source.consequence());
+            Ok(Decision::Follow)
+        }
+        Consent::Given => copies::ask("Follow its entries?", place, copies, user).await,
+        Consent::Implied | Consent::Missing => {
+            user.tell(&format!("{}\n", source.consequence()));
+            copies::ask("Follow its entries?", place, copies, user).await
+        }
+    }
+}
+
+/// Asks whether this node follows a router in the place of its predecessor. Returns whether it does.
+pub(super) async fn offer_to_succeed(source: &Source, user: &impl User) -> Result<bool, Failure> {
+    if !user.agrees(&source.question()).await? {
+        return Ok(false);
+    }
+    command::start_as_step(source, &mut own_client().await?, user).await?;
+    Ok(true)
+}
+
+fn note_declined(source: &Source, user: &impl User) {
     let migration = Migrate {
-        router: router.map(str::to_owned),
+        router: source.router().map(str::to_owned),
         ..Migrate::default()
     };
     user.note(&format!(
@@ -165,17 +238,17 @@ async fn share_and_follow(
         return Ok(());
     }
     let place = LocalResolver::find()?;
-    follow(&source, &place, unconnected, &mut own_client().await?, user).await
+    follow_and_compare(&source, &place, unconnected, &mut own_client().await?, user).await
 }
 
-async fn follow(
+async fn follow_and_compare(
     source: &Source,
     place: &impl Place,
     unconnected: Option<Unconnected>,
     client: &mut Client,
     user: &impl User,
 ) -> Result<(), Failure> {
-    user.note(source.start(client, user).await?.text().trim_end());
+    command::start_as_step(source, client, user).await?;
 
     let entries = migration::entries_of(place, client, &[]).await?;
     let owner = source.owner();

@@ -12,6 +12,7 @@ use super::own_node::foreign_address;
 use super::take_over::Choice;
 use super::{Options, dns_steps, running, virtual_ip};
 use crate::User;
+use crate::following;
 use crate::migration::has_entries_here;
 use crate::resolver::offer::Offered;
 use crate::resolver::{comparison, leases::permit_reading, pinning};
@@ -206,7 +207,7 @@ async fn set_up_dns(
         offered = connected.offered;
         let has_resolver = dns_steps::has_resolver(machine)?;
         if has_resolver {
-            dns_steps::take_entries(setup, connected.unconnected, user).await?;
+            dns_steps::take_entries(setup, connected.consent, connected.unconnected, user).await?;
             Box::pin(dns_steps::offer_front(setup, user)).await?;
             if offered.connected.is_some() {
                 let adds_machine_names =
@@ -234,7 +235,10 @@ async fn set_up_dns(
         failures.extend(pinning::refuse_loop("add the virtual IP").await.err());
     }
     let is_unfit = !failures.is_empty();
-    failures.extend(choice.warn_of_following(machine, user).err());
+    match Box::pin(choice.succession.finish(machine, setup, user)).await {
+        Err(failure) if failure.exit == Exit::Interrupted => return Err(failure),
+        finished => failures.extend(finished.err()),
+    }
     failures.extend(choice.apply(machine, is_unfit, user).err());
     if has_resolver && !is_unfit {
         failures.extend(
@@ -256,7 +260,8 @@ async fn ask_about_router(user: &impl User) -> Result<Option<Gateway>, Failure> 
     };
     let Gateway { address, kind } = router;
     let question = format!(
-        "If the router {address} runs {kind}, it can take a copy of the names. Log in with SSH?"
+        "If the router {address} runs {kind}, it can take a copy of the names.\n{}\nLog in with SSH, and follow its entries?",
+        following::consequence("the router")
     );
     let is_wanted = user.affirms(&question, &mut Interrupt::watch()).await?;
     Ok(is_wanted.then_some(router))

@@ -3,11 +3,11 @@
 //! Addresses and the daily backup are set up by the commands that a user would type, so they pass the same checks, and the
 //! command of a part that fails is its remedy.
 
-mod following;
 mod offers;
+mod succession;
 
 use super::machine::{Machine, refused};
-use super::{Options, TakeOver, running};
+use super::{Options, TakeOver, entries, running};
 use crate::User;
 use crate::config::{NO_SITE, Setting};
 use crate::resolver::pinning;
@@ -24,10 +24,12 @@ use offers::{Offer, Standing};
 use reports::failure::{Failure, reasons};
 use reports::status::{self, Schedule};
 use reports::user_command;
+use std::collections::BTreeSet;
 use std::env;
 use std::net::IpAddr;
 use std::net::Ipv4Addr;
 use std::process::{Command, Stdio};
+use succession::Succession;
 use vip::{Interfaces, keepalived};
 
 impl Remembered {
@@ -44,7 +46,7 @@ impl Remembered {
         Self {
             rows: Vec::from_iter(rows.map(|row| (trust::Machine::clone(row), Standing::Vacant))),
             backup: backup.filter(|it| it.node.is_some()),
-            followed: following::in_backup(hosts),
+            followed: succession::followed_in_backup(hosts),
             is_for_access_point: false,
         }
     }
@@ -68,7 +70,7 @@ impl Remembered {
         Ok(Self {
             rows: rows.collect(),
             backup: status.backup.and_then(|it| it.schedule).filter(has_left),
-            followed: Vec::new(),
+            followed: BTreeSet::new(),
             is_for_access_point: machine.is_access_point(),
         })
     }
@@ -109,8 +111,8 @@ pub(super) struct Choice {
     has_offered_address: bool,
     /// Whether the user lets apt install keepalived.
     installs_keepalived: bool,
-    /// The machine that this one succeeds, if the cluster followed its resolver.
-    followed: Option<String>,
+    /// What ends with the machine that this one succeeds.
+    pub(super) succession: Succession,
     /// Why a node that has joined could not choose.
     failure: Option<Failure>,
 }
@@ -128,11 +130,21 @@ impl Choice {
         let can_hold = |ip| interfaces.lan_of(ip).is_some() && !node_config::image::is_image();
         let offers = remembered.offers(name, setup, can_hold)?;
         let mut choice = Self::default();
-        for offer in offers {
-            let mut text = offer.text();
+        let is_asked = setup.take_over == TakeOver::Ask && user.is_present();
+        let consequence = if is_asked {
+            entries::consequence_of_connecting(setup)
+        } else {
+            None
+        };
+        for mut offer in offers {
+            offer.follows = offer.connects && consequence.is_some();
+            let consequence = match &consequence {
+                Some(line) if offer.follows => format!("{line}\n"),
+                _ => String::new(),
+            };
+            let mut text = offer.text() + &consequence;
             choice.has_offered_address |= !offer.addresses.is_empty();
             let missing = missing_package(&offer);
-            let is_asked = setup.take_over == TakeOver::Ask && user.is_present();
             let installs = missing.is_some() && apt::is_usable() && (setup.install || is_asked);
             if installs {
                 text += "apt will install keepalived for the address.\n";
@@ -148,7 +160,7 @@ impl Choice {
                 && missing.is_none()
                 && let Some(question) = offer.short_question()
             {
-                user.agrees(&question).await?
+                user.agrees(&format!("{consequence}{question}")).await?
             } else if is_asked {
                 user.tell(&text);
                 match is_practice {
@@ -166,10 +178,11 @@ impl Choice {
             }
         }
 
-        let old = remembered.predecessor(name, &choice.accepted);
-        choice.followed = old
-            .map(str::to_owned)
-            .filter(|old| remembered.followed.contains(old));
+        let predecessor = remembered.predecessor(name, &choice.accepted);
+        choice.succession = Succession {
+            predecessor: predecessor.map(str::to_owned),
+            followed: remembered.followed.clone(),
+        };
         Ok(choice)
     }
 
@@ -184,11 +197,10 @@ impl Choice {
             Ok(remembered) => {
                 let mut chosen = Self::among(&remembered, &config.name, setup, false, user).await;
                 if let Ok(choice) = &mut chosen
-                    && let Some(old) = remembered.predecessor(&config.name, &choice.accepted)
+                    && choice.succession.predecessor.is_some()
                 {
-                    match Box::pin(following::was_in_cluster(machine, config, old)).await {
-                        Ok(true) => choice.followed = Some(old.to_owned()),
-                        Ok(false) => {}
+                    match Box::pin(succession::followed_in_cluster(machine, config)).await {
+                        Ok(followed) => choice.succession.followed = followed,
                         Err(Failure { message, .. }) => user.note(&format!(
                             "no member tells whether the cluster followed the old machine's resolver: {message}"
                         )),
@@ -220,22 +232,6 @@ impl Choice {
         })
     }
 
-    /// Warns if following has ended with the old machine, unless the setup has begun it here.
-    pub(super) fn warn_of_following(
-        &self,
-        machine: &Machine,
-        user: &impl User,
-    ) -> Result<(), Failure> {
-        let Some(old) = &self.followed else {
-            return Ok(());
-        };
-        let config = Config::load(&machine.config).map_err(refused)?;
-        if !config.follow.resolver && !config.is_witness {
-            user.warn(&following::ended(old));
-        }
-        Ok(())
-    }
-
     /// The site of `setup`, or else the chosen one.
     pub(super) fn site<'a>(&'a self, setup: &'a Options) -> Option<&'a Site> {
         setup.site.as_ref().or(self.accepted.site.as_ref())
@@ -263,6 +259,11 @@ impl Choice {
     /// Whether the resolver is to be connected without a further question.
     pub(super) const fn connects(&self) -> bool {
         self.accepted.connects
+    }
+
+    /// Whether the user has agreed to following, too.
+    pub(super) const fn includes_following(&self) -> bool {
+        self.accepted.follows
     }
 
     /// The upstream servers of the chosen machine, if this one gets its virtual addresses or its connected resolver.

@@ -3,6 +3,7 @@
 pub(crate) mod boot;
 mod hosts_file;
 pub(crate) mod last_error;
+pub(crate) mod read_access;
 mod removal;
 
 use super::{has_procd, require_root, run, supervisor};

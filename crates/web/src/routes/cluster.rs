@@ -37,6 +37,7 @@ pub(crate) async fn doctor(mut call: Call, _: Query<ReadOptions>) -> Result<Repl
     // The Setup page asks every few seconds.
     let age_max = Duration::from_mins(1);
     client::doctor::try_internet(&mut call.client, &status, age_max, &mut doctor).await?;
+    client::doctor::find_lost_dhcp(&mut call.client, &status, &mut doctor).await?;
     Ok(Reply::json(&doctor))
 }
 

@@ -95,7 +95,8 @@ that resolver can add names to all resolvers. The command needs root, and restar
 Commands cannot edit a followed name. `host take-over` makes the cluster the home of one
 name, and `migrate` that of all.
 
-A further run begins again: names that the resolver has lost become ordinary ones.
+Each run gives the resolver the names of the cluster that equal its entries. Names that it has
+lost become ordinary ones. In a terminal, it offers to bring migrated entries back.
 
 Examples:
   router-hosts dns follow

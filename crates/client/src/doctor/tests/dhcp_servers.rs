@@ -131,3 +131,27 @@ fn the_remedy_for_dns_servers_stays_in_its_network() {
         assert!(advises(&beside_first(second), expected), "{expected}");
     }
 }
+
+#[test]
+fn static_leases_without_any_server_are_a_danger() {
+    let is_danger = |nodes, static_leases, probe: Option<bool>| {
+        let mut status = status(0, nodes, None);
+        let probe = probe.map(|is_ipv4_known| pb::AnnouncedDns {
+            is_ipv4_known,
+            ..pb::AnnouncedDns::default()
+        });
+        status.answer.announced_dns.extend(probe);
+        lost_dhcp::advice(&status, static_leases).is_some()
+    };
+    let blank = || vec![plain("a"), plain("b")];
+    assert!(is_danger(blank(), 2, None));
+    assert!(is_danger(blank(), 2, Some(false)));
+    assert!(!is_danger(blank(), 2, Some(true)));
+    assert!(!is_danger(blank(), 0, Some(false)));
+    assert!(!is_danger(vec![plain("a"), silent("b")], 2, None));
+    assert!(!is_danger(
+        vec![server("a", 11, FIRST), plain("b")],
+        2,
+        None
+    ));
+}

@@ -33,6 +33,12 @@ impl Additions {
         }
     }
 
+    /// Whether the configuration has a `[resolver]` table, in the block or of the user.
+    pub(in crate::resolver) fn has_resolver(&self) -> bool {
+        let document = self.config.parse::<toml::Table>();
+        document.is_ok_and(|document| document.contains_key("resolver"))
+    }
+
     /// The saved additions, with the present configuration around their block.
     pub(in crate::resolver) fn with_saved(&self, mut saved: SavedAdditions) -> Self {
         let mut config = self.config.clone();

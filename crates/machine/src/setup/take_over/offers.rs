@@ -5,6 +5,7 @@ use hosts::failover::Site;
 use hosts::trust::{Machine, MachineAddress};
 use reports::failure::{Failure, escaped, reasons};
 use reports::status::Schedule;
+use std::collections::BTreeSet;
 use std::net::{IpAddr, Ipv4Addr};
 
 /// What the cluster remembers.
@@ -13,8 +14,8 @@ pub(in crate::setup) struct Remembered {
     pub(super) rows: Vec<(Machine, Standing)>,
     /// The daily backup, if its machine is no member any more.
     pub(super) backup: Option<Schedule>,
-    /// The machines whose resolvers a backup has followed. A running cluster is asked for one machine, after the choice.
-    pub(super) followed: Vec<String>,
+    /// As `Succession::followed`, for a backup. A running cluster is asked after the choice.
+    pub(super) followed: BTreeSet<String>,
     /// Whether the new node is on an access point, which has no resolver.
     pub(super) is_for_access_point: bool,
 }
@@ -37,6 +38,8 @@ pub(super) struct Offer {
     pub(super) is_shared: bool,
     pub(super) site: Option<Site>,
     pub(super) connects: bool,
+    /// Whether its question includes following the resolver.
+    pub(super) follows: bool,
     pub(super) addresses: Vec<MachineAddress>,
     pub(super) upstream: Vec<IpAddr>,
     pub(super) backup: Option<Schedule>,
@@ -147,6 +150,7 @@ impl Remembered {
             is_shared,
             site: row.site.clone().filter(|_| setup.site.is_none()),
             connects: row.checks_resolver && !self.is_for_access_point,
+            follows: false,
             addresses: addresses.collect(),
             upstream: upstream.to_vec(),
             backup: self.backup.clone(),
@@ -182,8 +186,13 @@ impl Offer {
         if !self.is_shared || !self.connects || self.site.is_some() || self.backup.is_some() {
             return None;
         }
+        let following = if self.follows {
+            " follow its entries,"
+        } else {
+            ""
+        };
         Some(format!(
-            "Connect this machine's resolver, and share the virtual IP {} with {}?",
+            "Connect this machine's resolver,{following} and share the virtual IP {} with {}?",
             vip.address, self.from
         ))
     }
@@ -202,7 +211,9 @@ impl Offer {
             let second = it.ipv6.map(|ip| format!(" with {ip}")).unwrap_or_default();
             text += &format!("  the DNS address {}{second}\n", it.address);
         }
-        if self.connects {
+        if self.follows {
+            text += "  a connected resolver; the cluster will follow its entries\n";
+        } else if self.connects {
             text += "  a connected resolver\n";
         }
         if let Some(it) = &self.backup {

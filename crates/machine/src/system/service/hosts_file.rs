@@ -100,7 +100,7 @@ fn why_not_writable(file: &Path, directory: Access, old: Option<Access>) -> Opti
         })
 }
 
-/// `ProtectHome=` in the unit hides these directories.
+/// `ProtectHome=` in the unit hides these directories, or makes them read-only.
 const HIDDEN: [&str; 3] = ["/home", "/root", "/run/user"];
 
 /// A file that the service can write on every system.

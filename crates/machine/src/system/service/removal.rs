@@ -9,7 +9,8 @@ use std::path::Path;
 const INIT_SCRIPT: &str = "/etc/init.d/router-hosts";
 
 /// The files that a setup adds to the unit. Those of the user stay.
-const DROP_INS: [&str; 5] = [
+const DROP_INS: [&str; 6] = [
+    "following.conf",
     "hosts-file.conf",
     "in-memory.conf",
     "resolver.conf",

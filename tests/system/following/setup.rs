@@ -1,0 +1,169 @@
+//! The ways into following: the questions of a setup, a replacement, and `dns follow` after a migration.
+
+use super::{
+    A, addresses, deploy, form, problems, until_addresses, until_two_machines, with_dnsmasq,
+};
+use crate::support::namespaces::Machine;
+use crate::support::{Switch, wait_for};
+
+#[test]
+fn a_setup_in_a_terminal_follows_blank_resolvers_without_a_further_question() {
+    let switch = Switch::boot();
+    let a = with_dnsmasq(&switch, "a", 11);
+    let shown = typed(&a, "router-hosts init", "\n\n");
+    assert_eq!(shown.matches("[Y/n]").count(), 1, "{shown}");
+    assert!(shown.contains("and follow its entries?"), "{shown}");
+
+    // The setup says why this entry stays behind.
+    let b = with_dnsmasq(&switch, "b", 12);
+    deploy(&b, "address=/dev.test/127.0.0.1");
+    let shown = typed(&b, &format!("{} --connect", join(&a, "")), "\n\n");
+    assert!(shown.contains("dev.test"), "{shown}");
+
+    deploy(&a, "host-record=nas.lan,10.0.0.7");
+    deploy(&b, "host-record=tv.lan,10.0.0.8");
+    for machine in [&a, &b] {
+        until_addresses(machine, "nas.lan tv.lan", "10.0.0.7 10.0.0.8");
+    }
+
+    // A further run respects the user's choice.
+    deploy(&b, "");
+    b.run("router-hosts dns follow --off");
+    let shown = typed(&b, &join(&a, ""), "\n\n");
+    assert!(!shown.contains("follow"), "{shown}");
+}
+
+#[test]
+fn a_replacement_in_a_terminal_follows_again_and_names_the_lost_dhcp_server() {
+    let switch = Switch::boot();
+    let a = with_dnsmasq(&switch, "a", 11);
+    a.run("mkdir -p /var/lib/misc");
+    let dhcp = "dhcp-range=192.168.1.100,192.168.1.150 dhcp-host=00:00:5e:00:53:01,192.168.1.20,tv";
+    deploy(&a, &format!("{A} {dhcp}"));
+    let c = with_dnsmasq(&switch, "c", 13);
+    form(&c, &[&a]);
+    a.run("router-hosts dns follow --yes");
+    until_two_machines(&c);
+    let doctor = "router-hosts doctor -f json || true";
+    let danger = "none of its machines serves DHCP";
+    assert!(!c.run(doctor).contains(danger));
+
+    let command = join(&c, "--replaces a");
+    c.until("router-hosts status -f table | grep -c -w -e voter -e leader | grep -x 2");
+    drop(a);
+    c.until("router-hosts cluster continue --yes");
+    let new = with_dnsmasq(&switch, "new", 12);
+    let shown = typed(&new, &command, "\n\n");
+    assert_eq!(shown.matches("[Y/n]").count(), 1, "{shown}");
+    assert!(
+        shown.contains("put its files or its backup back"),
+        "{shown}"
+    );
+    assert!(shown.contains(danger), "{shown}");
+    c.until(&format!("({doctor}) | grep '{danger}'"));
+
+    deploy(&new, A);
+    new.until("router-hosts host get nas.lan | grep applied-by:resolver=new");
+    deploy(&new, "host-record=nas.lan,10.0.0.8");
+    until_addresses(&c, "nas.lan files.lan", "10.0.0.8");
+}
+
+#[test]
+fn dns_follow_names_the_undo_of_a_migration_and_offers_it_in_a_terminal() {
+    let switch = Switch::boot();
+    let a = with_dnsmasq(&switch, "a", 11);
+    deploy(&a, A);
+    let file = "cat /etc/dnsmasq.d/home.conf";
+    let entries = a.run(file);
+    // The first migration also connects the resolver.
+    a.run("router-hosts init --no-connect; router-hosts migrate --yes");
+    a.run("echo 10.0.0.6 printer.lan >>/etc/hosts; systemctl restart dnsmasq; router-hosts migrate --yes");
+
+    let printed = a.run("router-hosts dns follow --yes -f table");
+    assert!(
+        printed.contains("`router-hosts migrate --undo` 2 times")
+            && !printed.contains("Keep editing"),
+        "{printed}"
+    );
+    assert_ne!(a.run(file), entries);
+
+    let shown = typed(&a, "router-hosts dns follow", "\n");
+    assert!(
+        shown.contains("Keep editing") && !shown.contains("warning"),
+        "{shown}"
+    );
+    assert_eq!(a.run(file), entries);
+    assert_eq!(addresses(&a, "nas.lan printer.lan"), "10.0.0.7 10.0.0.6");
+    a.run("router-hosts host get printer.lan | grep applied-by:resolver=a");
+    deploy(&a, "host-record=nas.lan,10.0.0.8");
+    a.until("router-hosts host get nas.lan | grep 10.0.0.8");
+    until_addresses(&a, "nas.lan files.lan", "10.0.0.8");
+}
+
+#[test]
+fn the_followed_name_of_a_machine_keeps_its_reverse_name_and_gets_no_second_host() {
+    let switch = Switch::boot();
+    let a = with_dnsmasq(&switch, "attic", 11);
+    a.run("echo 127.0.1.1 attic >>/etc/hosts; printf '192.168.1.11 %s\n' dns.lan attic.lan >/etc/more");
+    deploy(&a, "addn-hosts=/etc/more");
+    let b = with_dnsmasq(&switch, "b", 12);
+    b.run("echo 127.0.1.1 b >>/etc/hosts; systemctl restart dnsmasq");
+    let created = a.run("router-hosts init --follow --vip 192.168.1.53 -f table 2>&1");
+    let joined = b.run(&format!(
+        "{} --follow --vip 192.168.1.53 -f table 2>&1",
+        join(&a, "")
+    ));
+    for printed in [created, joined] {
+        assert!(
+            !printed.contains("warning") && !printed.contains("not added"),
+            "{printed}"
+        );
+    }
+
+    for machine in [&a, &b] {
+        until_addresses(
+            machine,
+            "attic attic.lan b.lan",
+            "192.168.1.11 192.168.1.11 192.168.1.12",
+        );
+        machine.until("dig @127.0.0.1 +short -x 192.168.1.11 | grep -x dns.lan.");
+    }
+    let hosts = a.json("router-hosts host search name:attic.lan.");
+    assert_eq!(hosts.as_array().unwrap().len(), 1, "{hosts}");
+    wait_for("the status has no problem", || {
+        let all = problems(&a);
+        all.is_empty().then_some(()).ok_or(format!("{all:?}"))
+    });
+}
+
+#[test]
+fn only_a_following_node_may_read_home_directories_also_after_an_upgrade() {
+    let switch = Switch::boot();
+    let a = with_dnsmasq(&switch, "a", 11);
+    let drop_in = "/etc/systemd/system/router-hosts.service.d/following.conf";
+    let is_installed = format!("grep -x ProtectHome=read-only {drop_in}");
+    let prepare = "router-hosts dns prepare --install";
+    form(&a, &[]);
+    a.run(&format!("{prepare}; test ! -e {drop_in}"));
+    a.run(&format!("router-hosts dns follow --yes; {is_installed}"));
+    a.run(&format!("rm {drop_in}; {prepare}; {is_installed}"));
+    a.run(&format!(
+        "router-hosts dns follow --off; test ! -e {drop_in}"
+    ));
+    a.run(&format!(
+        "router-hosts dns follow --yes; router-hosts cluster leave --yes; test ! -e {drop_in}"
+    ));
+}
+
+/// The command with which a machine joins the cluster of `member`, by an invitation with these `flags`.
+fn join(member: &Machine, flags: &str) -> String {
+    let token = member.json(&format!("router-hosts invite {flags}"))["token"].take();
+    format!("router-hosts join {token}")
+}
+
+#[track_caller]
+fn typed(machine: &Machine, command: &str, keys: &str) -> String {
+    let (shown, succeeded) = machine.type_keys(command, keys);
+    assert!(succeeded, "{shown}");
+    shown
+}
