@@ -375,7 +375,7 @@ async fn answers_to_keep(
     };
     let intended =
         |name: &Hostname, is_relayed: bool| hosts.contains(name) || (is_relayed && is_hidden(name));
-    Ok(Answers::of(&plan.resolver, plan.address, intended).await)
+    Ok(Answers::of(&plan.resolver, plan.address, &plan.kept_local, intended).await)
 }
 
 async fn remove_additions(node: &OwnNode) -> Result<Connection, Failure> {

@@ -17,6 +17,8 @@ use std::net::SocketAddr;
 pub(super) struct Answers {
     saved: SavedAnswers,
     rate_limit: Option<RateLimit>,
+    /// The domains that the change makes local.
+    new_domains: Vec<Hostname>,
 }
 
 /// An answer that is gone. The display is the end of a sentence whose subject is the resolver.
@@ -28,6 +30,7 @@ impl Answers {
     pub(super) async fn of(
         resolver: &Resolver,
         address: SocketAddr,
+        new_domains: &[Hostname],
         intended: impl Fn(&Hostname, bool) -> bool,
     ) -> Self {
         let Some(claims) = resolver.kind.adapter().claims(resolver) else {
@@ -48,6 +51,7 @@ impl Answers {
         Self {
             saved,
             rate_limit: server.rate_limit,
+            new_domains: new_domains.to_vec(),
         }
     }
 
@@ -59,9 +63,24 @@ impl Answers {
         };
         let comparison = self.saved.compare(server, &|_, _| ()).await;
         let mut differences = comparison.differences.into_iter();
-        differences
-            .find(|difference| !difference.after.has_records())
-            .map(Loss)
+        differences.find(|one| self.is_loss(one)).map(Loss)
+    }
+
+    /// An empty answer that becomes NXDOMAIN counts only in a new local domain, because the command can leave that step
+    /// out. Elsewhere, the node has given the empty answer in place of an `address=` line of the user.
+    fn is_loss(&self, difference: &Difference) -> bool {
+        let Difference {
+            name,
+            before,
+            after,
+            ..
+        } = difference;
+        if after.has_records() {
+            return false;
+        }
+        let mut domains = self.new_domains.iter();
+        let is_in_new_domain = domains.any(|domain| dns::is_within(name, domain.as_str()));
+        before.has_records() || after.is_failure() || is_in_new_domain
     }
 }
 
