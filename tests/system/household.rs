@@ -1,4 +1,4 @@
-//! A year of a household: a seed chooses what the owner does and what fails, and eight invariants hold after each step.
+//! A year of a household: a seed chooses what the owner does and what fails, and nine invariants hold after each step.
 //!
 //! Each box has the real program, dnsmasq or Unbound, and keepalived. The test uses only the command line, so the program can be a
 //! release. tests/README.md has the variables.
@@ -8,6 +8,7 @@ mod choice;
 mod device;
 mod dhcp;
 mod expected;
+mod following;
 mod gate;
 mod house;
 mod invariants;
@@ -32,12 +33,21 @@ use test_support::{SeededRng, namespaces, needs, number};
 use choice::Pairs;
 use house::House;
 use model::Model;
-use steps::{Shape, Step};
+use steps::{Setup, Shape, Step};
 
 #[test]
 fn a_household_keeps_its_invariants() {
+    live_in_namespaces(include_str!("household/lists/default"));
+}
+
+#[test]
+fn a_following_household_keeps_its_invariants() {
+    live_in_namespaces(include_str!("household/lists/following"));
+}
+
+fn live_in_namespaces(default_list: &str) {
     if let Some(dir) = namespaces::inside() {
-        return live(&dir);
+        return live(&dir, default_list);
     }
     let namespaces = ["--mount", "--net", "--pid", "--kill-child", "--mount-proc"];
     needs::namespaces(&namespaces);
@@ -61,31 +71,37 @@ fn a_household_keeps_its_invariants() {
 }
 
 /// Runs a list, or draws steps and then repairs what is left.
-fn live(dir: &Path) {
+fn live(dir: &Path, default_list: &str) {
     let path = |variable| env::var_os(variable).map(|it| fs::canonicalize(it).unwrap());
     let text = match path("ROUTER_HOSTS_LIST") {
         Some(list) => Some(fs::read_to_string(list).unwrap()),
         None if env::var_os("ROUTER_HOSTS_SEED").is_some() => None,
-        None => Some(include_str!("household/lists/default").to_owned()),
+        None => Some(default_list.to_owned()),
     };
     let list = text.map(|it| steps::parse(&it).unwrap());
     let seed = number("ROUTER_HOSTS_SEED", 0);
     let mut rng = SeededRng::new(seed, "household");
-    let (shape, listed, drawn) = match list {
-        Some((shape, steps)) => (shape, steps, 0),
-        None => (shape_of(seed), Vec::new(), number("ROUTER_HOSTS_STEPS", 6)),
+    let (mut setup, listed, drawn) = match list {
+        Some((setup, steps)) => (setup, steps, 0),
+        None => (setup_of(seed), Vec::new(), number("ROUTER_HOSTS_STEPS", 6)),
     };
+    let shape = setup.shape;
     let program = path("ROUTER_HOSTS_BINARY").unwrap_or(env!("CARGO_BIN_EXE_router-hosts").into());
     let pairs =
         Pairs::new(env::var_os("ROUTER_HOSTS_PAIRS").map_or(dir.join("pairs"), PathBuf::from));
     // A release may lack what the other shapes need, so only a list upgrades these.
     let can_upgrade = drawn == 0 || matches!(shape, Shape::Pair | Shape::Trio);
     let released = path("ROUTER_HOSTS_FIRST_BINARY").filter(|_| can_upgrade);
-    let mut house = House::new(shape, dir, &program, released.as_deref());
+    if drawn > 0 {
+        setup.is_following &= can_follow(released.as_ref().unwrap_or(&program));
+    }
+    let mut house = House::new(setup, dir, &program, released.as_deref());
+    house.model.following.is_possible = can_follow(&program);
     let mut taken = Vec::<Step>::new();
 
-    eprintln!("{shape}");
-    let setup = released.map(|it| format!(" ROUTER_HOSTS_FIRST_BINARY={}", it.display()));
+    eprintln!("{setup}");
+    let first_binary =
+        released.map(|binary| format!(" ROUTER_HOSTS_FIRST_BINARY={}", binary.display()));
     // Such a list upgrades the boxes by its own steps.
     let is_upgrading = |list: PathBuf| list.to_string_lossy().contains("upgrading-");
     let mut result = house.move_in(!path("ROUTER_HOSTS_LIST").is_some_and(is_upgrading));
@@ -118,20 +134,30 @@ fn live(dir: &Path) {
             eprintln!("\n{}", machine.output(report).text);
         }
         let lines: Vec<_> = taken.iter().map(Step::to_string).collect();
-        let list = format!("# seed {seed}\n{shape}\n{}\n", lines.join("\n"));
+        let list = format!("# seed {seed}\n{setup}\n{}\n", lines.join("\n"));
         let file = dir.join("list");
         fs::write(&file, &list).unwrap();
         panic!(
             "{violation}\n\n{list}\nROUTER_HOSTS_LIST={}{} runs these steps again",
             file.display(),
-            setup.unwrap_or_default()
+            first_binary.unwrap_or_default()
         );
     }
 }
 
-/// Consecutive seeds take the shapes in turn.
-fn shape_of(seed: u64) -> Shape {
-    Shape::ALL[usize::try_from(seed % 8).unwrap()]
+/// Consecutive seeds take the shapes in turn, and two of three begin with following.
+fn setup_of(seed: u64) -> Setup {
+    Setup {
+        shape: Shape::ALL[usize::try_from(seed % 8).unwrap()],
+        is_following: !seed.is_multiple_of(3),
+    }
+}
+
+fn can_follow(program: &Path) -> bool {
+    let help = Command::new(program)
+        .args(["dns", "follow", "--help"])
+        .output();
+    help.unwrap().status.success()
 }
 
 static BEGUN: LazyLock<Instant> = LazyLock::new(Instant::now);
@@ -146,14 +172,15 @@ fn note(text: &str) {
 fn the_model_permits_each_kept_list() {
     let lists = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/system/household/lists");
     for file in fs::read_dir(lists).unwrap().map(|it| it.unwrap().path()) {
-        let (shape, steps) = steps::parse(&fs::read_to_string(&file).unwrap()).unwrap();
-        let mut model = Model::new(shape);
-        model.settle(shape.places().collect());
+        let (setup, steps) = steps::parse(&fs::read_to_string(&file).unwrap()).unwrap();
+        let mut model = Model::new(setup);
+        model.settle(setup.shape.places().collect());
         model.saved = model.data.clone();
         for step in steps {
             assert!(model.permits(step), "{}: {step}", file.display());
             model.apply(step);
             model.settle(model.majorities().remove(0));
+            model.correct_all();
         }
     }
 }

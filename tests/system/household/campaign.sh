@@ -5,8 +5,8 @@
 #   lists    each list in lists/ must pass
 #   upgrades only the lists named upgrad*
 #   seeds    new seeds from ROUTER_HOSTS_SEED on, with 40 steps each, begin for MINUTES
-#   known    with version 0.3.0 or 0.4.0 in ROUTER_HOSTS_FAULTY, each list that names a fault of that version must reveal it
-#   proof    the same, and seeds must find three of these faults
+#   known    with version 0.3.0, 0.4.0 or 0.9.0 in ROUTER_HOSTS_FAULTY, each list that names a fault of that version must reveal it
+#   proof    the same for the first two, and seeds must find three of these faults
 # Households with the name upgraded-* or upgrading-* are set up with the program in ROUTER_HOSTS_RELEASED, if that is set.
 # ROUTER_HOSTS_JOBS households (4) run side by side. The logs and the covered pairs are in ROUTER_HOSTS_LOGS.
 set -u

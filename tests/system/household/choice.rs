@@ -7,9 +7,10 @@ use std::path::PathBuf;
 
 use test_support::SeededRng;
 
+use super::following::Act;
 use super::house::House;
 use super::model::Model;
-use super::steps::{Fault, Step};
+use super::steps::{Fault, Mishap, Step};
 
 /// The pairs after which all invariants have held.
 pub(crate) struct Pairs {
@@ -100,13 +101,25 @@ pub(crate) fn draw(
 fn weight(model: &Model, step: Step) -> usize {
     match step {
         Step::Begin(_) if model.faults.len() >= FAULTS_MAX => 0,
-        Step::Recover(_) => 30,
+        Step::Recover(_) | Step::Continue(_) | Step::On(_, Act::Restore) => 30,
+        Step::On(_, Act::Follow) if !model.following.has_begun => 1,
+        Step::On(_, Act::Unfollow | Act::Deploy(Some(_))) => 3,
+        Step::On(_, Act::Unmigrate) => 15,
+        Step::On(_, Act::Revert | Act::Deploy(None) | Act::Retype(_)) => 10,
+        Step::On(..) | Step::Withdraw(_) => 6,
         // Each of these needs a house without faults.
         Step::Renew if model.gives_virtual_address => 1,
         Step::Renew => 30,
         Step::Reset => 10,
         // A new box then has the cluster as its upstream server.
         Step::Replace(_) | Step::Restore if model.gives_virtual_address => 8,
+        // These take the files of a resolver.
+        Step::Replace(_) | Step::Begin(Fault::Router(_, Mishap::Reset))
+            if model.following.has_begun =>
+        {
+            12
+        }
+        Step::Restore if model.following.has_begun => 4,
         Step::Alter(..) | Step::Begin(Fault::Removed(_)) => 6,
         Step::Trouble(..) => 3,
         Step::Repair(_) => 12,

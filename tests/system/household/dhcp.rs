@@ -3,6 +3,7 @@
 use std::net::{Ipv4Addr, UdpSocket};
 use std::time::Duration;
 
+use super::following::LEASE;
 use super::model::Model;
 use super::network::NO_REPLY;
 use super::steps::{HOSTS, Name};
@@ -17,7 +18,8 @@ pub(crate) fn settings(gate: usize) -> String {
 }
 
 fn octets(name: Name) -> [u8; 6] {
-    let (number, _) = (1..).zip(HOSTS).find(|it| it.1 == name).unwrap();
+    let mut numbered = HOSTS.into_iter().chain([LEASE]).zip(1..);
+    let (_, number) = numbered.find(|&(other, _)| other == name).unwrap();
     [0, 0, 0x5e, 0, 0x53, number]
 }
 

@@ -42,6 +42,10 @@ impl Hardware {
         }
     }
 
+    pub(crate) fn system(&self) -> &SmallRouter {
+        &self.router
+    }
+
     /// The cable goes first, because the kernel would tell the box of each closed connection.
     pub(crate) fn switch(&mut self, on: bool) {
         self.plug(false);

@@ -1,17 +1,19 @@
 //! The real household, and how its faults are caused and repaired.
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::os::unix::fs::{PermissionsExt as _, symlink};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use super::device::Device;
+use super::following::Source;
 use super::machine::Machine;
 use super::model::{Group, Model};
 use super::network::{self, INTERNET, Phone, firewall, shell};
 use super::routers::Router;
 use super::steps::Fault::{self, *};
-use super::steps::{Place, Shape};
+use super::steps::{Place, Setup, Shape};
 use super::trouble::Trouble;
 
 pub(crate) struct House {
@@ -25,6 +27,8 @@ pub(crate) struct House {
     pub(crate) phone: Phone,
     pub(crate) device: Device,
     pub(crate) trouble: Option<Trouble>,
+    /// The resolvers for which the owner has run the status's `dns follow` since the last step.
+    pub(crate) followed_again: BTreeSet<Source>,
     /// The revision of the last change of names.
     pub(crate) revision: u64,
     /// The backups that the share has ever had, the oldest first.
@@ -41,7 +45,8 @@ pub(crate) struct House {
 
 impl House {
     /// A house without boxes. With a `released` program, the boxes begin with that one.
-    pub(crate) fn new(shape: Shape, dir: &Path, program: &Path, released: Option<&Path>) -> Self {
+    pub(crate) fn new(setup: Setup, dir: &Path, program: &Path, released: Option<&Path>) -> Self {
+        let shape = setup.shape;
         symlink(released.unwrap_or(program), dir.join("program")).unwrap();
         symlink(program, dir.join("upgrade")).unwrap();
         let systemctl = dir.join("systemctl");
@@ -51,7 +56,7 @@ impl House {
             fs::create_dir_all(dir.join(folder)).unwrap();
         }
         Self {
-            model: Model::new(shape),
+            model: Model::new(setup),
             dir: dir.to_owned(),
             outdated: shape.places().filter(|_| released.is_some()).collect(),
             machines: shape.places().map(|_| None).collect(),
@@ -59,6 +64,7 @@ impl House {
             phone: network::build(shape),
             device: Device::default(),
             trouble: None,
+            followed_again: BTreeSet::new(),
             revision: 0,
             backups: Vec::new(),
             first_answers: Vec::new(),
@@ -164,7 +170,7 @@ impl House {
                 fs::write(self.broken(place, unit), "").unwrap();
                 format!("systemctl crash {unit}")
             }
-            (Settings(_), _) => "rm /etc/dnsmasq.d/*; systemctl restart dnsmasq".to_owned(),
+            (Settings(_), _) => "find /etc/dnsmasq.d -mindepth 1 ! -name home.conf -delete; systemctl restart dnsmasq".to_owned(),
             (Uninstalled(_), _) => {
                 let removal = package(include_str!("../../../dist/debian/prerm"), "remove");
                 format!("touch {PACKAGE_UNITS}\n{removal}")

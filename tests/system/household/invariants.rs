@@ -1,4 +1,4 @@
-//! The eight invariants, which tests/guarantees.md lists. After each step, the test waits until all of them hold at once.
+//! The invariants, which tests/guarantees.md lists. After each step, the test waits until all of them hold at once.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicU32, Ordering};
@@ -9,6 +9,7 @@ use serde_json::Value;
 use test_support::number;
 
 use super::device::{is_address, longest_gap};
+use super::following::is_typed;
 use super::house::House;
 use super::model::{Group, Model};
 use super::network::{NO_REPLY, PUBLIC_ANSWER, VIRTUAL_ADDRESS, VIRTUAL_ADDRESSES, ask, open};
@@ -111,6 +112,7 @@ impl House {
         ensure(self.model.permits(step), || {
             format!("the model does not permit `{step}` here")
         })?;
+        self.followed_again.clear();
         if self.model.shape == Shape::Routers {
             return self.live_with_routers(step);
         }
@@ -213,6 +215,7 @@ impl House {
             self.model.settle(majority.clone());
             self.note_backups();
             let statuses = self.statuses();
+            self.mend_entries(&statuses)?;
             let problems = statuses.iter().flat_map(|(_, it)| list(&it["problems"]));
             for (place, command) in problems.flat_map(|it| self.remedies(it)) {
                 let remedy = format!("on {}: {command}", self.model.name(place));
@@ -303,6 +306,7 @@ impl House {
         if model.is_unsteady() {
             return all(results);
         }
+        results.push(self.last_edits_count(statuses));
         results.push(numbered(DEGRADED, self.degraded_is_true(statuses)));
         results.push(numbered(PHONE, self.phone_agrees(before)));
         all(results)?;
@@ -524,7 +528,9 @@ impl House {
         let export = self.on(desk).run("router-hosts export")?;
         // The model lacks the hosts that `vip add` makes for the machines.
         let is_of_owner = |host: &&Value| !host["tags"].to_string().contains("address-of-node:");
-        let found: BTreeSet<_> = list(&export).iter().filter(is_of_owner).map(row).collect();
+        let mut found: BTreeSet<_> = list(&export).iter().filter(is_of_owner).map(row).collect();
+        // The ninth invariant has these.
+        found.retain(|(name, ..)| !is_typed(name));
         let mut rows = BTreeSet::new();
         for (&name, entry) in &model.data.names.entries {
             match FAILOVER.contains(&name) {

@@ -2,10 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::following::{Act, Following, LastEdits};
 use super::steps::Fault::{self, *};
 use super::steps::Step::{self, *};
 use super::steps::{
-    Alteration, FAILOVER, HOSTS, Kind, Name, PUBLIC_HOST, Place, Server, Shape, WILDCARDS, letter,
+    Alteration, FAILOVER, HOSTS, Kind, Name, PUBLIC_HOST, Place, Server, Setup, Shape, WILDCARDS,
+    letter,
 };
 
 #[derive(Clone)]
@@ -24,12 +26,15 @@ pub(crate) struct Model {
     pub(crate) saved: Data,
     /// The names before the last change, if that can be undone.
     undone: Option<Names>,
+    pub(crate) following: Following,
     pub(crate) boxes: Vec<BoxState>,
     pub(crate) majority: Group,
     /// The box that has taken the vote file.
     pub(crate) alone: Option<Place>,
     /// That box has restarted without the folder, or failed to give the file back, so it does not know that it has the file.
     pub(crate) has_forgotten_vote: bool,
+    /// The box that the owner has told to continue without the other one.
+    pub(crate) continues: Option<Place>,
     /// Servers that have recovered after several falls, and may not be used yet: dns-failover.md, "How the nodes decide".
     pub(crate) waiting: [bool; 2],
     /// The daily backup has failed or lost its box, and the owner has not repaired that.
@@ -37,7 +42,7 @@ pub(crate) struct Model {
     /// The router's DHCP server gives out the virtual address as the DNS server.
     pub(crate) gives_virtual_address: bool,
     /// The number of the last address or snapshot.
-    number: u8,
+    pub(crate) number: u8,
 }
 
 pub(crate) type Group = BTreeSet<Place>;
@@ -65,6 +70,7 @@ pub(crate) struct BoxState {
 pub(crate) struct Data {
     pub(crate) names: Names,
     pub(crate) snapshot: Option<(String, Names)>,
+    pub(crate) last_edits: LastEdits,
 }
 
 #[derive(Clone, Default, PartialEq)]
@@ -82,7 +88,12 @@ pub(crate) struct Entry {
 }
 
 impl Model {
-    pub(crate) fn new(shape: Shape) -> Self {
+    pub(crate) fn new(
+        Setup {
+            shape,
+            is_following,
+        }: Setup,
+    ) -> Self {
         let first = BoxState {
             generation: 1,
             alterations: BTreeSet::new(),
@@ -102,10 +113,12 @@ impl Model {
             data: Data::default(),
             saved: Data::default(),
             undone: None,
+            following: Following::new(shape),
             boxes: shape.places().map(|_| first.clone()).collect(),
             majority: shape.places().collect(),
             alone: None,
             has_forgotten_vote: false,
+            continues: None,
             waiting: [false; 2],
             lacks_backup: false,
             gives_virtual_address: false,
@@ -122,6 +135,9 @@ impl Model {
         }
         if shape == Shape::Unbound {
             model.apply(Add(PUBLIC_HOST));
+        }
+        if is_following {
+            model.begin_with_following();
         }
         model.undone = None;
         model
@@ -204,7 +220,8 @@ impl Model {
         let is_usable = |it| is_there(it) && self.is_on(it);
         match step {
             _ if !self.knows_result(step) || !self.fits_routers(step) => false,
-            Restart(_) => true,
+            _ if !self.files_permit(step) => false,
+            Restart(_) | On(..) | Withdraw(_) => true,
             // A list with a check needs a node at its site.
             Add(name) | Change(name) if FAILOVER.contains(&name) && self.has(Site) => false,
             Add(name) => changes && !exists(name) && name != PUBLIC_HOST,
@@ -232,6 +249,11 @@ impl Model {
             Reboot(it) => is_usable(it),
             Upgrade(it) => is_usable(it) && !self.has_any(it, &[Node, Keepalived, Uninstalled]),
             Replace(it) => is_there(it) && !(it == 2 && self.has(Site)) && self.admits(it),
+            Continue(it) => {
+                let is_stuck = self.majority.is_empty() && self.continues.is_none();
+                let is_pair = self.shape == Shape::Duo && self.members().count() == 2;
+                self.following.is_possible && is_pair && is_stuck && is_there(it) && self.speaks(it)
+            }
             Recover(it) => {
                 let is_lost = |other| {
                     other == it
@@ -303,6 +325,7 @@ impl Model {
     /// Applies a permitted step. [`Self::settle`] must follow.
     pub(crate) fn apply(&mut self, step: Step) {
         let before = self.data.names.clone();
+        let was_member = Vec::from_iter(self.boxes.iter().map(|state| state.is_member));
         let names = &mut self.data.names;
         self.number = self.number % 250 + 1;
         let number = self.number;
@@ -344,7 +367,8 @@ impl Model {
             Undo => *names = self.undone.take().unwrap(),
             Snapshot => self.data.snapshot = Some((format!("state-{number}"), before.clone())),
             Rollback => *names = self.data.snapshot.clone().unwrap().1,
-            Night | Wait | Restart(_) => {}
+            Night | Wait | Restart(_) | On(..) | Withdraw(_) => {}
+            Continue(it) => self.continues = Some(it),
             Renew => self.gives_virtual_address = true,
             Reset => {
                 self.gives_virtual_address = false;
@@ -395,10 +419,13 @@ impl Model {
                 }
             }
         }
+        self.apply_to_files(step, &was_member);
         self.history
             .push(self.data.names.entries[HOSTS[0]].address());
         match step {
-            Recover(_) | Restore => (self.undone, self.alone) = (None, None),
+            Recover(_) | Restore => (self.undone, self.alone, self.continues) = (None, None, None),
+            // These can change the aliases of the CNAME's target.
+            On(_, Act::Migrate | Act::Unmigrate | Act::Follow) => self.undone = None,
             // These are two changes each.
             Delete(name) if FAILOVER.contains(&name) => self.undone = None,
             Add(name) | Change(name) if FAILOVER.contains(&name) && self.shape == Shape::Sites => {
@@ -426,7 +453,13 @@ impl Model {
         let mut groups: Vec<Group> = match self.alone {
             _ if members == 1 => vec![running().collect()],
             _ if 2 * connected.len() > members => vec![connected],
-            _ if !self.shape.has_vote_file() => vec![],
+            _ if !self.shape.has_vote_file() => {
+                vec![
+                    running()
+                        .filter(|&place| self.continues == Some(place))
+                        .collect(),
+                ]
+            }
             Some(it) if self.can_use_vote(it) => {
                 vec![running().filter(|&other| other == it).collect()]
             }
@@ -459,7 +492,11 @@ impl Model {
                 _ => {}
             }
         }
+        if majority.len() > 1 {
+            self.continues = None;
+        }
         self.majority = majority;
+        self.share_edits();
         for place in self.shape.places() {
             let is_current = self.majority.contains(&place);
             if is_current {

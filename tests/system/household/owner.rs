@@ -7,6 +7,7 @@ use std::{fs, thread};
 use serde_json::Value;
 
 use super::dhcp::mac;
+use super::following::{Source, is_about_following};
 use super::house::{House, installation};
 use super::invariants::{NO_LOSS, POLL, asked_names, ensure, list, until};
 use super::model::Model;
@@ -27,6 +28,9 @@ impl House {
             &self.model.address(0),
             &asked_names(self.model.shape, "first.example.com"),
         );
+        if self.model.following.has_begun {
+            self.write_file(Source::Node(0))?;
+        }
         let init = format!("router-hosts init {}", self.options(0));
         self.on(0).run(&init)?;
         for place in self.model.shape.places().skip(1) {
@@ -117,17 +121,24 @@ impl House {
     /// The options of `init` and `join` for a new box.
     fn options(&self, place: Place) -> String {
         match self.model.site(self.model.shape.lan(place)) {
-            Some(site) => format!("--connect --site {site}"),
+            Some(site) => format!("{} --site {site}", self.connect(place)),
             None => self.options_without_site(place),
         }
     }
 
     fn options_without_site(&self, place: Place) -> String {
-        let options = format!("--connect {}", self.vote());
+        let options = format!("{} {}", self.connect(place), self.vote());
         match self.model.shape {
             Shape::Dual => format!("{options} --address {}", self.model.node_address(place)),
             _ => options,
         }
+    }
+
+    fn connect(&self, place: Place) -> String {
+        format!(
+            "--connect {}",
+            self.model.follow_option(Source::Node(place))
+        )
     }
 
     fn vote(&self) -> &'static str {
@@ -177,7 +188,9 @@ impl House {
             Reset => self.reset_router()?,
             Repair(Fault::Power(it) | Fault::Removed(it)) if !before.boxes[it].is_member => {
                 self.wire()?;
-                self.join(desk_without(it), it, "", &format!("--yes {}", self.vote()))?;
+                let follow = self.model.follow_option(Source::Node(it));
+                let options = format!("--yes {follow} {}", self.vote());
+                self.join(desk_without(it), it, "", &options)?;
                 if before.boxes[it].has_lost_changes {
                     let saved = self
                         .on(it)
@@ -207,6 +220,9 @@ impl House {
                 self.join(desk_without(it), it, &invite, &options)?;
                 self.has_public_names_at_once(it)?;
             }
+            On(source, act) => self.act(source, act, before)?,
+            Withdraw(name) => self.withdraw(name, before)?,
+            Continue(it) => drop(self.on(it).run("router-hosts cluster continue --yes")?),
             Recover(it) => drop(self.on(it).run("router-hosts cluster recover --yes")?),
             Restore => self.restore()?,
             _ => {
@@ -433,6 +449,10 @@ impl House {
         if problem["code"] == "HOSTS_SAVED" || text.contains("saved its hosts") {
             let delete = "rm -f /var/lib/router-hosts/saved-hosts-*";
             return running().map(|it| (it, delete.to_owned())).collect();
+        }
+        // `mend_entries` has these.
+        if is_about_following(problem) {
+            return Vec::new();
         }
         let is_shut = model.members().any(|it| model.has(Fault::Firewall(it)));
         let is_old_claim = text.contains(" answer there") && !is_shut && model.trouble.is_none();

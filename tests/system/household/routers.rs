@@ -9,13 +9,14 @@ use test_support::number;
 
 use super::dhcp::{self, POOL, offer};
 use super::expected::NO_ADDRESS;
+use super::following::{Source, is_about_following};
 use super::gate::Hardware;
 use super::house::House;
 use super::invariants::{SLACK_SECONDS, all, ensure, list, until};
 use super::model::Model;
 use super::network::{Alarm, ask, open};
 use super::steps::{FAILOVER, Fault, Gate, HOSTS, Mishap, Name, Shape, Step, WILDCARDS};
-use crate::support::small_router::{SSH_SETTINGS, TYPING};
+use crate::support::small_router::{SSH_SETTINGS, SmallRouter, TYPING};
 
 /// For each name, the answers that a file may have.
 type Answers = BTreeMap<Name, BTreeSet<String>>;
@@ -30,6 +31,12 @@ pub(crate) struct Router {
     offers: Answers,
 }
 
+impl Router {
+    pub(crate) fn system(&self) -> &SmallRouter {
+        self.hardware.system()
+    }
+}
+
 /// A router answers a change within this time.
 const CHANGE_TIME: Duration = Duration::from_millis(1500);
 
@@ -37,7 +44,7 @@ fn name(gate: Gate) -> String {
     format!("router{}", gate + 1)
 }
 
-fn address(gate: Gate) -> String {
+pub(crate) fn address(gate: Gate) -> String {
     format!("192.168.1.{}", gate + 2)
 }
 
@@ -66,7 +73,7 @@ impl Model {
                 self.speaks(0) && self.router_replies(gate)
             }
             Add(_) | Change(_) | Delete(_) | Undo | Snapshot | Rollback | Drain(_) | Resume => true,
-            Reboot(_) | Upgrade(_) | Wait | Repair(_) => true,
+            Reboot(_) | Upgrade(_) | Wait | Repair(_) | On(..) | Withdraw(_) => true,
             Begin(Fault::Power(_) | Fault::Node(_) | Fault::Link(_)) => true,
             _ => !has_routers,
         }
@@ -76,16 +83,16 @@ impl Model {
         HOSTS.map(|it| (it, [self.offer(it)].into())).into()
     }
 
-    fn has_mishap(&self, gate: Gate, mishaps: &[Mishap]) -> bool {
+    pub(crate) fn has_mishap(&self, gate: Gate, mishaps: &[Mishap]) -> bool {
         mishaps.iter().any(|&it| self.has(Fault::Router(gate, it)))
     }
 
-    fn router_replies(&self, gate: Gate) -> bool {
+    pub(crate) fn router_replies(&self, gate: Gate) -> bool {
         !self.has_mishap(gate, &[Mishap::Power, Mishap::Link, Mishap::Dnsmasq])
     }
 
     /// Whether the node can write the file of the router.
-    fn feeds(&self, gate: Gate) -> bool {
+    pub(crate) fn feeds(&self, gate: Gate) -> bool {
         self.speaks(0) && !self.has_mishap(gate, &[Mishap::Power, Mishap::Link, Mishap::Reset])
     }
 
@@ -112,7 +119,10 @@ impl House {
                 offers: Answers::new(),
             });
             let (address, name) = (address(gate), name(gate));
-            let add = format!("router-hosts router add {address} --kind openwrt --name {name}");
+            self.write_file(Source::Router(gate))?;
+            let follow = self.model.follow_option(Source::Router(gate));
+            let add =
+                format!("router-hosts router add {address} --kind openwrt --name {name} {follow}");
             self.log_in(&add)?;
         }
         Ok(())
@@ -171,6 +181,7 @@ impl House {
                     .collect();
                 router.memory.clone_from(&router.flash);
                 router.offers = HOSTS.map(|it| (it, [POOL.to_owned()].into())).into();
+                self.write_blank_file(Source::Router(gate))?;
             }
             Mishap::Reset => {
                 let command = until(|| self.printed_command(gate))?;
@@ -230,6 +241,8 @@ impl House {
         until(|| {
             self.model.waiting = self.waiting_servers();
             self.model.settle(self.model.majorities().remove(0));
+            let statuses = self.statuses();
+            self.mend_entries(&statuses)?;
             let right = self.model.answers(&self.model.data.names, 1);
             for (gate, router) in self.routers.iter_mut().enumerate() {
                 // The hosts can be in flash before the first records have arrived.
@@ -259,7 +272,11 @@ impl House {
             let is_reached = model.is_on(0) && !model.has(Fault::Link(0));
             let devices =
                 devices.chain(is_reached.then(|| offers(&model.address(0), &model.offers())));
-            all(devices.chain([self.status_is_true(), self.phone_has_routers()]))
+            all(devices.chain([
+                self.status_is_true(),
+                self.phone_has_routers(),
+                self.last_edits_count(&statuses),
+            ]))
         })
     }
 
@@ -331,8 +348,9 @@ fn problem(status: &Value, gate: Gate) -> Option<&Value> {
     let words = format!("router {}", name(gate));
     list(&status["problems"])
         .iter()
-        // Differing names are a warning, and do not show whether the router works.
-        .find(|it| it["code"] != "NAMES_DIFFER" && it["fact"].to_string().contains(&words))
+        // These are warnings, and do not show whether the router works.
+        .filter(|problem| problem["code"] != "NAMES_DIFFER" && !is_about_following(problem))
+        .find(|problem| problem["fact"].to_string().contains(&words))
 }
 
 fn is_about(alarm: &Alarm, gate: Gate) -> bool {

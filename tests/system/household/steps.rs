@@ -2,6 +2,8 @@
 
 use std::fmt;
 
+use super::following::{self, Act, Source};
+
 /// The place of a box: 0 to 2, written `a` to `c`. A new box takes the place of a lost one.
 pub(crate) type Place = usize;
 /// One of the two web servers: 0 or 1, written `web1` and `web2`.
@@ -29,6 +31,14 @@ pub(crate) enum Shape {
     Unbound,
 }
 
+/// How a household is set up: the first line of a list.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Setup {
+    pub(crate) shape: Shape,
+    /// Whether each resolver is followed from the start.
+    pub(crate) is_following: bool,
+}
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Step {
     Add(Name),
@@ -38,6 +48,10 @@ pub(crate) enum Step {
     Move(Name),
     /// Gives a host its MAC, or takes it away.
     Reserve(Name),
+    /// The owner edits the file of a resolver, or runs a command for it.
+    On(Source, Act),
+    /// Deletes a host of such a file from the cluster.
+    Withdraw(Name),
     Drain(Server),
     Resume,
     Undo,
@@ -51,6 +65,8 @@ pub(crate) enum Step {
     /// The package is installed again.
     Upgrade(Place),
     Replace(Place),
+    /// `cluster continue`, in a pair without a vote file.
+    Continue(Place),
     /// All other boxes are given up.
     Recover(Place),
     /// All boxes are lost, and new ones get the newest backup.
@@ -236,13 +252,14 @@ impl Step {
                 .flat_map(|name| [Add, Change, Delete, Move].map(|it| it(name))),
         );
         for place in 0..3 {
-            all.extend([Reboot, Upgrade, Replace, Recover].map(|it| it(place)));
+            all.extend([Reboot, Upgrade, Replace, Continue, Recover].map(|step| step(place)));
             faults.extend([Power, Node, Resolver, Keepalived, Link].map(|it| it(place)));
             faults.extend([Port, Firewall, Upstream, Settings, Uninstalled].map(|it| it(place)));
             faults.extend([Cable(place), Removed(place)]);
             all.extend([Address, Name, Bridge, Listen].map(|it| Alter(it, place)));
         }
         all.extend(HOSTS.map(Reserve));
+        all.extend(following::steps());
         for gate in 0..2 {
             all.push(Restart(gate));
             let mishaps = [Mishap::Power, Mishap::Link, Mishap::Dnsmasq, Mishap::Reset];
@@ -265,7 +282,7 @@ impl Step {
             _ if HOSTS.contains(&word) || word == PUBLIC_HOST => Some("host"),
             _ if WILDCARDS.contains(&word) => Some("wildcard"),
             _ if FAILOVER.contains(&word) => Some("failover"),
-            _ => Some(word),
+            _ => following::kind_of(word).or(Some(word)),
         });
         words.collect::<Vec<_>>().join(" ")
     }
@@ -308,17 +325,26 @@ impl fmt::Display for Shape {
     }
 }
 
+impl fmt::Display for Setup {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let following = if self.is_following { " following" } else { "" };
+        write!(f, "{}{following}", self.shape)
+    }
+}
+
 impl fmt::Display for Step {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         use Step::*;
         let verb = word(self);
         match *self {
-            Add(name) | Change(name) | Delete(name) | Move(name) | Reserve(name) => {
+            Add(name) | Change(name) | Delete(name) | Move(name) | Reserve(name)
+            | Withdraw(name) => {
                 write!(f, "{verb} {name}")
             }
-            Reboot(it) | Upgrade(it) | Replace(it) | Recover(it) => {
+            Reboot(it) | Upgrade(it) | Replace(it) | Continue(it) | Recover(it) => {
                 write!(f, "{verb} {}", letter(it))
             }
+            On(source, act) => write!(f, "{verb} {source} {act}"),
             Drain(server) => write!(f, "{verb} web{}", server + 1),
             Restart(gate) => write!(f, "{verb} router{}", gate + 1),
             Begin(fault) => write!(f, "fault {fault}"),
@@ -343,15 +369,21 @@ impl fmt::Display for Fault {
     }
 }
 
-/// Reads a list: the shape on the first line, and then the steps. `#` begins a comment.
-pub(crate) fn parse(text: &str) -> Result<(Shape, Vec<Step>), String> {
+/// Reads a list: the setup on the first line, and then the steps. `#` begins a comment.
+pub(crate) fn parse(text: &str) -> Result<(Setup, Vec<Step>), String> {
     fn find<T: fmt::Display>(all: impl IntoIterator<Item = T>, line: &str) -> Result<T, String> {
         let found = all.into_iter().find(|it| it.to_string() == line);
         found.ok_or_else(|| format!("`{line}` is unknown, or on the wrong line"))
     }
     let lines = text.lines().filter_map(|it| it.split('#').next());
     let mut lines = lines.map(str::trim).filter(|it| !it.is_empty());
-    let shape = find(Shape::ALL, lines.next().unwrap_or_default())?;
+    let setups = Shape::ALL.map(|shape| {
+        [false, true].map(|is_following| Setup {
+            shape,
+            is_following,
+        })
+    });
+    let setup = find(setups.concat(), lines.next().unwrap_or_default())?;
     let steps = lines.map(|line| find(Step::all(), line));
-    Ok((shape, steps.collect::<Result<_, _>>()?))
+    Ok((setup, steps.collect::<Result<_, _>>()?))
 }

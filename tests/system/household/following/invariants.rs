@@ -1,0 +1,194 @@
+//! The ninth invariant: each resolver gives the last edit of each name, and no entry is dead in silence.
+
+use serde_json::Value;
+
+use super::acts::{CNAME, LEASE, NAMES, Source};
+use crate::household::dhcp::offer;
+use crate::household::house::House;
+use crate::household::invariants::{all, ensure, list};
+use crate::household::network::{VIRTUAL_ADDRESSES, ask};
+use crate::household::routers;
+use crate::household::steps::{Fault, Name, Place, Shape};
+
+const LAST_EDIT: &str = "9, the last edit counts";
+
+pub(crate) fn is_about_following(problem: &Value) -> bool {
+    problem["code"]
+        .as_str()
+        .is_some_and(|code| code.starts_with("FOLLOW_"))
+}
+
+impl House {
+    pub(crate) fn last_edits_count(&self, statuses: &[(Place, Value)]) -> Result<(), String> {
+        if !self.model.following.has_begun {
+            return Ok(());
+        }
+        let result = all([
+            self.no_entry_contradicts(),
+            self.resolvers_give_last_edits(),
+            self.virtual_address_gives_last_edits(),
+            self.cluster_has_last_edits(),
+            self.warns_of_no_entry(statuses),
+        ]);
+        result.map_err(|violation| format!("{LAST_EDIT}: {violation}"))
+    }
+
+    /// The owner corrects each such entry that the status names.
+    fn no_entry_contradicts(&self) -> Result<(), String> {
+        let found = self.model.contradictions().into_iter();
+        all(found.map(|(source, name)| {
+            Err(format!(
+                "the entry {name} of {source} is outdated, and the status does not name it"
+            ))
+        }))
+    }
+
+    fn resolvers_give_last_edits(&self) -> Result<(), String> {
+        let model = &self.model;
+        let mut results = Vec::new();
+        for source in Source::all(model.shape) {
+            let server = match source {
+                Source::Node(place) if model.boxes[place].is_member && model.replies(place) => {
+                    model.address(place)
+                }
+                Source::Router(gate) if model.router_replies(gate) => routers::address(gate),
+                _ => continue,
+            };
+            results.push(self.gives_last_edits(&server, &[source]));
+
+            if model.shape == Shape::Routers
+                && let Some(right) = model.promised_offer(source)
+            {
+                let got = offer(&server, LEASE);
+                results.push(ensure(got == right, || {
+                    format!("{source} offers the device of {LEASE} {got} instead of {right}")
+                }));
+            }
+        }
+        all(results)
+    }
+
+    fn virtual_address_gives_last_edits(&self) -> Result<(), String> {
+        let holders = Vec::from_iter(self.model.best_boxes(1).into_iter().map(Source::Node));
+        if self.model.shape == Shape::Routers || holders.is_empty() {
+            return Ok(());
+        }
+        all(VIRTUAL_ADDRESSES.map(|server| self.gives_last_edits(server, &holders)))
+    }
+
+    /// Whether a server answers as one of these resolvers must.
+    fn gives_last_edits(&self, server: &str, sources: &[Source]) -> Result<(), String> {
+        let answers = NAMES.into_iter().zip(ask(server, &NAMES));
+        all(answers.map(|(name, answer)| {
+            let promised = sources
+                .iter()
+                .map(|&source| self.model.promised_by(source, name));
+            let Some(right) = promised.collect::<Option<Vec<_>>>() else {
+                return Ok(());
+            };
+            let right = right.concat();
+            let got = addresses(server, answer);
+            ensure(right.contains(&got), || {
+                format!("at {server}, {name} is {got} instead of {right:?}")
+            })
+        }))
+    }
+
+    /// The cluster has each name, and it lives in a resolver with its entry. Otherwise deleting the entry would do nothing.
+    fn cluster_has_last_edits(&self) -> Result<(), String> {
+        let model = &self.model;
+        let Some(desk) = model.desk() else {
+            return Ok(());
+        };
+        let export = self.on(desk).run("router-hosts export")?;
+        all(NAMES.map(|name| {
+            let rows = Vec::from_iter(list(&export).iter().filter(|row| has_name(row, name)));
+            let last = model.data.last_edits.entries.get(name);
+            // A CNAME may be an alias, so only the answers show its target.
+            let has_data = |data: &String| {
+                let is_right = |row: &&Value| row["ip_address"] == *data || row["data"] == *data;
+                !rows.is_empty() && (name == CNAME || rows.iter().all(is_right))
+            };
+            ensure(last.map_or(rows.is_empty(), has_data), || {
+                format!(
+                    "for {name}, the cluster has [{}] instead of {last:?}",
+                    described(&rows)
+                )
+            })?;
+            self.lives_in_its_file(name, &rows)
+        }))
+    }
+
+    fn lives_in_its_file(&self, name: Name, rows: &[&Value]) -> Result<(), String> {
+        let model = &self.model;
+        let mut homes = Vec::from_iter(Source::all(model.shape));
+        homes.retain(|&source| {
+            let file = model.file(source);
+            file.is_followed && (file.entries.contains_key(name) || file.waiting.contains(name))
+        });
+        let is_home = |tag: &Value| homes.iter().any(|&source| *tag == self.tag(source));
+        let lives_there = |row: &&Value| list(&row["tags"]).iter().any(is_home);
+        match homes.iter().find(|&&source| model.is_read(source)) {
+            Some(source) if !rows.iter().all(lives_there) => Err(format!(
+                "the entry {name} of {source} is dead, because the name lives elsewhere: {}",
+                described(rows)
+            )),
+            _ => Ok(()),
+        }
+    }
+
+    /// The tag of the rows that live in a resolver.
+    fn tag(&self, source: Source) -> String {
+        match source {
+            Source::Node(place) => format!("applied-by:resolver={}", self.model.name(place)),
+            Source::Router(_) => format!("applied-by:resolver=router.{source}"),
+        }
+    }
+
+    /// Each remedy has ended its warning. Only a fault excuses that edits wait.
+    fn warns_of_no_entry(&self, statuses: &[(Place, Value)]) -> Result<(), String> {
+        let model = &self.model;
+        let is_current = |place| model.majority.contains(place) && !model.has(Fault::Link(*place));
+        let current = statuses.iter().filter(|(place, _)| is_current(place));
+        let problems = current.flat_map(|(_, status)| list(&status["problems"]));
+        all(problems
+            .filter(|problem| is_about_following(problem))
+            .map(|problem| {
+                let is_excused = problem["code"] == "FOLLOW_WAITING" && !model.faults.is_empty();
+                ensure(is_excused, || format!("the status has {}", problem["text"]))
+            }))
+    }
+}
+
+fn described(rows: &[&Value]) -> String {
+    let keys = [
+        "hostname",
+        "name",
+        "aliases",
+        "ip_address",
+        "data",
+        "mac",
+        "tags",
+    ];
+    let fields = rows.iter().flat_map(|row| keys.map(|key| &row[key]));
+    let texts = fields
+        .filter(|field| !field.is_null())
+        .map(Value::to_string);
+    Vec::from_iter(texts).join(" ")
+}
+
+fn has_name(row: &Value, name: Name) -> bool {
+    let mut names = [&row["hostname"], &row["name"]]
+        .into_iter()
+        .chain(list(&row["aliases"]));
+    names.any(|other| other == name)
+}
+
+/// The addresses in an answer. Unbound gives a CNAME of its own without them, so the device asks for the target.
+fn addresses(server: &str, answer: String) -> String {
+    match answer.split_once(". ") {
+        Some((_, addresses)) => addresses.to_owned(),
+        None if answer.ends_with('.') => ask(server, &[&answer]).remove(0),
+        None => answer,
+    }
+}

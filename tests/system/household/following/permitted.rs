@@ -1,0 +1,207 @@
+//! The steps with followed names whose result the manual promises.
+
+use super::acts::{Act, CNAME, LEASE, NAMES, Source};
+use super::oracle::Editor;
+use crate::household::model::Model;
+use crate::household::steps::{self, Fault, Mishap, Name, Shape, Step};
+
+impl Model {
+    /// Whether the edits of this resolver reach the cluster now.
+    pub(super) fn is_read(&self, source: Source) -> bool {
+        self.is_followed(source) && self.is_in_reach(source)
+    }
+
+    fn is_in_reach(&self, source: Source) -> bool {
+        let has_link = match source {
+            Source::Node(_) => true,
+            Source::Router(gate) => self.feeds(gate),
+        };
+        let place = source.place();
+        has_link && self.is_editable(source) && self.runs(place) && self.majority.contains(&place)
+    }
+
+    fn is_editable(&self, source: Source) -> bool {
+        use Fault::*;
+        match source {
+            Source::Node(place) => {
+                self.boxes[place].is_member
+                    && self.is_on(place)
+                    && !self.has_any(place, &[Resolver, Settings, Uninstalled])
+            }
+            Source::Router(gate) => {
+                !self.has_mishap(gate, &[Mishap::Power, Mishap::Dnsmasq, Mishap::Reset])
+            }
+        }
+    }
+
+    /// Whether the followed names allow a step, and have no other result than the oracle's.
+    pub(crate) fn files_permit(&self, step: Step) -> bool {
+        let last = &self.data.last_edits;
+        let waits = |source| !self.file(source).waiting.is_empty();
+        let is_settled = |source| self.file(source).entries.is_empty() || self.is_read(source);
+        match step {
+            Step::On(source, act) => {
+                self.following.is_possible
+                    && self.following.files.contains_key(&source)
+                    && self.is_meaningful(source, act)
+                    && self.has_known_result(step)
+            }
+            Step::Withdraw(name) => {
+                self.desk().is_some()
+                    && last.entries.contains_key(name)
+                    && self.has_known_result(step)
+            }
+            // It is open whether the cluster takes a waiting edit of a resolver that has failed since.
+            Step::Begin(Fault::Resolver(place) | Fault::Settings(place)) => {
+                !self.shape.places().contains(&place) || !waits(Source::Node(place))
+            }
+            // The removal of the package undoes a migration.
+            Step::Begin(Fault::Uninstalled(place)) if self.shape.places().contains(&place) => {
+                !waits(Source::Node(place)) && !self.file(Source::Node(place)).has_journal
+            }
+            Step::Rollback => {
+                last.at_snapshot == last.entries && Source::all(self.shape).all(is_settled)
+            }
+            _ => true,
+        }
+    }
+
+    fn is_meaningful(&self, source: Source, act: Act) -> bool {
+        let file = self.file(source);
+        let has = |name| file.entries.contains_key(name);
+        let can_edit = file.is_followed && self.is_editable(source);
+        let has_new_data = |name| name != CNAME || self.next_target(source).is_some();
+        let can_change = |name| has(name) && has_new_data(name);
+        match act {
+            // Only there do the resolvers serve DHCP.
+            Act::Type(LEASE) if self.shape != Shape::Routers => false,
+            Act::Type(name) => can_edit && !has(name) && has_new_data(name),
+            Act::Change(name) => can_edit && can_change(name),
+            Act::Delete(name) => can_edit && has(name),
+            Act::Retype(name) => can_edit && !has(name) && file.former.contains_key(name),
+            Act::Deploy(changed) => {
+                let others = self.deployed_to(source);
+                let differs = |&other: &Source| self.file(other).entries != file.entries;
+                self.is_read(source)
+                    && !others.is_empty()
+                    && others.iter().all(|&other| self.is_read(other))
+                    && changed.map_or(others.iter().any(differs), can_change)
+            }
+            Act::Revert => can_edit && file.before_edit.iter().any(|old| *old != file.entries),
+            Act::Restore => {
+                let is_blank = file.entries.is_empty() && file.before_loss.is_some();
+                // Until `dns follow`, other data would be a difference that the cluster cannot see.
+                let is_current = || self.are_last_edits(file.before_loss.iter().flatten());
+                is_blank && self.is_editable(source) && (file.is_followed || is_current())
+            }
+            Act::Migrate => self.can_run_commands(source) && !file.entries.is_empty(),
+            Act::Unmigrate => self.can_run_commands(source) && self.can_unmigrate(source),
+            Act::Follow => self.can_run_commands(source),
+            Act::Unfollow => self.can_run_commands(source) && file.is_followed,
+        }
+    }
+
+    /// These commands restart the node, which then needs the folder, and `migrate` compares public answers, too.
+    fn can_run_commands(&self, source: Source) -> bool {
+        let place = source.place();
+        self.is_in_reach(source)
+            && self.has_folder(place)
+            && self.has_upstream(place)
+            && self.faults.iter().all(|fault| fault.place() != Some(place))
+    }
+
+    /// Whether the undo of a migration would give back entries, and only current ones.
+    pub(super) fn can_unmigrate(&self, source: Source) -> bool {
+        let file = self.file(source);
+        let is_typed_again = |name| file.entries.contains_key(name);
+        !file.migrated.is_empty()
+            && self.are_last_edits(file.migrated.iter())
+            && !file.migrated.keys().any(is_typed_again)
+    }
+
+    fn are_last_edits<'a>(
+        &self,
+        mut entries: impl Iterator<Item = (&'a Name, &'a String)>,
+    ) -> bool {
+        entries.all(|(name, data)| self.data.last_edits.entries.get(name) == Some(data))
+    }
+
+    fn has_known_result(&self, step: Step) -> bool {
+        let mut after = self.clone();
+        after.apply(step);
+
+        let mut edited = Vec::new();
+        for source in Source::all(self.shape).filter(|&source| self.is_followed(source)) {
+            let entry = |model: &Self, name: Name| model.file(source).entries.get(name).cloned();
+            let names = NAMES
+                .into_iter()
+                .filter(|&name| entry(self, name) != entry(&after, name));
+            edited.extend(names.map(|name| (source, name)));
+        }
+        let is_known = match step {
+            Step::Withdraw(name) => self.can_warn_of(name),
+            _ => edited.iter().all(|&(source, name)| {
+                self.is_only_here(source, name, &after)
+                    || self.is_read(source) && self.can_warn_of(name)
+            }),
+        };
+        let is_old_file = matches!(step, Step::On(_, Act::Revert | Act::Restore));
+        let revives = |&(source, name): &(Source, Name)| self.revives(source, name, &after);
+        if !is_known || is_old_file && edited.iter().any(revives) {
+            return false;
+        }
+
+        after.share_edits();
+        after.correct_all();
+        after.cname_has_target()
+    }
+
+    /// Whether an edit concerns no other writer, so that it can wait for the cluster.
+    fn is_only_here(&self, source: Source, name: Name, after: &Self) -> bool {
+        let file = self.file(source);
+        let is_own = file.entries.contains_key(name) || file.waiting.contains(name);
+        let is_new = !self.data.last_edits.entries.contains_key(name);
+        let has_other_writer = |other| other != source && self.concerns(other, name);
+        (is_own || is_new)
+            && after.file(source).waiting.contains(name)
+            && !after.following.displaced.contains_key(name)
+            && !Source::all(self.shape).any(has_other_writer)
+    }
+
+    /// Whether the cluster reads each resolver with this name, and the owner could run a remedy.
+    fn can_warn_of(&self, name: Name) -> bool {
+        let mut concerned = Source::all(self.shape).filter(|&source| self.concerns(source, name));
+        self.desk().is_some()
+            && !self.has(Fault::Folder)
+            && concerned.all(|source| self.is_read(source))
+    }
+
+    fn concerns(&self, source: Source, name: Name) -> bool {
+        let file = self.file(source);
+        file.entries.contains_key(name) || file.waiting.contains(name)
+    }
+
+    /// Whether an old file has a name that only another resolver has deleted. The cluster cannot tell that from a new entry:
+    /// follow.md, "Two resolvers with the same entries".
+    fn revives(&self, source: Source, name: Name, after: &Self) -> bool {
+        let last = &self.data.last_edits;
+        let Some(data) = after.file(source).entries.get(name) else {
+            return false;
+        };
+        let has_ended = |other| last.was_ended_by(name, data, Editor::File(other));
+        !last.entries.contains_key(name)
+            && !last.was_ended_by(name, data, Editor::Command)
+            && !has_ended(source)
+            && Source::all(self.shape).any(has_ended)
+    }
+
+    /// A CNAME without a local target is not followed. A file must have the target itself, so that it can wait as a whole.
+    fn cname_has_target(&self) -> bool {
+        let files = self.following.files.values().map(|file| &file.entries);
+        let mut all = files.chain([&self.data.last_edits.entries]);
+        all.all(|entries| {
+            let target = entries.get(CNAME);
+            target.is_none_or(|target| target == steps::HOSTS[0] || entries.contains_key(&**target))
+        })
+    }
+}
