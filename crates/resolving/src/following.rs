@@ -8,6 +8,7 @@
 //! ```
 
 mod dnsmasq_files;
+mod due;
 mod local;
 pub(crate) mod readings;
 mod state;

@@ -8,6 +8,7 @@ use crate::support::Switch;
 with_each_resolver!(
     with_equal_files_each_answers_its_own_and_the_first_is_the_writer,
     a_renamed_or_moved_entry_ends_with_one_writer,
+    a_cname_that_leaves_its_writer_moves_to_the_other_resolver,
     two_sites_keep_their_own_address_for_one_name,
     a_setup_offers_to_disable_the_copies,
     a_copy_on_a_resolver_that_is_not_followed_is_reported_until_it_is,
@@ -132,6 +133,19 @@ fn a_renamed_or_moved_entry_ends_with_one_writer(resolver: Resolver) {
     resolver.deploy(&a, &entry("three.lan"));
     c.until("router-hosts host get three.lan | grep applied-by:resolver=a");
     until_addresses(&b, "three.lan", "10.0.0.5");
+}
+
+fn a_cname_that_leaves_its_writer_moves_to_the_other_resolver(resolver: Resolver) {
+    let switch = Switch::boot();
+    let [a, b] =
+        [("a", 11), ("b", 12)].map(|(name, number)| resolver.machine(&switch, name, number));
+    form(&a, &[&b]);
+    for machine in [&a, &b] {
+        resolver.deploy(machine, super::A);
+        machine.run("router-hosts dns follow --yes");
+    }
+    resolver.deploy(&a, "host-record=nas.lan,10.0.0.7");
+    a.until("router-hosts host get files.lan | grep applied-by:resolver=b");
 }
 
 fn two_sites_keep_their_own_address_for_one_name(resolver: Resolver) {

@@ -1,7 +1,4 @@
 //! Plans and commits the edits of one resolver, and reports what waits or stays local.
-//!
-//! An addition is committed at once, and a changed address as soon as the resolver answers it. A plan with a loss needs
-//! two equal, complete readings and a resolver that answers.
 
 use std::collections::BTreeMap;
 use std::convert::Infallible;
@@ -14,10 +11,10 @@ use std::time::Duration;
 
 use cluster::forward::{ReadError, WriteError};
 use findings::faults::following::{FollowFault, SkippedEntry};
-use following::{Effect, Entries, Follower, Occasion, Plan, Transient};
+use following::{Entries, Follower, Occasion, Plan, Transient};
 use hosts::error_chain::chain;
 use hosts::failover::Site;
-use hosts::{HostEdit, HostFields, Owner, Projection};
+use hosts::{Owner, Projection};
 use proto::cluster::{Fault, FollowedResolver};
 use raft_store::blocking::run_blocking;
 use thiserror::Error;
@@ -26,9 +23,9 @@ use tokio::task::JoinError;
 use tokio::time::{Instant, sleep};
 
 use super::Followers;
-use super::readings::{Loading, Reading, Readings};
+use super::due::{DueCheck, NotLoaded};
+use super::readings::{Reading, Readings};
 use super::state::{self, State};
-use crate::resolver::{Presence, ask};
 use crate::state_file::{FileError, StateFile};
 
 /// A followed resolver.
@@ -67,12 +64,12 @@ impl Followers {
                 disk: Arc::clone(&self.disk),
                 work: self.handles.work,
             },
+            check: DueCheck::new(Arc::clone(&self.network), target.address),
             node: self.clone(),
             target,
             state: None,
             has_request: false,
             lost_at_boot: Transient::new(),
-            presence: Presence::default(),
         };
         writer.run(readings.subscribe())
     }
@@ -88,7 +85,7 @@ struct Writer {
     has_request: bool,
     /// The transient rows of the stored state that no reading of this process has had.
     lost_at_boot: Transient,
-    presence: Presence,
+    check: DueCheck,
 }
 
 /// The result of one round.
@@ -101,10 +98,8 @@ struct Round {
 /// Why a round is repeated.
 #[derive(Debug, Error)]
 enum Delay {
-    #[error("the resolver does not answer")]
-    Silent,
-    #[error("the resolver does not answer the new name {0}; reload it")]
-    Unanswered(String),
+    #[error(transparent)]
+    Resolver(#[from] NotLoaded),
     #[error("cannot read or delete the request of `dns follow` in the data directory")]
     Request(#[source] io::Error),
     #[error(transparent)]
@@ -188,7 +183,7 @@ impl Writer {
         let mut plan = self.plan(entries, &hosts, &state, occasion).await?;
         round.describe(&plan);
         if !is_routine || !plan.edits.is_empty() {
-            if !self.is_due(&plan, reading, occasion).await? {
+            if !self.check.is_due(&plan, reading, occasion).await? {
                 return Ok(());
             }
             let newest = self.node.reads.linearizable(Instant::now() + READ_TIME);
@@ -196,7 +191,7 @@ impl Writer {
             if newest.revision() != hosts.revision() {
                 hosts = newest;
                 plan = self.plan(entries, &hosts, &state, occasion).await?;
-                if !self.is_due(&plan, reading, occasion).await? {
+                if !self.check.is_due(&plan, reading, occasion).await? {
                     return Ok(());
                 }
             }
@@ -268,77 +263,6 @@ impl Writer {
         run_blocking(self.node.handles.work, plan).await
     }
 
-    /// False if `plan` waits for another reading, and an error if it waits for the resolver.
-    async fn is_due(
-        &self,
-        plan: &Plan,
-        reading: &Reading,
-        occasion: Occasion,
-    ) -> Result<bool, Delay> {
-        if occasion != Occasion::Reading && !reading.is_confirmed {
-            return Ok(false);
-        }
-        if plan.effect == Effect::Adds || reading.is_settled() {
-            self.check_loaded(plan, reading.loading).await?;
-            return Ok(true);
-        }
-        match &plan.effect {
-            Effect::Changes(rows) if reading.gap.is_none() && rows.len() <= CHANGES_ASKED_MAX => {
-                for row in rows {
-                    self.check_answered(row).await?;
-                }
-                Ok(true)
-            }
-            _ => Ok(false),
-        }
-    }
-
-    async fn check_loaded(&self, plan: &Plan, loading: Loading) -> Result<(), Delay> {
-        if loading == Loading::Generated && plan.effect == Effect::Adds {
-            return Ok(());
-        }
-        let network = &*self.node.network;
-        let address = self.target.address;
-        let presence = self.presence.ask(network, address).await;
-        presence.map_err(|_| Delay::Silent)?;
-        if loading != Loading::Answered {
-            return Ok(());
-        }
-
-        // The name of a static lease has an answer only during the lease.
-        let written = plan.edits.iter().filter_map(|edit| match edit {
-            HostEdit::Add(fields) | HostEdit::Replace { fields, .. } => Some(fields),
-            HostEdit::Update { .. } | HostEdit::Delete { .. } => None,
-        });
-        let samples = written.filter(|row| !row.is_record() && row.mac.is_none());
-        let mut result = Ok(());
-        for host in Vec::from_iter(samples.take(SAMPLES_MAX)) {
-            result = self.check_answered(host).await;
-            if result.is_ok() {
-                break;
-            }
-        }
-        result
-    }
-
-    async fn check_answered(&self, row: &HostFields) -> Result<(), Delay> {
-        let unanswered = || Delay::Unanswered(row.name().to_string());
-        let name = dns::check::asked(&row.name()).ok_or_else(unanswered)?;
-        let answer = ask(
-            &*self.node.network,
-            self.target.address,
-            &name,
-            row.data.kind(),
-        )
-        .await;
-        // The answer has the data of a wildcard as those of a host.
-        let wanted = row.data.to_string();
-        if answer.is_ok_and(|answer| answer.data.iter().any(|data| data.to_string() == wanted)) {
-            return Ok(());
-        }
-        Err(unanswered())
-    }
-
     async fn state(&mut self) -> Result<State, Delay> {
         if let Some(known) = &self.state {
             return Ok(known.clone());
@@ -393,13 +317,6 @@ impl Drop for Writer {
     }
 }
 
-impl Reading {
-    /// Whether a missing entry is really gone.
-    const fn is_settled(&self) -> bool {
-        self.is_confirmed && self.gap.is_none()
-    }
-}
-
 impl Round {
     /// Reports the first skipped entry of each reason, and the first repeated one.
     fn describe(&mut self, plan: &Plan) {
@@ -433,9 +350,6 @@ impl Round {
 /// The time for one read of the cluster.
 const READ_TIME: Duration = Duration::from_secs(3);
 
-/// A plan that changes more rows waits for the second reading.
-const CHANGES_ASKED_MAX: usize = 32;
-
 /// The least time between two rounds.
 const PAUSE: Duration = Duration::from_millis(200);
 
@@ -444,9 +358,6 @@ const RETRY_PAUSE_MAX: Duration = Duration::from_secs(2);
 
 /// How long edits wait before the status says so.
 const WARNING_TIME: Duration = Duration::from_secs(3);
-
-/// The most new hosts for which the resolver is asked. One answer is enough, because a view can hide a name from the node.
-const SAMPLES_MAX: usize = 3;
 
 /// Beyond this number of warnings, a skipped entry is counted with the last one of its code.
 const REASONS_MAX: usize = 8;
