@@ -135,9 +135,10 @@ impl ResolverCheck {
     pub async fn run(self) -> Result<(), JoinError> {
         let wanted = &self.comparer.queries.wanted;
         let paths = async {
-            match self.samples_paths {
-                true => self.watch_paths(wanted).await,
-                false => self.watch_changes(wanted).await,
+            if self.samples_paths {
+                self.watch_paths(wanted).await
+            } else {
+                self.watch_changes(wanted).await
             }
         };
         let all = try_join4(

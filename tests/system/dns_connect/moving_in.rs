@@ -480,11 +480,11 @@ fn a_name_that_a_restart_takes_away_is_a_problem() {
     ));
     has_no_problem(&machine);
     machine.run("sed -i '3s|.*|server=/old.lan/127.0.0.1#5353|' /etc/dnsmasq.conf; systemctl restart dnsmasq");
-    let status = status_with(&machine, "/etc/dnsmasq.conf:3");
+    let status = status_with(&machine, "NAMES_MISSING");
     assert_eq!(status["verdict"], "degraded");
     has(
         &status.to_string(),
-        &["does not answer old.lan", "NAMES_MISSING"],
+        &["does not answer old.lan", "/etc/dnsmasq.conf:3"],
     );
     machine.run("sed -i 3d /etc/dnsmasq.conf; systemctl restart dnsmasq");
     has_no_problem(&machine);

@@ -393,7 +393,9 @@ fn unbound_keeps_its_views_and_its_cname_records_and_a_redirect_zone_becomes_a_w
         ]
     );
     assert_eq!(disabled(&plan).len(), 4);
-    assert_eq!(plan.kept.len(), 1);
+    let kept = Vec::from_iter(plan.kept.iter().map(|remark| remark.text.as_str()));
+    let cname = "local-data: \"www.lan CNAME example.org\"";
+    assert_eq!(kept, [cname, "include: /etc/2"]);
 }
 
 #[test]

@@ -2,12 +2,13 @@
 
 use findings::faults::following::{FollowFault, FollowingFault};
 use findings::{Code, Finding, Subject, SubjectKind};
+use hosts::FollowedFrom;
 use proto::cluster::{FollowedResolver, NodeStatus};
 
 pub(super) fn findings(node: &NodeStatus, awaited: Option<&str>) -> Vec<Finding> {
     let mut findings = Vec::new();
     for resolver in &node.following {
-        let is_router = !resolver.router.is_empty();
+        let is_router = matches!(resolver.resolver(&node.name), FollowedFrom::Router(_));
         let subject = subject(node, resolver);
         // A later version may report further codes.
         let faults = resolver
@@ -38,9 +39,8 @@ pub(super) fn without_followed(mut unshared: Vec<Finding>, nodes: &[NodeStatus])
 }
 
 fn subject(node: &NodeStatus, resolver: &FollowedResolver) -> Subject {
-    if resolver.router.is_empty() {
-        Subject::node(&node.name)
-    } else {
-        SubjectKind::Router.named(&resolver.router)
+    match resolver.resolver(&node.name) {
+        FollowedFrom::Node(name) => Subject::node(name),
+        FollowedFrom::Router(name) => SubjectKind::Router.named(name),
     }
 }
