@@ -1,8 +1,10 @@
 //! The ways into following: the questions of a setup, a replacement, and `dns follow` after a migration.
 
+use super::resolver::Resolver;
 use super::{
     A, addresses, deploy, form, problems, until_addresses, until_two_machines, with_dnsmasq,
 };
+use crate::dns_connect::pihole;
 use crate::support::namespaces::Machine;
 use crate::support::{Switch, wait_for};
 
@@ -101,6 +103,63 @@ fn dns_follow_names_the_undo_of_a_migration_and_offers_it_in_a_terminal() {
 }
 
 #[test]
+fn a_migrated_name_that_has_changed_is_followed_once_its_entry_is_typed_again() {
+    let switch = Switch::boot();
+    let a = with_dnsmasq(&switch, "a", 11);
+    deploy(&a, "host-record=nas.lan,10.0.0.7");
+    a.run("router-hosts init --migrate; router-hosts host update nas.lan --ip 10.0.0.8 --wait");
+
+    let shown = typed(&a, "router-hosts dns follow", "\n\n");
+    assert!(
+        shown.contains("with their present data") && !shown.contains("Keep editing"),
+        "{shown}"
+    );
+    assert_eq!(addresses(&a, "nas.lan"), "10.0.0.8");
+
+    deploy(&a, "host-record=nas.lan,10.0.0.8");
+    let shown = typed(&a, "router-hosts dns follow", "");
+    assert!(
+        shown.contains("Keep editing") && !shown.contains("warning"),
+        "{shown}"
+    );
+}
+
+#[test]
+fn a_pi_hole_that_gets_its_migrated_entries_back_still_shares_its_list() {
+    let switch = Switch::boot();
+    let a = super::machine(&switch, "a", 11);
+    pihole::install(
+        &a,
+        r#"pihole-FTL --config dns.hosts '["10.0.0.8 nas.lan"]'
+        pihole-FTL --config misc.dnsmasq_lines '["cname=files.lan,nas.lan"]'"#,
+    );
+    until_addresses(&a, "files.lan", "10.0.0.8");
+    a.run("router-hosts init --migrate --share");
+
+    let shown = typed(&a, "router-hosts dns follow", "\n\n");
+    assert!(
+        shown.contains("Keep editing") && !shown.contains("warning"),
+        "{shown}"
+    );
+    a.run("grep cname=files.lan /etc/pihole/pihole.toml; grep -F '[shared_list]' /etc/router-hosts/node.toml");
+    a.run("router-hosts host update nas.lan --ip 10.0.0.9");
+    until_addresses(&a, "files.lan", "10.0.0.9");
+}
+
+#[test]
+fn a_setup_names_the_zone_file_that_it_cannot_follow() {
+    let switch = Switch::boot();
+    let a = Resolver::Unbound.machine(&switch, "a", 11);
+    a.run(
+        r"cd /etc/unbound; printf '%s\n' '@ 60 SOA ns admin 1 60 60 60 60' 'nas 60 A 10.0.0.7' >home.zone
+        printf '%s\n' auth-zone: 'name: home.example.com' 'zonefile: /etc/unbound/home.zone' >unbound.conf.d/zone.conf
+        systemctl restart unbound",
+    );
+    let shown = typed(&a, "router-hosts init", "\n\n");
+    assert!(shown.contains("unbound.conf.d/zone.conf:3"), "{shown}");
+}
+
+#[test]
 fn the_followed_name_of_a_machine_keeps_its_reverse_name_and_gets_no_second_host() {
     let switch = Switch::boot();
     let a = with_dnsmasq(&switch, "attic", 11);
@@ -131,7 +190,9 @@ fn the_followed_name_of_a_machine_keeps_its_reverse_name_and_gets_no_second_host
     let hosts = a.json("router-hosts host search name:attic.lan.");
     assert_eq!(hosts.as_array().unwrap().len(), 1, "{hosts}");
     wait_for("the status has no problem", || {
-        let all = problems(&a);
+        // The test has no upstream server.
+        let mut all = problems(&a);
+        all.retain(|problem| problem["code"] != "VIP_UPSTREAM");
         all.is_empty().then_some(()).ok_or(format!("{all:?}"))
     });
 }

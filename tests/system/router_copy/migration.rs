@@ -53,6 +53,29 @@ fn the_entries_of_a_router_move_and_return_without_new_rights_for_the_key() {
 }
 
 #[test]
+fn dns_follow_brings_the_migrated_entries_of_a_router_back() {
+    let switch = Switch::boot();
+    let node = first_node(&switch);
+    let router = with_entries(&switch);
+    let earlier_files = router.run(OWN_FILES);
+    router.add(&node);
+    node.run(&format!(
+        "{TYPING} router-hosts migrate --router 192.168.1.2 --yes"
+    ));
+
+    let follow = format!("{TYPING} router-hosts dns follow --router 192.168.1.2");
+    let printed = node.run(&format!("{follow} --yes"));
+    assert!(
+        printed.contains("migrate --router 192.168.1.2 --undo"),
+        "{printed}"
+    );
+    let (shown, succeeded) = node.type_in(&follow);
+    assert!(succeeded && shown.contains("Keep editing"), "{shown}");
+    assert_eq!(router.run(OWN_FILES), earlier_files);
+    node.run("router-hosts host get proxmox.lan | grep applied-by:resolver=router");
+}
+
+#[test]
 fn a_followed_router_hands_its_names_over_at_a_migration_and_at_its_removal() {
     let switch = Switch::boot();
     let node = first_node(&switch);

@@ -41,6 +41,14 @@ fn each_edit_reaches_the_virtual_ip_and_outlasts_its_source_and_the_nodes() {
     deploy(&attic, "");
     until_gone(&lan, "new");
 
+    chapter("a checkout in a closed home directory");
+    attic.run(
+        "sudo install -d -m 700 -o nobody /home/git
+        echo host-record=git.lan,192.168.1.7 | sudo tee /home/git/names.conf
+        sudo ln -s /home/git/names.conf /etc/dnsmasq.d/git.conf; sudo systemctl restart dnsmasq",
+    );
+    lan.until_answer(&[CELLAR], "git.lan", "192.168.1.7");
+
     chapter("an edit without a quorum");
     deploy(&attic, &entries("last", 4));
     until_entries(&lan, "last", 4);
