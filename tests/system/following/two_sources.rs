@@ -144,7 +144,7 @@ fn a_cname_that_leaves_its_writer_moves_to_the_other_resolver(resolver: Resolver
         resolver.deploy(machine, super::A);
         machine.run("router-hosts dns follow --yes");
     }
-    resolver.deploy(&a, "host-record=nas.lan,10.0.0.7");
+    resolver.deploy(&a, &super::A.replace("cname=files.lan,nas.lan", ""));
     a.until("router-hosts host get files.lan | grep applied-by:resolver=b");
 }
 

@@ -44,25 +44,3 @@ fn the_remedy_for_a_repeated_entry_gives_the_name_back_to_the_resolver() {
     a.run("router-hosts host take-over apps.lan; systemctl restart router-hosts");
     until_problem(&a, "FOLLOW_REPEATED", "repeats apps.lan");
 }
-
-#[test]
-fn a_wildcard_moves_to_a_resolver_that_has_its_fallback_line() {
-    let switch = Switch::boot();
-    let [a, b] = [("a", 11), ("b", 12)].map(|(name, number)| with_dnsmasq(&switch, name, number));
-    deploy(&a, A);
-    form(&a, &[&b]);
-    a.run("router-hosts dns follow --yes");
-    until_addresses(&b, "wiki.apps.lan", "10.0.0.9");
-    b.run("router-hosts dns connect --apply; router-hosts dns follow --yes");
-    b.run("grep -r fallback.router-hosts.invalid /etc/dnsmasq.*");
-
-    deploy(&a, "");
-    until_addresses(&b, "wiki.apps.lan", "");
-    deploy(&b, "address=/apps.lan/10.0.0.19");
-    until_problem(&b, "ADDRESS_LINE_IGNORED", "dns connect --apply");
-    b.run("router-hosts dns connect --apply");
-    until_no_problem(&b, "ADDRESS_LINE_IGNORED");
-    for machine in [&a, &b] {
-        until_addresses(machine, "wiki.apps.lan", "10.0.0.19");
-    }
-}

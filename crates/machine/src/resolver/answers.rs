@@ -6,7 +6,7 @@
 use super::find::Resolver;
 use dns::check::asked;
 use dns::own_lines::Claim;
-use dns_compare::{Difference, NoReply, Questions, RateLimit, SavedAnswers, Server};
+use dns_compare::{Answer, Difference, NoReply, Questions, RateLimit, SavedAnswers, Server};
 use hosts::{Hostname, RecordName, RecordType};
 use std::collections::BTreeMap;
 use std::fmt;
@@ -63,18 +63,14 @@ impl Answers {
         };
         let comparison = self.saved.compare(server, &|_, _| ()).await;
         let mut differences = comparison.differences.into_iter();
-        differences.find(|one| self.is_loss(one)).map(Loss)
+        differences
+            .find(|one| self.is_loss(&one.name, &one.before, &one.after))
+            .map(Loss)
     }
 
     /// An empty answer that becomes NXDOMAIN counts only in a new local domain, because the command can leave that step
     /// out. Elsewhere, the node has given the empty answer in place of an `address=` line of the user.
-    fn is_loss(&self, difference: &Difference) -> bool {
-        let Difference {
-            name,
-            before,
-            after,
-            ..
-        } = difference;
+    fn is_loss(&self, name: &str, before: &Answer, after: &Answer) -> bool {
         if after.has_records() {
             return false;
         }
@@ -153,3 +149,38 @@ const NAMES_OF_DOMAIN_MAX: usize = 8;
 
 /// A name that exists on the Internet (RFC 2606).
 const PUBLIC_NAME: &str = "example.com";
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_empty_answer_is_lost_only_by_a_failure_or_in_a_new_local_domain() {
+        let with_code = |code| Answer {
+            code: Some(code),
+            ..Answer::default()
+        };
+        let [empty, unknown, refused] = [0, 3, 5].map(with_code);
+        let address = Answer {
+            data: ["10.0.0.7".to_owned()].into(),
+            ..empty.clone()
+        };
+        let answers = Answers {
+            new_domains: vec![Hostname::parse("home").unwrap()],
+            ..Answers::default()
+        };
+        for (name, before, after, is_loss) in [
+            ("nas.lan", &empty, &unknown, false),
+            ("nas.home", &empty, &unknown, true),
+            ("nas.lan", &empty, &refused, true),
+            ("nas.lan", &address, &empty, true),
+            ("nas.home", &empty, &address, false),
+        ] {
+            assert_eq!(
+                answers.is_loss(name, before, after),
+                is_loss,
+                "{name} {before} {after}"
+            );
+        }
+    }
+}
