@@ -189,12 +189,24 @@ fn the_followed_name_of_a_machine_keeps_its_reverse_name_and_gets_no_second_host
     }
     let hosts = a.json("router-hosts host search name:attic.lan.");
     assert_eq!(hosts.as_array().unwrap().len(), 1, "{hosts}");
-    wait_for("the status has no problem", || {
-        // The test has no upstream server.
-        let mut all = problems(&a);
-        all.retain(|problem| problem["code"] != "VIP_UPSTREAM");
-        all.is_empty().then_some(()).ok_or(format!("{all:?}"))
-    });
+    let until_sound = || {
+        wait_for("the status has no problem", || {
+            // The test has no upstream server.
+            let mut all = problems(&a);
+            all.retain(|problem| problem["code"] != "VIP_UPSTREAM");
+            all.is_empty().then_some(()).ok_or(format!("{all:?}"))
+        });
+    };
+    until_sound();
+
+    // The line that keeps the reverse name keeps no other answer.
+    a.run("sed -i s/dns.lan/ns.lan/ /etc/more; systemctl restart dnsmasq");
+    for machine in [&a, &b] {
+        until_addresses(machine, "dns.lan ns.lan", "192.168.1.11");
+    }
+    a.run("router-hosts host add tv.lan 10.0.0.5 --wait=answering; systemctl restart router-hosts");
+    a.until("router-hosts host update tv.lan --ip 10.0.0.6 --wait=answering");
+    until_sound();
 }
 
 #[test]

@@ -6,13 +6,14 @@ use crate::support::namespaces::Machine;
 #[test]
 fn init_names_what_connecting_has_changed_and_the_commands_that_reverse_it() {
     let machine = Machine::boot();
-    // The machine's own line in /etc/hosts will take the reverse name from /etc/more.
+    // The machine's own line in /etc/hosts will take the reverse name from `synth-domain`.
     machine.run(
         r"ip address add 192.168.1.2/32 dev lo
-        echo 127.0.1.1 attic >/etc/hosts; echo 192.168.1.2 dns.home >/etc/more
+        echo 127.0.1.1 attic >/etc/hosts; echo 192.168.1.5 nas.home >/etc/more
         echo '0 02:00:00:00:00:21 192.168.1.21 pi *' >/tmp/leases
         printf '%s\n' dhcp-range=192.168.1.100,192.168.1.199 dhcp-leasefile=/tmp/leases no-resolv \
-            dhcp-host=02:00:00:00:00:21,pi,192.168.1.21 addn-hosts=/etc/more >/etc/dnsmasq.conf
+            dhcp-host=02:00:00:00:00:21,pi,192.168.1.21 addn-hosts=/etc/more \
+            'synth-domain=home,192.168.1.2,192.168.1.2,dns*' >/etc/dnsmasq.conf
         systemctl restart dnsmasq",
     );
     let (shown, has_succeeded) = machine
@@ -23,7 +24,7 @@ fn init_names_what_connecting_has_changed_and_the_commands_that_reverse_it() {
         "no longer gets 127.0.1.1: attic",
         "a domain to the names of DHCP devices: 21.1.168.192.in-addr.arpa",
         "`router-hosts migrate --undo` and then `router-hosts dns connect --undo`",
-        "PTR: dns.home before, attic after",
+        "PTR: dns0.home before, attic after",
         "To go back",
     ] {
         assert!(shown.contains(expected), "{expected}: {shown}");
@@ -32,7 +33,7 @@ fn init_names_what_connecting_has_changed_and_the_commands_that_reverse_it() {
     machine.run(&format!("{UNDO}; router-hosts dns connect --undo"));
     assert_eq!(
         machine.run("dig @127.0.0.1 +short -x 192.168.1.2 -x 192.168.1.21"),
-        "dns.home.\npi.\n"
+        "dns0.home.\npi.\n"
     );
 }
 
@@ -49,8 +50,10 @@ fn init_names_the_shortened_reverse_name_of_the_machine_as_intended() {
     let machine = Machine::boot();
     machine.run(
         r"ip address add 192.168.1.2/32 dev lo
-        echo 127.0.1.1 attic >/etc/hosts; echo 192.168.1.2 attic.lan >/etc/more
-        printf '%s\n' no-resolv addn-hosts=/etc/more >/etc/dnsmasq.conf; systemctl restart dnsmasq",
+        echo 127.0.1.1 attic >/etc/hosts; echo '0 02:00:00:00:00:02 192.168.1.2 attic *' >/tmp/leases
+        printf '%s\n' dhcp-range=192.168.1.100,192.168.1.199 dhcp-leasefile=/tmp/leases no-resolv domain=lan \
+            host-record=nas.lan,192.168.1.5 >/etc/dnsmasq.conf
+        systemctl restart dnsmasq",
     );
     let (shown, _) = machine
         .type_in("router-hosts cluster init --name attic --address 192.168.1.2 --migrate -v");
