@@ -19,9 +19,7 @@ pub(crate) fn orphaned_at(hosts: &Projection, memory: &Memory) -> BTreeSet<u64> 
     let mut revisions = BTreeSet::new();
     for row in hosts.hosts().chain(hosts.records()) {
         let revision = row.version.get();
-        let is_orphaning = memory.orphaned_at.contains(&revision)
-            || hosts.origin_at(row.version) == Some(Origin::Orphaning);
-        if is_orphaning && row.home() == Home::Cluster {
+        if memory.orphaned_at.contains(&revision) || hosts.is_orphan(row) {
             revisions.insert(revision);
         }
     }

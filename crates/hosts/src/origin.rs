@@ -1,5 +1,7 @@
 //! Which part of the product has made a change. The request id stores that, and only this module knows its spellings.
 
+use crate::home::Home;
+use crate::host::Host;
 use crate::projection::Projection;
 use crate::value::{RequestId, Revision};
 
@@ -84,6 +86,11 @@ impl Projection {
     /// The origin of the change at `revision`; `None` for that of a user, or if the request table has dropped it.
     pub fn origin_at(&self, revision: Revision) -> Option<Origin> {
         Origin::of(&self.request_at(revision)?.request)
+    }
+
+    /// Whether `row` has lost its followed resolver by its last change, as far as the request table reaches.
+    pub fn is_orphan(&self, row: &Host) -> bool {
+        row.home() == Home::Cluster && self.origin_at(row.version) == Some(Origin::Orphaning)
     }
 }
 

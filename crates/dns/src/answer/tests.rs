@@ -34,6 +34,15 @@ pub(crate) fn try_apply(
     projection: &mut Projection,
     command: &Command,
 ) -> Result<(), hosts::Rejection> {
+    try_apply_as(projection, command, "r")
+}
+
+/// The request id begins with `kind`.
+pub(crate) fn try_apply_as(
+    projection: &mut Projection,
+    command: &Command,
+    kind: &str,
+) -> Result<(), hosts::Rejection> {
     let revision = projection.revision().get() + 1;
     let by = match command {
         Command::Judge(_) => "node:1",
@@ -44,7 +53,7 @@ pub(crate) fn try_apply(
         clock: None,
         by: by.parse().unwrap(),
         from: None,
-        request: format!("r{revision}").parse().unwrap(),
+        request: format!("{kind}-{revision}").parse().unwrap(),
         since: None,
         fingerprint: command.fingerprint(),
         seed: u128::from(revision) << 64,

@@ -3,7 +3,7 @@
 //! | Record | Lines |
 //! |---|---|
 //! | a wildcard with addresses | `address=/*.DOMAIN/IP`, and `server=/*.DOMAIN/` for an empty answer to other types |
-//! | a CNAME that is a wildcard, or leads through one | `address=` with the addresses at the end of the chain |
+//! | a CNAME that is a wildcard, leads through one, or is an orphan | `address=` with the addresses at the end of the chain |
 //! | another CNAME; MX; SRV; PTR | `cname=`; `mx-host=`; `srv-host=`; `ptr-record=` |
 //! | TXT and all other types | `dns-rr=NAME,TYPE,HEX`, and an empty `txt-record=` below the name |
 //!
@@ -64,13 +64,7 @@ pub fn for_router(hosts: &Projection, settings: &Settings, reads_servers: bool) 
 /// Why `row` has no directive; `None` for a host, and for a record that has one.
 pub fn obstacle(hosts: &Projection, row: &Host) -> Option<Inexpressible> {
     let answered = hosts.with_own_entries();
-    form(
-        answered,
-        &ShortNames::default(),
-        &row.hostname,
-        row.record()?,
-    )
-    .err()
+    form(answered, &ShortNames::default(), row, row.record()?).err()
 }
 
 struct Writer<'h, 's> {
@@ -115,7 +109,7 @@ impl<'h, 's> Writer<'h, 's> {
                 continue;
             };
             let name = row.hostname.as_str();
-            match form(self.hosts, &self.short, &row.hostname, record) {
+            match form(self.hosts, &self.short, row, record) {
                 // The comparison and the export report these.
                 Err(_) => {}
                 Ok(Form::Addresses(addresses)) if record.is_wildcard() => {
@@ -239,21 +233,19 @@ enum Form {
 fn form(
     hosts: &Projection,
     short: &ShortNames,
-    owner: &Hostname,
+    row: &Host,
     record: &Record,
 ) -> Result<Form, Inexpressible> {
     if let Some(ip) = record.ip() {
         return Ok(Form::Addresses(vec![ip]));
     }
-    let name = owner.as_str();
+    let name = row.hostname.as_str();
     let numbers = record.rdata().as_chunks::<2>().0.iter().take(3);
     let numbers = Vec::from_iter(numbers.map(|bytes| u16::from_be_bytes(*bytes)));
     match (record.kind(), record.target(), numbers.as_slice()) {
-        (RecordType::CNAME, Some(target), _) => {
-            alias_form(hosts, short, target, record.is_wildcard())
-        }
+        (RecordType::CNAME, Some(target), _) => alias_form(hosts, short, row, target),
         _ if record.is_wildcard() => Err(Inexpressible::WildcardType),
-        _ if !record.fits_dnsmasq(owner) => Err(Inexpressible::TooLong),
+        _ if !record.fits_dnsmasq(&row.hostname) => Err(Inexpressible::TooLong),
         (RecordType::PTR, Some(target), _) => Ok(Form::Native(format!(
             "ptr-record={name},{}",
             target.as_str()
@@ -275,17 +267,20 @@ fn form(
 }
 
 /// dnsmasq has no CNAME for a wildcard, and follows none into a wildcard. Such a chain is replaced by its addresses.
+///
+/// So is an orphan: its entry is expected back, and dnsmasq would not start with that and a second `cname=`.
 fn alias_form(
     hosts: &Projection,
     short: &ShortNames,
+    row: &Host,
     target: Hostname,
-    is_wildcard: bool,
 ) -> Result<Form, Inexpressible> {
-    let mut has_wildcard = is_wildcard;
+    let is_wildcard = row.data.is_wildcard();
+    let mut needs_addresses = is_wildcard || hosts.is_orphan(row);
     let mut name = target.clone();
     for _ in 0..CNAMES_MAX {
         let found = short.lookup(hosts, name.as_str());
-        has_wildcard |= matches!(found, Lookup::Wildcard(_));
+        needs_addresses |= matches!(found, Lookup::Wildcard(_));
         let rows = match found {
             Lookup::Rows(rows) | Lookup::Wildcard(rows) => rows,
             Lookup::Empty | Lookup::Absent => Vec::new(),
@@ -300,7 +295,7 @@ fn alias_form(
             Some(address) => Some(address.ip()),
             None => row.record()?.ip(),
         }));
-        if has_wildcard && !addresses.is_empty() {
+        if needs_addresses && !addresses.is_empty() {
             return Ok(Form::Addresses(addresses));
         }
         if is_wildcard {
@@ -337,7 +332,8 @@ const HELPER_LABEL: &str = "_exists";
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::answer::tests::projection;
+    use crate::answer::tests::{projection, try_apply_as};
+    use hosts::{Command, HostEdit, HostFields, Origin};
 
     fn files(rows: &str, settings: &str) -> RouterFiles {
         for_router(&projection(rows), &Settings::of_file(settings), true)
@@ -396,6 +392,21 @@ mod tests {
         let rows = "a.lan CNAME b.lan; b.lan CNAME nas.lan";
         let records = files(rows, "local=/lan/\ncname=x.lan, A.lan,b.lan,60").records;
         assert_eq!(records, "cname=b.lan,nas.lan\n");
+    }
+
+    #[test]
+    fn an_orphaned_cname_gets_no_line_that_its_returning_entry_would_repeat() {
+        for (kind, expected) in [
+            (Origin::Orphaning, "address=/a.lan/10.0.0.5"),
+            (Origin::Following, "cname=a.lan,nas.lan"),
+        ] {
+            let mut hosts = projection("nas.lan A 10.0.0.5");
+            let cname = HostFields::parse_record("a.lan", "CNAME", "nas.lan").unwrap();
+            let command = Command::Edits(vec![HostEdit::Add(cname)]);
+            try_apply_as(&mut hosts, &command, kind.kind()).unwrap();
+            let records = for_router(&hosts, &Settings::of_file("local=/lan/"), true).records;
+            assert_eq!(records.lines().next(), Some(expected));
+        }
     }
 
     #[test]

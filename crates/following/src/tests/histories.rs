@@ -2,9 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use hosts::{
-    Data, Host, HostEdit, HostId, Origin, Owner, Projection, RecordName, RecordType, Revision,
-};
+use hosts::{Data, Host, HostEdit, HostId, Owner, Projection, RecordName, RecordType, Revision};
 use test_support::SeededRng;
 
 use super::{Cluster, DHCP, entries, host, plan_for};
@@ -218,7 +216,7 @@ impl Home {
                 let stored = before.stored_at(&pair.0);
                 let had_name = stored
                     .iter()
-                    .any(|old| old.is_owned_by(&node.owner) || is_orphan(&before, old));
+                    .any(|old| old.is_owned_by(&node.owner) || before.is_orphan(old));
                 let was_deleted = self.deleted.remove(&pair);
                 assert!(
                     had_name || !was_deleted,
@@ -311,12 +309,8 @@ fn rows(hosts: &Projection) -> impl Iterator<Item = &Host> {
 }
 
 fn of_others<'a>(hosts: &'a Projection, owner: &Owner) -> BTreeMap<HostId, &'a Host> {
-    let others = rows(hosts).filter(|row| !row.is_owned_by(owner) && !is_orphan(hosts, row));
+    let others = rows(hosts).filter(|row| !row.is_owned_by(owner) && !hosts.is_orphan(row));
     others.map(|row| (row.id, row)).collect()
-}
-
-fn is_orphan(hosts: &Projection, row: &Host) -> bool {
-    row.applied_by().is_none() && hosts.origin_at(row.version) == Some(Origin::Orphaning)
 }
 
 fn pairs(row: &Host) -> Vec<(RecordName, Data)> {
