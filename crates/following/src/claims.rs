@@ -122,7 +122,7 @@ impl<'a> Context<'a> {
 
         // A host with a site is the way to give one site another address, so it only keeps its own data from us.
         let is_shared = others.iter().any(|row| row.data == entry.data);
-        others.retain(|row| row.site().is_none());
+        others.retain(|row| row.site().is_none() && !is_machine_beside(row, entry));
         if !others.is_empty() {
             let theirs = BTreeSet::from_iter(others.iter().map(|row| &row.data));
             let is_enabled = others.iter().all(|row| row.enabled);
@@ -176,6 +176,13 @@ impl<'a> Context<'a> {
         let rows = reserved.map(|(.., row)| &**row);
         rows.filter(|row| !self.own.contains(&row.id)).collect()
     }
+}
+
+/// Whether `row` is the host of a machine, and `entry` repeats it or has the other address family. No user has asked for
+/// that host, so it must not keep the machine's IPv6 address out.
+fn is_machine_beside(row: &Host, entry: &HostFields) -> bool {
+    let is_other_family = !entry.is_record() && row.data.kind() != entry.data.kind();
+    row.is_automatic() && (row.data == entry.data || is_other_family)
 }
 
 /// The data that `rows` give each of their sets.

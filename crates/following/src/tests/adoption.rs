@@ -194,6 +194,28 @@ fn a_row_with_another_writer_or_further_fields_stays_and_its_entry_is_reported()
 }
 
 #[test]
+fn the_host_of_a_machine_keeps_out_another_address_but_not_the_other_family() {
+    for (options, rows, skipped) in [
+        ("host-record=nas.lan,fd00::7", 2, 0),
+        ("host-record=nas.lan,10.0.0.7,fd00::7", 2, 0),
+        ("host-record=nas.lan,10.0.0.8", 1, 1),
+    ] {
+        let mut cluster = Cluster::default();
+        cluster.add(HostFields {
+            tags: Tags::new(vec![Tag::of_machine("nas").unwrap()]).unwrap(),
+            ..host("nas.lan", "10.0.0.7")
+        });
+        let planned = cluster.follow("a", options, Reading);
+        assert_eq!(
+            (cluster.rows().len(), planned.skipped.len()),
+            (rows, skipped),
+            "{options}"
+        );
+        assert_eq!(planned.repeated, []);
+    }
+}
+
+#[test]
 fn an_equal_cname_to_a_public_name_is_neither_adopted_nor_deleted() {
     let mut cluster = Cluster::default();
     cluster.add(HostFields::parse_record("blog.lan", "CNAME", "example.com").unwrap());
