@@ -225,7 +225,7 @@ impl OwnEntry {
 fn is_cured_by_following(row: &Host) -> bool {
     match row.home() {
         Home::Resolver(_) => true,
-        Home::Cluster => row.mac.is_none() && row.site().is_none(),
+        Home::Cluster => row.mac.is_none() && row.policy.is_none() && row.expires.is_none(),
         Home::File(_) | Home::DnsKey(_) | Home::Machine(_) => false,
     }
 }
