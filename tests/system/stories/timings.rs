@@ -30,19 +30,26 @@ fn an_edit_and_a_boot_lead_to_an_answer() {
         ("dnsmasq", &attic, Resolver::Dnsmasq, CELLAR),
         ("unbound", &cellar, Resolver::Unbound, ATTIC),
     ] {
-        let mut options = String::new();
-        let edits = (1..=runs).map(|run| {
-            let name = format!("{title}{run}.lan");
-            let address = format!("192.168.2.{run}");
-            options += &format!("host-record={name},{address} ");
+        let edit = |name: &str, address: &str, earlier: &str| {
             // The test restarts the resolver more often than systemd allows.
             source.run(&format!("sudo systemctl reset-failed {title}"));
-            seconds_until_answer(&lan, other, &name, &address, || {
+            let options = format!("{earlier}host-record={name},{address}");
+            seconds_until_answer(&lan, other, name, address, || {
                 source.write(resolver.file(), &resolver.text(&options));
                 source.run(&format!("sudo {}", resolver.restart()));
             })
-        });
-        report(&format!("edit in {title}"), edits.collect());
+        };
+        let mut earlier = String::new();
+        let mut additions = Vec::new();
+        let mut changes = Vec::new();
+        for run in 1..=runs {
+            let name = format!("{title}{run}.lan");
+            additions.push(edit(&name, &format!("192.168.2.{run}"), &earlier));
+            changes.push(edit(&name, &format!("192.168.3.{run}"), &earlier));
+            earlier += &format!("host-record={name},192.168.3.{run} ");
+        }
+        report(&format!("new host in {title}"), additions);
+        report(&format!("changed address in {title}"), changes);
     }
 
     for (title, machine, server) in [
