@@ -101,12 +101,12 @@ pub(crate) fn draw(
 fn weight(model: &Model, step: Step) -> usize {
     match step {
         Step::Begin(_) if model.faults.len() >= FAULTS_MAX => 0,
-        Step::Recover(_) | Step::Continue(_) | Step::On(_, Act::Restore) => 30,
+        Step::Recover(_) | Step::Continue(_) => 30,
         Step::On(_, Act::Follow) if !model.following.has_begun => 1,
-        Step::On(_, Act::Unfollow | Act::Deploy(Some(_))) => 3,
-        Step::On(_, Act::Unmigrate) => 15,
-        Step::On(_, Act::Revert | Act::Deploy(None) | Act::Retype(_)) => 10,
-        Step::On(..) | Step::Withdraw(_) => 6,
+        Step::On(_, Act::Restore) => 90,
+        Step::On(_, Act::Unmigrate | Act::Revert | Act::Deploy(None) | Act::Retype(_)) => 25,
+        Step::On(_, Act::Unfollow | Act::Deploy(Some(_))) | Step::Withdraw(_) => 6,
+        Step::On(..) => 12,
         // Each of these needs a house without faults.
         Step::Renew if model.gives_virtual_address => 1,
         Step::Renew => 30,
@@ -117,9 +117,9 @@ fn weight(model: &Model, step: Step) -> usize {
         Step::Replace(_) | Step::Begin(Fault::Router(_, Mishap::Reset))
             if model.following.has_begun =>
         {
-            12
+            25
         }
-        Step::Restore if model.following.has_begun => 4,
+        Step::Restore if model.following.has_begun => 8,
         Step::Alter(..) | Step::Begin(Fault::Removed(_)) => 6,
         Step::Trouble(..) => 3,
         Step::Repair(_) => 12,

@@ -304,6 +304,7 @@ impl Model {
             Begin(Node(it)) => is_other(it) || first == Keepalived(it),
             Begin(Resolver(it)) => is_other(it),
             Begin(Internet) | Add(_) | Change(_) | Delete(_) => true,
+            On(_, Act::Type(_) | Act::Change(_) | Act::Delete(_)) => true,
             _ => false,
         }
     }

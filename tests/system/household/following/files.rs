@@ -130,7 +130,8 @@ impl Syntax {
     /// The lines before the entries.
     fn head(self) -> &'static str {
         match self {
-            Self::Dnsmasq => "# Our names\n",
+            // Beside an `address=` line, `dns connect` would not add this one.
+            Self::Dnsmasq => "local=/lan/\n",
             Self::Unbound => "server:\n",
             Self::Uci => "config dnsmasq\n\toption domain 'lan'\n",
         }

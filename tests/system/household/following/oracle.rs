@@ -163,7 +163,7 @@ impl Model {
             Act::Unmigrate => return self.unmigrate(source),
             Act::Follow => {
                 self.following.has_begun = true;
-                if self.can_unmigrate(source) {
+                if self.lacks_migrated_entries(source) {
                     self.unmigrate(source);
                 }
                 self.file_mut(source).is_followed = true;

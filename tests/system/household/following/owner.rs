@@ -31,7 +31,7 @@ impl House {
             Act::Unmigrate => self.unmigrate(source, &command("migrate --undo", source)),
             Act::Follow => {
                 let said = self.run_for(source, &command("dns follow", source))?;
-                if !before.can_unmigrate(source) {
+                if !before.lacks_migrated_entries(source) {
                     return Ok(());
                 }
                 let is_undo = |words: &&str| words.contains("migrate") && words.contains("--undo");

@@ -110,8 +110,14 @@ impl Model {
             && self.faults.iter().all(|fault| fault.place() != Some(place))
     }
 
+    /// Whether `dns follow` must name the undo: it gives back an entry that no other resolver has.
+    pub(super) fn lacks_migrated_entries(&self, source: Source) -> bool {
+        let mut names = self.file(source).migrated.keys();
+        self.can_unmigrate(source) && names.any(|name| self.others_with(name, source).is_empty())
+    }
+
     /// Whether the undo of a migration would give back entries, and only current ones.
-    pub(super) fn can_unmigrate(&self, source: Source) -> bool {
+    fn can_unmigrate(&self, source: Source) -> bool {
         let file = self.file(source);
         let is_typed_again = |name| file.entries.contains_key(name);
         !file.migrated.is_empty()
