@@ -71,6 +71,29 @@ fn a_replacement_in_a_terminal_follows_again_and_names_the_lost_dhcp_server() {
 }
 
 #[test]
+fn doctor_misses_a_replaced_dhcp_server_that_had_no_static_lease() {
+    let switch = Switch::boot();
+    let a = with_dnsmasq(&switch, "a", 11);
+    a.run("mkdir -p /var/lib/misc");
+    deploy(&a, "dhcp-range=192.168.1.100,192.168.1.150");
+    let c = with_dnsmasq(&switch, "c", 13);
+    form(&c, &[&a]);
+    until_two_machines(&c);
+    let doctor = "ROUTER_HOSTS_NO_LAN_PROBE= router-hosts doctor -f json || true";
+    let danger = "and no DHCP server answers";
+    assert!(!c.run(doctor).contains(danger));
+
+    let command = join(&c, "--replaces a");
+    c.until("router-hosts status -f table | grep -c -w -e voter -e leader | grep -x 2");
+    drop(a);
+    c.until("router-hosts cluster continue --yes");
+    let new = with_dnsmasq(&switch, "new", 12);
+    typed(&new, &command, "\n\n");
+    c.until("router-hosts log -f json | grep 'forget machine'");
+    assert!(c.run(doctor).contains(danger));
+}
+
+#[test]
 fn dns_follow_names_the_undo_of_a_migration_and_offers_it_in_a_terminal() {
     let switch = Switch::boot();
     let a = with_dnsmasq(&switch, "a", 11);

@@ -1,11 +1,12 @@
 //! The danger of a home that had a DHCP server and has none, as after the replacement of that machine.
 //!
-//! No row says which machine has served DHCP. The signs are static leases that nobody serves, and a probe without an answer.
+//! No row says which machine has served DHCP. The signs are static leases without a server, and a probe without an answer
+//! after a machine has left.
 
 use super::dhcp_servers::DhcpServers;
 use crate::{Client, View};
 use hosts::counted;
-use proto::convert::Consistency;
+use proto::convert::{Consistency, ListChanges};
 use reports::doctor::{Advice, Doctor, Level};
 use reports::failure::{Exit, Failure};
 use reports::status::Status;
@@ -19,11 +20,22 @@ pub async fn find_lost_dhcp(
     status: &Status,
     doctor: &mut Doctor,
 ) -> Result<(), Failure> {
-    match unserved_static_leases(client, status).await {
-        Ok(count) => doctor.todo.extend(advice(status, count)),
+    let signs = async {
+        let static_leases = unserved_static_leases(client, status).await?;
+        Ok::<_, Failure>((static_leases, has_lost_machine(client, status).await?))
+    };
+    match signs.await {
+        Ok((static_leases, has_lost_machine)) => {
+            doctor
+                .todo
+                .extend(advice(status, static_leases, has_lost_machine))
+        }
         Err(failure) if failure.exit == Exit::Interrupted => return Err(failure),
         Err(failure) => {
-            let text = format!("The static leases are unknown: {}", failure.message);
+            let text = format!(
+                "It is unknown whether the home has lost its DHCP server: {}",
+                failure.message
+            );
             doctor.todo.push(Advice::new(Level::Suggestion, text, None));
         }
     }
@@ -51,15 +63,30 @@ pub async fn unserved_static_leases(
     Ok(hosts.iter().filter(|host| host.mac.is_some()).count())
 }
 
-pub(super) fn advice(status: &Status, static_leases: usize) -> Option<Advice> {
+/// Whether a machine has left or was replaced, as far as the history reaches. Only a probe without an answer needs that.
+async fn has_lost_machine(client: &mut Client, status: &Status) -> Result<bool, Failure> {
+    if !lacks_server(status) || !is_probed(status) {
+        return Ok(false);
+    }
+    if status.machines.iter().any(|machine| machine.vacant) {
+        return Ok(true);
+    }
+    let changes = client.list_changes(&RECENT_CHANGES).await?.value;
+    Ok(changes.iter().any(|change| change.action == FORGET_MACHINE))
+}
+
+pub(super) fn advice(
+    status: &Status,
+    static_leases: usize,
+    has_lost_machine: bool,
+) -> Option<Advice> {
     if !lacks_server(status) {
         return None;
     }
-    let has_lost_machine = status.machines.iter().any(|machine| machine.vacant);
     let fact = if static_leases > 0 {
         let leases = counted(static_leases, "static lease");
         format!("The cluster has {leases}, but none of its machines serves DHCP")
-    } else if has_lost_machine && is_probed(status) {
+    } else if has_lost_machine {
         "A machine has left the cluster, and no DHCP server answers".to_owned()
     } else {
         return None;
@@ -83,3 +110,15 @@ fn lacks_server(status: &Status) -> bool {
 fn is_probed(status: &Status) -> bool {
     !status.answer.announced_dns.is_empty()
 }
+
+/// The action with which the row of a machine ends, also when a successor has taken it over.
+const FORGET_MACHINE: &str = "forget machine";
+
+const RECENT_CHANGES: ListChanges = ListChanges {
+    after: None,
+    limit: Some(1000),
+    host: None,
+    failover: None,
+    consistency: Consistency::Local,
+    records: false,
+};

@@ -141,7 +141,7 @@ fn static_leases_without_any_server_are_a_danger() {
             ..pb::AnnouncedDns::default()
         });
         status.answer.announced_dns.extend(probe);
-        lost_dhcp::advice(&status, static_leases).is_some()
+        lost_dhcp::advice(&status, static_leases, false).is_some()
     };
     let blank = || vec![plain("a"), plain("b")];
     assert!(is_danger(blank(), 2, None));
