@@ -426,7 +426,7 @@ impl House {
                 true if model.faults.is_empty() => {
                     let mut problems = list(&status["problems"]).iter();
                     status["verdict"] == "healthy"
-                        && problems.all(|it| self.is_about_waiting(&it["text"]))
+                        && problems.all(|problem| self.is_expected(&problem["text"]))
                         && model.majority.iter().all(votes)
                 }
                 true => {
@@ -443,6 +443,11 @@ impl House {
             })?;
         }
         Ok(())
+    }
+
+    /// Whether a warning is right in a house without a fault.
+    fn is_expected(&self, text: &Value) -> bool {
+        self.is_about_waiting(text) || self.is_about_unfollowed(text)
     }
 
     fn is_about_waiting(&self, text: &Value) -> bool {
@@ -464,7 +469,7 @@ impl House {
         let report = self.on(0).output("router-hosts doctor").json;
         let is_warning = |it: &&Value| it["level"] == "problem" || it["level"] == "warning";
         let mut warnings = list(&report["todo"]).iter().filter(is_warning);
-        let is_fine = warnings.all(|it| self.is_about_waiting(&it["text"]));
+        let is_fine = warnings.all(|warning| self.is_expected(&warning["text"]));
         let critical = match self.model.shape {
             // The only box in Paris.
             Shape::Sites => 1,

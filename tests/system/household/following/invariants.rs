@@ -145,6 +145,17 @@ impl House {
         }
     }
 
+    /// Whether a text says that a resolver repeats names while the owner does not let it be followed. The step `follow` ends that.
+    pub(crate) fn is_about_unfollowed(&self, text: &Value) -> bool {
+        let model = &self.model;
+        let text = text.as_str().unwrap_or_default();
+        Source::all(model.shape).any(|source| {
+            !model.is_followed(source)
+                && !model.file(source).entries.is_empty()
+                && text.contains(&format!("{} repeats ", model.spoken_name(source)))
+        })
+    }
+
     /// Each remedy has ended its warning. Only a fault excuses that edits wait.
     fn warns_of_no_entry(&self, statuses: &[(Place, Value)]) -> Result<(), String> {
         let model = &self.model;
@@ -154,7 +165,8 @@ impl House {
         all(problems
             .filter(|problem| is_about_following(problem))
             .map(|problem| {
-                let is_excused = problem["code"] == "FOLLOW_WAITING" && !model.faults.is_empty();
+                let is_excused = problem["code"] == "FOLLOW_WAITING" && !model.faults.is_empty()
+                    || self.is_about_unfollowed(&problem["text"]);
                 ensure(is_excused, || format!("the status has {}", problem["text"]))
             }))
     }

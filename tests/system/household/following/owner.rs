@@ -149,7 +149,7 @@ impl House {
 
 impl Model {
     /// How the status calls a resolver.
-    fn spoken_name(&self, source: Source) -> String {
+    pub(super) fn spoken_name(&self, source: Source) -> String {
         match source {
             Source::Node(place) => format!("resolver on {}", self.name(place)),
             Source::Router(_) => format!("router {source}"),
