@@ -132,6 +132,7 @@ impl House {
     ) -> Result<bool, String> {
         let model = &self.model;
         let is_due = model.data.last_edits.moved.contains(name)
+            && model.file(source).entries.contains_key(name)
             && model.contradictions().is_empty()
             && model.following.displaced.is_empty();
         if !is_due || !self.followed_again.insert(source) {
