@@ -6,13 +6,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use findings::faults::following::RepeatedEntry;
-use hosts::{Home, Host, HostEdit, HostFields, HostId, Hostname, Origin, Projection, RecordSet};
+use hosts::{Home, Host, HostEdit, HostFields, HostId, Origin, Projection, RecordSet};
 
 use crate::claims::rows_of;
-use crate::edits::try_edits;
 use crate::entries::{Entries, Entry};
 use crate::plan::{Follower, Memory};
-use crate::targets::has_local_target;
+use crate::split::{Part, split};
+use crate::targets::{has_local_target, is_cname_of};
 
 /// The next [`Memory::orphaned_at`].
 pub(crate) fn orphaned_at(hosts: &Projection, memory: &Memory) -> BTreeSet<u64> {
@@ -37,7 +37,6 @@ pub(crate) struct Adoption<'a> {
 }
 
 /// What one plan adopts.
-#[derive(Default)]
 pub(crate) struct Adopted<'a> {
     /// The rows whose names are all adopted.
     pub(crate) rows: Vec<&'a Host>,
@@ -73,7 +72,7 @@ impl<'a> Adoption<'a> {
 
     /// The equal orphans; if that `is_requested`, all equal names without another writer.
     pub(crate) fn select(&self, is_requested: bool) -> Adopted<'a> {
-        let mut taken = BTreeMap::<HostId, (&Host, BTreeSet<Hostname>)>::new();
+        let mut taken = BTreeMap::<HostId, Part<'_>>::new();
         for set in self.by_set.keys() {
             let rows = self.adoptable(set);
             if is_requested || rows.iter().all(|row| self.is_orphan(row)) {
@@ -84,21 +83,15 @@ impl<'a> Adoption<'a> {
             }
         }
 
-        let mut adopted = Adopted::default();
-        for (row, names) in taken.into_values() {
-            let Some(split) = split(row, &names) else {
-                adopted.rows.push(row);
-                continue;
-            };
-            if adopted.splits.is_empty() {
-                adopted.splits_orphans = self.is_orphan(row);
-            }
-            let is_accepted = try_edits(self.hosts, self.follower.owner, &split).is_ok();
-            if is_accepted && adopted.splits_orphans == self.is_orphan(row) {
-                adopted.splits.extend(split);
-            }
+        let is_whole = |(row, names): &Part<'_>| row.names().all(|name| names.contains(name));
+        let (whole, mut parts): (Vec<_>, Vec<_>) = taken.into_values().partition(is_whole);
+        let splits_orphans = parts.iter().any(|(row, _)| self.is_orphan(row));
+        parts.retain(|(row, _)| self.is_orphan(row) == splits_orphans);
+        Adopted {
+            rows: whole.into_iter().map(|(row, _)| row).collect(),
+            splits: split(&parts, self.hosts, self.follower.owner),
+            splits_orphans,
         }
-        adopted
     }
 
     /// Those of the `shared` sets whose entries are dead: one for each entry.
@@ -107,7 +100,9 @@ impl<'a> Adoption<'a> {
         let mut reported = None;
         for (set, entry) in shared {
             let mut rows = rows_of(self.hosts, set).into_iter();
-            let is_dead = rows.any(|row| row.data == entry.fields.data && self.is_dead(entry, row));
+            let is_equal =
+                |row: &Host| row.data == entry.fields.data || is_cname_of(row, &entry.fields);
+            let is_dead = rows.any(|row| is_equal(row) && self.is_dead(entry, row));
             if is_dead && reported.replace(entry) != Some(entry) {
                 repeated.push(RepeatedEntry {
                     name: set.name.to_string(),
@@ -159,7 +154,13 @@ impl<'a> Adoption<'a> {
             }
         }
         self.by_set.get(set).into_iter().flatten().any(|entry| {
+            let data = if is_cname_of(row, entry) {
+                &entry.data
+            } else {
+                &row.data
+            };
             let as_entry = HostFields {
+                data: data.clone(),
                 hostname: entry.hostname.clone(),
                 aliases: entry.aliases.clone(),
                 tags: entry.tags.clone(),
@@ -188,20 +189,4 @@ impl<'a> Adoption<'a> {
     fn is_orphan(&self, row: &Host) -> bool {
         self.orphaned_at.contains(&row.version.get())
     }
-}
-
-/// The edits that separate `names` from the other names of `row`; `None` if it has no others. The part with the first
-/// name keeps the id, and so the MAC and the reverse name.
-fn split(row: &Host, names: &BTreeSet<Hostname>) -> Option<[HostEdit; 2]> {
-    let is_with_first = |name: &Hostname| names.contains(name) == names.contains(&row.hostname);
-    let first = row.without_names(&|name| !is_with_first(name))?;
-    let second = HostFields {
-        mac: None,
-        ..row.without_names(&is_with_first)?
-    };
-    let shortening = HostEdit::Replace {
-        id: row.id,
-        fields: first,
-    };
-    Some([shortening, HostEdit::Add(second)])
 }

@@ -8,7 +8,7 @@ use hosts::{Aliases, Data, Host, HostFields, HostId, Projection, RecordSet, Remo
 
 use crate::entries::{Entries, Entry};
 use crate::plan::{Declined, Follower};
-use crate::targets::has_local_target;
+use crate::targets::{has_local_target, is_cname_of};
 
 /// The entries, reduced to what the follower may write.
 #[derive(Default)]
@@ -126,7 +126,9 @@ impl<'a> Context<'a> {
         if !others.is_empty() {
             let theirs = BTreeSet::from_iter(others.iter().map(|row| &row.data));
             let is_enabled = others.iter().all(|row| row.enabled);
-            if is_enabled && Some(&theirs) == self.wanted.get(set) {
+            let is_equal = Some(&theirs) == self.wanted.get(set)
+                || others.iter().all(|row| is_cname_of(row, entry));
+            if is_enabled && is_equal {
                 return Claim::Shared;
             }
             return Claim::Skipped(SkipReason::Conflict);
@@ -136,7 +138,9 @@ impl<'a> Context<'a> {
         }
 
         // The owner may give its name an address that the name has had before.
-        let is_change = own.iter().any(|row| row.data.kind() == entry.data.kind());
+        let is_change = own
+            .iter()
+            .any(|row| row.data.kind() == entry.data.kind() || is_cname_of(row, entry));
         if self.is_removed(set, entry, is_change) {
             return Claim::Skipped(SkipReason::Removed);
         }

@@ -14,6 +14,7 @@ mod edits;
 mod effect;
 mod entries;
 mod plan;
+mod split;
 mod targets;
 
 pub use edits::release;

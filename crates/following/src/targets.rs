@@ -1,4 +1,4 @@
-//! Tells whether the other resolvers could answer a CNAME with an address.
+//! Where CNAMEs lead: to a name of an entry, or to one that the other resolvers can answer with an address.
 
 use std::collections::BTreeSet;
 
@@ -29,6 +29,12 @@ pub(crate) fn has_local_target(
         }
     }
     false
+}
+
+/// Whether `row` is a CNAME to a name of the host `entry`. A CNAME in the files is an alias of that host by then.
+pub(crate) fn is_cname_of(row: &HostFields, entry: &HostFields) -> bool {
+    let is_of_entry = |target| entry.names().any(|name| *name == target);
+    !entry.is_record() && cname_target(row).is_some_and(is_of_entry)
 }
 
 fn cname_target(row: &HostFields) -> Option<Hostname> {

@@ -468,7 +468,7 @@ fn a_start_with_other_files_releases_what_they_lack_and_deletes_nothing() {
     assert_eq!(
         cluster.rows(),
         [
-            "files.lan 10.0.0.7",
+            "files.lan nas.lan.",
             "nas.lan 10.0.0.7 resolver=a",
             "pc.lan 10.0.0.6 resolver=a",
             "tv.lan 10.0.0.8"

@@ -39,7 +39,7 @@ fn a_blank_machine_deletes_nothing_and_gets_each_name_back_with_its_entry() {
         [
             "*.apps.lan 10.0.0.9",
             "apps.lan 10.0.0.9",
-            "files.lan 10.0.0.7",
+            "files.lan nas.lan.",
             "nas.lan 10.0.0.7 resolver=a",
             "tv.lan 10.0.0.8 resolver=a"
         ]
@@ -48,6 +48,27 @@ fn a_blank_machine_deletes_nothing_and_gets_each_name_back_with_its_entry() {
     assert_eq!(cluster.rows(), followed);
     cluster.follow("a", "", Reading);
     assert_eq!(cluster.rows(), [""; 0]);
+}
+
+#[test]
+fn the_aliases_that_stay_behind_become_cnames_unless_they_are_short() {
+    let mut cluster = Cluster::default();
+    cluster.follow(
+        "a",
+        "host-record=nas.lan,files.lan,nas,10.0.0.7,fd00::7",
+        Request,
+    );
+    cluster.follow("a", "host-record=nas.lan,10.0.0.7,fd00::7", Replacement);
+    assert_eq!(
+        cluster.rows(),
+        [
+            "files.lan nas.lan.",
+            "nas 10.0.0.7",
+            "nas fd00::7",
+            "nas.lan 10.0.0.7 resolver=a",
+            "nas.lan fd00::7 resolver=a"
+        ]
+    );
 }
 
 #[test]
@@ -145,13 +166,13 @@ fn each_request_adopts_all_equal_names_and_ends_their_warning() {
             "cam.lan 10.0.0.6 resolver=a",
             "nas.lan 10.0.0.7 resolver=a",
             "pc.lan 10.0.0.9",
-            "store.lan 10.0.0.7",
+            "store.lan nas.lan.",
             "tv.lan 10.0.0.8 resolver=a"
         ]
     );
 
     // The rest of the divided row is no orphan.
-    let planned = cluster.follow("b", "host-record=store.lan,10.0.0.7", Reading);
+    let planned = cluster.follow("b", &format!("{NAS} cname=store.lan,nas.lan"), Reading);
     assert_eq!(repeated(&planned), [("store.lan", true)]);
 }
 
@@ -256,7 +277,7 @@ fn an_orphaned_static_lease_returns_without_its_cname() {
     cluster.follow("a", "", Replacement);
     cluster.follow("a", &lease, Reading);
     let rows = cluster.rows();
-    assert_eq!(rows[0], "files.lan 10.0.0.7");
+    assert_eq!(rows[0], "files.lan nas.lan.");
     assert!(
         rows[1].ends_with("10.0.0.7 00:00:5e:00:53:01 resolver=a"),
         "{rows:?}"

@@ -6,6 +6,7 @@ use hosts::{Data, Host, HostEdit, HostId, Owner, Projection, RecordName, RecordT
 use test_support::SeededRng;
 
 use super::{Cluster, DHCP, entries, host, plan_for};
+use crate::targets::is_cname_of;
 use crate::{Effect, Memory, Occasion, Plan, release};
 
 #[test]
@@ -265,8 +266,10 @@ impl Home {
                 let is_reported = planned.skipped.iter().any(|one| one.place == entry.place);
                 for set in entry.fields.record_sets() {
                     let pair = (set.name, entry.fields.data.clone());
+                    let is_cname = rows(hosts)
+                        .any(|row| row.name() == pair.0 && is_cname_of(row, &entry.fields));
                     assert!(
-                        is_reported || stored.contains(&pair),
+                        is_reported || is_cname || stored.contains(&pair),
                         "seed {seed}: {pair:?} is lost"
                     );
                     let is_dead = rows(hosts)
