@@ -418,12 +418,17 @@ impl House {
         })?;
         let mut said = Vec::new();
         for place in self.model.members() {
+            // Once the quorum is back, the status also has the commands for the other boxes.
+            let own = format!(
+                "router-hosts config set address {}",
+                self.model.address(place)
+            );
             let command = until(|| {
                 let status = self.on(place).output("router-hosts status -f table").text;
                 let command = status
                     .split(['`', '\n'])
                     .map(str::trim)
-                    .find(|it| it.contains("router-hosts config set address 1"));
+                    .find(|line| line.ends_with(&own));
                 let command = command
                     .map(str::to_owned)
                     .ok_or_else(|| format!("no command is printed: {status}"));
