@@ -177,6 +177,16 @@ retry_in_python_and_node() {
     [ "$(grep -c Java log)" = 0 ]
 }
 
+moved_name() {
+    cp "$examples"/reconnect/* .
+    sh -e run.sh
+    [ "$(grep -c '<failure' report.xml)" = 0 ]
+    for bug in 'resolve-once:has not looked db.lan up again' 'keep-address:has not printed: connected to 127.0.0.10'; do
+        ends 1 "${bug#*:}" root --junit report.xml --run env PATIENCE=3 sh move-test.sh python3 app.py "--${bug%%:*}"
+        grep "<failure .*${bug#*:}" report.xml
+    done
+}
+
 retry_in_java_and_go() {
     PATH=$PATH:$path_of_caller
     needs_its_retry java "$examples/retry/App.java"
