@@ -124,6 +124,15 @@ fn an_added_line_does_not_end_the_own_wildcard_of_its_domain() {
 }
 
 #[test]
+fn an_own_wildcard_beside_an_equal_added_line_needs_no_node() {
+    let view = cluster("", OWN).for_resolver(None, &following("a", OWN));
+    let settings =
+        "address=/apps.lan/10.0.0.9\naddress=/*.apps.lan/fallback.router-hosts.invalid/10.0.0.9";
+    let routes = servers_file(&view, settings);
+    assert!(!routes.contains("apps.lan/127.0.0.1"), "{routes}");
+}
+
+#[test]
 fn an_added_line_does_not_end_a_kept_wildcard() {
     let settings =
         "address=/*.apps.lan/10.0.0.9\naddress=/*.apps.lan/fallback.router-hosts.invalid/10.0.0.9";

@@ -120,7 +120,9 @@ impl Routes<'_> {
             let domain = row.hostname.as_str();
             let has_fallback = with_fallback.contains(&row.hostname);
             let is_untested = self.untested.binary_search(&row.hostname).is_ok();
-            let stays_with_lines = has_fallback && (is_untested || self.drops_answers(domain));
+            let is_own = self.hosts.leaves_to_resolver(&row.name());
+            let stays_with_lines =
+                has_fallback && (is_own || is_untested || self.drops_answers(domain));
             if file.leads_elsewhere(domain, true) || stays_with_lines {
                 continue;
             }
