@@ -340,7 +340,7 @@ fn the_receiver_takes_only_whole_files_of_newer_revisions() {
     );
     assert_eq!(
         router.run("ls -A /tmp/hosts | grep -v leases"),
-        "router-hosts-copy\n"
+        "dhcp.main\nrouter-hosts-copy\n"
     );
 }
 

@@ -32,7 +32,10 @@ fn imported_records_are_right_before_and_after_their_lines_are_deleted() {
     let questions = "cloud.example.com AAAA a.cloud.example.com A _acme-challenge.cloud.example.com TXT files.lan CNAME";
     let answers = "192.168.1.9 \"token\" nas.lan.";
     assert_eq!(dig(&node, 2, questions), answers);
-    until_no_problem(&node);
+    crate::following::until_problem(&node, "FOLLOW_REPEATED", "repeats files.lan");
+    let status = node.json("router-hosts status -f json");
+    assert_eq!(status["routers"][0]["state"], "right", "{status}");
+    assert!(status["problems"][1].is_null(), "{status}");
 
     // A time in the future keeps the receiver from restarting dnsmasq at the same moment.
     let stamp = "/var/run/router-hosts-copy/restarted";
