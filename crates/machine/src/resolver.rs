@@ -19,6 +19,7 @@ pub(crate) mod keep;
 mod kinds;
 pub(crate) mod leases;
 mod line_store;
+pub(crate) mod listeners;
 pub(crate) mod local;
 pub(crate) mod offer;
 mod park;

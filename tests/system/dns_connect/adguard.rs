@@ -24,7 +24,7 @@ struct AdGuard<'a> {
 impl<'a> AdGuard<'a> {
     /// Starts it below the command `wrapper`, which may give it namespaces.
     fn start(machine: &'a Machine, ip: &'a str, wrapper: &str, has_login: bool) -> Self {
-        let adguard = Self::launch(machine, ip, wrapper, has_login, "");
+        let adguard = Self::launch(machine, (ip, 53), wrapper, has_login, "");
         machine.until(&format!(
             "{} && dig @{ip} +time=1 +tries=1 up.lan",
             adguard.call("list")
@@ -34,7 +34,7 @@ impl<'a> AdGuard<'a> {
 
     fn launch(
         machine: &'a Machine,
-        ip: &'a str,
+        (ip, dns_port): (&'a str, u16),
         wrapper: &str,
         has_login: bool,
         flags: &str,
@@ -54,7 +54,7 @@ impl<'a> AdGuard<'a> {
             "schema_version": 29,
             "http": {"address": format!("{ip}:8081")},
             "users": users,
-            "dns": {"bind_hosts": [ip], "upstream_dns": upstream, "bootstrap_dns": upstream, "use_private_ptr_resolvers": false},
+            "dns": {"bind_hosts": [ip], "port": dns_port, "upstream_dns": upstream, "bootstrap_dns": upstream, "use_private_ptr_resolvers": false},
             "filters": [],
             "clients": {"runtime_sources": {"whois": false, "rdns": false}},
         });
@@ -396,7 +396,7 @@ fn a_failed_login_names_a_wrong_path_and_a_block() {
 #[test]
 fn the_login_of_glinet_is_named_before_any_question() {
     let machine = Machine::boot();
-    AdGuard::launch(&machine, "127.0.0.1", "", false, "--glinet");
+    AdGuard::launch(&machine, ("127.0.0.1", 53), "", false, "--glinet");
     machine.until("curl -sS --noproxy '*' http://127.0.0.1:8081/");
     machine.run(&format!("{INIT} --no-connect"));
     machine.fails(
@@ -452,6 +452,32 @@ fn in_front_of_dnsmasq_a_terminal_is_offered_the_sharing_and_a_script_the_comman
     adguard.answers("tv.lan", "192.168.1.7");
     machine.until("dig @127.0.0.1 -p 5353 +short nas.lan | grep -x 10.0.0.8");
     machine.run(&lacks(&format!("{MIGRATE} 2>&1"), "'Share them'"));
+}
+
+#[test]
+fn an_instance_off_port_53_is_connected_at_its_own_port() {
+    let machine = Machine::boot();
+    AdGuard::launch(&machine, ("127.0.0.1", 5353), "", false, "");
+    machine.until("dig @127.0.0.1 -p 5353 +tcp +time=1 +tries=1 up.lan");
+    machine.run(&format!("{INIT}; {APPLY}"));
+    has(&machine.run(CONFIG), &[r#"address = "127.0.0.1:5353""#]);
+}
+
+#[test]
+fn a_restored_list_gets_the_present_addresses_of_a_cname() {
+    let machine = Machine::boot();
+    let adguard = AdGuard::start(&machine, "127.0.0.1", "", false);
+    machine.run(&format!(
+        "{INIT}; router-hosts host add nas.lan 10.0.0.8; router-hosts record add files.lan CNAME nas.lan
+        router-hosts host update nas.lan --ip 10.0.0.9"
+    ));
+    let status = machine.json("router-hosts status");
+    let cluster = status["cluster_id"].as_str().unwrap();
+    let marker = format!("{cluster}.1.shared-by.router-hosts.invalid 0.0.0.0");
+    adguard.edit("add", &["nas.lan 10.0.0.8", "files.lan 10.0.0.8", &marker]);
+
+    machine.run(MIGRATE);
+    adguard.answers("files.lan", "10.0.0.9");
 }
 
 #[test]

@@ -58,6 +58,13 @@ impl Access {
         }
         let address = configured.or(typed).or_else(|| resolver.address());
         let mut access = Self::at(address.unwrap_or(LOOPBACK));
+        // Devices may reach an AdGuard Home through a proxy at port 53.
+        if resolver.kind == Kind::AdGuard
+            && configured.or(typed).is_none()
+            && is_open(LOOPBACK).await
+        {
+            access.address = LOOPBACK;
+        }
 
         // Devices ask only port 53. If another program has that port, the node must check the answers of that program.
         if typed.is_none()

@@ -6,13 +6,15 @@ use super::{Adapter, Kind, Profile, unknown_service};
 use crate::resolver::facts::{Facts, Installation};
 use crate::resolver::find::{Resolver, native_process};
 use crate::resolver::plan::{Planner, port::Port};
-use crate::resolver::settings;
+use crate::resolver::{listeners, settings};
 use crate::system::Service;
 use dns::own_lines::Claim;
 use dnsmasq::{SYSTEM_HOSTS, Settings};
 use findings::connection::ResolverKind;
 use findings::faults::lan::SettingsSyntax;
 use reports::failure::Failure;
+use resolving::lan::DEVICE_PORT;
+use std::net::{Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 
 pub(super) struct AdGuard;
@@ -39,6 +41,13 @@ impl Adapter for AdGuard {
 
     fn running(&self) -> Option<Settings> {
         native_process(PROGRAM).map(|_| Settings::default())
+    }
+
+    /// The place of its settings varies, so its sockets say where it answers.
+    fn address(&self, settings: &Settings) -> Option<SocketAddr> {
+        let all = native_process(PROGRAM).into_iter().flat_map(listeners::of);
+        let own = all.filter(|listener| listener.has_udp && listener.is_own == Some(true));
+        plain_dns_address(own.map(|listener| listener.address)).or_else(|| settings.address())
     }
 
     /// The places of its installer and of OpenWrt's package. Those in a container are unknown.
@@ -139,9 +148,27 @@ pub(super) fn forwarding_rule(port: &Port) -> String {
     format!("[/{}/]{}", port.domains().join("/"), port.server)
 }
 
+/// The best address for this machine's queries among those with TCP and UDP: port 53 is first, then loopback and IPv4.
+fn plain_dns_address(listening: impl Iterator<Item = SocketAddr>) -> Option<SocketAddr> {
+    let plain = listening.filter(|address| !ENCRYPTED_PORTS.contains(&address.port()));
+    let reachable = plain.map(|address| {
+        if address.ip().is_unspecified() {
+            return (Ipv4Addr::LOCALHOST, address.port()).into();
+        }
+        address
+    });
+    reachable.min_by_key(|address: &SocketAddr| {
+        let is_elsewhere = address.port() != DEVICE_PORT;
+        (is_elsewhere, !address.ip().is_loopback(), *address)
+    })
+}
+
 fn has_rewrites(facts: &Facts<'_>) -> bool {
     facts.installation.starts_sharing || facts.node.config.resolver_rewrites().is_some()
 }
+
+/// The usual ports of DNS over HTTPS, TLS and QUIC.
+const ENCRYPTED_PORTS: [u16; 2] = [443, 853];
 
 const SHARING: &str =
     "`router-hosts migrate` shares the names as its DNS rewrites instead, which needs no rule.";
@@ -157,3 +184,20 @@ const SYNC_TOOL: &str = "The rule for the node is for this machine only. If you 
 
 const PORT_REMEDY: &str = "add the rule for the node to its upstream DNS servers. While its DHCP server is on, it forwards no \
     address query in `local_domain_name`: set that to a domain that is no zone of the node";
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn plain_dns_is_asked_at_port_53_and_on_loopback_if_possible() {
+        for (listening, expected) in [
+            ("[::]:853 [::]:5353", "127.0.0.1:5353"),
+            ("10.0.0.2:54 127.0.0.1:54", "127.0.0.1:54"),
+            ("[::]:5443 10.0.0.2:53", "10.0.0.2:53"),
+        ] {
+            let listening = listening.split(' ').map(|text| text.parse().unwrap());
+            assert_eq!(plain_dns_address(listening), expected.parse().ok());
+        }
+    }
+}

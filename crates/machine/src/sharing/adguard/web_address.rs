@@ -5,10 +5,10 @@
 use crate::resolver::Kind;
 use crate::resolver::container::Network;
 use crate::resolver::find::{Resolver, native_process};
+use crate::resolver::listeners;
 use publish::container::process::Process;
 use resolving::adguard::{Api, ApiError};
-use std::collections::BTreeSet;
-use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::net::{Ipv4Addr, SocketAddr};
 use std::process::Command;
 
 /// The first candidate that replies as AdGuard Home does. No login is sent.
@@ -32,28 +32,19 @@ pub(crate) fn candidates() -> Vec<SocketAddr> {
     let Some(process) = native.or_else(|| resolver.processes_by_name().first().copied()) else {
         return Vec::new();
     };
-    let mut listeners = sockets(
-        &(process.text("net/tcp") + &process.text("net/tcp6")),
-        TCP_LISTENS,
-    );
-    let udp = sockets(
-        &(process.text("net/udp") + &process.text("net/udp6")),
-        UDP_UNCONNECTED,
-    );
-    listeners.retain(|(tcp, _)| udp.iter().all(|(udp, _)| udp.port() != tcp.port()));
-
     let mut found = Vec::new();
-    let open_files = open_files(process);
-    for (address, inode) in listeners {
+    for listener in listeners::of(process) {
+        if listener.has_udp {
+            continue;
+        }
+        let address = listener.address;
         let port = address.port();
         match resolver.network() {
             // The node's image may not see the files of other processes.
-            Network::Shared if open_files.is_empty() && USUAL_PORTS.contains(&port) => {
+            Network::Shared if listener.is_own.is_none() && USUAL_PORTS.contains(&port) => {
                 found.push(address)
             }
-            Network::Shared if open_files.contains(&format!("socket:[{inode}]")) => {
-                found.push(address)
-            }
+            Network::Shared if listener.is_own == Some(true) => found.push(address),
             Network::Shared => {}
             Network::Bridge => found.extend(published(process, port)),
             Network::Apart(ip) => found.push(published(process, port).unwrap_or((ip, port).into())),
@@ -65,50 +56,6 @@ pub(crate) fn candidates() -> Vec<SocketAddr> {
         }
     }
     found
-}
-
-/// The local address and the inode of each socket in this state, from a table in /proc/net.
-fn sockets(table: &str, wanted_state: &str) -> Vec<(SocketAddr, String)> {
-    let mut found = Vec::new();
-    for line in table.lines() {
-        if let [_, local, _, state, _, _, _, _, _, inode, ..] =
-            *Vec::from_iter(line.split_whitespace())
-            && state == wanted_state
-            && let Some(address) = socket_address(local)
-        {
-            found.push((address, inode.to_owned()));
-        }
-    }
-    found
-}
-
-/// The kernel prints an address as 32-bit words in the byte order of the machine.
-fn socket_address(text: &str) -> Option<SocketAddr> {
-    let (words, port) = text.split_once(':')?;
-    let mut bytes = Vec::new();
-    for start in (0..words.len()).step_by(8) {
-        bytes.extend(
-            u32::from_str_radix(words.get(start..start + 8)?, 16)
-                .ok()?
-                .to_ne_bytes(),
-        );
-    }
-    let ip = match <[u8; 4]>::try_from(bytes) {
-        Ok(ipv4) => IpAddr::from(ipv4),
-        Err(bytes) => IpAddr::from(<[u8; 16]>::try_from(bytes).ok()?),
-    };
-    Some(SocketAddr::new(ip, u16::from_str_radix(port, 16).ok()?))
-}
-
-fn open_files(process: Process) -> BTreeSet<String> {
-    let entries = process
-        .path("fd")
-        .read_dir()
-        .into_iter()
-        .flatten()
-        .flatten();
-    let targets = entries.filter_map(|entry| entry.path().read_link().ok());
-    targets.map(|target| target.display().to_string()).collect()
 }
 
 /// Where the machine has this port of a container. The node's image has no engine to ask, but sees Docker's proxies.
@@ -162,74 +109,14 @@ fn forwarded(arguments: &str) -> Option<(SocketAddr, SocketAddr)> {
     ))
 }
 
-const TCP_LISTENS: &str = "0A";
-const UDP_UNCONNECTED: &str = "07";
-
 /// The ports that its installer proposes.
 const USUAL_PORTS: [u16; 2] = [80, 3000];
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::resolver::listeners::tests::{damaged, random_address};
     use test_support::SeededRng;
-
-    #[test]
-    #[cfg(target_os = "linux")]
-    fn a_listener_is_among_the_sockets_of_its_process() {
-        let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
-        let all = sockets(&Process::own().text("net/tcp"), TCP_LISTENS);
-        let (_, inode) = all
-            .iter()
-            .find(|(address, _)| *address == listener.local_addr().unwrap())
-            .unwrap();
-        assert!(open_files(Process::own()).contains(&format!("socket:[{inode}]")));
-    }
-
-    /// An address, and its text in a table of sockets.
-    fn random_address(rng: &mut SeededRng) -> (SocketAddr, String) {
-        let bytes: [u8; 16] = std::array::from_fn(|_| u8::try_from(rng.below(256)).unwrap());
-        let (words, _) = bytes.as_chunks::<4>();
-        let (ip, count) = rng.pick(&[(IpAddr::from(words[0]), 1), (IpAddr::from(bytes), 4)]);
-        let port = u16::try_from(rng.below(1 << 16)).unwrap();
-        let digits = words
-            .iter()
-            .take(count)
-            .map(|word| format!("{:08X}", u32::from_ne_bytes(*word)));
-        (
-            (ip, port).into(),
-            format!("{}:{port:04X}", String::from_iter(digits)),
-        )
-    }
-
-    /// The ASCII `text` with other characters in place of a random part.
-    fn damaged(text: &str, rng: &mut SeededRng) -> String {
-        let start = rng.below(text.len());
-        let end = text.len().min(start + rng.below(12));
-        let mut text = text.to_owned();
-        text.replace_range(
-            start..end,
-            rng.pick(&["", " ", ":", "\0", "\n", "€", "FFFFFFFF"]),
-        );
-        text
-    }
-
-    #[test]
-    fn any_socket_is_read_back_also_after_a_damaged_line() {
-        for seed in 0..2000 {
-            let mut rng = SeededRng::from(seed);
-            let (address, local) = random_address(&mut rng);
-            let inode = rng.draw().to_string();
-            let line = format!(" 7: {local} 00000000:0000 0A 0:0 00:0 0 101 0 {inode} 2");
-            assert_eq!(sockets(&line, UDP_UNCONNECTED), [], "seed {seed}");
-
-            let table = format!("{}\n{line}", damaged(&line, &mut rng));
-            assert_eq!(
-                sockets(&table, TCP_LISTENS).pop(),
-                Some((address, inode)),
-                "seed {seed}"
-            );
-        }
-    }
 
     #[test]
     fn the_flags_of_a_proxy_are_read_in_any_order_and_all_are_needed() {
