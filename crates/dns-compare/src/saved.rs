@@ -165,6 +165,11 @@ impl SavedAnswers {
             .retain(|saved| !names.contains(&saved.question.name));
     }
 
+    /// Forgets all answers for `name`.
+    pub fn forget_name(&mut self, name: &str) {
+        self.answers.retain(|saved| saved.question.name != name);
+    }
+
     /// Makes the intended changes of a connection harmless.
     pub fn allow(&mut self, connecting: Connecting) {
         for saved in &mut self.answers {

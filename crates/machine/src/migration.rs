@@ -24,6 +24,7 @@ mod leases;
 mod local;
 mod marker;
 pub(crate) mod migrated;
+mod old_copy;
 mod pihole;
 mod place;
 pub(crate) mod repeated;
@@ -410,6 +411,7 @@ impl<P: Place, U: User> Migration<'_, P, U> {
             return self.show(Outcome::Planned);
         }
         self.refuse_pending_edits(&entries).await?;
+        let old_copy = self.old_copy().await?;
         let has_complete_list = self.report.complete_list.is_some();
         if entries.are_movable() || has_complete_list {
             self.confirm(needs_connection).await?;
@@ -449,6 +451,7 @@ impl<P: Place, U: User> Migration<'_, P, U> {
             answers.allow(connecting);
         }
         entries.forget_ended(&mut answers);
+        old_copy.forget_outdated(&mut answers);
 
         let record = Move {
             leases,

@@ -119,6 +119,51 @@ fn the_waiting_edit_of_a_pihole_arrives_after_the_confirmation() {
 }
 
 #[test]
+fn the_cluster_wins_over_a_backup_that_is_restored_before_the_sharing() {
+    let machine = Machine::boot();
+    install(
+        &machine,
+        &format!(
+            r#"{LIST} '["10.0.0.21 nas.lan", "10.0.0.20 tv.lan"]'
+            pihole-FTL --config misc.dnsmasq_lines '["cname=files.lan,nas.lan"]'"#
+        ),
+    );
+    machine.run(&format!(
+        "{INIT}; router-hosts host add nas.lan 10.0.0.22; router-hosts dns connect --apply"
+    ));
+    let status = machine.json("router-hosts status");
+    let cluster = status["cluster_id"].as_str().unwrap();
+    machine.run(&format!(
+        "pihole-FTL add-in-page '0.0.0.0 shared-by.router-hosts.invalid # {cluster} 1'"
+    ));
+    machine.until("grep shared-by /etc/pihole/hosts/custom.list");
+
+    let printed = machine.run(&format!("{SHARE} 2>&1"));
+    has(&printed, &["a copy from this cluster", "no difference"]);
+    answers(&machine, "nas.lan", "10.0.0.22");
+    answers(&machine, "files.lan", "10.0.0.22");
+}
+
+#[test]
+fn a_change_during_edits_in_pihole_does_not_blame_its_own_data() {
+    let machine = Machine::boot();
+    install(&machine, &format!(r#"{LIST} '["10.0.0.21 nas.lan"]'"#));
+    machine.run(&format!(
+        "{INIT}; router-hosts dns connect --apply; {SHARE}"
+    ));
+
+    // A user types a row each second.
+    let printed = machine.run(
+        r#"pihole-FTL add-in-page '10.0.0.1 new1.lan'
+        until grep -q new1 /etc/pihole/hosts/custom.list; do sleep 0.05; done
+        for n in 2 3 4; do sleep 1; pihole-FTL add-in-page "10.0.0.$n new$n.lan"; done &
+        router-hosts host update nas.lan --ip 10.0.0.22 -f table 2>&1; wait"#,
+    );
+    assert!(!printed.contains("own data"), "{printed}");
+    answers(&machine, "nas.lan", "10.0.0.22");
+}
+
+#[test]
 fn a_rollback_and_an_undo_leave_nothing_of_the_sharing() {
     let machine = Machine::boot();
     install(

@@ -6,6 +6,7 @@ use crate::sharing::pihole::{PiHoleList, rows::Pairs};
 use crate::sharing::{InstalledNode, Node as _, Table};
 use crate::system::own_node::OwnNode;
 use client::Client;
+use hosts::{Address, HostFields, Hostname};
 use reports::failure::Failure;
 
 /// Whether this machine has a Pi-hole whose list it could share, and does not.
@@ -38,6 +39,20 @@ impl Shareable for PiHoleList {
     async fn entry_count(&self) -> Result<usize, Failure> {
         let rows = self.rows()?;
         Ok(Pairs::from_iter(rows.iter().flat_map(|row| pihole::rows::pairs(row))).len())
+    }
+
+    async fn rows_copied_from(&self, cluster_id: &str) -> Result<Vec<HostFields>, Failure> {
+        let rows = self.rows()?;
+        let mut markers = rows.iter().filter_map(|row| pihole::rows::marker(row));
+        if !markers.any(|(cluster, _)| cluster == cluster_id) {
+            return Ok(Vec::new());
+        }
+        let pairs = rows.iter().flat_map(|row| pihole::rows::pairs(row));
+        let hosts = pairs.filter_map(|(ip, name)| {
+            let name = Hostname::parse(&name).ok()?;
+            Some(HostFields::new(Address::new(ip), name))
+        });
+        Ok(hosts.collect())
     }
 
     async fn advise(&self, _: bool, user: &impl User) -> Result<(), Failure> {

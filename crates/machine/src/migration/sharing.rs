@@ -12,7 +12,7 @@ use crate::User;
 use crate::sharing::{self, InstalledNode, List, Node};
 use client::Client;
 use client::signals::Interrupt;
-use hosts::Host;
+use hosts::{Host, HostFields};
 use migrate::entries::Plan;
 use reports::failure::{Failure, reasons};
 
@@ -28,6 +28,9 @@ pub(crate) trait Shareable: List {
 
     /// How many of its names and addresses the node would read.
     async fn entry_count(&self) -> Result<usize, Failure>;
+
+    /// Its valid rows if it has a marker of the cluster with this id; otherwise none.
+    async fn rows_copied_from(&self, cluster_id: &str) -> Result<Vec<HostFields>, Failure>;
 
     /// Brings the table of a shared list up to date, and waits for the node. Returns notes for the report.
     async fn renew(&self, node: &impl Node) -> Result<Vec<String>, Failure> {

@@ -1,5 +1,6 @@
 //! The DNS rewrites as a migration checks and renews them.
 
+use super::rows::fields_of;
 use super::{CONSEQUENCE, limits, name_of};
 use crate::User;
 use crate::migration::sharing::{Shareable, Terms};
@@ -7,7 +8,7 @@ use crate::sharing::adguard::{Instance, login, other_tables, table_of};
 use crate::sharing::{self, List as _, Node, Settings};
 use crate::system::own_node::OwnNode;
 use client::Client;
-use hosts::{Hostname, RecordType};
+use hosts::{HostFields, Hostname, RecordType};
 use node_config::Environment;
 use reports::failure::{Failure, reasons};
 use resolving::adguard::Row;
@@ -38,6 +39,16 @@ impl Shareable for &Instance {
 
     async fn entry_count(&self) -> Result<usize, Failure> {
         Ok(BTreeSet::from_iter(self.rows().await?.iter().filter_map(Row::entry)).len())
+    }
+
+    async fn rows_copied_from(&self, cluster_id: &str) -> Result<Vec<HostFields>, Failure> {
+        let rows = self.rows().await?;
+        let mut markers = rows.iter().filter_map(Row::marker);
+        // AdGuard Home stores the marker in lower case.
+        if !markers.any(|marker| marker.cluster.eq_ignore_ascii_case(cluster_id)) {
+            return Ok(Vec::new());
+        }
+        Ok(rows.iter().filter_map(fields_of).collect())
     }
 
     /// The table gets a new login, and the domains of the site.

@@ -111,7 +111,7 @@ pub(super) fn source(list: &[Row]) -> Source {
     }
 }
 
-fn fields_of(row: &Row) -> Option<HostFields> {
+pub(super) fn fields_of(row: &Row) -> Option<HostFields> {
     let entry = row.entry()?;
     let kind = match entry.value.parse() {
         Ok(IpAddr::V4(_)) => "A",
