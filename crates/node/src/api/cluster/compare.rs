@@ -6,12 +6,14 @@ use crate::api::call::{Call, CallResult};
 use crate::api::{grpc_status, metadata};
 use cluster::Handles;
 use cluster::peers::ANSWER_GRACE;
-use diagnosis::wire::set_difference;
-use dns::compare::{Cause, NAMES_MAX};
+use diagnosis::wire::{list_faults, set_difference};
+use dns::compare::{Cause, Compared, NAMES_MAX};
 use dns::samples::Records;
+use findings::ListFault;
 use findings::faults::resolver::Difference;
 use futures::future::{try_join, try_join_all};
 use hosts::{Host, Position, Projection, RecordName, Revision, Row};
+use monitoring::StatusBoard;
 use monitoring::cluster_status::StatusCollector;
 use node_config::limits;
 use proto::DifferenceCause;
@@ -21,7 +23,8 @@ use publish::Published;
 use resolving::resolver::compare::{Comparer, REPEAT_TIME};
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::time::{Instant, timeout_at};
+use tokio::task::JoinError;
+use tokio::time::{Instant, timeout, timeout_at};
 use tonic::{Request, Response, Status};
 
 /// Timeout of a comparison, whose queries may wait for their turn and for an upstream server.
@@ -29,6 +32,9 @@ const COMPARE_TIME: Duration = Duration::from_secs(15);
 
 /// The same for the Internet name, which has 2 s. `doctor` must not wait long for a node that has just failed.
 const INTERNET_TIME: Duration = Duration::from_secs(5);
+
+/// How long a comparison waits for a shared list. With a comparison before and after, it fits into [`COMPARE_TIME`].
+const LIST_TIME: Duration = Duration::from_secs(6);
 
 impl ClusterApi {
     pub(super) async fn compare_everywhere(
@@ -166,9 +172,7 @@ async fn compare_one(
                 Vec::new(),
             )
         } else {
-            let names = comparer.select_changed(revision).await?;
-            let changed = comparer.compare_now(names, request.revision > 0);
-            try_join(changed, comparer.left_over(revision)).await?
+            compare_change(comparer, cluster.board(), revision).await?
         };
         if comparer.router.is_some() {
             // The change itself warns of these.
@@ -198,7 +202,8 @@ async fn compare_one(
                     .extend(contradicted.map_err(grpc_status::internal)?);
             }
             if comparer.router.is_none() {
-                replace_guesses(&mut comparison.names, &published.borrow());
+                let late = late_list(cluster.board(), revision);
+                replace_guesses(&mut comparison.names, &published.borrow(), late.as_deref());
             }
             why
         }
@@ -208,17 +213,75 @@ async fn compare_one(
     Ok(comparison)
 }
 
-/// Gives a failed write as the cause of those differences for which the comparison can only guess one.
-fn replace_guesses(names: &mut [ComparedName], file: &Published) {
-    let Some(failure) = file.error.as_ref().or(file.servers_error.as_ref()) else {
+/// Compares the names that `revision` has changed, with the result of [`Comparer::compare_now`], and those that it has
+/// deleted. The node writes a shared list only when its edits have paused, and the old rows answer until then.
+async fn compare_change(
+    comparer: &Comparer,
+    board: &StatusBoard,
+    revision: Revision,
+) -> Result<((Vec<Compared>, &'static str), Vec<Compared>), JoinError> {
+    let compare = || async {
+        let names = comparer.select_changed(revision).await?;
+        let changed = comparer.compare_now(names, revision.get() > 0);
+        try_join(changed, comparer.left_over(revision)).await
+    };
+    let first = compare().await?;
+    let ((changed, _), left_over) = &first;
+    let mut all = changed.iter().chain(left_over);
+    let has_guess = all.any(|one| one.cause == Some(Cause::OwnData));
+    if !has_guess || comparer.router.is_some() || late_list(board, revision).is_none() {
+        return Ok(first);
+    }
+
+    if timeout(LIST_TIME, until_listed(board, revision))
+        .await
+        .is_err()
+    {
+        return Ok(first);
+    }
+    compare().await
+}
+
+/// Returns when no list is [late](late_list), or the node stops.
+async fn until_listed(board: &StatusBoard, revision: Revision) {
+    let mut of_pihole = board.shared_list.clone();
+    let mut of_adguard = board.shared_rewrites.clone();
+    while late_list(board, revision).is_some() {
+        tokio::select! {
+            Ok(()) = of_pihole.changed() => {}
+            Ok(()) = of_adguard.changed() => {}
+            else => return,
+        }
+    }
+}
+
+/// The name of this node's resolver, if its list is shared and has yet to get `revision`.
+fn late_list(board: &StatusBoard, revision: Revision) -> Option<String> {
+    let of_pihole = board.shared_list.borrow().clone();
+    let list = of_pihole.or_else(|| {
+        let rewrites = board.shared_rewrites.borrow();
+        rewrites.values().find(|list| list.is_resolver).cloned()
+    })?;
+    let is_stopped = list_faults(&list).iter().any(ListFault::stops_sharing);
+    let has_revision = list.is_current && list.revision >= revision.get();
+    (!is_stopped && !has_revision).then_some(list.program)
+}
+
+/// Gives a failed write or a late list as the cause of those differences for which the comparison can only guess one.
+fn replace_guesses(names: &mut [ComparedName], file: &Published, late_list: Option<&str>) {
+    let known = if let Some(failure) = file.error.as_ref().or(file.servers_error.as_ref()) {
+        Difference::by_hand(failure, "see `router-hosts status`")
+    } else if let Some(program) = late_list {
+        Difference::by_hand(
+            format!("the shared list of {program} is not up to date yet"),
+            "wait until the edits there have paused for a few seconds",
+        )
+    } else {
         return;
     };
     for name in names {
         if DifferenceCause::from(name.cause.as_str()) == DifferenceCause::OwnData {
-            set_difference(
-                name,
-                Difference::by_hand(failure, "see `router-hosts status`"),
-            );
+            set_difference(name, known.clone());
         }
     }
 }
@@ -285,7 +348,7 @@ mod tests {
                 fact: "as compared".into(),
                 ..ComparedName::default()
             });
-            replace_guesses(&mut names, &file);
+            replace_guesses(&mut names, &file, None);
             assert_eq!(names.map(|name| name.fact), [expected, "as compared"]);
         }
     }
