@@ -2,10 +2,13 @@
 //!
 //! A block that cannot run here has `<!-- not run: WHY -->` on the line above. The blocks of one document run in order,
 //! in a directory with the files that the documents mention. In the command reference each line stands alone: there a
-//! command may also fail because a host exists or is missing.
+//! command may also fail because a host exists or is missing. In a block that is not run, each call of the binary is parsed.
 //!
 //! The cluster and the blocks run in namespaces, so a block that lacks its mark reaches no network and changes nothing.
 
+mod shell_calls;
+
+use std::ffi::OsString;
 use std::fmt::Write as _;
 use std::fs;
 use std::os::unix::fs::symlink;
@@ -139,6 +142,27 @@ fn every_block_that_is_not_run_has_a_reason() {
             assert!(why, "{}:{}", document.display(), block.line);
         }
     }
+}
+
+#[test]
+fn every_command_in_a_block_that_is_not_run_is_valid() {
+    let mut failed = String::new();
+    let mut parsed = 0;
+    for document in documents() {
+        let blocks = blocks(&fs::read_to_string(&document).unwrap());
+        for block in blocks.iter().filter(|block| block.not_run.is_some()) {
+            for call in shell_calls::calls_of_binary(&block.text) {
+                parsed += 1;
+                let arguments = Vec::from_iter(call.iter().map(OsString::from));
+                if let Some(failure) = router_hosts::usage_error(&arguments) {
+                    let place = format!("{}:{}", document.display(), block.line);
+                    writeln!(failed, "{place}: {call:?}: {}", failure.message).unwrap();
+                }
+            }
+        }
+    }
+    assert!(failed.is_empty(), "{failed}");
+    assert!(parsed >= 200, "only {parsed} commands were parsed");
 }
 
 fn documents() -> Vec<PathBuf> {

@@ -224,7 +224,8 @@ impl Since {
 /// Parses a time or an age, and returns milliseconds since 1970.
 fn since_ms(text: &str) -> Result<u64, String> {
     let now = SystemTime::now();
-    let aged = parse_duration(text)
+    // Unlike other durations, an age may be zero: from now on.
+    let aged = humantime::parse_duration(text)
         .ok()
         .and_then(|age| now.checked_sub(age));
     match aged.or_else(|| humantime::parse_rfc3339(text).ok()) {
