@@ -1,5 +1,6 @@
 //! Two nodes without a third vote: after an admin's confirmation, one continues without the other.
 
+mod moves;
 mod two_histories;
 
 use std::time::Instant;

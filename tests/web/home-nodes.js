@@ -2,7 +2,7 @@
 
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { appendFileSync, mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { until } from './cluster.js';
@@ -25,9 +25,10 @@ class Machine {
     Object.assign(this, { name, directory, address });
   }
 
-  /** Runs `init` or `join`, and starts the node. */
+  /** Runs `init` or `join`, adds `this.settings` to the configuration, and starts the node. */
   async setUp(...command) {
     await run(...command, '--dir', this.directory, '--name', this.name, '--address', this.address, '--no-service');
+    appendFileSync(join(this.directory, 'node.toml'), this.settings ?? '');
     await this.start();
   }
 

@@ -1,12 +1,15 @@
 // Two real nodes, of which one dies, returns, and is replaced.
 
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { createServer } from 'node:net';
 import { button, field, open, prepareMocks, refuseNextChange, row, scenario, screenshot, sees, typeNewName } from './browser.js';
 import { until } from './cluster.js';
 import { withMachines } from './home-nodes.js';
 import { inspect } from './inspect.js';
 
 const CONTINUE = 'Continue without cellar';
+const MOVE = 'db.lan from 127.0.0.181 to 127.0.0.182';
 const WHOLE = 'If one machine fails, changes continue after a confirmation';
 
 /** Signs in on attic, and lets cellar join. The result has the banners that the page has shown since. */
@@ -24,6 +27,13 @@ async function formPair(page, attic, cellar) {
   await cellar.setUp('join', (await attic.cli('invite')).token);
   await sees(page, WHOLE);
   return banners;
+}
+
+/** Starts a service that accepts connections, and does not keep the tests running. */
+async function startService(host, port) {
+  const server = createServer((socket) => socket.destroy()).listen(port, host).unref();
+  await once(server, 'listening');
+  return server;
 }
 
 scenario('in a pair, a refused change asks once, and the other machine catches up', ({ page, allow }) => withMachines(async (attic, cellar) => {
@@ -80,16 +90,25 @@ scenario('in a pair, a refused change asks once, and the other machine catches u
 
 scenario('in a pair, the banner continues without a dead machine, which is then replaced', ({ page, allow }) => withMachines(async (attic, cellar, shed) => {
   allow(/status of 503/);
+  for (const machine of [attic, cellar, shed]) machine.settings = '\n[checks]\nallow = ["127.0.0.0/8"]\n';
   await formPair(page, attic, cellar);
+  const primary = await startService('127.0.0.181', 0);
+  const { port } = primary.address();
+  await startService('127.0.0.182', port);
+  await attic.cli('failover', 'set', 'db.lan', '--to', '127.0.0.181', '--to', '127.0.0.182', '--check', `tcp:${port}`, '--wait');
   await cellar.kill();
   const banner = page.getByRole('alert').filter({ hasText: 'cellar does not answer, so changes are paused' });
   await banner.waitFor();
-  assert.doesNotMatch(await banner.innerText(), /quorum|vot|leader|recover/i);
+  assert.doesNotMatch(await banner.innerText(), /quorum|vot|leader|recover|db\.lan/i);
+  primary.close();
+  await sees(banner, MOVE);
   assert.deepEqual(await inspect(page, 'pair paused'), []);
 
   await button(page, 'Replace cellar').click();
   await button(page, 'Create the invitation').click();
-  await page.getByRole('dialog', { name: 'cellar does not answer' }).press('Escape');
+  const question = page.getByRole('dialog', { name: 'cellar does not answer' });
+  await sees(question, MOVE);
+  await question.press('Escape');
   await button(page.getByRole('dialog', { name: 'Replace cellar' }), 'Cancel').click();
 
   await button(banner, CONTINUE).click();

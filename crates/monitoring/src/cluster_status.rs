@@ -132,6 +132,8 @@ impl StatusCollector {
             machines: self.with_domain_rules(survey.machines),
             routers: survey.routers,
             announced_dns: survey.announced_dns,
+            // The API adds them: the probes are above this crate.
+            moves_if_alone: Vec::new(),
             nodes: survey.nodes,
             destinations: survey.destinations,
             answered_by: self.handles.id,

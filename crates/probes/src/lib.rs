@@ -15,6 +15,7 @@ mod alone;
 mod any_certificate;
 mod body;
 mod doubt;
+mod expected_moves;
 mod failing;
 mod files;
 mod http2;

@@ -2,6 +2,7 @@
 
 use crate::table::records;
 use crate::{Page, Report};
+use proto::cluster as pb;
 use serde::Serialize;
 
 /// A node of a pair that accepts changes without the other one, or could do so.
@@ -15,22 +16,66 @@ pub struct Continuation {
     pub was_alone: bool,
     /// The node has not heard the other one since its start, so that one may have accepted changes alone.
     pub may_lack_changes: bool,
+    /// The failover names that a confirmation would move; none after the confirmation.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schema(required = false)]
+    pub moves_if_alone: Vec<ExpectedMove>,
+}
+
+/// A failover name that would get other addresses if only the probes of one node counted.
+#[derive(Serialize, Clone, PartialEq, Eq, Debug, utoipa::ToSchema)]
+pub struct ExpectedMove {
+    /// The hostname.
+    pub name: String,
+    /// Its present addresses.
+    pub from: Vec<String>,
+    /// Its addresses after the move.
+    pub to: Vec<String>,
+    /// Whether it has the mode `stay`, and so does not move back by itself.
+    pub stays: bool,
 }
 
 impl Continuation {
     /// The lines with which an admin is asked for the confirmation.
     pub fn question(&self) -> String {
         let Self { node, absent, .. } = self;
-        let question = format!(
-            "{node} can accept changes alone. {absent} catches up when it is back.\n\
-             {absent} does not answer. Continue without it?"
-        );
-        if !self.may_lack_changes {
-            return question;
+        let mut lines = Vec::new();
+        if self.may_lack_changes {
+            lines.push(format!(
+                "If {absent} has accepted changes alone, they are missing until it is back."
+            ));
         }
-        format!(
-            "If {absent} has accepted changes alone, they are missing until it is back.\n{question}"
-        )
+        lines.push(format!(
+            "{node} can accept changes alone. {absent} catches up when it is back."
+        ));
+        if !self.moves_if_alone.is_empty() {
+            lines.push(format!(
+                "Only the health checks of {node} count then, so it would move these failover names:"
+            ));
+            lines.extend(self.moves_if_alone.iter().map(ExpectedMove::line));
+        }
+        lines.push(format!("{absent} does not answer. Continue without it?"));
+        lines.join("\n")
+    }
+}
+
+impl ExpectedMove {
+    fn line(&self) -> String {
+        let from = self.from.join(", ");
+        let to = self.to.join(", ");
+        let stays = if self.stays { ", where it stays" } else { "" };
+        format!("  {} from {from} to {to}{stays}", self.name)
+    }
+}
+
+impl From<pb::ExpectedMove> for ExpectedMove {
+    fn from(message: pb::ExpectedMove) -> Self {
+        Self {
+            name: message.name,
+            from: message.from,
+            to: message.to,
+            stays: message.stays,
+        }
     }
 }
 

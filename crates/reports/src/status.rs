@@ -2,6 +2,7 @@
 //!
 //! The fields of these types are the keys of the JSON output.
 
+use crate::continuation::ExpectedMove;
 use diagnosis::dns::{Judgement, Reports, judge};
 use findings::Code;
 use hosts::Timestamp;
@@ -80,6 +81,10 @@ pub struct Status {
     /// The node of a pair that continues without the other one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub alone: Option<LoneNode>,
+    /// The failover names that the answering node would move after `cluster continue`.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schema(required = false)]
+    pub moves_if_alone: Vec<ExpectedMove>,
     /// Problems that have lasted for two minutes.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub alarms: Vec<Alarm>,
@@ -424,6 +429,7 @@ impl From<pb::StatusResponse> for Status {
             usable_format: message.usable_format,
             third_vote: message.third_vote.map(|vote| ThirdVote::new(vote, &nodes)),
             alone: LoneNode::among(&nodes),
+            moves_if_alone: message.moves_if_alone.into_iter().map(Into::into).collect(),
             destinations: message
                 .destinations
                 .into_iter()

@@ -68,7 +68,18 @@ function answer(mayRepeat) {
 /** @param {Pair} props */
 const Offer = ({ present, absent }) => html`
   ${present.may_lack_changes && html`<p>If ${absent.name} has accepted changes alone, they are missing until it is back.</p>`}
-  <p>${present.name} can accept changes alone. ${absent.name} catches up when it is back.</p>`;
+  <p>${present.name} can accept changes alone. ${absent.name} catches up when it is back.</p>
+  <${ExpectedMoves} present=${present} />`;
+
+/** The failover names that a confirmation would move. @param {{ present: Member }} props */
+function ExpectedMoves({ present }) {
+  const moves = state.status?.moves_if_alone;
+  return moves && html`
+    <p>Only the health checks of ${present.name} count then, so it would move these failover names:</p>
+    <ul>${moves.map(({ name, from, to, stays }) => html`
+      <li key=${name}>${name} from ${from.join(', ')} to ${to.join(', ')}${stays && ', where it stays'}</li>`)}
+    </ul>`;
+}
 
 /** @param {Member} absent */
 const continueWithout = ({ name }) => send('/cluster/continue', { method: 'POST', body: { absent: name } });

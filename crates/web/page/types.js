@@ -71,7 +71,8 @@
  * @typedef {{ address: string, kind: 'virtual' | 'machine' | 'router', state: DnsState, machine: string | null, standbys: string[],
  *   ipv6: string | null, site: string | null, machines?: DnsMachine[] }} DnsAddress
  * @typedef {{ node: string, absent: string, changes: number }} LoneNode
- * @typedef {{ verdict: string, alone?: LoneNode, explanation: string, nodes: Member[], routers?: Router[], third_vote?: ThirdVote, spare_voters?: number,
+ * @typedef {{ name: string, from: string[], to: string[], stays: boolean }} ExpectedMove
+ * @typedef {{ verdict: string, alone?: LoneNode, moves_if_alone?: ExpectedMove[], explanation: string, nodes: Member[], routers?: Router[], third_vote?: ThirdVote, spare_voters?: number,
  *   dns: { state: DnsState, line: string, summary: string, problem?: number, is_checking?: boolean, addresses: DnsAddress[] }, problems?: Problem[],
  *   machines?: { node: number, checks_resolver: boolean, addresses: object[] }[],
  *   alarms?: { id: string, kind: string, text: string, since: string | null }[], leader_since?: string,

@@ -40,6 +40,8 @@ pub(crate) enum Behavior {
     Well,
     /// Has no quorum.
     NoQuorum,
+    /// Is n1 of a pair, and has no quorum until it continues without n2.
+    LacksItsPeer,
     /// Applies changes, and answers `OUTCOME_UNKNOWN`.
     Unsure,
     /// Applies a change, and stops before the answer.
@@ -298,6 +300,19 @@ impl Service {
             | Behavior::UnsureOfSessions
             | Behavior::LosesTokens => Ok(id),
             Behavior::NoQuorum => Err(refused(Code::Unavailable, "NO_QUORUM", "1 of 3 nodes")),
+            Behavior::LacksItsPeer => {
+                let pair = [
+                    (metadata::PRESENT_NODE, "n1"),
+                    (metadata::ABSENT_NODE, "n2"),
+                ];
+                let pair = HashMap::from(pair.map(|(key, name)| (key.to_owned(), name.to_owned())));
+                let details = ErrorDetails::with_error_info("NO_QUORUM", "router-hosts", pair);
+                Err(Status::with_error_details(
+                    Code::Unavailable,
+                    "1 of 2 nodes",
+                    details,
+                ))
+            }
             Behavior::Forbids => Err(refused(
                 Code::PermissionDenied,
                 "PERMISSION_DENIED",

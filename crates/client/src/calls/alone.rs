@@ -30,12 +30,14 @@ impl Client {
             absent,
             was_alone,
             may_lack_changes,
+            moves_if_alone,
         } = answer.await?;
         Ok(Continuation {
             node,
             absent,
             was_alone,
             may_lack_changes,
+            moves_if_alone: moves_if_alone.into_iter().map(Into::into).collect(),
         })
     }
 

@@ -31,13 +31,14 @@ use monitoring::WebState;
 use monitoring::alarms::Alarms;
 use monitoring::cluster_status::StatusCollector;
 use node_config::limits;
+use probes::Observers;
 use proto::Reason;
 use proto::cluster::cluster_service_server::ClusterService;
 use proto::cluster::{
     AddRouterRequest, AddRouterResponse, AnnouncedDns, BackupRequest, BackupResponse,
     ChangeSettingRequest, ChangeSettingResponse, ChangeThirdVoteRequest, ChangeThirdVoteResponse,
     CompareRequest, CompareResponse, ContinueAloneRequest, ContinueAloneResponse,
-    CreateSignInLinkRequest, CreateSignInLinkResponse, GetRecoveryKeyRequest,
+    CreateSignInLinkRequest, CreateSignInLinkResponse, ExpectedMove, GetRecoveryKeyRequest,
     GetRecoveryKeyResponse, InviteRequest, InviteResponse, RemoveNodeRequest, RemoveNodeResponse,
     RemoveRouterRequest, RemoveRouterResponse, ReportAnnouncedDnsResponse, ReportBackupRequest,
     ReportBackupResponse, RotateAuthorityRequest, RotateAuthorityResponse, StatusRequest,
@@ -74,6 +75,8 @@ pub struct ClusterApi {
     pub comparer: Arc<Comparer>,
     /// Sends to the destinations of alarms.
     pub alarms: Arc<Alarms>,
+    /// The results of the probes.
+    pub observers: Observers,
     /// Reaches the routers.
     pub routers: RouterAccess,
     /// The open links to the page of this node.
@@ -145,6 +148,11 @@ impl ClusterService for ClusterApi {
             reads_codes,
         } = request.into_inner();
         let mut status = self.cluster.status(!without_file_hash).await;
+        let own = status.nodes.iter().find(|node| node.id == self.handles.id);
+        let is_of_pair = own.is_some_and(|own| own.other_of_pair != 0);
+        if is_of_pair && status.verdict() == proto::cluster::Verdict::NoQuorum {
+            status.moves_if_alone = self.moves_if_alone();
+        }
         if !reads_codes {
             diagnosis::earlier::reword(&mut status);
         }
@@ -329,6 +337,7 @@ impl ClusterService for ClusterApi {
             absent: self.membership.name(absent),
             was_alone,
             may_lack_changes: self.handles.peers.last_heard(absent).is_none(),
+            moves_if_alone: self.moves_if_alone(),
         }))
     }
 
@@ -347,6 +356,15 @@ impl ClusterService for ClusterApi {
 }
 
 impl ClusterApi {
+    /// The failover names that this node would move after a confirmation; none if it has one.
+    fn moves_if_alone(&self) -> Vec<ExpectedMove> {
+        if self.handles.peers.stand_in().absent().is_some() {
+            return Vec::new();
+        }
+        let applied = Arc::clone(&self.handles.applied.borrow());
+        self.observers.moves_if_alone(&applied.projection)
+    }
+
     /// Reads a request for an invitation, and returns its secret with it.
     fn invitation(
         &self,

@@ -166,6 +166,7 @@ impl SuspendedNode {
             backup: None,
             machines: Vec::new(),
             announced_dns: Vec::new(),
+            moves_if_alone: Vec::new(),
             routers: Vec::new(),
             usable_format: usable_format(&nodes),
             cluster_id: self.own.cluster.to_string(),

@@ -133,6 +133,7 @@ impl Apis {
                 enrolment: Arc::clone(enrolment),
                 comparer: Arc::clone(comparer),
                 alarms: Arc::clone(alarms),
+                observers: checks.observers(),
                 routers: routers.clone(),
                 links: Arc::default(),
                 backups: Arc::new(Semaphore::new(limits::BACKUPS_AT_ONCE)),

@@ -94,6 +94,7 @@ impl ClusterService for Service {
             backup: None,
             machines: Vec::new(),
             announced_dns: Vec::new(),
+            moves_if_alone: Vec::new(),
             routers: Vec::new(),
             destinations: Vec::new(),
             overview: None,
@@ -182,9 +183,20 @@ impl ClusterService for Service {
 
     async fn continue_alone(
         &self,
-        _: Request<pb::ContinueAloneRequest>,
+        request: Request<pb::ContinueAloneRequest>,
     ) -> Result<Response<pb::ContinueAloneResponse>, Status> {
-        Err(Status::unimplemented(""))
+        let mut behavior = self.0.behavior.lock().unwrap();
+        if *behavior != super::Behavior::LacksItsPeer {
+            return Err(Status::unimplemented(""));
+        }
+        if !request.get_ref().check_only {
+            *behavior = super::Behavior::Well;
+        }
+        Ok(Response::new(pb::ContinueAloneResponse {
+            node: "n1".to_owned(),
+            absent: "n2".to_owned(),
+            ..Default::default()
+        }))
     }
 
     async fn change_third_vote(
