@@ -147,6 +147,7 @@ impl Client {
             operation,
             key: Some(key),
             limit: Some(self.limit(usual)),
+            is_status: false,
         };
         self.answer(call, message, method)
     }

@@ -96,6 +96,8 @@ pub struct Client {
     /// See [`Client::main_answer`].
     main_answer: MetadataMap,
     without_quorum: WithoutQuorum,
+    /// Whether the client has checked for a quorum before a call.
+    has_checked_quorum: bool,
 }
 
 /// How a client reaches the cluster.
@@ -209,14 +211,24 @@ struct Call<'a> {
     key: Option<&'a RequestKey>,
     /// The time for all attempts.
     limit: Option<Duration>,
+    /// Whether it requests the status, which a node gives without a quorum.
+    is_status: bool,
 }
 
 impl<'a> Call<'a> {
+    const fn status(operation: &'a str, limit: Duration) -> Self {
+        Self {
+            is_status: true,
+            ..Self::read(operation, limit)
+        }
+    }
+
     const fn read(operation: &'a str, limit: Duration) -> Self {
         Self {
             operation,
             key: None,
             limit: Some(limit),
+            is_status: false,
         }
     }
 }
@@ -253,6 +265,7 @@ impl Client {
             should_compare: false,
             main_answer: MetadataMap::new(),
             without_quorum: WithoutQuorum::Fail,
+            has_checked_quorum: false,
         }
     }
 

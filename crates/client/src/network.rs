@@ -76,6 +76,9 @@ impl Network {
     /// repeated request gets its first answer again. Otherwise it tries only nodes that were slow to connect, with more
     /// time, and nodes whose connection broke, which may have been idle for long. The call ends when it has broken the
     /// connections to two nodes.
+    ///
+    /// An answer that names the absent node of a pair cancels the second round, unless the outcome is unknown. The first
+    /// round is completed: the client may reach that node, and it may continue alone already.
     pub(crate) async fn try_nodes(
         &mut self,
         call: Call<'_>,
@@ -96,8 +99,9 @@ impl Network {
                 break;
             };
             let (again, alone) = (turn >= nodes, nodes == 1);
-            let was_slow = !alone && attempts.was_slow(&node);
-            if again && !was_slow && !attempts.was_lost(&node) && !attempts.may_be_applied() {
+            let may_answer_now = (!alone && attempts.was_slow(&node)) || attempts.was_lost(&node);
+            let is_worth_retry = may_answer_now && !attempts.has_absent_node();
+            if again && !is_worth_retry && !attempts.may_be_applied() {
                 continue;
             }
             let connect_time = match again || alone {

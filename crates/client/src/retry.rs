@@ -206,6 +206,13 @@ impl<'a> Attempts<'a> {
             .any(|(failed, failure)| failed == node && matches!(failure, NodeFailure::Lost(_)))
     }
 
+    /// Whether a node has answered that the other one of its pair is absent.
+    pub(super) fn has_absent_node(&self) -> bool {
+        self.failed
+            .iter()
+            .any(|(_, failure)| failure.pair().is_some())
+    }
+
     /// A log index from before the first attempt, for the next one; `None` if no earlier attempt may be applied.
     pub(super) fn since(&self) -> Option<Revision> {
         let seen = self.key.filter(|_| self.may_be_applied());

@@ -1,14 +1,23 @@
 //! What a client offers a person when a call finds no quorum: to continue with one node of a pair, or a local read (ADR 88).
+//!
+//! A node waits 3 s for a leader, and until the deadline for a change in flight. That carries a script through a restart of
+//! the other node. A person should not wait so long, so the client first checks the quorum with a short read.
 
-use crate::calls::Hosts;
+use crate::calls::{Hosts, Service as _};
+use crate::network::CONNECT;
 use crate::output::Output;
 use crate::signals::Interrupt;
-use crate::{Attempt, Call, Client, READ, RequestKey};
+use crate::transport::data_of;
+use crate::{Attempt, Call, Client, READ, RequestKey, retry};
+use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use proto::convert::Consistency;
 use proto::{Reason, v1};
 use reports::continuation::Continuation;
 use reports::failure::{Exit, Failure, Pair};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+use tonic::{Extensions, Request};
 
 /// What a client does without a quorum.
 #[derive(Default)]
@@ -20,6 +29,16 @@ pub enum WithoutQuorum {
     Ask(fn(&Continuation) -> BoxFuture<'_, Result<bool, Failure>>),
     /// [`Client::default_consistency`] warns, and chooses a local read.
     ReadLocally(Output),
+}
+
+/// The result of the offer to continue with one node.
+#[derive(Copy, Clone, PartialEq, Eq)]
+enum Offer {
+    /// A node continues alone, or the other one has returned.
+    Accepted,
+    Declined,
+    /// No node can continue, the user is no admin, or the client has asked before.
+    NotMade,
 }
 
 impl Client {
@@ -38,19 +57,7 @@ impl Client {
             WithoutQuorum::ReadLocally(output) if self.session.is_none() => output.clone(),
             _ => return Ok(Consistency::Linearizable),
         };
-        let message = v1::ListHostsRequest {
-            limit: Some(1),
-            ..v1::ListHostsRequest::default()
-        };
-        let ignore = |(): &mut (), _| Ok(());
-        let probe = self.collect(
-            "read from the cluster",
-            READ,
-            message,
-            Hosts::list_hosts,
-            ignore,
-        );
-        let Err(failure) = probe.await else {
+        let Err(failure) = self.read_with_quorum().await else {
             return Ok(Consistency::Linearizable);
         };
         if failure.reason != Reason::NoQuorum || failure.is_leader_uncalled() {
@@ -68,6 +75,49 @@ impl Client {
         Ok(Consistency::Local)
     }
 
+    /// Makes the smallest read that needs a quorum. Only a pair ends it early: other clusters may be in an election.
+    async fn read_with_quorum(&mut self) -> Result<(), Failure> {
+        let operation = "read from the cluster";
+        if self.check_quorum(operation).await? {
+            return Ok(());
+        }
+        let ignore = |(): &mut (), _| Ok(());
+        let read = self.collect(operation, READ, one_host(), Hosts::list_hosts, ignore);
+        read.await.map(drop)
+    }
+
+    /// Returns whether a node confirms a quorum within [`CHECK_TIME`]; false proves nothing. `operation` is for messages.
+    ///
+    /// # Errors
+    /// No node answers, or each one that does names the absent node of a pair.
+    async fn check_quorum(&mut self, operation: &str) -> Result<bool, Failure> {
+        let limit = self.limit(READ);
+        // A short `--timeout` ends the wait by itself.
+        if limit < CONNECT {
+            return Ok(false);
+        }
+        let has_quorum = &AtomicBool::new(false);
+        let attempt = move |transport, metadata| {
+            let mut request = Request::from_parts(metadata, Extensions::default(), one_host());
+            request.set_timeout(CHECK_TIME);
+            let check = async move {
+                match Hosts::over(transport).list_hosts(request).await {
+                    Ok(_) => has_quorum.store(true, Ordering::Relaxed),
+                    Err(status) if data_of(&status).pair.is_some() || retry::is_broken(&status) => {
+                        return Err(status);
+                    }
+                    // The next call gives this node its whole time, and reports what fails then.
+                    Err(status) => tracing::debug!(%status, "the quorum is not confirmed"),
+                }
+                Ok(())
+            };
+            check.boxed()
+        };
+        self.call_nodes(Call::read(operation, limit), &attempt)
+            .await?;
+        Ok(has_quorum.load(Ordering::Relaxed))
+    }
+
     /// Makes a call. If one node of a pair lacks a quorum for it, a person may confirm that this node continues.
     pub(crate) async fn call_or_ask(
         &mut self,
@@ -78,6 +128,7 @@ impl Client {
             return self.call_nodes(call, attempt).await;
         }
         let interrupt = Interrupt::watch();
+        self.ask_before(call).await?;
         let Err(failure) = self.call_nodes(call, attempt).await else {
             return Ok(());
         };
@@ -88,10 +139,10 @@ impl Client {
         }
 
         match self.ask_to_continue().await {
-            Ok(true) => {}
+            Ok(Offer::Accepted) => {}
             Err(other) if !is_unknown => return Err(other),
             // An unknown outcome matters more than any later failure.
-            Ok(false) | Err(_) => return Err(failure),
+            Ok(Offer::Declined | Offer::NotMade) | Err(_) => return Err(failure),
         }
         let key = call.key.map(|key| RequestKey {
             since: key.since.or(failure.data.since),
@@ -104,27 +155,61 @@ impl Client {
         self.call_nodes(repeated, attempt).await
     }
 
-    /// Asks the question, at most once for each client. Returns whether a repetition of the call can succeed.
-    async fn ask_to_continue(&mut self) -> Result<bool, Failure> {
+    /// Asks the question before `call` is sent, if a check finds a node of a pair absent. The check precedes the first call
+    /// that needs a quorum, and each change: its user may have been in an editor.
+    async fn ask_before(&mut self, call: Call<'_>) -> Result<(), Failure> {
+        let is_due = match call.key {
+            // If an earlier command may have sent the change, a failure must say "outcome unknown".
+            Some(key) => key.since.is_none(),
+            None => !call.is_status && !self.has_checked_quorum,
+        };
+        if !is_due {
+            return Ok(());
+        }
+        self.has_checked_quorum = true;
+        let Err(failure) = self.check_quorum(call.operation).await else {
+            return Ok(());
+        };
+        if failure.data.pair.is_none() || self.ask_to_continue().await? == Offer::Declined {
+            return Err(failure);
+        }
+        Ok(())
+    }
+
+    /// Asks the question, at most once for each client.
+    async fn ask_to_continue(&mut self) -> Result<Offer, Failure> {
         let WithoutQuorum::Ask(confirms) = std::mem::take(&mut self.without_quorum) else {
-            return Ok(false);
+            return Ok(Offer::NotMade);
         };
         let offer = match self.find_survivor().await {
             Ok(offer) => offer,
             Err(failure) if failure.exit == Exit::Interrupted => return Err(failure),
-            // For example, the user is no admin.
             Err(failure) => {
                 tracing::info!(failure = failure.message, "no node can continue alone");
-                return Ok(false);
+                // The other node has answered this time, and may still fail.
+                if failure.reason == Reason::NotAbsent {
+                    self.without_quorum = WithoutQuorum::Ask(confirms);
+                }
+                return Ok(Offer::NotMade);
             }
         };
         if !offer.was_alone && !confirms(&offer).await? {
-            return Ok(false);
+            return Ok(Offer::Declined);
         }
         match self.continue_alone(&offer.absent, false).await {
             // The other node has returned during the question.
-            Err(failure) if failure.reason == Reason::NotAbsent => Ok(true),
-            continued => continued.map(|_| true),
+            Err(failure) if failure.reason == Reason::NotAbsent => Ok(Offer::Accepted),
+            continued => continued.map(|_| Offer::Accepted),
         }
     }
 }
+
+fn one_host() -> v1::ListHostsRequest {
+    v1::ListHostsRequest {
+        limit: Some(1),
+        ..v1::ListHostsRequest::default()
+    }
+}
+
+/// The timeout of a check. The node waits for nine tenths of it, which is longer than three round trips of 250 ms.
+const CHECK_TIME: Duration = Duration::from_millis(900);

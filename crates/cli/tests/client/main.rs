@@ -22,6 +22,7 @@ mod joining;
 mod members;
 mod old_members;
 mod own_node;
+mod pair;
 mod pki;
 mod run;
 mod sessions;

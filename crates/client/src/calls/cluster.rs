@@ -46,7 +46,7 @@ impl Client {
             without_file_hash,
             reads_codes: true,
         };
-        let call = Call::read("ask for the status of the cluster", limit);
+        let call = Call::status("ask for the status of the cluster", limit);
         let answer = self.answer(call, message, Cluster::status).await?.value;
         let addresses = answer.nodes.iter();
         let addresses = addresses.filter_map(|node| Some((node.id, node.address.parse().ok()?)));

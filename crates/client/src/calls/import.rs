@@ -121,6 +121,7 @@ impl Client {
                 operation: "import",
                 key,
                 limit: self.timeout,
+                is_status: false,
             },
             None => Call::read("try the import", self.limit(IMPORT_TRY)),
         };

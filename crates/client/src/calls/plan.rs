@@ -119,6 +119,7 @@ impl Client {
             operation: "apply the file",
             key: Some(key),
             limit: self.timeout,
+            is_status: false,
         };
         let (metadata, result) = self.call(call, attempt).await?;
         result.ok_or_else(|| malformed("the result is missing"))?;
