@@ -1,5 +1,6 @@
 //! The life of the node on this machine: init, join, restore, recover and leave, and the access of root to the node.
 
+pub mod advice;
 mod blank;
 mod dns_steps;
 mod entries;

@@ -14,6 +14,7 @@ use node_config::config::{
     member_tls,
 };
 use node_config::data_dir::{FORMED, FormationError, PKI, has_marker, refuse_removed};
+use node_config::node_flags::NodeFlags;
 use raft_store::disk::RealDisk;
 use raft_store::raft::Member;
 use raft_store::{Identity, IdentityError};
@@ -80,11 +81,7 @@ pub struct Founded {
 #[derive(Debug, thiserror::Error)]
 pub enum SetupError {
     /// It is one already.
-    #[error(
-        "this machine is the node {name} of cluster {cluster} already, and nothing was changed: start its service, or \
-         run it with `router-hosts serve --config {config}`; to undo that, run `router-hosts cluster leave`; for \
-         another node, name another directory with --dir"
-    )]
+    #[error("{}", is_node(name, *cluster, config, &NodeFlags::default()))]
     IsNode {
         name: String,
         cluster: ClusterId,
@@ -102,10 +99,7 @@ pub enum SetupError {
     )]
     NotLost { directory: PathBuf },
     /// The data directory belonged to a node that has lost its data.
-    #[error(
-        "{directory} belongs to a node that has lost its data: run `router-hosts cluster rejoin`; if that fails, \
-         delete this directory, and run this command again"
-    )]
+    #[error("{}", lost(directory, &NodeFlags::default()))]
     Lost { directory: PathBuf },
     /// The changes of a former node cannot be saved.
     #[error(
@@ -170,6 +164,39 @@ pub enum SetupError {
     /// The name of the node is too long for a certificate.
     #[error("the name {name} is too long or has invalid characters: name the node with --name")]
     Name { name: String },
+}
+
+impl SetupError {
+    /// The message of this error, for a node whose commands need these flags.
+    pub fn message(&self, flags: &NodeFlags) -> String {
+        match self {
+            Self::IsNode {
+                name,
+                cluster,
+                config,
+            } => is_node(name, *cluster, config, flags),
+            Self::Lost { directory } => lost(directory, flags),
+            Self::Marker(error) => error.message(flags),
+            _ => self.to_string(),
+        }
+    }
+}
+
+fn is_node(name: &str, cluster: ClusterId, config: &Path, flags: &NodeFlags) -> String {
+    format!(
+        "this machine is the node {name} of cluster {cluster} already, and nothing was changed: start its service, or \
+         run it with `router-hosts serve --config {}`; to undo that, run `router-hosts cluster leave{flags}`; for \
+         another node, name another directory with --dir",
+        config.display()
+    )
+}
+
+fn lost(directory: &Path, flags: &NodeFlags) -> String {
+    format!(
+        "{} belongs to a node that has lost its data: run `router-hosts cluster rejoin{flags}`; if that fails, \
+         delete this directory, and run this command again",
+        directory.display()
+    )
 }
 
 /// The only node that chooses its own id. Later ids come from the log.

@@ -10,6 +10,7 @@ pub mod image;
 pub mod limits;
 pub mod logging;
 pub mod memory_limit;
+pub mod node_flags;
 pub mod own_address;
 
 pub use environment::Environment;

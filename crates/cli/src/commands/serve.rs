@@ -131,8 +131,12 @@ fn serve(path: &Path, output: &Output) -> u8 {
             if has_issued_certificate && error.is_expiry() && renew_certificate(path) {
                 return fail(Exit::Failed as u8, &io::Error::other(RENEWED));
             }
-            let advice = setup::own_node::for_directory(&chain(&error), path);
-            fail(status_of(&error), &io::Error::other(advice))
+            let flags = setup::advice::node_flags(path);
+            let mut message = setup::advice::last_message(&error, &flags);
+            if error.is_of_unusable_data() {
+                message += &flags.reminder();
+            }
+            fail(status_of(&error), &io::Error::other(message))
         }
     }
 }
@@ -170,6 +174,14 @@ enum Ended {
 }
 
 impl Ended {
+    /// Whether the store refuses its files until an operator acts.
+    fn is_of_unusable_data(&self) -> bool {
+        let Self::Node(error) = self else {
+            return false;
+        };
+        matches!(**error, NodeError::Store { .. }) && error.requires_intervention()
+    }
+
     /// Whether the certificate has ended, by the clock of this machine and those of the other nodes.
     fn is_expiry(&self) -> bool {
         match self {

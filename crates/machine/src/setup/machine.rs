@@ -7,10 +7,12 @@ use crate::resolver::openwrt::{self, Dnsmasq};
 use crate::system::{Service, is_openwrt, require_linux};
 use client::client_files::{ClientFiles, absolute};
 use client::settings::SYSTEM_DIRECTORY;
+use hosts::error_chain::with_causes;
 use membership::join::is_administrator;
 use membership::setup::{NewNode, SetupError, SetupOptions};
 use node_config::config::Config;
 use node_config::image::{IMAGE_DIRECTORY, is_image};
+use node_config::node_flags::NodeFlags;
 use reports::failure::{Failure, chain, reasons};
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -86,10 +88,18 @@ impl Machine {
         }
     }
 
-    /// Adds the directory of this node to the commands in the message of a failure.
-    pub(super) fn advise(&self, mut failure: Failure) -> Failure {
-        failure.message = super::own_node::for_directory(&failure.message, &self.config);
-        failure
+    /// The flags with which a printed command reaches this node.
+    pub(super) fn flags(&self) -> NodeFlags {
+        super::advice::node_flags(&self.config)
+    }
+
+    /// As [`refused`], with the flags of this node in the advice.
+    pub(super) fn refused(&self, error: SetupError) -> Failure {
+        let message = with_causes(error.message(&self.flags()), &error);
+        Failure {
+            message,
+            ..refused(error)
+        }
     }
 
     /// Checks that this machine can become a node at `address`.
@@ -154,7 +164,7 @@ impl Machine {
             address,
             vote: vote.as_deref(),
         })
-        .map_err(|error| self.advise(refused(error)))?;
+        .map_err(|error| self.refused(error))?;
         let hosts = &new.config().hosts_path;
         if setup.hosts.is_some() && !is_witness && *hosts != self.hosts {
             return Err(Failure::usage(format!(

@@ -232,7 +232,7 @@ async fn join_again(
     user: &impl User,
 ) -> Result<(Config, Option<String>), Failure> {
     let new = NewNode::again(&machine.config, config);
-    let new = new.map_err(|error| machine.advise(refused(error)))?;
+    let new = new.map_err(|error| machine.refused(error))?;
     let (tls, data_dir) = (&new.config().tls, &new.config().data_dir);
     // The same key has the same secret, so a repeated request finds its invitation.
     let hash = Sha256::of(new.key().map_err(refused)?.pem());

@@ -9,6 +9,7 @@ use crate::system::{Service, with_node_error};
 use client::client_files::unusable;
 use client::signals::Interrupt;
 use hosts::Revision;
+use hosts::error_chain::with_causes;
 use membership::recovery::recover::{Loss, RecoverError, Refusal, Survivor};
 use node_config::Environment;
 use node_config::config::Config;
@@ -206,7 +207,7 @@ async fn continue_alone(
     let survivor = tokio::select! {
         biased;
         () = interrupt.comes() => return Err(Failure::of(reasons::INTERRUPTED, UNCHANGED)),
-        survivor = Survivor::examine(config, &environment) => survivor.map_err(|error| machine.advise(failure(error)))?,
+        survivor = Survivor::examine(config, &environment) => survivor.map_err(|error| failure(&error, machine))?,
     };
     let name = config.name.clone();
     if yes || agreed.is_some_and(|agreed| survivor.loss.is_within(&agreed)) {
@@ -215,7 +216,8 @@ async fn continue_alone(
         ask(&facts_of(&survivor.loss), &name, interrupt, user).await?;
     }
     let (removed, complete) = (survivor.loss.removed.clone(), survivor.loss.is_complete);
-    let recovered = survivor.recover().await.map_err(failure)?;
+    let recovered = survivor.recover().await;
+    let recovered = recovered.map_err(|error| failure(&error, machine))?;
     if let Some(why) = recovered.vote_file_problem {
         user.warn(&format!("the tiebreaker file stays: {why}"));
     }
@@ -289,8 +291,8 @@ fn is_running(config: &Config) -> Result<bool, Failure> {
     is_in_use(&config.data_dir).map_err(|error| Failure::of(reasons::RECOVERY, chain(&error)))
 }
 
-fn failure(error: RecoverError) -> Failure {
-    let row = match &error {
+fn failure(error: &RecoverError, machine: &Machine) -> Failure {
+    let row = match error {
         RecoverError::Refused(Refusal::Majority { .. }) => reasons::MAJORITY_EXISTS,
         RecoverError::Refused(Refusal::Newer { .. }) => reasons::NEWER_SURVIVOR,
         RecoverError::Refused(
@@ -299,5 +301,5 @@ fn failure(error: RecoverError) -> Failure {
         RecoverError::Formation(error) if error.is_final() => reasons::CANNOT_SURVIVE,
         _ => reasons::RECOVERY,
     };
-    Failure::of(row, chain(&error))
+    Failure::of(row, with_causes(error.message(&machine.flags()), error))
 }

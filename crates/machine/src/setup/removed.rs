@@ -54,13 +54,14 @@ pub(super) async fn set_aside(
         }
         Some(_) if !node.has_place() => return Ok(None),
         Some(member) if member.cluster != greeted.cluster => {
+            let flags = machine.flags();
             let message = format!(
                 "this machine is the node {name} of cluster {} already, and the invitation is for another cluster, so \
-                 nothing was changed: to give up this node and its hosts, run `router-hosts cluster leave`, and join \
+                 nothing was changed: to give up this node and its hosts, run `router-hosts cluster leave{flags}`, and join \
                  again (docs/operate/recovery.md, Former nodes)",
                 member.cluster
             );
-            return Err(machine.advise(Failure::of(reasons::SETUP, message)));
+            return Err(Failure::of(reasons::SETUP, message));
         }
         Some(member) if is_former(&node, member, token, greeted).await? => {}
         Some(_) => return Ok(None),

@@ -20,6 +20,7 @@ use loss::Survey;
 use node_config::Environment;
 use node_config::config::{Config, InitialMember, MemberFile, Stage};
 use node_config::data_dir::{FormationError, read_lineage, refuse_missing_log, refuse_removed};
+use node_config::node_flags::NodeFlags;
 use proto::concurrent::join_all;
 use raft_store::MemoryLimit;
 use raft_store::blocking::run_on_thread;
@@ -68,6 +69,17 @@ pub enum RecoverError {
     /// It is recovered, and writes this file at its next start.
     #[error("the node is recovered, but its list of members is not written: start it")]
     Member(#[from] WriteError),
+}
+
+impl RecoverError {
+    /// The message of this error, for a node whose commands need these flags.
+    pub fn message(&self, flags: &NodeFlags) -> String {
+        match self {
+            Self::Refused(Refusal::Excluded { name }) => loss::excluded(name, flags),
+            Self::Formation(error) => error.message(flags),
+            _ => self.to_string(),
+        }
+    }
 }
 
 /// How long the other nodes, and the folder of the third vote, have for an answer.

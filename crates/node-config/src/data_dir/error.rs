@@ -1,9 +1,10 @@
 //! Why a node cannot become a member, or is none any more.
 
 use crate::config::MemberFileError;
+use crate::node_flags::NodeFlags;
 use raft_store::REMEDY;
 use std::io;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 /// A node cannot become a member.
 #[derive(Debug, thiserror::Error)]
@@ -47,33 +48,21 @@ pub enum FormationError {
     )]
     Emptied { directory: PathBuf },
     /// The cluster has removed this node.
-    #[error(
-        "this node was removed from the cluster, or the cluster was recovered without it; its hosts file stays as it is.{saved} \
-         To join again, run `router-hosts join INVITATION` here, which replaces the data in {directory}"
-    )]
+    #[error("{}", removed(directory, saved, &NodeFlags::default()))]
     Removed {
         directory: PathBuf,
         /// As in [`Self::Superseded`].
         saved: String,
     },
     /// Another node continues the cluster. This one keeps the key of the authority: the restore may be a mistake.
-    #[error(
-        "this node was removed from the cluster by a restore, or the cluster was recovered without it; its hosts file \
-         stays as it is.{saved} `router-hosts join INVITATION` replaces the data in {directory}. If the restore or recovery was a mistake, \
-         stop the new cluster, and delete only REMOVED{} here (docs/operate/recovery.md, Former nodes)",
-        if saved.is_empty() { "" } else { " and saved-hosts-*" }
-    )]
+    #[error("{}", superseded(directory, saved, &NodeFlags::default()))]
     Superseded {
         directory: PathBuf,
         /// Sentences about changes that the cluster lacks, each after a space.
         saved: String,
     },
     /// The cluster has revoked the certificate of this node.
-    #[error(
-        "the other nodes refuse the certificate of this node as revoked; its hosts file stays as it is.{saved} If it was removed, or \
-         the cluster was recovered without it, run `router-hosts join INVITATION` here, which replaces its \
-         data; else use its newest certificate and key"
-    )]
+    #[error("{}", revoked(saved, &NodeFlags::default()))]
     Revoked {
         /// As in [`Self::Superseded`].
         saved: String,
@@ -91,6 +80,21 @@ pub enum FormationError {
 }
 
 impl FormationError {
+    /// The message of this error, for a node whose commands need these flags.
+    pub fn message(&self, flags: &NodeFlags) -> String {
+        match self {
+            Self::Removed { directory, saved } => removed(directory, saved, flags),
+            Self::Superseded { directory, saved } => superseded(directory, saved, flags),
+            Self::Revoked { saved } => revoked(saved, flags),
+            Self::LostItsData { .. } | Self::FormedBefore { .. } | Self::Emptied { .. } => {
+                format!("{self}{}", flags.reminder())
+            }
+            Self::Marker { .. } | Self::Record(_) | Self::Copy { .. } | Self::Initialize(_) => {
+                self.to_string()
+            }
+        }
+    }
+
     /// Whether the node never takes part again, so that a restart cannot help: it has lost its data, was removed, or
     /// is a copy.
     pub const fn is_final(&self) -> bool {
@@ -106,4 +110,34 @@ impl FormationError {
                 | Self::Copy { .. }
         )
     }
+}
+
+fn removed(directory: &Path, saved: &str, flags: &NodeFlags) -> String {
+    format!(
+        "this node was removed from the cluster, or the cluster was recovered without it; its hosts file stays as it is.{saved} \
+         To join again, run `router-hosts join INVITATION{flags}` here, which replaces the data in {}",
+        directory.display()
+    )
+}
+
+fn superseded(directory: &Path, saved: &str, flags: &NodeFlags) -> String {
+    format!(
+        "this node was removed from the cluster by a restore, or the cluster was recovered without it; its hosts file \
+         stays as it is.{saved} `router-hosts join INVITATION{flags}` replaces the data in {}. If the restore or recovery was a mistake, \
+         stop the new cluster, and delete only REMOVED{} here (docs/operate/recovery.md, Former nodes)",
+        directory.display(),
+        if saved.is_empty() {
+            ""
+        } else {
+            " and saved-hosts-*"
+        }
+    )
+}
+
+fn revoked(saved: &str, flags: &NodeFlags) -> String {
+    format!(
+        "the other nodes refuse the certificate of this node as revoked; its hosts file stays as it is.{saved} If it was removed, or \
+         the cluster was recovered without it, run `router-hosts join INVITATION{flags}` here, which replaces its \
+         data; else use its newest certificate and key"
+    )
 }

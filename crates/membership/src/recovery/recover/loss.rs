@@ -3,6 +3,7 @@
 use crate::recovery::sole_member::{is_complete, nodes_among};
 use hosts::{Revision, Timestamp};
 use node_config::config::InitialMember;
+use node_config::node_flags::NodeFlags;
 use proto::peer::PeerStatus;
 use raft_store::sole_member::Logged;
 use std::collections::BTreeMap;
@@ -51,11 +52,15 @@ pub enum Refusal {
     )]
     NoKey { name: String },
     /// The cluster continues without it.
-    #[error(
-        "another node refuses {name}, because the cluster has removed it or was recovered without it: to join \
-         again, run `router-hosts join INVITATION` here (docs/operate/recovery.md, Former nodes)"
-    )]
+    #[error("{}", excluded(name, &NodeFlags::default()))]
     Excluded { name: String },
+}
+
+pub(super) fn excluded(name: &str, flags: &NodeFlags) -> String {
+    format!(
+        "another node refuses {name}, because the cluster has removed it or was recovered without it: to join \
+         again, run `router-hosts join INVITATION{flags}` here (docs/operate/recovery.md, Former nodes)"
+    )
 }
 
 /// What a node has, and what is lost if it continues alone. It is displayed as three lines.
