@@ -146,6 +146,11 @@ if grep -rnE 'Client::new|client::(command|flags|output|settings|signals)' crate
     exit 1
 fi
 
+if grep -rnE --include='*.rs' '\.replication\b' crates | grep -v '^crates/cluster/src/alone/stand_in.rs:'; then
+    echo "these metrics have the answers of the stand-in: use \`StandIn::confirmed\`" >&2
+    exit 1
+fi
+
 # Without this configuration, proptest draws a new seed for each run.
 if grep -rn -A1 --include='*.rs' 'proptest! {' crates proto | grep -E '^[^:]+\.rs-[0-9]+-' | grep -v 'test_support::cases('; then
     echo "each \`proptest!\` must begin with \`#![proptest_config(test_support::cases(N))]\`" >&2

@@ -137,6 +137,24 @@ async fn the_node_with_fewer_changes_saves_them_with_a_base_also_beyond_its_hist
 }
 
 #[tokio::test(start_paused = true)]
+async fn each_host_of_an_import_counts_and_no_change_that_both_nodes_have() {
+    let mut cluster = Cluster::of(2).await;
+    let leader = cluster.leader().await;
+    let follower = 3 - leader;
+    added(&mut cluster.editor(leader), "10.0.0.1", "both.lan").await;
+    // The follower has the entry, and may not know of its commit.
+    cluster.reject(leader, &[follower], true);
+    cluster.lose(leader).await;
+    confirm(&cluster, follower).await;
+    let file = chunks(b"10.0.0.2 a.lan\n10.0.0.3 b.lan\n10.0.0.4 c.lan\n", "skip");
+    import(&mut cluster.editor(follower), file).await.unwrap();
+
+    let alone = cluster.node(follower).await.continues_alone.unwrap();
+    assert_eq!(alone.changes, 3);
+    cluster.end().await;
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_node_that_has_changed_nothing_alone_saves_nothing() {
     let cluster = Cluster::of(2).await;
     added(&mut cluster.editor(1), "10.0.0.1", "both.lan").await;

@@ -5,11 +5,13 @@
 //!
 //! A mark ends only when the other node has all changes, or when they are saved. So two histories always have two marks.
 
+mod changes;
 mod mark;
 mod stand_in;
 mod survivor;
 
-pub use mark::{Mark, Marker, changes_names};
+pub use changes::{ChangesSince, changes_names};
+pub use mark::{Mark, Marker};
 pub(crate) use stand_in::Receiver;
 pub use stand_in::{ContinuesAlone, RaftMessage, StandIn};
 pub use survivor::{Survivor, other_of_pair, takes_part};

@@ -29,7 +29,8 @@ pub fn successor(raft: &Raft, peers: &Peers, own: u64, off: &BTreeSet<u64>) -> O
     let voters = metrics.membership_config.membership().voter_ids();
     let candidates =
         voters.filter(|voter| *voter != own && peers.may_lead(*voter) && !off.contains(voter));
-    let matched = metrics.replication.as_ref();
+    let confirmed = peers.stand_in().confirmed(&metrics);
+    let matched = confirmed.as_ref();
     let round_trips = peers.round_trips();
     let round_trip = |voter: u64| round_trips.get(&voter).copied().unwrap_or(u32::MAX);
     candidates

@@ -77,7 +77,8 @@ pub fn known_leader(raft: &Raft) -> Option<u64> {
 pub fn stalled_members(raft: &Raft, peers: &Peers) -> Vec<u64> {
     let metrics = raft.metrics();
     let metrics = metrics.borrow_watched();
-    let replicated = metrics.replication.iter().flatten();
+    let confirmed = peers.stand_in().confirmed(&metrics);
+    let replicated = confirmed.iter().flatten();
     let behind = replicated.filter(|(_, last)| last.map(|it| it.index) < metrics.last_log_index);
     let behind = behind.map(|(id, _)| *id);
     behind.filter(|id| peers.is_stalled(*id)).collect()

@@ -233,7 +233,7 @@ impl StatusCollector {
         let confirmed = {
             let metrics = self.handles.raft.metrics();
             let metrics = metrics.borrow_watched();
-            let Some(replicated) = &metrics.replication else {
+            let Some(replicated) = self.handles.peers.stand_in().confirmed(&metrics) else {
                 // The other node leads, so it has them all.
                 return (0, 0);
             };

@@ -303,7 +303,7 @@ fn superseded(disk: &dyn Disk, directory: &Path) -> FormationError {
 }
 
 /// A sentence about each file with saved hosts, after a space.
-fn describe_saved(disk: &dyn Disk, directory: &Path) -> String {
+pub fn describe_saved(disk: &dyn Disk, directory: &Path) -> String {
     let names = match disk.list(directory) {
         Ok(names) => names,
         Err(cause) => {

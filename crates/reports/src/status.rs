@@ -137,6 +137,17 @@ impl Status {
         self.alone.is_none() && able.count() == 2
     }
 
+    /// The name of the node of a pair without which the other one continues. New nodes get no vote meanwhile.
+    pub fn absent_of_pair(&self) -> Option<&str> {
+        if let Some(alone) = &self.alone {
+            return Some(&alone.absent);
+        }
+        let holder = self.third_vote.as_ref()?.held_by.as_ref()?;
+        let mut others = self.nodes.iter().filter(|node| node.name != *holder);
+        let absent = others.find(|node| !node.reachable)?;
+        Some(&absent.name)
+    }
+
     /// The problems of nodes that are due to get a vote. A node in reserve has none.
     pub fn pending_votes(&self) -> impl Iterator<Item = &ListedProblem> {
         self.problems

@@ -104,6 +104,42 @@ fn a_machine_leaves_its_own_cluster_joins_another_and_leaves_that() {
 }
 
 #[test]
+fn a_node_that_continues_alone_warns_new_nodes_and_saves_its_changes_when_it_leaves() {
+    let _permit = ClusterPermit::take();
+    let home = directory();
+    let [mut attic, mut cellar, shed] =
+        ["attic", "cellar", "shed"].map(|name| Machine::new(&home, name));
+    attic.start(&["init"]);
+    cellar.start(&["join", &attic.invitation(&[])]);
+    until_voters(&[&attic, &cellar]);
+    cellar.kill();
+    attic.client().continue_alone();
+    attic.client().add("only.lan", "10.0.0.8");
+
+    let invited = attic.client().line("invite");
+    assert!(
+        invited.stderr.contains("invite --replaces cellar"),
+        "{invited:?}"
+    );
+    let joined = shed.set_up(&["join", invited.json()["token"].as_str().unwrap()]);
+    assert!(
+        joined.stderr.contains("cluster remove cellar"),
+        "{joined:?}"
+    );
+
+    attic.kill();
+    let left = attic.leave(&["--force"]).json();
+    let [file, base] = ["file", "base"].map(|key| left["saved"][key].as_str().unwrap());
+    cellar.serve();
+    cellar.client().continue_alone();
+    cellar
+        .client()
+        .run(&["import", file, "--base", base])
+        .json();
+    cellar.client().get("only.lan").json();
+}
+
+#[test]
 fn a_revoked_client_joins_again_with_a_new_key() {
     let _permit = ClusterPermit::take();
     let home = directory();

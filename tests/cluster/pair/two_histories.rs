@@ -40,8 +40,9 @@ fn the_node_with_more_changes_wins_and_one_command_merges_the_others() {
         ],
     );
     let saved_rows = rows_beside_nas(&first);
+    second.update("nas.lan", "10.0.2.7");
     for number in 1..8 {
-        second.update("nas.lan", &format!("10.0.2.{number}"));
+        second.add(&format!("more{number}.lan"), "10.0.2.100");
     }
     cluster.chaos("heal", &[]).json();
 
@@ -126,10 +127,44 @@ fn a_replaced_node_stops_and_names_the_file_with_its_own_changes() {
     let stopped = cellar.serve_until_end();
     assert_eq!(stopped.status, 64, "{stopped:?}");
     let merge = merge_in(stopped.stderr.lines().last().unwrap());
+    let status = cellar.client().line("status");
+    assert!(status.stderr.contains(merge), "{status:?}");
     cellar.start(&["join", &attic.invitation(&[]), "--yes"]);
     assert_eq!(counts(&root.line(merge).json()), json!([1, 0, 0]));
     until_in_all_files(&[&cellar, &shed], "own.lan");
     until_voters(&[&attic, &cellar, &shed]);
+}
+
+#[test]
+fn the_status_names_the_lost_move_of_a_name_that_stays() {
+    let cluster = Cluster::under_chaos(2);
+    let [first, second] = ["n1", "n2"].map(|name| cluster.via(name));
+    run_all(
+        &first,
+        &["failover set app.lan --to 10.0.0.1 --to 10.0.0.2 --stay"],
+    );
+    cluster.chaos("partition", &["n1", "--from", "n2"]).json();
+    first.continue_alone();
+    second.continue_alone();
+    // Afterwards, no row shows the move.
+    run_all(
+        &second,
+        &["failover drain 10.0.0.1", "failover resume 10.0.0.1"],
+    );
+    run_all(
+        &first,
+        &["host add a.lan 10.0.1.1", "host add b.lan 10.0.1.2"],
+    );
+    cluster.chaos("heal", &[]).json();
+
+    let merge = merge_of_saved(&first);
+    wait_for("the status names the move", || {
+        let text = first.poll_status()?.explanation;
+        let is_named = text.contains("must be repeated: move: app.lan to 10.0.0.2");
+        is_named.then_some(()).ok_or(text)
+    });
+    first.line(&merge).json();
+    cluster.until_healthy();
 }
 
 #[track_caller]
@@ -170,10 +205,10 @@ fn counts(report: &Value) -> Value {
     json!([report["created"], report["updated"], report["deleted"]])
 }
 
-/// The exported rows except the host nas.lan, without the fields that a cluster sets.
+/// The exported rows except nas.lan and the additions of the winner, without the fields that a cluster sets.
 fn rows_beside_nas(client: &Cli) -> Vec<Value> {
     let mut rows: Vec<Value> = serde_json::from_value(client.line("export").json()).unwrap();
-    rows.retain(|row| row["hostname"] != "nas.lan");
+    rows.retain(|row| row["hostname"] != "nas.lan" && row["ip_address"] != "10.0.2.100");
     for row in &mut rows {
         for key in ["id", "version", "created_at", "updated_at"] {
             row.as_object_mut().unwrap().remove(key);

@@ -4,7 +4,7 @@ use super::prompt::{self, Confirmation};
 use super::{cert, without_quorum};
 use crate::args::cluster::{Invite, Manage};
 use client::flags::Global;
-use client::output::Output;
+use client::output::{Output, shell_word};
 use client::signals::Interrupt;
 use client::{Client, Invitee, joined::Invited};
 use proto::cluster::change_setting_request::Change;
@@ -46,7 +46,7 @@ pub(super) async fn run(
             ..
         }) => cert::cancel_invitation(wanted, client, output).await,
         Manage::Invite(invite) => {
-            output.report(&invited(invite, client).await?)?;
+            output.report(&invited(invite, client, output).await?)?;
             cert::note_added_authority(client, output).await;
             Ok(())
         }
@@ -110,7 +110,11 @@ async fn remove_node(client: &mut Client, node: &ClusterNode, yes: bool) -> Resu
     }
 }
 
-async fn invited(invite: &Invite, client: &mut Client) -> Result<Invited, Failure> {
+async fn invited(
+    invite: &Invite,
+    client: &mut Client,
+    output: &Output,
+) -> Result<Invited, Failure> {
     let Invite {
         name,
         role,
@@ -128,21 +132,34 @@ async fn invited(invite: &Invite, client: &mut Client) -> Result<Invited, Failur
             },
         },
     };
-    let vote_folder = match &invitee {
-        Invitee::Node {
-            is_witness: false,
-            replaces,
-        } => {
-            let nodes = client.status_without_hashes().await?.nodes;
-            vote_folder(&nodes, replaces.as_ref().map(|node| node.id))
+    let mut folder = None;
+    let mut awaited = None;
+    if let Invitee::Node {
+        is_witness,
+        replaces,
+    } = &invitee
+    {
+        let status = client.status_without_hashes().await?;
+        if !is_witness {
+            folder = vote_folder(&status.nodes, replaces.as_ref().map(|node| node.id));
         }
-        _ => None,
-    };
+        if replaces.is_none() {
+            awaited = status.absent_of_pair().map(str::to_owned);
+        }
+    }
+
     let invitation = client.invite(&invitee, name.as_deref()).await?;
+    output.warn(awaited.map(|absent| {
+        format!(
+            "the new node gets no vote until {absent} is back or removed; if {absent} is lost, use \
+             `router-hosts invite --replaces {}` instead",
+            shell_word(&absent)
+        )
+    }));
     Ok(Invited {
         invitation,
         invitee,
-        vote_folder,
+        vote_folder: folder,
     })
 }
 

@@ -1,7 +1,7 @@
 //! The durable note that this node may have acknowledged changes that the other one lacks.
 
 use crate::peers::Peers;
-use hosts::{Outcome, Projection};
+use hosts::Projection;
 use hosts_formats::Export;
 use identity::clock::Clock;
 use parking_lot::Mutex;
@@ -28,23 +28,19 @@ pub struct Mark {
 }
 
 impl Mark {
-    /// The number of changes of names that `hosts` has had since. Those that have left the request table are not counted.
-    pub fn changes_in(&self, hosts: &Projection) -> u64 {
-        let answers = hosts.requests().map(|row| &row.answer);
-        let later = answers.skip_while(|answer| answer.revision.get() <= self.revision);
-        later
-            .filter(|answer| changes_names(&answer.outcome))
-            .count() as u64
+    /// Reads the mark of a node, if it has one. Blocks.
+    ///
+    /// # Errors
+    /// The file cannot be read, or is damaged.
+    pub fn read(disk: &dyn Disk, files: &MarkFiles) -> io::Result<Option<Self>> {
+        if disk.len(&files.mark)?.is_none() {
+            return Ok(None);
+        }
+        let bytes = read_to_end(disk, &files.mark, MARK_BYTES_MAX)?;
+        toml::from_str(&String::from_utf8_lossy(&bytes))
+            .map(Some)
+            .map_err(|cause| io::Error::new(io::ErrorKind::InvalidData, cause))
     }
-}
-
-/// Whether a caller has changed hosts or records with this outcome.
-pub const fn changes_names(outcome: &Outcome) -> bool {
-    use Outcome::{Added, Deleted, Edited, Imported, RolledBack, Undone, Updated};
-    matches!(
-        outcome,
-        Added(_) | Updated(_) | Deleted(_) | Imported(_) | RolledBack(_) | Edited(_) | Undone(_)
-    )
 }
 
 /// Writes and deletes the mark. [`super::StandIn::mark`] shows each change once it is durable. All functions block.
@@ -54,6 +50,8 @@ pub struct Marker {
     /// Locked while the files change.
     files: Mutex<MarkFiles>,
     log: Log,
+    /// The last index of the log when this process started.
+    index_at_start: u64,
     applied: watch::Receiver<Arc<Applied>>,
     peers: Arc<Peers>,
     clock: Arc<dyn Clock>,
@@ -78,16 +76,14 @@ impl Marker {
         let files = MarkFiles::of(data_dir);
         // The last process may have ended before it flushed the name, or its removal.
         disk.sync_dir(&files.directory)?;
-        if disk.len(&files.mark)?.is_some() {
-            let bytes = read_to_end(&*disk, &files.mark, MARK_BYTES_MAX)?;
-            let mark = toml::from_str(&String::from_utf8_lossy(&bytes))
-                .map_err(|cause| io::Error::new(io::ErrorKind::InvalidData, cause))?;
-            peers.stand_in().begin(mark, term_of(&log));
+        if let Some(mark) = Mark::read(&*disk, &files)? {
+            peers.stand_in().begin(mark, term_of(&log), mark.revision);
         }
 
         Ok(Self {
             disk,
             files: Mutex::new(files),
+            index_at_start: last_index_of(&log),
             log,
             applied,
             peers,
@@ -101,7 +97,8 @@ impl Marker {
     /// The mark is not durable, so this node must not continue alone.
     pub fn begin(&self, absent: Option<u64>) -> io::Result<()> {
         let files = self.files.lock();
-        let mark = match self.peers.stand_in().mark() {
+        let present = self.peers.stand_in().mark();
+        let mark = match present {
             Some(earlier) if earlier.absent == absent => return Ok(()),
             Some(earlier) => Mark { absent, ..earlier },
             None => Mark {
@@ -120,8 +117,28 @@ impl Marker {
             }
             return Err(cause);
         }
-        self.peers.stand_in().begin(mark, term_of(&self.log));
+
+        let mut counted_after = mark.revision;
+        if present.is_none() {
+            counted_after = counted_after.max(self.probably_shared(absent));
+        }
+        let term = term_of(&self.log);
+        self.peers.stand_in().begin(mark, term, counted_after);
         Ok(())
+    }
+
+    /// The index up to which `absent` has the log, but for entries that were in flight. This node may not have applied these
+    /// entries: a follower learns of a commit later, and a restart forgets it. Only the count relies on this, and the base does not.
+    fn probably_shared(&self, absent: Option<u64>) -> u64 {
+        let has_followed = self
+            .log
+            .state()
+            .vote
+            .is_some_and(|vote| vote.node == absent);
+        if has_followed {
+            return last_index_of(&self.log);
+        }
+        self.index_at_start
     }
 
     /// Writes the applied hosts and records, and returns their revision.
@@ -153,6 +170,10 @@ impl Marker {
 
 fn term_of(log: &Log) -> u64 {
     log.state().vote.map_or(0, |vote| vote.term)
+}
+
+fn last_index_of(log: &Log) -> u64 {
+    log.state().last.map_or(0, |last| last.index)
 }
 
 #[cfg(test)]

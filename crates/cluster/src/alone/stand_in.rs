@@ -3,9 +3,12 @@
 //! The stand-in confirms entries at once: two voters commit an entry only after this node's own flush, too. openraft then
 //! takes the absent node for level, so that node gets no message of a term that the stand-in has served.
 
-use super::Mark;
+use super::{ChangesSince, Mark};
+use hosts::{Projection, Revision};
+use openraft::RaftMetrics;
 use openraft::errors::{RPCError, Unreachable};
-use raft_store::raft::TypeConfig;
+use raft_store::raft::{RaftLogId, TypeConfig};
+use std::collections::BTreeMap;
 use tokio::sync::watch;
 
 /// The mark of this node, and its effect on Raft's messages.
@@ -18,6 +21,8 @@ struct State {
     phase: Phase,
     /// The newest term that the stand-in may have served.
     served: u64,
+    /// The revision after which changes count as those of this node alone.
+    counted_after: u64,
 }
 
 /// What becomes of the messages to the absent node.
@@ -67,9 +72,34 @@ impl StandIn {
         self.0.borrow().mark
     }
 
-    /// The node without which an admin has let this one continue. Raft's metrics say nothing about that node.
+    /// The node without which an admin has let this one continue.
     pub fn absent(&self) -> Option<u64> {
         self.0.borrow().absent()
+    }
+
+    /// The number of changes in `hosts` that only this node has; `None` without a mark.
+    pub fn changes_in(&self, hosts: &Projection) -> Option<u64> {
+        let state = self.0.borrow();
+        state.mark?;
+        let base = Revision::new(state.counted_after);
+        drop(state);
+        Some(ChangesSince::of(hosts, base).count())
+    }
+
+    /// The last entry that each member has itself confirmed to this leader; `None` unless this node leads. Raft's `metrics`
+    /// also have the answers of the stand-in, so no other function reads them.
+    pub fn confirmed(
+        &self,
+        metrics: &RaftMetrics<TypeConfig>,
+    ) -> Option<BTreeMap<u64, Option<RaftLogId>>> {
+        let mut confirmed = metrics.replication.clone()?;
+        let state = self.0.borrow();
+        if let Some(absent) = state.absent()
+            && metrics.current_term <= state.served
+        {
+            confirmed.remove(&absent);
+        }
+        Some(confirmed)
     }
 
     /// Checks that Raft may get a message of another node. A leader would overwrite what this node has acknowledged alone.
@@ -117,11 +147,12 @@ impl StandIn {
     }
 
     /// Records a durable mark. `term` is that of this node, which an earlier process may have served.
-    pub(super) fn begin(&self, mark: Mark, term: u64) {
+    pub(super) fn begin(&self, mark: Mark, term: u64, counted_after: u64) {
         self.0.send_replace(State {
             mark: Some(mark),
             phase: Phase::Undecided,
             served: term,
+            counted_after,
         });
     }
 
@@ -200,7 +231,7 @@ mod tests {
             revision: 0,
         };
         let stand_in = StandIn::default();
-        stand_in.begin(mark, 3);
+        stand_in.begin(mark, 3, 0);
         stand_in.enter(phase);
         stand_in
     }
@@ -215,6 +246,18 @@ mod tests {
         stand_in.enter(Phase::CatchingUp);
         assert_eq!(stand_in.receiver(2, 4), Err(ContinuesAlone));
         assert_eq!(stand_in.receiver(2, 5), Ok(Receiver::Node));
+    }
+
+    #[test]
+    fn an_answer_of_the_stand_in_is_no_confirmation() {
+        let stand_in = marked(Some(2), Phase::Serving);
+        let mut metrics = RaftMetrics::<TypeConfig>::new_initial(1);
+        metrics.replication = Some(BTreeMap::from([(2, None), (7, None)]));
+        for (term, members) in [(3, &[7][..]), (4, &[2, 7])] {
+            metrics.current_term = term;
+            let confirmed = stand_in.confirmed(&metrics).unwrap();
+            assert!(confirmed.keys().eq(members), "in term {term}");
+        }
     }
 
     #[test]

@@ -263,12 +263,11 @@ impl Survivor {
         let state = Arc::clone(&self.handles.applied.borrow());
         let applied_term = state.applied.map_or(0, |last| last.leader_id.term);
         let log = self.log.state();
-        let mark = self.stand_in().mark();
         Side {
             id: self.handles.id,
             term: log.vote.map_or(0, |vote| vote.term),
             last_term: log.last.map_or(0, |last| last.term),
-            changes_alone: mark.map(|mark| mark.changes_in(&state.projection)),
+            changes_alone: self.stand_in().changes_in(&state.projection),
             has_quorum: led_term(&self.handles.raft) == Some(applied_term),
         }
     }
@@ -276,10 +275,7 @@ impl Survivor {
     /// The last entry that `absent` itself has confirmed to this leader.
     fn confirmed_by(&self, absent: u64) -> Option<RaftLogId> {
         let metrics = self.handles.raft.metrics().borrow_watched().clone();
-        if self.stand_in().has_served(metrics.current_term) {
-            return None;
-        }
-        *metrics.replication?.get(&absent)?
+        *self.stand_in().confirmed(&metrics)?.get(&absent)?
     }
 
     /// The newest membership in the log.

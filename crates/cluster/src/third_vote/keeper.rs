@@ -249,7 +249,7 @@ impl ThirdVote {
         let term = metrics.current_term;
         let leader = metrics.current_leader?;
         if leader == self.own {
-            let replicated = metrics.replication.as_ref();
+            let replicated = self.peers.stand_in().confirmed(&metrics);
             let last = replicated.and_then(|all| all.get(&other).copied().flatten());
             let own_last = metrics.last_log_index.unwrap_or(0);
             return Some(Progress {

@@ -97,7 +97,7 @@ pub struct SavedChanges {
     pub base: String,
     /// The number of changes of names.
     pub changes: u64,
-    /// The changes of access, settings and snapshots, which the files lack.
+    /// The moves of names that stay, and the changes of access, settings and snapshots, which the files lack.
     pub unsaved: Vec<String>,
 }
 
@@ -350,6 +350,9 @@ fn hosts_saved(node: &str, all: &[SavedHosts]) -> Description {
         .map(|(fact, remedy)| format!("{fact}: {remedy}; "));
     let fact = String::from_iter(earlier) + &last_fact;
     let (joint, outcome) = match all.last() {
+        Some(SavedHosts::Changes(saved)) if saved.has_only_unsaved() => {
+            (". Afterwards, ", "merged or deleted")
+        }
         Some(SavedHosts::Changes(_)) => (". To add the changes of names, ", "merged or deleted"),
         _ => (": ", "deleted"),
     };
@@ -405,16 +408,28 @@ impl SavedChanges {
             Some(other) => format!("{other} and {node} both accepted changes alone. "),
             None => format!("{node} accepted changes alone. "),
         };
+        let unsaved = self.unsaved.join("; ");
+        if self.has_only_unsaved() {
+            return format!(
+                "{fact}Those of {node} are in no file, and must be repeated: {unsaved}"
+            );
+        }
         fact += &match self.changes {
             0 => format!("Changes of {node} are missing"),
             1 => format!("1 change of {node} is missing"),
             count => format!("{count} changes of {node} are missing"),
         };
         if !self.unsaved.is_empty() {
-            let unsaved = self.unsaved.join("; ");
-            fact += &format!(". These are in no file, and must be repeated: {unsaved}");
+            fact += &format!(
+                ", but saved. Further changes are in no file, and must be repeated: {unsaved}"
+            );
         }
         fact
+    }
+
+    /// Whether the merge has nothing to add, and only ends the problem.
+    const fn has_only_unsaved(&self) -> bool {
+        self.changes == 0 && !self.unsaved.is_empty()
     }
 
     fn merge(&self) -> Remedy {

@@ -49,8 +49,19 @@ pub enum MemberFault {
     Link(Link),
     /// The round trip from the leader of the cluster to a majority is too long for the leader's lease.
     SlowLinks { leader: String, round_trip_ms: u32 },
-    /// The node will get a vote.
-    Learner,
+    /// The node will get a vote: after some seconds, unless it has a blocker.
+    Learner(Option<VoteBlocker>),
+}
+
+/// What must end before a learner gets its vote.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum VoteBlocker {
+    /// The leader continues without this node of its pair.
+    Absent(String),
+    /// The entries of this leader do not reach the learner.
+    LinkFrom(String),
+    /// The learner reports a fault of its own.
+    OwnFault,
 }
 
 /// A link on which only heartbeats pass.
@@ -152,9 +163,7 @@ impl MemberFault {
             }
             Self::CutOff { leader } => {
                 let fact = format!("{node} receives no changes: leader {leader} cannot reach it");
-                let remedy =
-                    format!("repair the network, or the firewall, between {leader} and {node}");
-                Code::CutOff.degrades(fact, Remedy::ByHand(remedy))
+                Code::CutOff.degrades(fact, repair_link(leader, node))
             }
             Self::Link(link) => link.describe(node),
             Self::SlowLinks {
@@ -173,14 +182,41 @@ impl MemberFault {
                     .announces((AlarmKind::SlowLinks, "", Reporter::Leader), ends)
                     .capitalized()
             }
-            Self::Learner => {
-                let fact = format!(
-                    "{node} does not vote: it gets a vote after it has kept up for some seconds"
-                );
-                Code::Learner.remarks(fact, Remedy::Wait)
-            }
+            Self::Learner(blocker) => learner(node, blocker.as_ref()),
         }
     }
+}
+
+fn learner(node: &str, blocker: Option<&VoteBlocker>) -> Description {
+    let waits = |condition: &str, remedy| {
+        let fact = format!("{node} does not vote: it gets a vote after {condition}");
+        Code::Learner.remarks(fact, remedy)
+    };
+    match blocker {
+        None => waits("it has kept up for some seconds", Remedy::Wait),
+        Some(VoteBlocker::Absent(absent)) => {
+            // The status shows only the remedy of the cause, so the fact has the command, too.
+            let remove = Remedy::anywhere(&["cluster", "remove", absent]);
+            let condition = format!("{absent} is back, or after you {remove}");
+            let remedy = format!("bring {absent} back; if the machine is lost, {remove}");
+            waits(&condition, Remedy::ByHand(remedy)).following(AlarmKind::NodeSilent, Some(absent))
+        }
+        Some(VoteBlocker::LinkFrom(leader)) => waits(
+            &format!("the changes of leader {leader} reach it"),
+            repair_link(leader, node),
+        ),
+        Some(VoteBlocker::OwnFault) => waits(
+            "its own fault has ended",
+            Remedy::ByHand(format!("correct the other problems of {node}")),
+        ),
+    }
+}
+
+/// The remedy for two running nodes of which one does not reach the other.
+pub(super) fn repair_link(one: &str, other: &str) -> Remedy {
+    Remedy::ByHand(format!(
+        "repair the network, or the firewall, between {one} and {other}"
+    ))
 }
 
 fn stopped_changes(cause: &str, remedy: Remedy) -> Description {

@@ -1,5 +1,6 @@
 //! The words for a pair in which one node is absent (ADR 88).
 
+use super::members::repair_link;
 use crate::{AlarmKind, Code, Description, Remedy};
 use hosts::Timestamp;
 
@@ -10,8 +11,18 @@ pub struct Alone {
     pub since: Option<Timestamp>,
     /// The number of changes of names that only the subject has.
     pub changes: u64,
-    /// Whether the absent node is back, and catches up.
-    pub is_back: bool,
+    pub absence: Absence,
+}
+
+/// What keeps the absent node away.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Absence {
+    /// It does not answer, or has a fault of its own.
+    Down,
+    /// It runs, but a call that its return needs does not pass.
+    CutOff,
+    /// Nothing: it catches up.
+    Ending,
 }
 
 impl Alone {
@@ -22,7 +33,7 @@ impl Alone {
             1 => format!("1 change is only on {node}"),
             count => format!("{count} changes are only on {node}"),
         };
-        if self.is_back {
+        if self.absence == Absence::Ending {
             let fact =
                 format!("{absent} is back, and changes may wait until it has caught up: {changes}");
             return Code::ContinuesAlone.degrades(fact, Remedy::Wait);
@@ -32,7 +43,11 @@ impl Alone {
             .since
             .map_or_else(String::new, |time| format!(" since {}", time.short()));
         let fact = format!("{node} continues without {absent}{since}: {changes}");
-        let remedy = Remedy::ByHand(format!("bring {absent} back, or replace it"));
+        let remedy = if self.absence == Absence::CutOff {
+            repair_link(node, absent)
+        } else {
+            Remedy::ByHand(format!("bring {absent} back, or replace it"))
+        };
         Code::ContinuesAlone
             .degrades(fact, remedy)
             .following(AlarmKind::NodeSilent, Some(absent))

@@ -16,7 +16,10 @@ pub enum VoteFault {
         silent: Option<String>,
     },
     /// The node that is the subject keeps the vote until the other node has caught up.
-    Held,
+    Held {
+        /// The other node, if the changes of the holder do not reach it.
+        cut_off: Option<String>,
+    },
     /// A node of the cluster could not take the vote.
     Unusable {
         why: String,
@@ -59,11 +62,15 @@ impl VoteFault {
                     .degrades(fact, Remedy::by_hand("start the other node, or replace it"))
                     .following(AlarmKind::NodeSilent, silent.as_deref())
             }
-            Self::Held => {
+            Self::Held { cut_off } => {
                 let fact = format!(
                     "{node} holds the tiebreaker until the other node has all changes: if {node} fails now, changes stop"
                 );
-                Code::ThirdVoteHeld.degrades(fact, Remedy::Wait)
+                let remedy = match cut_off {
+                    Some(other) => super::members::repair_link(node, other),
+                    None => Remedy::Wait,
+                };
+                Code::ThirdVoteHeld.degrades(fact, remedy)
             }
             Self::Unusable {
                 why,

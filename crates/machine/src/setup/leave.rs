@@ -25,12 +25,12 @@ use client::client_files::{ClientFiles, absolute, set_aside, unusable};
 use client::signals::Interrupt;
 use hosts::trust::RouterKind;
 use membership::join::is_administrator;
-use membership::setup::LeavingNode;
+use membership::setup::{LeavingNode, SetupError};
 use names::Candidates;
 use node_config::image::{is_image, system_directory};
 use process::Process;
 use publish::{Mode, RealFiles, servers_file};
-use report::Left;
+use report::{Left, SavedChanges};
 use reports::failure::{Failure, reasons};
 use reports::members::ClusterNode;
 use reports::status::{NodeStatus, Status};
@@ -56,6 +56,8 @@ pub async fn leave(arguments: &Options, force: bool, user: &impl User) -> Result
     let node = LeavingNode::find(&path).map_err(refused)?;
     let name = node.own().map_or("this node", |own| &own.name).to_owned();
     let place = Place::find(&node, &files, force).await?;
+    // A copy has the mark of its original. A node that sees its removal saves its changes itself.
+    let keeps_changes = !node.is_removed && !matches!(place, Place::Member(..) | Place::Copy);
     // An earlier run may have removed the service, and failed before it disconnected the resolver.
     let manager = service;
     let service = manager.filter(|service| service.is_installed());
@@ -117,11 +119,14 @@ pub async fn leave(arguments: &Options, force: bool, user: &impl User) -> Result
             .iter()
             .filter(|router| !keepers.routers.contains(&router.name))
             .map(|router| format!("The router {} loses the names, too.\n", router.name));
-        confirm(
-            &(String::from_iter(losing) + &place.question(&name, &node, keeps_names)),
-            user,
-        )
-        .await?;
+        let mut question = String::from_iter(losing);
+        if keeps_changes && node.mark().map_err(unsaved)?.is_some() {
+            question += &format!(
+                "{name} has continued alone. Changes that only it has are saved in a file.\n"
+            );
+        }
+        question += &place.question(&name, &node, keeps_names);
+        confirm(&question, user).await?;
     }
     let _sync_note = has_resolver.then(|| SyncNote::watch(user));
     let saved_names = keepers.save(is_member, user).await?;
@@ -190,6 +195,10 @@ pub async fn leave(arguments: &Options, force: bool, user: &impl User) -> Result
         service.remove()?;
     }
     wait_for_end(&node, STOP_TIME).await?;
+    let mut saved_changes = None;
+    if keeps_changes {
+        saved_changes = node.save_changes_alone().map_err(unsaved)?;
+    }
     let mut was_shared = false;
     if has_resolver {
         was_shared = sharing::release_all(&node.config, user).await;
@@ -253,6 +262,7 @@ pub async fn leave(arguments: &Options, force: bool, user: &impl User) -> Result
         hosts,
         config,
         kept,
+        saved: saved_changes.map(SavedChanges::in_file),
     })
 }
 
@@ -400,6 +410,14 @@ async fn remove(client: &mut Client, own: &ClusterNode, yes: bool) -> Result<(),
         true => Ok(()),
         false => Err(suggest_force(failure)),
     }
+}
+
+/// The failure to save the changes that only this node has.
+fn unsaved(error: SetupError) -> Failure {
+    refused(error).hint(
+        "this node has continued alone, so its data stays: correct that, and run the command again; to give up the changes \
+         that only it has, first delete raft/ALONE in its data directory",
+    )
 }
 
 fn unconfirmed(NodeStatus { name, address, .. }: &NodeStatus) -> Failure {

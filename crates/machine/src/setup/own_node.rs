@@ -100,6 +100,13 @@ pub fn explain(mut failure: Failure, settings: &Settings) -> Failure {
             "this node was removed from its cluster: {}",
             failure.message
         );
+        // The node has said this when it stopped, but only in its log.
+        if let Ok(node) = LeavingNode::find(&path) {
+            let saved = node.describe_saved();
+            if !saved.is_empty() {
+                failure.message += &format!(".{saved}");
+            }
+        }
         let hint = "run `router-hosts invite` on a machine of the cluster, and `router-hosts join INVITATION` here";
         return failure.hint(for_directory(hint, &path));
     }

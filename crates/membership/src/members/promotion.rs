@@ -95,8 +95,8 @@ impl Membership {
         let metrics = self.raft.metrics();
         let metrics = metrics.borrow_watched();
         let learners = metrics.membership_config.membership().non_write_voter_ids();
-        let replicated = metrics.replication.as_ref();
-        let confirmed = |id: u64| Some((id, replicated?.get(&id)?.as_ref()?.index));
+        let replicated = self.peers.stand_in().confirmed(&metrics);
+        let confirmed = |id: u64| Some((id, replicated.as_ref()?.get(&id)?.as_ref()?.index));
         let last = metrics.last_log_index.unwrap_or(0);
         (last, learners.filter_map(confirmed).collect())
     }

@@ -3,9 +3,9 @@
 //! The file with the hosts gets two companions: the base from before these changes, and a summary for the status.
 
 use super::SavedHosts;
-use cluster::alone::{Mark, changes_names};
+use cluster::alone::{ChangesSince, Mark};
 use hosts::trust::MemberNames;
-use hosts::{Labels, Projection, Revision, Role};
+use hosts::{Difference, Labels, Projection, Revision, Role};
 use hosts_formats::Export;
 use node_config::data_dir::{SAVED_BASE, SAVED_SUMMARY, saved_beside};
 use proto::cluster::SavedChanges;
@@ -18,7 +18,7 @@ use std::path::{Path, PathBuf};
 /// The changes that the cluster lacks.
 #[derive(Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
 struct Summary {
-    /// The number of those of hosts and records.
+    /// The number of changed hosts and records.
     changes: u64,
     /// The others, which no file has: "revoke: client laptop (writer)".
     unsaved: Vec<String>,
@@ -46,7 +46,7 @@ impl SavedHosts {
         let shared = kept
             .and_then(|kept| last_shared(&hosts, kept))
             .unwrap_or(marked);
-        let summary = Summary::after(shared, &hosts);
+        let summary = Summary::after(shared, &hosts, kept);
         let is_complete = shared.get() == 0 || hosts.request_at(shared).is_some();
         if is_complete && summary == Summary::default() {
             return Ok(None);
@@ -99,24 +99,54 @@ impl SavedHosts {
 }
 
 impl Summary {
-    /// The changes of `hosts` after `shared`, without those that nodes make by themselves.
-    fn after(shared: Revision, hosts: &Projection) -> Self {
-        let labels = Labels::new(hosts, MemberNames::new());
-        let mut summary = Self::default();
-        for row in hosts.requests().filter(|row| row.answer.revision > shared) {
-            let outcome = &row.answer.outcome;
-            if changes_names(outcome) {
-                summary.changes += 1;
-            } else if row.by.role != Role::Node
-                && let Some(object) = labels.object(outcome)
-            {
-                summary
-                    .unsaved
-                    .push(format!("{}: {object}", outcome.action()));
+    /// The changes of `hosts` after `shared`, without those that `kept` has, too.
+    fn after(shared: Revision, hosts: &Projection, kept: Option<&Projection>) -> Self {
+        let mut changes = ChangesSince::of(hosts, shared);
+        if let Some(kept) = kept {
+            changes.rows.retain(|row| !has_result(kept, row));
+            if shared < hosts.history_begins() {
+                // Nothing shows which of the two nodes has moved a name.
+                let pools = hosts.sticky_pools();
+                changes.moves =
+                    Vec::from_iter(pools.map(|pool| (pool.name.clone(), pool.site.clone())));
             }
         }
-        summary
+
+        let mut unsaved = Vec::new();
+        for (name, site) in &changes.moves {
+            let answer_in = |state: &Projection| state.select(name, site.as_ref()).addresses();
+            let answer = answer_in(hosts);
+            if answer.is_empty() || kept.is_some_and(|kept| answer_in(kept) == answer) {
+                continue;
+            }
+            let addresses = Vec::from_iter(answer.iter().map(ToString::to_string)).join(", ");
+            unsaved.push(match site {
+                Some(site) => format!("move: {name} in {site} to {addresses}"),
+                None => format!("move: {name} to {addresses}"),
+            });
+        }
+
+        // The history has no earlier values of access, settings and snapshots.
+        let labels = Labels::new(hosts, MemberNames::new());
+        for row in hosts.requests().filter(|row| row.answer.revision > shared) {
+            let outcome = &row.answer.outcome;
+            if row.by.role != Role::Node
+                && let Some(object) = labels.object(outcome)
+            {
+                unsaved.push(format!("{}: {object}", outcome.action()));
+            }
+        }
+        Self {
+            changes: changes.row_count(),
+            unsaved,
+        }
     }
+}
+
+/// Whether `hosts` has the row as it is after `change`.
+fn has_result(hosts: &Projection, change: &Difference) -> bool {
+    let present = change.id().and_then(|id| hosts.host(id));
+    present.map(|row| &row.fields) == change.after.as_ref().map(|row| &row.fields)
 }
 
 /// The last change before the two states part, if both request tables reach back to it.

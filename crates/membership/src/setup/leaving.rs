@@ -5,14 +5,17 @@
 use super::SetupError;
 use crate::recovery::former_nodes::last_change;
 use crate::saved_hosts::SavedHosts;
+use cluster::alone::Mark;
 use hosts::error_chain::chain;
 use hosts::{Projection, RequestRow};
 use node_config::Environment;
 use node_config::config::{self, Config, InitialMember, MemberFile};
-use node_config::data_dir::{ENTRIES, MEMBER, REMOVED, REPLACED, has_marker, ticket_directory};
+use node_config::data_dir::{
+    ENTRIES, MEMBER, REMOVED, REPLACED, describe_saved, has_marker, ticket_directory,
+};
 use raft_store::disk::{RealDisk, UNFINISHED};
 use raft_store::sole_member::OfflineStore;
-use raft_store::{Identity, MemoryLimit};
+use raft_store::{Identity, MarkFiles, MemoryLimit};
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -141,6 +144,41 @@ impl LeavingNode {
             hosts,
             files: SavedHosts { disk, directory },
         }))
+    }
+
+    /// What the last message of the node says about its saved hosts: a sentence for each file, after a space.
+    pub fn describe_saved(&self) -> String {
+        describe_saved(&RealDisk, &self.config.data_dir)
+    }
+
+    /// The mark of a node that has continued without the other one of its pair.
+    ///
+    /// # Errors
+    /// It cannot be read.
+    pub fn mark(&self) -> Result<Option<Mark>, SetupError> {
+        let files = MarkFiles::of(&self.config.data_dir);
+        Mark::read(&RealDisk, &files).map_err(|cause| SetupError::Disk {
+            path: files.mark,
+            cause,
+        })
+    }
+
+    /// Saves what the node has accepted alone, and returns the file; `None` without such changes. The node must not run.
+    ///
+    /// # Errors
+    /// The data is damaged, or the disk fails.
+    pub fn save_changes_alone(&self) -> Result<Option<PathBuf>, SetupError> {
+        let Some(mark) = self.mark()? else {
+            return Ok(None);
+        };
+        let Some(LastState { hosts, files, .. }) = self.last_state()? else {
+            return Ok(None);
+        };
+        let saved = files.save_changes(hosts, mark, None);
+        saved.map_err(|cause| SetupError::Disk {
+            path: files.directory,
+            cause,
+        })
     }
 
     /// Deletes the data, the keys and the ticket of the node, which must not run.

@@ -212,11 +212,12 @@ impl StatusCollector {
     }
 
     fn continues_alone(&self, hosts: &hosts::Projection) -> Option<wire::ContinuesAlone> {
-        let mark = self.handles.peers.stand_in().mark()?;
+        let stand_in = self.handles.peers.stand_in();
+        let mark = stand_in.mark()?;
         Some(wire::ContinuesAlone {
             absent: mark.absent?,
             since: Some(timestamp_to_wire(Timestamp::from_millis(mark.since_ms))),
-            changes: mark.changes_in(hosts),
+            changes: stand_in.changes_in(hosts)?,
         })
     }
 

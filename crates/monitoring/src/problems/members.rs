@@ -2,10 +2,11 @@
 
 use super::Survey;
 use super::leader::is_blocked;
-use super::pair::is_catching_up;
+use super::pair::{absence, absent_of, is_catching_up};
 use ::third_vote::is_third_vote;
-use cluster::members::is_due;
-use findings::faults::members::{Link, MemberFault, ThirdVote};
+use cluster::members::{is_due, is_suspended};
+use findings::faults::members::{Link, MemberFault, ThirdVote, VoteBlocker};
+use findings::faults::pair::Absence;
 use findings::{Finding, Subject};
 use hosts::Actor;
 use proto::cluster::{NodeStatus, Role};
@@ -159,7 +160,8 @@ pub(super) fn slow_links(survey: &Survey) -> Option<Finding> {
 
 /// The learners that will get a vote. One in reserve, or with its data in memory, is no problem. A node that has just
 /// joined does not know the voters, and names no learner.
-pub(super) fn learners(Survey { nodes, voters, .. }: &Survey) -> Vec<Finding> {
+pub(super) fn learners(survey: &Survey) -> Vec<Finding> {
+    let Survey { nodes, voters, .. } = survey;
     let voting = voters.iter().filter(|id| !is_third_vote(**id)).count();
     let is_free =
         |node: &&NodeStatus| node.role() == Role::Learner && node.vote_obstacle.is_empty();
@@ -167,6 +169,32 @@ pub(super) fn learners(Survey { nodes, voters, .. }: &Survey) -> Vec<Finding> {
     if voting == 0 || !is_due(voting, free.clone().count()) {
         return Vec::new();
     }
-    free.map(|node| Subject::node(&node.name).has(MemberFault::Learner))
+    free.map(|node| Subject::node(&node.name).has(MemberFault::Learner(vote_blocker(survey, node))))
         .collect()
+}
+
+/// Why the leader does not promote `learner`, however long that one keeps up.
+fn vote_blocker(survey: &Survey, learner: &NodeStatus) -> Option<VoteBlocker> {
+    let leader = survey.leader().ok()?;
+    let mut absent = absent_of(&survey.nodes, leader);
+    let vote = survey.third_vote.as_ref();
+    if vote.is_some_and(|vote| vote.held_by == leader.id) {
+        let is_other =
+            |node: &&NodeStatus| node.id != leader.id && survey.voters.contains(&node.id);
+        absent = survey.nodes.iter().find(is_other);
+    }
+    if let Some(absent) = absent
+        && absence(absent, leader) != Absence::Ending
+    {
+        return Some(VoteBlocker::Absent(absent.name.clone()));
+    }
+    if !learner.problem.is_empty() || is_suspended(learner) {
+        return Some(VoteBlocker::OwnFault);
+    }
+    misses_entries(learner, leader).then(|| VoteBlocker::LinkFrom(leader.name.clone()))
+}
+
+/// Whether the entries of `leader` do not reach `node`.
+pub(super) fn misses_entries(node: &NodeStatus, leader: &NodeStatus) -> bool {
+    leader.unreached.contains(&node.id) || leader.stalled.contains(&node.id)
 }

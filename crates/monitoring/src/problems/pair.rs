@@ -2,7 +2,7 @@
 
 use super::{Survey, takes_part};
 use findings::faults::members::Stop;
-use findings::faults::pair::Alone;
+use findings::faults::pair::{Absence, Alone};
 use findings::{Finding, Subject};
 use proto::cluster::NodeStatus;
 use proto::convert::timestamp_from_wire;
@@ -14,14 +14,15 @@ pub(super) fn alone(nodes: &[NodeStatus], node: &NodeStatus) -> Option<Finding> 
         absent: absent.name.clone(),
         since: timestamp_from_wire("since", mark.since).ok(),
         changes: mark.changes,
-        is_back: is_back(absent, node),
+        absence: absence(absent, node),
     }))
 }
 
 /// Whether an absent node is back. Its return needs an election; if that fails, the other node continues alone again.
 pub(super) fn is_catching_up(nodes: &[NodeStatus]) -> bool {
     nodes.iter().any(|node| {
-        takes_part(node) && absent_of(nodes, node).is_some_and(|absent| is_back(absent, node))
+        let absent = absent_of(nodes, node);
+        takes_part(node) && absent.is_some_and(|absent| absence(absent, node) == Absence::Ending)
     })
 }
 
@@ -58,6 +59,15 @@ pub(crate) fn stands_in_for(node: &NodeStatus, id: u64) -> bool {
         .is_some_and(|mark| mark.absent == id)
 }
 
-fn is_back(absent: &NodeStatus, present: &NodeStatus) -> bool {
-    takes_part(absent) && absent.problem.is_empty() && !present.unreached.contains(&absent.id)
+/// What keeps `absent` from getting the changes of `present`.
+pub(super) fn absence(absent: &NodeStatus, present: &NodeStatus) -> Absence {
+    if !takes_part(absent) || !absent.problem.is_empty() {
+        return Absence::Down;
+    }
+    // Of two marked nodes, each must call the other one to learn which gives way.
+    let lacks_answer = stands_in_for(absent, present.id) && absent.unreached.contains(&present.id);
+    if lacks_answer || present.unreached.contains(&absent.id) {
+        return Absence::CutOff;
+    }
+    Absence::Ending
 }

@@ -4,6 +4,7 @@ use crate::migration::NOT_COMPARED;
 use crate::resolver::keep::KeptNames;
 use client::output::shell_word;
 use dns_compare::Difference;
+use node_config::data_dir::{SAVED_BASE, saved_beside};
 use reports::user_command;
 use reports::{Csv, Page, Report, escape_controls};
 use serde::Serialize;
@@ -25,6 +26,41 @@ pub struct Left {
     /// The names that the resolver has got as its own.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) kept: Option<KeptNames>,
+    /// The changes that only this node had.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) saved: Option<SavedChanges>,
+}
+
+/// The files with the changes of a node that has continued alone.
+#[derive(Serialize, Clone, PartialEq, Eq, Debug)]
+pub(crate) struct SavedChanges {
+    file: PathBuf,
+    /// The hosts before these changes, if they are known.
+    base: Option<PathBuf>,
+}
+
+impl SavedChanges {
+    pub(super) fn in_file(file: PathBuf) -> Self {
+        let base = saved_beside(&file, SAVED_BASE);
+        let base = base.exists().then_some(base);
+        Self { file, base }
+    }
+
+    fn advice(&self) -> String {
+        let file = shell_word(&self.file.to_string_lossy()).to_string();
+        let (aim, arguments) = match &self.base {
+            Some(base) => (
+                "add",
+                format!("{file} --base {}", shell_word(&base.to_string_lossy())),
+            ),
+            None => ("compare", format!("--dry-run {file}")),
+        };
+        let import = user_command::spelled("router-hosts import");
+        format!(
+            "\nIt had changes that the other node may lack, and they are saved. To {aim} them, join again, or copy the files \
+             saved-* to a node, and run:\n  {import} {arguments}\n"
+        )
+    }
 }
 
 impl Report for Left {
@@ -67,6 +103,9 @@ impl Report for Left {
                     }
                 }
             }
+        }
+        if let Some(saved) = &self.saved {
+            text += &saved.advice();
         }
         if self.is_still_member {
             text += "\nThe other nodes were not told. If they still count it, and this machine was no copy, run this on one of them:\n";

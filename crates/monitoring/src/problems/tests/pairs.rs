@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::alarms::derive::reaching_majority;
+use crate::problems::Origins;
 use findings::ListFault;
 use proto::cluster::{ContinuesAlone, SavedChanges};
 
@@ -46,8 +47,8 @@ pub(super) const ROWS: &[Row] = &[
             }];
         },
         verdict: "degraded",
-        explanation: "n1 and n2 both accepted changes alone. 5 changes of n2 are missing. These are in no file, and must be \
-                      repeated: revoke: client laptop (editor). To add the changes of names, run `router-hosts import \
+        explanation: "n1 and n2 both accepted changes alone. 5 changes of n2 are missing, but saved. Further changes are in no file, \
+                      and must be repeated: revoke: client laptop (editor). To add the changes of names, run `router-hosts import \
                       /data/saved-hosts-41.json --base /data/saved-base-41.json` on n2",
         alarms: &["HOSTS_SAVED n2 by Node"],
     },
@@ -104,6 +105,50 @@ fn waiting_edits_name_the_confirmation_until_it_is_given() {
         "start n2, or run `router-hosts cluster continue` to continue without it"
     );
     assert_eq!(remedy(one_continues), "wait");
+}
+
+#[test]
+fn a_new_node_waits_for_the_absent_one_and_not_for_a_time() {
+    let survey = survey(|s| {
+        let mut new = node(s, 3).clone();
+        new.set_role(Role::Learner);
+        one_continues(s);
+        s.nodes.push(new);
+    });
+    let problems = survey.problems();
+    let learner = problems
+        .iter()
+        .find(|one| one.code == Code::Learner)
+        .unwrap();
+    assert_eq!(
+        learner.fact,
+        "n3 does not vote: it gets a vote after n2 is back, or after you run `router-hosts cluster remove n2`"
+    );
+    assert_ne!(learner.remedy, Remedy::Wait);
+    let cause = Origins::new(&problems).of(learner).unwrap();
+    assert_eq!(cause.code, Code::NodeSilent);
+}
+
+#[test]
+fn two_marked_nodes_do_not_meet_behind_a_firewall_in_one_direction() {
+    let survey = survey(|s| {
+        two_voters(s);
+        mark(s);
+        node(s, 2).continues_alone = Some(ContinuesAlone {
+            absent: 1,
+            ..ContinuesAlone::default()
+        });
+        node(s, 2).unreached = vec![1];
+    });
+    let mut problems = survey.problems();
+    problems.retain(|one| one.code == Code::ContinuesAlone);
+    assert_eq!(problems.len(), 2);
+    for problem in problems {
+        assert!(
+            problem.remedy.to_string().contains("firewall"),
+            "{problem:?}"
+        );
+    }
 }
 
 fn two_voters(survey: &mut Survey) {
