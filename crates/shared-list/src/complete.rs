@@ -15,7 +15,7 @@ use hosts::{
 use crate::flattened::{self, cname_at};
 use crate::plan::{holder, management, parse, plan_among, tried};
 use crate::short_names::{Completion, completed};
-use crate::{Edit, Entries, Entry, Plan, Reading, Refusal, Verb};
+use crate::{Edit, Entries, Entry, Plan, Reading, Refusal, Verb, is_in_cluster};
 
 /// The entries for all `published` hosts, wildcards, CNAMEs and completed names. A CNAME becomes the addresses of its
 /// target, unless it is among the `typed` entries, or the cluster lacks that target.
@@ -47,6 +47,19 @@ pub fn listed<'a>(
     stored.chain(completed(published, short_names))
 }
 
+/// The `listed` entries of `hosts`, while edits wait. The addresses that CNAMEs and completed names derive from other rows
+/// are those in `planned`, the result of [`listed`] after these edits.
+pub fn with_derived_rows(hosts: &Projection, listed: &Entries, planned: Entries) -> Entries {
+    let (derived, mut entries): (Entries, Entries) = listed
+        .iter()
+        .cloned()
+        .partition(|entry| !is_in_cluster(hosts, entry));
+    let names = BTreeSet::from_iter(derived.iter().map(|entry| &entry.name));
+    let is_derived = |entry: &Entry| names.contains(&entry.name) && !entry.is_cname();
+    entries.extend(planned.into_iter().filter(is_derived));
+    entries
+}
+
 /// Plans the change for a `queue`, as [`plan`](crate::plan()) does. `shown` is the result of [`listed`].
 pub fn plan(
     hosts: &Projection,
@@ -55,6 +68,7 @@ pub fn plan(
     shown: &Entries,
     short_names: &ShortNames,
 ) -> Plan {
+    let shown = &flattened::as_edited(hosts, queue, reading, shown, short_names);
     let mut refusals = Vec::new();
     let mut others = Vec::new();
     for edit in queue {

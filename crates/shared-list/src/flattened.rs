@@ -2,15 +2,15 @@
 //!
 //! Deleting one of these rows deletes the CNAME. Its other rows become hosts, so the name has what the list shows.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use dns::ShortNames;
 use hosts::{Projection, Role};
 
 use crate::complete::{addresses, cname_target};
 use crate::merge::entries_of;
-use crate::plan::{parse, tried};
-use crate::{Edit, Entries, Entry, Plan, Verb};
+use crate::plan::{parse, plan_among, tried};
+use crate::{Edit, Entries, Entry, Plan, Reading, Verb};
 
 /// Plans a `queue` with `plan_for`, which knows only stored rows. A deletion of a row that is not `shown` means nothing.
 pub(crate) fn plan(
@@ -67,6 +67,41 @@ pub(crate) fn plan(
         }
     }
     plan
+}
+
+/// The `shown` entries, with the rows of each CNAME as the user has found them: they may have followed a waiting edit of
+/// its target.
+pub(crate) fn as_edited(
+    hosts: &Projection,
+    queue: &[Edit],
+    reading: &Reading,
+    shown: &Entries,
+    short_names: &ShortNames,
+) -> Entries {
+    let mut shown = shown.clone();
+    let (deletions, additions): (Vec<_>, Vec<_>) =
+        queue.iter().partition(|edit| edit.verb == Verb::Delete);
+    let deleted = entries_of(deletions);
+    let addresses = deleted.iter().filter(|entry| !entry.is_cname());
+    let cnames = Entries::from_iter(addresses.filter_map(|entry| cname_at(hosts, &entry.name)));
+    if cnames.is_empty() {
+        return shown;
+    }
+    let first = plan_among(hosts, queue, &BTreeMap::new(), shown.iter().cloned());
+    let Some(after) = first.applied_to(hosts) else {
+        return shown;
+    };
+
+    let unedited = &(&reading.list.entries - &entries_of(additions)) | &deleted;
+    for cname in &cnames {
+        let found = Vec::from_iter(unedited.iter().filter(|entry| entry.name == cname.name));
+        let values = BTreeSet::from_iter(found.iter().map(|entry| entry.value.clone()));
+        if values == values_of(&after, cname, short_names) {
+            shown.retain(|entry| entry.name != cname.name);
+            shown.extend(found.into_iter().cloned());
+        }
+    }
+    shown
 }
 
 /// The enabled CNAME of this name or wildcard.

@@ -1,9 +1,9 @@
 //! What a list contributes to the view of its resolver (ADR 87): its rows, and the edits that the cluster cannot take now.
 
-use hosts::{HostFields, WaitingEdits};
+use hosts::{HostFields, Projection, Role, WaitingEdits};
 
 use crate::merge::entries_of;
-use crate::plan::parse;
+use crate::plan::{parse, tried};
 use crate::{Edit, List, Plan, Verb};
 
 impl List {
@@ -14,6 +14,11 @@ impl List {
 }
 
 impl Plan {
+    /// The `hosts` after its change; `None` if that is invalid, which its commit reports.
+    pub fn applied_to(self, hosts: &Projection) -> Option<Projection> {
+        tried(hosts, self.edits, Role::Admin).ok()
+    }
+
     /// The edits of `queue` that this plan for it accepts. A mass deletion is not among them, so its names keep answering.
     pub fn waiting(&self, queue: &[Edit]) -> WaitingEdits {
         let mut left_out = self.refused();

@@ -329,16 +329,17 @@ impl<L: ListAdapter> Keeper<L> {
         random: u128,
         now: Instant,
     ) -> Result<(), ListFault> {
+        // The commit comes first, so that one write is enough.
+        if self.state.merge.is_waiting() && self.no_contact.is_none() {
+            return Ok(());
+        }
+        let wanted = self.wanted(hosts);
         let State {
             cluster,
             merge,
             revision,
             own_cnames,
         } = &mut self.state;
-        // The commit comes first, so that one write is enough.
-        if merge.is_waiting() && self.no_contact.is_none() {
-            return Ok(());
-        }
         if let Some(written) = *revision {
             let resumed = shared_list::resumed(hosts, Revision::new(written));
             self.store.forget_replaced(&resumed)?;
@@ -347,7 +348,6 @@ impl<L: ListAdapter> Keeper<L> {
             // Old answers are better than none.
             return Err(too_large());
         }
-        let wanted = merge.wanted(&self.listed);
         let mut replaced = merge.replaced_by(&wanted);
         replaced.retain(|entry| !shared_list::is_in_cluster(hosts, entry));
         self.store.save_replaced(&replaced)?;
@@ -383,6 +383,26 @@ impl<L: ListAdapter> Keeper<L> {
         *revision = Some(self.revision.get());
         self.store.save(&self.state)?;
         self.list.write(&list, hosts, now)
+    }
+
+    /// The entries to write. The rows that derive from a name follow its waiting edits.
+    fn wanted(&self, hosts: &Projection) -> Entries {
+        let merge = &self.state.merge;
+        if !L::IS_COMPLETE || !merge.is_waiting() {
+            return merge.wanted(&self.listed);
+        }
+        let plan = self
+            .list
+            .plan(hosts, merge.queue(), &self.reading, &self.listed);
+        let Some(after) = plan.applied_to(hosts) else {
+            return merge.wanted(&self.listed);
+        };
+        let planned = self.list.listed(&after, &self.typed_cnames());
+        if planned.len() > ENTRIES_MAX {
+            // These entries are incomplete.
+            return merge.wanted(&self.listed);
+        }
+        merge.wanted(&complete::with_derived_rows(hosts, &self.listed, planned))
     }
 
     fn report(&self) -> Report {

@@ -65,6 +65,53 @@ fn a_cname_stays_flattened_when_its_target_is_unticked_and_restored() {
 }
 
 #[test]
+fn without_a_quorum_derived_rows_follow_the_waiting_edits_of_their_targets() {
+    let mut adguard = AdGuard::with_cname_and_no_quorum(&[NAS, CAMERA[0]]);
+    adguard.row("nas.lan").answer = "10.0.0.9".into();
+    adguard.row("camera").answer = "10.0.0.7".into();
+    for has_quorum in [false, true] {
+        adguard.home.has_quorum = has_quorum;
+        adguard.settle();
+        assert_eq!(adguard.addresses("www.lan"), ["10.0.0.9"]);
+        assert_eq!(adguard.addresses("camera.home"), ["10.0.0.7"]);
+    }
+    assert_eq!(adguard.settle(), []);
+    assert_eq!(adguard.hostnames().len(), 2);
+    assert_eq!(adguard.home.hosts.records_len(), 1);
+}
+
+#[test]
+fn without_a_quorum_a_cname_has_no_address_while_its_target_is_deleted() {
+    let mut adguard = AdGuard::with_cname_and_no_quorum(&[NAS]);
+    adguard.rows[0].enabled = false;
+    adguard.settle();
+    assert_eq!(adguard.shown(), [NAS]);
+
+    adguard.rows[0].enabled = true;
+    for has_quorum in [false, true] {
+        adguard.home.has_quorum = has_quorum;
+        adguard.settle();
+        assert_eq!(adguard.addresses("www.lan"), ["10.0.0.1"]);
+    }
+}
+
+#[test]
+fn deleting_a_row_that_has_followed_a_waiting_edit_deletes_its_cname() {
+    let mut adguard = AdGuard::with_cname_and_no_quorum(&[NAS]);
+    adguard.row("nas.lan").answer = "10.0.0.9".into();
+    adguard.settle();
+    assert_eq!(adguard.addresses("www.lan"), ["10.0.0.9"]);
+
+    adguard.remove("www.lan");
+    for has_quorum in [false, true] {
+        adguard.home.has_quorum = has_quorum;
+        adguard.settle();
+        assert_eq!(adguard.shown(), ["10.0.0.9 nas.lan"]);
+    }
+    assert_eq!(adguard.home.hosts.records_len(), 0);
+}
+
+#[test]
 fn a_failed_write_is_reported_until_one_succeeds() {
     let mut adguard = AdGuard::with(&[NAS]);
     adguard.is_busy = true;
@@ -307,6 +354,16 @@ impl AdGuard {
         adguard
     }
 
+    /// The CNAME is www.lan, from elsewhere in the cluster, and leads to nas.lan.
+    fn with_cname_and_no_quorum(lines: &[&str]) -> Self {
+        let mut adguard = Self::with(lines);
+        let cname = HostFields::parse_record("www.lan", "CNAME", "nas.lan").unwrap();
+        adguard.home.as_admin(&Command::AddHost(cname));
+        adguard.settle();
+        adguard.home.has_quorum = false;
+        adguard
+    }
+
     fn round(&mut self) -> Report {
         self.home
             .keeper
@@ -344,6 +401,11 @@ impl AdGuard {
 
     fn row(&mut self, name: &str) -> &mut Row {
         self.rows.iter_mut().find(|row| row.domain == name).unwrap()
+    }
+
+    fn addresses(&self, name: &str) -> Vec<&str> {
+        let rows = self.rows.iter().filter(|row| row.domain == name);
+        rows.map(|row| row.answer.as_str()).collect()
     }
 
     fn remove(&mut self, name: &str) {
