@@ -18,6 +18,7 @@ pub use lost_dhcp::{find_lost_dhcp, unserved_static_leases};
 pub use router_loss::{completing_routers, short_name_warning, short_name_warnings};
 pub use unshared::migration_advice;
 
+use dhcp_servers::DhcpServers;
 use diagnosis::dns::{Judgement, Kind, Machine};
 use findings::Code;
 use reports::doctor::{Doctor, Outcome, Part};
@@ -35,8 +36,13 @@ pub fn examine(status: &Status, names: Option<&[Name]>) -> Doctor {
         has_ended: status.verdict == Verdict::NoQuorum,
         nodes: changes_need.map(|cost| &*cost.name).collect(),
     };
-    let is_needed =
-        |machine: &&Machine<'_>| judgement.ends_without(&|lost| lost.node.id == machine.node.id);
+    let dhcp_servers = DhcpServers::of(status);
+    let is_needed = |machine: &&Machine<'_>| {
+        judgement.ends_without(&|other| {
+            other.node.id == machine.node.id
+                || dhcp_servers.ends_lease(other, Part::Node, machine.name())
+        })
+    };
     let dns = Need {
         has_ended: judgement.ends_without(&|_| false),
         nodes: judgement

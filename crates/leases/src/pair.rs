@@ -104,6 +104,11 @@ impl Scope<'_> {
             && (self.server.is_router || self.report.delay_seconds().is_some())
     }
 
+    /// Whether `address` is in its network.
+    pub fn contains(&self, address: Ipv4Addr) -> bool {
+        self.network.contains(&address)
+    }
+
     /// Whether it is known to serve devices without a reservation.
     pub fn has_pool(&self) -> bool {
         !self.pools.is_empty()

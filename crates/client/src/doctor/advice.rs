@@ -36,7 +36,9 @@ pub(super) fn all(
     all.extend(failures.iter().flat_map(|cost| upstream(cost, services)));
     all.extend(super::router_loss::steps(judgement));
     all.extend(super::dhcp::advice(judgement));
-    all.extend(super::dhcp_servers::DhcpServers::of(status).advice());
+    let dhcp_servers = super::dhcp_servers::DhcpServers::of(status);
+    all.extend(dhcp_servers.lease_advice(machines));
+    all.extend(dhcp_servers.advice());
     all.extend(services.iter().flat_map(super::migration_advice));
     all.extend(super::site::dangers(machines));
     all.extend(super::site::upstream_at_other_sites(judgement));

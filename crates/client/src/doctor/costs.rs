@@ -1,4 +1,6 @@
 //! What still works after the failure of a node, a site or the vote file.
+//!
+//! A failure that ends DHCP also takes each machine that gets its own address that way.
 
 use super::dhcp_servers::DhcpServers;
 use super::router_loss;
@@ -14,7 +16,8 @@ type Lost<'a> = &'a dyn Fn(&Machine<'_>) -> bool;
 pub(super) fn all(status: &Status, names: Option<&[Name]>, judgement: &Judgement<'_>) -> Vec<Cost> {
     let machines = &*judgement.machines;
     let dhcp = DhcpServers::of(status);
-    let cost = |part, name: &str, lost: Lost<'_>| {
+    let cost = |part, name: &str, failed: Lost<'_>| {
+        let lost: Lost<'_> = &|machine| failed(machine) || dhcp.ends_lease(machine, part, name);
         let changes = changes(status, machines, lost);
         let answering = || machines.iter().filter(|it| it.node.reachable);
         let left: Vec<_> = answering().filter(|it| !lost(it)).collect();
@@ -53,7 +56,7 @@ pub(super) fn all(status: &Status, names: Option<&[Name]>, judgement: &Judgement
                 Part::VoteFile => status.third_vote.iter().any(|it| it.problem.is_some()),
                 Part::Router => (status.routers.iter())
                     .any(|router| router.name == name && router.state == RouterCheck::Silent),
-                Part::Node | Part::Site => !answering().any(lost),
+                Part::Node | Part::Site => !answering().any(failed),
             },
             changes,
             changes_after_confirmation: changes == Outcome::Ends && can_continue(status, &left),

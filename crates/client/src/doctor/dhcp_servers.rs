@@ -1,5 +1,6 @@
 //! Whether devices still get addresses after a failure, and what the DHCP servers lack for that.
 
+use diagnosis::dns::Machine;
 use dnsmasq::AddressOption;
 use leases::pair::{self, Conflict, ReportedServer, Scope};
 use leases::{DhcpSettings, Source};
@@ -50,6 +51,20 @@ impl<'a> DhcpServers<'a> {
         [Outcome::Ends, Outcome::Unknown, Outcome::Continues]
             .into_iter()
             .find(|outcome| outcomes.contains(outcome))
+    }
+
+    /// Whether `machine` gets its own address by DHCP in a network that the failure leaves without a server. Only the machines
+    /// of a virtual IP report that.
+    pub(super) fn ends_lease(&self, machine: &Machine<'_>, part: Part, name: &str) -> bool {
+        let leased = machine.node.vips.iter().filter(|vip| vip.depends_on_dhcp);
+        let addresses = Vec::from_iter(leased.flat_map(|vip| vip.address.parse::<Ipv4Addr>()));
+        let serves_machine = |scope: &Scope<'_>| {
+            scope.server.site == machine.node.site
+                && addresses.iter().any(|address| scope.contains(*address))
+        };
+        self.networks.iter().any(|scopes| {
+            scopes.iter().any(serves_machine) && self.outcome(scopes, part, name) == Outcome::Ends
+        })
     }
 
     fn outcome(&self, scopes: &[Scope<'_>], part: Part, name: &str) -> Outcome {
@@ -118,6 +133,24 @@ impl<'a> DhcpServers<'a> {
                     Some(Source::Dnsmasq | Source::PiHole | Source::Container)
                 )
             })
+    }
+
+    /// The machines that would lose their own addresses with another node.
+    pub(super) fn lease_advice(&self, machines: &[Machine<'_>]) -> Vec<Advice> {
+        let mut all = Vec::new();
+        for server in machines.iter().map(Machine::name) {
+            for machine in machines {
+                let name = machine.name();
+                if name != server && self.ends_lease(machine, Part::Node, server) {
+                    let text = format!(
+                        "If {server} fails, {name} loses its own address when its DHCP lease ends. Set a static address in the \
+                         network settings of {name}; a static lease is not enough"
+                    );
+                    all.push(Advice::new(Level::Risk, text, None));
+                }
+            }
+        }
+        all
     }
 
     pub(super) fn advice(&self) -> Vec<Advice> {

@@ -155,3 +155,37 @@ fn static_leases_without_any_server_are_a_danger() {
         None
     ));
 }
+
+/// A holder that serves DHCP, a standby that gets its address by DHCP, and a `third` node.
+fn with_leased_standby(settings: &str, third: pb::NodeStatus) -> Doctor {
+    let mut holder = server("a", 11, settings);
+    holder.vips = node("a", "", Some(State::Holds)).vips;
+    let mut standby = node("b", "", Some(State::Standby));
+    standby.vips[0].depends_on_dhcp = true;
+    doctor(&status(1, vec![holder, standby, third], None))
+}
+
+#[test]
+fn a_machine_that_needs_dhcp_is_lost_with_the_only_server() {
+    let doctor = with_leased_standby(FIRST, plain("c"));
+    let cost = &doctor.failures[0];
+    assert_eq!([cost.changes, cost.dns[0].outcome], [Outcome::Ends; 2]);
+    assert_eq!(
+        doctor.danger.as_deref(),
+        Some("changes and DNS end if a fails")
+    );
+    assert!(advises(&doctor, "If a fails, b loses its own address"));
+    assert_eq!(doctor.failures[1].dns[0].outcome, Outcome::Continues);
+}
+
+#[test]
+fn a_machine_keeps_its_lease_with_a_second_server_or_in_another_network() {
+    for doctor in [
+        with_leased_standby(FIRST, server("c", 13, SECOND)),
+        with_leased_standby("dhcp-range=192.168.2.100,192.168.2.149", plain("c")),
+    ] {
+        assert_eq!(doctor.failures[0].dns[0].outcome, Outcome::Continues);
+        assert_eq!(doctor.danger, None);
+        assert!(!advises(&doctor, "loses its own address"));
+    }
+}
