@@ -1,7 +1,7 @@
 //! The questions with which a node asks a resolver for all names of the cluster.
 
 use crate::check::asked;
-use crate::compare::{Compared, Row, is_blocked};
+use crate::compare::{Compared, ReverseNames, Row, is_blocked};
 use crate::local_data::is_flattened;
 use crate::local_domain::domain_of;
 use crate::query::Answer;
@@ -20,6 +20,7 @@ pub struct Question {
     pub asked: Hostname,
     pub kind: RecordType,
     data: BTreeSet<Data>,
+    reverse_names: ReverseNames,
     /// Whether it is the reverse name of a host. A resolver may know the address by another name, too.
     is_derived: bool,
     /// What a right answer does not rule out.
@@ -88,7 +89,8 @@ pub fn questions(view: &View, ways: &Ways<'_>, turn: usize) -> Vec<Question> {
                 (RecordName::from(name), RecordType::PTR, true)
             }
         };
-        let rows = Compared::new(view, name.clone()).rows;
+        let compared = Compared::new(view, name.clone());
+        let rows = compared.rows;
         let has_address = |row: &Row| {
             matches!(row.kind, RecordType::A | RecordType::AAAA) && !row.cluster.data.is_empty()
         };
@@ -116,6 +118,7 @@ pub fn questions(view: &View, ways: &Ways<'_>, turn: usize) -> Vec<Question> {
             name,
             kind,
             data,
+            reverse_names: compared.reverse_names,
             is_derived,
             doubt,
         })
@@ -158,6 +161,9 @@ impl Question {
     pub fn judge(&self, answer: &Answer) -> Option<Deviation> {
         if self.is_derived {
             return answer.data.is_empty().then_some(Deviation::Lacks);
+        }
+        if self.reverse_names.accepts(answer) {
+            return None;
         }
         if !self.data.is_subset(&answer.data) {
             return Some(Deviation::Lacks);

@@ -1,9 +1,11 @@
 //! Compares the answers of a resolver with those of the DNS port, and finds the cause of a difference.
 //!
 //! Two answers are equal if their codes and their final data are. A further address is accepted if a lease of that name explains it.
+//! A reverse answer is right if it has only names of the address.
 //! Outside the zones, only names that the cluster has are compared. For the top of a public domain and a name without a
 //! dot, the types that the name lacks are always forwarded: only data from the upstream server are a difference there.
 
+pub mod followed;
 pub mod forecast;
 mod leased;
 mod reverse_names;
@@ -25,6 +27,8 @@ use hosts::{Data, Hostname, Lookup, Names, RecordName, RecordType, Revision, sor
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
+pub use reverse_names::ReverseNames;
+
 /// The answers for one name.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Compared {
@@ -36,6 +40,8 @@ pub struct Compared {
     pub cause: Option<Cause>,
     /// Whether devices get the name's own data, although other types may differ.
     pub is_answered: bool,
+    /// For the reverse name of an address, all names of that address.
+    pub reverse_names: ReverseNames,
 }
 
 /// The answers for one type.
@@ -99,8 +105,6 @@ pub enum Cause {
     Cached,
     /// A resolver that forwards to the DNS port has another address, as it has until an earlier answer expires.
     Unexpired,
-    /// dnsmasq takes a reverse name from the hosts file, and does not ask for the PTR record.
-    HostBeforePtr,
     /// Anything else.
     OwnData,
 }
@@ -194,9 +198,11 @@ impl Compared {
                 row.cluster.data.remove(&Data::from(*address));
             }
         }
+        let rows = rows.unwrap_or_default();
         Self {
+            reverse_names: ReverseNames::of(view, &name, &rows),
             name,
-            rows: rows.unwrap_or_default(),
+            rows,
             cause: None,
             is_answered: true,
         }
@@ -207,10 +213,11 @@ impl Compared {
         self.rows.iter().any(|row| row.cluster.has_records())
     }
 
-    /// Whether `answer` has data, and exactly those of the cluster for this type.
+    /// Whether `answer` has data, and exactly those of the cluster for this type, or names of the address.
     pub fn confirms(&self, kind: RecordType, answer: &Answer) -> bool {
         let is_equal = |row: &Row| row.kind == kind && row.cluster.data == answer.data;
-        !answer.data.is_empty() && self.rows.iter().any(is_equal)
+        self.reverse_names.accepts(answer)
+            || (!answer.data.is_empty() && self.rows.iter().any(is_equal))
     }
 
     /// Whether the resolver gives a further address that only a lease explains. That is wrong as soon as the lease ends.
@@ -305,7 +312,7 @@ impl Compared {
             return;
         };
         if view.visible().leaves_to_resolver(&self.name) {
-            return;
+            return self.judge_followed();
         }
         if context.paths.hosts == Hosts::Rewrites {
             return self.judge_rewrites(context, &name);
@@ -327,7 +334,7 @@ impl Compared {
                 // The data of a name on the Internet are not the cluster's.
                 continue;
             }
-            if reverse_names::is_longer(view, &name, ours, theirs) {
+            if self.reverse_names.accepts(theirs) {
                 row.differs = false;
                 continue;
             }
@@ -427,12 +434,6 @@ impl Compared {
                 _ => Cause::OwnData,
             };
         };
-        if context
-            .reverse_name_before_ptr(name)
-            .is_some_and(|data| further.contains(&data))
-        {
-            return Cause::HostBeforePtr;
-        }
         let end = row.cluster.alias.as_ref().unwrap_or(name);
         if further.is_empty()
             && let Some(cause) = context.unfollowed_cname(name, row)
@@ -639,7 +640,7 @@ impl Cause {
             Self::NoTarget | Self::OtherZone | Self::WildcardTarget => "NO_TARGET",
             Self::AliasAtTop => "ALIAS_AT_TOP",
             Self::Cached | Self::Unexpired => "CACHED",
-            Self::NoWildcards | Self::HostBeforePtr | Self::OwnData => "OWN_DATA",
+            Self::NoWildcards | Self::OwnData => "OWN_DATA",
         }
     }
 
@@ -739,10 +740,6 @@ impl Cause {
             Self::Unexpired => Difference::by_hand(
                 "the resolver may keep the earlier address in its cache until the TTL of that answer ends",
                 "wait, or empty its cache; if the answer stays, look for the name in its settings",
-            ),
-            Self::HostBeforePtr => Difference::by_hand(
-                "dnsmasq answers with the first host of the address, and ignores the PTR record",
-                "delete the record, and make its target the first host: see docs/use/hosts.md, Reverse DNS",
             ),
             Self::OwnData => Difference::by_hand(
                 "the resolver answers from its own data or cache",

@@ -17,6 +17,7 @@ mod ends;
 mod failover;
 mod files;
 mod following;
+mod forwarded;
 mod leader;
 mod list;
 mod machine;

@@ -47,7 +47,7 @@ use cluster::backoff::Backoff;
 use compare::{Comparer, options};
 use differences::Wanted;
 use dns::check::{Ask, Check, Path, asked};
-use dns::compare::Compared;
+use dns::compare::{Compared, followed};
 use dns::query::Answer;
 use dns::samples::{Hosts, Sample};
 use findings::faults::resolver::Symptom;
@@ -206,7 +206,11 @@ impl ResolverCheck {
                     self.comparer.queries.ask_all();
                     true
                 }
-                Ok(()) = entries.changed() => true,
+                Ok(()) = entries.changed() => {
+                    let domains = followed::public_domains(&entries.borrow());
+                    wanted.send_modify(|wanted| wanted.add(domains));
+                    true
+                }
                 () = self.comparer.queries.again.notified() => true,
                 () = self.until_stopped(), if is_right => true,
             };

@@ -177,7 +177,6 @@ fn a_plan_has_the_warnings_of_its_apply() {
             &[
                 "*.k8s.internal is not served",
                 "ignores the TTL of git.example.com",
-                "ignores the PTR record",
             ][..],
         ),
         (

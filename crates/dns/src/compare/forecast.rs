@@ -32,14 +32,10 @@ pub fn sample(hosts: &Projection, changed: &[&Host]) -> Vec<Host> {
             let (Lookup::Rows(rows) | Lookup::Wildcard(rows)) = visible.lookup(&name) else {
                 continue;
             };
-            // The first host of an address can hide its PTR record.
-            let first_host = crate::reverse::address(&name).and_then(|address| {
-                visible.host(visible.owner_of(&address.into(), visible.reverse(address)?)?)
-            });
             if !seen.insert(name) {
                 continue;
             }
-            for row in rows.into_iter().chain(first_host) {
+            for row in rows {
                 if let Some(target) = row.record().and_then(|record| record.target()) {
                     open.push_back(target.to_string());
                     // The resolver may add the domain to a short name.
@@ -70,22 +66,6 @@ impl Compared {
     }
 }
 
-impl Context<'_> {
-    /// The PTR data that dnsmasq has for `name` from the hosts file, which it prefers to a forwarded record.
-    pub(super) fn reverse_name_before_ptr(&self, name: &Hostname) -> Option<Data> {
-        let is_forwarded = matches!(self.paths.records, Records::ByName | Records::ByZone);
-        if self.paths.hosts != Hosts::File || !is_forwarded {
-            return None;
-        }
-        let host = self
-            .view
-            .visible()
-            .reverse(crate::reverse::address(name.as_str())?)?;
-        // A name that no record can hold leaves the difference to the general cause.
-        Data::parse(RecordType::PTR, false, host.as_str()).ok()
-    }
-}
-
 fn answer(context: &Context<'_>, lines: &[OwnLine], name: &Hostname, row: &Row) -> Answer {
     if context.failing.contains(&Path::Resolver) {
         return Answer::default();
@@ -97,13 +77,6 @@ fn answer(context: &Context<'_>, lines: &[OwnLine], name: &Hostname, row: &Row) 
         || (is_record && !context.is_flattened(name) && loses_record(context, name, row))
     {
         answer.data.clear();
-    }
-
-    if row.kind == RecordType::PTR
-        && is_record
-        && let Some(data) = context.reverse_name_before_ptr(name)
-    {
-        answer.data = BTreeSet::from([data]);
     }
 
     // dnsmasq answers with the addresses of all its hosts files and `host-record` lines.

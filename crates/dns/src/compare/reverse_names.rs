@@ -1,36 +1,60 @@
-//! The longer names with which a resolver may answer a reverse query for the same device.
+//! The names with which a resolver may answer a reverse query. Each kind of resolver prefers another one.
 
+use super::Row;
 use crate::query::Answer;
 use crate::reverse;
 use crate::zone::View;
-use hosts::Hostname;
+use hosts::{Data, Hostname, RecordName, RecordType};
+use std::collections::BTreeSet;
 
-/// Whether the cluster answers the reverse name `name` with a device, and the resolver with a longer name of that device:
-/// its completed short name, or the name of its lease below its node.
-pub(super) fn is_longer(view: &View, name: &Hostname, cluster: &Answer, resolver: &Answer) -> bool {
-    let (Some(address), Some(plain), Some(longer)) = (
-        reverse::address(name.as_str()),
-        only_target(cluster),
-        only_target(resolver),
-    ) else {
-        return false;
-    };
-    // With `expand-hosts`, dnsmasq prefers the completed name.
-    if let Some(domain) = view.short_names().domain(address)
-        && longer.as_str().split_once('.') == Some((plain.as_str(), domain.as_str()))
-    {
-        return true;
+/// All names of one address: the targets of its PTR records, its hosts and its lease, also in their longer forms.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct ReverseNames(BTreeSet<Hostname>);
+
+impl ReverseNames {
+    /// Empty unless `name` is the reverse name of an address, and the cluster answers it in `rows`.
+    pub(super) fn of(view: &View, name: &RecordName, rows: &[Row]) -> Self {
+        let Some(address) = reverse::address(name.hostname.as_str()) else {
+            return Self::default();
+        };
+        let answered = rows.iter().flat_map(|row| &row.cluster.data);
+        let mut names: BTreeSet<_> = answered.filter_map(target).collect();
+        if names.is_empty() || name.wildcard {
+            return Self::default();
+        }
+
+        let hosts = view.visible().with_own_entries();
+        for host in hosts.hosts_between(address, address, None) {
+            if host.enabled {
+                names.extend(host.names().cloned());
+            }
+        }
+        for lease in view.leases().rows() {
+            if address.ip() == lease.address && names.contains(&lease.name) {
+                names.extend(lease.node_name.clone());
+            }
+        }
+        // With `expand-hosts`, dnsmasq prefers the completed name.
+        if let Some(domain) = view.short_names().domain(address) {
+            let short = names.iter().filter(|name| !name.as_str().contains('.'));
+            let completed = short.map(|name| format!("{}.{}", name.as_str(), domain.as_str()));
+            let completed = Vec::from_iter(completed.flat_map(|name| Hostname::stored(&name)));
+            names.extend(completed);
+        }
+        Self(names)
     }
-    view.leases().rows().iter().any(|lease| {
-        address.ip() == lease.address
-            && lease.name == plain
-            && lease.node_name.as_ref() == Some(&longer)
-    })
+
+    /// Whether `answer` has some of these names, and nothing else.
+    pub(crate) fn accepts(&self, answer: &Answer) -> bool {
+        let is_known = |data| target(data).is_some_and(|name| self.0.contains(&name));
+        !answer.data.is_empty() && answer.data.iter().all(is_known)
+    }
 }
 
-fn only_target(answer: &Answer) -> Option<Hostname> {
-    if answer.data.len() > 1 {
+/// The name in a PTR record.
+fn target(data: &Data) -> Option<Hostname> {
+    if data.kind() != RecordType::PTR {
         return None;
     }
-    answer.data.first()?.record()?.target()
+    data.record()?.target()
 }

@@ -5,7 +5,7 @@
 use super::{Cause, Compared, Context, Row, is_blocked};
 use crate::check::Path;
 use crate::query::Answer;
-use hosts::{Host, Hostname, Lookup, Projection, RecordName, RecordType};
+use hosts::{Host, Hostname, Lookup, Names, Projection, RecordName, RecordType};
 
 impl Compared {
     /// Whether rewrites cannot give a better `answer` for this type.
@@ -67,6 +67,22 @@ pub fn covering(hosts: &Projection, name: &Hostname) -> Option<RecordName> {
     names.find(|name| hosts.stored_at(name).iter().any(|row| is_rewrite(row)))
 }
 
+/// A name that only the rewrites give to AdGuard Home, which can also have each host from /etc/hosts: a wildcard, or
+/// a CNAME of a host. It may read all records.
+pub fn sample(hosts: &Projection) -> Option<RecordName> {
+    let gives_address = |row: &Host| {
+        let Some(target) = row.record().and_then(|record| record.target()) else {
+            return true;
+        };
+        matches!(hosts.lookup(target.as_str()), Lookup::Rows(rows)
+            if rows.iter().any(|row| is_rewrite(row) && !row.is_record()))
+    };
+    let names = Names::of(hosts);
+    let mut records = names.rows().take_while(|row| row.is_record());
+    let record = records.find(|row| is_rewrite(row) && gives_address(row))?;
+    Some(record.name())
+}
+
 /// Whether the list has a row for this host or record.
 pub fn is_rewrite(row: &Host) -> bool {
     row.enabled && row.data.kind().gives_address() && !is_blocked(&row.data)
@@ -97,6 +113,20 @@ mod tests {
     use crate::samples::{Hosts, Paths, Records};
     use crate::{View, Zones, rcode};
     use hosts::Data;
+
+    #[test]
+    fn the_sample_is_a_name_that_no_hosts_file_has() {
+        for (record, expected) in [
+            ("*.apps.lan A 10.0.0.2", Some("*.apps.lan")),
+            ("files.lan CNAME nas.lan", Some("files.lan")),
+            ("docs.lan CNAME www.example.net", None),
+            ("note.lan TXT x", None),
+        ] {
+            let hosts = projection(&format!("nas.lan A 10.0.0.1; {record}"));
+            let name = sample(&hosts).map(|name| name.to_string());
+            assert_eq!(name.as_deref(), expected);
+        }
+    }
 
     #[test]
     fn only_a_wrong_address_is_a_fault() {

@@ -346,15 +346,53 @@ fn no_remedy_for_a_public_answer_hides_a_public_domain() {
 }
 
 #[test]
-fn a_ptr_record_that_loses_to_a_host_is_not_blamed_on_the_cache() {
+fn a_reverse_answer_is_right_with_any_name_of_the_address() {
     let name = "5.0.0.10.in-addr.arpa";
-    let hosts = projection(&format!("nas.lan A 10.0.0.5; {name} PTR files.lan"));
-    let view = View::new(
-        &hosts,
-        None,
-        Zones::new(["lan".parse().unwrap()].into(), true),
-    );
-    let cause = |reply| compared_in(&view, name, reply, "").cause;
-    assert_eq!(cause("PTR nas.lan"), Some(Cause::HostBeforePtr));
-    assert_eq!(cause("PTR other.lan"), Some(Cause::OwnData));
+    let hosts = projection(&format!(
+        "nas.lan A 10.0.0.5; db.lan A 10.0.0.5; off old.lan A 10.0.0.5; tv.lan A 10.0.0.6; \
+         {name} PTR files.lan; {name} PTR nas.lan"
+    ));
+    let zones = Zones::new(["lan".parse().unwrap()].into(), true);
+    let view = View::new(&hosts, None, zones);
+    for (reply, is_right) in [
+        ("PTR nas.lan", true),
+        ("PTR files.lan", true),
+        ("PTR db.lan", true),
+        ("PTR db.lan,files.lan", true),
+        ("PTR old.lan", false),
+        ("PTR tv.lan", false),
+        ("PTR nas.lan,tv.lan", false),
+        ("PTR NXDOMAIN", false),
+    ] {
+        let found = compared_in(&view, name, reply, "");
+        assert_eq!(found.cause.is_none(), is_right, "{reply}");
+        let answer = found.rows[0].resolver.as_ref().unwrap();
+        assert_eq!(found.confirms(RecordType::PTR, answer), is_right, "{reply}");
+    }
+}
+
+#[test]
+fn of_a_followed_name_only_the_forwarded_types_of_a_public_domain_are_judged() {
+    let host = |name| hosts::HostFields::parse_record(name, "A", "10.0.0.8").unwrap();
+    let followed = hosts::FollowedEntries {
+        owner: hosts::Owner::of_resolver("attic"),
+        rows: Some(["example.com", "www.example.com", "nas"].map(host).into()),
+    };
+    let entries = hosts::ResolverEntries {
+        followed: Some(followed.into()),
+        ..Default::default()
+    };
+    let domains = followed::public_domains(&entries);
+    assert_eq!(domains, ["example.com".parse::<RecordName>().unwrap()]);
+
+    let view = View::new(&projection(""), None, Zones::new(Vec::new(), true)).beside(&entries);
+    for (name, replies, cause) in [
+        ("example.com", "AAAA 2001:2::1", Some(Cause::Forwarded)),
+        ("example.com", "AAAA -", None),
+        ("example.com", "A 198.18.0.1", None),
+        ("www.example.com", "AAAA 2001:2::1", None),
+    ] {
+        let found = compared_in(&view, name, replies, "");
+        assert_eq!(found.cause, cause, "{name}: {replies}");
+    }
 }

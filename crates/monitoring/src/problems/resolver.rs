@@ -1,5 +1,6 @@
 //! The problems on the way from the nodes to their resolvers.
 
+use super::{Survey, forwarded};
 use crate::resolver::closed_port;
 use cluster::members::is_suspended;
 use diagnosis::dns::{Completion, Evidence, Judgement, OwnNames, is_wrong};
@@ -160,16 +161,19 @@ fn lan_finding(node: &NodeStatus, ends_dns: bool) -> Option<Finding> {
 }
 
 /// The names that resolvers answer otherwise than the cluster: one finding for each cause.
-pub(super) fn differences(nodes: &[NodeStatus]) -> Vec<Finding> {
+pub(super) fn differences(survey: &Survey) -> Vec<Finding> {
     let mut all = Vec::new();
     let mut by_cause = BTreeMap::<
         (Difference, Option<u64>, bool),
         (BTreeMap<&str, &NodeStatus>, BTreeSet<&str>),
     >::new();
-    for node in nodes {
+    for node in &survey.nodes {
         let file = node.published.clone().unwrap_or_default();
         let (mut unwritten, mut missing) = (Vec::new(), BTreeMap::<_, Vec<_>>::new());
         for name in node.resolver.iter().flat_map(|check| &check.differences) {
+            if forwarded::is_alike_in_site(survey, &node.site, name) {
+                continue;
+            }
             // For a name that an old file lacks, the comparison can only guess the cause.
             let is_guess = DifferenceCause::from(name.cause.as_str()) == DifferenceCause::OwnData;
             if is_guess && !file.servers_error.is_empty() {

@@ -1,7 +1,7 @@
 //! The problems of routers.
 
-use super::Survey;
 use super::ends::Case;
+use super::{Survey, forwarded};
 use crate::routers::is_failing;
 use diagnosis::dns::is_wrong;
 use diagnosis::wire::difference;
@@ -67,10 +67,13 @@ fn lack(survey: &Survey, router: &Router, report: &RouterReport) -> Lack {
 }
 
 /// The names that the router answers otherwise than the cluster: one finding for each cause.
-pub(super) fn differences(router: &Router) -> impl Iterator<Item = Finding> {
+pub(super) fn differences(survey: &Survey, router: &Router) -> impl Iterator<Item = Finding> {
     let mut by_cause = BTreeMap::<_, Vec<_>>::new();
     let report = router.report.iter().filter(|_| !is_failing(router));
     for name in report.flat_map(|it| &it.differences) {
+        if forwarded::is_alike_in_site(survey, &router.site, name) {
+            continue;
+        }
         by_cause
             .entry((
                 name.is_missing,

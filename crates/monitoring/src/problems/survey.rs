@@ -104,7 +104,7 @@ impl Survey {
         all.extend(each().flat_map(files::failed_hooks));
         all.extend(each().flat_map(resolver::findings));
         all.extend(resolver::closed_to_devices(&self.judgement()));
-        all.extend(resolver::differences(&self.nodes));
+        all.extend(resolver::differences(self));
         let unshared = resolver::unshared(&self.judgement(), &self.routers, &self.starting);
         let of_entries = own_entries::findings(&self.judgement(), &self.routers, &unshared);
         all.extend(following::without_followed(unshared, &self.nodes));
@@ -143,7 +143,9 @@ impl Survey {
                 .iter()
                 .filter_map(|it| routers::failing(self, it)),
         );
-        all.extend(self.routers.iter().flat_map(routers::differences));
+        for router in &self.routers {
+            all.extend(routers::differences(self, router));
+        }
         all.extend(
             self.announced_dns
                 .iter()

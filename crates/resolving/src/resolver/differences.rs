@@ -2,15 +2,18 @@
 //!
 //! It compares some of the changed names, and one name of each kind and domain after a start, changed settings or a
 //! repaired path. A name stays in the list until a comparison finds it equal. A name to which a file gives another address
-//! is compared again and again, because the resolver may read that file at any time.
+//! is compared again and again, because the resolver may read that file at any time. So is one rewrite of an AdGuard Home,
+//! because the host that the check asks for has an answer without the rewrites, too.
 
 use super::delivery::DELAY_MAX;
 use super::{CACHE_TIME, GRACE, IDLE, ResolverCheck};
-use dns::compare::{Cause, Compared, NAMES_MAX};
+use dns::compare::{Cause, Compared, NAMES_MAX, followed, rewrites};
 use dns::samples::{Hosts, Records};
 use hosts::RecordName;
 use proto::cluster::ComparedName;
+use raft_store::blocking::run_blocking;
 use std::collections::BTreeSet;
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{oneshot, watch};
 use tokio::task::JoinError;
@@ -80,7 +83,16 @@ impl ResolverCheck {
             if due.survey {
                 due.changed.extend(self.comparer.select(None).await?);
             }
+            if due.survey || due.listed {
+                let entries = self.comparer.entries.borrow().clone();
+                due.changed.extend(followed::public_domains(&entries));
+            }
             due.changed.append(&mut undecided);
+            let rewrite = self.sample_of_rewrites().await?;
+            let lacked_rewrite = is_missing(&listed, rewrite.as_ref());
+            if !lacked_rewrite {
+                due.changed.extend(rewrite.clone());
+            }
             for one in self.compare_due(&due, &listed).await? {
                 // A failing path is a problem of its own, and a name that has changed again is compared again.
                 if matches!(one.cause, Some(Cause::Stopped | Cause::PathMissing(_)))
@@ -106,6 +118,10 @@ impl ResolverCheck {
             // Missing names matter most, so these stay in the list, and are repeated first.
             hosts::sort::by_key(&mut listed, |one| (!one.compared.is_missing(), one.since));
             listed.truncate(NAMES_MAX);
+            // The other rewrites have probably ended or returned with the sample.
+            if is_missing(&listed, rewrite.as_ref()) != lacked_rewrite {
+                self.comparer.queries.ask_all();
+            }
             let names = self.reported(&listed).await?;
             self.state.send_modify(|state| {
                 state.differences = names;
@@ -113,6 +129,20 @@ impl ResolverCheck {
             });
             drop(due.done);
         }
+    }
+
+    /// The name that stands for the rewrites; `None` unless the resolver is an AdGuard Home that has such a name.
+    async fn sample_of_rewrites(&self) -> Result<Option<RecordName>, JoinError> {
+        let comparer = &self.comparer;
+        if comparer.paths.hosts != Hosts::Rewrites {
+            return Ok(None);
+        }
+        let applied = Arc::clone(&comparer.applied.borrow());
+        let entries = comparer.entries.borrow().clone();
+        let site = comparer.site.clone();
+        let find =
+            move || rewrites::sample(&applied.projection.for_resolver(site.as_ref(), &entries));
+        run_blocking(comparer.work, find).await
     }
 
     /// Compares the names that are due. If some differ during a long delivery to Unbound, it compares again afterwards.
@@ -189,4 +219,11 @@ impl ResolverCheck {
         hosts::sort::by(&mut names, |a, b| a.name.cmp(&b.name));
         Ok(names)
     }
+}
+
+/// Whether the list says that the resolver lacks data of `name`.
+fn is_missing(listed: &[Listed], name: Option<&RecordName>) -> bool {
+    listed
+        .iter()
+        .any(|one| Some(&one.compared.name) == name && one.compared.is_missing())
 }

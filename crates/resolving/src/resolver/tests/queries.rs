@@ -163,3 +163,49 @@ async fn a_restart_of_a_new_router_leaves_no_host_unchecked() {
     })
     .await;
 }
+
+#[tokio::test(start_paused = true)]
+async fn rewrites_that_are_switched_off_are_noticed_although_the_hosts_are_answered() {
+    let as_adguard = |comparer: &mut Comparer| {
+        comparer.paths.hosts = Hosts::Rewrites;
+        comparer.paths.records = Records::None;
+        comparer.servers_file = None;
+    };
+    Lab::run_with(as_adguard, async |lab| {
+        let rows = format!("*.apps.lan A 10.0.0.9;*.dev.lan A 10.0.0.10;{DB}");
+        lab.answer(&rows);
+        lab.write(4, &rows);
+        sleep(Duration::from_secs(100)).await;
+        assert_eq!(lab.state.borrow().differences, []);
+
+        lab.answer(DB);
+        let (seconds, state) = lab.until(|state| state.differences.len() == 2).await;
+        assert!(seconds < 60, "{seconds}");
+        assert!(state.differences.iter().all(|name| name.is_missing));
+
+        lab.answer(&rows);
+        let (seconds, _) = lab.until(|state| state.differences.is_empty()).await;
+        assert!(seconds < 60, "{seconds}");
+    })
+    .await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_followed_resolver_is_asked_for_its_public_domains() {
+    Lab::run(async |lab| {
+        sleep(Duration::from_secs(100)).await;
+        lab.asked();
+
+        let host = HostFields::parse_record("example.com", "A", "10.0.0.8").unwrap();
+        let followed = hosts::FollowedEntries {
+            owner: hosts::Owner::of_resolver("attic"),
+            rows: Some(vec![host]),
+        };
+        lab.comparer
+            .entries
+            .send_modify(|entries| entries.followed = Some(Arc::new(followed)));
+        sleep(Duration::from_secs(3)).await;
+        assert!(lab.asked().contains(&"example.com".to_owned()));
+    })
+    .await;
+}

@@ -28,6 +28,7 @@ async fn adguard_home_gets_a_short_host_by_sharing_its_rewrites() {
                 differs: true,
             };
             let report = lab.comparer.report(&Compared {
+                reverse_names: Default::default(),
                 name: name.parse().unwrap(),
                 rows: vec![row],
                 cause: Some(Cause::NoZone),
