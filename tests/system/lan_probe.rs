@@ -57,6 +57,7 @@ fn an_announced_server_without_the_names_is_reported_until_the_next_probe() {
     let fact = "also ask 2001:db8:1::1, which lacks nas.lan";
     let printed = assert_prints(&attic, VIP_ADD, fact);
     assert!(printed.ends_with("reconnect the devices."), "{printed}");
+    assert!(printed.contains("usually the router"), "{printed}");
     attic.run("systemctl restart router-hosts");
     attic.until(&format!(
         "router-hosts status -f json | grep '{fact} (seen .* ago)'"
@@ -82,6 +83,10 @@ fn an_announced_server_without_the_names_is_reported_until_the_next_probe() {
         "{log}"
     );
     assert!(!router.run("cat /run/leases").contains("192.168.1."));
+
+    // A server that is not the gateway is named.
+    announce(&router, "192.168.1.53", "dhcp-option=3,192.168.1.254");
+    assert_prints(&attic, VIP_ADD, "In the DHCP settings of 192.168.1.1,");
 }
 
 #[test]

@@ -53,7 +53,7 @@ pub struct Joined {
     /// The virtual IPs of this machine.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub virtual_ips: Vec<Ipv4Addr>,
-    /// The nodes that serve DHCP in the network of a virtual IP.
+    /// The nodes that serve DHCP in the network of a virtual IP, and the addresses of other servers apart from the router.
     #[serde(skip)]
     pub dhcp_nodes: Vec<String>,
     /// The lines that tell how to give the virtual IP to devices, if the kind of the DHCP server is known.

@@ -1,12 +1,15 @@
 //! Finds out which DNS servers the LAN of this node gives to devices, and whether they have the names (ADR 83).
 //!
-//! The probe broadcasts. [`check`] and `offered` are the only ways to send it, and have all conditions for that.
+//! The probe broadcasts. `ask` and `offered` are the only ways to send it, and have all conditions for that.
 
+mod dhcp_servers;
 mod link;
 pub mod packets;
 mod probe;
 mod servers;
 mod sockets;
+
+pub(crate) use dhcp_servers::DhcpServer;
 
 use crate::User;
 use crate::system::node_client::client_of_node;
@@ -27,29 +30,44 @@ use std::time::Duration;
 /// The environment variable that switches the probe off, unless it is empty.
 pub const SWITCH: &str = "ROUTER_HOSTS_NO_LAN_PROBE";
 
+/// The result of a probe for the report of a command.
+#[derive(Default)]
+pub(crate) struct Described {
+    /// Which DNS servers devices get, and what to change.
+    pub(crate) sentences: Vec<String>,
+    /// The servers that have answered, apart from a router without a node.
+    pub(crate) dhcp_servers: Vec<DhcpServer>,
+}
+
 /// Probes the LAN of the node whose client has these `files`, maybe on another `interface`, and lets `describe` word the result.
 /// A failure is no reason to fail the command that has changed the machine.
-pub(crate) async fn sentences(
+pub(crate) async fn described(
     files: &ClientFiles,
     interface: Option<&str>,
     describe: fn(&Judgement<'_>, &AnnouncedDns) -> Vec<String>,
     user: &impl User,
-) -> Vec<String> {
+) -> Described {
     let config = files.config().with_file_name("node.toml");
     if !is_permitted() || !config.exists() {
-        return Vec::new();
+        return Described::default();
     }
     let checked = Box::pin(async {
         let mut client = client_of_node(files, Some(CALL_TIME)).await?;
         let status = client.status_without_hashes().await?;
-        let announced = check(&mut client, &status, &config, interface, user).await?;
-        Ok(announced.map(|announced| describe(&status.judgement(), &announced)))
+        let result = ask(&mut client, &status, &config, interface, user).await?;
+        Ok(result.map(|(announced, dhcp_servers)| Described {
+            sentences: describe(&status.judgement(), &announced),
+            dhcp_servers,
+        }))
     });
     match checked.await {
-        Ok(sentences) => sentences.unwrap_or_default(),
-        Err(Failure { message, .. }) => vec![format!(
-            "The DNS servers that devices get are unknown: {message}."
-        )],
+        Ok(described) => described.unwrap_or_default(),
+        Err(Failure { message, .. }) => Described {
+            sentences: vec![format!(
+                "The DNS servers that devices get are unknown: {message}."
+            )],
+            dhcp_servers: Vec::new(),
+        },
     }
 }
 
@@ -64,6 +82,18 @@ pub async fn check(
     interface: Option<&str>,
     user: &impl User,
 ) -> Result<Option<AnnouncedDns>, Failure> {
+    let result = ask(client, status, config, interface, user).await?;
+    Ok(result.map(|(announced, _)| announced))
+}
+
+/// As [`check`], with the DHCP servers that have answered.
+async fn ask(
+    client: &mut Client,
+    status: &Status,
+    config: &Path,
+    interface: Option<&str>,
+    user: &impl User,
+) -> Result<Option<(AnnouncedDns, Vec<DhcpServer>)>, Failure> {
     if !is_permitted() {
         return Ok(None);
     }
@@ -120,7 +150,16 @@ pub async fn check(
     {
         user.warn(&format!("the status will lack this result: {message}"));
     }
-    Ok(Some(announced))
+
+    let of_site = Vec::from_iter(
+        judgement
+            .machines
+            .iter()
+            .filter(|other| other.site == machine.site),
+    );
+    let senders = heard.senders.iter();
+    let dhcp_servers = senders.filter_map(|sender| DhcpServer::of(*sender, &of_site));
+    Ok(Some((announced, dhcp_servers.collect())))
 }
 
 /// What a new device gets.

@@ -16,7 +16,7 @@ mod rounds;
 mod service;
 mod watchdog;
 
-pub(crate) use dhcp::openwrt_steps;
+pub(crate) use dhcp::{name_dhcp_servers, openwrt_steps};
 pub(crate) use keepalived::install_command;
 pub use keepalived::run;
 pub(crate) use last::{holds_one, refuse_last, warn_of_last};
@@ -512,10 +512,9 @@ pub fn add<P>(
         warn_of_single_upstream(status, address, &interfaces, user);
     }
     let routers = status.map(|(_, status)| status.routers).unwrap_or_default();
-    let advice = dhcp::advice(&new, resolver.as_ref(), &routers);
     let files = ClientFiles::new(atomic_file::directory(&settings.path));
-    let probe_result = in_one_thread(async {
-        Ok(crate::lan::sentences(
+    let probe = in_one_thread(async {
+        Ok(crate::lan::described(
             &files,
             Some(&new.interface),
             client::doctor::probe_result,
@@ -523,6 +522,8 @@ pub fn add<P>(
         )
         .await)
     })?;
+    let advice =
+        dhcp::advice(&new, resolver.as_ref(), &routers).after_probe(address, &probe.dhcp_servers);
     let report = VipAdded {
         address,
         ipv6: new.ipv6,
@@ -535,11 +536,16 @@ pub fn add<P>(
             .map(|node| node.name.clone())
             .collect(),
         dhcp_place: advice.place,
+        dhcp_servers: probe
+            .dhcp_servers
+            .into_iter()
+            .map(|server| server.name)
+            .collect(),
         dhcp_setting: advice.setting,
         dhcp_ipv6_setting: advice.ipv6_setting,
         dhcp_commands: advice.commands,
         router_with_copy: advice.copy,
-        probe_result,
+        probe_result: probe.sentences,
         config: settings.path,
     };
     Ok(WithChanged {

@@ -11,7 +11,7 @@ pub fn run(bytes: &[u8]) {
     let Some(read) = device.read(bytes) else {
         return;
     };
-    let (Announcement::Offer(servers, _)
+    let (Announcement::Offer(servers, ..)
     | Announcement::Dhcpv6(servers)
     | Announcement::Router { servers, .. }) = &read;
     assert!(4 * servers.len() < bytes.len());

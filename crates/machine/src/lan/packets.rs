@@ -2,7 +2,7 @@
 //!
 //! Any device can send what root reads here. Checksums are not verified: a packet socket sees local packets before they have one.
 
-use std::net::{IpAddr, Ipv6Addr};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use std::time::Duration;
 
 /// The device that the probe pretends to be.
@@ -17,8 +17,8 @@ pub struct Device {
 /// One answer, with its DNS servers.
 #[derive(Debug, PartialEq, Eq)]
 pub enum Announcement {
-    /// A DHCPOFFER, with its lease time. [`Duration::MAX`] is an infinite or missing one.
-    Offer(Vec<IpAddr>, Duration),
+    /// A DHCPOFFER, with its lease time and its sender, if it names one. [`Duration::MAX`] is an infinite or missing time.
+    Offer(Vec<IpAddr>, Duration, Option<Sender>),
     /// A reply of DHCPv6.
     Dhcpv6(Vec<IpAddr>),
     /// A router advertisement.
@@ -30,6 +30,14 @@ pub enum Announcement {
         /// Whether the flag M or O is set.
         uses_dhcpv6: bool,
     },
+}
+
+/// The DHCP server that has made an offer.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Sender {
+    pub(super) address: Ipv4Addr,
+    /// Whether it offers itself as the gateway.
+    pub(super) is_router: bool,
 }
 
 /// An IP network.
@@ -148,7 +156,18 @@ impl Device {
             Ok(u32::MAX) | Err(_) => Duration::MAX,
             Ok(seconds) => Duration::from_secs(seconds.into()),
         };
-        Some(Announcement::Offer(addresses::<4>(&servers), lease_time))
+
+        let gateways = dhcp_option(options, DHCP_ROUTER)?;
+        let id = dhcp_option(options, DHCP_SERVER_ID)?;
+        let sender = id.first_chunk::<4>().map(|address| Sender {
+            address: Ipv4Addr::from(*address),
+            is_router: gateways.starts_with(address),
+        });
+        Some(Announcement::Offer(
+            addresses::<4>(&servers),
+            lease_time,
+            sender,
+        ))
     }
 
     fn read_ipv6(&self, packet: &[u8]) -> Option<Announcement> {
@@ -274,10 +293,12 @@ const DHCP_COOKIE: [u8; 4] = [99, 130, 83, 99];
 
 // The codes of options.
 const DHCP_PAD: u8 = 0;
+const DHCP_ROUTER: u8 = 3;
 const DHCP_DNS: u8 = 6;
 const DHCP_LEASE_TIME: u8 = 51;
 const DHCP_OVERLOAD: u8 = 52;
 const DHCP_TYPE: u8 = 53;
+const DHCP_SERVER_ID: u8 = 54;
 const DHCP_END: u8 = 255;
 const DHCPV6_DNS: u8 = 23;
 const RA_PREFIX: u8 = 3;
@@ -310,9 +331,25 @@ mod tests {
             DEVICE.read_offer(&message),
             Some(Announcement::Offer(
                 vec![[10, 0, 0, 53].into()],
-                Duration::from_secs(256)
+                Duration::from_secs(256),
+                None
             ))
         );
+    }
+
+    #[test]
+    fn an_offer_names_its_sender_and_whether_that_is_the_gateway() {
+        for (gateway, is_router) in [(1, false), (11, true)] {
+            let message = offer(&[54, 4, 10, 0, 0, 11, 3, 4, 10, 0, 0, gateway], &[]);
+            let sender = Sender {
+                address: [10, 0, 0, 11].into(),
+                is_router,
+            };
+            assert_eq!(
+                DEVICE.read_offer(&message),
+                Some(Announcement::Offer(Vec::new(), Duration::MAX, Some(sender)))
+            );
+        }
     }
 
     #[test]
@@ -320,7 +357,7 @@ mod tests {
         for options in [&[51, 4, 255, 255, 255, 255][..], &[51, 1, 9], &[]] {
             assert_eq!(
                 DEVICE.read_offer(&offer(options, &[])),
-                Some(Announcement::Offer(Vec::new(), Duration::MAX))
+                Some(Announcement::Offer(Vec::new(), Duration::MAX, None))
             );
         }
     }

@@ -1,7 +1,7 @@
 //! Sends the three questions of a new device, and collects the answers. It requests no lease.
 
 use super::link::Link;
-use super::packets::{self, ALL_DHCP_SERVERS, ALL_ROUTERS, Announcement, Device, Network};
+use super::packets::{self, ALL_DHCP_SERVERS, ALL_ROUTERS, Announcement, Device, Network, Sender};
 use super::sockets;
 use diagnosis::dns::ANNOUNCED_SERVERS_MAX;
 use rustix::net::ipproto;
@@ -84,6 +84,8 @@ fn ask_over_ipv6(link: &Link, device: &Device) -> io::Result<()> {
 pub(super) struct Heard {
     /// The longest one of all offers; `None` without an offer.
     pub(super) lease_time: Option<Duration>,
+    /// The DHCP servers that have made an offer.
+    pub(super) senders: Vec<Sender>,
     /// The networks that routers have announced.
     pub(super) prefixes: Vec<Network>,
     has_solicited: bool,
@@ -95,7 +97,8 @@ pub(super) struct Heard {
 impl Heard {
     fn add(&mut self, announcement: Announcement) {
         match announcement {
-            Announcement::Offer(servers, lease_time) => {
+            Announcement::Offer(servers, lease_time, sender) => {
+                add_new(&mut self.senders, Vec::from_iter(sender));
                 self.lease_time = self.lease_time.max(Some(lease_time));
                 add_new(&mut self.servers, servers);
             }
@@ -177,6 +180,7 @@ mod tests {
             heard.add(Announcement::Offer(
                 vec![[10, 0, 0, last].into()],
                 Duration::MAX,
+                None,
             ));
         }
         assert_eq!(heard.servers().len(), ANNOUNCED_SERVERS_MAX);

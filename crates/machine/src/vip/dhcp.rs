@@ -1,7 +1,9 @@
 //! The settings with which a DHCP server gives a virtual address to the devices of its network.
 
+use crate::lan::DhcpServer;
 use crate::resolver::find::Resolver;
 use crate::system::is_openwrt;
+use client::joined::Joined;
 use findings::faults::vip::ipv6_dns_option;
 use hosts::trust::RouterKind;
 use reports::failure::Failure;
@@ -89,6 +91,54 @@ pub(super) fn advice(vip: &Vip, resolver: Option<&Resolver>, routers: &[RouterSt
         commands,
         copy: router.map(|it| it.name.clone()),
     }
+}
+
+impl Advice {
+    /// Replaces the advice if an AdGuard Home is among the `servers` that have answered a probe.
+    pub(super) fn after_probe(self, address: Ipv4Addr, servers: &[DhcpServer]) -> Self {
+        let Some((place, setting)) = of_adguard(address, servers) else {
+            return self;
+        };
+        Self {
+            place: Some(place),
+            setting,
+            ipv6_setting: None,
+            commands: Vec::new(),
+            copy: self.copy,
+        }
+    }
+}
+
+/// Lets the `report` of a setup name the `servers` that have answered a probe.
+pub(crate) fn name_dhcp_servers(report: &mut Joined, servers: &[DhcpServer]) {
+    for server in servers {
+        if !report.dhcp_nodes.contains(&server.name) {
+            report.dhcp_nodes.push(server.name.clone());
+        }
+    }
+    if let [address] = report.virtual_ips[..]
+        && let Some((place, setting)) = of_adguard(address, servers)
+    {
+        report.dhcp_steps = vec![
+            format!("If it is not, set it {place}:"),
+            format!("  {setting}"),
+        ];
+    }
+}
+
+/// The place and the line for the AdGuard Homes among `servers`. Their web UI has no field for DNS servers.
+fn of_adguard(address: Ipv4Addr, servers: &[DhcpServer]) -> Option<(String, String)> {
+    let adguards = servers.iter().filter(|server| server.is_adguard);
+    let names = Vec::from_iter(adguards.map(|server| &*server.name));
+    if names.is_empty() {
+        return None;
+    }
+    // A running AdGuard Home would overwrite the edit.
+    let place = format!(
+        "in the `dhcp.dhcpv4.options` list of AdGuardHome.yaml on {}, while AdGuard Home is stopped",
+        findings::listed(&names)
+    );
+    Some((place, format!("- 6 ips {address}")))
 }
 
 /// The `uci` commands for the only virtual IP in the file at `path`, as lines for the report of a setup. Empty on other systems.
@@ -221,6 +271,26 @@ mod tests {
                 .contains(" dhcp.old.dhcp_option")
         );
         assert_eq!((lines("eth1", ""), lines("eth2", "")), (None, None));
+    }
+
+    #[test]
+    fn an_adguard_home_that_has_answered_the_probe_is_named_with_its_line() {
+        let address = Ipv4Addr::new(10, 0, 0, 53);
+        let servers = [DhcpServer {
+            name: "attic".into(),
+            is_adguard: true,
+        }];
+        let mut report = Joined {
+            virtual_ips: vec![address],
+            ..Joined::default()
+        };
+        name_dhcp_servers(&mut report, &[]);
+        assert!(report.dhcp_nodes.is_empty() && report.dhcp_steps.is_empty());
+
+        name_dhcp_servers(&mut report, &servers);
+        assert_eq!(report.dhcp_nodes, ["attic"]);
+        assert!(report.dhcp_steps[0].contains("AdGuardHome.yaml on attic"));
+        assert_eq!(report.dhcp_steps[1], "  - 6 ips 10.0.0.53");
     }
 
     #[test]

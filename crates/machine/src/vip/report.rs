@@ -23,6 +23,9 @@ pub struct VipAdded {
     /// Where the setting goes; `None` if the kind of the DHCP server is unknown.
     #[serde(skip)]
     pub(crate) dhcp_place: Option<String>,
+    /// The DHCP servers that have answered the probe, apart from the router.
+    #[serde(skip)]
+    pub(crate) dhcp_servers: Vec<String>,
     pub(crate) dhcp_setting: String,
     /// The line of dnsmasq for IPv6.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -81,6 +84,10 @@ impl Report for VipAdded {
             Some(place) => {
                 format!("Give devices only this DNS server, {place}:\n  {dhcp_setting}\n")
             }
+            None if !self.dhcp_servers.is_empty() => format!(
+                "In the DHCP settings of {}, {address} should be the only DNS server.\n",
+                findings::listed(&self.dhcp_servers)
+            ),
             None => format!(
                 "In the settings of your DHCP server, usually the router, {address} should be the only DNS server.\n"
             ),
@@ -154,6 +161,7 @@ mod tests {
                 is_running: true,
                 missing_on: Vec::new(),
                 dhcp_place: place.map(str::to_owned),
+                dhcp_servers: Vec::new(),
                 router_with_copy: None,
                 dhcp_setting: String::new(),
                 dhcp_ipv6_setting: None,
