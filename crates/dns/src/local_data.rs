@@ -376,9 +376,9 @@ fn reverse_target<'a>(view: &'a View, name: &str) -> Option<(&'a Hostname, u32)>
     Some((view.leases().reverse(address)?, LEASE_TTL))
 }
 
-/// The names and the reverse names of all leases.
+/// The names and the reverse names of all leases, and the aliases that get their IPv6 addresses.
 fn leased_names(view: &View) -> impl Iterator<Item = String> {
-    view.leases().rows().iter().flat_map(|lease| {
+    let of_leases = view.leases().rows().iter().flat_map(|lease| {
         let names = [&lease.name].into_iter().chain(&lease.node_name);
         let reverse = Address::new(lease.address.into()).reverse_name();
         let ipv6 = view.leases().ipv6_addresses(lease.name.as_str());
@@ -386,7 +386,8 @@ fn leased_names(view: &View) -> impl Iterator<Item = String> {
             .map(|name| name.as_str().to_owned())
             .chain([reverse])
             .chain(ipv6.iter().copied().map(Address::reverse_name))
-    })
+    });
+    of_leases.chain(view.leases().with_ipv6().map(str::to_owned))
 }
 
 /// The type and the data. All but addresses have the generic form of RFC 3597, which needs no quotes in any version of Unbound.

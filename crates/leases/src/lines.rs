@@ -44,7 +44,7 @@ impl fmt::Display for Line {
 #[derive(Clone, Default, PartialEq, Eq, Debug)]
 pub(crate) struct Lines {
     pub(crate) all: BTreeSet<Line>,
-    /// The IPv6 addresses in the lines, by full name.
+    /// The IPv6 addresses in the lines, by the full name of the device, and by its followed aliases.
     pub(crate) ipv6: BTreeMap<String, Vec<Address>>,
     /// The name of each of these addresses.
     pub(crate) ipv6_names: BTreeMap<Address, Hostname>,
@@ -141,18 +141,25 @@ impl Lines {
                     .ipv6
                     .get(&(Arc::clone(&row.node), row.name.clone(), row.address))
         {
+            let aliases = followed_aliases(input, row);
             for &address in addresses {
                 let mut names = vec![row.name.clone()];
                 // A short name with only IPv6 addresses would hide the missing IPv4 address.
                 names.extend(short_for(leased).and(short_for(address)));
+                let accepted = aliases
+                    .iter()
+                    .filter(|alias| accepts_alias(input, row, alias, address));
+                names.extend(accepted.cloned());
                 self.add(row, address, names);
                 self.ipv6_names
                     .entry(address)
                     .or_insert_with(|| row.name.clone());
-                // A kept device can have leases at two servers.
-                let of_name = self.ipv6.entry(row.name.as_str().to_owned()).or_default();
-                if !of_name.contains(&address) {
-                    of_name.push(address);
+                for name in aliases.iter().chain([&row.name]) {
+                    // A kept device can have leases at two servers.
+                    let of_name = self.ipv6.entry(name.as_str().to_owned()).or_default();
+                    if !of_name.contains(&address) {
+                        of_name.push(address);
+                    }
                 }
             }
         }
@@ -198,6 +205,40 @@ fn short_name(input: &Input<'_>, row: &Row, namesakes: &[&Row]) -> Option<Hostna
         .iter()
         .all(|address| *address == leased);
     is_free.then_some(short)
+}
+
+/// The further names of the followed host of a device, unless they have other addresses. Its resolver has them as CNAMEs,
+/// which also lead to the IPv6 addresses of the device.
+fn followed_aliases(input: &Input<'_>, row: &Row) -> BTreeSet<Hostname> {
+    let leased = Address::new(row.address.into());
+    let mut own_names = vec![row.name.clone()];
+    own_names.extend(Hostname::parse(label(row.name.as_str())).ok());
+
+    let mut aliases = BTreeSet::new();
+    for name in &own_names {
+        for host in input.records.stored_at(&RecordName::from(name.clone())) {
+            if host.enabled && host.followed_from().is_some() && host.address() == Some(leased) {
+                aliases.extend(host.names().cloned());
+            }
+        }
+    }
+    aliases.retain(|alias| {
+        !own_names.contains(alias) && other_addresses(input, alias, leased).is_empty()
+    });
+    aliases
+}
+
+/// Whether a line can give `address` to an alias of a device. One without a dot is a short name for the resolver.
+fn accepts_alias(input: &Input<'_>, row: &Row, alias: &Hostname, address: Address) -> bool {
+    if alias.as_str().contains('.') {
+        return true;
+    }
+    let (_, domain) = row.name.as_str().split_once('.').unwrap_or_default();
+    Hostname::stored(&format!("{}.{domain}", alias.as_str())).is_ok_and(|full| {
+        input
+            .resolver
+            .accepts_short_name(&full, row.address, address)
+    })
 }
 
 fn other_addresses(input: &Input<'_>, name: &Hostname, leased: Address) -> Vec<Address> {

@@ -185,6 +185,11 @@ impl Names {
         self.lines.ipv6.get(name).map_or(&[], Vec::as_slice)
     }
 
+    /// The names that have [`Self::ipv6_addresses`].
+    pub fn with_ipv6(&self) -> impl Iterator<Item = &str> {
+        self.lines.ipv6.keys().map(String::as_str)
+    }
+
     /// As [`Self::name`], also for the addresses of [`Self::ipv6_addresses`].
     pub fn reverse(&self, address: Address) -> Option<&Hostname> {
         match address.ip() {

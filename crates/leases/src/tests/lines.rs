@@ -143,6 +143,44 @@ fn ipv6_addresses_reach_neither_their_server_nor_a_host_with_other_addresses() {
 }
 
 #[test]
+fn the_aliases_of_a_followed_host_get_the_ipv6_addresses_of_its_device() {
+    let mut house = House::new();
+    lease(&mut house, ATTIC, &[(1, "nas"), (2, "tv")]);
+    let mut followed = record("nas.lan A 10.0.0.1");
+    let aliases = ["nas", "files.lan", "media", "dual.lan"].map(|name| name.parse().unwrap());
+    followed.aliases = hosts::Aliases::new(aliases.into()).unwrap();
+    let owner = hosts::Tag::parse("applied-by:resolver=attic").unwrap();
+    followed.tags = hosts::Tags::new(vec![owner]).unwrap();
+    house.add(record("dual.lan AAAA fd00::9"));
+    house.add(followed);
+    let mut typed = record("tv.lan A 10.0.0.2");
+    typed.aliases = hosts::Aliases::new(vec!["screen.lan".parse().unwrap()]).unwrap();
+    house.add(typed);
+
+    let addresses = [(1, "nas.lan"), (2, "tv.lan")].map(|(host, name)| {
+        let device = ("attic".into(), name.parse().unwrap(), ip(host));
+        (
+            device,
+            vec![Address::parse(&format!("fd00::{host}")).unwrap()],
+        )
+    });
+    house.nodes[SHED].table.set_ipv6(&addresses.into());
+    let mut ipv6_lines = lines(&house, SHED);
+    ipv6_lines.retain(|line| line.starts_with("fd00"));
+    assert_eq!(
+        ipv6_lines,
+        ["fd00::1 nas.lan nas files.lan media", "fd00::2 tv.lan tv"]
+    );
+
+    let table = &house.nodes[SHED].table;
+    let names = table.names(&house.records, house.now(SHED));
+    assert_eq!(
+        names.ipv6_addresses("files.lan"),
+        [Address::parse("fd00::1").unwrap()]
+    );
+}
+
+#[test]
 fn a_former_server_does_not_take_its_own_answer_for_that_of_the_new_server() {
     let mut house = House::new();
     house.add(record("phone.lan A 10.0.0.1"));
