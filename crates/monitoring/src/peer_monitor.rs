@@ -1,17 +1,19 @@
-//! Detects divergence, clock skew, dead peers and slow links of the leader.
+//! Detects divergence, clock skew, dead peers, and slow or broken links of the leader.
 //!
 //! A node cannot detect these alone, so it requests the status of all others every two seconds, or every eight while
 //! nothing happens. Nodes with different states at one log index are an alarm in the log and in every status, and a
 //! node that differs from its leader takes the leader's state. A node whose clock is far from the median of all does
 //! not stamp changes: every later stamp would have to follow the wrong time. If it leads, it transfers leadership. So
-//! does a leader when another node has much faster links.
+//! does a leader when another node has much faster links, or reaches more voters.
 
+mod broken_links;
 mod idle_polls;
 mod slow_links;
 mod stale_files;
 mod starts;
 mod unreachable;
 
+use broken_links::{BrokenLinks, VoterLinks};
 use hosts::sort;
 use idle_polls::IdlePolls;
 pub(crate) use stale_files::StaleFiles;
@@ -33,7 +35,7 @@ use proto::cluster::{NodeStatus, Role};
 use proto::peer::PeerStatus;
 use slow_links::{Comparisons, LeaderLinks, Successor, is_witness};
 use starts::Starts;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 use third_vote::is_third_vote;
@@ -73,13 +75,15 @@ impl PeerMonitor {
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
         let mut alarms = Vec::new();
         let mut comparisons = Comparisons::default();
+        let mut broken_links = BrokenLinks::default();
         let mut idle_polls = IdlePolls::default();
         let (mut starts, mut pauses) = (Starts::default(), Pauses::default());
         let mut events = EventLog::default();
         loop {
             ticks.tick().await;
             let applied = self.handles.applied.borrow().index().unwrap_or(0);
-            if idle_polls.leaves_out(applied, self.is_steady() && !comparisons.are_in_progress()) {
+            let watches_links = comparisons.are_in_progress() || broken_links.are_suspected();
+            if idle_polls.leaves_out(applied, self.is_steady() && !watches_links) {
                 continue;
             }
             // Read the clock before the requests: a jump during them is detected at the next poll.
@@ -120,7 +124,9 @@ impl PeerMonitor {
             let ahead = answers.iter().map(|(&id, (_, ahead))| (id, *ahead));
             self.judge_clocks(&ahead.collect(), reading).await;
             self.yield_to_older_clock(&answers).await;
-            self.compare_links(&mut comparisons, &own, &answers).await;
+            self.compare_reach(&mut broken_links, &own, &answers).await;
+            self.compare_links(&mut comparisons, &broken_links, &own, &answers)
+                .await;
         }
     }
 
@@ -301,14 +307,51 @@ impl PeerMonitor {
         }
     }
 
+    /// Looks for broken links. Transfers leadership if this node leads, and another one has reached more voters for some
+    /// time. `own` is this node's status.
+    async fn compare_reach(
+        &self,
+        broken_links: &mut BrokenLinks,
+        own: &NodeStatus,
+        answers: &BTreeMap<u64, (PeerStatus, i64)>,
+    ) {
+        let Handles {
+            raft, peers, id, ..
+        } = &self.handles;
+        let statuses = || answers.iter().map(|(&id, (status, _))| (id, status));
+        let links = VoterLinks::new(*id, &self.voting_nodes(), &peers.round_trips(), statuses());
+        let leader = self.leader_links(own);
+        let found = leader.and_then(|leader| links.successor(&leader, statuses()));
+        let Some(to) = broken_links.note(links.has_broken_link(), found) else {
+            return;
+        };
+        if !self.may_transfer().await {
+            return;
+        }
+
+        broken_links.note_transfer();
+        tracing::info!(to = %peers.name_of(to), "transferring leadership to a node with links to more voters");
+        leadership_transfer::transfer_to(raft, peers, *id, to).await;
+    }
+
     /// Transfers leadership if this node leads, and another one has had much faster links for some time, or if this node is
     /// a witness. `own` is this node's status.
     async fn compare_links(
         &self,
         comparisons: &mut Comparisons,
+        broken_links: &BrokenLinks,
         own: &NodeStatus,
         answers: &BTreeMap<u64, (PeerStatus, i64)>,
     ) {
+        // A follower pauses, too: it may get the leadership because of this link, and must keep it if the link flaps.
+        if broken_links.are_lasting() {
+            comparisons.pause();
+        }
+        if broken_links.are_suspected() {
+            comparisons.note(None);
+            return;
+        }
+
         let statuses = answers.iter().map(|(&id, (status, _))| (id, status));
         let leader = self.leader_links(own);
         let found = leader.and_then(|leader| match is_witness(own) {
@@ -318,11 +361,10 @@ impl PeerMonitor {
         let Some(successor) = comparisons.note(found) else {
             return;
         };
-        let deadline = Instant::now() + POLL_TIME;
-        if !matches!(self.edits.permit_transfer(deadline).await, Ok(true)) {
+        if !self.may_transfer().await {
             return;
         }
-        comparisons.note_transfer();
+        comparisons.pause();
         let Successor {
             id: to,
             round_trip_ms,
@@ -345,21 +387,29 @@ impl PeerMonitor {
         leadership_transfer::transfer_to(raft, peers, *id, to).await;
     }
 
+    /// Whether this node leads, and a transfer would end no edit session and no long change.
+    async fn may_transfer(&self) -> bool {
+        let deadline = Instant::now() + POLL_TIME;
+        matches!(self.edits.permit_transfer(deadline).await, Ok(true))
+    }
+
+    /// The voters, without a third vote: that has no link.
+    fn voting_nodes(&self) -> BTreeSet<u64> {
+        let metrics = self.handles.raft.metrics();
+        let membership = Arc::clone(&metrics.borrow_watched().membership_config);
+        sort::set(membership.voter_ids().filter(|id| !is_third_vote(*id)))
+    }
+
     /// The links of this node and its possible successors, if it leads.
     fn leader_links(&self, own: &NodeStatus) -> Option<LeaderLinks> {
         let metrics = self.handles.raft.metrics().borrow_watched().clone();
         // Only a leader has these.
-        let replicated = metrics.replication.as_ref()?;
+        let replicated = self.handles.peers.stand_in().confirmed(&metrics)?;
         let others_off = self.clocks.borrow().others_off.clone();
-        let voters = metrics.membership_config.membership().voter_ids();
-        // A third vote has no link.
-        let voters = sort::set(voters.filter(|id| !is_third_vote(*id)));
+        let voters = self.voting_nodes();
         let is_candidate = |id: &u64| {
             let last = replicated.get(id);
-            let is_absent = self.handles.peers.stand_in().absent() == Some(*id);
-            !is_absent
-                && last.is_some_and(|last| *last >= metrics.last_applied)
-                && !others_off.contains(id)
+            last.is_some_and(|last| *last >= metrics.last_applied) && !others_off.contains(id)
         };
         Some(LeaderLinks {
             id: self.handles.id,

@@ -5,6 +5,9 @@
 //! interrupts writes for a moment, so small or short differences do not count.
 //!
 //! A witness is often the slowest machine, and leads only until another node with all changes can.
+//!
+//! Both transfers wait while a link between two voters is broken, and for some time after that: [`super::broken_links`]
+//! places the leader then.
 
 use hosts::sort;
 use proto::cluster::NodeStatus;
@@ -91,7 +94,7 @@ impl LeaderLinks {
     }
 
     /// Whether node `id` with this status follows this leader, has all changes and no problem.
-    fn may_lead(&self, id: u64, status: &PeerStatus) -> bool {
+    pub(super) fn may_lead(&self, id: u64, status: &PeerStatus) -> bool {
         let node = status.node.as_ref();
         self.candidates.contains(&id)
             && status.leader == self.id
@@ -121,15 +124,15 @@ pub(super) fn is_witness(node: &NodeStatus) -> bool {
 pub(super) struct Comparisons {
     /// How many in a row have found a successor.
     successful: u32,
-    /// When this node last transferred leadership because of its links.
-    transferred: Option<Instant>,
+    /// When this node last transferred leadership because of its links, or saw a link that stayed broken.
+    paused_at: Option<Instant>,
 }
 
 /// So many comparisons in a row must find a successor. After the first, there is one every two seconds.
 const NEEDED: u32 = 5;
 
-/// Shortest time between two transfers from the same node because of its links: leadership does not follow links that
-/// change all the time.
+/// Shortest time before a transfer, after the last one from the same node or after a broken link: leadership does not follow
+/// links that change all the time.
 const PAUSE: Duration = Duration::from_secs(300);
 
 impl Comparisons {
@@ -139,7 +142,7 @@ impl Comparisons {
             Some(_) => self.successful.saturating_add(1),
             None => 0,
         };
-        let pauses = self.transferred.is_some_and(|at| at.elapsed() < PAUSE);
+        let pauses = self.paused_at.is_some_and(|at| at.elapsed() < PAUSE);
         found.filter(|_| self.successful >= NEEDED && !pauses)
     }
 
@@ -148,9 +151,9 @@ impl Comparisons {
         (1..NEEDED).contains(&self.successful)
     }
 
-    /// Records that this node transfers leadership because of its links.
-    pub(super) fn note_transfer(&mut self) {
-        self.transferred = Some(Instant::now());
+    /// Begins the time without a transfer.
+    pub(super) fn pause(&mut self) {
+        self.paused_at = Some(Instant::now());
     }
 }
 
@@ -319,7 +322,7 @@ mod tests {
         assert_eq!(transfers(&[found; 4]), [false; 4]);
         // An open edit session delays the transfer.
         assert_eq!(transfers(&[found; 2]), [true; 2]);
-        comparisons.note_transfer();
+        comparisons.pause();
         advance(PAUSE - Duration::from_secs(1)).await;
         assert_eq!(comparisons.note(found), None);
         advance(Duration::from_secs(1)).await;
