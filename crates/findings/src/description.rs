@@ -22,6 +22,8 @@ pub struct Description {
     pub names: Vec<String>,
     /// For the move of a failover name: the nodes that cannot publish it.
     pub unpublished_on: Vec<String>,
+    /// For an address that is down: whether only single sites say so, because they get no reply.
+    pub is_unreached_by_sites: bool,
     /// Whether the status shows it while the cluster has no majority.
     pub matters_without_majority: bool,
     /// The [`Self::key`] of the finding that explains this one, if that finding holds, too.
@@ -58,6 +60,7 @@ impl Code {
             remedy,
             names: Vec::new(),
             unpublished_on: Vec::new(),
+            is_unreached_by_sites: false,
             matters_without_majority: self.matters_without_majority(),
             cause: None,
             alarm: None,
@@ -94,6 +97,9 @@ impl Description {
             Code::NameMoved => Some("names should move, but a node cannot write its hosts file"),
             Code::AddressDown if self.remedy == Remedy::Wait => {
                 Some("addresses are up again, and wait for their return")
+            }
+            Code::AddressDown if self.is_unreached_by_sites => {
+                Some("addresses are not reached from a site")
             }
             Code::AddressDown => Some("addresses are down"),
             Code::NameMixed => Some("hosts outside the lists weaken failover names"),

@@ -40,7 +40,7 @@ async fn every_node_reports_the_move_of_one_site_and_its_end() {
     until_answer(&cluster, &[2], STANDBY).await;
     assert_eq!([answer(&cluster, 1), answer(&cluster, 3)], [[PRIMARY]; 2]);
     let moved =
-        "db.lan in paris has moved to 10.0.0.8; 10.0.0.7 is down (tcp:5432: timeout from paris)";
+        "db.lan in paris has moved to 10.0.0.8; paris does not reach 10.0.0.7 (tcp:5432: timeout)";
     for node in 1..=3 {
         until(async || cluster.status(node).await.explanation.ends_with(moved)).await;
     }
@@ -59,15 +59,24 @@ async fn every_node_reports_the_move_of_one_site_and_its_end() {
     let alarms = cluster.home(1).join("alarms");
     let leader = cluster.leader().await;
     let begins =
-        format!("n{leader} ADDRESS_DOWN 10.0.0.7 is down (tcp:5432: timeout from paris): ");
+        format!("n{leader} ADDRESS_DOWN paris does not reach 10.0.0.7 (tcp:5432: timeout): ");
     let remedy = until_noted(&alarms, &begins).await;
     assert!(remedy.starts_with("repair the link from paris"), "{remedy}");
+    let begins = format!("n{leader} NAME_MOVED db.lan in paris has moved");
+    until_noted(&alarms, &begins).await;
 
     services.stop(PRIMARY);
     until_answer(&cluster, &[1, 2, 3], STANDBY).await;
-    let end = "db.lan in paris has a healthy address: 10.0.0.8.";
+    let moved = "; db.lan has moved to 10.0.0.8; ";
+    until(async || cluster.status(1).await.explanation.contains(moved)).await;
+    until(async || show(&cluster, 1).await.names.len() == 1).await;
+
+    // The move of the site has become that of the cluster, and its alarm goes on until the name has none.
+    services.stop(STANDBY);
+    let end = "db.lan in paris has lost its standby, too";
     until(async || fs::read_to_string(&alarms).unwrap().contains(end)).await;
-    assert_eq!(show(&cluster, 1).await.names.len(), 1);
+    let notes = fs::read_to_string(&alarms).unwrap();
+    assert_eq!(notes.matches("has moved to").count(), 1, "{notes}");
     cluster.end().await;
 }
 

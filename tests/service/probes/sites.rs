@@ -97,7 +97,7 @@ async fn a_node_without_a_majority_moves_its_name_survives_a_restart_and_rejoins
         .split_once("n3 decides alone since ")
         .unwrap()
         .1;
-    let own = ", and has moved 1 name; db.lan in paris has moved to 10.0.0.8; 10.0.0.7 is down (tcp:5432: refused)";
+    let own = ", and has moved 1 name; db.lan in paris has moved to 10.0.0.8; 10.0.0.7 is down (tcp:5432: refused from paris)";
     assert!(sentence.ends_with(own), "{sentence}");
     let expected = "decided by n3 alone: the preferred address is down";
     assert_eq!(
@@ -412,7 +412,7 @@ async fn each_side_of_a_cut_reports_its_own_verdicts_and_not_the_old_ones_of_the
 
     let old = "(last known; no node of paris answers)";
     let moved = format!("db.lan in paris has moved to 10.0.0.8 {old}");
-    let local = "10.0.0.7 is down (tcp:5432: refused)";
+    let local = "10.0.0.7 is down (tcp:5432: refused from berlin)";
     until(async || {
         let status = cluster.status(1).await;
         let blames_link = format!("{:?}", status.overview).contains("if the address is there");
@@ -425,8 +425,8 @@ async fn each_side_of_a_cut_reports_its_own_verdicts_and_not_the_old_ones_of_the
     until(async || sites_in_metrics(1).await == [true, false]).await;
 
     services.stop(STANDBY);
-    let own = "; db.lan in paris has no healthy address, and stays on 10.0.0.8; 10.0.0.7 is down (tcp:5432: refused); \
-               10.0.0.8 is down (tcp:5432: refused)";
+    let own = "; db.lan in paris has no healthy address, and stays on 10.0.0.8; \
+               10.0.0.7 is down (tcp:5432: refused from paris); 10.0.0.8 is down (tcp:5432: refused from paris)";
     until(async || cluster.status(3).await.explanation.ends_with(own)).await;
     let explanation = cluster.status(3).await.explanation;
     assert!(!explanation.contains("in berlin"), "{explanation}");

@@ -2,7 +2,7 @@
 //!
 //! These are faults of the services behind the names, so they leave the verdict about the cluster as it is.
 
-use crate::{AlarmKind, Code, Description, Remedy, Reporter};
+use crate::{AlarmKind, Code, Description, Remedy, Reporter, listed};
 use hosts::Timestamp;
 use hosts::failover::{Site, Why};
 
@@ -69,8 +69,10 @@ pub enum Source {
 /// An address with at least one target that is down.
 #[derive(Clone, Debug, PartialEq)]
 pub struct DeadAddress {
-    /// The checks that fail, each with its reason.
-    pub checks: Vec<String>,
+    /// The checks that fail.
+    pub checks: Vec<FailedCheck>,
+    /// The sites whose verdicts these are; empty if a verdict of the whole cluster is among them.
+    pub sites: Vec<Site>,
     /// Whether the machine gives no reply at all. One that replies is neither off nor behind a broken link.
     pub is_off: bool,
     /// If all its checks pass again: the seconds until the last verdict.
@@ -85,6 +87,15 @@ pub struct DeadAddress {
     pub cut_site: Option<Site>,
     /// The node on the machine with this address, if it does not answer.
     pub silent_node: Option<String>,
+}
+
+/// A check of an address with the verdict "down".
+#[derive(Clone, Debug, PartialEq)]
+pub struct FailedCheck {
+    /// The check and the reason: `tcp:443: refused`.
+    pub text: String,
+    /// The sites with this verdict; empty if it is that of the whole cluster.
+    pub sites: Vec<Site>,
 }
 
 impl FailoverFault {
@@ -225,14 +236,15 @@ impl Name {
                 Remedy::by_hand("start the service of its first choice"),
             )
         };
-        let ends = format!("{label} is no longer on a standby because of a failure.");
+        let ends = format!("{hostname} is no longer on a standby because of a failure.");
         // No node reports the address while this one decides alone.
         let left = self.left.as_deref().filter(|_| self.source != Source::Own);
+        // The alarm is about the name at all sites, because the label of a move changes with the source of its verdict.
         let described = Code::NameMoved
             .remarks(fact, remedy)
             .following(AlarmKind::AddressDown, left)
             .raises((AlarmKind::NameMoved, "", self.reporter()), begins, ends)
-            .about(label);
+            .about(hostname);
         Description {
             unpublished_on: self.unpublished_on.clone(),
             ..described
@@ -241,14 +253,13 @@ impl Name {
 }
 
 impl DeadAddress {
+    /// Whether only single sites find it down, and get no reply. The service may then be sound.
+    pub const fn is_unreached_by_sites(&self) -> bool {
+        self.is_off && !self.sites.is_empty()
+    }
+
     fn describe(&self, address: &str) -> Description {
-        let checks =
-            Vec::from_iter(self.checks.iter().take(CHECKS_MAX).map(String::as_str)).join(", ");
-        let fact = match (self.wait, self.checks.len().saturating_sub(CHECKS_MAX)) {
-            (Some(seconds), _) => format!("{address} is up again, and can return in {seconds} s"),
-            (None, 0) => format!("{address} is down ({checks})"),
-            (None, more) => format!("{address} is down ({checks}, and {more} more)"),
-        };
+        let fact = self.fact(address);
         let remedy = match (self.wait, &self.unheard_site) {
             (Some(_), _) => Remedy::Wait,
             _ if !self.is_in_use => {
@@ -260,6 +271,9 @@ impl DeadAddress {
             (_, Some(site)) if self.is_off => Remedy::ByHand(format!(
                 "repair the link to {site} if the address is there, or else start its service"
             )),
+            _ if let ([site], true) = (&self.sites[..], self.is_off) => Remedy::ByHand(format!(
+                "repair the link from {site} to that address, or else start its service"
+            )),
             // A drain needs a majority.
             _ if self.source == Source::Own => Remedy::by_hand("start its service"),
             _ => Remedy::ByHand(format!(
@@ -268,9 +282,10 @@ impl DeadAddress {
         };
         let begins = format!("{fact}: {remedy}.");
         let silent = self.silent_node.as_deref().filter(|_| self.is_off);
-        let described = Code::AddressDown
+        let mut described = Code::AddressDown
             .remarks(fact, remedy)
             .following(AlarmKind::NodeSilent, silent);
+        described.is_unreached_by_sites = self.is_unreached_by_sites();
         if !self.is_in_use {
             return described;
         }
@@ -279,6 +294,45 @@ impl DeadAddress {
             .raises((AlarmKind::AddressDown, "", Reporter::Leader), begins, ends)
             .about(address)
     }
+
+    /// What is wrong. The verdict of a site is always printed with that site.
+    fn fact(&self, address: &str) -> String {
+        let sites = listed_sites(&self.sites);
+        if let Some(seconds) = self.wait {
+            if self.sites.is_empty() {
+                return format!("{address} is up again, and can return in {seconds} s");
+            }
+            return format!("{address} is up again, and can return in {seconds} s for {sites}");
+        }
+
+        let is_unreached = self.is_unreached_by_sites();
+        let mut checks = Vec::new();
+        for check in self.checks.iter().take(CHECKS_MAX) {
+            if is_unreached || check.sites.is_empty() {
+                checks.push(check.text.clone());
+            } else {
+                checks.push(format!(
+                    "{} from {}",
+                    check.text,
+                    listed_sites(&check.sites)
+                ));
+            }
+        }
+        if self.checks.len() > CHECKS_MAX {
+            checks.push(format!("and {} more", self.checks.len() - CHECKS_MAX));
+        }
+        let checks = checks.join(", ");
+
+        if !is_unreached {
+            return format!("{address} is down ({checks})");
+        }
+        let verb = if self.sites.len() == 1 { "does" } else { "do" };
+        format!("{sites} {verb} not reach {address} ({checks})")
+    }
+}
+
+fn listed_sites(sites: &[Site]) -> String {
+    listed(&Vec::from_iter(sites.iter().map(Site::as_str)))
 }
 
 /// How many failing checks of an address the sentence names.

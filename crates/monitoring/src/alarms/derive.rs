@@ -171,13 +171,24 @@ pub(crate) fn from_problems(
     let (mut alarms, mut ids) = (Vec::new(), BTreeSet::new());
     let mut prolonged = BTreeSet::new();
     let origins = Origins::new(problems);
+    let only_prolongs = |problem: &Description| survey.maintenance.only_prolongs(problem);
+    let failures = problems.iter().filter(|problem| !only_prolongs(problem));
+    let failing = sort::set(
+        failures
+            .flat_map(|problem| &problem.alarm)
+            .map(|text| id_of(text, cluster)),
+    );
     for problem in problems {
         let Some(text) = &problem.alarm else { continue };
+        // The moves of a name at several sites are one alarm, and a wait at one site must not hide a failure at another.
+        if only_prolongs(problem) && failing.contains(&id_of(text, cluster)) {
+            continue;
+        }
         let mut alarm = alarm(cluster, &survey, problem, text);
         let origin = origins.of(problem).and_then(|it| it.alarm.as_ref());
         alarm.follows = origin.map(|it| (id_of(it, cluster), Instant::now()));
         let earlier = before.remove(&*alarm.id);
-        if survey.maintenance.only_prolongs(problem) {
+        if only_prolongs(problem) {
             prolonged.insert(alarm.id.clone());
             let Some(earlier) = earlier else { continue };
             alarm.is_present = false;

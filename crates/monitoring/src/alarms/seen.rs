@@ -5,6 +5,7 @@
 
 use super::{Alarm, AlarmKind, OpenAlarm};
 use crate::problems::alarm_id;
+use findings::SubjectKind;
 use findings::faults::failover::unpublished_move;
 use hosts::sort;
 use identity::uri_name::ClusterId;
@@ -146,8 +147,8 @@ impl Seen {
         let moved = Vec::from_iter(moved);
         let names = match (&moved[..], should_move(&moved)) {
             ([], _) => return cause.clone(),
-            ([one], None) => format!("{} has moved.", one.object),
-            ([one], Some(words)) => format!("{} {words}.", one.object),
+            ([one], None) => format!("{} has moved.", label(one)),
+            ([one], Some(words)) => format!("{} {words}.", label(one)),
             (all, None) => format!("{} names have moved: {}", all.len(), objects(all)),
             (all, Some(words)) => format!("{} names {words}: {}", all.len(), objects(all)),
         };
@@ -200,9 +201,17 @@ fn should_move(alarms: &[&Alarm]) -> Option<String> {
     Some(format!("should move {}", unpublished_move(&nodes)))
 }
 
+/// What a text calls the object of `alarm`: a name has its site.
+fn label(alarm: &Alarm) -> &str {
+    match alarm.subject.kind {
+        SubjectKind::Name => &alarm.subject.name,
+        _ => &alarm.object,
+    }
+}
+
 /// The objects of the first alarms.
 fn objects(alarms: &[&Alarm]) -> String {
-    let mut listed = Vec::from_iter(alarms.iter().take(LISTED).map(|it| &*it.object));
+    let mut listed = Vec::from_iter(alarms.iter().take(LISTED).map(|alarm| label(alarm)));
     listed.extend((alarms.len() > LISTED).then_some("…"));
     listed.join(", ")
 }

@@ -4,7 +4,7 @@ use super::ends::Case;
 use crate::alarms::SUMMARY;
 use crate::cluster_status::failover::{is_unheard, recovery_wait};
 use crate::limits::FAILING_MAX;
-use findings::faults::failover::{DeadAddress, FailoverFault, Name, Source};
+use findings::faults::failover::{DeadAddress, FailedCheck, FailoverFault, Name, Source};
 use findings::{AlarmKind, Code, Finding, Subject, SubjectKind, legacy};
 use hosts::failover::{
     Candidate, Fault, Mode, Outsider, Site, Target, TargetState, Why, outsiders,
@@ -44,8 +44,12 @@ struct Outage {
 /// The targets of one address that are down by the verdicts of one source.
 #[derive(Default)]
 struct Failing {
-    /// The checks that fail, each with its reason, and whether that is the lack of any reply.
-    checks: BTreeMap<String, bool>,
+    /// The checks that fail, each with its reason, and the sites of their targets.
+    checks: BTreeMap<String, BTreeSet<Option<Site>>>,
+    /// Whether one of these checks gets a reply.
+    has_reply: bool,
+    /// The sites of the targets that pass their checks again.
+    waiting_sites: BTreeSet<Option<Site>>,
     hostnames: BTreeSet<String>,
     /// For each of these targets: its site if it only has a site verdict.
     cut_sites: BTreeSet<Option<Site>>,
@@ -181,10 +185,8 @@ fn is_in_site(label: &str, without_site: &str) -> bool {
 pub(super) fn end(case: &Case<'_>) -> Option<String> {
     let (outages, is_summary) = (&case.survey.outages, case.is("", SUMMARY));
     let object = case.object().filter(|_| !is_summary);
-    let mut names = [&outages.down, &outages.moved, &outages.others]
-        .into_iter()
-        .flatten();
-    let name = names.find(|name| Some(&*name.label) == object);
+    let label = object.map(|object| reported_label(case, object));
+    let name = outages.names().find(|name| Some(&*name.label) == label);
     let is_known = if case.leader.is_some() {
         !case.was_alone || case.node().is_none_or(|node| case.reports(node))
     } else {
@@ -197,14 +199,10 @@ pub(super) fn end(case: &Case<'_>) -> Option<String> {
                 .node()
                 .is_some_and(|node| node.alone.is_some() && case.reports(node))
     };
-    let is_overruled = outages
-        .overruled
-        .iter()
-        .any(|name| Some(&*name.label) == object);
-    if !is_known || is_overruled {
+    if !is_known || object.is_some_and(|object| lasts_at_a_site(case, object)) {
         return None;
     }
-    let Some(subject) = object else {
+    let Some(subject) = label else {
         return case.stored_if(true);
     };
     if outages.unobserved.iter().any(|it| it.label == subject) {
@@ -213,6 +211,9 @@ pub(super) fn end(case: &Case<'_>) -> Option<String> {
         ));
     }
     if case.open.kind != AlarmKind::AddressDown.as_str() {
+        if let Some(down) = down_after_deciding_alone(case, subject) {
+            return Some(present_state(&down.label, down, true));
+        }
         // A site that has no answer of its own any more has that of the list without a site.
         let name = name.or_else(|| outages.names().find(|it| is_in_site(subject, &it.label)));
         let Some(name) = name else {
@@ -246,6 +247,42 @@ pub(super) fn end(case: &Case<'_>) -> Option<String> {
             false => format!("{subject} is no longer checked."),
         },
     )
+}
+
+/// What the beginning of the alarm about `object` has called it. The object of a move lacks the site.
+fn reported_label<'a>(case: &Case<'a>, object: &'a str) -> &'a str {
+    if case.open.kind != AlarmKind::NameMoved.as_str() {
+        return object;
+    }
+    if let Some(finding) = &case.open.finding {
+        return &finding.subject.name;
+    }
+    // The stored form of version 0.5 has no subject.
+    let mut names = case.survey.outages.names();
+    let name = names.find(|name| name.hostname == object);
+    name.map_or(object, |name| &name.label)
+}
+
+/// Whether some site still has, or may have, the problem of the alarm about `object`.
+fn lasts_at_a_site(case: &Case<'_>, object: &str) -> bool {
+    let outages = &case.survey.outages;
+    if case.open.kind == AlarmKind::NameMoved.as_str() {
+        // Up to version 0.9, the object of a move had the site.
+        let mut names = outages.moved.iter().chain(&outages.overruled);
+        return names.any(|name| name.hostname == object || name.label == object);
+    }
+    outages.overruled.iter().any(|name| name.label == object)
+        || down_after_deciding_alone(case, object).is_some()
+}
+
+/// The name `label` at a site where it is down, if a node has reported it while it decided alone. That node had the list
+/// without a site, and its site may have verdicts of its own now.
+fn down_after_deciding_alone<'a>(case: &Case<'a>, label: &str) -> Option<&'a Name> {
+    if !case.was_alone {
+        return None;
+    }
+    let mut down = case.survey.outages.down.iter();
+    down.find(|name| name.hostname == label)
 }
 
 pub(super) fn deciding_alone(node: &NodeStatus) -> Option<Finding> {
@@ -306,14 +343,16 @@ fn dead_addresses(
                 let failing = dead.entry((target.address, source)).or_default();
                 if let Some(seconds) = recovery_wait(nodes, target) {
                     failing.wait = seconds.max(failing.wait);
+                    failing.waiting_sites.insert(site.cloned());
                 } else {
-                    let lacks_reply = matches!(fault, Fault::Timeout | Fault::Unreachable);
+                    failing.has_reply |= !lacks_reply(fault);
+                    let check = format!("{}: {fault}", target.probe);
+                    failing
+                        .checks
+                        .entry(check)
+                        .or_default()
+                        .insert(site.cloned());
                     let cut_site = site.filter(|_| !state.is_listed(target));
-                    let check = match cut_site {
-                        Some(site) => format!("{}: {fault} from {site}", target.probe),
-                        None => format!("{}: {fault}", target.probe),
-                    };
-                    failing.checks.insert(check, lacks_reply);
                     failing.cut_sites.insert(cut_site.cloned());
                 }
                 if host.enabled && !place.drained {
@@ -327,13 +366,23 @@ fn dead_addresses(
             let own = node.address.parse::<SocketAddr>();
             !node.reachable && own.is_ok_and(|it| hosts::Address::new(it.ip()) == address)
         };
-        let checks = failing.checks;
+        let is_waiting = failing.checks.is_empty();
+        let sites = if is_waiting {
+            failing.waiting_sites
+        } else {
+            failing.checks.values().flatten().cloned().collect()
+        };
+        let checks = failing.checks.into_iter().map(|(text, sites)| FailedCheck {
+            text,
+            sites: single_sites(sites),
+        });
         Outage {
             address: address.to_string(),
             dead: DeadAddress {
-                is_off: !checks.is_empty() && checks.values().all(|lacks_reply| *lacks_reply),
-                wait: checks.is_empty().then_some(failing.wait),
-                checks: checks.into_keys().collect(),
+                is_off: !is_waiting && !failing.has_reply,
+                wait: is_waiting.then_some(failing.wait),
+                checks: checks.collect(),
+                sites: single_sites(sites),
                 is_in_use: !failing.hostnames.is_empty(),
                 source,
                 unheard_site: unheard.get(&address).copied().cloned(),
@@ -353,10 +402,26 @@ fn dead_addresses(
         }
         is_same
     });
-    hosts::sort::by_key(&mut outages, |it| {
-        (it.dead.wait.is_some(), it.dead.source.clone())
+    // The status groups only neighbours with the same words.
+    hosts::sort::by_key(&mut outages, |Outage { dead, .. }| {
+        (
+            dead.wait.is_some(),
+            dead.is_unreached_by_sites(),
+            dead.source.clone(),
+        )
     });
     outages
+}
+
+/// Whether a probe with this fault has got no reply at all.
+pub(super) const fn lacks_reply(fault: Fault) -> bool {
+    matches!(fault, Fault::Timeout | Fault::Unreachable)
+}
+
+/// The sites of some targets; empty if one of them has no site, so that the whole cluster judges it.
+fn single_sites(sites: BTreeSet<Option<Site>>) -> Vec<Site> {
+    let named: Option<Vec<Site>> = sites.into_iter().collect();
+    named.unwrap_or_default()
 }
 
 /// Whether a node of `site` decides alone, and reports an answer of its own for `hostname`.

@@ -1,19 +1,21 @@
 //! The problems of failover names that can prolong an alarm, but never begin one: no service is known to fail.
 
-use super::failover::label;
+use super::failover::{label, lacks_reply};
 use findings::{AlarmKind, Description, Remedy};
 use hosts::failover::{Candidate, Mode, Selection, Standing, Why, hold_down};
 use hosts::{Projection, Timestamp, sort};
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-/// What follows from the end of planned maintenance.
+/// What follows from planned maintenance.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Maintenance {
     /// The addresses that were resumed or enabled so recently that their verdict "down" may be out of date.
     resumed: BTreeSet<String>,
     /// The labels of the names that stay on a standby after a drain, and not after a failure.
     staying: BTreeSet<String>,
+    /// The labels of the elected names whose primary has just stepped down.
+    switching: BTreeSet<String>,
 }
 
 impl Maintenance {
@@ -21,6 +23,7 @@ impl Maintenance {
         Self {
             resumed: resumed_addresses(hosts, now),
             staying: staying_names(hosts),
+            switching: switching_names(hosts, now),
         }
     }
 
@@ -35,7 +38,8 @@ impl Maintenance {
         match (kind, &problem.cause) {
             (AlarmKind::AddressDown, _) => self.resumed.contains(object),
             (AlarmKind::NameMoved, Some((_, address))) => self.resumed.contains(address),
-            (AlarmKind::NameMoved, None) => self.staying.contains(object),
+            (AlarmKind::NameMoved, None) => self.staying.contains(&problem.subject.name),
+            (AlarmKind::NameDown, _) => self.switching.contains(object),
             _ => false,
         }
     }
@@ -75,6 +79,34 @@ fn staying_names(hosts: &Projection) -> BTreeSet<String> {
     labels
 }
 
+fn switching_names(hosts: &Projection, now: Timestamp) -> BTreeSet<String> {
+    let elected = hosts
+        .policy_hosts()
+        .filter(|host| host.mode() == Some(Mode::Elected));
+    let mut labels = BTreeSet::new();
+    for hostname in sort::set(elected.map(|host| &host.hostname)) {
+        for site in hosts.sites_of(hostname) {
+            let selection = hosts.select(hostname, site.as_ref());
+            let mut answer = selection.answer();
+            if selection.is_elected() && answer.any(|primary| has_stepped_down(primary, now)) {
+                labels.insert(label(hostname, site.as_ref()));
+            }
+        }
+    }
+    labels
+}
+
+/// Whether `primary` has failed its check for less than a switchover takes. A machine that gives no reply has failed.
+fn has_stepped_down(primary: &Candidate, now: Timestamp) -> bool {
+    let (Some(verdict), Some(check)) = (&primary.verdict, primary.host.check()) else {
+        return false;
+    };
+    // A clock that was set back must not extend the time.
+    let age = Duration::from_millis(now.as_millis().abs_diff(verdict.since.as_millis()));
+    let probe_time = check.timing.interval() * 2 + check.timing.timeout();
+    verdict.fault.is_some_and(|fault| !lacks_reply(fault)) && age < SWITCHOVER_TIME + probe_time
+}
+
 /// Whether each healthy address that comes before the answer was resumed, and has not failed since.
 fn stays_after_drain(selection: &Selection) -> bool {
     let Some(answer) = selection.answer().next() else {
@@ -109,6 +141,9 @@ fn has_failed_in_use(candidate: &Candidate) -> bool {
 
 /// How long a service may need to answer after a script has started it and resumed its address.
 const START_TIME: Duration = Duration::from_secs(10);
+
+/// How long a planned switchover may take from the demotion of one primary to the promotion of the next.
+const SWITCHOVER_TIME: Duration = Duration::from_secs(10);
 
 #[cfg(test)]
 mod tests {
@@ -159,6 +194,21 @@ mod tests {
         let hosts = resumed(Mode::Failback);
         assert_eq!(beginning(&hosts, 10), [""; 0]);
         assert_eq!(beginning(&hosts, 30), ["NAME_MOVED", "ADDRESS_DOWN"]);
+    }
+
+    #[test]
+    fn an_elected_name_has_some_seconds_for_a_switchover_unless_its_primary_is_silent() {
+        let without_primary = |fault| {
+            let mut hosts = named(Mode::Elected, 2, None);
+            judge(&mut hosts, &[2], Some(Fault::Refused));
+            judge_first_at(&mut hosts, 100, Some(fault));
+            hosts
+        };
+        let demoted = without_primary(Fault::Refused);
+        assert_eq!(beginning(&demoted, 110), [""; 0]);
+        assert_eq!(beginning(&demoted, 130), ["NAME_DOWN"]);
+        let silent = without_primary(Fault::Timeout);
+        assert_eq!(beginning(&silent, 100), ["NAME_DOWN"]);
     }
 
     #[test]

@@ -2,13 +2,17 @@
 
 use super::super::tests::{status, survey};
 use super::*;
-use crate::problems::ends;
+use crate::alarms::OpenAlarm;
+use crate::alarms::derive::seen;
+use crate::problems::{Survey, alarm_id, ends};
 use findings::{Description, Remedy};
 use hosts::failover::{Check, FailoverCommand, Fault, Judgement, SetFailover, Timing};
 use hosts::trust::node_identity;
-use hosts::{Command, Decision, RequestId, Revision, Stamp, Timestamp, decide};
+use hosts::{Command, Decision, Event, FormatLevel, RequestId, Revision, Stamp, Timestamp, decide};
 use identity::uri_name::ClusterId;
 use proto::cluster::{Alone, OwnMove};
+
+const CLUSTER: ClusterId = ClusterId::from_u128(7);
 
 impl Outages {
     fn problems(&self) -> impl Iterator<Item = Description> {
@@ -82,12 +86,17 @@ pub(in super::super) fn run(hosts: &mut Projection, command: &Command) {
 }
 
 pub(in super::super) fn run_at(hosts: &mut Projection, command: &Command, millis: u64) {
+    run_with(hosts, command, millis, None);
+}
+
+/// Runs `command`, and adds `event` to its change.
+fn run_with(hosts: &mut Projection, command: &Command, millis: u64, event: Option<Event>) {
     let index = hosts.revision().get() + 1;
     let stamp = Stamp {
         at: Timestamp::from_millis(millis),
         clock: None,
         by: match command {
-            Command::Judge(_) => node_identity(1),
+            Command::Judge(_) | Command::Withdraw => node_identity(1),
             _ => "admin:ann".parse().unwrap(),
         },
         from: None,
@@ -96,9 +105,10 @@ pub(in super::super) fn run_at(hosts: &mut Projection, command: &Command, millis
         fingerprint: command.fingerprint(),
         seed: 0,
     };
-    let Decision::Commit(change) = decide(hosts, command, stamp).unwrap() else {
+    let Decision::Commit(mut change) = decide(hosts, command, stamp).unwrap() else {
         panic!("{command:?} changes nothing");
     };
+    change.events.extend(event);
     hosts.apply(Revision::new(index), &change).unwrap();
 }
 
@@ -221,7 +231,7 @@ fn a_name_that_stays_is_moved_until_it_returns_and_its_alarm_names_the_site() {
     judge(&mut hosts, &[1], None);
     let text = "db.lan in berlin has moved to 10.0.0.2, and stays there: `router-hosts failover return db.lan` \
                     moves it back.";
-    let expected = ("NAME_MOVED", "db.lan in berlin".into(), text.into());
+    let expected = ("NAME_MOVED", "db.lan".into(), text.into());
     assert_eq!(alarms(&Outages::of(&hosts)), [expected]);
 }
 
@@ -280,7 +290,7 @@ fn the_verdicts_of_a_site_of_which_no_node_answers_are_last_known() {
         "(last known; no node of paris answers): repair the link to paris, or start its nodes.";
     let expected = [
         format!("db.lan in paris has moved to 10.0.0.2 {end}"),
-        format!("10.0.0.1 is down (tcp:5432: refused) {end}"),
+        format!("10.0.0.1 is down (tcp:5432: refused from paris) {end}"),
     ];
     assert_eq!(texts(["berlin", ""]), expected);
     let heard = texts(["paris", ""]).concat();
@@ -316,7 +326,7 @@ fn no_answer_is_named_for_a_site_that_has_left_it_alone() {
         .iter()
         .find(|alarm| alarm.kind == "NAME_MOVED")
         .unwrap();
-    assert_eq!(cut.end(ClusterId::from_u128(7), moved), None);
+    assert_eq!(cut.end(CLUSTER, moved), None);
 }
 
 #[test]
@@ -350,4 +360,192 @@ fn the_status_counts_many_dead_addresses_and_each_has_its_own_alarm() {
         .into_iter()
         .map(|(_, object, _)| object);
     assert!(objects.eq((2..=7).map(|last| address(last).to_string())));
+}
+
+/// `db.lan` with the same list of `count` addresses in Berlin and in Paris.
+fn at_two_sites(count: u8) -> Projection {
+    let mut hosts = named(Mode::Autonomous, count, Some("berlin"));
+    let check = hosts.hosts().next().unwrap().check().cloned();
+    let pools = (1..=count).map(|last| vec![address(last)]).collect();
+    let name = "db.lan".parse().unwrap();
+    let set = SetFailover::new(name, "paris".parse().ok(), pools, check, Mode::Autonomous);
+    run(
+        &mut hosts,
+        &Command::Failover(FailoverCommand::Set(set.unwrap())),
+    );
+    hosts
+}
+
+/// Gives `site` a verdict on one address.
+fn judge_in(hosts: &mut Projection, site: &str, last: u8, fault: Option<Fault>) {
+    let mut targets = hosts.targets().into_keys();
+    let target = targets
+        .find(|target| target.address == address(last))
+        .unwrap();
+    let judgement = Judgement {
+        target: target.with_site(site.parse().ok().as_ref()),
+        fault,
+        observations: Vec::new(),
+    };
+    run(hosts, &Command::Judge(vec![judgement]));
+}
+
+/// A survey of `hosts`, in which the `waiting` targets pass their checks again.
+fn survey_of(hosts: &Projection, waiting: &[Target]) -> Survey {
+    let waits = waiting.iter().map(|target| (target.to_string(), 26));
+    let leader = NodeStatus {
+        reachable: true,
+        recovery_seconds: waits.collect(),
+        ..NodeStatus::default()
+    };
+    survey(|s| s.outages = Outages::without(hosts, &[], &[leader]))
+}
+
+/// The targets of `site` that are down.
+fn down_in(hosts: &Projection, site: &str) -> Vec<Target> {
+    let mut targets = hosts.targets();
+    targets.retain(|target, state| target.site == site.parse().ok() && !state.is_up());
+    targets.into_keys().collect()
+}
+
+fn open_moves(survey: &Survey) -> Vec<OpenAlarm> {
+    let mut open = ends::tests::open(survey);
+    open.retain(|alarm| alarm.kind == "NAME_MOVED");
+    open
+}
+
+/// The text with which `open` ends in a poll with this survey.
+fn end_in(survey: Survey, open: &OpenAlarm) -> Option<String> {
+    let mut problems = survey.problems().into_iter();
+    let is_present = problems.any(|problem| {
+        let alarm = problem.alarm;
+        alarm.is_some_and(|alarm| crate::problems::id_of(&alarm, CLUSTER) == open.id)
+    });
+    if is_present {
+        return None;
+    }
+    survey.end(CLUSTER, open)
+}
+
+#[test]
+fn a_moved_name_has_one_alarm_which_ends_when_no_site_has_it_moved() {
+    let mut hosts = at_two_sites(2);
+    judge(&mut hosts, &[1], Some(Fault::Refused));
+    let [open] = &open_moves(&survey_of(&hosts, &[]))[..] else {
+        panic!("not one alarm");
+    };
+
+    judge_in(&mut hosts, "berlin", 1, None);
+    assert_eq!(end_in(survey_of(&hosts, &[]), open), None);
+    let waiting = down_in(&hosts, "paris");
+    assert_eq!(end_in(survey_of(&hosts, &waiting), open), None);
+
+    judge_in(&mut hosts, "paris", 1, None);
+    let end = "db.lan in berlin is back on its first choice, 10.0.0.1.";
+    assert_eq!(end_in(survey_of(&hosts, &[]), open).unwrap(), end);
+}
+
+#[test]
+fn a_recovery_wait_at_one_site_does_not_hide_the_move_at_another() {
+    let mut hosts = at_two_sites(2);
+    judge(&mut hosts, &[1], Some(Fault::Refused));
+    let survey = std::sync::Arc::new(survey_of(&hosts, &down_in(&hosts, "berlin")));
+    let first = seen(CLUSTER, survey.clone(), &[]).alarms;
+    let moved = seen(CLUSTER, survey, &first).alarms.remove(0);
+    assert!(moved.is_present, "{moved:?}");
+    assert!(
+        moved.text.starts_with("db.lan in paris has moved"),
+        "{moved:?}"
+    );
+}
+
+#[test]
+fn the_alarm_of_an_earlier_version_about_the_move_at_one_site_lasts_as_long_as_that_move() {
+    let mut hosts = at_two_sites(2);
+    judge_in(&mut hosts, "paris", 1, Some(Fault::Refused));
+    let mut open = open_moves(&survey_of(&hosts, &[])).remove(0);
+    open.id = alarm_id(CLUSTER, "NAME_MOVED", "", "db.lan in paris");
+    open.finding.as_mut().unwrap().object = "db.lan in paris".into();
+    assert_eq!(end_in(survey_of(&hosts, &[]), &open), None);
+
+    judge_in(&mut hosts, "paris", 1, None);
+    let end = "db.lan in paris is back on its first choice, 10.0.0.1.";
+    assert_eq!(end_in(survey_of(&hosts, &[]), &open).unwrap(), end);
+}
+
+#[test]
+fn the_alarms_of_a_node_that_has_decided_alone_follow_the_name_to_its_site() {
+    let mut shared = named(Mode::Autonomous, 2, None);
+    let mut alone = shared.clone();
+    judge(&mut alone, &[1], Some(Fault::Timeout));
+    let mut moved = open_moves(&survey_of(&alone, &[])).remove(0);
+    judge(&mut alone, &[2], Some(Fault::Timeout));
+    let mut down = ends::tests::open(&survey_of(&alone, &[])).remove(0);
+    assert_eq!(down.kind, "NAME_DOWN");
+    for open in [&mut moved, &mut down] {
+        open.finding.as_mut().unwrap().was_alone = true;
+    }
+
+    // The link is back, and the site has the opinions of that node as its verdicts.
+    let format = FormatLevel::SITE_VERDICTS;
+    run_with(
+        &mut shared,
+        &Command::Withdraw,
+        2,
+        Some(Event::FormatRaised { format }),
+    );
+    judge_in(&mut shared, "paris", 1, Some(Fault::Timeout));
+    let waiting = down_in(&shared, "paris");
+    assert_eq!(end_in(survey_of(&shared, &waiting), &moved), None);
+
+    judge_in(&mut shared, "paris", 2, Some(Fault::Timeout));
+    assert_eq!(end_in(survey_of(&shared, &[]), &down), None);
+    let end = end_in(survey_of(&shared, &[]), &moved).unwrap();
+    assert!(
+        end.starts_with("db.lan in paris has lost its standby"),
+        "{end}"
+    );
+}
+
+#[test]
+fn the_verdict_of_a_site_is_printed_with_that_site() {
+    let dead = |sites: &[&str], fault| {
+        let mut hosts = at_two_sites(2);
+        for site in sites {
+            judge_in(&mut hosts, site, 2, Some(fault));
+        }
+        let problem = Outages::of(&hosts).problems().next().unwrap();
+        format!("{}: {}", problem.fact, problem.remedy)
+    };
+    assert_eq!(
+        dead(&["berlin"], Fault::Timeout),
+        "berlin does not reach 10.0.0.2 (tcp:5432: timeout): repair the link from berlin to that address, or else \
+         start its service"
+    );
+    let both = dead(&["berlin", "paris"], Fault::Timeout);
+    let words = "berlin and paris do not reach 10.0.0.2 (tcp:5432: timeout): start its service";
+    assert!(both.starts_with(words), "{both}");
+    let stopped = dead(&["berlin", "paris"], Fault::Refused);
+    let words = "10.0.0.2 is down (tcp:5432: refused from berlin and paris): start its service";
+    assert!(stopped.starts_with(words), "{stopped}");
+}
+
+#[test]
+fn a_group_of_addresses_and_a_recovery_wait_do_not_pass_for_verdicts_of_the_cluster() {
+    let mut hosts = at_two_sites(5);
+    judge_in(&mut hosts, "berlin", 2, Some(Fault::Timeout));
+    let (_, waiting) = status(&survey_of(&hosts, &down_in(&hosts, "berlin")));
+    assert!(
+        waiting.ends_with("can return in 26 s for berlin"),
+        "{waiting}"
+    );
+
+    for last in 3..=5 {
+        judge_in(&mut hosts, "berlin", last, Some(Fault::Timeout));
+    }
+    let (_, many) = status(&survey_of(&hosts, &[]));
+    assert!(
+        many.ends_with("4 addresses are not reached from a site"),
+        "{many}"
+    );
 }
