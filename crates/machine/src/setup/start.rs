@@ -22,10 +22,13 @@ use crate::system::{Service, own_node::config_path, readers};
 use client::client_files::ClientFiles;
 use client::doctor;
 use client::joined::{Joined, Restored, nodes_usual};
+use client::output::shell_word;
 use client::signals::Interrupt;
 use node_config::config::Config;
+use proto::concurrent::join_all;
 use reports::existing::WithChanged;
 use reports::failure::{Exit, Failure};
+use std::time::Duration;
 
 /// How the machine has become a node.
 #[derive(Default)]
@@ -111,6 +114,9 @@ pub(super) async fn finish(
             Err(failure) => failures.insert(0, failure),
         }
     }
+    if report.nodes == 3 && !report.is_in_memory {
+        warn_of_absent_node(client, config, user).await;
+    }
     if let Some(problem) = schedule {
         user.warn(&problem);
     }
@@ -172,6 +178,26 @@ fn describe(machine: &Machine, config: &Config, origin: &Origin) -> Joined {
         ..Joined::default()
     }
 }
+
+/// Says so if the third node must wait for its vote, because one of the other two continues alone.
+async fn warn_of_absent_node(client: &ClientFiles, config: &Config, user: &impl User) {
+    // This node may not run yet, and one of the others may be the absent one.
+    let others = config.initial.iter().filter(|node| node.id != config.id);
+    let calls = others.map(|node| client.status(vec![node.address.clone()], Some(STATUS_TIME)));
+    let mut answers = join_all(calls).await.into_iter().flatten();
+    // Without an answer, `status` says it later.
+    let absent = answers.find_map(|status| status.absent_of_pair().map(str::to_owned));
+    if let Some(absent) = absent {
+        user.warn(&format!(
+            "{} gets no vote until {absent} is back; if {absent} is lost, run `router-hosts cluster remove {}`",
+            config.name,
+            shell_word(&absent)
+        ));
+    }
+}
+
+/// How long each other node has for its status, which waits for the silent ones.
+const STATUS_TIME: Duration = Duration::from_secs(3);
 
 fn warn_of_machine(machine: &Machine, config: &Config, user: &impl User) {
     for warning in machine.warnings(config) {
@@ -289,7 +315,9 @@ async fn add_next_steps(
         } else {
             doctor::probe_result
         };
-        report.announced_dns = crate::lan::sentences(client, None, describe, user).await;
+        let probe = crate::lan::described(client, None, describe, user).await;
+        report.announced_dns = probe.sentences;
+        crate::vip::name_dhcp_servers(report, &probe.dhcp_servers);
     }
     // For a person, a pair is complete.
     let is_complete = setup.is_guided && report.nodes > 1;
