@@ -61,26 +61,6 @@ pub fn has_moved(settings: &Settings) -> Option<String> {
     foreign_address(&Config::load(&path).ok()?, &path)
 }
 
-/// Completes the commands in `advice` that change the node with the configuration at `path`. Without its directory, they
-/// would use that of the system.
-pub fn for_directory(advice: &str, path: &Path) -> String {
-    let path = std::path::absolute(path).unwrap_or_else(|_| path.to_owned());
-    let is_named = |it: &&Path| path.ends_with("node.toml") && *it != system_directory();
-    let Some(directory) = path.parent().filter(is_named) else {
-        return advice.to_owned();
-    };
-    let flags = format!(
-        "--dir {} --no-service",
-        shell_word(&directory.to_string_lossy())
-    );
-    let complete = |advice: String, command| {
-        advice.replace(&format!("{command}`"), &format!("{command} {flags}`"))
-    };
-    ["join INVITATION", "cluster leave", "cluster rejoin"]
-        .into_iter()
-        .fold(advice.to_owned(), complete)
-}
-
 /// Says so if the node on this machine was removed, or if no node answers and this one has lost its address.
 pub fn explain(mut failure: Failure, settings: &Settings) -> Failure {
     let is_unreached = failure.exit == Exit::Unavailable || failure.reason.is_about_tls();
@@ -107,8 +87,10 @@ pub fn explain(mut failure: Failure, settings: &Settings) -> Failure {
                 failure.message += &format!(".{saved}");
             }
         }
-        let hint = "run `router-hosts invite` on a machine of the cluster, and `router-hosts join INVITATION` here";
-        return failure.hint(for_directory(hint, &path));
+        let flags = super::advice::node_flags(&path);
+        return failure.hint(format!(
+            "run `router-hosts invite` on a machine of the cluster, and `router-hosts join INVITATION{flags}` here"
+        ));
     }
     let moved = (failure.exit == Exit::Unavailable).then(|| has_moved(settings));
     match moved.flatten() {
