@@ -116,7 +116,10 @@ fn starting(status: &Status, judgement: &Judgement<'_>) -> Vec<String> {
             .services
             .iter()
             .flat_map(|service| &service.members);
-        status.has_problem(Code::Learner, machine.name())
+        // While a node of a pair is absent, time gives no vote.
+        let gets_vote =
+            status.has_problem(Code::Learner, machine.name()) && status.absent_of_pair().is_none();
+        gets_vote
             || members
                 .any(|member| member.machine.node.id == machine.node.id && member.is_starting())
     };

@@ -554,6 +554,15 @@ fn a_new_node_and_a_new_service_are_starting_and_one_that_keeps_ending_is_not() 
             .iter()
             .map(|it| format!("{it} is starting: look again in some seconds"));
         assert!(warnings.map(|it| it.text.clone()).eq(expected));
+
+        // Time gives no vote while a node of the pair is absent.
+        status.alone = Some(reports::status::LoneNode {
+            node: "a".to_owned(),
+            absent: "b".to_owned(),
+            since: None,
+            changes: 0,
+        });
+        assert!(!super::doctor(&status).starting.contains(&"c".to_owned()));
     }
 }
 
