@@ -166,6 +166,14 @@ impl Machine {
         self.config.site.as_ref()
     }
 
+    /// Makes the node a witness as a configuration file does: without the path of a hosts file. Only then does its status
+    /// show a witness, and only then does it pass the leadership on.
+    pub(crate) fn without_hosts_file(mut self) -> Self {
+        self.config.is_witness = true;
+        self.config.hosts_path = PathBuf::new();
+        self
+    }
+
     /// Whether the node writes no hosts file.
     pub(crate) const fn is_witness(&self) -> bool {
         self.config.is_witness
