@@ -72,7 +72,7 @@ async fn a_list_loses_its_verdicts_and_its_say_with_the_last_node_of_its_site() 
             .status(1)
             .await
             .explanation
-            .contains("10.0.0.8 is down")
+            .contains("paris does not reach 10.0.0.8")
     };
     until(async || is_down(&cluster).await).await;
     let mut client = FailoverServiceClient::new(cluster.channel(1, ADMIN));
