@@ -301,8 +301,7 @@ fn the_setup_asks_in_a_terminal_and_flags_answer_for_scripts() {
         "test ! -e /etc/router-hosts; {LEASE}; echo domain=home.arpa >/etc/dnsmasq.conf; systemctl restart dnsmasq"
     ));
     let typed = |keys: &str| format!("printf '{keys}' | script -qec '{INIT}' /dev/null");
-    let question =
-        "Let dnsmasq answer the names of the cluster, and follow its entries? It restarts once. [Y/n]";
+    let question = "Let dnsmasq answer the names of the cluster, and follow its entries? It restarts once. [Y/n]";
     for (command, words, is_connected) in [
         (typed("n\\n"), question, false),
         (typed("\\n"), question, true),

@@ -38,7 +38,9 @@ fn enter_follows_the_entries_and_a_second_run_finishes_the_setup() {
     let attic = with_entry(&switch, "attic", 11);
     let shown = typed(&attic, INIT, "\n\n\n\n");
     assert!(
-        shown.contains("and follow its entries?") && !shown.contains(FOLLOWING) && !shown.contains(GATEWAY),
+        shown.contains("and follow its entries?")
+            && !shown.contains(FOLLOWING)
+            && !shown.contains(GATEWAY),
         "{shown}"
     );
     assert!(has_entry(&attic), "{shown}");

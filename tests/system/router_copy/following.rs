@@ -102,7 +102,10 @@ fn a_blank_router_is_followed_also_after_its_reset_and_by_the_successor_of_its_n
     deploy(&router, "");
     router.trust_at(&node);
     let (shown, succeeded) = node.type_in(&router.add_command());
-    assert!(succeeded && !shown.contains("[Y/") && !shown.contains("first name"), "{shown}");
+    assert!(
+        succeeded && !shown.contains("[Y/") && !shown.contains("first name"),
+        "{shown}"
+    );
     deploy(&router, "host-record=tv.lan,10.0.0.7");
     until_answers(&node, 11, "tv.lan", "10.0.0.7");
 
@@ -114,11 +117,17 @@ fn a_blank_router_is_followed_also_after_its_reset_and_by_the_successor_of_its_n
 
     deploy(&router, "host-record=tv.lan,10.0.0.7");
     node.until("router-hosts host get tv.lan | grep applied-by:resolver=router");
-    node.run("router-hosts backup create /tmp/home.backup; router-hosts backup key -f json >/tmp/key");
+    node.run(
+        "router-hosts backup create /tmp/home.backup; router-hosts backup key -f json >/tmp/key",
+    );
     node.run("systemctl stop router-hosts; rm -r /etc/router-hosts /var/lib/router-hosts");
-    let restore = "router-hosts init --restore /tmp/home.backup --recovery-key-file /tmp/key --no-connect";
+    let restore =
+        "router-hosts init --restore /tmp/home.backup --recovery-key-file /tmp/key --no-connect";
     let printed = node.run(&format!("{restore} -f table 2>&1"));
-    assert!(printed.contains("router-hosts dns follow --router 192.168.1.2\n"), "{printed}");
+    assert!(
+        printed.contains("router-hosts dns follow --router 192.168.1.2\n"),
+        "{printed}"
+    );
 }
 
 const SECTIONS: &str = "mkdir -p /etc/config; echo config dnsmasq >/etc/config/dhcp";

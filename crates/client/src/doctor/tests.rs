@@ -562,7 +562,7 @@ fn a_new_node_and_a_new_service_are_starting_and_one_that_keeps_ending_is_not() 
             since: None,
             changes: 0,
         });
-        assert!(!super::doctor(&status).starting.contains(&"c".to_owned()));
+        assert!(!self::doctor(&status).starting.contains(&"c".to_owned()));
     }
 }
 
