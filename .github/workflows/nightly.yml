@@ -41,7 +41,7 @@ jobs:
             python3-dnspython python3-pip python3-pytest python3-venv kmod qemu-system-arm qemu-system-x86 qemu-user-static sshfs unbound
           PIPX_BIN_DIR=/usr/local/bin pipx install schemathesis
           pip install --break-system-packages grpcio-tools ansible-core==2.19.15
-          cargo install --debug --locked --git "file://$PWD" --rev fa449abf --root /opt/released router-hosts
+          cargo install --debug --locked --git "file://$PWD" --rev 0ca0c1c7 --root /opt/released router-hosts
       # These runners have only control groups of version 2.
       - run: ROUTER_HOSTS_RELEASED=/opt/released/bin/router-hosts tests/nightly/run.sh 120 --without-cgroups
   # The two commands of the README.
