@@ -167,6 +167,8 @@ fn quoted_commands(source: &str) -> Vec<String> {
     let commands = text.split("`router-hosts ").skip(1);
     let commands = commands.filter_map(|rest| Some(rest.split_once('`')?.0));
     let with_placeholders = |command: &str| {
+        // These are the flags for the directory of a node, or nothing.
+        let command = command.replace("{flags}", "");
         let parts = command.trim_end_matches('\\').split(['{', '}']).step_by(2);
         let line = Vec::from_iter(parts).join("X");
         // A value directly after a flag stands for further flags.
