@@ -1,6 +1,6 @@
 //! The steps with followed names whose result the manual promises.
 
-use super::acts::{Act, CNAME, LEASE, NAMES, Source, WILDCARD};
+use super::acts::{Act, CNAME, LEASE, NAMES, Source};
 use super::oracle::Editor;
 use crate::household::model::Model;
 use crate::household::steps::{self, Fault, Mishap, Name, Shape, Step};
@@ -154,15 +154,6 @@ impl Model {
         let is_old_file = matches!(step, Step::On(_, Act::Revert | Act::Restore));
         let revives = |&(source, name): &(Source, Name)| self.revives(source, name, &after);
         if !is_known || is_old_file && edited.iter().any(revives) {
-            return false;
-        }
-
-        // Only a running node can undo the hiding of an earlier fallback line: follow.md, "What is not followed".
-        let needs_stopped_node = |&(source, name): &(Source, Name)| {
-            let is_stopped = matches!(source, Source::Node(place) if !self.runs(place));
-            name == WILDCARD && is_stopped && after.file(source).entries.contains_key(name)
-        };
-        if edited.iter().any(needs_stopped_node) {
             return false;
         }
 
