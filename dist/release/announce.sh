@@ -1,5 +1,5 @@
 #!/bin/sh
-# Changes the README and the install page from "build it" to "download it", once, for the first release:
+# Changes the manual and the compose files from "build it" to "download it", once, for the first release:
 #
 #   dist/release/announce.sh OWNER/REPOSITORY
 #
@@ -40,9 +40,15 @@ curl -fsSL $latest/download/install.sh | sudo sh
 
 On OpenWrt, run \`wget -qO- $latest/download/install.sh | sh\`.
 
-For [Docker](docker.md), skip \`docker load\`, and write \`$image\` in place of the image name \`router-hosts\`.
-
 You can also [download a package]($latest) or [build one](#build-a-package), and install it as shown below.
 The name of a downloaded file has no version, as in \`router-hosts-linux-arm64.deb\`.
 
 END
+sed -i "s|^Load the image on each machine with .*\\. Then see|Docker pulls the image \`$image\` by itself. See|" docs/start/install.md
+cat dist/release/install-sections.md >>docs/start/install.md
+
+# Compose pulls an image only without `pull_policy: never`.
+for file in deploy/compose.yaml examples/compose/compose.yaml docs/start/docker.md; do
+    sed -i -e "s| router-hosts:\\([0-9]\\)| $image:\\1|" -e '/^ *pull_policy: never$/d' -e '/^ *# From .docker load.;/d' $file
+    echo "$file is changed"
+done

@@ -215,13 +215,23 @@ install_package() {
     # apk does not know the key with which this script has verified the package.
     *.apk) set -- apk add --allow-untrusted ;;
     esac
-    DEBIAN_FRONTEND=noninteractive "$@" "$work/$package" || fail "$1 cannot install $package" "correct the error above, and run this command again"
+    DEBIAN_FRONTEND=noninteractive "$@" "$work/$package" || fail "$1 cannot install $package" "$(hint_after_refusal "$1")"
 
     installed=$(/usr/bin/router-hosts --version)
     echo "$installed is installed"
     if [ ! -e /etc/router-hosts/node.toml ]; then
         echo "Next, on the first machine: ${SUDO_USER:+sudo }router-hosts init"
         echo "It prints the command for the other machines."
+    fi
+}
+
+# hint_after_refusal MANAGER. With `-y`, apt refuses to replace a newer version, whose data may need steps of the user.
+hint_after_refusal() {
+    installed=$(/usr/bin/router-hosts --version 2>/dev/null) || installed=''
+    if [ "$1" = apt-get ] && dpkg --compare-versions "${installed#router-hosts }" gt "$version"; then
+        echo "$installed is newer than $version; to go back, see /usr/share/doc/router-hosts/docs/operate/upgrade.md, Downgrade"
+    else
+        echo "correct the error above, and run this command again"
     fi
 }
 

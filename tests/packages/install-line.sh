@@ -31,6 +31,7 @@ main() {
     run nothing_is_installed_without_a_verifier
     run other_cpus_are_refused
     run each_system_gets_its_package
+    run a_refused_downgrade_names_its_steps
     run the_image_has_each_cpu
     run the_manual_gets_the_line
     tests/packages/action.sh "$work/binary"
@@ -114,6 +115,18 @@ each_system_gets_its_package() {
     line 1 "apk cannot install"
 }
 
+a_refused_downgrade_names_its_steps() {
+    add_package_manager apt-get
+    echo 'exit 100' >>"$root/usr/bin/apt-get"
+    add_program dpkg "$(command -v dpkg)"
+    # shellcheck disable=SC2016 # the install line expands it
+    functions='dpkg() { if [ $1 = --print-architecture ]; then echo arm64; else /usr/bin/dpkg "$@"; fi; }'
+    cpu=aarch64
+    line 1 "run this command again"
+    sed -i s/1.1.0/1.10.0/ "$root/binary"
+    line 1 "1.10.0 is newer than 1.1.0; .*upgrade.md, Downgrade"
+}
+
 the_image_has_each_cpu() {
     for arch in arm64 arm; do
         skopeo --override-arch $arch --override-variant "$([ $arch != arm ] || echo v7)" \
@@ -124,12 +137,17 @@ the_image_has_each_cpu() {
 
 # After the first release, the manual already has it.
 the_manual_gets_the_line() {
-    cp -a --parents dist Cargo.toml README.md docs/start/install.md "$root"
+    cp -a --parents dist Cargo.toml README.md docs/start deploy/compose.yaml examples/compose "$root"
     "$root/dist/release/announce.sh" OWNER/REPOSITORY >"$work/output" 2>&1 || printed "edit its addresses manually"
     for page in README.md docs/start/install.md; do
         grep -q '^curl .*/install.sh | sudo sh$' "$root/$page" || fail "$page lacks the line"
         ! grep -i 'no release' "$root/$page" || fail "$page denies the release"
-        [ "$(grep '^#' $page)" = "$(grep '^#' "$root/$page")" ] || fail "$page has lost a section"
+        ! grep '^#' $page | grep -vxFf "$root/$page" || fail "$page has lost a section"
+    done
+    grep -qx '## The install script' "$root/docs/start/install.md" || fail "the script has no section"
+    for file in deploy/compose.yaml examples/compose/compose.yaml docs/start/docker.md docs/start/install.md; do
+        grep -q 'ghcr\.io/[a-z0-9_-]*/[a-z0-9._-]' "$root/$file" || fail "$file lacks the published image"
+        ! grep -E 'pull_policy|docker load| router-hosts:[0-9]' "$root/$file" || fail "$file needs a local image"
     done
 }
 
@@ -148,8 +166,7 @@ run() {
     on busybox --install -s
 
     if [ "$verifier" = usign ]; then tool=$usign; else tool=$(command -v ssh-keygen); fi
-    cp "$tool" "$root/usr/bin/$verifier"
-    ldd "$tool" | grep -o '/[^ ]*' | xargs cp --parents -t "$root"
+    add_program "$verifier" "$tool"
     serve 1.1.0
     "$1"
     echo "$1 ($verifier): passed"
@@ -174,6 +191,12 @@ END
 serve() {
     rm -rf "$served"
     cp -a "$work/$1" "$served"
+}
+
+# add_program NAME FILE: a real program, with its libraries.
+add_program() {
+    cp --remove-destination "$2" "$root/usr/bin/$1"
+    ldd "$2" | grep -o '/[^ ]*' | xargs cp --parents -t "$root"
 }
 
 # add_package_manager NAME: a stand-in that prints its arguments, and installs the binary.

@@ -82,16 +82,12 @@ fn household() -> (Switch, [Host; 2]) {
 /// Runs the commands of a section of the guide, each on the machines that its comment names.
 fn follow(heading: &str, [attic, cellar]: &[Host; 2], directory: &str) {
     let mut invitation = String::new();
-    for line in block(GUIDE, heading)
-        .lines()
-        .filter(|line| !line.starts_with("apt "))
-    {
+    for line in block(GUIDE, heading).lines() {
         let (command, place) = line.split_once(" # on ").unwrap();
         let command = command
             .replace("INVITATION", &invitation)
             // The test has no terminal.
-            .replace("exec -it", "exec")
-            .replace("router-hosts-0.9.0-image-arm64.tar", "/run/image.tar");
+            .replace("exec -it", "exec");
         for (name, host) in [("attic", attic), ("cellar", cellar)] {
             if place.starts_with(name) || place.starts_with("both") {
                 let printed = host.in_project(&format!("cd {directory}; {command}"));

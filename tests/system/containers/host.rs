@@ -66,9 +66,13 @@ impl Host {
             address: format!("192.168.1.{number}"),
             _groups: ControlGroups(files),
         };
+        // After the first release, the compose files name the image of a registry.
+        let (_, image) = super::NODE_COMPOSE.split_once("image: ").unwrap();
+        let (image, _) = image.split_once(':').unwrap();
+        let version = env!("CARGO_PKG_VERSION");
         host.run(&format!(
             "hostname {name}; echo 127.0.1.1 {name} >>/etc/hosts; ip route add default via 192.168.1.1
-            {shared}/engine {shared}; mkdir -p {PROJECT}; ln -s {shared}/node.tar /run/image.tar"
+            {shared}/engine {shared}; mkdir -p {PROJECT}; docker tag router-hosts:{version} {image}:{version}"
         ));
         host
     }

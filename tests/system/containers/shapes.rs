@@ -385,7 +385,7 @@ fn the_remedy_gives_a_setup_of_version_0_5_all_names() {
     let apply = format!("docker exec router-hosts {APPLY}");
     host.fails(&apply, &["`pid: host`"]);
 
-    // The steps of docs/operate/upgrade.md.
+    // The steps of CHANGELOG.md for an upgrade from version 0.5.
     let is_needed = |line: &&str| {
         ["pid:", "user:", "cap_"]
             .iter()
