@@ -15,6 +15,8 @@ REPOSITORY = Path(__file__).resolve().parents[2]
 RELATIVE_LINK = re.compile(
     r"\[(?P<text>(?:[^\[\]]|\[[^\]]*\])*)\]\((?P<path>[^):#\s]+)(?P<anchor>#[^)\s]*)?\)"
 )
+# The first line of a step in a guide, which names its machine.
+STEP = re.compile(r"^```sh (?P<machine>\w+)(?: repeat)?$", re.MULTILINE)
 log = logging.getLogger("mkdocs.hooks")
 
 
@@ -50,7 +52,7 @@ def on_files(files, config):
 
 
 def on_page_markdown(markdown, page, config, files):
-    """Rewrites the links of a page, and keeps pages for developers out of the search."""
+    """Rewrites the links and steps of a page, and keeps pages for developers out of the search."""
     uri = page.file.src_uri
     if uri.startswith(("adr/", "source/")) and uri != "source/SECURITY.md":
         page.meta["search"] = {"exclude": True}
@@ -69,6 +71,7 @@ def on_page_markdown(markdown, page, config, files):
             return f"`{path}`"
         return f"{link['text']} (`{path}`)"
 
+    markdown = STEP.sub(r'```sh title="On \g<machine>"', markdown)
     return RELATIVE_LINK.sub(rewrite, markdown)
 
 

@@ -1,6 +1,7 @@
 //! Runs every `sh` block of the documents on one cluster.
 //!
-//! A block that cannot run here has `<!-- not run: WHY -->` on the line above. The blocks of one document run in order,
+//! A block that cannot run here has `<!-- not run: WHY -->` on the line above, or follows `<!-- not run below: WHY -->`. One
+//! that names a machine, as in `sh attic`, belongs to the test of its guide. The blocks of one document run in order,
 //! in a directory with the files that the documents mention. In the command reference each line stands alone: there a
 //! command may also fail because a host exists or is missing. In a block that is not run, each call of the binary is parsed.
 //!
@@ -190,11 +191,20 @@ fn blocks(text: &str) -> Vec<Block> {
     let mut blocks = Vec::new();
     let mut lines = (1..).zip(text.lines());
     let mut above = "";
+    let mut mark_of_page = None;
     while let Some((line, start)) = lines.next() {
-        if start == "```sh" {
+        if let Some(why) = start.strip_prefix("<!-- not run below: ") {
+            mark_of_page = Some(why);
+        }
+        let is_step = start.starts_with("```sh ");
+        if start == "```sh" || is_step {
             let inside = lines.by_ref().map(|(_, line)| line);
             let inside = inside.take_while(|line| !line.starts_with("```"));
-            let mark = above.strip_prefix("<!-- not run: ");
+            let mark = if is_step {
+                Some("the test of its guide runs it")
+            } else {
+                above.strip_prefix("<!-- not run: ").or(mark_of_page)
+            };
             blocks.push(Block {
                 line,
                 text: inside.collect::<Vec<_>>().join("\n"),

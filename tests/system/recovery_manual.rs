@@ -1,6 +1,6 @@
 //! Follows docs/operate/recovery.md literally, through each of its four disasters, and checks what the page promises.
 //!
-//! Each block runs as root on the machine that its mark names. Only `INVITATION` is replaced, by the last printed one.
+//! Each block runs as root on the machine that it names after `sh`. Only `INVITATION` is replaced, by the last printed one.
 
 mod home;
 
@@ -33,12 +33,11 @@ fn section(heading: &str) -> &'static str {
 #[track_caller]
 fn blocks<const N: usize>(heading: &str) -> [Block; N] {
     let block = |marked: &'static str| {
-        let (machine, rest) = marked.split_once(';').unwrap();
-        let (_, rest) = rest.split_once("```sh\n").unwrap();
+        let (machine, rest) = marked.split_once('\n').unwrap();
         let (text, _) = rest.split_once("```").unwrap();
         Block { machine, text }
     };
-    let marked = section(heading).split("<!-- not run: ").skip(1);
+    let marked = section(heading).split("```sh ").skip(1);
     marked.map(block).collect::<Vec<_>>().try_into().unwrap()
 }
 
@@ -52,7 +51,7 @@ fn report(printed: &str) -> Value {
 #[test]
 fn the_page_has_no_block_that_no_test_runs() {
     let followed = [BACKUPS, MOST_LOST, VOTE_LOST, ALL_LOST, STOLEN, FORMER];
-    let marks = followed.map(|heading| section(heading).matches("<!-- not run: ").count());
+    let marks = followed.map(|heading| section(heading).matches("```sh ").count());
     assert_eq!(marks.iter().sum::<usize>(), PAGE.matches("```sh").count());
 }
 

@@ -1,8 +1,8 @@
 //! Follows a guide of the manual, and compares what the terminal shows with the output in the guide.
 //!
-//! A step is an `sh` block below a mark such as `<!-- not run: attic cellar; guides.rs runs it there -->`. With `repeats` in
-//! the place of `runs`, the step is repeated until its output is right, and may fail. A `text` block directly after the step
-//! has the output on the first machine, with `…` for any text.
+//! A step is a block that names its machine after the language, as in `sh attic`. With `sh attic repeat`, the step is
+//! repeated until its output is right, and may fail. A `text` block directly after the step has the output, with `…` for
+//! any text.
 
 use std::fmt::Write as _;
 use std::fs;
@@ -21,7 +21,7 @@ pub(crate) struct Guide {
 }
 
 struct Step<'a> {
-    machines: &'a str,
+    machine: &'a str,
     repeats: bool,
     script: &'a str,
     output: Option<&'a str>,
@@ -51,15 +51,15 @@ impl Guide {
         let steps = steps(section(&text, heading));
         assert!(!steps.is_empty(), "{heading} has no step");
         for step in steps {
-            for (place, name) in step.machines.split(' ').enumerate() {
-                let (_, machine) = machines.iter().find(|(it, _)| *it == name).unwrap();
-                self.take(&step, machine, step.output.filter(|_| place == 0));
-            }
+            let named = machines.iter().find(|(name, _)| *name == step.machine);
+            let (_, machine) = named.unwrap();
+            self.take(&step, machine);
         }
     }
 
     #[track_caller]
-    fn take(&mut self, step: &Step<'_>, machine: &Machine, output: Option<&str>) {
+    fn take(&mut self, step: &Step<'_>, machine: &Machine) {
+        let output = step.output;
         let mut script = step.script.replace("INVITATION", &self.invitation);
         // That question follows a probe of the gateway.
         if output.is_some_and(|output| output.contains("Log in with SSH")) {
@@ -109,16 +109,35 @@ fn section<'a>(text: &'a str, heading: &str) -> &'a str {
 }
 
 fn steps(section: &str) -> Vec<Step<'_>> {
-    section.split("<!-- not run: ").filter_map(step).collect()
+    if section.contains(" it there -->") {
+        return section
+            .split("<!-- not run: ")
+            .filter_map(marked_step)
+            .collect();
+    }
+    section.split("```sh ").skip(1).map(step).collect()
+}
+
+/// The step at the start of `text`, which begins with the name of its machine.
+fn step(text: &str) -> Step<'_> {
+    let (place, rest) = text.split_once('\n').unwrap();
+    let (script, rest) = rest.split_once("```\n").unwrap();
+    let output = rest.strip_prefix("\n```text\n");
+    Step {
+        machine: place.trim_end_matches(" repeat"),
+        repeats: place.ends_with(" repeat"),
+        script,
+        output: output.and_then(|text| text.split("```").next()),
+    }
 }
 
 /// The step at the start of `text`, which follows the first words of a mark; `None` if the mark is for no machine.
-fn step(text: &str) -> Option<Step<'_>> {
+fn marked_step(text: &str) -> Option<Step<'_>> {
     let (mark, rest) = text.split_once(" it there -->\n```sh\n")?;
     let (script, rest) = rest.split_once("```\n")?;
     let output = rest.strip_prefix("\n```text\n");
     Some(Step {
-        machines: mark.split_once(';')?.0,
+        machine: mark.split_once(';')?.0,
         repeats: mark.ends_with(" repeats"),
         script,
         output: output.and_then(|it| it.split("```").next()),
