@@ -135,9 +135,10 @@ fn two_pi_holes_share_names_and_an_address() {
     attic.until("dig @127.0.0.1 +short nas.lan | grep -x 192.168.1.8");
     let machines = [("attic", &attic), ("cellar", &cellar)];
     let mut guide = Guide::open("guides/pi-hole.md");
-    for heading in ["## Set it up", "## Try a failure"] {
-        guide.follow(heading, &machines);
-    }
+    guide.follow("## Set it up", &machines);
+    guide.end();
+    let mut guide = Guide::open("high-availability/virtual-ip.md");
+    guide.follow("## Try a failure", &machines);
     guide.end();
 }
 

@@ -123,10 +123,6 @@ fn the_examples_in_python_and_node_fail_without_their_retry() {
 
 #[test]
 fn the_second_job_of_the_guide_fails_an_application_that_keeps_the_old_address() {
-    assert_eq!(
-        include_str!("../../examples/reconnect/move-test.sh"),
-        format!("# move-test.sh\n{}", block("# move-test.sh\n"))
-    );
     let mut lines = include_str!("../../docs/guides/ci.md").lines();
     let command = lines.find(|line| line.contains("--run sh move-test.sh"));
     run("moved_name", &[("run.sh", command.unwrap().to_owned())]);

@@ -35,6 +35,8 @@ const QUESTIONS = {
   'name does not resolve': 'operate/troubleshooting/#a-name-does-not-resolve',
   'power outage': 'operate/troubleshooting/#after-a-power-outage',
   'update Pi-hole': 'operate/upgrade/#update-pi-hole',
+  'certificate expired': 'operate/troubleshooting/#a-certificate-has-expired',
+  'split DNS': 'operate/resolvers/#split-dns',
   Tailscale: 'operate/resolvers/#names-over-tailscale',
   Proxmox: 'start/requirements/#proxmox-synology-and-other-nas-systems',
   Synology: 'start/requirements/#proxmox-synology-and-other-nas-systems',

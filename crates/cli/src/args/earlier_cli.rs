@@ -123,7 +123,7 @@ pub(super) fn hint(definition: &clap::Command, arguments: &[OsString]) -> Option
         }
         _ => return None,
     };
-    Some(format!("{advice}; see docs/reference/earlier-clients.md"))
+    Some(format!("{advice}; see docs/guides/earlier-server.md"))
 }
 
 #[cfg(test)]

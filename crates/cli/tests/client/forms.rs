@@ -150,7 +150,7 @@ fn a_command_in_the_wrong_place_gets_the_right_form() {
         ("host get 10.0.0.8", "NAME@10.0.0.8"),
         (
             "server --config server.toml",
-            "docs/reference/earlier-clients.md",
+            "docs/guides/earlier-server.md",
         ),
     ] {
         let ended = bench.run(line);
