@@ -120,7 +120,7 @@ lay_out_manuals() {
         put 644 "$file" "usr/share/doc/router-hosts/$file"
     done
     # These comments are for the tests, and a pager would show them.
-    find "$tree/usr/share/doc/router-hosts" -name '*.md' -exec sed -i '/^<!-- not run: .* -->$/d' {} +
+    find "$tree/usr/share/doc/router-hosts" -name '*.md' -exec sed -i '/^<!-- not run.*: .* -->$/d' {} +
 }
 
 # part FOLDER PATH...: copies these paths of the tree into a folder.
