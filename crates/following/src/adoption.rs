@@ -1,15 +1,16 @@
 //! Decides which names of the cluster go to a follower with equal entries, and reports the entries whose names stay.
 //!
 //! An orphan is a row that has lost its resolver, and that no change has touched since. Every plan adopts equal orphans.
-//! Other rows live in the cluster on purpose, so they need a request.
+//! Other rows live in the cluster on purpose, so they need a request, or an entry that is typed later (ADR 90).
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use findings::faults::following::RepeatedEntry;
-use hosts::{Home, Host, HostEdit, HostFields, HostId, Origin, Projection, RecordSet};
+use hosts::{Home, Host, HostEdit, HostFields, HostId, Hostname, Origin, Projection, RecordSet};
 
 use crate::claims::rows_of;
 use crate::entries::{Entries, Entry};
+use crate::last_edit::LastEdits;
 use crate::plan::{Follower, Memory};
 use crate::split::{Part, split};
 use crate::targets::{has_local_target, is_cname_of};
@@ -70,15 +71,30 @@ impl<'a> Adoption<'a> {
         }
     }
 
-    /// The equal orphans; if that `is_requested`, all equal names without another writer.
-    pub(crate) fn select(&self, is_requested: bool) -> Adopted<'a> {
+    /// The equal orphans, and the names of typed entries; if that `is_requested`, all equal names without another writer.
+    pub(crate) fn select(&self, is_requested: bool, last: &LastEdits<'a>) -> Adopted<'a> {
         let mut taken = BTreeMap::<HostId, Part<'_>>::new();
+        let mut take = |row: &'a Host, name: &Hostname| {
+            let (_, names) = taken.entry(row.id).or_insert((row, BTreeSet::new()));
+            names.insert(name.clone());
+        };
         for set in self.by_set.keys() {
             let rows = self.adoptable(set);
-            if is_requested || rows.iter().all(|row| self.is_orphan(row)) {
+            let is_wanted = is_requested || last.adopted.contains(set);
+            if is_wanted || rows.iter().all(|row| self.is_orphan(row)) {
                 for row in rows {
-                    let (_, names) = taken.entry(row.id).or_insert((row, BTreeSet::new()));
-                    names.insert(set.name.hostname.clone());
+                    take(row, &set.name.hostname);
+                }
+            }
+        }
+        for typed in last.typed.iter().filter(|typed| !typed.stays_in_cluster) {
+            for row in &typed.rows {
+                let name = &typed.name.set.name.hostname;
+                if row.names().any(|other| other == name) {
+                    take(row, name);
+                } else {
+                    // The static lease of the same device gets a new name.
+                    row.names().for_each(|old| take(row, old));
                 }
             }
         }

@@ -7,6 +7,7 @@ use findings::faults::following::{SkipReason, SkippedEntry};
 use hosts::{Aliases, Data, Host, HostFields, HostId, Projection, RecordSet, Removed};
 
 use crate::entries::{Entries, Entry};
+use crate::keys::data_key;
 use crate::plan::{Declined, Follower};
 use crate::targets::{has_local_target, is_cname_of};
 
@@ -30,7 +31,7 @@ struct Context<'a> {
     wanted: BTreeMap<RecordSet, BTreeSet<&'a Data>>,
     /// Read only for a name that the follower does not have.
     removed: OnceCell<Removed>,
-    revives: bool,
+    declined: Option<&'a Declined>,
 }
 
 /// What becomes of one name of an entry.
@@ -42,13 +43,13 @@ enum Claim {
 }
 
 impl<'a> Claims<'a> {
-    /// `own` are the rows that the follower may change. If it `revives`, it also takes what users have removed.
+    /// `own` are the rows that the follower may change. Without `declined` entries, it also takes what users have removed.
     pub(crate) fn decide(
         entries: &'a Entries,
         hosts: &Projection,
         own: &[&Host],
         follower: Follower<'_>,
-        revives: bool,
+        declined: Option<&Declined>,
     ) -> Self {
         let context = Context {
             entries,
@@ -57,7 +58,7 @@ impl<'a> Claims<'a> {
             own: own.iter().map(|row| row.id).collect(),
             wanted: data_by_set(entries.rows.iter().map(|entry| &entry.fields)),
             removed: OnceCell::new(),
-            revives,
+            declined,
         };
 
         let mut claims = Self::default();
@@ -79,7 +80,7 @@ impl<'a> Claims<'a> {
                 Claim::Shared => self.shared.push((set, entry)),
                 Claim::Skipped(reason) => {
                     if reason == SkipReason::Removed {
-                        self.declined.insert(key(&set, &entry.fields));
+                        self.declined.insert(data_key(&set, &entry.fields));
                     }
                     first_skipped.get_or_insert((set.name, reason));
                 }
@@ -104,8 +105,10 @@ impl<'a> Claims<'a> {
             self.skipped.push(entry.skipped(name.to_string(), reason));
         }
         if let Some(fields) = row {
-            let place = entry.place.clone();
-            self.rows.push(Entry { fields, place });
+            self.rows.push(Entry {
+                fields,
+                ..entry.clone()
+            });
         }
     }
 }
@@ -156,10 +159,13 @@ impl<'a> Context<'a> {
     }
 
     fn is_removed(&self, set: &RecordSet, entry: &HostFields, is_change: bool) -> bool {
-        if self.follower.memory.declined.contains(&key(set, entry)) {
-            return !self.revives;
+        let Some(declined) = self.declined else {
+            return false;
+        };
+        if declined.contains(&data_key(set, entry)) {
+            return true;
         }
-        if self.revives || is_change {
+        if is_change {
             return false;
         }
         let of_name = HostFields {
@@ -207,9 +213,4 @@ pub(crate) fn rows_of<'a>(hosts: &'a Projection, set: &RecordSet) -> Vec<&'a Hos
     let rows = hosts.stored_at(&set.name).into_iter().map(|row| &**row);
     rows.filter(|row| row.record_sets().any(|other| other == *set))
         .collect()
-}
-
-/// The element of [`Declined`] for one name of an entry.
-fn key(set: &RecordSet, entry: &HostFields) -> String {
-    format!("{} {} {}", set.name, entry.data.kind(), entry.data)
 }

@@ -51,7 +51,7 @@ pub(crate) fn changes<'a>(own: &[&Host], wanted: &'a [Entry], owner: &Owner) -> 
             };
             let old = old_rows.remove(index);
             let fields = HostFields {
-                tags: with_owner(&old.tags_without_owner(), owner),
+                tags: with_owner(&old.tags_without_owner(), new, owner),
                 comment: old.comment.clone(),
                 ..new.clone()
             };
@@ -71,7 +71,7 @@ pub(crate) fn changes<'a>(own: &[&Host], wanted: &'a [Entry], owner: &Owner) -> 
     }
     for entry in new_rows {
         let fields = HostFields {
-            tags: with_owner(&Tags::default(), owner),
+            tags: with_owner(&Tags::default(), &entry.fields, owner),
             ..entry.fields.clone()
         };
         changes.additions.push((HostEdit::Add(fields), entry));
@@ -133,10 +133,10 @@ pub(crate) fn try_edits(
     decide(hosts, &command, stamp).map(drop)
 }
 
-/// A row with the maximum of tags keeps only that of its owner.
-fn with_owner(tags: &Tags, owner: &Owner) -> Tags {
-    let all = tags.iter().cloned().chain([owner.tag()]).collect();
-    Tags::new(all)
-        .or_else(|_| Tags::new(vec![owner.tag()]))
-        .expect("one tag is within the limit")
+/// `tags` with those of the `entry` and of its owner. A row with the maximum of tags keeps only the latter.
+fn with_owner(tags: &Tags, entry: &HostFields, owner: &Owner) -> Tags {
+    let own = Vec::from_iter(entry.tags.iter().cloned().chain([owner.tag()]));
+    Tags::new(tags.iter().chain(&own).cloned().collect())
+        .or_else(|_| Tags::new(own))
+        .expect("two tags are within the limit")
 }

@@ -35,6 +35,10 @@ pub struct Entry {
     pub fields: HostFields,
     /// Where the user edits it, as [`Location::place`] shows that. No row stores them: one new line would change all rows.
     pub place: String,
+    /// The same without the line.
+    pub list: String,
+    /// Entries with one number can only be disabled together.
+    pub group: u32,
 }
 
 impl Entries {
@@ -72,6 +76,8 @@ impl Entries {
                     ..row.fields
                 },
                 place: place.unwrap_or_default(),
+                list: list.map_or_else(String::new, |list| list.location.list(option)),
+                group: row.group,
             });
         }
 

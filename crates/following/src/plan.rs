@@ -4,14 +4,22 @@ use std::collections::BTreeSet;
 
 use findings::faults::following::{RepeatedEntry, SkippedEntry};
 use hosts::failover::Site;
-use hosts::{DeletionGuard, Host, HostEdit, HostFields, Origin, Owner, Projection, RecordName};
+use hosts::{
+    DeletionGuard, Host, HostEdit, HostFields, Origin, Owner, Projection, RecordName, Tag, Tags,
+};
 use serde::{Deserialize, Serialize};
 
 use crate::adoption::{self, Adoption};
 use crate::claims::Claims;
+use crate::consent::Consent;
 use crate::edits;
 use crate::effect::Effect;
-use crate::entries::{Entries, Transient, key};
+use crate::entries::{Entries, Entry, Transient, key};
+use crate::keys::{EntryName, keys};
+use crate::last_edit::{LastEdits, old_copies};
+use crate::outdated::{FixedNames, Outdated};
+use crate::sightings::Sightings;
+use crate::typed;
 
 /// The entries that stay out because a user has removed them from the cluster, each as `NAME TYPE DATA`.
 pub type Declined = BTreeSet<String>;
@@ -26,6 +34,9 @@ pub struct Memory {
     /// The revisions at which the present orphans have lost their resolver.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub orphaned_at: BTreeSet<u64>,
+    /// `None` in a state of version 0.9.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub sightings: Option<Sightings>,
 }
 
 /// Why a follower plans. Only after [`Self::Reading`] does a missing entry mean that a user has deleted it.
@@ -47,7 +58,10 @@ pub struct Follower<'a> {
     pub owner: &'a Owner,
     /// The site of the resolver.
     pub site: Option<&'a Site>,
+    pub consent: &'a Consent,
     pub occasion: Occasion,
+    /// Whether an entry that the reading lacks is really gone.
+    pub is_settled: bool,
     /// [`Plan::memory`] of the previous plan.
     pub memory: &'a Memory,
     /// The transient rows that the files have lacked since the node started. A boot has removed them, and no user.
@@ -61,7 +75,7 @@ pub struct Plan {
     pub edits: Vec<HostEdit>,
     /// Whether the rows that these edits leave without an owner are orphans.
     pub leaves_orphans: bool,
-    /// Whether the edits only split rows for an adoption. The next plan then has the same occasion.
+    /// Whether the edits only prepare rows for an adoption, or for a typed entry. The next plan then has the same occasion.
     pub is_preparation: bool,
     pub effect: Effect,
     /// The number of lost rows, if they are too many. There are no edits then.
@@ -70,6 +84,8 @@ pub struct Plan {
     pub skipped: Vec<SkippedEntry>,
     /// The entries whose deletion would do nothing, unless that is normal.
     pub repeated: Vec<RepeatedEntry>,
+    pub outdated: Outdated,
+    pub fixed: Vec<FixedNames>,
     pub memory: Memory,
     /// The number of rows that the owner has before the edits.
     pub rows: usize,
@@ -84,6 +100,31 @@ impl Plan {
             Origin::Following
         }
     }
+
+    /// This plan as a preparation. It waits until the resolver answers the `typed` rows, because a cut file has other data.
+    fn preparing(self, edits: Vec<HostEdit>, typed: Vec<HostFields>) -> Self {
+        let effect = if typed.is_empty() {
+            Effect::Adds
+        } else {
+            Effect::Changes(typed)
+        };
+        Self {
+            edits,
+            effect,
+            is_preparation: true,
+            ..self
+        }
+    }
+}
+
+impl<'a> Follower<'a> {
+    /// `None` at a first reading, in which no entry counts as typed.
+    pub(crate) fn previous_reading(&self) -> Option<&'a Sightings> {
+        if self.occasion != Occasion::Reading {
+            return None;
+        }
+        self.memory.sightings.as_ref()
+    }
 }
 
 /// Plans the change that follows `entries`. It reads all rows of `hosts` twice.
@@ -91,12 +132,14 @@ pub fn plan(entries: &Entries, hosts: &Projection, follower: Follower<'_>) -> Pl
     let rows = hosts.hosts().chain(hosts.records());
     let owned = rows.filter(|row| row.is_owned_by(follower.owner));
     let mut own: Vec<&Host> = owned.map(|row| &**row).collect();
+    let fixed = follower.consent.fixed_groups(entries);
     let mut plan = Plan {
         rows: own.len(),
+        fixed: FixedNames::of(&entries.rows, &fixed),
         memory: Memory {
-            declined: follower.memory.declined.clone(),
             transient: transient_rows(entries, &own, follower),
             orphaned_at: adoption::orphaned_at(hosts, follower.memory),
+            ..follower.memory.clone()
         },
         ..Plan::default()
     };
@@ -107,45 +150,88 @@ pub fn plan(entries: &Entries, hosts: &Projection, follower: Follower<'_>) -> Pl
     };
     let revives = is_requested && own.is_empty();
 
-    // What no user has deleted becomes an orphan.
-    let mut released = Vec::new();
-    if follower.occasion == Occasion::Reading {
-        released.extend(own.extract_if(.., |row| follower.lost_at_boot.contains(&key(row))));
-
-        // Rows count, and not names: a new domain renames all names, and loses none.
-        let kept = entries.rows.len();
-        let lost = own.len().saturating_sub(kept);
-        if DeletionGuard::FOLLOWED_ROWS.holds(lost, kept) {
-            plan.held = Some(lost);
-            return plan;
-        }
-    } else {
-        released.extend(own.extract_if(.., |row| !is_in_files(row, entries)));
+    let orphans = Vec::from_iter(own.extract_if(.., |row| is_orphaned(row, entries, follower)));
+    // Rows count, and not names: a new domain renames all names, and loses none.
+    let kept = entries.rows.len();
+    let lost = own.len().saturating_sub(kept);
+    if follower.occasion == Occasion::Reading && DeletionGuard::FOLLOWED_ROWS.holds(lost, kept) {
+        plan.held = Some(lost);
+        return plan;
     }
 
-    let adoption = Adoption::new(entries, hosts, &own, follower, &plan.memory.orphaned_at);
-    let adopted = adoption.select(is_requested);
+    // With consent, old copies are among the outdated entries.
+    let names = EntryName::all(entries);
+    let mut last = LastEdits::default();
+    let mut declined = None;
+    if follower.consent.is_given() {
+        let orphaned_at = &plan.memory.orphaned_at;
+        last = LastEdits::decide(entries, &names, hosts, &own, follower, orphaned_at);
+    } else if !revives {
+        declined = Some(&follower.memory.declined | &old_copies(&names, hosts, follower));
+    }
+    plan.outdated = Outdated::of(&last, &names, &fixed);
+    let typed_rows = Vec::from_iter(last.typed.iter().map(|typed| typed::alone(typed.name)));
+    let edits = typed::preparation(&last, &names, hosts, follower.owner);
+    if !edits.is_empty() {
+        return plan.preparing(edits, typed_rows);
+    }
+
+    // Entries are disabled in whole groups, so the cluster first gets the other names of these.
+    let is_outdated = |entry: &Entry| last.outdated.contains_key(&entry.group);
+    let outdated = Vec::from_iter(names.iter().filter(|name| is_outdated(name.entry)));
+    let outdated_sets = BTreeSet::from_iter(outdated.iter().map(|name| &name.set));
+    let moves = |row: &mut &Host| row.record_sets().any(|set| outdated_sets.contains(&set));
+    let moved = Vec::from_iter(own.extract_if(.., moves));
+    let mut live = entries.clone();
+    live.rows.retain(|entry| !is_outdated(entry));
+
+    let adoption = Adoption::new(&live, hosts, &own, follower, &plan.memory.orphaned_at);
+    let adopted = adoption.select(is_requested, &last);
     if !adopted.splits.is_empty() {
-        return Plan {
-            edits: adopted.splits,
-            leaves_orphans: adopted.splits_orphans,
-            is_preparation: true,
-            ..plan
-        };
+        plan.leaves_orphans = adopted.splits_orphans;
+        return plan.preparing(adopted.splits, typed_rows);
     }
     own.extend(adopted.rows);
 
-    let claims = Claims::decide(entries, hosts, &own, follower, revives);
+    let mut claims = Claims::decide(&live, hosts, &own, follower, declined.as_ref());
+    for entry in &mut claims.rows {
+        if !fixed.contains_key(&entry.group) {
+            entry.fields.tags = Tags::new(vec![Tag::movable()]).expect("it is only one tag");
+        }
+    }
     let changes = edits::changes(&own, &claims.rows, follower.owner);
     plan.repeated = adoption.repeated(&claims.shared);
     plan.skipped = claims.skipped;
-    plan.memory.declined = claims.declined;
-    plan.leaves_orphans = !released.is_empty();
-    let releases = edits::release(released);
+    plan.leaves_orphans = !orphans.is_empty();
+    plan.outdated.is_ready = moved.is_empty();
+    let releases = edits::release(orphans.into_iter().chain(moved));
     plan.edits = edits::accepted(hosts, follower.owner, releases, changes, &mut plan.skipped);
     plan.effect = Effect::of(&plan.edits, hosts);
     plan.skipped.extend(entries.local.iter().cloned());
+
+    // An entry that is missing for a moment stays declined.
+    if follower.is_settled || follower.occasion != Occasion::Reading {
+        plan.memory.declined.clear();
+    }
+    plan.memory.declined.extend(claims.declined);
+    let outdated_keys = outdated.iter().map(|name| name.key.clone()).collect();
+    let previous = follower.previous_reading().cloned().unwrap_or_default();
+    plan.memory.sightings = Some(previous.after(&names, outdated_keys, hosts, follower));
     plan
+}
+
+/// Whether an own `row` has lost its entry, although no user has deleted that.
+fn is_orphaned(row: &Host, entries: &Entries, follower: Follower<'_>) -> bool {
+    if follower.occasion != Occasion::Reading {
+        return !is_in_files(row, entries);
+    }
+    // A rollback can give the resolver a row again whose entry is disabled.
+    let is_given_up = follower.previous_reading().is_some_and(|previous| {
+        let is_gone =
+            |key| previous.given_up.contains_key(&key) && !previous.since.contains_key(&key);
+        keys(row).any(is_gone)
+    });
+    follower.lost_at_boot.contains(&key(row)) || (is_given_up && !is_in_files(row, entries))
 }
 
 /// A row that the template once had does not become transient: a user has deleted it there, so the boot deletes it, too.

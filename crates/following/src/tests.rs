@@ -2,6 +2,8 @@
 
 mod adoption;
 mod histories;
+mod last_edit;
+mod last_edit_histories;
 
 use findings::faults::following::SkipReason;
 use hosts::{
@@ -11,7 +13,7 @@ use hosts::{
 use migrate::entries::{SettingsFile, Syntax};
 
 use crate::Occasion::{Reading, Replacement, Request};
-use crate::{Effect, Entries, Follower, Memory, Occasion, Plan, Transient, plan, release};
+use crate::{Consent, Effect, Entries, Follower, Memory, Occasion, Plan, Transient, plan, release};
 
 /// A leader with its state.
 #[derive(Default)]
@@ -116,7 +118,9 @@ fn plan_for(
     let follower = Follower {
         owner,
         site: None,
+        consent: &Consent::Missing,
         occasion,
+        is_settled: true,
         memory,
         lost_at_boot: &Transient::new(),
     };
@@ -444,7 +448,7 @@ fn what_a_user_has_removed_stays_out_also_when_the_history_has_forgotten_it() {
         &second.memory,
     );
     assert_eq!(without_history.edits, []);
-    assert_eq!(without_history.memory, second.memory);
+    assert_eq!(without_history.memory.declined, second.memory.declined);
 
     // The user asks for these entries.
     cluster.follow("a", &options, Request);
@@ -494,6 +498,8 @@ fn a_boot_deletes_only_the_names_that_a_user_has_deleted_from_the_template() {
             lost_at_boot = &memory.transient - &entries.keys();
         }
         let follower = Follower {
+            consent: &Consent::Missing,
+            is_settled: true,
             owner: &owner,
             site: None,
             occasion: Reading,

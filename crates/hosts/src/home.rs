@@ -54,10 +54,15 @@ impl HostFields {
         }
     }
 
-    /// Its tags without that of an [`Owner`].
+    /// Whether it follows a resolver that disables its entries after an edit elsewhere (ADR 90).
+    pub fn is_movable(&self) -> bool {
+        self.followed_from().is_some() && self.tags.iter().any(Tag::is_movable)
+    }
+
+    /// Its tags without those that an [`Owner`] has set.
     pub fn tags_without_owner(&self) -> Tags {
         let mut tags = self.tags.as_slice().to_vec();
-        tags.retain(|tag| tag.owner().is_none());
+        tags.retain(|tag| tag.owner().is_none() && !tag.is_movable());
         Tags::new(tags).expect("the list has not grown")
     }
 }
@@ -79,6 +84,16 @@ impl Tag {
     /// The name of the [`Owner`] that it stands for: a file or a resolver.
     pub fn owner(&self) -> Option<&str> {
         self.as_str().strip_prefix(OWNER_PREFIX)
+    }
+
+    /// The tag of a row that [`HostFields::is_movable`].
+    pub fn movable() -> Self {
+        Self::parse(MOVABLE).expect("it is short and plain")
+    }
+
+    /// Whether it is [`Self::movable`].
+    pub fn is_movable(&self) -> bool {
+        self.as_str() == MOVABLE
     }
 
     /// The tag of the host with the address of `node`; `None` if that name does not fit into a tag.
@@ -139,6 +154,7 @@ const OWNER_PREFIX: &str = "applied-by:";
 const RESOLVER_PREFIX: &str = "resolver=";
 
 const ROUTER_PREFIX: &str = "resolver=router.";
+const MOVABLE: &str = "resolver:movable";
 const KEY_PREFIX: &str = "tsig:";
 const MACHINE_PREFIX: &str = "address-of-node:";
 const CLAIM_PREFIX: &str = "migrated-";

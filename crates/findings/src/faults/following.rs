@@ -19,6 +19,23 @@ pub enum FollowFault {
     Skipped { entry: SkippedEntry, more: usize },
     /// The first entry that repeats a name of the cluster, and the number of the others with the same remedy.
     Repeated { entry: RepeatedEntry, more: usize },
+    /// The first entry that an edit elsewhere has replaced, why it is not disabled, and the number of the others.
+    Outdated {
+        name: String,
+        place: String,
+        more: usize,
+        why: String,
+    },
+}
+
+/// An entry that an edit elsewhere has replaced (ADR 90).
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct OutdatedEntry {
+    pub name: String,
+    /// Its file, and its line if that is known.
+    pub place: String,
+    /// Why it cannot be disabled without the user.
+    pub obstacle: Option<String>,
 }
 
 /// An entry that equals a name of the cluster, so that its deletion would do nothing.
@@ -106,6 +123,15 @@ impl FollowFault {
                 let values = vec![entry.name, entry.place, more.to_string(), is_adoptable];
                 (Code::FollowRepeated, values)
             }
+            Self::Outdated {
+                name,
+                place,
+                more,
+                why,
+            } => (
+                Code::FollowOutdated,
+                vec![name, place, more.to_string(), why],
+            ),
         }
     }
 
@@ -136,6 +162,12 @@ impl FollowFault {
             Code::FollowRemoved => skipped(SkipReason::Removed),
             Code::FollowCnameLocal => skipped(SkipReason::PublicTarget),
             Code::FollowUnsupported => skipped(SkipReason::Unsupported(value(3)?)),
+            Code::FollowOutdated => Some(Self::Outdated {
+                name: value(0)?,
+                place: value(1)?,
+                more: value(2)?.parse().ok()?,
+                why: value(3)?,
+            }),
             Code::FollowRepeated => Some(Self::Repeated {
                 entry: RepeatedEntry {
                     name: value(0)?,
@@ -185,6 +217,18 @@ impl FollowingFault {
                 )
             }
             FollowFault::Skipped { entry, more } => skipped(&resolver, entry, *more),
+            FollowFault::Outdated {
+                name,
+                place,
+                more,
+                why,
+            } => (
+                format!(
+                    "{resolver} still has an outdated entry for {name} ({place}){}, because {why}",
+                    and_more(*more)
+                ),
+                Remedy::by_hand("delete the entry, also from any source of that file"),
+            ),
             FollowFault::Repeated { entry, more } => {
                 let RepeatedEntry { name, place, .. } = entry;
                 let others = and_more(*more);

@@ -63,6 +63,15 @@ impl Location {
         }
     }
 
+    /// As [`Self::place`], without a line.
+    pub(crate) fn list(&self, option: Key) -> String {
+        let page = match self {
+            Self::File(path) => Page::of(path, option),
+            _ => None,
+        };
+        page.map_or_else(|| self.to_string(), |page| page.to_string())
+    }
+
     /// The report of an entry of this list that no row replaces.
     pub fn skipped(&self, remark: Remark) -> SkippedEntry {
         let option = Line::parse(&remark.text).map_or(Key::Other, |line| Key::of(&line.name));

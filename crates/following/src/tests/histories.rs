@@ -65,7 +65,7 @@ impl Home {
             deleted: BTreeSet::new(),
             commits: 0,
         };
-        let lines: Vec<_> = (0..4).map(|_| home.line()).collect();
+        let lines: Vec<_> = (0..4).map(|_| any_line(&mut home.rng)).collect();
         for index in 0..3 {
             if home.rng.percent(60) {
                 home.nodes[index].lines = lines.clone();
@@ -76,35 +76,11 @@ impl Home {
         home
     }
 
-    fn name(&mut self) -> String {
-        format!("n{}.lan", self.rng.below(6))
-    }
-
-    fn address(&mut self) -> String {
-        format!("10.0.0.{}", 11 + self.rng.below(4))
-    }
-
-    fn line(&mut self) -> String {
-        let name = self.name();
-        let address = self.address();
-        match self.rng.below(8) {
-            0 => format!("cname={name},{}", self.name()),
-            1 => format!("address=/{name}/{address}"),
-            2 => format!("txt-record={name},note"),
-            3 => format!(
-                "dhcp-host=00:00:5e:00:53:0{},{address},{name}",
-                self.rng.below(3)
-            ),
-            4 => format!("host-record={name},{},{address}", self.name()),
-            _ => format!("host-record={name},{address}"),
-        }
-    }
-
     fn step(&mut self) {
         let index = self.rng.below(3);
         match self.rng.below(16) {
             0 | 1 => {
-                let line = self.line();
+                let line = any_line(&mut self.rng);
                 self.nodes[index].lines.push(line);
             }
             2 if !self.nodes[index].lines.is_empty() => {
@@ -137,12 +113,12 @@ impl Home {
     }
 
     fn edit_by_user(&mut self) {
-        let name = self.name();
+        let name = any_name(&mut self.rng);
         let rows = self.cluster.hosts.stored_at(&name.parse().unwrap());
         let rows: Vec<Host> = rows.into_iter().map(|row| (**row).clone()).collect();
         match self.rng.below(3) {
             0 => {
-                let row = host(&name, &self.address());
+                let row = host(&name, &any_address(&mut self.rng));
                 if self
                     .cluster
                     .by_user(vec![HostEdit::Add(row.clone())])
@@ -304,6 +280,30 @@ impl Home {
                 );
             }
         }
+    }
+}
+
+pub(super) fn any_name(rng: &mut SeededRng) -> String {
+    format!("n{}.lan", rng.below(6))
+}
+
+pub(super) fn any_address(rng: &mut SeededRng) -> String {
+    format!("10.0.0.{}", 11 + rng.below(4))
+}
+
+pub(super) fn any_line(rng: &mut SeededRng) -> String {
+    let name = any_name(rng);
+    let address = any_address(rng);
+    match rng.below(8) {
+        0 => format!("cname={name},{}", any_name(rng)),
+        1 => format!("address=/{name}/{address}"),
+        2 => format!("txt-record={name},note"),
+        3 => format!(
+            "dhcp-host=00:00:5e:00:53:0{},{address},{name}",
+            rng.below(3)
+        ),
+        4 => format!("host-record={name},{},{address}", any_name(rng)),
+        _ => format!("host-record={name},{address}"),
     }
 }
 

@@ -44,12 +44,15 @@ pub struct Follow {
     pub resolver: bool,
     /// The names of routers with a copy.
     pub routers: Vec<String>,
+    /// Whether an edit elsewhere disables entries of the resolver beside this node, and its entries change any name (ADR 90).
+    pub allow_edits: bool,
 }
 
 impl Follow {
     /// A disconnected resolver is not followed. That is no error, because `dns connect --undo` leaves this table.
     pub(super) fn beside(mut self, resolver: Option<&ResolverTable>) -> Self {
         self.resolver &= resolver.is_some_and(|resolver| resolver.address.is_some());
+        self.allow_edits &= self.resolver;
         self
     }
 }

@@ -1,18 +1,21 @@
 //! Converts what was read from a resolver, and tells when two readings have agreed.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
 use findings::faults::following::FollowFault;
-use following::{Entries, EntryList, Location};
-use hosts::{FollowedEntries, Owner, ResolverEntries};
+use following::{Consent, Entries, EntryList, Location};
+use hosts::{Owner, ResolverEntries};
 use migrate::entries::Unreadable;
+use proto::cluster::DisabledEntry;
 use publish::Work;
 use raft_store::blocking::run_blocking;
 use tokio::sync::watch;
 use tokio::task::JoinError;
 use tokio::time::Instant;
 
+use super::view::OwnView;
 use crate::own_entries::OwnEntries;
 
 /// The entries that a resolver has loaded, as far as the node can tell.
@@ -55,11 +58,20 @@ pub(super) struct Reading {
     pub(super) is_confirmed: bool,
 }
 
+/// What is known from whoever disables the entries of a resolver (ADR 90).
+#[derive(Clone, PartialEq, Debug, Default)]
+pub(super) struct JobState {
+    pub(super) consent: Consent,
+    /// Why outdated entries without an obstacle wait.
+    pub(super) delay: Option<String>,
+    pub(super) disabled: Vec<DisabledEntry>,
+}
+
 /// The readings of one resolver.
 pub(crate) struct Readings {
-    owner: Owner,
     work: Work,
-    view: watch::Sender<ResolverEntries>,
+    pub(super) view: Arc<OwnView>,
+    pub(super) job: watch::Sender<JobState>,
     newest: watch::Sender<Reading>,
     /// The last source, and since when its entries are those of `newest`.
     last: Option<(Arc<Source>, Instant)>,
@@ -68,16 +80,10 @@ pub(crate) struct Readings {
 impl Readings {
     /// Also tells the `view` that the resolver is followed.
     pub(crate) fn new(owner: Owner, view: watch::Sender<ResolverEntries>, work: Work) -> Self {
-        view.send_modify(|entries| {
-            entries.followed.get_or_insert_with(|| {
-                let owner = owner.clone();
-                Arc::new(FollowedEntries { owner, rows: None })
-            });
-        });
         Self {
-            owner,
             work,
-            view,
+            view: Arc::new(OwnView::new(owner, view)),
+            job: watch::Sender::default(),
             newest: watch::Sender::default(),
             last: None,
         }
@@ -85,6 +91,34 @@ impl Readings {
 
     pub(super) fn subscribe(&self) -> watch::Receiver<Reading> {
         self.newest.subscribe()
+    }
+
+    /// The keys of the entries to disable now: whole groups without an obstacle, whose other names the cluster has.
+    pub(crate) fn outdated(&self) -> watch::Receiver<Arc<BTreeSet<String>>> {
+        self.view.outdated()
+    }
+
+    /// Call it before the first [`Self::note`].
+    pub(crate) fn set_consent(&self, consent: Consent) {
+        self.update_job(|job| job.consent = consent);
+    }
+
+    /// Says why the outdated entries are not disabled yet, as the end of a sentence.
+    pub(crate) fn set_delay(&self, delay: Option<String>) {
+        self.update_job(|job| job.delay = delay);
+    }
+
+    /// Reports the last entries that were disabled.
+    pub(crate) fn set_disabled(&self, disabled: Vec<DisabledEntry>) {
+        self.update_job(|job| job.disabled = disabled);
+    }
+
+    fn update_job(&self, update: impl FnOnce(&mut JobState)) {
+        self.job.send_if_modified(|job| {
+            let before = job.clone();
+            update(job);
+            *job != before
+        });
     }
 
     /// Whether the newest reading needs no repetition.
@@ -101,7 +135,9 @@ impl Readings {
             let converted = run_blocking(self.work, move || convert(&changed)).await?;
             if converted.entries != reading.entries || converted.gap != reading.gap {
                 since = Instant::now();
-                self.show(&converted);
+                if let (Some(entries), None) = (&converted.entries, &converted.gap) {
+                    self.view.set_entries(Arc::clone(entries));
+                }
             }
             reading = converted;
         }
@@ -112,23 +148,6 @@ impl Readings {
             self.newest.send_replace(reading);
         }
         Ok(())
-    }
-
-    /// The view keeps the last complete entries.
-    fn show(&self, reading: &Reading) {
-        let (Some(entries), None) = (&reading.entries, &reading.gap) else {
-            return;
-        };
-        let rows = entries.rows.iter().map(|entry| entry.fields.clone());
-        let followed = Some(Arc::new(FollowedEntries {
-            owner: self.owner.clone(),
-            rows: Some(rows.collect()),
-        }));
-        self.view.send_if_modified(|view| {
-            let is_new = view.followed != followed;
-            view.followed = followed;
-            is_new
-        });
     }
 }
 

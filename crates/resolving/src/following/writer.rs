@@ -1,31 +1,31 @@
 //! Plans and commits the edits of one resolver, and reports what waits or stays local.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::convert::Infallible;
 use std::future::pending;
 use std::io;
-use std::mem::discriminant;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
 use cluster::forward::{ReadError, WriteError};
-use findings::faults::following::{FollowFault, SkippedEntry};
+use findings::faults::following::FollowFault;
 use following::{Entries, Follower, Occasion, Plan, Transient};
 use hosts::error_chain::chain;
 use hosts::failover::Site;
 use hosts::{Owner, Projection};
-use proto::cluster::{Fault, FollowedResolver};
 use raft_store::blocking::run_blocking;
 use thiserror::Error;
 use tokio::sync::watch;
 use tokio::task::JoinError;
-use tokio::time::{Instant, sleep};
+use tokio::time::{Instant, sleep, sleep_until};
 
 use super::Followers;
 use super::due::{DueCheck, NotLoaded};
-use super::readings::{Reading, Readings};
+use super::readings::{JobState, Reading, Readings};
+use super::report::{Moves, Round};
 use super::state::{self, State};
+use super::view::OwnView;
 use crate::state_file::{FileError, StateFile};
 
 /// A followed resolver.
@@ -70,6 +70,9 @@ impl Followers {
             state: None,
             has_request: false,
             lost_at_boot: Transient::new(),
+            view: Arc::clone(&readings.view),
+            job: readings.job.subscribe(),
+            moves: Moves::default(),
         };
         writer.run(readings.subscribe())
     }
@@ -86,13 +89,9 @@ struct Writer {
     /// The transient rows of the stored state that no reading of this process has had.
     lost_at_boot: Transient,
     check: DueCheck,
-}
-
-/// The result of one round.
-#[derive(Default)]
-struct Round {
-    report: FollowedResolver,
-    faults: Vec<FollowFault>,
+    view: Arc<OwnView>,
+    job: watch::Receiver<JobState>,
+    moves: Moves,
 }
 
 /// Why a round is repeated.
@@ -123,6 +122,7 @@ impl Writer {
         loop {
             let reading = readings.borrow_and_update().clone();
             let hosts = Arc::clone(&applied.borrow_and_update().projection);
+            self.job.mark_unchanged();
             let mut round = Round::default();
             round.faults.extend(reading.gap.clone());
             if let Some(path) = reading.unloaded.clone() {
@@ -140,19 +140,22 @@ impl Writer {
                     }
                 }
             }
+            let warning_time = self.moves.warning_time();
             self.report(round);
 
             sleep(PAUSE).await;
             let retry = async {
-                match delayed_since {
-                    Some(since) => sleep(since.elapsed().min(RETRY_PAUSE_MAX)).await,
-                    None => pending().await,
+                match (delayed_since, warning_time) {
+                    (Some(since), _) => sleep(since.elapsed().min(RETRY_PAUSE_MAX)).await,
+                    (None, Some(time)) => sleep_until(time).await,
+                    (None, None) => pending().await,
                 }
             };
             tokio::select! {
                 biased;
                 Ok(()) = readings.changed() => {}
                 Ok(()) = applied.changed() => {}
+                Ok(()) = self.job.changed() => {}
                 () = retry => {}
             }
         }
@@ -166,6 +169,9 @@ impl Writer {
         round: &mut Round,
     ) -> Result<(), Delay> {
         let Some(entries) = &reading.entries else {
+            if reading.gap.is_some() || reading.unloaded.is_some() {
+                self.note(&Plan::default(), true);
+            }
             return Ok(());
         };
         let state = self.state().await?;
@@ -180,8 +186,13 @@ impl Writer {
         let is_routine = occasion == Occasion::Reading;
 
         // The node's own state shows whether there is work, so that a resolver at rest causes no call.
-        let mut plan = self.plan(entries, &hosts, &state, occasion).await?;
+        let settled = reading.is_settled();
+        let mut plan = self
+            .plan(entries, settled, &hosts, &state, occasion)
+            .await?;
         round.describe(&plan);
+        round.report.revision = hosts.revision().get();
+        self.note(&plan, reading.is_confirmed);
         if !is_routine || !plan.edits.is_empty() {
             if !self.check.is_due(&plan, reading, occasion).await? {
                 return Ok(());
@@ -190,7 +201,9 @@ impl Writer {
             let newest = Arc::clone(&newest.await?.projection);
             if newest.revision() != hosts.revision() {
                 hosts = newest;
-                plan = self.plan(entries, &hosts, &state, occasion).await?;
+                plan = self
+                    .plan(entries, settled, &hosts, &state, occasion)
+                    .await?;
                 if !self.check.is_due(&plan, reading, occasion).await? {
                     return Ok(());
                 }
@@ -210,19 +223,22 @@ impl Writer {
             return Ok(());
         }
 
-        // An entry that is missing for a moment stays declined.
-        let mut memory = plan.memory;
-        if is_routine && !reading.is_settled() {
-            memory
-                .declined
-                .extend(state.memory.declined.iter().cloned());
-        }
+        let memory = plan.memory;
         let next = State { begun_with, memory };
         if next != state {
             self.file.save(next.clone()).await??;
             self.state = Some(next);
         }
         self.end_request().await
+    }
+
+    fn note(&mut self, plan: &Plan, is_settled: bool) {
+        self.moves.note(plan, is_settled);
+        if plan.outdated.is_ready {
+            self.view.set_outdated(&plan.outdated.keys);
+        } else {
+            self.view.set_outdated(&BTreeSet::new());
+        }
     }
 
     fn occasion(&self, state: &State, begun_with: &str) -> Occasion {
@@ -240,6 +256,7 @@ impl Writer {
     async fn plan(
         &self,
         entries: &Arc<Entries>,
+        is_settled: bool,
         hosts: &Arc<Projection>,
         state: &State,
         occasion: Occasion,
@@ -250,11 +267,14 @@ impl Writer {
         let site = self.target.site.clone();
         let memory = state.memory.clone();
         let lost_at_boot = self.lost_at_boot.clone();
+        let consent = self.job.borrow().consent.clone();
         let plan = move || {
             let follower = Follower {
                 owner: &owner,
                 site: site.as_ref(),
+                consent: &consent,
                 occasion,
+                is_settled,
                 memory: &memory,
                 lost_at_boot: &lost_at_boot,
             };
@@ -293,17 +313,9 @@ impl Writer {
     }
 
     fn report(&self, round: Round) {
-        let to_wire = |fault: &FollowFault| {
-            let (code, values) = fault.to_values();
-            let code = code.as_str().to_owned();
-            Fault { code, values }
-        };
         let router = self.target.name_on_wire();
-        let report = FollowedResolver {
-            router: router.to_owned(),
-            faults: round.faults.iter().map(to_wire).collect(),
-            ..round.report
-        };
+        let job = self.job.borrow().clone();
+        let report = round.into_report(router, &self.moves, job);
         self.node.reports.send_modify(|all| {
             all.insert(router.to_owned(), report);
         });
@@ -314,36 +326,6 @@ impl Drop for Writer {
     fn drop(&mut self) {
         let remove = |all: &mut BTreeMap<_, _>| drop(all.remove(self.target.name_on_wire()));
         self.node.reports.send_modify(remove);
-    }
-}
-
-impl Round {
-    /// Reports the first skipped entry of each reason, and the first repeated one.
-    fn describe(&mut self, plan: &Plan) {
-        self.report.rows = u32::try_from(plan.rows).unwrap_or(u32::MAX);
-        if let Some(lost) = plan.held {
-            self.faults.push(FollowFault::DeletionHeld { lost });
-        }
-        let mut groups: Vec<(SkippedEntry, usize)> = Vec::new();
-        for entry in &plan.skipped {
-            let mut group = groups
-                .iter()
-                .position(|(first, _)| first.reason == entry.reason);
-            if group.is_none() && groups.len() >= REASONS_MAX {
-                let kind = discriminant(&entry.reason);
-                group = groups
-                    .iter()
-                    .rposition(|(first, _)| discriminant(&first.reason) == kind);
-            }
-            match group.and_then(|index| groups.get_mut(index)) {
-                Some((_, more)) => *more += 1,
-                None => groups.push((entry.clone(), 0)),
-            }
-        }
-        for (entry, more) in groups {
-            self.faults.push(FollowFault::Skipped { entry, more });
-        }
-        self.faults.extend(FollowFault::of_repeated(&plan.repeated));
     }
 }
 
@@ -358,33 +340,3 @@ const RETRY_PAUSE_MAX: Duration = Duration::from_secs(2);
 
 /// How long edits wait before the status says so.
 const WARNING_TIME: Duration = Duration::from_secs(3);
-
-/// Beyond this number of warnings, a skipped entry is counted with the last one of its code.
-const REASONS_MAX: usize = 8;
-
-#[cfg(test)]
-mod tests {
-    use findings::faults::following::SkipReason;
-
-    use super::*;
-
-    #[test]
-    fn each_reason_has_its_own_warning_up_to_a_limit() {
-        let skipped = |why: char| SkippedEntry {
-            name: "nas.lan".to_owned(),
-            place: "/etc/hosts:1".to_owned(),
-            reason: SkipReason::Unsupported(why.to_string()),
-        };
-        let mut round = Round::default();
-        round.describe(&Plan {
-            skipped: "abcdefghija".chars().map(skipped).collect(),
-            ..Plan::default()
-        });
-        let expected = "abcdefgh"
-            .chars()
-            .map(skipped)
-            .zip([1, 0, 0, 0, 0, 0, 0, 2]);
-        let expected = expected.map(|(entry, more)| FollowFault::Skipped { entry, more });
-        assert_eq!(round.faults, Vec::from_iter(expected));
-    }
-}

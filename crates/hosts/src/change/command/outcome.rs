@@ -51,7 +51,7 @@ pub enum Outcome {
 
 impl Outcome {
     /// Whether a change with this [`Self::action`] restores earlier rows.
-    pub(crate) fn is_reversal(action: &str) -> bool {
+    pub fn is_reversal(action: &str) -> bool {
         matches!(action, "undo" | "rollback")
     }
 

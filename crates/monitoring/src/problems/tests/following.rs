@@ -88,6 +88,17 @@ pub(super) const ROWS: &[Row] = &[
         alarms: &[],
     },
     Row {
+        code: Code::FollowOutdated,
+        cause: |s| {
+            let values = ["nas.lan", "/etc/hosts:4", "0", "its file is read-only"];
+            report(s, "", Code::FollowOutdated, &values);
+        },
+        verdict: "healthy",
+        explanation: "all 3 nodes answer; the resolver on n2 still has an outdated entry for nas.lan (/etc/hosts:4), because its file is \
+            read-only: delete the entry, also from any source of that file",
+        alarms: &[],
+    },
+    Row {
         code: Code::FollowRepeated,
         cause: |s| {
             let values = ["nas.lan", "/etc/hosts:4", "2", "true"];

@@ -1,0 +1,162 @@
+//! What the writer of one resolver reports: the result of a round, and the entries that wait to be disabled.
+
+use std::mem::discriminant;
+use std::time::Duration;
+
+use findings::faults::following::{FollowFault, SkippedEntry};
+use following::{FixedNames, Outdated, Plan};
+use proto::cluster::{Fault, FixedEntries, FollowedResolver};
+use tokio::time::Instant;
+
+use super::readings::JobState;
+
+/// The result of one round.
+#[derive(Default)]
+pub(super) struct Round {
+    pub(super) report: FollowedResolver,
+    pub(super) faults: Vec<FollowFault>,
+}
+
+/// What the last plan has said about moving names. It outlasts a round without a plan.
+#[derive(Default)]
+pub(super) struct Moves {
+    /// `None` before the first plan.
+    outdated: Option<Outdated>,
+    /// Since when some entry is outdated.
+    since: Option<Instant>,
+    fixed: Vec<FixedEntries>,
+}
+
+impl Round {
+    /// Reports the first skipped entry of each reason, and the first repeated one.
+    pub(super) fn describe(&mut self, plan: &Plan) {
+        self.report.rows = u32::try_from(plan.rows).unwrap_or(u32::MAX);
+        if let Some(lost) = plan.held {
+            self.faults.push(FollowFault::DeletionHeld { lost });
+        }
+        let mut groups: Vec<(SkippedEntry, usize)> = Vec::new();
+        for entry in &plan.skipped {
+            let mut group = groups
+                .iter()
+                .position(|(first, _)| first.reason == entry.reason);
+            if group.is_none() && groups.len() >= REASONS_MAX {
+                let kind = discriminant(&entry.reason);
+                group = groups
+                    .iter()
+                    .rposition(|(first, _)| discriminant(&first.reason) == kind);
+            }
+            match group.and_then(|index| groups.get_mut(index)) {
+                Some((_, more)) => *more += 1,
+                None => groups.push((entry.clone(), 0)),
+            }
+        }
+        for (entry, more) in groups {
+            self.faults.push(FollowFault::Skipped { entry, more });
+        }
+        self.faults.extend(FollowFault::of_repeated(&plan.repeated));
+    }
+
+    /// The report for the resolver of `router`, which is empty for the one beside the node.
+    pub(super) fn into_report(
+        mut self,
+        router: &str,
+        moves: &Moves,
+        job: JobState,
+    ) -> FollowedResolver {
+        self.faults.extend(moves.fault(job.delay));
+        let to_wire = |fault: &FollowFault| {
+            let (code, values) = fault.to_values();
+            let code = code.as_str().to_owned();
+            Fault { code, values }
+        };
+        let allows_edits = job.consent.is_given();
+        let ready = moves.outdated.iter().filter(|outdated| outdated.is_ready);
+        FollowedResolver {
+            router: router.to_owned(),
+            faults: self.faults.iter().map(to_wire).collect(),
+            allows_edits,
+            outdated: ready.flat_map(|outdated| outdated.keys.clone()).collect(),
+            may_answer_old: allows_edits && (moves.outdated.is_none() || moves.since.is_some()),
+            fixed: moves.fixed.clone(),
+            disabled: job.disabled,
+            ..self.report
+        }
+    }
+}
+
+impl Moves {
+    /// Until the reading `is_settled`, the resolver may still have loaded an entry that its files have lost.
+    pub(super) fn note(&mut self, plan: &Plan, is_settled: bool) {
+        if !plan.outdated.entries.is_empty() {
+            self.since.get_or_insert_with(Instant::now);
+        } else if is_settled {
+            self.since = None;
+        }
+        self.outdated = Some(plan.outdated.clone());
+
+        let to_wire = |FixedNames { place, why, names }| FixedEntries { place, why, names };
+        self.fixed = plan.fixed.iter().cloned().map(to_wire).collect();
+        if let Some(largest) = self.fixed.last_mut() {
+            largest.names.clear();
+        }
+    }
+
+    /// When an outdated entry becomes a warning, if that is still to come.
+    pub(super) fn warning_time(&self) -> Option<Instant> {
+        let time = self.since? + DISABLING_TIME;
+        (Instant::now() < time).then_some(time)
+    }
+
+    /// The user may delete an entry only once the cluster has the other names in it.
+    fn fault(&self, delay: Option<String>) -> Option<FollowFault> {
+        let outdated = self
+            .outdated
+            .as_ref()
+            .filter(|outdated| outdated.is_ready)?;
+        let (first, others) = outdated.entries.split_first()?;
+        let why = match first.obstacle.clone().or(delay) {
+            Some(why) => why,
+            None if self.warning_time().is_some() => return None,
+            None => format!("nothing has disabled it within {DISABLING_TIME:?}"),
+        };
+        Some(FollowFault::Outdated {
+            name: first.name.clone(),
+            place: first.place.clone(),
+            more: others.len(),
+            why,
+        })
+    }
+}
+
+/// How long an entry is outdated before the status says so. The job restarts a resolver at most once in 10 s.
+const DISABLING_TIME: Duration = Duration::from_secs(30);
+
+/// Beyond this number of warnings, a skipped entry is counted with the last one of its code.
+const REASONS_MAX: usize = 8;
+
+#[cfg(test)]
+mod tests {
+    use findings::faults::following::SkipReason;
+
+    use super::*;
+
+    #[test]
+    fn each_reason_has_its_own_warning_up_to_a_limit() {
+        let skipped = |why: char| SkippedEntry {
+            name: "nas.lan".to_owned(),
+            place: "/etc/hosts:1".to_owned(),
+            reason: SkipReason::Unsupported(why.to_string()),
+        };
+        let mut round = Round::default();
+        round.describe(&Plan {
+            skipped: "abcdefghija".chars().map(skipped).collect(),
+            ..Plan::default()
+        });
+        let expected = "abcdefgh"
+            .chars()
+            .map(skipped)
+            .zip([1, 0, 0, 0, 0, 0, 0, 2]);
+        let expected = expected.map(|(entry, more)| FollowFault::Skipped { entry, more });
+        assert_eq!(round.faults, Vec::from_iter(expected));
+    }
+}

@@ -1,0 +1,72 @@
+//! Tells the view of a followed resolver which entries that resolver has by itself (ADR 87).
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use following::{Entries, keys};
+use hosts::{FollowedEntries, HostFields, Owner, ResolverEntries};
+use parking_lot::Mutex;
+use tokio::sync::watch;
+
+/// The reader gives it the entries, and the writer those of them that are about to be disabled.
+pub(super) struct OwnView {
+    owner: Owner,
+    view: watch::Sender<ResolverEntries>,
+    /// The last complete entries.
+    entries: Mutex<Option<Arc<Entries>>>,
+    outdated: watch::Sender<Arc<BTreeSet<String>>>,
+}
+
+impl OwnView {
+    /// Also tells the `view` that the resolver is followed.
+    pub(super) fn new(owner: Owner, view: watch::Sender<ResolverEntries>) -> Self {
+        view.send_modify(|entries| {
+            entries.followed.get_or_insert_with(|| {
+                let owner = owner.clone();
+                Arc::new(FollowedEntries { owner, rows: None })
+            });
+        });
+        Self {
+            owner,
+            view,
+            entries: Mutex::default(),
+            outdated: watch::Sender::default(),
+        }
+    }
+
+    pub(super) fn outdated(&self) -> watch::Receiver<Arc<BTreeSet<String>>> {
+        self.outdated.subscribe()
+    }
+
+    pub(super) fn set_entries(&self, entries: Arc<Entries>) {
+        let mut known = self.entries.lock();
+        let outdated = Arc::clone(&self.outdated.borrow());
+        self.show(known.insert(entries), &outdated);
+    }
+
+    /// The resolver gets the rows of the cluster for these keys before it loses its entries, so no name is absent in between.
+    pub(super) fn set_outdated(&self, outdated: &BTreeSet<String>) {
+        let known = self.entries.lock();
+        if **self.outdated.borrow() == *outdated {
+            return;
+        }
+        if let Some(entries) = &*known {
+            self.show(entries, outdated);
+        }
+        self.outdated.send_replace(Arc::new(outdated.clone()));
+    }
+
+    fn show(&self, entries: &Entries, outdated: &BTreeSet<String>) {
+        let stays = |row: &&HostFields| !keys(row).all(|key| outdated.contains(&key));
+        let rows = entries.rows.iter().map(|entry| &entry.fields);
+        let followed = Some(Arc::new(FollowedEntries {
+            owner: self.owner.clone(),
+            rows: Some(rows.filter(stays).cloned().collect()),
+        }));
+        self.view.send_if_modified(|view| {
+            let is_new = view.followed != followed;
+            view.followed = followed;
+            is_new
+        });
+    }
+}
