@@ -80,6 +80,23 @@ fn a_device_gets_its_address_from_each_server_through_changes_and_reboots() {
 }
 
 #[test]
+fn a_dnsmasq_that_gets_its_range_after_the_connection_gives_the_reserved_address() {
+    let lan = Lan::boot();
+    let attic = lan.0.add_machine(11);
+    attic.run("mkdir /var/lib/misc; echo no-resolv >/etc/dnsmasq.conf; systemctl restart dnsmasq");
+    init(&attic);
+    assert_eq!(attic.run("ss -Hlun sport = :67"), "");
+    let warned = warnings(&attic, &add("printer.lan", 20, 1));
+    assert!(warned.contains("no DHCP server gets"), "{warned}");
+
+    let settings = settings("no-resolv domain=lan address=/apps.lan/192.168.1.9");
+    attic.run(&format!("{settings}; systemctl restart dnsmasq"));
+    assert_eq!(lan.gets("attic", 1), Some(20));
+    until_states(&attic, "printer.lan", json!(["written"]));
+    attic.run("router-hosts dns connect --apply");
+}
+
+#[test]
 fn the_reservations_of_the_user_win_and_no_host_keeps_dnsmasq_from_starting() {
     let lan = Lan::boot();
     let (other, same) = (

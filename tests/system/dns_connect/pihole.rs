@@ -62,15 +62,11 @@ fn connected() -> Machine {
 }
 
 #[test]
-fn a_pi_hole_that_serves_dhcp_gets_the_line_for_reservations() {
+fn a_pi_hole_gets_the_line_for_reservations_before_it_serves_dhcp() {
     let machine = connected();
     let has_line = format!("grep dhcp-hostsfile=/etc/router-hosts-reservations {FILE}");
-    // The stand-in has no DHCP, and drops this line at its restart.
-    machine.run(&format!(
-        "! {has_line} || exit 1
-        echo dhcp-range=192.168.1.50,192.168.1.99 >>/etc/pihole/dnsmasq.conf; {RESERVE}; {APPLY}; {has_line}"
-    ));
-    machine.run(IS_RESERVED);
+    machine.run(&format!("{has_line}; {RESERVE}"));
+    machine.until(IS_RESERVED);
     machine.run(&format!(
         "{UNDO}; test ! -e /etc/router-hosts-reservations; ! {has_line}"
     ));

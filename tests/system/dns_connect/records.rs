@@ -62,7 +62,7 @@ fn the_servers_file_of_another_program_stays() {
     assert!(!machine.run(FILES).contains("[dns]"));
     machine.run(&format!("{APPLY} --zone lan --zone home.arpa"));
     serves_wildcards(&machine);
-    let lines = "local=/lan/\naddn-hosts=/run/router-hosts-leases/hosts\nserver=/*.lan/127.0.0.1#5300\nserver=/home.arpa/127.0.0.1#5300\nserver=/*.home.arpa/127.0.0.1#5300\n";
+    let lines = "local=/lan/\naddn-hosts=/run/router-hosts-leases/hosts\ndhcp-hostsfile=/etc/router-hosts-reservations\nserver=/*.lan/127.0.0.1#5300\nserver=/home.arpa/127.0.0.1#5300\nserver=/*.home.arpa/127.0.0.1#5300\n";
     assert_eq!(
         machine.run(&format!("grep -v '^#' {LINES}; test ! -e {SERVERS}")),
         lines

@@ -17,8 +17,6 @@ use std::net::SocketAddr;
 pub(super) struct Answers {
     saved: SavedAnswers,
     rate_limit: Option<RateLimit>,
-    /// The domains that the change makes local.
-    new_domains: Vec<Hostname>,
 }
 
 /// An answer that is gone. The display is the end of a sentence whose subject is the resolver.
@@ -30,7 +28,6 @@ impl Answers {
     pub(super) async fn of(
         resolver: &Resolver,
         address: SocketAddr,
-        new_domains: &[Hostname],
         intended: impl Fn(&Hostname, bool) -> bool,
     ) -> Self {
         let Some(claims) = resolver.kind.adapter().claims(resolver) else {
@@ -51,7 +48,6 @@ impl Answers {
         Self {
             saved,
             rate_limit: server.rate_limit,
-            new_domains: new_domains.to_vec(),
         }
     }
 
@@ -64,20 +60,14 @@ impl Answers {
         let comparison = self.saved.compare(server, &|_, _| ()).await;
         let mut differences = comparison.differences.into_iter();
         differences
-            .find(|one| self.is_loss(&one.name, &one.before, &one.after))
+            .find(|one| is_loss(&one.before, &one.after))
             .map(Loss)
     }
+}
 
-    /// An empty answer that becomes NXDOMAIN counts only in a new local domain, because the command can leave that step
-    /// out. Elsewhere, the node has given the empty answer in place of an `address=` line of the user.
-    fn is_loss(&self, name: &str, before: &Answer, after: &Answer) -> bool {
-        if after.has_records() {
-            return false;
-        }
-        let mut domains = self.new_domains.iter();
-        let is_in_new_domain = domains.any(|domain| dns::is_within(name, domain.as_str()));
-        before.has_records() || after.is_failure() || is_in_new_domain
-    }
+/// An empty answer that becomes NXDOMAIN has lost no data. dnsmasq gives either beside an `address=` line of the user.
+fn is_loss(before: &Answer, after: &Answer) -> bool {
+    !after.has_records() && (before.has_records() || after.is_failure())
 }
 
 /// The addresses and the own type of each name, and of one name below each domain.
@@ -155,7 +145,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_empty_answer_is_lost_only_by_a_failure_or_in_a_new_local_domain() {
+    fn an_empty_answer_is_lost_only_by_a_failure() {
         let with_code = |code| Answer {
             code: Some(code),
             ..Answer::default()
@@ -165,22 +155,13 @@ mod tests {
             data: ["10.0.0.7".to_owned()].into(),
             ..empty.clone()
         };
-        let answers = Answers {
-            new_domains: vec![Hostname::parse("home").unwrap()],
-            ..Answers::default()
-        };
-        for (name, before, after, is_loss) in [
-            ("nas.lan", &empty, &unknown, false),
-            ("nas.home", &empty, &unknown, true),
-            ("nas.lan", &empty, &refused, true),
-            ("nas.lan", &address, &empty, true),
-            ("nas.home", &empty, &address, false),
+        for (before, after, expected) in [
+            (&empty, &unknown, false),
+            (&empty, &refused, true),
+            (&address, &empty, true),
+            (&empty, &address, false),
         ] {
-            assert_eq!(
-                answers.is_loss(name, before, after),
-                is_loss,
-                "{name} {before} {after}"
-            );
+            assert_eq!(is_loss(before, after), expected, "{before} {after}");
         }
     }
 }

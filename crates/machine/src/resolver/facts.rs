@@ -12,6 +12,7 @@ use super::container::{Network, dnsmasq_version};
 use super::editors::pihole::lines::PiHoleLines;
 use super::find::Resolver;
 use super::kinds::unbound::UnboundFacts;
+use super::line_store::LineStore;
 use super::{Connect, DNS_PORT, Kind, leases, settings};
 use crate::system::files;
 use crate::system::files::published;
@@ -236,6 +237,16 @@ impl<'a> Facts<'a> {
                         || path == Path::new(SERVERS_FILE));
                 (!is_ours && !is_copied).then_some(path)
             })
+    }
+}
+
+impl Installation {
+    /// Where the lines for its `resolver` go.
+    pub(super) fn store(&self, resolver: &Resolver) -> LineStore {
+        match self.pihole_lines {
+            Some(_) => LineStore::PiHoleFile,
+            None => LineStore::of(resolver),
+        }
     }
 }
 

@@ -27,6 +27,7 @@ use hosts::Hostname;
 use reports::failure::Failure;
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
+use std::ops::Range;
 
 /// The steps for one resolver, and how to check their result.
 pub(super) struct Plan {
@@ -34,6 +35,8 @@ pub(super) struct Plan {
     /// Why the command cannot connect it, with the next step. There are no steps then.
     pub(super) obstacle: Option<String>,
     pub(super) steps: Vec<Step>,
+    /// The positions of the steps that matter only once the resolver serves DHCP.
+    for_later_dhcp: Range<usize>,
     /// Where the lines for dnsmasq go: to the resolver, or to a DHCP server beside it.
     pub(super) store: LineStore,
     /// The domains that the steps keep from the upstream servers of the resolver.
@@ -105,16 +108,14 @@ impl Plan {
             Some((server, installation)) => (server, installation),
             None => (&facts.resolver, &facts.installation),
         };
-        let store = match target_installation.pihole_lines {
-            Some(_) => LineStore::PiHoleFile,
-            None => LineStore::of(target),
-        };
+        let store = target_installation.store(target);
         let plan = Self {
             resolver: facts.resolver.clone(),
             obstacle: node::obstacle(facts)
                 .or_else(|| adapter.obstacle(facts))
                 .or_else(|| container::obstacle(facts)),
             steps: Vec::new(),
+            for_later_dhcp: Range::default(),
             store,
             kept_local: Vec::new(),
             upstream: facts.remote.upstream.clone(),
@@ -152,13 +153,15 @@ impl Plan {
         Ok(planner.plan)
     }
 
-    /// Whether a step is missing, apart from the conversion of lines with which a Pi-hole works, and the lines for wildcards.
+    /// Whether a step is missing, apart from the conversion of lines with which a Pi-hole works, the lines for wildcards, and
+    /// the reservations of a resolver without DHCP.
     pub(super) fn lacks_connection(&self) -> bool {
         let converts = self
             .steps
             .iter()
             .any(|step| matches!(step, Step::MovedLine { .. }));
-        self.steps.iter().any(|step| match step {
+        self.steps.iter().enumerate().any(|(at, step)| match step {
+            _ if self.for_later_dhcp.contains(&at) => false,
             Step::MovedLine { .. } | Step::RemoveLine { .. } | Step::RemoveLinks => false,
             Step::PiHoleInclude { .. } => !converts,
             _ => !fallbacks::is_fallback(step),

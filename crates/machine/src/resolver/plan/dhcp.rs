@@ -4,7 +4,6 @@ use super::Planner;
 use crate::resolver::additions::{LEASES, RESERVATIONS};
 use crate::resolver::leases::{Key, groups_step, keys_for, no_file_on_disk, table};
 use crate::resolver::line_store::LineStore;
-use crate::resolver::settings::reads_reservations;
 use crate::resolver::step::Step;
 use crate::system::service::may_write_hosts;
 use crate::toml_text::quoted;
@@ -17,7 +16,7 @@ const LEASES_DIRECTORY: &str = "/run/router-hosts-leases";
 /// In the directory that the dnsmasq of OpenWrt reads.
 const OPENWRT_FILE: &str = "/tmp/hosts/router-hosts-leases";
 
-impl Planner<'_> {
+impl<'a> Planner<'a> {
     /// The steps for a resolver with a dnsmasq, which reads the names of DHCP devices from the second file.
     pub(super) fn dhcp_steps(&mut self) {
         let config = self.facts.node.config.leases.as_ref();
@@ -115,18 +114,19 @@ impl Planner<'_> {
         }
     }
 
+    /// A dnsmasq without DHCP gets them, too: the line opens no port, and no command follows when the user adds a range.
     fn reservations(&mut self) {
-        let settings = &self.target.settings;
-        if !settings.has_dhcp() {
-            return;
+        if self.target.settings.has_dhcp() {
+            self.reservation_steps();
+        } else if self.target_installation.takes_lines && self.other_uci_hostsfile().is_none() {
+            let first = self.plan.steps.len();
+            self.reservation_steps();
+            self.plan.for_later_dhcp = first..self.plan.steps.len();
         }
-        let present = self.facts.node.config.reservations.as_deref();
-        let directory = present.unwrap_or(Path::new(self.facts.usual_files().reservations));
-        let is_read = reads_reservations(settings, directory);
-        if !is_read
-            && self.has_uci()
-            && let Some(other) = settings.paths_of(PathOption::DhcpHostsFile).next()
-        {
+    }
+
+    fn reservation_steps(&mut self) {
+        if let Some(other) = self.other_uci_hostsfile() {
             return self.note(format!(
                 "dnsmasq gets no reservations from the cluster, because its one dhcphostsfile is {}: import those \
                  reservations, delete the option, restart dnsmasq, and run this command again.",
@@ -134,7 +134,8 @@ impl Planner<'_> {
             ));
         }
 
-        if present.is_none() {
+        let directory = self.reservations_directory();
+        if self.facts.node.config.reservations.is_none() {
             self.step(Step::Table {
                 text: format!("[reservations]\ndirectory = \"{}\"\n", directory.display()),
                 what: "[reservations], so the node writes those of hosts with a MAC".to_owned(),
@@ -146,9 +147,27 @@ impl Planner<'_> {
         self.file_line(
             "dhcp-hostsfile",
             directory,
-            is_read,
+            self.hostsfiles().any(|named| named == directory),
             "so devices get their reserved addresses",
         );
+    }
+
+    fn reservations_directory(&self) -> &'a Path {
+        let present = self.facts.node.config.reservations.as_deref();
+        present.unwrap_or(Path::new(self.facts.usual_files().reservations))
+    }
+
+    fn hostsfiles(&self) -> impl Iterator<Item = &'a Path> + use<'a> {
+        self.target.settings.paths_of(PathOption::DhcpHostsFile)
+    }
+
+    /// The file of the user in the single option of OpenWrt.
+    fn other_uci_hostsfile(&self) -> Option<&'a Path> {
+        let directory = self.reservations_directory();
+        let is_read = self.hostsfiles().any(|named| named == directory);
+        self.hostsfiles()
+            .next()
+            .filter(|_| self.has_uci() && !is_read)
     }
 
     /// Has systemd create the directory at each start, for the user of the node.

@@ -180,10 +180,11 @@ fn added(plan: &Plan) -> Vec<String> {
     LineEdit::of(&plan.steps).added
 }
 
-const DEBIAN_LINES: [&str; 3] = [
+const DEBIAN_LINES: [&str; 4] = [
     "servers-file=/etc/dnsmasq.router-hosts",
     "local=/lan/",
     "addn-hosts=/run/router-hosts-leases/hosts",
+    "dhcp-hostsfile=/etc/router-hosts-reservations",
 ];
 
 #[test]
@@ -217,6 +218,29 @@ fn dnsmasq_gets_its_lines_once() {
 }
 
 #[test]
+fn a_dnsmasq_lacks_its_connection_without_the_reservations_only_if_it_serves_dhcp() {
+    let home = Home::new();
+    let mut earlier = plan(&home.native(Kind::Dnsmasq, ""));
+    earlier.steps.drain(earlier.for_later_dhcp.clone());
+    let (home, lines) = (home.after(&earlier), added(&earlier).join("\n"));
+    for (range, lacks_connection) in [("", false), (DHCP, true)] {
+        let plan = plan(&home.native(Kind::Dnsmasq, &format!("{lines}\ndomain=lan\n{range}")));
+        assert_eq!(added(&plan), DEBIAN_LINES[3..]);
+        assert_eq!(plan.lacks_connection(), lacks_connection);
+    }
+}
+
+#[test]
+fn the_one_hostsfile_of_openwrt_stays_the_users_and_is_named_only_with_dhcp() {
+    let home = Home::new();
+    for (range, is_named) in [("", false), (DHCP, true)] {
+        let plan = plan(&home.native(Kind::OpenWrt, &format!("dhcp-hostsfile=/etc/mine\n{range}")));
+        assert!(!added(&plan).concat().contains("dhcp-hostsfile"));
+        assert_eq!(plan.notes.concat().contains("/etc/mine"), is_named);
+    }
+}
+
+#[test]
 fn a_domain_stays_public_if_it_is_forwarded_or_spared() {
     let home = Home::new();
     let forwarded = plan(&home.native(Kind::Dnsmasq, "server=/lan/192.168.1.1"));
@@ -226,7 +250,7 @@ fn a_domain_stays_public_if_it_is_forwarded_or_spared() {
         &[Hostname::parse("lan").unwrap()],
     );
     for plan in [forwarded, spared.unwrap()] {
-        assert_eq!(added(&plan), [DEBIAN_LINES[0], DEBIAN_LINES[2]]);
+        assert_eq!(added(&plan), NATIVE_LINES);
     }
 }
 
@@ -269,11 +293,7 @@ fn a_port_that_is_taken_gets_no_rules() {
     assert_eq!(added(&plan(&facts)), DEBIAN_LINES[1..]);
 }
 
-const NATIVE_LINES: [&str; 3] = [
-    DEBIAN_LINES[0],
-    DEBIAN_LINES[2],
-    "dhcp-hostsfile=/etc/router-hosts-reservations",
-];
+const NATIVE_LINES: [&str; 3] = [DEBIAN_LINES[0], DEBIAN_LINES[2], DEBIAN_LINES[3]];
 
 /// The files of the two [`Home::piholes`].
 const FILES: [&[&str]; 2] = [&NATIVE_LINES, &PIHOLE_LINES];
