@@ -105,7 +105,7 @@ fn dnsmasq_is_connected_once_and_disconnected_completely() {
     machine.run("echo nameserver 127.0.0.53 >/etc/resolv.conf; echo no-resolv >/etc/dnsmasq.conf");
     machine.run(LEASE);
     let before = machine.run(FILES);
-    for (flags, steps) in [("", 11), ("--no-local", 10)] {
+    for (flags, steps) in [("", 14), ("--no-local", 13)] {
         let plan = machine.json(&format!("router-hosts dns connect {flags}"));
         assert_eq!(plan["steps"].as_array().unwrap().len(), steps, "{plan}");
     }
@@ -424,7 +424,7 @@ enable() { ln -s "$script" "/etc/rc.d/S$START${script##*/}"; }
 "$2"
 END
 printf '%s\n' '#!/bin/sh' 'case $* in *delete*dnsmasq*) exec systemctl stop dnsmasq ;; esac' >/run/tools/ubus
-touch /run/upgrade/router-hosts.sh /run/server /run/rebind_domain /run/serversfile /run/dhcphostsfile /run/options
+touch /run/upgrade/router-hosts.sh /run/server /run/address_list /run/rebind_domain /run/serversfile /run/dhcphostsfile /run/options
 echo 0 >/run/noresolv
 mkdir /run/var-layer /run/var-layer/etc /run/lib
 mount --bind /var/lib /run/lib
@@ -456,6 +456,7 @@ sections() { awk -v output="$1" -f /run/sections.awk /etc/config/dhcp; }
     printf '%s\n' conf-file=/etc/dnsmasq.conf domain=home local=/lan/ stop-dns-rebind
     grep -q ignore_hosts_dir /run/options || echo addn-hosts=/tmp/hosts
     sed s/^/server=/ /run/server
+    sed s/^/address=/ /run/address_list
     sed s/^/rebind-domain-ok=/ /run/rebind_domain
     sed s/^/servers-file=/ /run/serversfile
     [ ! -e "$(cat /run/dhcphostsfile)" ] || sed s/^/dhcp-hostsfile=/ /run/dhcphostsfile
@@ -471,6 +472,9 @@ section='dhcp.@dnsmasq[0]'
 setting=${2#"$section".}
 case $* in
 "-X show dhcp") printf '%s\n' dhcp.cfg01411c=dnsmasq dhcp.a=dnsmasq; cat /run/options ;;
+"-q get $section.address") tr '\n' ' ' </run/address_list ;;
+"add_list $section.address="*) echo "${2#*=}" >>/run/address_list ;;
+"del_list $section.address="*) grep -vxF "${2#*=}" /run/address_list >/run/rest; mv /run/rest /run/address_list ;;
 "-q get $section."*) tr '\n' ' ' <"/run/${3##*.}" ;;
 "add_list $section."*) echo "${2#*=}" >>"/run/${setting%%=*}" ;;
 "del_list $section."*) sed -i "\,^${2#*=}$,d" "/run/${setting%%=*}" ;;

@@ -17,6 +17,7 @@
 //! | [`dnsmasq`] | parses the settings of dnsmasq |
 //! | [`ShortNames`] | completes short names, as dnsmasq does with `expand-hosts` |
 //! | [`routes`] | makes the servers file of dnsmasq, its directives for records, and the aliases of the second hosts file |
+//! | [`derived_lines`] | finds the fallback lines and rebind exemptions that dnsmasq lacks, or no longer needs |
 //! | [`without_node`] | decides which records dnsmasq answers while the node does not run |
 //! | [`local_domain`] | decides which domains dnsmasq may answer without its upstream servers |
 
@@ -27,6 +28,7 @@ mod answer;
 pub mod check;
 mod codes;
 pub mod compare;
+pub mod derived_lines;
 pub mod domain_rules;
 mod index;
 pub mod local_data;

@@ -170,8 +170,8 @@ codes! {
             "The node cannot read a file with settings of dnsmasq."
             "Devices notice nothing, but the cause of a wrong answer may stay unknown."
         StepMissing "STEP_MISSING" Other
-            "`/etc/hosts` gives a machine another address than its node has, or only other resolvers complete short names."
-            "Devices that ask this machine get a wrong answer for some name."
+            "A line that `dns connect` writes is missing or outdated: the address of the machine in `/etc/hosts`, the domain of short names, or the fallback line of a wildcard."
+            "Devices that ask this machine get a wrong answer for some name, now or while its node is stopped."
         ResolverUnchecked "RESOLVER_UNCHECKED" Other
             "Some nodes check a resolver, and another node with a hosts file does not, although its machine may have one; or a node cannot reach its resolver."
             "It is not known whether devices that ask this machine get the names."
@@ -243,8 +243,11 @@ codes! {
             "Another writer has the host, the MAC or the address of a static lease of a followed resolver."
             "The other DHCP servers lack this static lease."
         FollowRemoved "FOLLOW_REMOVED" Other
-            "A followed resolver has an entry that a user has removed from the cluster."
+            "A followed resolver has an entry that a user has removed from the cluster, or from another resolver."
             "Only this resolver answers the name."
+        FollowOutdated "FOLLOW_OUTDATED" Other
+            "An edit elsewhere has replaced an entry of a followed resolver, and the entry is not disabled."
+            "This resolver can give the old answer, so it ranks lower for a virtual IP."
         FollowRepeated "FOLLOW_REPEATED" Other
             "An entry of a resolver repeats a name that lives in the cluster."
             "If you delete or change that entry, the cluster keeps the name as it is."

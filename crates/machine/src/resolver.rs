@@ -28,6 +28,7 @@ mod plan;
 mod prepare;
 mod reach;
 pub(crate) mod reconnect;
+pub(crate) mod renewal;
 mod report;
 mod reverse_name;
 pub(crate) mod short_names;
@@ -376,7 +377,7 @@ async fn answers_to_keep(
     };
     let intended =
         |name: &Hostname, is_relayed: bool| hosts.contains(name) || (is_relayed && is_hidden(name));
-    Ok(Answers::of(&plan.resolver, plan.address, &plan.kept_local, intended).await)
+    Ok(Answers::of(&plan.resolver, plan.address, intended).await)
 }
 
 async fn remove_additions(node: &OwnNode) -> Result<Connection, Failure> {

@@ -8,7 +8,7 @@ use proto::CheckPath;
 use proto::cluster::{
     ComparedName, DnsPort, LanTest, ResolverCheck, publish_outcome, resolver_check,
 };
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::ops::RangeInclusive;
 use std::time::Duration;
@@ -16,6 +16,7 @@ use tokio::sync::watch;
 use tokio::time::{Instant, timeout_at};
 
 pub use dns::check::Path;
+use dns::derived_lines::Changes;
 use dns::without_node::NeedingNode;
 
 /// What the check has found.
@@ -59,6 +60,10 @@ pub struct ResolverState {
     pub ignored_lines: Vec<Difference>,
     /// The names whose records dnsmasq answers only with the node.
     pub needing_node: NeedingNode,
+    /// What would make the fallback lines and the rebind exemptions of dnsmasq current.
+    pub stale_lines: Changes,
+    /// Whether the job of this machine makes those changes, so that the user need not.
+    pub renews_lines: bool,
     /// The IP addresses to which dnsmasq forwards.
     pub upstream_servers: Vec<String>,
     /// Whether dnsmasq serves no DHCP, and takes upstream servers from resolv.conf.
@@ -128,6 +133,8 @@ impl ResolverState {
                 without_fallback: Vec::new(),
                 others: Vec::new(),
             },
+            stale_lines: Changes::NONE,
+            renews_lines: false,
             upstream_servers: Vec::new(),
             follows_resolv_conf: false,
             lacks_upstream: false,
@@ -181,6 +188,16 @@ impl ResolverState {
         let cause = path
             .and_then(|path| self.causes.get(path))
             .map(cause_to_wire);
+        let ignored_lines = self.ignored_lines.iter();
+        let ignored_lines = ignored_lines.filter(|line| !(line.connect_helps && self.renews_lines));
+        let NeedingNode {
+            mut without_fallback,
+            mut others,
+        } = self.needing_node.clone();
+        if self.renews_lines {
+            // They need the node until the next run of the job, and no command.
+            others.append(&mut without_fallback);
+        }
         let (engine, container_id) = self.container.clone().unwrap_or_default();
         ResolverCheck {
             container_engine: engine.to_owned(),
@@ -202,16 +219,16 @@ impl ResolverState {
                 .unwrap_or_default(),
             differences: self.differences.clone(),
             settings_problem: self.settings_problem.clone().unwrap_or_default(),
-            missing_steps: self.missing_steps.clone(),
+            missing_steps: [self.missing_steps.clone(), self.faults_of_lines()].concat(),
             optional_steps: self.optional_steps.clone(),
             unmigrated_names: self.unmigrated_names.clone(),
             machine_names: self.machine_names.clone(),
             has_unread_names: self.has_unread_names,
             entry_faults: self.entry_faults.clone(),
             lines_of_deleted_names: self.lines_of_deleted_names.clone(),
-            ignored_lines: self.ignored_lines.iter().map(cause_to_wire).collect(),
-            wildcards_without_fallback: self.needing_node.without_fallback.clone(),
-            names_needing_node: self.needing_node.others.clone(),
+            ignored_lines: ignored_lines.map(cause_to_wire).collect(),
+            wildcards_without_fallback: without_fallback,
+            names_needing_node: others,
             upstream_servers: self.upstream_servers.clone(),
             follows_resolv_conf: self.follows_resolv_conf,
             lacks_upstream: self.lacks_upstream,
@@ -220,6 +237,25 @@ impl ResolverState {
             localised_names: self.localised_names.clone().into_iter().collect(),
             unreadable_file: file.cloned().unwrap_or_default(),
         }
+    }
+
+    /// The stale fallback lines that are left to the user, as ends of sentences. A missing exemption shows in the answers.
+    fn faults_of_lines(&self) -> Vec<String> {
+        let mut faults = Vec::new();
+        if self.renews_lines {
+            return faults;
+        }
+        if let Some(names) = first_wildcards(&self.stale_lines.unprotected()) {
+            faults.push(format!(
+                "has no current fallback line for {names}, and so no answer while router-hosts is stopped"
+            ));
+        }
+        if let Some(names) = first_wildcards(&self.stale_lines.left_over()) {
+            faults.push(format!(
+                "has an outdated fallback line for {names}, which can hide its own entries while router-hosts is stopped"
+            ));
+        }
+        faults
     }
 
     /// Whether the changes up to the `applied` revision are on their way to Unbound.
@@ -248,6 +284,18 @@ impl ResolverState {
             && !self.copied_records.are_due(revision)
             && !paths.any(|path| self.wrong.contains_key(&path))
     }
+}
+
+/// The wildcards of the first `domains`, in words; `None` if there are none.
+fn first_wildcards(domains: &BTreeSet<&Hostname>) -> Option<String> {
+    const SHOWN_MAX: usize = 5;
+    let first = domains.iter().take(SHOWN_MAX);
+    let wildcards = Vec::from_iter(first.map(|domain| format!("*.{domain}")));
+    let mut shown = Vec::from_iter(wildcards.iter().map(String::as_str));
+    if domains.len() > SHOWN_MAX {
+        shown.push("more");
+    }
+    (!shown.is_empty()).then(|| findings::listed(&shown))
 }
 
 /// Why the node cannot open an address of its DNS port.

@@ -12,7 +12,8 @@ use diagnosis::dns::UNMIGRATED_NAMES_MAX;
 use dns::View;
 use dns::compare::Compared;
 use dns::own_lines::{Claim, OwnLine, expansion, lines_of_dnsmasq, of_hosts_line};
-use dnsmasq::{HostEntry, Settings, Target, Value};
+use dnsmasq::fallback::address_of;
+use dnsmasq::{Directive, HostEntry, Key, Settings, Target, Value};
 use findings::faults::following::{FollowFault, RepeatedEntry, SkippedEntry};
 use following::{EntryList, Location};
 use hosts::{Address, Data, Home, Host, Hostname, Names, Projection, RecordName, RecordType};
@@ -32,8 +33,7 @@ pub struct OwnEntries {
 struct OwnEntry {
     name: RecordName,
     claim: Claim,
-    /// Its list and line. `None` if it may stay beside an equal row: a static lease, a fallback (ADR 79), or a rule of
-    /// AdGuard Home.
+    /// Its list and line. `None` if it may stay beside an equal row: a static lease, or a rule of AdGuard Home.
     line: Option<(Arc<Location>, u32)>,
 }
 
@@ -50,10 +50,13 @@ impl OwnEntries {
             for line in lines_of_dnsmasq(&settings) {
                 own.add_line(&line.name, line.claim, Some((&location, line.place.line)));
             }
+            for directive in settings.directives() {
+                let line = directive.place().map(|place| (&location, place.line));
+                for (name, address) in wildcards_of(directive) {
+                    own.add(name, Claim::Address(address), line);
+                }
+            }
             options.extend(settings);
-        }
-        for (name, address) in wildcards(&options) {
-            own.add(name, address.map_or(Claim::Domain, Claim::Address), None);
         }
 
         // OpenWrt generates a line of a hosts file for a static lease.
@@ -122,16 +125,16 @@ impl OwnEntries {
         if name.wildcard && matches!(claim, Claim::Address(_)) {
             return;
         }
+        self.add(name, claim, line);
+    }
+
+    fn add(&mut self, name: RecordName, claim: Claim, line: Option<(&Arc<Location>, usize)>) {
         let line = line.map(|(location, number)| {
             (
                 Arc::clone(location),
                 u32::try_from(number).unwrap_or(u32::MAX),
             )
         });
-        self.add(name, claim, line);
-    }
-
-    fn add(&mut self, name: RecordName, claim: Claim, line: Option<(Arc<Location>, u32)>) {
         let label = name.hostname.first_label();
         let is_of_system = label == "localhost" || label.starts_with("ip6-");
         let gives_name = match claim {
@@ -189,7 +192,7 @@ impl OwnEntries {
             {
                 repeated.push(RepeatedEntry {
                     name: entry.name.to_string(),
-                    place: location.place(*number, entry.claim.key()),
+                    place: location.place(*number, entry.key()),
                     is_adoptable: is_cured_by_following(row),
                 });
             }
@@ -204,13 +207,21 @@ impl OwnEntries {
 }
 
 impl OwnEntry {
+    /// Its option of dnsmasq, as far as its page depends on that.
+    fn key(&self) -> Key {
+        match self.claim {
+            Claim::Address(_) if self.name.wildcard => Key::Address,
+            claim => claim.key(),
+        }
+    }
+
     /// Whether a `row` with its name would answer in its place. The row of a machine exists for the other resolvers.
     fn repeats(&self, row: &Host) -> bool {
         if !row.enabled || matches!(row.home(), Home::Machine(_)) {
             return false;
         }
         match self.claim {
-            Claim::Address(address) => row.data == Address::new(address),
+            Claim::Address(address) => address_of(row) == Some(address),
             // A CNAME of a host can be stored as its alias.
             Claim::Record(Some(RecordType::CNAME)) if !row.is_record() => {
                 row.hostname != self.name.hostname
@@ -253,22 +264,20 @@ fn leased_names(lists: &[EntryList]) -> BTreeSet<(IpAddr, String)> {
     names
 }
 
-/// The `address=` rules of dnsmasq that block nothing.
-pub(crate) fn wildcards(settings: &Settings) -> Vec<Entry> {
-    let mut entries = Vec::new();
-    for directive in settings.directives() {
-        if let Value::Rule(rule) = directive.value()
-            && let Target::Address(address) = rule.target
-            && let Ok(ip) = address.parse::<IpAddr>()
-            && is_of_device(ip)
-        {
-            let names = rule
-                .domains()
-                .filter_map(|domain| format!("*.{domain}").parse::<RecordName>().ok());
-            entries.extend(names.map(|name| (name, Some(ip))));
-        }
+/// The wildcards of an `address=` rule that blocks nothing, each with its address.
+pub(crate) fn wildcards_of(directive: &Directive) -> Vec<(RecordName, IpAddr)> {
+    let mut wildcards = Vec::new();
+    if let Value::Rule(rule) = directive.value()
+        && let Target::Address(address) = rule.target
+        && let Ok(ip) = address.parse::<IpAddr>()
+        && is_of_device(ip)
+    {
+        let names = rule
+            .domains()
+            .filter_map(|domain| format!("*.{domain}").parse::<RecordName>().ok());
+        wildcards.extend(names.map(|name| (name, ip)));
     }
-    entries
+    wildcards
 }
 
 /// The first names that the cluster neither has, nor answers alike through a wildcard, a lease or a short name.
@@ -347,7 +356,7 @@ mod tests {
     }
 
     #[test]
-    fn an_entry_repeats_the_cluster_unless_it_is_a_lease_a_fallback_or_of_a_machine() {
+    fn an_entry_repeats_the_cluster_unless_it_is_a_lease_or_of_a_machine() {
         let mut rows = [
             ("nas.lan", "A", "10.0.0.7"),
             ("tv.lan", "A", "10.0.0.8"),
@@ -364,10 +373,14 @@ mod tests {
             Some(fault.to_values().1[..3].join(" "))
         };
 
-        let options = "address=/apps.lan/10.0.0.9\ndhcp-host=00:00:5e:00:53:01,10.0.0.8,tv";
+        let options = "address=/apps.lan/10.0.0.1\ndhcp-host=00:00:5e:00:53:01,10.0.0.8,tv";
         let hosts = "10.0.0.8 tv.lan\n10.0.0.3 cellar.lan\n10.0.0.70 nas.lan\n10.0.0.6 new.lan";
         assert_eq!(repeated(options, hosts), None);
         assert_eq!(repeated("", hosts).unwrap(), "tv.lan /etc/hosts:1 0");
+        assert_eq!(
+            repeated("address=/apps.lan/10.0.0.9", "").unwrap(),
+            "*.apps.lan /etc/dnsmasq.conf:1 0"
+        );
         assert_eq!(
             repeated("cname=files.lan,nas.lan", "10.0.0.7 nas.lan").unwrap(),
             "files.lan /etc/dnsmasq.conf:1 1"

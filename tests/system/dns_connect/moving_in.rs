@@ -237,7 +237,9 @@ fn a_dnsmasq_without_the_address_line_answers_its_wildcard_while_the_node_is_sto
         "{INIT}; {APPLY}; router-hosts record add '*.nas.lan' A 10.0.0.5 --wait=published"
     ));
     let doctor = "{ router-hosts doctor -f json || true; }";
-    machine.until(&format!("{doctor} | grep -F 'does not answer *.nas.lan'"));
+    machine.until(&format!(
+        "{doctor} | grep -F 'no current fallback line for *.nas.lan'"
+    ));
     machine.run(APPLY);
     machine.until(&script::lacks(doctor, "nas.lan"));
     machine.run("systemctl stop router-hosts");
@@ -247,7 +249,9 @@ fn a_dnsmasq_without_the_address_line_answers_its_wildcard_while_the_node_is_sto
     machine.run("systemctl restart router-hosts");
     machine.until("router-hosts record add '*.nas.lan' A 10.0.0.7");
     answers(&machine, "x.nas.lan", "10.0.0.5 10.0.0.7");
-    machine.until(&format!("{doctor} | grep -F 'does not answer *.nas.lan'"));
+    machine.until(&format!(
+        "{doctor} | grep -F 'no current fallback line for *.nas.lan'"
+    ));
     machine.until(&script::lacks(
         "router-hosts status -f json",
         "ADDRESS_LINE_IGNORED",
@@ -258,6 +262,8 @@ fn a_dnsmasq_without_the_address_line_answers_its_wildcard_while_the_node_is_sto
     machine
         .run("for ip in 10.0.0.5 10.0.0.7; do router-hosts record delete '*.nas.lan' A $ip; done");
     answers(&machine, "x.nas.lan", "NXDOMAIN");
+    status_with(&machine, "outdated fallback line for *.nas.lan");
+    machine.run(APPLY);
     has_no_problem(&machine);
 }
 
@@ -424,14 +430,13 @@ fn connecting_keeps_the_empty_answer_of_an_address_line() {
         ],
     );
     answers(&machine, "nuc.lan AAAA", "NOERROR");
-    let forced = machine.run(&format!("{APPLY} --local lan"));
+    // The user may still ask for the domain, although the empty answer then becomes NXDOMAIN.
     has(
-        &forced,
-        &[
-            "The step for the domain lan was taken back",
-            "nuc.lan AAAA with NXDOMAIN instead of no data",
-        ],
+        &machine.run(&format!("{APPLY} --local lan")),
+        &["local=/lan/"],
     );
+    answers(&machine, "nuc.lan", "192.168.1.29");
+    machine.run(&format!("{UNDO}; {APPLY}"));
     answers(&machine, "nuc.lan AAAA", "NOERROR");
     assert_eq!(move_in(&machine, "/etc/dnsmasq.conf", "dnsmasq"), "");
     machine.run("sed -i /^address=/d /etc/dnsmasq.conf; systemctl restart dnsmasq");

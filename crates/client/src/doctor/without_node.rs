@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 /// One advice for each list of such names, with the machines that have reported it.
 pub(super) fn steps(machines: &[Machine<'_>]) -> Vec<Advice> {
     let mut steps = Vec::new();
-    for (names, on) in by_names(machines, |check| &check.wildcards_without_fallback) {
+    for (names, on) in by_names(machines, unreported_wildcards) {
         let text = format!(
             "Without its node, a resolver does not answer {names}. Give it fallback lines, which restarts it"
         );
@@ -28,10 +28,18 @@ pub(super) fn steps(machines: &[Machine<'_>]) -> Vec<Advice> {
     steps
 }
 
+/// A missing step is a problem with the same command, and since version 0.10 names these wildcards.
+fn unreported_wildcards(check: &ResolverCheck) -> &[String] {
+    if !check.missing_steps.is_empty() {
+        return &[];
+    }
+    &check.wildcards_without_fallback
+}
+
 /// The machines whose check has names in a `list`, by the first of these names.
 fn by_names<'a, 'b>(
     machines: &'b [Machine<'a>],
-    list: fn(&ResolverCheck) -> &Vec<String>,
+    list: fn(&ResolverCheck) -> &[String],
 ) -> BTreeMap<String, Vec<&'b Machine<'a>>> {
     let mut groups = BTreeMap::<_, Vec<_>>::new();
     for machine in machines {

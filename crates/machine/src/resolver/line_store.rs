@@ -141,7 +141,7 @@ fn write_to_pihole(
 }
 
 /// Lines that are added and removed together.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct LineEdit {
     pub(super) added: Vec<String>,
     pub(super) removed: Vec<String>,

@@ -1,8 +1,10 @@
-//! Finds the `address=` lines that answer a deleted name, or no longer answer their wildcard while the node is stopped (ADR 79).
+//! Finds the `address=` lines that answer a deleted name, or no longer answer their wildcard while the node is stopped,
+//! and the lines of `dns connect` that the records have outdated (ADR 79).
 
 use super::ResolverCheck;
 use super::compare::Comparer;
-use crate::own_entries::wildcards;
+use crate::own_entries::wildcards_of;
+use dns::derived_lines::Changes;
 use dns::own_lines::{Claim, OwnLine};
 use dns::samples::Records;
 use dns::without_node::NeedingNode;
@@ -41,18 +43,28 @@ impl ResolverCheck {
             } else {
                 Vec::new()
             };
+            // A line that was not read may be there.
+            let stale = if asks_port && found.problem.is_none() {
+                let records = Vec::from_iter(state.records().map(|row| &row.fields));
+                let owner = entries.followed.as_ref().map(|followed| &followed.owner);
+                Changes::of(&found.settings, &records, owner, hides_lines)
+            } else {
+                Changes::NONE
+            };
             (
                 lines_of_deleted_names(&found.settings, &state),
                 ignored,
                 needing_node,
+                stale,
             )
         };
-        let (of_deleted_names, ignored, needing_node) =
+        let (of_deleted_names, ignored, needing_node, stale) =
             run_blocking(self.comparer.work, find).await?;
         self.state.send_modify(|state| {
             state.lines_of_deleted_names = of_deleted_names;
             state.ignored_lines = ignored;
             state.needing_node = needing_node;
+            state.stale_lines = stale;
         });
         Ok(())
     }
@@ -77,8 +89,8 @@ impl Comparer {
     }
 }
 
-/// The first lines that stay hidden while the node is stopped. An outdated line of `dns connect` only leaves its wildcard
-/// without a fallback, which [`NeedingNode`] reports.
+/// The first lines that stay hidden while the node is stopped. The outdated lines of `dns connect` are among the
+/// [`Changes`].
 pub(super) fn ignored_lines(settings: &Settings, state: &Projection) -> Vec<Difference> {
     let (contradicted, mut found): (Vec<_>, Vec<_>) =
         contradicted_lines(settings, state).into_iter().unzip();
@@ -191,7 +203,8 @@ fn contradicted_lines(settings: &Settings, state: &Projection) -> Vec<(AddressLi
             );
 
             // An update would only contradict the other line.
-            let has_other_line = wildcards(settings).contains(&(name.clone(), Some(present)));
+            let mut of_lines = settings.directives().flat_map(wildcards_of);
+            let has_other_line = of_lines.any(|other| other == (name.clone(), present));
             let contradiction = Contradiction {
                 name: &name,
                 data: (!has_other_line).then_some(&data),

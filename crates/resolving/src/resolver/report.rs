@@ -125,6 +125,12 @@ impl Comparer {
             Cause::PathMissing(Path::HostsFile) if self.paths.hosts == Hosts::Rewrites => {
                 Some(Difference::of_stopped_list())
             }
+            Cause::Rebind if self.state.iter().any(|state| state.borrow().renews_lines) => {
+                Some(Difference::by_hand(
+                    usual_fact(),
+                    "wait some seconds, until that machine has restarted it with an exemption",
+                ))
+            }
             Cause::NoTarget => {
                 let mut rows = compared.rows.iter();
                 let target = rows.find_map(|row| row.cluster.alias.as_ref())?;

@@ -4,9 +4,9 @@ use super::records::WILDCARDS_SINCE;
 use super::{Plan, Planner};
 use crate::resolver::facts::Installation;
 use crate::resolver::step::Step;
-use dnsmasq::fallback::{self, ADDED_LINES_MAX, AddedLine, UserLines};
-use hosts::Host;
-use std::collections::BTreeMap;
+use dns::derived_lines::{self, Changes};
+use dnsmasq::fallback::{self, ADDED_LINES_MAX, AddedLine};
+use hosts::{Host, sort};
 
 impl Plan {
     /// Whether it adds a line for a wildcard.
@@ -32,6 +32,11 @@ impl Installation {
                 .version
                 .is_none_or(|version| version >= WILDCARDS_SINCE)
     }
+
+    /// Whether its dnsmasq is known to understand the rules that hide those lines.
+    pub(in crate::resolver) fn knows_wildcards(&self) -> bool {
+        self.version >= Some(WILDCARDS_SINCE)
+    }
 }
 
 impl Planner<'_> {
@@ -41,14 +46,14 @@ impl Planner<'_> {
         if !matches!(self.facts.remote.records, Some(Ok(_))) {
             return;
         }
-        let present = Vec::from_iter(AddedLine::all(&self.settings));
         let wanted = if can_hide {
-            self.wanted_fallbacks(records, &present)
+            self.wanted_fallbacks(records)
         } else {
             Vec::new()
         };
 
-        for line in present.iter().filter(|line| !wanted.contains(line)) {
+        let changes = Changes::of_fallbacks(&self.settings, &wanted);
+        for line in changes.removed {
             if self.target_installation.takes_lines {
                 self.step(Step::RemoveLine {
                     setting: self.plan.store,
@@ -61,7 +66,7 @@ impl Planner<'_> {
                 ));
             }
         }
-        for line in wanted.iter().filter(|line| !present.contains(line)) {
+        for line in changes.added {
             self.line(
                 line.to_string(),
                 "so the wildcard resolves while router-hosts is stopped",
@@ -69,40 +74,25 @@ impl Planner<'_> {
         }
     }
 
-    fn wanted_fallbacks(&mut self, records: &[Host], present: &[AddedLine]) -> Vec<AddedLine> {
-        let mut wildcards = BTreeMap::<_, Vec<_>>::new();
-        for row in records
-            .iter()
-            .filter(|row| row.enabled && row.data.is_wildcard())
-        {
-            wildcards
-                .entry(&row.hostname)
-                .or_default()
-                .push(&row.fields);
-        }
-        let user_lines = UserLines::of(&self.settings);
-
-        let mut lines = Vec::new();
-        for (domain, rows) in wildcards {
-            let has_line = present.iter().any(|line| line.domain == *domain);
-            if has_line && fallback::only_addresses(rows.iter().copied()).is_none() {
+    fn wanted_fallbacks(&mut self, records: &[Host]) -> Vec<AddedLine> {
+        let records = Vec::from_iter(records.iter().map(|row| &row.fields));
+        for domain in sort::set(AddedLine::all(&self.settings).map(|line| line.domain)) {
+            let rows = records.iter().copied();
+            let rows = rows.filter(|row| row.data.is_wildcard() && row.hostname == domain);
+            if fallback::only_addresses(rows).is_none() {
                 self.note(format!(
                     "*.{domain} needs the running node, because it has other data than addresses."
                 ));
             }
-            let addresses = user_lines.wanted(domain, &rows);
-            if lines.len() + addresses.len() > ADDED_LINES_MAX {
-                self.note(format!(
-                    "*.{domain} and the wildcards after it need the running node, because the command adds at most {ADDED_LINES_MAX} \
-                     lines. Write `address=/DOMAIN/IP` for each of their addresses yourself."
-                ));
-                break;
-            }
-            lines.extend(addresses.into_iter().map(|ip| AddedLine {
-                domain: domain.clone(),
-                ip,
-            }));
         }
-        lines
+
+        let lines = derived_lines::fallbacks(&self.settings, &records);
+        if let Some(domain) = lines.ended_at {
+            self.note(format!(
+                "*.{domain} and the wildcards after it need the running node, because the command adds at most {ADDED_LINES_MAX} \
+                 lines. Write `address=/DOMAIN/IP` for each of their addresses yourself."
+            ));
+        }
+        lines.items
     }
 }

@@ -6,9 +6,10 @@ use super::Planner;
 use super::port::{Port, PortTable, covers};
 use crate::resolver::additions::SERVERS_FILE;
 use crate::resolver::step::Step;
+use dns::derived_lines::{EXEMPTIONS_MAX, exemption, missing_exemptions};
 use dns::{Zone, local_domain};
 use dnsmasq::{PathOption, Switch};
-use hosts::{Host, RecordType};
+use hosts::Host;
 use node_config::config::DNS_ZONES_MAX;
 use reports::failure::Failure;
 use std::net::SocketAddr;
@@ -19,9 +20,6 @@ pub(super) const WILDCARDS_SINCE: (u32, u32) = (2, 86);
 
 /// An earlier dnsmasq does not validate the answers of the node, and does not start with a trust anchor without a key.
 const VALIDATES_SINCE: (u32, u32) = (2, 92);
-
-/// The domains that may pass the rebind protection: each is a line.
-const PERMITTED_MAX: usize = 256;
 
 impl<'a> Planner<'a> {
     /// Adds the steps, and returns the address at which dnsmasq reaches the port.
@@ -62,14 +60,12 @@ impl<'a> Planner<'a> {
                 "Wildcards do not resolve, because they need dnsmasq 2.86 or later: upgrade {kind}."
             ));
         }
-        if self.settings.is_on(Switch::StopDnsRebind) {
-            self.rebind_domains(&port.table.zones);
-        }
+        self.rebind_domains(&port.table.zones);
         if self.settings.is_on(Switch::Dnssec) && version >= Some(VALIDATES_SINCE) {
             self.trust_anchors(&port.table.zones);
         }
 
-        self.fallback_lines(forwarded.is_none() && version >= Some(WILDCARDS_SINCE));
+        self.fallback_lines(forwarded.is_none() && facts.installation.knows_wildcards());
 
         let served = self.finish_port(&port);
         if !forwarded.as_ref().is_some_and(Vec::is_empty) {
@@ -228,36 +224,19 @@ impl<'a> Planner<'a> {
         }
     }
 
-    /// With rebind protection, dnsmasq drops private addresses in the answers of other servers, the node included.
     fn rebind_domains(&mut self, zones: &[Zone]) {
-        let mut permitted: Vec<_> = self
-            .settings
-            .rebind_domains()
-            .map(Zone::from)
-            .take(PERMITTED_MAX)
-            .collect();
-        let has_address = |record: &&Host| {
-            [RecordType::A, RecordType::AAAA, RecordType::CNAME].contains(&record.data.kind())
-        };
-        let of_records = self
-            .records()
-            .iter()
-            .filter(has_address)
-            .map(|record| record.hostname.clone().into());
-        for domain in zones.iter().cloned().chain(of_records) {
-            if domain.is_root() || covers(&permitted, domain.as_str()) {
-                continue;
-            }
-            if permitted.len() == PERMITTED_MAX {
-                return self.note(format!(
-                    "At most {PERMITTED_MAX} domains are permitted: name one above {domain} and the others with --zone."
-                ));
-            }
+        let records = Vec::from_iter(self.records().iter().map(|row| &row.fields));
+        let missing = missing_exemptions(&self.settings, zones, &records);
+        for domain in &missing.items {
             self.line(
-                format!("rebind-domain-ok=/{domain}/"),
+                exemption(domain),
                 "so its records pass the rebind protection",
             );
-            permitted.push(domain);
+        }
+        if let Some(domain) = missing.ended_at {
+            self.note(format!(
+                "At most {EXEMPTIONS_MAX} domains are permitted: name one above {domain} and the others with --zone."
+            ));
         }
     }
 }

@@ -1,0 +1,168 @@
+//! The lines that a dnsmasq needs for wildcards stay current with consent, and the status names them without it.
+
+use super::job::allow_edits;
+use super::{
+    addresses, deploy, form, machine, problems, until_addresses, until_no_problem, until_problem,
+    with_dnsmasq,
+};
+use crate::dns_connect::{OPENWRT, pihole};
+use crate::remedies::Printed;
+use crate::support::Switch;
+use crate::support::namespaces::Machine;
+
+const OWN: &str = "host-record=nas.lan,10.0.0.7";
+const LINES: &str = "/etc/dnsmasq.d/router-hosts-connect.conf";
+
+#[test]
+fn without_consent_the_status_names_each_stale_line_and_its_remedy_ends_that() {
+    let switch = Switch::boot();
+    let a = with_dnsmasq(&switch, "a", 11);
+    form(&a, &[]);
+    a.run("router-hosts dns follow --yes; router-hosts record add '*.dev.lan' A 10.0.0.9");
+    Printed::of(
+        "StepMissing",
+        "no current fallback line for *.dev.lan",
+        &[&a],
+    )
+    .ends_it();
+
+    a.run("router-hosts record delete '*.dev.lan' A 10.0.0.9");
+    Printed::of("StepMissing", "outdated fallback line for *.dev.lan", &[&a]).ends_it();
+    answers_a_wildcard_that_is_typed_without_the_node(&a);
+}
+
+#[test]
+fn with_consent_a_deleted_wildcard_leaves_no_line_that_hides_the_next_entry() {
+    let switch = Switch::boot();
+    let a = with_dnsmasq(&switch, "a", 11);
+    deploy(&a, &format!("{OWN} stop-dns-rebind"));
+    form(&a, &[]);
+    allow_edits(&a, "nas.lan");
+    let connected = a.run(&format!("cat {LINES}"));
+
+    adds_a_public_wildcard(&a);
+    a.run("router-hosts record add '*.dev.lan' A 10.0.0.9");
+    a.until(&format!("grep -F '*.dev.lan' {LINES}"));
+    a.run(
+        "router-hosts record delete '*.dev.lan' A 10.0.0.9
+        router-hosts record delete '*.home.example.org' A 10.0.0.41",
+    );
+    a.until(&format!(
+        "[ \"$(cat {LINES})\" = \"$(cat <<'END'\n{connected}END\n)\" ]"
+    ));
+    a.until("router-hosts dns edits");
+    answers_a_wildcard_that_is_typed_without_the_node(&a);
+}
+
+#[test]
+fn openwrt_gets_the_exemption_and_the_line_of_a_new_wildcard() {
+    let switch = Switch::boot();
+    let a = machine(&switch, "a", 11);
+    a.run(OPENWRT);
+    a.run(
+        "printf '%s\n' 'config dnsmasq' 'config domain' 'option ip 192.168.1.8' 'option name nas.home' >/etc/config/dhcp
+        echo no-resolv >/etc/dnsmasq.conf; /etc/init.d/dnsmasq restart",
+    );
+    form(&a, &[]);
+    allow_edits(&a, "nas.home");
+
+    adds_a_public_wildcard(&a);
+    a.run("grep -x /home.example.org/ /run/rebind_domain");
+    answers_without_the_node(&a);
+    a.run("router-hosts dns connect --undo; ! grep -r example.org /run/rebind_domain /run/address_list /var/etc /etc/config");
+}
+
+#[test]
+fn pi_hole_gets_the_line_of_a_new_wildcard() {
+    let switch = Switch::boot();
+    let a = machine(&switch, "a", 11);
+    pihole::install(
+        &a,
+        &format!(r#"pihole-FTL --config misc.dnsmasq_lines '["{OWN}"]'"#),
+    );
+    form(&a, &[]);
+    allow_edits(&a, "nas.lan");
+
+    adds_a_public_wildcard(&a);
+    a.until("grep -F '*.home.example.org' /etc/pihole/lines.router-hosts");
+    answers_without_the_node(&a);
+    a.run("router-hosts dns connect --undo; test ! -e /etc/pihole/lines.router-hosts");
+}
+
+/// Version 0.8 has left the line of a migrated wildcard active, as an import does.
+#[test]
+fn a_line_that_has_stayed_is_named_before_a_rename_and_disabled_by_it_with_consent() {
+    let switch = Switch::boot();
+    let a = with_dnsmasq(&switch, "a", 11);
+    deploy(&a, "address=/apps.lan/10.0.0.9");
+    form(&a, &[]);
+    a.run("router-hosts import /etc/dnsmasq.d/home.conf");
+    until_problem(
+        &a,
+        "FOLLOW_REPEATED",
+        "*.apps.lan (/etc/dnsmasq.d/home.conf:1)",
+    );
+
+    allow_edits(&a, "apps.lan");
+    until_no_problem(&a, "FOLLOW_REPEATED");
+    a.run(
+        "router-hosts host update apps.lan --ip 10.0.0.19 --move
+        router-hosts host rename apps.lan web.lan",
+    );
+    until_addresses(&a, "apps.lan web.lan", "10.0.0.19");
+}
+
+#[test]
+fn each_way_in_says_what_a_public_wildcard_hides_and_which_record_needs_the_node() {
+    let switch = Switch::boot();
+    let a = with_dnsmasq(&switch, "a", 11);
+    deploy(
+        &a,
+        &format!("{OWN} address=/home.example.com/10.0.0.20 address=/apps.lan/10.0.0.9"),
+    );
+    form(&a, &[]);
+    for command in ["migrate --dry-run", "dns follow --yes", "migrate --dry-run"] {
+        let printed = a.run(&format!("router-hosts {command} -f table 2>&1"));
+        let limit = "*.home.example.com from the cluster hides the public `_acme-challenge`";
+        assert!(printed.contains(limit), "{command}: {printed}");
+    }
+
+    for (record, needs_node) in [
+        ("'*.web.lan' CNAME nas.lan", true),
+        ("note.lan TXT a", true),
+        ("files.lan CNAME nas.lan", false),
+    ] {
+        let printed = a.run(&format!("router-hosts record add {record} -f json"));
+        let is_warned = printed.contains("only while router-hosts runs");
+        assert_eq!(is_warned, needs_node, "{printed}");
+    }
+}
+
+/// Adds a wildcard outside the zones, and waits until it is answered. Nothing may ask for a command meanwhile.
+#[track_caller]
+fn adds_a_public_wildcard(machine: &Machine) {
+    let added =
+        machine.run("router-hosts record add '*.home.example.org' A 10.0.0.41 -f table 2>&1");
+    assert!(!added.contains("dns connect"), "{added}");
+    crate::support::wait_for("the job has restarted the resolver", || {
+        let all = format!("{:?}", problems(machine));
+        assert!(!all.contains("dns connect"), "{all}");
+        (!machine.restarts().is_empty()).then_some(()).ok_or(all)
+    });
+    until_addresses(machine, "app.home.example.org", "10.0.0.41");
+}
+
+#[track_caller]
+fn answers_without_the_node(machine: &Machine) {
+    machine.until("grep -F '*a.home.example.org' /etc/dnsmasq.router-hosts");
+    machine.run("systemctl stop router-hosts");
+    until_addresses(machine, "other.home.example.org", "10.0.0.41");
+}
+
+#[track_caller]
+fn answers_a_wildcard_that_is_typed_without_the_node(machine: &Machine) {
+    machine.until("! grep -F dev.lan /etc/dnsmasq.router-hosts");
+    machine.run("systemctl stop router-hosts");
+    deploy(machine, "address=/dev.lan/10.0.0.30");
+    assert_eq!(addresses(machine, "wiki.dev.lan"), "10.0.0.30");
+}
