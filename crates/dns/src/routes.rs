@@ -21,6 +21,8 @@ mod added_lines;
 mod challenges;
 pub mod directives;
 
+pub use challenges::hidden_challenges;
+
 use crate::local_domain::is_private;
 use crate::short_names::ShortNames;
 use crate::zone::is_within;

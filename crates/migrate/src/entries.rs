@@ -12,8 +12,10 @@ mod commenting;
 mod counts;
 mod definition;
 mod device_names;
+mod disabling;
 mod fallbacks;
 mod generated;
+mod groups;
 mod holding;
 mod item;
 mod local_rules;
@@ -34,7 +36,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use derive_more::Display;
 use dnsmasq::files;
-use hosts::{Address, Comment, Host, HostFields, HostId, Removed, Ttl};
+use hosts::{Address, Comment, Host, HostFields, HostId, Hostname, Removed, Ttl};
 use hosts_formats::FileFormat;
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
@@ -44,6 +46,7 @@ use crate::limits::RECORD_CHARS_MAX;
 use crate::{Content, ContentError, ImportFormat, Options, Take};
 pub(crate) use commenting::{MARK, is_statement};
 pub use counts::Counts;
+pub use disabling::{DisabledGroup, Disabling, EntryGroups};
 pub use fallbacks::DeletedName;
 pub use generated::EndedZones;
 use item::{Item, Items};
@@ -134,6 +137,8 @@ pub struct Plan {
     pub copied: usize,
     /// The names of the replaced wildcards and other records that neither a hosts file nor a fallback answers.
     pub record_names: BTreeSet<String>,
+    /// The domains of the replaced wildcards.
+    pub wildcard_domains: BTreeSet<Hostname>,
     /// The `address=` lines that the cluster replaces, and that stay because no added line can replace them.
     pub fallbacks: Vec<Remark>,
     /// The `address=` lines that are disabled without an import, because their names have changed in the cluster.
@@ -230,6 +235,7 @@ pub fn plan(files: &[SettingsFile], cluster: Cluster<'_>) -> Result<Plan, Unread
 
     plan.copied = missing.sources.difference(&reading.whole).count();
     plan.record_names.extend(reading.record_names());
+    plan.wildcard_domains.extend(reading.wildcard_domains());
     plan.repeated_wildcards = reading.repeated_wildcards.iter().cloned().collect();
     plan.rows = missing.rows;
     plan.shared = missing.shared;
@@ -243,7 +249,11 @@ pub fn plan(files: &[SettingsFile], cluster: Cluster<'_>) -> Result<Plan, Unread
     let mut replaced = &reading.whole - &fallbacks;
     replaced.extend(outdated);
     replaced.extend(plan.end_zones(&items, &reading.whole));
-    replaced.extend(local_rules::of_moved_records(&items, &reading));
+    replaced.extend(local_rules::of_moved_records(
+        &items,
+        &reading.records,
+        &reading.whole,
+    ));
     plan.disable_all(files, &items, &replaced)?;
     if !fallbacks.is_empty() {
         let mut complete = Plan::default();

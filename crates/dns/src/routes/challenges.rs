@@ -14,6 +14,27 @@ pub(super) struct Challenges {
     pub(super) of_hosts: String,
 }
 
+/// The limit of these lines, for a user whose wildcards for `domains` enter the cluster; `None` if none is public.
+///
+/// An `address=` line forwards the challenge of each name. It also forwards AAAA and HTTPS, which can lead devices to the
+/// public server, and no rule of dnsmasq tells these from TXT.
+pub fn hidden_challenges<'a>(domains: impl IntoIterator<Item = &'a Hostname>) -> Option<String> {
+    let public = domains
+        .into_iter()
+        .filter(|domain| !is_private(domain.as_str()));
+    let public = hosts::sort::set(public);
+    let first = public.first()?;
+    let others = match public.len() - 1 {
+        0 => String::new(),
+        more => format!(" and {}", hosts::counted(more, "more wildcard")),
+    };
+    Some(format!(
+        "a resolver that gets *.{first}{others} from the cluster hides the public `_acme-challenge` records of the \
+         names that are no hosts. If such a name has a certificate of its own, add it as a host, or let its ACME client \
+         ask a public resolver"
+    ))
+}
+
 impl File<'_> {
     /// The lines for the wildcards of `domains`, which must not be among the rules yet.
     pub(super) fn challenges(&self, hosts: &Projection, domains: &[&str]) -> Challenges {

@@ -13,6 +13,8 @@ crate::text_enum! {
         DhcpNotRestarted = "DHCP_NOT_RESTARTED",
         /// A drained address is answered again.
         DrainEnds = "DRAIN_ENDS",
+        /// A name has moved to the cluster, and the machine with its old entry does not answer.
+        EntryRemains = "ENTRY_REMAINS",
         HiddenAlias = "HIDDEN_ALIAS",
         HidesDomain = "HIDES_DOMAIN",
         HidesName = "HIDES_NAME",
@@ -34,6 +36,8 @@ crate::text_enum! {
         MacLeftOut = "MAC_LEFT_OUT",
         MulticastName = "MULTICAST_NAME",
         NameStays = "NAME_STAYS",
+        /// A resolver answers a new record only while its node runs.
+        NeedsNode = "NEEDS_NODE",
         NodeReservationEnds = "NODE_RESERVATION_ENDS",
         NotConfirmed = "NOT_CONFIRMED",
         NotCopied = "NOT_COPIED",

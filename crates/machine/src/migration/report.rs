@@ -35,6 +35,9 @@ pub(super) struct MigrationReport {
     copied: usize,
     /// The names with records that resolve only while the node runs, once they are migrated.
     need_node: Vec<String>,
+    /// Which public records the migrated wildcards hide.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    hidden_challenges: Option<String>,
     /// The `address=` lines that stay, and answer while the node is stopped.
     fallbacks: Vec<Remark>,
     /// The `address=` lines that are disabled without an import.
@@ -114,6 +117,7 @@ impl MigrationReport {
         if forwards_records {
             self.need_node = plan.record_names.iter().cloned().collect();
         }
+        self.hidden_challenges = dns::routes::hidden_challenges(&plan.wildcard_domains);
         self.repeated_wildcards.clone_from(&plan.repeated_wildcards);
         self.ended_zones = plan.ended_zones.names();
         self.import_warnings.clone_from(&plan.warnings);
@@ -196,6 +200,9 @@ impl MigrationReport {
                  names, add a wildcard (docs/guides/earlier-server.md).\n",
                 first_names(&self.ended_zones)
             );
+        }
+        if let Some(limit) = &self.hidden_challenges {
+            text += &format!("Afterwards, {limit}.\n");
         }
         if !self.repeated_wildcards.is_empty() {
             text += &format!(

@@ -77,6 +77,14 @@ impl Reading {
             .map(|(_, row)| row.name().to_string())
     }
 
+    /// The domains of the wildcards that replace entries.
+    pub(super) fn wildcard_domains(&self) -> impl Iterator<Item = Hostname> {
+        self.records
+            .iter()
+            .filter(|(number, row)| self.whole.contains(number) && row.data.is_wildcard())
+            .map(|(_, row)| row.hostname.clone())
+    }
+
     fn once(
         items: &Items<'_>,
         excluded: &BTreeSet<u32>,

@@ -9,11 +9,12 @@ mod rewrites;
 mod short_names;
 mod ttl;
 mod wildcard_domains;
+mod without_node;
 mod zones;
 
 use super::call::Call;
 use super::hosts::HostsApi;
-use super::reservations;
+use super::{moving, reservations};
 use cluster::limits::CATCH_UP_TIME_MAX;
 use hosts::limits::LISTED_MAX;
 use hosts::{
@@ -202,10 +203,12 @@ impl HostsApi {
             reservations::warn(&mut found, &hosts, &changed, names, &servers);
             short_names::warn(&mut found, &hosts, &changed, &status);
             wildcard_domains::warn(&mut found, &hosts, &changed, || status.polled());
+            moving::warn(&mut found, &changed, || status.polled());
             if status.shares_rewrites() {
                 rewrites::warn(&mut found, &changed);
             }
             ttl::warn(&mut found, &hosts, &changed, || status.polled());
+            without_node::warn(&mut found, &hosts, &changed, || status.polled());
             let limited = status.limited_to_zones();
             if let Some(OfFile { import, add }) = file {
                 zones::warn(

@@ -50,7 +50,7 @@ pub(super) fn warn(
 }
 
 /// Whether `row` is a host, or a CNAME record to one.
-fn is_in_hosts_file(row: &Host, hosts: &Projection) -> bool {
+pub(super) fn is_in_hosts_file(row: &Host, hosts: &Projection) -> bool {
     let Some(record) = row.record() else {
         return true;
     };
@@ -61,7 +61,7 @@ fn is_in_hosts_file(row: &Host, hosts: &Projection) -> bool {
             .is_some_and(|target| hosts.named(&target).iter().any(|host| host.enabled))
 }
 
-fn has_dnsmasq(node: &NodeStatus) -> bool {
+pub(super) fn has_dnsmasq(node: &NodeStatus) -> bool {
     let shell = node.shell.as_ref();
     let kind = shell.and_then(|shell| ResolverKind::parse(&shell.resolver_kind));
     let forwards_hosts = node.dns.as_ref().is_some_and(|port| port.is_only_way);
