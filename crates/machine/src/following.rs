@@ -1,6 +1,7 @@
 //! Switches the copying of a resolver's own entries into the cluster on and off (ADR 86).
 //!
-//! The switch is the `[follow]` table of this machine's node, which does all the work. No file of the resolver changes.
+//! The switch is the `[follow]` table of this machine's node. No file of the resolver changes, unless its owner consents
+//! to edits (ADR 90). That consent is a key in the same table, or a file on a router.
 
 mod report;
 mod table;
@@ -8,23 +9,26 @@ mod table;
 pub(crate) use report::FollowReport;
 
 use crate::User;
+use crate::migration::router::RemoteResolver;
 use crate::resolver::find::Resolver;
 use crate::resolver::{Kind, ONLY_ROOT};
 use crate::system::node_change::{self, NodeService};
 use crate::system::own_node::OwnNode;
-use crate::system::service::read_access;
+use crate::system::service::{edits, read_access};
 use crate::system::{files, require_linux, require_root};
 use client::router::kind_of_copy;
 use client::signals::Interrupt;
-use client::{Client, Release, RequestKey};
+use client::{Client, Release, RequestKey, View};
 use findings::faults::following::{FollowFault, FollowingFault};
 use findings::{Code, Finding, Subject, SubjectKind};
 use hosts::{FollowedFrom, Owner};
 use proto::cluster::FollowedResolver;
+use proto::convert::Consistency;
 use reports::failure::{Failure, reasons};
 use reports::user_command;
 use std::fmt::Display;
 use std::time::Duration;
+use tokio::process::Child;
 use tokio::time::{Instant, sleep};
 
 /// Fails unless this process can switch following for a router. `router add --follow` checks that before it adds one.
@@ -32,12 +36,41 @@ pub fn require_own_node() -> Result<(), Failure> {
     find_node()?.service.map(drop).ok_or_else(no_service)
 }
 
-/// What the user gains by following `resolver`, and what that permits to others.
-pub(crate) fn consequence(resolver: impl Display) -> String {
-    format!(
-        "You can keep editing names in {resolver}: all resolvers get them, whoever has entered them."
-    )
+/// Fails unless this machine can give consent to edits of its own resolver. `--allow-edits` checks that before it changes anything.
+pub(crate) fn require_editable() -> Result<(), Failure> {
+    edits::obstacle(&find_node()?).map_or(Ok(()), Err)
 }
+
+/// What a command does about the consent that edits elsewhere disable a resolver's entries.
+#[derive(Copy, Clone, PartialEq, Eq, Debug)]
+pub enum Edits {
+    /// It gives that consent.
+    Allow,
+    /// It neither gives nor ends it.
+    AsBefore,
+}
+
+impl Edits {
+    /// The meaning of `--allow-edits`.
+    pub const fn of_flag(is_set: bool) -> Self {
+        if is_set { Self::Allow } else { Self::AsBefore }
+    }
+}
+
+/// What the user gains by following `resolver`, and what that permits to others.
+pub(crate) fn consequence(resolver: impl Display, edits: Edits) -> String {
+    let following = format!(
+        "You can keep editing names in {resolver}: all resolvers get them, whoever has entered them."
+    );
+    match edits {
+        Edits::Allow => format!("{following}\n{EDITS_CONSEQUENCE}"),
+        Edits::AsBefore => following,
+    }
+}
+
+/// What consent permits.
+pub(crate) const EDITS_CONSEQUENCE: &str =
+    "If a name is edited elsewhere, its old entry is disabled, and that can restart the resolver.";
 
 fn find_node() -> Result<OwnNode, Failure> {
     require_linux("following a resolver")?;
@@ -72,6 +105,11 @@ impl Source {
             Some(name) => follow.routers.contains(name),
             None => follow.resolver,
         }
+    }
+
+    /// What a question offers: the consent to edits, unless this machine cannot have it.
+    pub(crate) fn offered_edits(&self) -> Edits {
+        Edits::of_flag(self.router.is_some() || edits::obstacle(&self.node).is_none())
     }
 
     pub(crate) fn owner(&self) -> Owner {
@@ -134,16 +172,18 @@ impl Source {
     }
 
     pub(crate) fn question(&self) -> String {
-        format!("{}\nFollow its entries?", self.consequence())
+        let consequence = self.consequence(self.offered_edits());
+        format!("{consequence}\nFollow its entries?")
     }
 
-    pub(crate) fn consequence(&self) -> String {
-        consequence(self.place())
+    pub(crate) fn consequence(&self, edits: Edits) -> String {
+        consequence(self.place(), edits)
     }
 
     /// Switches following on, or lets it begin again. Returns when the cluster has the entries.
     pub(crate) async fn start(
         &self,
+        edits: Edits,
         client: &mut Client,
         user: &impl User,
     ) -> Result<FollowReport, Failure> {
@@ -151,23 +191,83 @@ impl Source {
         let config = &self.node.config;
         resolving::following::begin_again(config, self.router.as_deref())
             .map_err(|cause| files::unusable(&config.data_dir, cause))?;
-        self.switch(true, client).await?;
+        self.switch(Some(edits), client).await?;
         self.after_start(client).await
+    }
+
+    /// Gives the consent to edits unless the `report` of this followed resolver has it. Returns the report with it.
+    /// A router needs the user's SSH, which may have a `login` already.
+    pub(crate) async fn allow_edits(
+        &self,
+        report: FollowReport,
+        login: Option<Child>,
+        client: &mut Client,
+        user: &impl User,
+    ) -> Result<FollowReport, Failure> {
+        if report.allows_edits {
+            return Ok(report);
+        }
+        match &self.router {
+            Some(name) => {
+                let allowed = set_router_consent(name, true, login, client, user).await;
+                allowed.map_err(|failure| {
+                    failure.hint(format!(
+                        "the router is followed, but allows no edits yet: correct that, and run `{}`",
+                        self.consent_command()
+                    ))
+                })?;
+            }
+            None => self.switch(Some(Edits::Allow), client).await?,
+        }
+        Ok(FollowReport {
+            changed: true,
+            ..self.until(|followed| followed.allows_edits, client).await?
+        })
+    }
+
+    fn consent_command(&self) -> String {
+        format!("{} --allow-edits", self.command())
     }
 
     /// The report of a command that has let following begin.
     pub(crate) async fn after_start(&self, client: &mut Client) -> Result<FollowReport, Failure> {
-        Ok(FollowReport {
-            changed: true,
-            ..self.until_current(client).await?
-        })
+        let mut report = self.until_current(client).await?;
+        report.changed = true;
+        let local = View {
+            consistency: Consistency::Local,
+            at: None,
+        };
+        let owner = self.owner();
+        let (mut rows, _) = client.all_rows(local).await?;
+        rows.retain(|row| row.is_owned_by(&owner));
+        let wildcards = rows.iter().filter(|row| row.data.is_wildcard());
+        let limit = dns::routes::hidden_challenges(wildcards.map(|row| &row.hostname));
+        report.warnings.extend(limit);
+        let is_unbound = self.router.is_none()
+            && Resolver::find(None).is_some_and(|resolver| resolver.kind == Kind::Unbound);
+        if !is_unbound {
+            let note = dns::compare::followed::forwarding_note(rows.iter().map(|row| &**row));
+            report.warnings.extend(note);
+        }
+        Ok(report)
     }
 
-    /// Ends following. The rows stay, as ordinary ones.
-    pub(crate) async fn stop(&self, client: &mut Client) -> Result<FollowReport, Failure> {
+    /// Ends following, and the consent to edits. The rows stay, as ordinary ones.
+    pub(crate) async fn stop(
+        &self,
+        client: &mut Client,
+        user: &impl User,
+    ) -> Result<FollowReport, Failure> {
+        let mut warnings = Vec::new();
         let mut changed = self.is_followed();
+        // Only the report of a followed router tells of its consent.
+        if let Err(Failure { message, .. }) = self.end_consent_of_router(client, user).await {
+            warnings.push(format!(
+                "the router may still allow edits, because {message}: delete {ROUTER_CONSENT} there"
+            ));
+        }
         if changed || table::is_in(&self.config_text()?) {
-            self.switch(false, client).await?;
+            self.switch(None, client).await?;
         }
         let released = client
             .release(Release::Owner(&self.owner()), &RequestKey::random()?)
@@ -177,7 +277,6 @@ impl Source {
         })?;
         changed |= !released.value.is_empty();
 
-        let mut warnings = Vec::new();
         if self.router.is_some() {
             let status = client.status_without_hashes().await?;
             let routers = status.answer.routers.iter();
@@ -195,6 +294,8 @@ impl Source {
         Ok(FollowReport {
             resolver: self.place().to_string(),
             is_followed: false,
+            allows_edits: false,
+            consent_command: None,
             rows: 0,
             has_migrated_names: false,
             changed,
@@ -202,14 +303,34 @@ impl Source {
         })
     }
 
-    async fn switch(&self, is_on: bool, client: &mut Client) -> Result<(), Failure> {
+    async fn end_consent_of_router(
+        &self,
+        client: &mut Client,
+        user: &impl User,
+    ) -> Result<(), Failure> {
+        let Some(name) = &self.router else {
+            return Ok(());
+        };
+        let reported = self.reported(client).await?;
+        if reported.is_some_and(|followed| followed.allows_edits) {
+            set_router_consent(name, false, None, client, user).await?;
+        }
+        Ok(())
+    }
+
+    /// Writes the table, and restarts the node. `None` ends following.
+    async fn switch(&self, edits: Option<Edits>, client: &mut Client) -> Result<(), Failure> {
+        let is_on = edits.is_some();
         let mut follow = self.node.config.follow.clone();
         match &self.router {
             Some(name) => {
                 follow.routers.retain(|other| other != name);
                 follow.routers.extend(is_on.then(|| name.clone()));
             }
-            None => follow.resolver = is_on,
+            None => {
+                follow.resolver = is_on;
+                follow.allow_edits = is_on && (follow.allow_edits || edits == Some(Edits::Allow));
+            }
         }
         let path = &self.node.path;
         let text = table::with(&self.config_text()?, &follow).ok_or_else(|| {
@@ -228,7 +349,8 @@ impl Source {
         texts.extend(read_access::drop_in(&self.node, follow.resolver)?);
         // A node that restarts would wait for this client.
         client.disconnect();
-        node_change::apply(&node, &texts).await
+        node_change::apply(&node, &texts).await?;
+        edits::switch(&self.node, follow.allow_edits)
     }
 
     fn config_text(&self) -> Result<String, Failure> {
@@ -237,16 +359,29 @@ impl Source {
 
     /// Waits until a node has committed all that it can take of the entries.
     pub(crate) async fn until_current(&self, client: &mut Client) -> Result<FollowReport, Failure> {
+        self.until(|_| true, client).await
+    }
+
+    /// The same, for a report that `is_awaited`.
+    async fn until(
+        &self,
+        is_awaited: impl Fn(&FollowedResolver) -> bool,
+        client: &mut Client,
+    ) -> Result<FollowReport, Failure> {
         let mut interrupt = Interrupt::watch();
         let deadline = Instant::now() + CURRENT_TIME;
         loop {
             let found = self.reported(client).await;
             if let Ok(Some(followed)) = &found
                 && followed.is_current
+                && is_awaited(followed)
             {
+                let lacks_consent = !followed.allows_edits && self.offered_edits() == Edits::Allow;
                 return Ok(FollowReport {
                     resolver: self.place().to_string(),
                     is_followed: true,
+                    allows_edits: followed.allows_edits,
+                    consent_command: lacks_consent.then(|| self.consent_command()),
                     rows: followed.rows,
                     has_migrated_names: false,
                     changed: false,
@@ -302,6 +437,18 @@ impl Source {
     }
 }
 
+async fn set_router_consent(
+    name: &str,
+    is_on: bool,
+    login: Option<Child>,
+    client: &mut Client,
+    user: &impl User,
+) -> Result<(), Failure> {
+    let router = client.router(name).await?;
+    let place = RemoteResolver::open(&router, login, client, user).await?;
+    place.set_consent(is_on).await
+}
+
 /// The router of a report; `None` for the resolver beside its node.
 pub(crate) fn router_of(followed: &FollowedResolver) -> Option<&str> {
     Some(followed.router.as_str()).filter(|name| !name.is_empty())
@@ -343,5 +490,6 @@ fn no_service() -> Failure {
     )
 }
 
+const ROUTER_CONSENT: &str = "/etc/router-hosts-copy/allow-edits";
 const CURRENT_TIME: Duration = Duration::from_secs(30);
 const PAUSE: Duration = Duration::from_millis(250);

@@ -10,6 +10,7 @@ mod last;
 mod lease_wait;
 mod mistakes;
 mod obstacles;
+pub(crate) mod preference;
 mod process;
 mod report;
 mod rounds;
@@ -286,6 +287,23 @@ pub struct Add {
 }
 
 impl Add {
+    /// Sets `prefer` for a user in a terminal, if the address is new here and the home had this resolver before.
+    /// Returns a note if it has done that.
+    pub fn prefer_by_default(&mut self, settings: &Settings) -> Result<Option<String>, Failure> {
+        if self.prefer || settings.all.iter().any(|vip| vip.address == self.address) {
+            return Ok(None);
+        }
+        let Some((_, status)) = in_one_thread(async { Ok(settings.status().await) })? else {
+            return Ok(None);
+        };
+        let interfaces = Interfaces::list();
+        let mut nodes = status.nodes.iter();
+        let own = nodes.find(|node| node.reachable && is_own_node(node, &interfaces));
+        self.prefer =
+            own.is_some_and(|own| preference::is_due(&status.answer, own.id, self.address));
+        Ok(self.prefer.then(|| preference::note(self.address)))
+    }
+
     fn chosen_router_id(&self) -> NonZeroU8 {
         let [.., last] = self.address.octets();
         self.router_id
@@ -499,7 +517,7 @@ pub fn add<P>(
             && mistakes::can_share(node, own_node, is_in_lan)
     };
     let status = in_one_thread(async { Ok(settings.status().await) })?;
-    let is_leased = in_one_thread(async { Ok(obstacles::depends_on_dhcp(&new).await) })?;
+    let is_leased = vip::depends_on_dhcp(new.address);
     let has_static_peer = status
         .as_ref()
         .is_some_and(|(_, status)| dhcp::has_static_peer(&new, own, status));

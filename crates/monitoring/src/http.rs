@@ -63,6 +63,8 @@ pub struct Sources {
     pub checks: Arc<CheckCounts>,
     /// The responses of the DNS port.
     pub dns: Arc<DnsCounts>,
+    /// Whether edits elsewhere disable entries of the resolver beside the node.
+    pub allows_edits: bool,
 }
 
 /// The sources, and what is observed while the port is in use.

@@ -47,6 +47,9 @@ pub(crate) struct NodeArgs {
     /// Connect, and follow the resolver's entries; nothing is migrated then, see `dns follow`
     #[arg(long, conflicts_with_all = WITHOUT_RESOLVER, conflicts_with = "migrate")]
     pub(crate) follow: bool,
+    /// As --follow, and let edits elsewhere disable the resolver's entries
+    #[arg(long, conflicts_with_all = WITHOUT_RESOLVER, conflicts_with = "migrate")]
+    pub(crate) allow_edits: bool,
     /// Connect, and migrate the resolver's entries without asking; see `migrate`
     #[arg(long, conflicts_with_all = WITHOUT_RESOLVER)]
     pub(crate) migrate: bool,
@@ -81,6 +84,7 @@ impl NodeArgs {
             ("--connect", self.connect),
             ("--vip", self.vip.is_some()),
             ("--follow", self.follow),
+            ("--allow-edits", self.allow_edits),
             ("--migrate", self.migrate),
             ("--share", self.share),
             ("--login-file", self.login_file.is_some()),

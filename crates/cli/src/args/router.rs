@@ -59,12 +59,24 @@ pub(crate) struct Add {
     #[cfg(feature = "node")]
     #[arg(long, conflicts_with_all = ["print", "no_wait"])]
     pub(crate) follow: bool,
+    /// As --follow, and let edits elsewhere disable the router's entries
+    #[cfg(feature = "node")]
+    #[arg(long, conflicts_with_all = ["print", "no_wait"])]
+    pub(crate) allow_edits: bool,
     /// Do not wait until it answers
     #[arg(long)]
     pub(crate) no_wait: bool,
     /// Succeed without a change if it exists with these values
     #[arg(long)]
     pub(crate) if_not_exists: bool,
+}
+
+#[cfg(feature = "node")]
+impl Add {
+    /// Whether an option orders following.
+    pub(crate) const fn follows(&self) -> bool {
+        self.follow || self.allow_edits
+    }
 }
 
 /// The kind of which the cluster stores nothing.

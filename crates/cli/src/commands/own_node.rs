@@ -9,7 +9,7 @@ pub(super) mod root_access;
 pub(super) mod terminal;
 pub(super) mod vip;
 
-use super::{backup, join::host_name, offer, set_up};
+use super::{backup, beside_job, join::host_name, offer, set_up};
 use crate::args::cluster::{NodeMode, SetupArgs};
 use crate::args::own_node::dns::{Dns, ResolverName};
 use crate::args::own_node::{Existing, Init};
@@ -92,11 +92,11 @@ fn options(setup: SetupArgs, mode: NodeMode, output: &Output) -> Options {
     // Entries that stay in one resolver would come and go as a virtual IP moves.
     let takes_entries =
         node.migrate || node.share || (node.vip.is_some() && (!is_guided || if_not_exists));
-    let migrate = takes_entries && !node.follow;
-    let connect =
-        node.connect || node.install || node.vip.is_some() || takes_entries || node.follow;
+    let follow = node.follow || node.allow_edits;
+    let migrate = takes_entries && !follow;
+    let connect = node.connect || node.install || node.vip.is_some() || takes_entries || follow;
     // With these options, a script of version 0.7 can run in a terminal. It must get no further hosts. It has no `--follow`.
-    let has_earlier_options = (node.connect || node.take_over.is_some()) && !node.follow;
+    let has_earlier_options = (node.connect || node.take_over.is_some()) && !follow;
     let may_be_script = has_earlier_options || if_not_exists;
     Options {
         if_not_exists,
@@ -120,10 +120,11 @@ fn options(setup: SetupArgs, mode: NodeMode, output: &Output) -> Options {
         in_memory: mode.in_memory,
         wants_link: false,
         is_guided,
-        adds_machine_names: is_guided && !may_be_script,
+        is_by_person: is_guided && !may_be_script,
         install: node.install,
         migrate,
-        follow: node.follow,
+        follow,
+        allow_edits: node.allow_edits,
         share: node.share,
         login_file: node.login_file,
         vip: node.vip,
@@ -204,12 +205,14 @@ pub(super) fn dns(command: Dns, global: &Global) -> ExitCode {
         Dns::Follow {
             router,
             off,
+            allow_edits,
             if_not_exists,
             yes,
         } => set_up(global, async |output| {
             let wanted = setup::Follow {
                 router,
                 off,
+                allow_edits,
                 yes,
                 if_not_exists,
             };
@@ -221,11 +224,23 @@ pub(super) fn dns(command: Dns, global: &Global) -> ExitCode {
             }
             output.report(&setup::withdraw(&Terminal(output)).await?)
         }),
-        Dns::Prepare { install } => set_up(global, async |output| {
+        // Each start of the node may run this, also while the job changes the resolver.
+        Dns::Prepare { install } => beside_job(global, async |output| {
             output.report(
                 &resolver::prepare(install, migration::lasting_edits, &Terminal(output)).await?,
             )
         }),
+        Dns::Edits { wait } => {
+            log(global);
+            let output = output_without_settings(global);
+            let user = &Terminal(&output);
+            let result = if wait {
+                in_one_thread(migration::job::serve(user))
+            } else {
+                in_one_thread(migration::job::run(user))
+            };
+            ended(&output, result)
+        }
         Dns::Park { config } => {
             log(global);
             let output = output_without_settings(global);

@@ -12,7 +12,7 @@ use client::signals::Interrupt;
 use client::{Client, StoredRouter};
 use hosts::trust::RouterKind;
 #[cfg(feature = "node")]
-use machine::{following, migration::router as migration, setup};
+use machine::{following, following::Edits, migration::router as migration, setup};
 use proto::cluster::{self as pb, AddRouterRequest};
 use proto::convert::router_address;
 use reports::escape_controls;
@@ -33,7 +33,7 @@ pub(super) async fn run(
 ) -> Result<(), Failure> {
     #[cfg(feature = "node")]
     if let Router::Add(arguments) = &command
-        && arguments.follow
+        && arguments.follows()
     {
         require_followable(&arguments.kind)?;
     }
@@ -91,13 +91,17 @@ pub(super) async fn add(
     output: &Output,
 ) -> Result<(), Failure> {
     let copy = RouterKind::parse(&arguments.kind).filter(|it| it.is_copy());
+    #[cfg(feature = "node")]
+    let following = arguments
+        .follows()
+        .then_some(Edits::of_flag(arguments.allow_edits));
     if arguments.if_not_exists
         && let Some(found) = existing::find(&arguments, client).await?
     {
         #[cfg(feature = "node")]
-        if arguments.follow {
+        if let Some(edits) = following {
             let name = client.router(&arguments.address).await?.name;
-            if follow(&name, client, output).await? {
+            if follow(&name, edits, None, client, output).await? {
                 return output.report(&WithChanged::created(found.into_view()));
             }
         }
@@ -186,7 +190,7 @@ pub(super) async fn add(
     let mut added = added?;
     let is_followed = earlier.as_ref().is_some_and(is_followed);
     #[cfg(feature = "node")]
-    let will_follow = arguments.follow
+    let will_follow = following.is_some()
         || (earlier.is_none()
             && login.is_some()
             && super::offer::has_user(output)
@@ -209,9 +213,11 @@ pub(super) async fn add(
         output.note(AFTER_RESET);
     }
     #[cfg(feature = "node")]
-    if arguments.follow {
+    if let Some(edits) = following {
         drop(interrupt);
-        return follow(&stored.router.name, client, output).await.map(drop);
+        let login = login.map(|login| login.client);
+        follow(&stored.router.name, edits, login, client, output).await?;
+        return Ok(());
     }
     // With --host-key, the user has chosen to give this command no SSH login.
     #[cfg(feature = "node")]
@@ -223,7 +229,10 @@ pub(super) async fn add(
         let name = &stored.router.name;
         let consent = match caller {
             Caller::Setup => setup::Consent::Given,
-            Caller::Command if earlier.is_none() => setup::Consent::Implied,
+            Caller::Command if earlier.is_none() => {
+                // A script can run in a terminal.
+                setup::Consent::Implied(Edits::of_flag(!arguments.if_not_exists))
+            }
             Caller::Command => setup::Consent::Missing,
         };
         let offer = setup::offer_for_router(
@@ -264,12 +273,18 @@ fn require_followable(kind: &str) -> Result<(), Failure> {
         .map_err(|failure| failure.hint("--follow needs root on a node with a service"))
 }
 
-/// Returns whether it has switched following on.
+/// Returns whether it has switched following or the consent on.
 #[cfg(feature = "node")]
-async fn follow(name: &str, client: &mut Client, output: &Output) -> Result<bool, Failure> {
+async fn follow(
+    name: &str,
+    edits: Edits,
+    login: Option<Child>,
+    client: &mut Client,
+    output: &Output,
+) -> Result<bool, Failure> {
     // A node that restarts would wait for this client.
     client.disconnect();
-    Box::pin(setup::follow_router(name, &Terminal(output))).await
+    Box::pin(setup::follow_router(name, edits, login, &Terminal(output))).await
 }
 
 /// Returns the stored router. Refuses a host key for any other one: its new row would have another key than the pasted one.

@@ -10,6 +10,11 @@ pub(crate) struct FollowReport {
     pub(super) resolver: String,
     #[serde(rename = "followed")]
     pub(super) is_followed: bool,
+    /// Whether an edit elsewhere may disable its entries.
+    pub(super) allows_edits: bool,
+    /// The command that allows such edits, if this resolver lacks that consent and can have it.
+    #[serde(skip)]
+    pub(super) consent_command: Option<String>,
     /// The hosts and records that follow it.
     pub(super) rows: u32,
     /// Whether a migration has taken entries out of the resolver, so that their names cannot be edited there.
@@ -21,6 +26,10 @@ pub(crate) struct FollowReport {
 }
 
 impl FollowReport {
+    pub(crate) const fn has_changed(&self) -> bool {
+        self.changed
+    }
+
     /// Adds a warning of this command.
     pub(crate) fn warn(&mut self, text: String) {
         self.warnings.push(text);
@@ -50,6 +59,9 @@ impl FollowReport {
         } else {
             format!("The cluster does not follow {resolver}.")
         }];
+        if let Some(command) = &self.consent_command {
+            lines.push(format!("To edit them on any node, too: {command}"));
+        }
         lines.extend(self.warnings.iter().map(|text| format!("warning: {text}")));
         let lines = lines.iter().map(|line| escape_controls(line) + "\n");
         lines.collect()

@@ -22,6 +22,9 @@ pub(super) fn with(config: &str, follow: &Follow) -> Option<String> {
     if follow.resolver {
         text += "resolver = true\n";
     }
+    if follow.allow_edits {
+        text += "allow_edits = true\n";
+    }
     if !follow.routers.is_empty() {
         let names = Vec::from_iter(follow.routers.iter().map(quoted));
         text += &format!("routers = [{}]\n", names.join(", "));
@@ -52,10 +55,12 @@ mod tests {
     fn switching_on_and_off_leaves_the_file_as_it_was() {
         let both = Follow {
             resolver: true,
+            allow_edits: true,
             routers: vec!["gw".into()],
         };
         let on = with(CONFIG, &both).unwrap();
-        assert!(on.ends_with("\n\n[follow]\nresolver = true\nrouters = [\"gw\"]\n"));
+        let table = "\n\n[follow]\nresolver = true\nallow_edits = true\nrouters = [\"gw\"]\n";
+        assert!(on.ends_with(table));
         assert_eq!(with(&on, &both).unwrap(), on);
         assert_eq!(with(&on, &Follow::default()).unwrap(), CONFIG);
     }

@@ -3,7 +3,7 @@
 use super::report::Outcome;
 use super::{Migration, Place, Scope, cluster};
 use crate::User;
-use crate::following::{Source, known_faults, router_of, sentence};
+use crate::following::{Edits, Source, known_faults, router_of, sentence};
 use crate::sharing::pihole::rows::hide_list;
 use client::Release;
 use findings::faults::following::FollowFault;
@@ -129,7 +129,9 @@ impl<P: Place, U: User> Migration<'_, P, U> {
         let router = self.arguments.router.as_deref();
         // Any administrator can migrate a router, also from a machine that is no node.
         if let Some(source) = Source::find(router).ok().filter(Source::is_followed) {
-            source.start(self.client, self.user).await?;
+            source
+                .start(Edits::AsBefore, self.client, self.user)
+                .await?;
             cluster::until_loaded(self.client).await?;
         } else if let Some(name) = router
             && let Some(report) = self.client.router(name).await?.report

@@ -5,10 +5,13 @@
 use super::journal::{Journal, Phase};
 use super::{Caller, Entries, Migrate, Place, Scope, Unconnected, cluster, own_directory};
 use crate::User;
+use crate::resolver::local::LocalResolver;
 use crate::sharing::pihole::rows::hide_list;
 use client::Client;
-use hosts::Host;
-use migrate::entries::{Cluster, Plan};
+use findings::connection::ResolverKind;
+use hosts::{Host, Mac};
+use migrate::entries::{Cluster, Plan, Syntax};
+use pihole::{CNAME_RECORDS, DHCP_HOSTS, Document, HOSTS};
 use reports::failure::{Failure, reasons};
 
 /// What a resolver repeats.
@@ -77,3 +80,61 @@ pub(crate) async fn disable(
         result => result,
     }
 }
+
+/// Names the settings that keep a sync from erasing entries, if this Pi-hole has copies of those of another one.
+pub(crate) async fn note_sync(client: &mut Client, user: &impl User) {
+    match has_copies_of_sync(client).await {
+        Ok(true) => user.note(SYNC_SETTINGS),
+        Ok(false) => {}
+        // The next step reads the same files, and reports that.
+        Err(failure) => tracing::info!(error = failure.message, "cannot look for a sync's copies"),
+    }
+}
+
+async fn has_copies_of_sync(client: &mut Client) -> Result<bool, Failure> {
+    let files = LocalResolver::find()?.settings_files().await?;
+    let Some(file) = files.iter().find(|file| file.syntax == Syntax::PiHole) else {
+        return Ok(false);
+    };
+    let nodes = client.status_without_hashes().await?.answer.nodes;
+    let kinds = nodes
+        .iter()
+        .map(|node| diagnosis::wire::machine(node).connection.kind);
+    if kinds
+        .filter(|kind| *kind == Some(ResolverKind::PiHole))
+        .count()
+        < 2
+    {
+        return Ok(false);
+    }
+    let document =
+        Document::parse(&file.text).map_err(|cause| Failure::of(reasons::RESOLVER_SETUP, cause))?;
+    let (rows, _) = cluster::rows(client).await?;
+    let is_name = |word: &str| {
+        let mut names = rows.iter().flat_map(|row| row.names());
+        names.any(|name| name.as_str().eq_ignore_ascii_case(word.trim()))
+    };
+    let is_device = |word: &str| {
+        Mac::parse(word.trim()).is_ok_and(|mac| rows.iter().any(|row| row.mac == Some(mac)))
+    };
+
+    // A list that is shared already has the cluster's hosts without a sync. Static leases count also while DHCP is off.
+    let has_hosts = super::can_offer_sharing()
+        && document
+            .list(HOSTS)
+            .iter()
+            .any(|row| row.split_whitespace().skip(1).any(is_name));
+    let has_cnames = document
+        .list(CNAME_RECORDS)
+        .iter()
+        .any(|row| row.split(',').next().is_some_and(is_name));
+    let has_leases = document
+        .list(DHCP_HOSTS)
+        .iter()
+        .any(|row| row.split(',').any(is_device));
+    Ok(has_hosts || has_cnames || has_leases)
+}
+
+const SYNC_SETTINGS: &str = "This Pi-hole repeats names of the cluster. If nebula-sync copies them, it erases each name that you enter \
+    here. Exclude them (docs/guides/sync-tools.md):\n  \
+    FULL_SYNC=false SYNC_CONFIG_DNS_EXCLUDE=hosts,cnameRecords SYNC_CONFIG_DHCP_EXCLUDE=hosts";

@@ -49,7 +49,7 @@ pub(crate) async fn with_first(adds_machine_names: bool, user: &impl User) {
     };
     let has_adguard = [config.connection.kind, first.kind].contains(&Some(ResolverKind::AdGuard));
     let text = match timeout(TIME_MAX, compare(&config, own, first, user)).await {
-        Ok(Ok(comparison)) => summary(&comparison, &first.name, has_adguard),
+        Ok(Ok(comparison)) => summary(&comparison, first, has_adguard),
         Ok(Err(failure)) => unknown(&failure.message),
         Err(_) => unknown("the answers take too long"),
     };
@@ -153,7 +153,8 @@ async fn source(config: &Config, own: Option<&Resolver>, first: &Peer) -> Result
     })
 }
 
-fn summary(comparison: &Comparison, name: &str, has_adguard: bool) -> String {
+fn summary(comparison: &Comparison, first: &Peer, has_adguard: bool) -> String {
+    let name = &first.name;
     let mut lacks_blocking = false;
     let mut differing = BTreeSet::new();
     let mut lines = Vec::new();
@@ -198,7 +199,9 @@ fn summary(comparison: &Comparison, name: &str, has_adguard: bool) -> String {
             "{questions} had no answer from {name}, and could not be compared."
         ));
     }
-    if lacks_blocking {
+    if lacks_blocking && first.is_preferred {
+        lines.push(format!("Only {name} blocks ads."));
+    } else if lacks_blocking {
         lines.push(format!("Only {name} blocks ads. So that it holds the virtual IP whenever it can, use --prefer with `vip add` there."));
     }
     lines.join("\n")
@@ -258,13 +261,20 @@ const SHOWN_MAX: usize = 5;
 mod tests {
     use super::*;
 
+    fn attic() -> Peer {
+        Peer {
+            name: "attic".to_owned(),
+            ..Peer::default()
+        }
+    }
+
     #[test]
     fn the_summary_counts_the_unanswered_questions() {
         let comparison = Comparison {
             unanswered: 2,
             ..Comparison::default()
         };
-        let text = summary(&comparison, "attic", false);
+        let text = summary(&comparison, &attic(), false);
         assert!(
             text.contains("2 questions had no answer from attic"),
             "{text}"
@@ -282,7 +292,7 @@ mod tests {
             ..Comparison::default()
         };
         for (has_adguard, expected) in [(true, "for 1 name."), (false, "for 3 names.")] {
-            let text = summary(&comparison, "attic", has_adguard);
+            let text = summary(&comparison, &attic(), has_adguard);
             assert!(
                 text.contains(expected) && text.contains("printer.lan"),
                 "{text}"

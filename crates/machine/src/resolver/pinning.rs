@@ -197,7 +197,7 @@ async fn pin(upstream: Vec<IpAddr>, user: &impl User) -> Result<(), Failure> {
         "dnsmasq now always asks {} for Internet names.",
         findings::listed(&servers)
     ));
-    if let Some(note) = &plan.upstream.untested {
+    for note in &plan.upstream.notes {
         user.note(note);
     }
     Ok(())

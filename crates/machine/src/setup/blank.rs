@@ -35,7 +35,7 @@ pub(super) async fn prepare(
         && (has_no_dns || machine.service.is_none())
     {
         return Err(Failure::usage(
-            "--follow, --migrate and --vip need a node with a service and a resolver: omit them on this machine",
+            "--follow, --allow-edits, --migrate and --vip need a node with a service and a resolver: omit them on this machine",
         ));
     }
     if let Some(address) = setup.vip {

@@ -5,6 +5,7 @@ use super::entries::{self, Consent};
 use super::machine::Machine;
 use super::take_over::Choice;
 use crate::User;
+use crate::following::Edits;
 use crate::migration::{self, Caller, Migrate, Scope, Unconnected, adguard::offer as adguard};
 use crate::resolver::Kind;
 use crate::resolver::offer::{Offered, Wish, offer, until_published};
@@ -59,7 +60,7 @@ pub(super) async fn connect(
         // A script can run in a terminal.
         Consent::Missing
     } else {
-        Consent::Implied
+        Consent::Implied(Edits::of_flag(setup.is_by_person))
     };
     let wish = match consequence {
         _ if is_ordered => Wish::Ordered,
@@ -112,7 +113,8 @@ pub(super) async fn take_entries(
     user: &impl User,
 ) -> Result<(), Failure> {
     if setup.follow {
-        return Box::pin(entries::follow_here(setup.share, unconnected, user)).await;
+        let edits = Edits::of_flag(setup.allow_edits);
+        return Box::pin(entries::follow_here(setup.share, edits, unconnected, user)).await;
     }
     if !(setup.migrate || setup.is_guided) || adguard::runs_here() {
         return Ok(());

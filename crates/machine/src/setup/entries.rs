@@ -7,7 +7,7 @@ pub use command::{Follow, follow, follow_router};
 
 use super::Options;
 use crate::User;
-use crate::following::{self, Source};
+use crate::following::{self, EDITS_CONSEQUENCE, Edits, Source};
 use crate::migration::repeated::{self, Repeated};
 use crate::migration::router::RemoteResolver;
 use crate::migration::{self, Migrate, Place, SHARING_CONSEQUENCES, Unconnected};
@@ -24,10 +24,11 @@ use tokio::process::Child;
 /// What the user has said about following before this step.
 #[derive(Copy, Clone, Default, PartialEq, Eq, Debug)]
 pub enum Consent {
-    /// The question about connecting has included it.
+    /// The question about connecting has included it, with the consent to edits.
     Given,
     /// The user has ordered the connection. That includes following a resolver without entries, which changes no answer.
-    Implied,
+    /// A script may have given the order, and gets no consent to edits.
+    Implied(Edits),
     /// An earlier command has connected the resolver, and the user may have ended following since.
     #[default]
     Missing,
@@ -37,20 +38,20 @@ pub enum Consent {
 #[derive(Copy, Clone, PartialEq, Eq)]
 enum Decision {
     Decline,
-    Follow,
-    DisableCopiesAndFollow,
+    Follow(Edits),
+    DisableCopiesAndFollow(Edits),
 }
 
-/// The line before a question about connecting, if that question includes following.
+/// The lines before a question about connecting, if that question includes following.
 ///
 /// Pi-hole and AdGuard Home have questions of their own, about their lists.
 pub(super) fn consequence_of_connecting(setup: &Options) -> Option<String> {
-    if !setup.is_guided || setup.migrate || setup.no_service {
+    if !setup.is_guided || setup.migrate || setup.follow || setup.no_service {
         return None;
     }
     match Resolver::find(None)?.kind {
         kind @ (Kind::Dnsmasq | Kind::OpenWrt | Kind::Unbound) => {
-            Some(following::consequence(kind))
+            Some(following::consequence(kind, Edits::Allow))
         }
         Kind::PiHole | Kind::AdGuard | Kind::Other => None,
     }
@@ -59,18 +60,23 @@ pub(super) fn consequence_of_connecting(setup: &Options) -> Option<String> {
 /// The step of `init` and `join` with `--follow`. With `share`, Pi-hole's list is shared first.
 pub(super) async fn follow_here(
     share: bool,
+    edits: Edits,
     unconnected: Option<Unconnected>,
     user: &impl User,
 ) -> Result<(), Failure> {
     let source = Source::find(None)?;
     source.require_suitable(&mut own_client().await?).await?;
+    if edits == Edits::Allow {
+        following::require_editable()?;
+    }
     if share && migration::can_offer_sharing() {
         user.note(SHARING_CONSEQUENCES);
     }
     if !source.is_followed() {
-        user.note(&source.consequence());
+        repeated::note_sync(&mut own_client().await?, user).await;
+        user.note(&source.consequence(edits));
     }
-    share_and_follow(share, Decision::Follow, unconnected, user).await
+    share_and_follow(share, Decision::Follow(edits), unconnected, user).await
 }
 
 /// Whether a setup asks about following. Otherwise it turns to the migration, which also continues an unfinished one.
@@ -99,17 +105,18 @@ pub(super) async fn offer_here(
     let share = migration::can_offer_sharing();
     let place = LocalResolver::find()?;
     let copies = repeated::find(&place, None, share, &mut own_client().await?).await?;
+    repeated::note_sync(&mut own_client().await?, user).await;
     let decision = if share {
         user.tell(&format!("{SHARING_CONSEQUENCES}\n"));
+        let edits = source.offered_edits();
+        if edits == Edits::Allow {
+            user.tell(&format!("{EDITS_CONSEQUENCE}\n"));
+        }
         let question = "Share the list, and follow Pi-hole's other entries?";
-        copies::ask(question, &place, copies, user).await?
+        copies::ask(question, edits, &place, copies, user).await?
     } else {
         decide(&source, consent, has_entries, &place, copies, user).await?
     };
-    if decision == Decision::Decline {
-        note_declined(&source, user);
-        return Ok(());
-    }
     share_and_follow(share, decision, unconnected, user).await
 }
 
@@ -146,7 +153,7 @@ pub async fn offer_for_router(
 
 async fn ask_for_router(
     source: &Source,
-    place: &impl Place,
+    place: &RemoteResolver<'_>,
     consent: Consent,
     mut unconnected: Option<Unconnected>,
     client: &mut Client,
@@ -163,14 +170,22 @@ async fn ask_for_router(
     }
     let copies = repeated::find(place, source.router(), false, client).await?;
     let decision = decide(source, consent, has_entries, place, copies, user).await?;
-    if decision == Decision::Decline {
-        note_declined(source, user);
-        return Ok(());
+    let edits = match decision {
+        Decision::Decline => {
+            note_declined(source, user);
+            return Ok(());
+        }
+        Decision::Follow(edits) => edits,
+        Decision::DisableCopiesAndFollow(edits) => {
+            repeated::disable(place, source.router(), unconnected.take(), client, user).await?;
+            edits
+        }
+    };
+    // This login is open, so the user needs no second one.
+    if edits == Edits::Allow {
+        place.set_consent(true).await?;
     }
-    if decision == Decision::DisableCopiesAndFollow {
-        repeated::disable(place, source.router(), unconnected.take(), client, user).await?;
-    }
-    follow_and_compare(source, place, unconnected, client, user).await
+    follow_and_compare(source, edits, place, unconnected, client, user).await
 }
 
 /// Asks about following, unless the `consent` covers it. Only the user knows whether `copies` must stay.
@@ -182,18 +197,20 @@ async fn decide(
     copies: Option<Repeated>,
     user: &impl User,
 ) -> Result<Decision, Failure> {
+    let offered = source.offered_edits();
     match consent {
-        Consent::Given if copies.is_none() => Ok(Decision::Follow),
-        Consent::Implied if !has_entries => {
-            user.note(&source.consequence());
-            Ok(Decision::Follow)
+        Consent::Given if copies.is_none() => return Ok(Decision::Follow(offered)),
+        Consent::Given => {}
+        Consent::Implied(implied) if !has_entries => {
+            let edits = Edits::of_flag(implied == Edits::Allow && offered == Edits::Allow);
+            user.note(&source.consequence(edits));
+            return Ok(Decision::Follow(edits));
         }
-        Consent::Given => copies::ask("Follow its entries?", place, copies, user).await,
-        Consent::Implied | Consent::Missing => {
-            user.tell(&format!("{}\n", source.consequence()));
-            copies::ask("Follow its entries?", place, copies, user).await
+        Consent::Implied(_) | Consent::Missing => {
+            user.tell(&format!("{}\n", source.consequence(offered)));
         }
     }
+    copies::ask("Follow its entries?", offered, place, copies, user).await
 }
 
 /// Asks whether this node follows a router in the place of its predecessor. Returns whether it does.
@@ -201,7 +218,8 @@ pub(super) async fn offer_to_succeed(source: &Source, user: &impl User) -> Resul
     if !user.agrees(&source.question()).await? {
         return Ok(false);
     }
-    command::start_as_step(source, &mut own_client().await?, user).await?;
+    let mut client = own_client().await?;
+    command::start_as_step(source, source.offered_edits(), None, &mut client, user).await?;
     Ok(true)
 }
 
@@ -223,10 +241,14 @@ async fn share_and_follow(
     mut unconnected: Option<Unconnected>,
     user: &impl User,
 ) -> Result<(), Failure> {
+    let (Decision::Follow(edits) | Decision::DisableCopiesAndFollow(edits)) = decision else {
+        note_declined(&Source::find(None)?, user);
+        return Ok(());
+    };
     if share {
         migration::share_list(unconnected.take(), user).await?;
     }
-    if decision == Decision::DisableCopiesAndFollow {
+    if matches!(decision, Decision::DisableCopiesAndFollow(_)) {
         let place = LocalResolver::find()?;
         let mut client = own_client().await?;
         repeated::disable(&place, None, unconnected.take(), &mut client, user).await?;
@@ -235,26 +257,32 @@ async fn share_and_follow(
     // Both steps may have changed the node's settings.
     let source = Source::find(None)?;
     if source.is_followed() {
+        command::complete_consent(&source, edits, None, user).await?;
         return Ok(());
     }
     let place = LocalResolver::find()?;
-    follow_and_compare(&source, &place, unconnected, &mut own_client().await?, user).await
+    let mut client = own_client().await?;
+    follow_and_compare(&source, edits, &place, unconnected, &mut client, user).await
 }
 
 async fn follow_and_compare(
     source: &Source,
+    edits: Edits,
     place: &impl Place,
     unconnected: Option<Unconnected>,
     client: &mut Client,
     user: &impl User,
 ) -> Result<(), Failure> {
-    command::start_as_step(source, client, user).await?;
+    command::start_as_step(source, edits, None, client, user).await?;
 
     let entries = migration::entries_of(place, client, &[]).await?;
     let owner = source.owner();
     let mut repeated = client.followed_rows().await?.value;
     repeated.retain(|row| entries.plan.shared.contains(&row.id) && !row.is_owned_by(&owner));
-    if let Some(first) = repeated.iter().find_map(|row| row.followed_from()) {
+    // With consent, a deletion there disables the entry here.
+    if edits == Edits::AsBefore
+        && let Some(first) = repeated.iter().find_map(|row| row.followed_from())
+    {
         user.note(&format!(
             "It repeats {} of {first}, and would revive what you delete there. Unless you deploy the same entries to both, remove them here.",
             counted(repeated.len(), "name")

@@ -155,6 +155,9 @@ async fn lacks_step(machine: &Machine, config: &Config, setup: &Options) -> Resu
     {
         return Ok(true);
     }
+    if setup.allow_edits && !config.follow.allow_edits {
+        return Ok(true);
+    }
     if setup.migrate
         && (dns_steps::has_unshared_rewrites(config)
             || Box::pin(migration::is_due(setup.share)).await?)

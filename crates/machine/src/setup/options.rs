@@ -42,14 +42,17 @@ pub struct Options {
     pub wants_link: bool,
     /// Whether the command asks about the steps that no option has ordered.
     pub is_guided: bool,
-    /// Whether the machines get hosts also without a virtual IP (ADR 75).
-    pub adds_machine_names: bool,
+    /// Whether it is guided, and has no option with which a script may run in a terminal. Only then the machines get hosts
+    /// without a virtual IP (ADR 75), a blank resolver allows edits without a question, and a virtual IP gets `--prefer`.
+    pub is_by_person: bool,
     /// Whether apt may install dnsmasq and keepalived without a question.
     pub install: bool,
     /// Whether to migrate the resolver's entries without a question.
     pub migrate: bool,
     /// Whether to follow those entries instead, without a question.
     pub follow: bool,
+    /// Whether that step consents to edits of those entries.
+    pub allow_edits: bool,
     /// Whether that step shares the resolver's list.
     pub share: bool,
     /// The file with the login of AdGuard Home.

@@ -12,7 +12,7 @@ use super::own_node::foreign_address;
 use super::take_over::Choice;
 use super::{Options, dns_steps, running, virtual_ip};
 use crate::User;
-use crate::following;
+use crate::following::{self, Edits};
 use crate::migration::has_entries_here;
 use crate::resolver::offer::Offered;
 use crate::resolver::{comparison, leases::permit_reading, pinning};
@@ -126,7 +126,7 @@ pub(super) async fn finish(
         report.virtual_ips = virtual_ip::present(machine)?;
         report.dhcp_steps = crate::vip::openwrt_steps(&machine.config.with_file_name(vip::FILE))?;
         // With a virtual IP, `vip add` has added the names.
-        if setup.adds_machine_names
+        if setup.is_by_person
             && report.nodes > 1
             && report.virtual_ips.is_empty()
             && failures.is_empty()
@@ -237,7 +237,7 @@ async fn set_up_dns(
             Box::pin(dns_steps::offer_front(setup, user)).await?;
             if offered.connected.is_some() {
                 let adds_machine_names =
-                    setup.adds_machine_names || setup.vip.is_some() || choice.has_address();
+                    setup.is_by_person || setup.vip.is_some() || choice.has_address();
                 Box::pin(comparison::with_first(adds_machine_names, user)).await;
             }
         } else {
@@ -265,7 +265,7 @@ async fn set_up_dns(
         Err(failure) if failure.exit == Exit::Interrupted => return Err(failure),
         finished => failures.extend(finished.err()),
     }
-    failures.extend(choice.apply(machine, is_unfit, user).err());
+    failures.extend(choice.apply(machine, setup, is_unfit, user).await.err());
     if has_resolver && !is_unfit {
         failures.extend(
             virtual_ip::set_up(machine, setup, may_ask, user)
@@ -287,7 +287,7 @@ async fn ask_about_router(user: &impl User) -> Result<Option<Gateway>, Failure> 
     let Gateway { address, kind } = router;
     let question = format!(
         "If the router {address} runs {kind}, it can take a copy of the names.\n{}\nLog in with SSH, and follow its entries?",
-        following::consequence("the router")
+        following::consequence("the router", Edits::Allow)
     );
     let is_wanted = user.affirms(&question, &mut Interrupt::watch()).await?;
     Ok(is_wanted.then_some(router))

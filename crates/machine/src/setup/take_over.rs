@@ -11,7 +11,8 @@ use super::{Options, TakeOver, entries, running};
 use crate::User;
 use crate::config::{NO_SITE, Setting};
 use crate::resolver::pinning;
-use crate::system::apt;
+use crate::system::{apt, load};
+use crate::vip::preference;
 use client::atomic_file::directory;
 use client::output::shell_word;
 use client::signals::Interrupt;
@@ -296,9 +297,10 @@ impl Choice {
     ///
     /// # Errors
     /// A part is missing. The other parts are set up all the same.
-    pub(super) fn apply(
+    pub(super) async fn apply(
         self,
         machine: &Machine,
+        setup: &Options,
         is_unfit: bool,
         user: &impl User,
     ) -> Result<(), Failure> {
@@ -321,10 +323,15 @@ impl Choice {
         }
         let install = missing_package(&self.accepted);
         let mut missing = Vec::from_iter(install.iter().map(|it| format!("`{it}`")));
-        let addresses = self.accepted.addresses.iter();
-        for words in addresses.map(|it| add_address(machine, it)) {
+        for vip in &self.accepted.addresses {
+            // A successor keeps the option of its predecessor.
+            let prefers = self.accepted.is_shared && prefers(machine, setup, vip.address).await;
+            let mut words = add_address(machine, vip);
+            words.extend(prefers.then(|| PREFER.to_owned()));
             if is_unfit || install.is_some() || !run(machine, &words, user) {
                 missing.push(format!("`{}`", line(&words)));
+            } else if prefers {
+                user.note(&preference::note(vip.address));
             }
         }
         if let Some(words) = self.accepted.backup.map(|it| schedule(machine, &it)) {
@@ -355,6 +362,7 @@ impl Choice {
 /// Adds a virtual IP with the options that it has in the cluster, and returns whether that has succeeded.
 pub(super) async fn share(
     machine: &Machine,
+    setup: &Options,
     address: Ipv4Addr,
     user: &impl User,
 ) -> Result<bool, Failure> {
@@ -374,9 +382,16 @@ pub(super) async fn share(
         None => placed(machine, ["vip", "add", &address.to_string()]),
     };
 
+    let prefers = prefers(machine, setup, address).await;
+    let mut own_words = words.clone();
+    own_words.extend(prefers.then(|| PREFER.to_owned()));
+
     pinning::pin_if_at_risk(user).await;
-    pinning::refuse_loop(&format!("run `{}`", line(&words))).await?;
-    let is_added = run(machine, &words, user);
+    pinning::refuse_loop(&format!("run `{}`", line(&own_words))).await?;
+    let is_added = run(machine, &own_words, user);
+    if is_added && prefers {
+        user.note(&preference::note(address));
+    }
     if is_added && known.is_none() && status.nodes.len() > 1 {
         user.note(&format!(
             "On the other machines of this network, run:\n  {}",
@@ -386,10 +401,23 @@ pub(super) async fn share(
     Ok(is_added)
 }
 
+/// Whether this machine gets `--prefer` for a new `address` by default. If that is unknown, it does not, as in a script.
+async fn prefers(machine: &Machine, setup: &Options, address: Ipv4Addr) -> bool {
+    if !setup.is_by_person || machine.service.is_none() {
+        return false;
+    }
+    let Ok(status) = running::settled_status(&machine.client).await else {
+        return false;
+    };
+    load(&machine.config).is_ok_and(|config| preference::is_due(&status.answer, config.id, address))
+}
+
 /// The command that installs keepalived, if `offer` needs it and this machine lacks it.
 fn missing_package(offer: &Offer) -> Option<String> {
     (!offer.addresses.is_empty() && keepalived().is_none()).then(crate::vip::install_command)
 }
+
+const PREFER: &str = "--prefer";
 
 const QUESTION: &str = "Set these up here?";
 
@@ -419,7 +447,7 @@ fn add_address(machine: &Machine, it: &MachineAddress) -> Vec<String> {
             .iter()
             .flat_map(|ip| ["--ipv6".into(), ip.to_string()]),
     );
-    words.extend(it.prefer.then(|| "--prefer".into()));
+    words.extend(it.prefer.then(|| PREFER.into()));
     words.extend(it.no_upstream_check.then(|| "--no-upstream-check".into()));
     words
 }

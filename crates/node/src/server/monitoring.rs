@@ -124,6 +124,7 @@ pub(super) fn build(
         calls: Arc::new(Calls::new()),
         checks: Arc::default(),
         dns: Arc::default(),
+        allows_edits: config.follow.resolver && config.follow.allow_edits,
     }
 }
 

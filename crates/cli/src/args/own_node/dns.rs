@@ -18,15 +18,25 @@ pub(crate) enum Dns {
         /// Follow this router with a copy, instead of this machine's resolver
         #[arg(long, value_name = "NAME")]
         router: Option<String>,
-        /// Stop following; the names stay in the cluster
+        /// Stop following, and allow no more edits; the names stay in the cluster
         #[arg(long)]
         off: bool,
-        /// Change nothing if it is followed already
+        /// Let edits elsewhere disable its entries, without asking
+        #[arg(long, conflicts_with = "off")]
+        allow_edits: bool,
+        /// Change nothing if it is followed already, and has the wanted consent
         #[arg(long, conflicts_with = "off")]
         if_not_exists: bool,
-        /// Do not ask
+        /// Do not ask; that allows no edits
         #[arg(long, short)]
         yes: bool,
+    },
+    /// Disable the resolver's entries whose names were edited elsewhere, as the node requests
+    #[command(hide = true, after_help = "Example:\n  router-hosts dns edits")]
+    Edits {
+        /// Keep running, and wait for further requests
+        #[arg(long)]
+        wait: bool,
     },
     /// Keep dnsmasq from waiting for a node that was killed
     #[command(after_help = PARK_HELP)]
@@ -89,18 +99,19 @@ pub(crate) struct Connect {
 
 const FOLLOW_HELP: &str = "\
 You keep editing hosts, wildcards, CNAMEs and static leases in dnsmasq, OpenWrt, Pi-hole or
-Unbound. The node copies them into the cluster, and changes none of them. So whoever edits
-that resolver can add names to all resolvers. The command needs root, and restarts the node.
+Unbound, and the node copies them into the cluster. So whoever edits that resolver can add
+names to all resolvers. The command needs root, and restarts the node.
 
-Commands cannot edit a followed name. `host take-over` makes the cluster the home of one
-name, and `migrate` that of all.
+With your consent, a name lives where you last edited it: an edit elsewhere disables its old
+entry, which can restart the resolver, and an entry that you type takes its name. Answering
+the question with yes gives that consent, as does --allow-edits. For a router, your ssh logs in.
 
 Each run gives the resolver the names of the cluster that equal its entries. Names that it has
 lost become ordinary ones. In a terminal, it offers to bring migrated entries back.
 
 Examples:
   router-hosts dns follow
-  router-hosts dns follow --router 192.168.1.1 --yes
+  router-hosts dns follow --router 192.168.1.1 --allow-edits
   router-hosts dns follow --off";
 
 const PARK_HELP: &str = "\

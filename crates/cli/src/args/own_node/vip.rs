@@ -102,6 +102,9 @@ Run it on each machine that has a resolver. keepalived then keeps the address on
 its resolver answers, its upstream server works, and its names are right and current. The command
 tests the address first, and changes no DHCP server or resolver.
 
+In a terminal, a new address gets --prefer on the machine whose resolver was in use before: it
+blocks ads, serves DHCP or has entries. To remove the option, repeat the command without it.
+
 Examples:
   router-hosts vip add 192.168.1.53
   router-hosts vip add 192.168.1.53 --prefer --ipv6 fd00::53";

@@ -2,6 +2,7 @@
 
 use super::terminal::Terminal;
 use crate::args::own_node::vip::{Change, Keepalived, Place};
+use crate::commands::offer;
 use client::command::{ended, log, output_without_settings};
 use client::flags::Global;
 use machine::system::procd;
@@ -26,7 +27,7 @@ pub(in crate::commands) fn change(command: Change, global: &Global) -> ExitCode 
             place,
         } => {
             log(global);
-            let new = Add {
+            let mut new = Add {
                 address,
                 prefer,
                 ipv6,
@@ -37,8 +38,17 @@ pub(in crate::commands) fn change(command: Change, global: &Global) -> ExitCode 
                 if if_not_exists && let Some(found) = vip::existing(&all, &new)? {
                     return output.report(&found);
                 }
+                // A script can run in a terminal.
+                let preference = if offer::has_user(&output) && !if_not_exists {
+                    new.prefer_by_default(&all)?
+                } else {
+                    None
+                };
                 let progress = || output.waiting("testing the address");
                 let added = vip::add(all, &new, &Terminal(&output), progress)?;
+                if let Some(note) = preference {
+                    output.note(&note);
+                }
                 output.report(&added)
             })
         }

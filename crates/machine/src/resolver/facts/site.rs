@@ -57,6 +57,8 @@ pub(crate) struct Peer {
     /// The names of its machine that the cluster lacks.
     pub(crate) machine_names: Vec<String>,
     pub(crate) is_unread: bool,
+    /// Whether a virtual IP prefers its machine.
+    pub(crate) is_preferred: bool,
     /// Whether its node is too old to give it the record that reveals a forwarding loop.
     pub(crate) lacks_marker: bool,
 }
@@ -287,6 +289,7 @@ impl Peer {
             rules: DomainRules::parse(&lines),
             own_names: check.unmigrated_names.clone(),
             machine_names: check.machine_names.clone(),
+            is_preferred: node.vips.iter().any(|vip| vip.prefer),
             lacks_marker: check.site_settings.is_none(),
             is_unread: check
                 .site_settings

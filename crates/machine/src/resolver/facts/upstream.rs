@@ -1,7 +1,7 @@
 //! Chooses fixed upstream servers for dnsmasq: ones that answer, outlast the provider's prefix, and lead to no member (ADR 82).
 
 use super::Facts;
-use super::site::Site;
+use super::site::{Peer, Site};
 use crate::resolver::pinning::{follows_dhcp, gateways};
 use crate::resolver::settings::{listed_servers, upstream_addresses};
 use crate::resolver::{Connect, Kind};
@@ -25,8 +25,8 @@ pub(crate) struct Upstream {
     pub(crate) servers: Vec<IpAddr>,
     /// Why a new resolver gets no fixed server, although it needs one.
     pub(crate) lack: Option<String>,
-    /// A note if the test for a forwarding loop could not judge the servers.
-    pub(crate) untested: Option<String>,
+    /// What the user must know about the change: which blocking it bypasses, and that a forwarding loop is not ruled out.
+    pub(crate) notes: Vec<String>,
 }
 
 impl Upstream {
@@ -104,6 +104,37 @@ fn has_only_added_gateway(settings: &Settings, own: &Settings, gateways: &[IpAdd
         && settings
             .servers()
             .all(|server| gateways.contains(&server.ip()))
+}
+
+/// The note for new `servers` that take queries away from a resolver in the LAN. dnsmasq may ask any of its servers.
+fn bypassed(earlier: &[IpAddr], servers: &[SocketAddr], site: &Site) -> Option<String> {
+    let stays = |ip: &IpAddr| servers.iter().any(|server| server.ip() == *ip);
+    let has_new = servers.iter().any(|server| !earlier.contains(&server.ip()));
+    let mut skipped = earlier.to_vec();
+    skipped.retain(|ip| has_new || !stays(ip));
+
+    let is_skipped = |peer: &&Peer| {
+        peer.address
+            .is_some_and(|address| skipped.contains(&address.ip()))
+    };
+    let mut names = Vec::from_iter(
+        site.others()
+            .filter(is_skipped)
+            .map(|peer| peer.name.clone()),
+    );
+    // The further addresses of a member would name it twice.
+    if names.is_empty() {
+        skipped.retain(|ip| is_private_server(*ip) && !ip.is_loopback());
+        names.extend(skipped.iter().map(ToString::to_string));
+    }
+    if names.is_empty() {
+        return None;
+    }
+    Some(format!(
+        "With these upstream servers, dnsmasq bypasses {}. Names that are blocked there resolve at this machine, unless you \
+         block them here, too.",
+        findings::listed(&names)
+    ))
 }
 
 /// The note for private servers that may forward to a resolver without the marker.
@@ -198,12 +229,19 @@ impl Choice<'_> {
         if !self.settings.is_on(Switch::NoResolv) {
             added.push("no-resolv".to_owned());
         }
+        let earlier = upstream_addresses(self.settings);
+        let mut notes = Vec::new();
+        // A new resolver that takes the servers of its site has its own note.
+        if self.wanted.pin_upstream || !is_fresh {
+            notes.extend(bypassed(&earlier, &servers, self.site));
+        }
+        notes.extend(untested(&servers, self.site));
         Ok(Upstream {
             added,
             removed: lines_without(&fixed, &servers),
             servers: servers.iter().map(SocketAddr::ip).collect(),
             lack: None,
-            untested: untested(&servers, self.site),
+            notes,
         })
     }
 
@@ -345,7 +383,6 @@ fn failure(message: String) -> Failure {
 
 #[cfg(test)]
 mod tests {
-    use super::super::site::Peer;
     use super::*;
 
     #[test]
@@ -360,6 +397,39 @@ mod tests {
             let found =
                 has_only_added_gateway(&all, &Settings::of_file(own), &[[10, 0, 0, 1].into()]);
             assert_eq!(found, expected, "{added} {own}");
+        }
+    }
+
+    #[test]
+    fn a_change_names_the_resolver_in_the_lan_that_it_bypasses() {
+        let mut site = Site::default();
+        site.peers.push(Peer {
+            name: "hall".to_owned(),
+            address: Some(([10, 0, 0, 1], 53).into()),
+            ..Peer::default()
+        });
+        for (earlier, servers, expected) in [
+            ("10.0.0.1 fd00::1", "203.0.113.1", Some("bypasses hall.")),
+            (
+                "10.0.0.2",
+                "10.0.0.2 203.0.113.1",
+                Some("bypasses 10.0.0.2."),
+            ),
+            ("10.0.0.1 10.0.0.2", "10.0.0.2", Some("bypasses hall.")),
+            ("10.0.0.2", "10.0.0.2", None),
+            ("8.8.8.8 127.0.0.53", "9.9.9.9", None),
+        ] {
+            let ips = |text: &str| {
+                Vec::from_iter(text.split(' ').map(|ip| ip.parse::<IpAddr>().unwrap()))
+            };
+            let servers = Vec::from_iter(ips(servers).into_iter().map(|ip| (ip, 53).into()));
+            let note = bypassed(&ips(earlier), &servers, &site);
+            assert_eq!(note.is_some(), expected.is_some(), "{earlier}");
+            assert!(
+                note.unwrap_or_default()
+                    .contains(expected.unwrap_or_default()),
+                "{earlier}"
+            );
         }
     }
 

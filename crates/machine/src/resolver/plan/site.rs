@@ -23,7 +23,7 @@ impl Planner<'_> {
         for line in &upstream.added {
             self.rule(line.clone(), "so DHCP cannot change the upstream servers");
         }
-        self.plan.notes.extend(upstream.untested.clone());
+        self.plan.notes.extend_from_slice(&upstream.notes);
         self.note_own_upstream();
     }
 

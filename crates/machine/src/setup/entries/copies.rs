@@ -2,21 +2,23 @@
 
 use super::Decision;
 use crate::User;
+use crate::following::Edits;
 use crate::migration::repeated::Repeated;
 use crate::migration::{Place, first_names};
 use reports::failure::Failure;
 use std::collections::BTreeSet;
 
-/// Asks the `question`, and lists the `copies` before it.
+/// Asks the `question`, whose yes includes these `edits`, and lists the `copies` before it.
 pub(super) async fn ask(
     question: &str,
+    edits: Edits,
     place: &impl Place,
     copies: Option<Repeated>,
     user: &impl User,
 ) -> Result<Decision, Failure> {
     let Some(copies) = copies else {
         if user.agrees(question).await? {
-            return Ok(Decision::Follow);
+            return Ok(Decision::Follow(edits));
         }
         return Ok(Decision::Decline);
     };
@@ -27,8 +29,8 @@ pub(super) async fn ask(
         return Ok(Decision::Decline);
     }
     Ok(match line.trim().to_ascii_lowercase().as_str() {
-        "" | "y" | "yes" => Decision::DisableCopiesAndFollow,
-        "k" | "keep" => Decision::Follow,
+        "" | "y" | "yes" => Decision::DisableCopiesAndFollow(edits),
+        "k" | "keep" => Decision::Follow(edits),
         _ => Decision::Decline,
     })
 }
@@ -36,7 +38,7 @@ pub(super) async fn ask(
 fn describe(place: &impl Place, Repeated { rows, plan }: Repeated) -> String {
     let homes = rows.iter().filter_map(|row| row.followed_from());
     let mut text = format!(
-        "{} repeats entries of {}, and would revive what you delete there: {}.\n",
+        "{} repeats entries of {}: {}.\n",
         place.name(),
         listed(homes.map(|home| home.to_string())),
         listed(rows.iter().map(|row| row.name().to_string())),

@@ -24,7 +24,10 @@ router_hosts_connect_options: []
 
 # Whether the cluster follows the resolver's own entries, which another role can then keep writing. Whoever edits
 # them can add names to all resolvers.
-router_hosts_follow: false
+router_hosts_follow: "{{ router_hosts_allow_edits }}"
+# Whether an edit elsewhere disables the resolver's old entry. A role that writes the entry then reports a change at
+# each run, until its source loses that line.
+router_hosts_allow_edits: false
 
 # Whether `migrate` moves those entries to the cluster instead. With neither, they come and go as a virtual IP moves.
 router_hosts_migrate: "{{ (router_hosts_vip | length > 0 and not router_hosts_follow | bool) or router_hosts_share | bool }}"
