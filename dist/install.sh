@@ -112,6 +112,7 @@ install_files() {
 
 remove_files() {
     [ ! -e /etc/router-hosts/vip.toml ] || service stop -vip || true
+    [ ! -e /etc/systemd/system/router-hosts-edits.service ] || service stop -edits || true
     if has_service; then
         service stop
         service disable

@@ -40,7 +40,7 @@ rm -rf /etc/router-hosts /var/lib/router-hosts
 # `router-hosts init` and `join` write these.
 rm -rf /etc/systemd/system/router-hosts.service /etc/systemd/system/router-hosts.service.d
 rm -f /etc/systemd/system/multi-user.target.wants/router-hosts.service
-for unit in router-hosts-early.service router-hosts-boot.service; do
+for unit in router-hosts-early.service router-hosts-boot.service router-hosts-edits.service; do
     rm -f "/etc/systemd/system/$unit" "/etc/systemd/system/multi-user.target.wants/$unit"
 done
 # `router-hosts backup schedule` writes these. The backups stay.

@@ -14,12 +14,13 @@ withdraw_names() {
 
 # restore_settings PROGRAM: before the node starts. An upgrade finds nothing to restore, and renews units and drop-ins.
 restore_settings() {
-    if [ -d /run/systemd/system ] && [ -e /etc/systemd/system/router-hosts.service.d/hosts-file.conf ]; then
+    if [ -d /run/systemd/system ] && { [ -e /etc/systemd/system/router-hosts.service.d/hosts-file.conf ] ||
+        [ -e /etc/systemd/system/router-hosts-edits.service ]; }; then
         "$1" dns prepare --install --format table >/dev/null ||
             echo "warning: names may be wrong after a boot: correct the error above, and run \`router-hosts dns prepare --install\`" >&2
     fi
     grep -qs '^# Withdrawn from ' /etc/router-hosts/node.toml ||
-        grep -qs '"is_given_back":true' /etc/router-hosts/migration/resolver.json || return 0
+        grep -qs '"is_given_back":true' /etc/router-hosts/migration/resolver.json /etc/router-hosts/migration/edits.json || return 0
     "$1" dns withdraw --undo --format table ||
         echo "warning: the resolver lacks its settings: correct the error above, and run \`router-hosts dns withdraw --undo\`" >&2
 }

@@ -20,6 +20,7 @@ mod lease;
 mod login;
 mod man;
 #[cfg(feature = "node")]
+mod moving;
 mod offer;
 #[cfg(feature = "node")]
 mod own_node;
@@ -45,6 +46,8 @@ use client::flags::Global;
 use client::output::Output;
 use client::{Client, RequestKey, WithoutQuorum, settings::Settings, signals};
 use hosts::RequestId;
+#[cfg(feature = "node")]
+use machine::system::resolver_lock::ResolverLock;
 use reports::failure::{Exit, Failure};
 use reports::status::Vips;
 use std::pin::Pin;
@@ -220,8 +223,20 @@ fn with_settings(
     ended(&output, settings.and_then(|it| command(&it, &output)))
 }
 
-/// Runs a command that sets up this machine as a node or a client.
+/// Runs a command that sets up this machine as a node or a client. The job that disables entries waits meanwhile.
 fn set_up(global: &Global, command: impl AsyncFnOnce(&Output) -> Result<(), Failure>) -> ExitCode {
+    beside_job(global, async |output| {
+        #[cfg(feature = "node")]
+        let _lock = ResolverLock::for_command(&own_node::terminal::Terminal(output)).await?;
+        command(output).await
+    })
+}
+
+/// As [`set_up`], without waiting for that job.
+fn beside_job(
+    global: &Global,
+    command: impl AsyncFnOnce(&Output) -> Result<(), Failure>,
+) -> ExitCode {
     log(global);
     signals::listen();
     let output = output_without_settings(global);
@@ -275,6 +290,7 @@ fn run_with_client(
         let result = in_one_thread(async {
             client.renew_ended_certificate().await;
             client.set_without_quorum(without_quorum::behaviour(purpose, &output));
+            moving::offer(purpose, &mut client);
             let result = command.run(&mut client, &output).await;
             client.set_without_quorum(WithoutQuorum::Fail);
             match result.as_ref().map_err(|failure| failure.exit) {

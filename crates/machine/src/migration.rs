@@ -19,6 +19,7 @@ mod cluster;
 mod first_read;
 mod following;
 pub(crate) mod give_back;
+pub mod job;
 mod journal;
 mod leases;
 mod local;

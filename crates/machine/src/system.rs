@@ -11,6 +11,7 @@ pub(crate) mod own_node;
 pub(crate) mod ports;
 pub mod procd;
 pub(crate) mod readers;
+pub mod resolver_lock;
 pub(crate) mod service;
 pub mod supervisor;
 

@@ -9,10 +9,13 @@
 
 mod dnsmasq_files;
 mod due;
+pub mod job;
 mod local;
 pub(crate) mod readings;
+mod report;
 mod state;
 mod text;
+mod view;
 mod unfollowed;
 mod writer;
 
@@ -33,7 +36,7 @@ use tokio::sync::watch;
 
 use crate::commit::commit;
 
-pub use local::LocalResolver;
+pub use local::{LocalResolver, followed_keys};
 pub(crate) use writer::{Router, Target};
 
 /// What a node needs to follow resolvers.

@@ -1,9 +1,11 @@
 //! Runs `router-hosts failover` and `explain`.
 
+use super::host::resolve;
 use super::prompt::{Confirmation, affirms};
 use super::wait;
 use super::without_quorum::consistency_of;
 use crate::args::failover::{Explain, Failover, OfMachines};
+use crate::args::host::HostRef;
 use client::output::{Format, Output};
 use client::signals::Interrupt;
 use client::{Client, View};
@@ -29,6 +31,11 @@ pub(super) async fn run(
         }
         Failover::Set(set) => {
             let command = set.command().map_err(Failure::usage)?;
+            let name = HostRef::Name(set.name.clone());
+            match set.site {
+                Some(_) => set.moves.give_to(client),
+                None => set.moves.of_rows(client, resolve::selector(&name)),
+            }
             // With `--request-since`, an earlier attempt may have made the change.
             if !set.yes && set.change.request_since.is_none() {
                 confirm_losses(&command, client, output).await?;
@@ -74,6 +81,9 @@ pub(super) async fn explain(
         };
         let hosts = client.search_hosts(&format!("name:{name}"), view).await?;
         explanation.add_homes(&name, &hosts.value);
+    }
+    if output.format() == Format::Table {
+        explanation.add_disabled(&client.status_without_hashes().await?.answer.nodes);
     }
     output.report(&explanation)
 }

@@ -3,12 +3,14 @@
 //! This needs only the journal, and changes nothing in the cluster. Entries that cannot return are saved in a file that
 //! outlasts a purge.
 
+use super::job::journal::Journal as JobJournal;
 use super::journal::{Journal, Move, migrated_routers};
 use super::own_directory;
 use super::restoration::{EditedFiles, present_settings};
 use crate::User;
 use crate::resolver::local::LocalResolver;
 use client::client_files::unusable;
+use dns_compare::SavedAnswers;
 use migrate::entries::Edit;
 use node_config::image::{is_image, system_directory};
 use reports::failure::Failure;
@@ -19,11 +21,29 @@ use std::io::Write as _;
 use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
 
-/// Enables the entries of all migrations of this machine's resolver.
+/// Enables the entries that the job and all migrations have disabled in this machine's resolver.
 ///
 /// # Errors
-/// Only the journal has them afterwards.
+/// Only a journal has them afterwards.
 pub(crate) async fn enable_entries(user: &impl User) -> Result<(), Failure> {
+    // An entry that returns first wins over another one with its name, and those of the job are usually newer.
+    let of_job = enable_moved(user).await;
+    enable_migrated(user).await.and(of_job)
+}
+
+async fn enable_moved(user: &impl User) -> Result<(), Failure> {
+    let path = JobJournal::path();
+    let mut journal = JobJournal::read()?;
+    if journal.is_given_back || !path.exists() {
+        return Ok(());
+    }
+    let moves = moves_of_job(&journal);
+    journal.remainders = enable(&Vec::from_iter(&moves), "edits elsewhere", &path, user).await?;
+    journal.is_given_back = true;
+    journal.save()
+}
+
+async fn enable_migrated(user: &impl User) -> Result<(), Failure> {
     let Some((journal, mut last)) = open_journal()? else {
         return Ok(());
     };
@@ -31,15 +51,27 @@ pub(crate) async fn enable_entries(user: &impl User) -> Result<(), Failure> {
         return Ok(());
     }
     let moves = Vec::from_iter(journal.earlier().iter().chain([&last]));
+    last.remainders = enable(&moves, "`migrate`", journal.path(), user).await?;
+    last.is_given_back = true;
+    journal.save(&last)
+}
+
+/// Returns the remainders. `mover` has disabled the entries, and `journal` is the path of its journal.
+async fn enable(
+    moves: &[&Move],
+    mover: &str,
+    journal: &Path,
+    user: &impl User,
+) -> Result<Vec<String>, Failure> {
     let Rewritten {
         files,
         mut obstacles,
         superseded_note,
         remainders,
-    } = rewrite(&moves, Direction::Enable, user).await;
+    } = rewrite(moves, Direction::Enable, user).await;
     if !files.is_empty() {
         user.note(&format!(
-            "The entries that `migrate` had moved are back in {}, without later changes in the cluster.",
+            "The entries that {mover} had moved are back in {}, without later changes in the cluster.",
             files.join(", ")
         ));
     }
@@ -58,47 +90,75 @@ pub(crate) async fn enable_entries(user: &impl User) -> Result<(), Failure> {
     }
     if !obstacles.is_empty() {
         user.warn(&format!(
-            "the resolver {lacks} entries that `migrate` had moved ({}): copy them from {}",
+            "the resolver {lacks} entries that {mover} had moved ({}): copy them from {}",
             obstacles.join("; "),
-            save_entries(&journal, &moves)?.display()
+            save_entries(journal, moves)?.display()
         ));
     } else if superseded_note.is_some() {
-        user.note(&save_superseded(&journal, &moves)?);
+        user.note(&save_superseded(journal, moves)?);
     }
-    last.remainders = remainders;
-    last.is_given_back = true;
-    journal.save(&last)
+    Ok(remainders)
 }
 
 /// The reverse of [`enable_entries`]: an old entry would contradict a host that has changed since its migration.
 pub(crate) async fn disable_entries(user: &impl User) -> Result<(), Failure> {
-    let Some((journal, mut last)) = open_journal()? else {
-        return Ok(());
-    };
-    if !last.is_given_back {
-        return Ok(());
+    // From each save on, a purge must not rely on the entries in the resolver.
+    if let Some((journal, mut last)) = open_journal()?
+        && last.is_given_back
+    {
+        last.is_given_back = false;
+        journal.save(&last)?;
+        let moves = Vec::from_iter(journal.earlier().iter().chain([&last]));
+        disable(&moves, "migrated", user).await;
     }
-    // From here on, a purge must not rely on the entries in the resolver.
-    last.is_given_back = false;
-    journal.save(&last)?;
 
-    let moves = Vec::from_iter(journal.earlier().iter().chain([&last]));
+    let mut journal = JobJournal::read()?;
+    if journal.is_given_back {
+        journal.is_given_back = false;
+        journal.save()?;
+        disable(&Vec::from_iter(&moves_of_job(&journal)), "moved", user).await;
+    }
+    Ok(())
+}
+
+/// `adjective` describes the entries.
+async fn disable(moves: &[&Move], adjective: &str, user: &impl User) {
     let Rewritten {
         files, obstacles, ..
-    } = rewrite(&moves, Direction::Disable, user).await;
+    } = rewrite(moves, Direction::Disable, user).await;
     if !files.is_empty() {
         user.note(&format!(
-            "The migrated entries in {} are disabled again.",
+            "The {adjective} entries in {} are disabled again.",
             files.join(", ")
         ));
     }
     if !obstacles.is_empty() {
         user.warn(&format!(
-            "the resolver may still have migrated entries ({}): correct that, then run `router-hosts migrate`",
+            "the resolver may still have {adjective} entries ({}): correct that, then run `router-hosts migrate`",
             obstacles.join("; ")
         ));
     }
-    Ok(())
+}
+
+/// Each group that the job has disabled, as a migration that has imported nothing.
+fn moves_of_job(journal: &JobJournal) -> Vec<Move> {
+    let mut moves = Vec::new();
+    for group in journal.groups() {
+        let blank = Move::new(
+            SavedAnswers::default(),
+            Vec::new(),
+            String::new(),
+            String::new(),
+        );
+        moves.push(Move {
+            edits: group.excerpts.clone(),
+            ..blank
+        });
+    }
+    if let Some(last) = moves.last_mut() {
+        last.remainders.clone_from(&journal.remainders);
+    }
+    moves
 }
 
 /// Saves the migrated entries of all routers but those that have `kept` the names.
@@ -112,7 +172,7 @@ pub(crate) fn save_entries_of_routers(kept: &[String], user: &impl User) -> Resu
         let moves = Vec::from_iter(journal.earlier().iter().chain(&last));
         user.note(&format!(
             "The entries that `migrate` had moved from the router {router} are saved in {}.",
-            save_entries(&journal, &moves)?.display()
+            save_entries(journal.path(), &moves)?.display()
         ));
     }
     Ok(())
@@ -204,7 +264,7 @@ async fn try_rewrite(
 }
 
 /// Saves the original entries, and returns a note that says where. Pi-hole and `uci` keep no disabled ones.
-pub(super) fn save_superseded(journal: &Journal, moves: &[&Move]) -> Result<String, Failure> {
+pub(super) fn save_superseded(journal: &Path, moves: &[&Move]) -> Result<String, Failure> {
     let path = save_entries(journal, moves)?;
     Ok(format!(
         "All original entries are saved in {}.",
@@ -213,7 +273,7 @@ pub(super) fn save_superseded(journal: &Journal, moves: &[&Move]) -> Result<Stri
 }
 
 /// Appends the imported names and the original files to a private file, and returns its path.
-fn save_entries(journal: &Journal, moves: &[&Move]) -> Result<PathBuf, Failure> {
+fn save_entries(journal: &Path, moves: &[&Move]) -> Result<PathBuf, Failure> {
     let mut text = String::new();
     for record in moves {
         text.push_str("==> The names that router-hosts migrate has imported <==\n");
@@ -234,7 +294,7 @@ fn save_entries(journal: &Journal, moves: &[&Move]) -> Result<PathBuf, Failure> 
     }
 
     // Only root can write to /etc. OpenWrt has /var in memory, and a container keeps only its volume.
-    let directory = if let Some(of_user) = journal.path().parent()
+    let directory = if let Some(of_user) = journal.parent()
         && of_user != own_directory().as_path()
     {
         of_user

@@ -1,5 +1,6 @@
 //! The journal of a resolver's migrations: one private JSON file, which each write replaces and flushes.
 
+use super::job::journal::Journal as JobJournal;
 use super::marker::Marker;
 use super::saved_rows::SavedRow;
 use super::scope::StoredScope;
@@ -11,10 +12,11 @@ use migrate::LeaseNames;
 use migrate::entries::{Edit, Plan};
 use node_config::config::SharedRewrites;
 use reports::failure::{Failure, reasons};
+use resolving::following::job::JobReport;
 use serde::{Deserialize, Serialize};
 use std::fmt::Display;
 use std::fs::{DirBuilder, File, TryLockError};
-use std::io::{self, BufReader, ErrorKind, Read as _, Write as _};
+use std::io::{self, BufReader, ErrorKind, Read as _, Take, Write as _};
 use std::os::unix::fs::{DirBuilderExt as _, MetadataExt as _};
 use std::path::{Path, PathBuf};
 
@@ -173,11 +175,7 @@ impl Journal {
         directory: &Path,
         router: Option<&str>,
     ) -> Result<(Self, Option<Move>), Failure> {
-        let created = DirBuilder::new()
-            .recursive(true)
-            .mode(0o700)
-            .create(directory);
-        let lock = created
+        let lock = create_directory(directory)
             .and_then(|()| File::open(directory))
             .map_err(|cause| unusable("create", directory, cause))?;
         match lock.try_lock() {
@@ -280,11 +278,9 @@ impl Journal {
     }
 
     fn write(&self, last: Option<&Move>) -> io::Result<()> {
-        // A killed run may have left this file.
-        let temporary = self.path.with_extension("tmp");
-        remove_file(&temporary)?;
         let moves = Vec::from_iter(self.earlier.iter().chain(last));
         if moves.is_empty() {
+            remove_file(temporary_path(&self.path))?;
             return remove_file(&self.path).map(drop);
         }
 
@@ -292,27 +288,64 @@ impl Journal {
             format: FORMAT,
             moves,
         })?;
-        if bytes.len() as u64 > BYTES_MAX {
-            return Err(ErrorKind::FileTooLarge.into());
-        }
-        // The settings of a resolver may contain passwords.
-        let new = NewFile::create(temporary, 0o600)?;
-        new.file().write_all(&bytes)?;
-        new.rename(&self.path)?
+        write_private(&self.path, &bytes)
     }
 }
 
-/// The edits of the file at `path` by the completed migrations of this machine, unless a removal has given the entries back.
-pub fn lasting_edits(path: &str) -> Result<Vec<Edit>, Failure> {
-    let (journal, last) = Journal::read(&super::own_directory(), None)?;
-    if last.as_ref().is_some_and(|last| last.is_given_back) {
-        return Ok(Vec::new());
+/// Replaces and flushes a journal. The settings of a resolver may contain passwords.
+pub(super) fn write_private(path: &Path, bytes: &[u8]) -> io::Result<()> {
+    if bytes.len() as u64 > BYTES_MAX {
+        return Err(ErrorKind::FileTooLarge.into());
     }
-    let moves = journal.earlier.into_iter().chain(last);
-    let edits = moves
-        .filter(|record| record.phase == Phase::Done)
-        .flat_map(|record| record.edits);
-    Ok(edits.filter(|edit| edit.path == path).collect())
+    path.parent().map_or(Ok(()), create_directory)?;
+    // A killed run may have left this file.
+    let temporary = temporary_path(path);
+    remove_file(&temporary)?;
+    let new = NewFile::create(temporary, 0o600)?;
+    new.file().write_all(bytes)?;
+    new.rename(path)?
+}
+
+/// Opens a journal; `None` if there is none.
+pub(super) fn open_private(path: &Path) -> io::Result<Option<Take<File>>> {
+    let file = match File::open(path) {
+        Err(cause) if cause.kind() == ErrorKind::NotFound => return Ok(None),
+        opened => opened?,
+    };
+    // The journal tells root what to write where, so the account of the node must not supply it.
+    if file.metadata()?.uid() != rustix::process::geteuid().as_raw() {
+        return Err(io::Error::other("it belongs to another user"));
+    }
+    Ok(Some(file.take(BYTES_MAX)))
+}
+
+fn create_directory(directory: &Path) -> io::Result<()> {
+    DirBuilder::new()
+        .recursive(true)
+        .mode(0o700)
+        .create(directory)
+}
+
+fn temporary_path(path: &Path) -> PathBuf {
+    path.with_extension("tmp")
+}
+
+/// The edits of the file at `path` by the completed migrations and the job of this machine, unless a removal has given
+/// the entries back.
+pub fn lasting_edits(path: &str) -> Result<Vec<Edit>, Failure> {
+    let mut edits = Vec::new();
+    let (journal, last) = Journal::read(&super::own_directory(), None)?;
+    if last.as_ref().is_some_and(|last| !last.is_given_back) {
+        let moves = journal.earlier.into_iter().chain(last);
+        let completed = moves.filter(|record| record.phase == Phase::Done);
+        edits.extend(completed.flat_map(|record| record.edits));
+    }
+    let of_job = JobJournal::read()?;
+    if !of_job.is_given_back {
+        edits.extend(of_job.groups().flat_map(|group| group.excerpts.clone()));
+    }
+    edits.retain(|edit| edit.path == path);
+    Ok(edits)
 }
 
 /// The names of the routers that have a journal in `directory`.
@@ -335,6 +368,8 @@ pub(super) fn migrated_routers(directory: &Path) -> Result<Vec<String>, Failure>
 
 /// Deletes root's journals, because this machine leaves the cluster that they describe.
 pub(crate) fn discard_journals() -> Result<(), Failure> {
+    let report = JobReport::path();
+    remove_file(&report).map_err(|cause| unusable("delete", &report, cause))?;
     let directory = super::own_directory();
     let unmarked = Marker::beside(&directory).set(false);
     match unmarked.and_then(|()| std::fs::remove_dir_all(&directory)) {
@@ -419,22 +454,17 @@ fn root_of(directory: &Path) -> &Path {
 }
 
 fn read_moves(path: &Path) -> io::Result<Vec<Move>> {
-    let file = match File::open(path) {
-        Err(cause) if cause.kind() == ErrorKind::NotFound => return Ok(Vec::new()),
-        opened => opened?,
+    let Some(file) = open_private(path)? else {
+        return Ok(Vec::new());
     };
-    // The journal tells root what to write where, so the account of the node must not supply it.
-    if file.metadata()?.uid() != rustix::process::geteuid().as_raw() {
-        return Err(io::Error::other("it belongs to another user"));
-    }
-    let stored: Stored<Move> = serde_json::from_reader(BufReader::new(file.take(BYTES_MAX)))?;
+    let stored: Stored<Move> = serde_json::from_reader(BufReader::new(file))?;
     if stored.format != FORMAT {
         return Err(io::Error::other("a later version has written it"));
     }
     Ok(stored.moves)
 }
 
-fn unusable(verb: &str, path: &Path, cause: impl Display) -> Failure {
+pub(super) fn unusable(verb: &str, path: &Path, cause: impl Display) -> Failure {
     let message = format!("cannot {verb} the journal {}: {cause}", path.display());
     Failure::of(reasons::MIGRATION_JOURNAL, message)
 }

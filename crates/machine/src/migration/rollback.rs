@@ -127,7 +127,7 @@ impl<P: Place, U: User> Migration<'_, P, U> {
             target.restart_checked().await?;
         }
         if has_superseded {
-            let note = save_superseded(&self.journal, &[&*record])?;
+            let note = save_superseded(self.journal.path(), &[&*record])?;
             self.report.notes.push(note);
         }
         self.journal.forget_last()?;

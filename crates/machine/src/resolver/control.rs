@@ -5,15 +5,18 @@ mod readiness;
 
 use super::container::{Engine, Network};
 use super::editors::{uci, unbound::checker};
-use super::find::Resolver;
+use super::find::{Resolver, process_of};
+use super::not_found;
 use crate::system::files::{self, unusable};
 use crate::system::hand_over::HandOver;
 use crate::system::{Service, own_node::OwnNode};
 use migrate::entries::UCI_FILE;
 use publish::container::Directory;
+use publish::hooks::reload::{DNSMASQ, PIHOLE};
 use reports::failure::{Failure, reasons};
 use resolver_control::Target;
 use resolving::lan::DEVICE_PORT;
+use rustix::process::{Pid, Signal, kill_process};
 use std::cell::Cell;
 use std::io::{self, ErrorKind};
 use std::net::{Ipv4Addr, SocketAddr};
@@ -69,6 +72,36 @@ impl Control {
     /// As [`Target::restart`], if only the lines of `dns connect` have changed. OpenWrt has a quicker way for those.
     pub(super) fn reload(&self) -> Result<(), Failure> {
         self.restart_by(|service| self.resolver.kind.adapter().restart(service))
+    }
+
+    /// Whether SIGHUP makes it read a replaced hosts file. The jail of OpenWrt keeps the old one.
+    pub(crate) fn rereads_hosts(&self) -> bool {
+        let kind = self.resolver.kind;
+        kind.has_dnsmasq() && !kind.adapter().is_jailed()
+    }
+
+    /// Makes a resolver that [can](Self::rereads_hosts) read its hosts files and its files of static leases again.
+    pub(crate) fn reread_hosts(&self) -> Result<(), Failure> {
+        // The signal would end a resolver that is starting.
+        self.until_ready()?;
+        if let Some(container) = self.resolver.container_table() {
+            let sent = container.reload();
+            return sent.map_err(|cause| Failure::of(reasons::RESOLVER_SETUP, cause));
+        }
+        let kind = self.resolver.kind;
+        let signalled = if kind.profile().is_pihole {
+            PIHOLE
+        } else {
+            DNSMASQ
+        };
+        let id = process_of(signalled)
+            .and_then(|process| Pid::from_raw(process.file_name()?.to_str()?.parse().ok()?));
+        kill_process(id.ok_or_else(not_found)?, Signal::HUP).map_err(|cause| {
+            Failure::of(
+                reasons::RESOLVER_SETUP,
+                format!("cannot signal {kind}: {cause}"),
+            )
+        })
     }
 
     /// Whether it is in a container that only the user may restart. A restart then sends it SIGHUP.

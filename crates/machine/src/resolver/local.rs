@@ -178,10 +178,13 @@ impl UserSettings {
         if !options.has_dhcp() || existing.iter().all(|host| host.mac.is_none()) {
             return Ok(false);
         }
+        Ok(!self.reads_reservations()? && !reconnect::is_needed().await?)
+    }
+
+    /// Whether it gets the static leases of the cluster.
+    pub(crate) fn reads_reservations(&self) -> Result<bool, Failure> {
         let ours = OwnNode::find()?.config.originals().reservations;
-        let reads_ours =
-            ours.is_some_and(|directory| settings::reads_reservations(options, &directory));
-        Ok(!reads_ours && !reconnect::is_needed().await?)
+        Ok(ours.is_some_and(|directory| settings::reads_reservations(self.options(), &directory)))
     }
 }
 

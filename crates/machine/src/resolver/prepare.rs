@@ -5,7 +5,7 @@ use super::find::Resolver;
 use super::withdraw::reload_resolver;
 use crate::User;
 use crate::system::own_node::OwnNode;
-use crate::system::service::{boot, read_access};
+use crate::system::service::{boot, edits, read_access};
 use crate::system::{Service, files, require_linux, require_root};
 use dnsmasq::SYSTEM_HOSTS;
 use hosts_formats::block;
@@ -87,7 +87,7 @@ fn install_units(node: &OwnNode) -> Result<(), Failure> {
     if is_changed {
         Service::Systemd.reload()?;
     }
-    Ok(())
+    edits::fit_to(&node.config)
 }
 
 async fn park(node: &OwnNode) -> Result<bool, Failure> {

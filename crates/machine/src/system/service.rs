@@ -1,6 +1,7 @@
 //! Installs and starts the service of a node, with systemd, procd of OpenWrt, or the supervisor of the image.
 
 pub(crate) mod boot;
+pub(crate) mod edits;
 mod hosts_file;
 pub(crate) mod last_error;
 pub(crate) mod read_access;
@@ -188,6 +189,7 @@ fn install_unit(config: &Config) -> Result<(), Failure> {
     if !config.is_witness {
         boot::install()?;
     }
+    edits::fit_to(config)?;
     let folder = config.vote_folder.as_deref();
     folder.map_or(Ok(()), |folder| permit_vote_folders(&[folder]))
 }

@@ -4,15 +4,20 @@
 
 use std::collections::BTreeSet;
 
-use super::item::{Form, Item, Items};
-use super::reading::Reading;
+use hosts::HostFields;
 
-/// The numbers of the rules for exactly the name or the wildcard of a record that moves.
-pub(super) fn of_moved_records(items: &Items<'_>, reading: &Reading) -> Vec<u32> {
+use super::item::{Form, Item, Items};
+
+/// The numbers of the rules for exactly the name or the wildcard of one of the `records` whose entry is `disabled`.
+pub(super) fn of_moved_records(
+    items: &Items<'_>,
+    records: &[(u32, HostFields)],
+    disabled: &BTreeSet<u32>,
+) -> Vec<u32> {
     let mut moved = BTreeSet::new();
     let mut staying = BTreeSet::new();
-    for (number, record) in &reading.records {
-        if reading.whole.contains(number) {
+    for (number, record) in records {
+        if disabled.contains(number) {
             moved.insert(record.name().to_string());
         } else {
             staying.insert(record.name().to_string());

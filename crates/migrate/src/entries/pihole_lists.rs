@@ -1,5 +1,7 @@
 //! The entries in pihole.toml. They are removed from their lists, because Pi-hole rewrites the file without comments.
 
+use std::collections::BTreeMap;
+
 use hosts::sort;
 use pihole::{
     CNAME_RECORDS, ComposeVariable, DHCP_HOSTS, DNSMASQ_LINES, Document, HOST_RECORD, HOSTS, Lock,
@@ -9,7 +11,7 @@ use pihole::{
 use super::commenting::is_statement;
 use super::item::{Form, Item};
 use super::newer_entries::Superseded;
-use super::{Edit, SettingsFile, shown};
+use super::{Edit, SettingsFile, Syntax, Unreadable, shown};
 use crate::lines::Lines;
 use crate::text::check_config_size;
 
@@ -80,6 +82,40 @@ pub(super) fn without(
         }
     }
     edited(&document, &changes)
+}
+
+/// The lists of the pihole.toml among `files` that only the user can change, each with the reason.
+pub(super) fn locks(files: &[SettingsFile]) -> Result<BTreeMap<&'static str, String>, Unreadable> {
+    let mut locks = BTreeMap::new();
+    for file in files.iter().filter(|file| file.syntax == Syntax::PiHole) {
+        let document = parse(&file.text).map_err(|why| Unreadable::new(&file.path, why))?;
+        for (key, ..) in LISTS {
+            let why = match document.lock(key, &Variables::default()) {
+                Some(Lock::Variable) => {
+                    format!("the variable {} sets it", ComposeVariable::name_of(key))
+                }
+                Some(Lock::ReadOnly) => "Pi-hole has misc.readOnly".to_owned(),
+                None => continue,
+            };
+            locks.insert(key, why);
+        }
+    }
+    Ok(locks)
+}
+
+/// The text of a pihole.toml with nothing but these entries of `file`, and that text without them.
+pub(super) fn excerpt(
+    file: &SettingsFile,
+    entries: &[&Item<'_>],
+) -> Result<(String, String), String> {
+    let document = parse(&file.text)?;
+    let elements = sort::set(entries.iter().filter_map(|entry| entry.element));
+    let lists = LISTS.map(|(key, ..)| {
+        let numbered = document.list(key).into_iter().enumerate();
+        let own = numbered.filter(|(index, _)| elements.contains(&(key, *index)));
+        (key, own.map(|(_, value)| value).collect())
+    });
+    Ok((edited(&parse(BLANK)?, &lists)?, BLANK.to_owned()))
 }
 
 /// Puts the entries that `edit` has removed back at their positions.
@@ -170,6 +206,9 @@ fn edited(document: &Document<'_>, lists: &[(&str, Vec<&str>)]) -> Result<String
         .with_lists(lists)
         .map_err(|cause| cause.to_string())
 }
+
+/// A file whose lists all count, and are empty.
+const BLANK: &str = "[dns]\n[dhcp]\nactive = true\n[misc]\n";
 
 /// The settings with entries, and what Pi-hole writes before each for its dnsmasq.
 const LISTS: [(&str, Form, &str); 5] = [

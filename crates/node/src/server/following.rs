@@ -40,7 +40,8 @@ impl FollowingParts {
             let settings = channels.resolver.settings.subscribe();
             let view = channels.file.entries.clone();
             let own_entries = channels.resolver.own_entries.clone();
-            LocalResolver::new(&followers, config, root, settings, view, own_entries)
+            let check = channels.resolver.state.clone();
+            LocalResolver::new(&followers, config, root, settings, view, own_entries, check)
         });
         Self { followers, local }
     }

@@ -6,7 +6,7 @@ use crate::failure::{Failure, reasons};
 use crate::status::{self, NodeStatus, ResolverState};
 use crate::table::{Table, records};
 use crate::{Page, Report, escape_controls};
-use hosts::{Host, RecordName, sort};
+use hosts::{FollowedFrom, Host, RecordName, Timestamp, sort};
 use proto::cluster::Comparison;
 use proto::failover as pb;
 use serde::Serialize;
@@ -33,6 +33,9 @@ pub struct Explanation {
     /// A line for each name of the answer that follows a resolver.
     #[serde(skip)]
     homes: BTreeSet<String>,
+    /// A line for each entry with the name that a resolver has disabled lately.
+    #[serde(skip)]
+    disabled: Vec<String>,
 }
 
 /// What one node publishes for a name.
@@ -140,6 +143,29 @@ impl Explanation {
             routers,
             warnings: ResolverWarning::all(&compared),
             homes,
+            disabled: Vec::new(),
+        }
+    }
+
+    /// Adds the entries with this name that the followed resolvers of the `nodes` have disabled.
+    pub fn add_disabled(&mut self, nodes: &[proto::cluster::NodeStatus]) {
+        for node in nodes {
+            for followed in &node.following {
+                let resolver = if followed.router.is_empty() {
+                    FollowedFrom::Node(&node.name)
+                } else {
+                    FollowedFrom::Router(&followed.router)
+                };
+                let entries = followed.disabled.iter();
+                for entry in entries.filter(|entry| entry.names.contains(&self.name)) {
+                    self.disabled.push(format!(
+                        "{resolver} disabled `{}` in {} at {}",
+                        entry.text,
+                        entry.place,
+                        Timestamp::from_millis(entry.unix_millis)
+                    ));
+                }
+            }
         }
     }
 
@@ -154,6 +180,11 @@ impl Explanation {
 
 fn home(name: &RecordName, row: &Host) -> Option<String> {
     let source = row.followed_from()?;
+    if row.is_movable() {
+        return Some(format!(
+            "{name} lives in {source}: edit it there, or here to move it to the cluster"
+        ));
+    }
     Some(format!("{name} lives in {source}: edit it there"))
 }
 
@@ -275,7 +306,7 @@ impl Report for Explanation {
         let line = |text: &String| escape_controls(text) + "\n";
         let mut text = table.text(page);
         text.extend(self.records.iter().map(line));
-        text.extend(self.homes.iter().map(line));
+        text.extend(self.homes.iter().chain(&self.disabled).map(line));
         text += &format!("\n{}", compared.text(page));
         text.extend(self.warnings.iter().map(|it| line(&it.message)));
         text

@@ -35,6 +35,8 @@ pub(super) struct DnsmasqFiles {
     pub(super) own_paths: Vec<PathBuf>,
     /// Whether Pi-hole's host list is shared, and so no source.
     pub(super) shares_list: bool,
+    /// Whether the options count as they are, also if dnsmasq has not loaded them.
+    pub(super) ignores_start: bool,
     pub(super) texts: Texts,
     /// The arguments and the start of dnsmasq at the last reading.
     pub(super) last: Option<(Settings, Option<SystemTime>)>,
@@ -60,8 +62,8 @@ impl DnsmasqFiles {
         let arguments = settings.settings.only(|option| option.place().is_none());
         // The files with process ids on this machine say nothing about a container.
         let started = match self.container {
-            Some(_) => None,
-            None => start_time(&settings.settings),
+            None if !self.ignores_start => start_time(&settings.settings),
+            _ => None,
         };
         let present = Some((arguments.clone(), started));
         if self.last == present && !self.texts.is_changed() {

@@ -8,9 +8,11 @@ use std::time::Duration;
 
 use cluster::tasks::PartResult;
 use dns::samples::Hosts;
-use following::{EntryList, Location};
+use dnsmasq::Settings;
+use following::{Entries, EntryList, Location};
 use hosts::{Owner, ResolverEntries};
 use migrate::entries::Syntax;
+use monitoring::resolver::ResolverState;
 use node_config::config::Config;
 use publish::resolver_settings::ResolverSettings;
 use publish::unbound::Places;
@@ -19,9 +21,10 @@ use publish::{Mode, Work};
 use raft_store::blocking::run_blocking;
 use tokio::sync::watch;
 use tokio::task::JoinError;
-use tokio::time::sleep;
+use tokio::time::{sleep, timeout};
 
 use super::dnsmasq_files::{DnsmasqFiles, file, gap};
+use super::job::{FileChange, Job};
 use super::readings::{Loading, Readings, Source};
 use super::text::{Extent, Texts};
 use super::{Followers, Target};
@@ -35,6 +38,8 @@ pub struct LocalResolver {
     own_entries: OwnEntriesSender,
     /// `None` without `follow.resolver`.
     followed: Option<(Target, Readings)>,
+    /// `None` without `follow.allow_edits`.
+    job: Option<Job>,
 }
 
 type OwnEntriesSender = watch::Sender<Option<Arc<OwnEntries>>>;
@@ -51,7 +56,7 @@ impl LocalResolver {
     /// `None` if the node reads no files of a resolver. Call it before the publisher starts: it tells `view` whether the
     /// resolver is followed.
     ///
-    /// `root` is the directory with `etc`, and `settings` has those of a dnsmasq.
+    /// `root` is the directory with `etc`, and `settings` has those of a dnsmasq. `check` is the state of the resolver check.
     pub fn new(
         followers: &Followers,
         config: &Config,
@@ -59,6 +64,7 @@ impl LocalResolver {
         settings: watch::Receiver<Option<Arc<ResolverSettings>>>,
         view: watch::Sender<ResolverEntries>,
         own_entries: OwnEntriesSender,
+        check: Option<watch::Sender<ResolverState>>,
     ) -> Option<Self> {
         let mut followed = None;
         let mut extent = Extent::Beginning;
@@ -87,24 +93,17 @@ impl LocalResolver {
         let files = match config.unbound.clone() {
             Some(places) => Files::Unbound(places, None, texts),
             None => {
-                let files = DnsmasqFiles {
-                    root: root.to_owned(),
-                    container: config.container().map(|own| own.container.clone()),
-                    host_name: rustix::system::uname().nodename().to_string_lossy().into(),
-                    hosts_file: config.hosts_path.clone(),
-                    own_paths: own_paths(config),
-                    shares_list: config.shared_list.is_some(),
-                    texts,
-                    ..DnsmasqFiles::default()
-                };
+                let files = dnsmasq_files(config, root, texts);
                 Files::Dnsmasq(Box::new(files), settings)
             }
         };
+        let has_consent = followed.is_some() && config.follow.allow_edits;
         Some(Self {
             followers: followers.clone(),
             files,
             own_entries,
             followed,
+            job: has_consent.then(|| Job::new(config, root, followers, check)),
         })
     }
 
@@ -120,13 +119,17 @@ impl LocalResolver {
     pub async fn run(self) -> PartResult {
         let work = self.followers.handles.work;
         let Some((target, readings)) = self.followed else {
-            let Err(cause) = poll(self.files, self.own_entries, None, work).await;
+            let Err(cause) = poll(self.files, self.own_entries, None, None, work).await;
             return Err(cause.into());
         };
+        let mut job = self.job;
+        if let Some(job) = &mut job {
+            job.pass_report(&readings).await?;
+        }
         let writer = self.followers.write(target, &readings);
         let Err(cause) = tokio::select! {
             biased;
-            ended = poll(self.files, self.own_entries, Some(readings), work) => ended,
+            ended = poll(self.files, self.own_entries, Some(readings), job, work) => ended,
             ended = writer => ended,
         };
         Err(cause.into())
@@ -137,13 +140,14 @@ async fn poll(
     mut files: Files,
     own_entries: OwnEntriesSender,
     mut readings: Option<Readings>,
+    mut job: Option<Job>,
     work: Work,
 ) -> Result<Infallible, JoinError> {
     if let Files::Dnsmasq(_, settings) = &mut files {
         // It gets a first value, or its sender is dropped.
         _ = settings.changed().await;
     }
-    let mut source = Arc::default();
+    let mut source = Arc::<Source>::default();
     loop {
         let changed;
         (changed, files) = run_blocking(work, move || (files.read(), files)).await?;
@@ -156,11 +160,55 @@ async fn poll(
             sleep(UNFOLLOWED_INTERVAL).await;
             continue;
         };
+        let change = match &changed {
+            None => FileChange::Nothing,
+            Some(changed) if *changed == *source => FileChange::Touched,
+            Some(_) => FileChange::Edited,
+        };
         if let Some(changed) = changed {
             source = Arc::new(changed);
         }
         readings.note(Arc::clone(&source)).await?;
-        sleep(INTERVAL).await;
+
+        let Some(job) = &mut job else {
+            sleep(INTERVAL).await;
+            continue;
+        };
+        job.pass_report(readings).await?;
+        job.request_if_due(change).await?;
+        _ = timeout(INTERVAL, job.until_reported()).await;
+    }
+}
+
+/// The keys of the entries that a node with `config` would follow in the present files of a dnsmasq. Blocks.
+///
+/// It has none if those files are invalid. The follower reports that.
+pub fn followed_keys(config: &Config, settings: &Settings, is_pihole: bool) -> Vec<String> {
+    let mut files = DnsmasqFiles {
+        ignores_start: true,
+        ..dnsmasq_files(config, Path::new("/"), Texts::new(Extent::Whole))
+    };
+    let source = files.read(&ResolverSettings {
+        settings: settings.clone(),
+        is_pihole,
+        ..ResolverSettings::default()
+    });
+    let lists = source.and_then(|source| source.lists).unwrap_or_default();
+    let rows = Entries::of(&lists).unwrap_or_default().rows;
+    let keys = rows.iter().flat_map(|entry| following::keys(&entry.fields));
+    keys.collect()
+}
+
+fn dnsmasq_files(config: &Config, root: &Path, texts: Texts) -> DnsmasqFiles {
+    DnsmasqFiles {
+        root: root.to_owned(),
+        container: config.container().map(|own| own.container.clone()),
+        host_name: rustix::system::uname().nodename().to_string_lossy().into(),
+        hosts_file: config.hosts_path.clone(),
+        own_paths: own_paths(config),
+        shares_list: config.shared_list.is_some(),
+        texts,
+        ..DnsmasqFiles::default()
     }
 }
 

@@ -14,21 +14,13 @@ impl Control {
     /// Waits for a reply. Where no query of this machine arrives, a port that stays open is the only evidence.
     pub(crate) fn until_ready(&self) -> Result<(), Failure> {
         let kind = self.resolver.kind;
-        let is_pihole = kind.profile().is_pihole;
-        let probe = if is_pihole {
-            Probe::PiHole
-        } else {
-            Probe::Version
-        };
         let mut watch = StartWatch::new(self.start_time(), self.silent_time());
         let begun = Instant::now();
         loop {
             // A TCP connection during its restart could keep Pi-hole from opening its port again.
             let sign = if !self.runs() {
                 Sign::Closed
-            } else if self.resolver.settings.is_only_for_dhcp()
-                || ask_blocking(self.address, probe.query(), REPLY_TIME).is_ok()
-            {
+            } else if self.resolver.settings.is_only_for_dhcp() || self.answers() {
                 return Ok(());
             } else if self.sockets().is_empty() {
                 Sign::Closed
@@ -44,6 +36,29 @@ impl Control {
                 }
             }
         }
+    }
+
+    /// Whether it replies to this machine now.
+    pub(crate) fn answers(&self) -> bool {
+        let probe = if self.resolver.kind.profile().is_pihole {
+            Probe::PiHole
+        } else {
+            Probe::Version
+        };
+        ask_blocking(self.address, probe.query(), REPLY_TIME).is_ok()
+    }
+
+    /// Waits for a reply after [`Self::until_ready`], for a resolver that is known to answer this machine.
+    pub(crate) fn until_answering(&self) -> Result<(), Failure> {
+        let deadline = Instant::now() + ANSWER_TIME;
+        while !self.answers() {
+            if Instant::now() >= deadline {
+                let message = format!("{} stays silent after its restart", self.resolver.kind);
+                return Err(Failure::of(reasons::RESOLVER_SILENT, message));
+            }
+            thread::sleep(PAUSE);
+        }
+        Ok(())
     }
 
     /// Whether its port is open in a network that this machine may be unable to reach, as with macvlan.
@@ -167,6 +182,9 @@ fn sockets_at(table: &str, port: u16) -> BTreeSet<u64> {
     });
     inodes.collect()
 }
+
+/// A resolver opens its port before it loads its block lists.
+const ANSWER_TIME: Duration = Duration::from_secs(20);
 
 const REPLY_TIME: Duration = Duration::from_millis(500);
 pub(super) const PAUSE: Duration = Duration::from_millis(100);

@@ -1,6 +1,6 @@
 //! Stops the service of a node: for a recovery, or when the node leaves. Leaving also removes the files of the setup.
 
-use super::{NODE, OWN_UNIT, Service, UNITS, boot, unit};
+use super::{NODE, OWN_UNIT, Service, UNITS, boot, edits, unit};
 use crate::system::remove_file;
 use reports::failure::{Failure, reasons};
 use std::fs;
@@ -59,6 +59,7 @@ impl Service {
 }
 
 fn remove_unit() -> Result<(), Failure> {
+    edits::remove()?;
     let [own, ..] = UNITS.map(unit);
     let directory = own.with_extension("service.d");
     let is_own = fs::read_to_string(&own).is_ok_and(|text| text.starts_with(OWN_UNIT));

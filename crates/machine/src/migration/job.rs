@@ -1,0 +1,259 @@
+//! Runs `dns edits`: disables the entries whose names were edited elsewhere, and renews the derived lines (ADR 90).
+//!
+//! ```text
+//! finish an interrupted change ──► ask the node ──► survey ──► report ──► wait for its turn ──► change
+//! ```
+//!
+//! The node supplies only keys, which are compared with those of the entries that the job has found itself. Each round
+//! starts from the present state, and a change is in the journal before its first write.
+
+mod change;
+pub(super) mod journal;
+mod pacing;
+mod survey;
+
+use crate::User;
+use crate::resolver::local::LocalResolver;
+use crate::resolver::renewal::Renewal;
+use crate::system::hand_over::HandOver;
+use crate::system::node_client::client_of_node;
+use crate::system::own_node::{OwnNode, config_path};
+use crate::system::resolver_lock::ResolverLock;
+use crate::system::{files, remove_file, require_linux, require_root};
+use change::Change;
+use client::client_files::ClientFiles;
+use hosts::Address;
+use journal::Journal;
+use node_config::image::{UNFINISHED_MIGRATION, system_directory};
+use pacing::Turn;
+use reports::failure::{Failure, reasons};
+use resolving::following::job::{JobReport, request_path};
+use std::collections::BTreeSet;
+use std::net::SocketAddr;
+use std::path::Path;
+use std::time::Duration;
+use survey::Survey;
+use tokio::time::{Instant, sleep};
+
+/// Does the work that is due now.
+pub async fn run(user: &impl User) -> Result<(), Failure> {
+    require_linux("editing a resolver")?;
+    require_root(crate::resolver::ONLY_ROOT)?;
+    let deadline = Instant::now() + RUN_TIME;
+    // The round after a change reports the new state.
+    while let Some(pause) = Box::pin(round(user)).await?
+        && (pause.is_zero() || Instant::now() < deadline)
+    {
+        sleep(pause).await;
+    }
+    Ok(())
+}
+
+/// Runs at once, and then at each request of the node.
+pub async fn serve(user: &impl User) -> Result<(), Failure> {
+    require_root(crate::resolver::ONLY_ROOT)?;
+    let mut last_error = None;
+    let mut error_pause = ERROR_PAUSE_MIN;
+    loop {
+        let request = request_path(&OwnNode::find()?.config);
+        let pause = match run(user).await {
+            Ok(()) => {
+                last_error = None;
+                error_pause = ERROR_PAUSE_MIN;
+                stored_report().pause()
+            }
+            Err(Failure { message, .. }) => {
+                if last_error.as_ref() != Some(&message) {
+                    user.warn(&message);
+                }
+                last_error = Some(message);
+                error_pause = ERROR_PAUSE_MAX.min(error_pause * 2);
+                Some(error_pause)
+            }
+        };
+        until_requested(&request, pause).await;
+    }
+}
+
+async fn until_requested(request: &Path, limit: Option<Duration>) {
+    let begun = Instant::now();
+    loop {
+        sleep(REQUEST_INTERVAL).await;
+        if request.exists() || limit.is_some_and(|limit| begun.elapsed() >= limit) {
+            return;
+        }
+    }
+}
+
+/// Makes at most one change. Returns the pause before the next round, if this run needs one.
+async fn round(user: &impl User) -> Result<Option<Duration>, Failure> {
+    let config_text = files::read(&config_path())?;
+    let node = OwnNode::find()?;
+    let request = request_path(&node.config);
+    remove_file(&request).map_err(|cause| files::unusable(&request, cause))?;
+    let has_consent = node.config.follow.resolver && node.config.follow.allow_edits;
+    if Journal::read()?.is_interrupted() {
+        let Some(_lock) = lock()? else {
+            return Ok(Some(BUSY_PAUSE));
+        };
+        change::finish(&LocalResolver::find()?, &mut Journal::read()?, user).await?;
+    }
+    if !has_consent {
+        return Ok(None);
+    }
+
+    let journal = Journal::read()?;
+    let mut report = JobReport {
+        disabled: journal.reported_entries(),
+        ..JobReport::default()
+    };
+    let reviewed = review(&node, &journal, &mut report).await;
+    if let Err(failure) = &reviewed {
+        // A resolver or a node that is starting must not change which rows are movable.
+        if failure.data.row != Some(reasons::RESOLVER_MANUAL) {
+            return reviewed.map(|_| None);
+        }
+        report.obstacle = Some(failure.message.clone());
+        report.leaves_lines = true;
+    }
+    let Ok(Some((place, change))) = reviewed else {
+        return store(&report).map(|()| None);
+    };
+
+    let mut turn = turn(&place, &change, &journal).await;
+    let mut held = None;
+    if turn == Turn::Now {
+        held = lock()?;
+        if held.is_none() {
+            report.delay = Some("another command of router-hosts is running there".to_owned());
+            turn = Turn::Soon(BUSY_PAUSE);
+        }
+    }
+    if let Turn::Later(why) = &turn {
+        report.delay = Some(why.clone());
+    }
+    store(&report)?;
+    match turn {
+        Turn::Now => {}
+        Turn::Soon(pause) => return Ok(Some(pause)),
+        Turn::Later(_) => return Ok(None),
+    }
+
+    // This is before the first write, after which the node may take its entries for gone, and claim the virtual IP.
+    let _hand_over = change.restarts(&place).then(HandOver::begin);
+    if config_text != files::read(&node.path)? || !change.is_current(&place)? {
+        return Ok(Some(BUSY_PAUSE));
+    }
+    change.make(&place, &mut Journal::read()?, user).await?;
+    drop(held);
+    Ok(Some(Duration::ZERO))
+}
+
+/// Finds the obstacles, and the change that is due.
+async fn review(
+    node: &OwnNode,
+    journal: &Journal,
+    report: &mut JobReport,
+) -> Result<Option<(LocalResolver, Change)>, Failure> {
+    let own = OwnStatus::ask(node).await?;
+    let place = LocalResolver::find()?;
+    let survey = Survey::of(node, &place, &own, journal).await?;
+    report.obstacles = survey.obstacles;
+    report.delay = survey.delay;
+
+    let mut change = Change {
+        entries: survey.disabling,
+        lines: None,
+        statements: survey.statements,
+        is_published: own.is_published,
+    };
+    let wildcards = change.entries.names.iter().filter(|name| name.wildcard);
+    let domains = Vec::from_iter(wildcards.map(|name| name.hostname.clone()));
+    let failed = journal.failures(change.statements).lines;
+    match Renewal::find(node, &domains).await {
+        Ok(Some(lines)) if failed == Some(lines.to_string()) => report.leaves_lines = true,
+        Ok(lines) => change.lines = lines,
+        Err(failure) => {
+            tracing::info!(error = failure.message, "cannot renew the derived lines");
+            report.leaves_lines = true;
+        }
+    }
+    let is_empty = change.entries.edits.is_empty() && change.lines.is_none();
+    Ok((!is_empty).then_some((place, change)))
+}
+
+async fn turn(place: &LocalResolver, change: &Change, journal: &Journal) -> Turn {
+    if system_directory().join(UNFINISHED_MIGRATION).exists() {
+        return Turn::Later("a `router-hosts migrate` there has not ended".to_owned());
+    }
+    if !change.is_published {
+        return Turn::Soon(BUSY_PAUSE);
+    }
+    let turn = journal.pacing.turn(change.cost(place), pacing::now());
+    if turn == Turn::Now
+        && let Err(failure) = change.check(place).await
+    {
+        return Turn::Later(failure.message);
+    }
+    turn
+}
+
+/// What the job learns from the status of its node.
+struct OwnStatus {
+    outdated: BTreeSet<String>,
+    /// Whether the resolver's files have the rows that replace the outdated entries.
+    is_published: bool,
+    node_addresses: Vec<Address>,
+}
+
+impl OwnStatus {
+    async fn ask(node: &OwnNode) -> Result<Self, Failure> {
+        let files = ClientFiles::new(system_directory());
+        let client = client_of_node(&files, Some(STATUS_TIME)).await;
+        let mut client = client.map_err(|failure| {
+            let message = format!("root cannot ask the node there: {}", failure.message);
+            Failure::of(reasons::RESOLVER_MANUAL, message)
+        })?;
+        let nodes = client.status_without_hashes().await?.answer.nodes;
+        let own = nodes
+            .iter()
+            .find(|other| other.id == node.config.id && other.reachable)
+            .ok_or_else(|| Failure::of(reasons::SERVICE, "the node does not answer"))?;
+
+        let followed = own.following.iter().find(|report| report.router.is_empty());
+        let followed = followed.cloned().unwrap_or_default();
+        let published = own.published.as_ref().map_or(0, |file| file.revision);
+        let sockets = nodes
+            .iter()
+            .filter_map(|other| other.address.parse::<SocketAddr>().ok());
+        Ok(Self {
+            is_published: published >= followed.revision,
+            outdated: followed.outdated.into_iter().collect(),
+            node_addresses: sockets.map(|socket| Address::new(socket.ip())).collect(),
+        })
+    }
+}
+
+fn lock() -> Result<Option<ResolverLock>, Failure> {
+    ResolverLock::for_job().map_err(|cause| files::unusable(system_directory(), cause))
+}
+
+/// The next [`store`] replaces a report that cannot be read.
+fn stored_report() -> JobReport {
+    let stored = JobReport::read(&JobReport::path());
+    stored.ok().flatten().unwrap_or_default()
+}
+
+/// Writes nothing if the report is unchanged.
+fn store(report: &JobReport) -> Result<(), Failure> {
+    files::write(&JobReport::path(), Some(&reports::json_line(report))).map(drop)
+}
+
+/// How long a run waits for its turn. The node then requests the next one.
+const RUN_TIME: Duration = Duration::from_secs(15);
+
+const BUSY_PAUSE: Duration = Duration::from_millis(500);
+const REQUEST_INTERVAL: Duration = Duration::from_millis(100);
+const STATUS_TIME: Duration = Duration::from_secs(5);
+const ERROR_PAUSE_MIN: Duration = Duration::from_millis(250);
+const ERROR_PAUSE_MAX: Duration = Duration::from_secs(30);

@@ -1,0 +1,282 @@
+//! Makes one change of the job, or leaves the resolver with its earlier files.
+//!
+//! Each file is replaced in one step, and a resolver starts with any subset of its entries. So a kill leaves files that
+//! work, and [`finish`] has the resolver load them.
+
+use super::journal::{Attempt, Journal};
+use super::pacing::{self, Cost};
+use crate::User;
+use crate::resolver::control::Control;
+use crate::resolver::local::LocalResolver;
+use crate::resolver::renewal::Renewal;
+use migrate::entries::{
+    self, DisabledGroup, Disabling, Syntax, UCI_FILE, Unreadable, disabled_again, restored,
+};
+use reports::failure::{Failure, reasons};
+use resolver_control::{Edit, Target, Transaction};
+use std::cell::Cell;
+use std::collections::BTreeMap;
+use std::path::Path;
+
+/// The entries to disable and the lines to renew, in one restart.
+pub(super) struct Change {
+    pub(super) entries: Disabling,
+    pub(super) lines: Option<Renewal>,
+    /// The hash of the user's entries and settings.
+    pub(super) statements: u64,
+    /// Whether the node has written the rows that replace the entries.
+    pub(super) is_published: bool,
+}
+
+impl Change {
+    pub(super) fn cost(&self, place: &LocalResolver) -> Cost {
+        let edits = &self.entries.edits;
+        let is_reread = |edit: &entries::Edit| {
+            matches!(
+                edit.syntax,
+                Syntax::Hosts | Syntax::DhcpHosts | Syntax::Ethers
+            )
+        };
+        match &self.lines {
+            None if edits.iter().all(is_reread) && place.control.rereads_hosts() => Cost::Reload,
+            Some(lines) if edits.is_empty() && !lines.is_urgent() => Cost::OptionalRestart,
+            _ => Cost::Restart,
+        }
+    }
+
+    pub(super) fn restarts(&self, place: &LocalResolver) -> bool {
+        self.cost(place) != Cost::Reload
+    }
+
+    /// Fails while the user has pending edits, or settings with which the resolver would not start again.
+    pub(super) async fn check(&self, place: &LocalResolver) -> Result<(), Failure> {
+        let mut paths = Vec::from_iter(self.entries.edits.iter().map(|edit| edit.path.clone()));
+        if self.lines.as_ref().is_some_and(Renewal::follows_entries) {
+            paths.push(UCI_FILE.to_owned());
+        }
+        place.control.refuse_pending_edits(&paths).await?;
+        if self.restarts(place) {
+            place.control.check_settings()?;
+        }
+        Ok(())
+    }
+
+    /// Whether the files still have the texts that it was planned for.
+    pub(super) fn is_current(&self, place: &LocalResolver) -> Result<bool, Failure> {
+        for edit in &self.entries.edits {
+            if place.control.read_file(edit.path.as_ref())?.as_ref() != Some(&edit.before) {
+                return Ok(false);
+            }
+        }
+        Ok(true)
+    }
+
+    /// A change that fails is taken back, and noted in the `journal`.
+    ///
+    /// # Errors
+    /// The journal cannot be written.
+    pub(super) async fn make(
+        &self,
+        place: &LocalResolver,
+        journal: &mut Journal,
+        user: &impl User,
+    ) -> Result<(), Failure> {
+        let cost = self.cost(place);
+        let target = Supervised {
+            control: &place.control,
+            is_reload: cost == Cost::Reload,
+            must_answer: place.control.answers(),
+            late_lines: Cell::new(self.lines.as_ref().filter(|lines| lines.follows_entries())),
+        };
+        let groups = &self.entries.groups;
+        let keys = groups.iter().flat_map(|group| &group.keys);
+        journal.pacing.count(cost, keys, pacing::now());
+        journal.begun = Some(Attempt {
+            groups: groups.clone(),
+            lines: self.lines.as_ref().map(Renewal::to_string),
+            statements: self.statements,
+        });
+        journal.save()?;
+
+        let mut result = self.apply(&target).await;
+        if let (Err(failure), Some(lines)) = (&mut result, &self.lines)
+            && let Err(further) = take_back(lines, &target).await
+        {
+            failure.message += &format!("; without the new lines: {}", further.message);
+        }
+        if cost != Cost::Reload {
+            journal.pacing.note_restart(pacing::now());
+        }
+        conclude(result, journal, user)
+    }
+
+    async fn apply(&self, target: &Supervised<'_>) -> Result<(), Failure> {
+        // Pi-hole restarts when pihole.toml is written, and must then have the lines.
+        if let Some(lines) = &self.lines
+            && !lines.follows_entries()
+        {
+            lines.write()?;
+        }
+        let edits = self.entries.edits.iter().map(|edit| Edit {
+            path: edit.path.clone().into(),
+            before: Some(edit.before.clone()),
+            after: Some(edit.after.clone()),
+        });
+        Transaction::new(edits).apply(target).await
+    }
+}
+
+async fn take_back(lines: &Renewal, target: &Supervised<'_>) -> Result<(), Failure> {
+    target.late_lines.set(None);
+    lines.take_back()?;
+    target.restart_checked().await
+}
+
+/// Ends a change that was interrupted. If it has edited a file, it edits the others, too, because a group moves whole.
+/// The resolver restarts in any case: it may be stopped, or have loaded other texts.
+pub(super) async fn finish(
+    place: &LocalResolver,
+    journal: &mut Journal,
+    user: &impl User,
+) -> Result<(), Failure> {
+    let Some(begun) = &mut journal.begun else {
+        return Ok(());
+    };
+    let target = Supervised {
+        control: &place.control,
+        is_reload: false,
+        must_answer: false,
+        late_lines: Cell::new(None),
+    };
+    let rest = rewritten(&begun.groups, target.control, disabled_again)?;
+    if rest.iter().all(|edit| edit.before != edit.after) {
+        // The next round decides anew.
+        begun.groups.clear();
+    }
+    let rest = rewritten(&begun.groups, target.control, disabled_again)?;
+    let rest = Transaction::new(rest);
+    target.refuse_pending_edits(&rest.paths()).await?;
+
+    let mut result = rest.apply(&target).await;
+    if let Err(failure) = &mut result
+        && let Err(further) = enable(&begun.groups, &target).await
+    {
+        failure.message += &format!("; with the entries: {}", further.message);
+    }
+    journal.pacing.note_restart(pacing::now());
+    conclude(result, journal, user)
+}
+
+/// The entries stay enabled even if the resolver does not start with them.
+async fn enable(groups: &[DisabledGroup], target: &Supervised<'_>) -> Result<(), Failure> {
+    let with_entries = |edit: &entries::Edit, text: &str| restored(edit.syntax, edit, text);
+    for edit in rewritten(groups, target.control, with_entries)? {
+        if edit.before != edit.after {
+            target.write(&edit.path, edit.after.as_deref()).await?;
+        }
+    }
+    target.restart_checked().await
+}
+
+/// One edit for each existing file of `groups`, from its present text.
+fn rewritten(
+    groups: &[DisabledGroup],
+    control: &Control,
+    rewrite: impl Fn(&entries::Edit, &str) -> Result<String, Unreadable>,
+) -> Result<Vec<Edit>, Failure> {
+    // pihole.toml is the last.
+    let mut by_file = BTreeMap::<_, Vec<_>>::new();
+    for excerpt in groups.iter().flat_map(|group| &group.excerpts) {
+        let file = (excerpt.syntax == Syntax::PiHole, &excerpt.path);
+        by_file.entry(file).or_default().push(excerpt);
+    }
+
+    let mut edits = Vec::new();
+    for ((_, path), excerpts) in by_file {
+        let Some(before) = control.read_file(path.as_ref())? else {
+            continue;
+        };
+        let mut after = before.clone();
+        for excerpt in excerpts {
+            after = rewrite(excerpt, &after)
+                .map_err(|cause| Failure::of(reasons::RESOLVER_SETUP, cause))?;
+        }
+        edits.push(Edit {
+            path: path.into(),
+            before: Some(before),
+            after: Some(after),
+        });
+    }
+    Ok(edits)
+}
+
+/// Logs the `result` of the change that has begun, and stores it.
+fn conclude(
+    result: Result<(), Failure>,
+    journal: &mut Journal,
+    user: &impl User,
+) -> Result<(), Failure> {
+    if let Err(Failure { message, .. }) = result {
+        user.warn(&format!(
+            "a change of the resolver was taken back: {message}"
+        ));
+        journal.fail(&message);
+        return journal.save();
+    }
+    if let Some(Attempt { groups, lines, .. }) = &journal.begun {
+        for (path, text) in groups.iter().flat_map(|group| &group.entries) {
+            user.note(&format!("disabled `{text}` in {path}"));
+        }
+        if let Some(lines) = lines {
+            user.note(&format!("renewed the derived lines: {lines}"));
+        }
+    }
+    journal.complete(pacing::now());
+    journal.save()
+}
+
+/// The resolver, as the target of a change that no user watches.
+struct Supervised<'a> {
+    control: &'a Control,
+    is_reload: bool,
+    /// Whether it has answered this machine before. An open port is then no evidence of its start.
+    must_answer: bool,
+    /// The lines to write between the edits and the first restart.
+    late_lines: Cell<Option<&'a Renewal>>,
+}
+
+impl Target for Supervised<'_> {
+    async fn read(&self, path: &Path) -> Result<Option<String>, Failure> {
+        self.control.read(path).await
+    }
+
+    async fn write(&self, path: &Path, text: Option<&str>) -> Result<(), Failure> {
+        self.control.write(path, text).await
+    }
+
+    async fn refuse_pending_edits(&self, paths: &[String]) -> Result<(), Failure> {
+        self.control.refuse_pending_edits(paths).await
+    }
+
+    async fn check(&self) -> Result<(), Failure> {
+        if let Some(lines) = self.late_lines.take() {
+            lines.write()?;
+        }
+        if self.is_reload {
+            return Ok(());
+        }
+        self.control.check().await
+    }
+
+    async fn restart(&self) -> Result<(), Failure> {
+        if self.is_reload {
+            self.control.reread_hosts()?;
+        } else {
+            self.control.restart().await?;
+        }
+        if self.must_answer {
+            self.control.until_answering()?;
+        }
+        Ok(())
+    }
+}

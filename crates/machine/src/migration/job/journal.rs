@@ -1,0 +1,143 @@
+//! The journal of the job: the change in progress, the disabled entries, and the failures. It is one private file.
+
+use super::pacing::Pacing;
+use crate::migration::journal::{open_private, unusable, write_private};
+use crate::migration::own_directory;
+use migrate::entries::DisabledGroup;
+use reports::failure::Failure;
+use resolving::following::job::ReportedEntry;
+use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet};
+use std::io::{self, BufReader};
+use std::path::PathBuf;
+
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(in crate::migration) struct Journal {
+    /// A change that may have been written, and that the resolver may not have loaded.
+    pub(super) begun: Option<Attempt>,
+    failures: Failures,
+    /// The oldest first. Only the last group of each name is kept.
+    disabled: Vec<(u64, DisabledGroup)>,
+    pub(super) pacing: Pacing,
+    /// As in the journal of migrations, in which dist/withdraw.sh and dist/purge.sh look for it.
+    pub(in crate::migration) is_given_back: bool,
+    pub(in crate::migration) remainders: Vec<String>,
+}
+
+/// A change as the journal stores it.
+#[derive(Serialize, Deserialize)]
+pub(super) struct Attempt {
+    pub(super) groups: Vec<DisabledGroup>,
+    /// The changes of the derived lines, as text.
+    pub(super) lines: Option<String>,
+    /// The hash of the user's entries and settings before it.
+    pub(super) statements: u64,
+}
+
+/// The changes that were taken back, and are not repeated.
+#[derive(Clone, Default, Serialize, Deserialize)]
+pub(super) struct Failures {
+    /// As in each of their attempts.
+    statements: u64,
+    /// The keys of their entries, each with its obstacle.
+    pub(super) keys: BTreeMap<String, String>,
+    /// The lines of the last one that had any.
+    pub(super) lines: Option<String>,
+}
+
+impl Journal {
+    pub(in crate::migration) fn read() -> Result<Self, Failure> {
+        let read = || {
+            let Some(file) = open_private(&Self::path())? else {
+                return Ok(Self::default());
+            };
+            io::Result::Ok(serde_json::from_reader(BufReader::new(file))?)
+        };
+        read().map_err(|cause| {
+            unusable("read", &Self::path(), cause).hint("repair the file, or move it away")
+        })
+    }
+
+    pub(in crate::migration) fn save(&self) -> Result<(), Failure> {
+        let write = || write_private(&Self::path(), &serde_json::to_vec(self)?);
+        write().map_err(|cause| unusable("write", &Self::path(), cause))
+    }
+
+    pub(in crate::migration) fn path() -> PathBuf {
+        own_directory().join("edits.json")
+    }
+
+    pub(super) const fn is_interrupted(&self) -> bool {
+        self.begun.is_some()
+    }
+
+    /// The groups that are disabled, or may be, the oldest first.
+    pub(in crate::migration) fn groups(&self) -> impl Iterator<Item = &DisabledGroup> {
+        let begun = self.begun.iter().flat_map(|attempt| &attempt.groups);
+        self.disabled.iter().map(|(_, group)| group).chain(begun)
+    }
+
+    /// Notes that the resolver runs without the entries of the change that has begun.
+    pub(super) fn complete(&mut self, now: u64) {
+        for group in self.begun.take().into_iter().flat_map(|begun| begun.groups) {
+            let names = BTreeSet::from_iter(&group.names);
+            self.disabled
+                .retain(|(_, earlier)| !earlier.names.iter().all(|name| names.contains(name)));
+            self.disabled.push((now, group));
+        }
+        let surplus = self.disabled.len().saturating_sub(GROUPS_MAX);
+        self.disabled.drain(..surplus);
+        self.is_given_back = false;
+    }
+
+    /// Notes that the change that has begun is taken back.
+    pub(super) fn fail(&mut self, why: &str) {
+        let Some(begun) = self.begun.take() else {
+            return;
+        };
+        if self.failures.statements != begun.statements {
+            self.failures = Failures {
+                statements: begun.statements,
+                ..Failures::default()
+            };
+        }
+        for key in begun.groups.into_iter().flat_map(|group| group.keys) {
+            let obstacle = format!("an attempt was taken back ({why})");
+            self.failures.keys.insert(key, obstacle);
+        }
+        if begun.lines.is_some() {
+            self.failures.lines = begun.lines;
+        }
+    }
+
+    /// What has failed beside the user's present `statements`. A change of those may be the repair.
+    pub(super) fn failures(&self, statements: u64) -> Failures {
+        if self.failures.statements != statements {
+            return Failures::default();
+        }
+        self.failures.clone()
+    }
+
+    /// The last disabled entries, the oldest first.
+    pub(super) fn reported_entries(&self) -> Vec<ReportedEntry> {
+        let groups = self.disabled.iter().rev();
+        let entries = groups.flat_map(|(unix_millis, group)| {
+            group.entries.iter().map(|(path, text)| ReportedEntry {
+                names: group.names.iter().take(REPORTED_MAX).cloned().collect(),
+                path: path.clone(),
+                text: text.clone(),
+                unix_millis: *unix_millis,
+            })
+        });
+        let mut last = Vec::from_iter(entries.take(REPORTED_MAX));
+        last.reverse();
+        last
+    }
+}
+
+/// Twice the rows of a followed resolver.
+const GROUPS_MAX: usize = 2 * ::following::ROWS_MAX;
+
+/// The most entries in the status of a node, and the most names of each.
+const REPORTED_MAX: usize = 20;

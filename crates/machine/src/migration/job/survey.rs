@@ -1,0 +1,115 @@
+//! Reads the resolver's files for the job: which entries it could disable, and which it should.
+
+use super::OwnStatus;
+use super::journal::Journal;
+use super::pacing;
+use crate::resolver::local::LocalResolver;
+use crate::sharing::pihole::rows::{hide_list, spare_list};
+use crate::system::own_node::OwnNode;
+use hosts::HostFields;
+use migrate::entries::{Cluster, Disabling, EntryGroups, Plan, SettingsFile, Syntax, Unreadable};
+use reports::failure::{Failure, reasons};
+use resolving::following::followed_keys;
+use std::collections::{BTreeMap, BTreeSet};
+use std::hash::{DefaultHasher, Hash as _, Hasher as _};
+use std::path::Path;
+
+pub(super) struct Survey {
+    /// Why only the user can disable the entries of a key.
+    pub(super) obstacles: BTreeMap<String, String>,
+    /// Why some outdated entries are not in `disabling`.
+    pub(super) delay: Option<String>,
+    pub(super) disabling: Disabling,
+    /// The hash of the user's entries and settings.
+    pub(super) statements: u64,
+}
+
+impl Survey {
+    pub(super) async fn of(
+        node: &OwnNode,
+        place: &LocalResolver,
+        status: &OwnStatus,
+        journal: &Journal,
+    ) -> Result<Self, Failure> {
+        let mut settings = place.user_settings()?;
+        settings.files.extend(settings.our_naming_options()?);
+        let mut unhidden = None;
+        if place.shares_list() {
+            unhidden = settings.files.iter_mut().find_map(hide_list);
+        }
+        let has_dnsmasq = place.kind().has_dnsmasq();
+        let cluster = Cluster {
+            node_addresses: &status.node_addresses,
+            keeps_leases: !settings.reads_reservations()?,
+            keeps_records: settings.is_apart() || (has_dnsmasq && node.config.dns.is_none()),
+            ..Cluster::default()
+        };
+        let why_read_only = |file: &SettingsFile| why_read_only(file, place);
+        let keys = |row: &HostFields| Vec::from_iter(::following::keys(row));
+        let groups =
+            EntryGroups::of(&settings.files, cluster, keys, why_read_only).map_err(unreadable)?;
+
+        let mut obstacles = groups.obstacles();
+        if has_dnsmasq {
+            // Pi-hole, OpenWrt and its packages generate the files that the follower reads.
+            let editable = BTreeSet::from_iter(groups.keys());
+            let is_pihole = place.kind().profile().is_pihole;
+            for key in followed_keys(&node.config, settings.options(), is_pihole) {
+                if !editable.contains(&key) {
+                    obstacles.insert(key, GENERATED.to_owned());
+                }
+            }
+        }
+        let mut hasher = DefaultHasher::new();
+        Vec::from_iter(groups.statements()).hash(&mut hasher);
+        let statements = hasher.finish();
+        obstacles.extend(journal.failures(statements).keys);
+
+        let mut outdated = status.outdated.clone();
+        outdated.retain(|key| !obstacles.contains_key(key));
+        let all = groups.disable(&outdated).map_err(unreadable)?;
+        let is_held = |key: &String| journal.pacing.keeps_returning(key, pacing::now());
+        let has_other_work = all
+            .groups
+            .iter()
+            .any(|group| !group.keys.iter().any(is_held));
+
+        let mut delay = None;
+        let mut disabling = all;
+        if !disabling.groups.is_empty() && !has_other_work {
+            delay = Some(pacing::KEEPS_RETURNING.to_owned());
+            disabling = Disabling::default();
+        }
+        if place.shares_list() {
+            let mut plan = Plan {
+                edits: disabling.edits,
+                ..Plan::default()
+            };
+            spare_list(&mut plan, unhidden)?;
+            disabling.edits = plan.edits;
+        }
+        Ok(Self {
+            obstacles,
+            delay,
+            disabling,
+            statements,
+        })
+    }
+}
+
+fn why_read_only(file: &SettingsFile, place: &LocalResolver) -> String {
+    let path = &file.path;
+    if !Path::new(path).is_absolute() {
+        return format!("it is in {path}");
+    }
+    if place.control.lacks_engine() && matches!(file.syntax, Syntax::Dnsmasq | Syntax::Unbound) {
+        return "its container needs a restart for that, which only you may do".to_owned();
+    }
+    format!("{path} is read-only")
+}
+
+fn unreadable(cause: Unreadable) -> Failure {
+    Failure::of(reasons::RESOLVER_SETUP, cause)
+}
+
+const GENERATED: &str = "it is in a generated file, or in one that only you can edit";
