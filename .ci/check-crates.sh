@@ -101,11 +101,11 @@ modules=$(sed -nE 's/^(pub )?mod ([a-z_]+);$/\2/p' crates/machine/src/lib.rs)
 for module in $modules; do
     case $module in
     system | user) below= ;;
-    backup | lan | resolver | udhcpc) below='system' ;;
+    backup | lan | resolver) below='system' ;;
     following | machine_names | sharing) below='resolver system' ;;
     migration) below='following sharing resolver system' ;;
     config) below='machine_names resolver system' ;;
-    vip) below='lan udhcpc machine_names resolver system' ;;
+    vip) below='lan machine_names resolver system' ;;
     setup) below=$(echo "$modules" | xargs) ;;
     *)
         echo "add the module $module to the diagram of machine, and to this check" >&2

@@ -14,13 +14,15 @@ pub fn networks<'a>(nodes: &'a [NodeStatus], routers: &'a [Router]) -> Vec<Vec<S
             settings: &file_of(router)?.settings,
         })
     });
-    let nodes = nodes.iter().filter_map(|node| {
-        Some(ReportedServer {
+    let nodes = nodes.iter().flat_map(|node| {
+        let of_dnsmasq = node.reservations.iter().map(|file| &file.settings);
+        let of_adguard = node.shared_rewrites.iter().map(|list| &list.dhcp_settings);
+        of_dnsmasq.chain(of_adguard).map(|settings| ReportedServer {
             name: &node.name,
             site: &node.site,
             address: &node.address,
             is_router: false,
-            settings: &node.reservations.as_ref()?.settings,
+            settings,
         })
     });
     pair::networks(routers.chain(nodes))

@@ -4,7 +4,7 @@
 //! setup ──► migration ──► sharing ──► resolver ──► system
 //!           migration ──► following ──► resolver
 //! setup ──► vip, config ──► machine_names ──► resolver
-//!           vip ──► lan, udhcpc ──► system
+//!           vip ──► lan ──► system
 //! setup ──► backup ──► system
 //! ```
 //!
@@ -23,7 +23,6 @@ pub mod resolver;
 pub mod setup;
 mod sharing;
 pub mod system;
-mod udhcpc;
 mod user;
 pub mod vip;
 

@@ -5,6 +5,7 @@
 //! warning about rows that were not taken.
 
 mod adapter;
+mod dhcp_server;
 mod keeper;
 mod own_names;
 mod pihole_list;
@@ -150,6 +151,7 @@ impl Sharing {
         let keeper = Keeper::new(list, store, cluster, &self.name);
         let mut rounds = Rounds::new(self, keeper);
         let mut own_names = OwnNamesReader::default();
+        let mut dhcp = dhcp_server::DhcpReader::default();
         loop {
             let file = table.login_file.clone();
             let login =
@@ -168,7 +170,11 @@ impl Sharing {
                 let local = report.is_current.then(|| keeper.local_entries());
                 (report, local)
             };
-            let (report, local) = rounds.step(finish).await?;
+            let (mut report, local) = rounds.step(finish).await?;
+            if table.is_resolver && report.is_current {
+                dhcp.update(&mut api).await;
+            }
+            report.dhcp_settings.clone_from(&dhcp.settings);
             outputs.show(&table, report);
             if table.is_resolver
                 && let Some(local) = local

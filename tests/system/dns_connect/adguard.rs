@@ -104,10 +104,11 @@ impl<'a> AdGuard<'a> {
     }
 
     fn set_rules(&self, rules: &[&str]) {
-        let call = self
-            .call("list")
-            .replace("rewrite/list", "filtering/set_rules");
-        let body = json!({"rules": rules});
+        self.post("filtering/set_rules", &json!({"rules": rules}));
+    }
+
+    fn post(&self, path: &str, body: &serde_json::Value) {
+        let call = self.call("list").replace("rewrite/list", path);
         self.machine.run(&format!(
             "{call} -H Content-Type:application/json -d '{body}'"
         ));
@@ -461,6 +462,27 @@ fn an_instance_off_port_53_is_connected_at_its_own_port() {
     machine.until("dig @127.0.0.1 -p 5353 +tcp +time=1 +tries=1 up.lan");
     machine.run(&format!("{INIT}; {APPLY}"));
     has(&machine.run(CONFIG), &[r#"address = "127.0.0.1:5353""#]);
+}
+
+#[test]
+fn doctor_knows_it_as_the_dhcp_server() {
+    let machine = Machine::boot();
+    let adguard = AdGuard::start(&machine, "127.0.0.1", "", false);
+    machine.run(
+        "ip link add lan type veth peer device; ip address add 192.168.1.2/24 dev lan
+        ip link set lan up; ip link set device up",
+    );
+    let range = json!({
+        "gateway_ip": "192.168.1.1",
+        "subnet_mask": "255.255.255.0",
+        "range_start": "192.168.1.100",
+        "range_end": "192.168.1.150",
+    });
+    let server = json!({"enabled": true, "interface_name": "lan", "v4": range});
+    adguard.post("dhcp/set_config", &server);
+
+    machine.run(&format!("{INIT}; {MIGRATE}"));
+    machine.until(r#"{ router-hosts doctor -f json || true; } | grep '"dhcp": *"ends"'"#);
 }
 
 #[test]

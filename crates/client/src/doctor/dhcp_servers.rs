@@ -8,7 +8,7 @@ use proto::cluster::{NodeStatus, ReservationFile, Router, resolver_check, router
 use reports::doctor::{Advice, Level, Outcome, Part};
 use reports::status::Status;
 use std::collections::BTreeSet;
-use std::net::Ipv4Addr;
+use std::net::{Ipv4Addr, SocketAddrV4};
 
 pub(super) struct DhcpServers<'a> {
     nodes: &'a [NodeStatus],
@@ -53,11 +53,9 @@ impl<'a> DhcpServers<'a> {
             .find(|outcome| outcomes.contains(outcome))
     }
 
-    /// Whether `machine` gets its own address by DHCP in a network that the failure leaves without a server. Only the machines
-    /// of a virtual IP report that.
+    /// Whether `machine` gets its own address by DHCP in a network that the failure leaves without a server.
     pub(super) fn ends_lease(&self, machine: &Machine<'_>, part: Part, name: &str) -> bool {
-        let leased = machine.node.vips.iter().filter(|vip| vip.depends_on_dhcp);
-        let addresses = Vec::from_iter(leased.flat_map(|vip| vip.address.parse::<Ipv4Addr>()));
+        let addresses = leased_networks(machine.node);
         let serves_machine = |scope: &Scope<'_>| {
             scope.server.site == machine.node.site
                 && addresses.iter().any(|address| scope.contains(*address))
@@ -90,34 +88,35 @@ impl<'a> DhcpServers<'a> {
         let is_sound = scopes.iter().all(Scope::is_known) && pair::conflicts(scopes).is_empty();
         let needs_pool = scopes.iter().any(Scope::has_pool);
         for scope in left {
-            let Some(file) = self.file_if_answering(scope.server) else {
-                continue;
-            };
-            let is_current = !file.is_unread && !file.needs_restart && file.problem.is_empty();
-            if scopes.len() == 1 || (is_sound && is_current && scope.has_pool() == needs_pool) {
+            let (answers, file) = self.state(scope.server);
+            let is_current = file.is_some_and(|file| {
+                !file.is_unread && !file.needs_restart && file.problem.is_empty()
+            });
+            let replaces_others = is_sound && is_current && scope.has_pool() == needs_pool;
+            if answers && (scopes.len() == 1 || replaces_others) {
                 return Outcome::Continues;
             }
         }
         Outcome::Unknown
     }
 
-    /// The state of the server's reservations, if its resolver gives right answers.
-    fn file_if_answering(&self, server: ReportedServer<'_>) -> Option<&'a ReservationFile> {
+    /// Whether the resolver of `server` gives right answers, and the state of its reservations.
+    fn state(&self, server: ReportedServer<'_>) -> (bool, Option<&'a ReservationFile>) {
         if server.is_router {
-            let router = self
-                .routers
-                .iter()
-                .find(|router| router.name == server.name)?;
-            if router.report.as_ref()?.state() != router_report::State::Right {
-                return None;
-            }
-            return diagnosis::dhcp::file_of(router);
+            let mut routers = self.routers.iter();
+            let router = routers.find(|router| router.name == server.name);
+            let report = router.and_then(|router| router.report.as_ref());
+            return (
+                report.is_some_and(|report| report.state() == router_report::State::Right),
+                router.and_then(diagnosis::dhcp::file_of),
+            );
         }
-        let node = self.nodes.iter().find(|node| node.name == server.name)?;
-        if node.resolver.as_ref()?.state() != resolver_check::State::Right {
-            return None;
-        }
-        node.reservations.as_ref()
+        let node = self.nodes.iter().find(|node| node.name == server.name);
+        let check = node.and_then(|node| node.resolver.as_ref());
+        (
+            check.is_some_and(|check| check.state() == resolver_check::State::Right),
+            node.and_then(|node| node.reservations.as_ref()),
+        )
     }
 
     /// Whether a node at `site` reads the leases of a server such as Kea, whose settings are unknown.
@@ -224,6 +223,18 @@ impl<'a> DhcpServers<'a> {
             option.name()
         )
     }
+}
+
+/// An address of each network in which the machine of `node` needs DHCP. Version 0.9 reports that only for a virtual IP.
+fn leased_networks(node: &NodeStatus) -> Vec<Ipv4Addr> {
+    let vips = node.vips.iter().filter(|vip| vip.depends_on_dhcp);
+    let mut addresses = Vec::from_iter(vips.flat_map(|vip| vip.address.parse::<Ipv4Addr>()));
+    if node.services.iter().any(|machine| machine.depends_on_dhcp)
+        && let Ok(own) = node.address.parse::<SocketAddrV4>()
+    {
+        addresses.push(*own.ip());
+    }
+    addresses
 }
 
 /// A server, and the addresses that it gives in an option.

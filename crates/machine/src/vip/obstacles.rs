@@ -1,6 +1,5 @@
 //! Finds routes and firewall rules of this machine that would cost devices their answers, although nodes get theirs.
 
-use crate::udhcpc;
 use hosts::Network;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -69,36 +68,6 @@ pub(super) async fn route(vip: &Vip) -> Look {
         }
     }
     Ok(None)
-}
-
-/// Whether each own address in the network of `vip` has a lifetime, or is that of `udhcpc`. It is false if `ip` fails, which
-/// [`route`] reports.
-pub(super) async fn depends_on_dhcp(vip: &Vip) -> bool {
-    let interfaces = Interfaces::list();
-    let Some((_, lan)) = interfaces.lan_of(vip.address) else {
-        return false;
-    };
-    let command = format!(
-        "ip -4 -o address show to {}/{}",
-        lan.ip & lan.netmask,
-        lan.prefixlen
-    );
-    let Ok(addresses) = output(&command).await else {
-        return false;
-    };
-    // Virtual IPs have the prefix length 32.
-    let own: Vec<_> = addresses
-        .lines()
-        .filter(|line| !line.contains("/32 "))
-        .collect();
-
-    // A client sets one address, so a second one on its interface is static.
-    let mut clients = udhcpc::interfaces();
-    !own.is_empty()
-        && own.iter().all(|line| {
-            let interface = line.split_whitespace().nth(1).unwrap_or_default();
-            clients.remove(interface) || line.contains(" dynamic ")
-        })
 }
 
 /// The routes that leave `network`, each with an address and its interface. One address at another interface is that of

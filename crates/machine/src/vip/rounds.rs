@@ -296,7 +296,7 @@ impl<'a> Rounds<'a> {
             if let Some((_, own)) = it.vip.lan(&Interfaces::list()) {
                 let route = obstacles::route(it.vip).await;
                 let rules = obstacles::rules(it.vip, own).await;
-                let depends_on_dhcp = obstacles::depends_on_dhcp(it.vip).await;
+                let depends_on_dhcp = vip::depends_on_dhcp(it.vip.address);
                 let drops_vrrp = hearing::drops_vrrp(it.vip.address).await;
                 for (last, look) in known.iter_mut().zip([route].into_iter().chain(rules)) {
                     if let Some(failure) = last.note(look) {

@@ -1,5 +1,5 @@
 //! Reports the services that would not start at the next boot, and what the daily backup lacks: its schedule or its directory.
-//! The same report says whether the machine has kept its address, has no resolver, or has an unfinished migration.
+//! The same report says whether the machine has kept its address, needs DHCP for it, has no resolver, or has an unfinished migration.
 
 use super::own_address::OwnAddress;
 use cluster::tasks::Tasks;
@@ -9,13 +9,14 @@ use node_config::image::{UNFINISHED_MIGRATION, is_image, system_directory};
 use proto::cluster::Services;
 use raft_store::Applied;
 use raft_store::blocking::run_blocking;
+use std::net::SocketAddrV4;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 use std::{env, fs, io};
 use tokio::process::Command;
 use tokio::sync::watch;
-use tokio::time::{sleep, timeout};
+use tokio::time::{Instant, sleep, timeout};
 
 /// Spawns the task, if this node is that of the system.
 pub(super) fn spawn(
@@ -31,9 +32,11 @@ pub(super) fn spawn(
     if environment.kernel_files.is_none() || own.shell.is_some_and(|it| !it.directory.is_empty()) {
         return;
     }
+    let own_socket = own.address.parse::<SocketAddrV4>().ok();
     let (name, has_resolver) = (own.name, own.resolver.is_some());
     tasks.try_until_stop("services", async move {
         let (mut pause, mut is_stopped, mut has_failed) = (0_u8, false, false);
+        let mut lease: Option<(Instant, bool)> = None;
         loop {
             let schedule = applied.borrow().projection.backup_schedule().cloned();
             let own = schedule.filter(|it| it.by.root_of() == Some(&*name));
@@ -61,6 +64,13 @@ pub(super) fn spawn(
                 services.new_address = state.new.map(|ip| ip.to_string()).unwrap_or_default();
                 services.has_moved = state.has_moved;
             }
+            if let Some(socket) = own_socket
+                && lease.is_none_or(|(seen, _)| seen.elapsed() >= LEASE_INTERVAL)
+            {
+                let is_leased = run_blocking(work, move || vip::depends_on_dhcp(*socket.ip()));
+                lease = Some((Instant::now(), is_leased.await?));
+            }
+            services.depends_on_dhcp = lease.is_some_and(|(_, is_leased)| is_leased);
             report.send_replace(Some(services));
             sleep(INTERVAL).await;
         }
@@ -192,6 +202,8 @@ fn is_missing(directory: &Path) -> bool {
 }
 
 const INTERVAL: Duration = Duration::from_secs(3);
+/// The look at the machine's own lease reads all processes.
+const LEASE_INTERVAL: Duration = Duration::from_secs(30);
 /// The rounds between two questions about a timer that runs.
 const TIMER_ROUNDS: u8 = 10;
 const SERVICES: [&str; 2] = ["router-hosts.service", "router-hosts-vip.service"];

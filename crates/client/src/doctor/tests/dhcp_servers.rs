@@ -189,3 +189,35 @@ fn a_machine_keeps_its_lease_with_a_second_server_or_in_another_network() {
         assert!(!advises(&doctor, "loses its own address"));
     }
 }
+
+fn adguard(name: &str, number: u8) -> pb::NodeStatus {
+    let mut node = plain(name);
+    node.address = format!("192.168.1.{number}:50051");
+    node.shared_rewrites.push(pb::SharedList {
+        is_resolver: true,
+        dhcp_settings: "dhcp-range=192.168.1.0,static,255.255.255.0\n".into(),
+        ..pb::SharedList::default()
+    });
+    node
+}
+
+#[test]
+fn adguard_home_is_a_dhcp_server_that_no_second_one_is_known_to_replace() {
+    let outcomes = |second| {
+        let doctor = doctor(&status(0, vec![adguard("a", 11), second], None));
+        [0, 1].map(|row| doctor.failures[row].dhcp.unwrap())
+    };
+    assert_eq!(outcomes(plain("b")), [Outcome::Ends, Outcome::Continues]);
+    assert_eq!(outcomes(adguard("b", 12)), [Outcome::Unknown; 2]);
+    assert_eq!(outcomes(server("b", 12, SECOND)), [Outcome::Unknown; 2]);
+}
+
+#[test]
+fn a_machine_without_a_virtual_ip_is_lost_with_its_dhcp_server() {
+    let mut leased = plain("b");
+    leased.address = "192.168.1.12:50051".into();
+    leased.services.get_or_insert_default().depends_on_dhcp = true;
+    let doctor = doctor(&status(1, vec![adguard("a", 11), leased, plain("c")], None));
+    assert_eq!(doctor.failures[0].changes, Outcome::Ends);
+    assert!(advises(&doctor, "If a fails, b loses its own address"));
+}
