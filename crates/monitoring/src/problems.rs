@@ -9,6 +9,7 @@
 //! `tests/system/remedies.rs`. `ends` has the evidence that a problem is over, and `list` puts a problem below its cause.
 
 mod better_names;
+mod blockers;
 mod certificates;
 mod clients;
 mod clocks;

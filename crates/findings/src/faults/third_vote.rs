@@ -16,10 +16,7 @@ pub enum VoteFault {
         silent: Option<String>,
     },
     /// The node that is the subject keeps the vote until the other node has caught up.
-    Held {
-        /// The other node, if the changes of the holder do not reach it.
-        cut_off: Option<String>,
-    },
+    Held,
     /// A node of the cluster could not take the vote.
     Unusable {
         why: String,
@@ -62,15 +59,11 @@ impl VoteFault {
                     .degrades(fact, Remedy::by_hand("start the other node, or replace it"))
                     .following(AlarmKind::NodeSilent, silent.as_deref())
             }
-            Self::Held { cut_off } => {
+            Self::Held => {
                 let fact = format!(
                     "{node} holds the tiebreaker until the other node has all changes: if {node} fails now, changes stop"
                 );
-                let remedy = match cut_off {
-                    Some(other) => super::members::repair_link(node, other),
-                    None => Remedy::Wait,
-                };
-                Code::ThirdVoteHeld.degrades(fact, remedy)
+                Code::ThirdVoteHeld.degrades(fact, Remedy::Wait)
             }
             Self::Unusable {
                 why,

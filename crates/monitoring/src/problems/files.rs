@@ -24,7 +24,7 @@ pub(super) fn late(survey: &Survey, node: &NodeStatus) -> Option<Finding> {
     }
     // A stalled link is a problem of its own, with the same alarm.
     let is_stalled = |leader: &NodeStatus| leader.stalled.contains(&node.id);
-    if node.problem.is_empty() && survey.nodes.iter().any(is_stalled) {
+    if !super::machine::has_own_fault(node) && survey.nodes.iter().any(is_stalled) {
         return None;
     }
     let since = *survey.stale_since.get(&node.id)?;

@@ -24,6 +24,16 @@ pub(super) fn reported(node: &NodeStatus) -> impl Iterator<Item = Finding> {
     })
 }
 
+/// Whether `node` reports a fault that can keep it from following the leader. A file that is ahead only waits for that.
+pub(super) fn has_own_fault(node: &NodeStatus) -> bool {
+    let mut faults = wire::node_faults(node);
+    let only_waits = matches!(
+        (faults.next(), faults.next()),
+        (Some(NodeFault::FileAhead { .. }), None)
+    );
+    !node.problem.is_empty() && !only_waits
+}
+
 pub(super) fn services(node: &NodeStatus) -> Vec<Finding> {
     let machine = wire::machine(node);
     // A node with its own directory has no services.

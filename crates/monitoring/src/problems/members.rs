@@ -2,6 +2,7 @@
 
 use super::Survey;
 use super::leader::is_blocked;
+use super::machine::has_own_fault;
 use super::pair::{absence, absent_of, is_catching_up};
 use ::third_vote::is_third_vote;
 use cluster::members::{is_due, is_suspended};
@@ -136,7 +137,7 @@ fn stalled<'a>(
     leader: &'a NodeStatus,
 ) -> impl Iterator<Item = (&'a NodeStatus, Link)> {
     let is_stalled = |node: &&NodeStatus| {
-        leader.stalled.contains(&node.id) && node.reachable && node.problem.is_empty()
+        leader.stalled.contains(&node.id) && node.reachable && !has_own_fault(node)
     };
     nodes.iter().filter(is_stalled).map(|node| {
         let leader = leader.name.clone();
@@ -188,13 +189,13 @@ fn vote_blocker(survey: &Survey, learner: &NodeStatus) -> Option<VoteBlocker> {
     {
         return Some(VoteBlocker::Absent(absent.name.clone()));
     }
-    if !learner.problem.is_empty() || is_suspended(learner) {
+    if has_own_fault(learner) || is_suspended(learner) {
         return Some(VoteBlocker::OwnFault);
     }
     misses_entries(learner, leader).then(|| VoteBlocker::LinkFrom(leader.name.clone()))
 }
 
 /// Whether the entries of `leader` do not reach `node`.
-pub(super) fn misses_entries(node: &NodeStatus, leader: &NodeStatus) -> bool {
+fn misses_entries(node: &NodeStatus, leader: &NodeStatus) -> bool {
     leader.unreached.contains(&node.id) || leader.stalled.contains(&node.id)
 }

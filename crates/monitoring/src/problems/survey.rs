@@ -82,7 +82,9 @@ pub(crate) struct Survey {
 impl Survey {
     /// The words for all findings.
     pub(crate) fn problems(&self) -> Vec<Description> {
-        self.findings().iter().map(Finding::describe).collect()
+        let mut problems = Vec::from_iter(self.findings().iter().map(Finding::describe));
+        super::blockers::follow_blockers(&mut problems, &self.routers);
+        problems
     }
 
     /// Returns all findings, in the order in which the status names those of the same severity.

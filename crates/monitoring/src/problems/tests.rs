@@ -1,5 +1,6 @@
 //! The table of all problems: each row has a state of a cluster, with the verdict, the explanation and the alarms.
 
+mod blockers;
 mod causes;
 mod clients;
 mod codes;

@@ -27,13 +27,7 @@ pub(super) fn findings(survey: &Survey) -> Vec<Finding> {
             silent: survey.silent_names().first().map(|name| (*name).to_owned()),
         })),
         Some((node, _)) if vote.problem.is_empty() => {
-            let leader = survey.nodes.iter().find(|one| one.id == vote.held_by);
-            let cut_off = survey.nodes.iter().find(|other| {
-                survey.voters.contains(&other.id)
-                    && leader.is_some_and(|leader| super::members::misses_entries(other, leader))
-            });
-            let cut_off = cut_off.map(|other| other.name.clone());
-            all.push(Subject::node(node).has(VoteFault::Held { cut_off }));
+            all.push(Subject::node(node).has(VoteFault::Held));
         }
         _ => {}
     }
