@@ -1,20 +1,24 @@
 //! Two nodes without a third vote: one continues alone after a confirmation.
 
-use crate::support::{Cluster, add, added, address, chunks, import, listed, refused, text, until};
+use crate::support::{
+    Cluster, add, added, address, chunks, import, listed, name, refused, text, until,
+};
 use hosts::error_chain::chain;
 use proto::cluster::change_third_vote_request::Action;
 use proto::cluster::{
     ChangeThirdVoteRequest, ContinueAloneRequest, ContinueAloneResponse, RemoveNodeRequest, Role,
     RotateAuthorityRequest, SavedChanges,
 };
+use proto::metadata::ABSENT_NODE;
 use proto::v1;
 use raft_store::MarkFiles;
 use std::fs;
 use std::path::Path;
 use std::process::Command;
 use std::time::Duration;
-use tokio::time::timeout;
-use tonic::{Code, Response, Status};
+use tokio::time::{Instant, sleep, timeout};
+use tonic::{Code, Request, Response, Status};
+use tonic_types::StatusExt as _;
 
 #[tokio::test(start_paused = true)]
 async fn a_confirmation_outlasts_a_restart_and_ends_when_the_other_node_has_caught_up() {
@@ -321,4 +325,29 @@ async fn saved_changes(cluster: &Cluster, id: u64) -> SavedChanges {
 fn copy(from: &Path, to: &Path) {
     let copied = Command::new("cp").arg("-Rp").args([from, to]).status();
     assert!(copied.unwrap().success());
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_short_read_names_the_other_node_directly_after_a_cut_and_later_does_not_wait() {
+    const SHORT: Duration = Duration::from_millis(900);
+    for left in [1, 2] {
+        let cluster = Cluster::of(2).await;
+        cluster.lead(1).await;
+        until_level(&cluster).await;
+        let absent = 3 - left;
+        cluster.network.isolate(&address(absent));
+
+        for (pause, time_max) in [(0, SHORT), (3, SHORT / 9)] {
+            sleep(Duration::from_secs(pause)).await;
+            let mut request = Request::new(v1::ListHostsRequest::default());
+            request.set_timeout(SHORT);
+            let began = Instant::now();
+            let status = cluster.editor(left).list_hosts(request).await.unwrap_err();
+            assert!(began.elapsed() <= time_max, "{:?}", began.elapsed());
+            let known = status.get_details_error_info().unwrap().metadata;
+            assert_eq!(known.get(ABSENT_NODE), Some(&name(absent)), "{status}");
+        }
+        cluster.network.reconnect(&address(absent));
+        cluster.end().await;
+    }
 }

@@ -17,14 +17,14 @@ pub use error::{ReadError, UnreachableVoters, WriteError};
 use crate::alone::other_of_pair;
 use crate::leader::{CommitOutcome, ProposeError, Proposer, Submission, WriteOperation, is_long};
 use crate::peers::{CallError, Peer, Peers};
-use crate::raft::{Raft, ReadIndexError, known_leader, led_term, read_index};
+use crate::raft::{Raft, ReadIndexError, election_silence, known_leader, led_term, read_index};
 use crate::third_vote::ThirdVote;
 use bytes::Bytes;
 use hosts::{
     Actor, Answer, Command, Decision, Fingerprint, Projection, Rejection, RequestId, Revision,
     Sha256,
 };
-use leader_wait::{LeaderPresence, deposed};
+use leader_wait::{ELECTION_TIME, LeaderPresence, deposed};
 use openraft::async_runtime::WatchReceiver as _;
 use raft_store::blocking::run_blocking;
 use raft_store::disk::Work;
@@ -33,6 +33,7 @@ use raft_store::record::{self, ForwardOutcome};
 use std::net::IpAddr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
+use std::time::Duration;
 use third_vote::is_third_vote;
 use tokio::time::Instant;
 
@@ -361,7 +362,9 @@ impl Forwarder {
                 self.leader_presence.found();
                 return Ok((leader, index));
             }
-            if !wait.pause(&self.raft, leader).await {
+            // A long wait can outlast a restart of the other node. A short one would only delay each command on a terminal.
+            let is_hopeless = wait.is_short() && self.has_silent_partner(ELECTION_TIME);
+            if is_hopeless || !wait.pause(&self.raft, leader).await {
                 self.leader_presence.not_found(wait);
                 return Err(ReadError::NoLeader(self.missing()));
             }
@@ -436,8 +439,11 @@ impl Forwarder {
             .current_leader
             .filter(|id| self.peers.only_hears(*id));
         let is_alone = self.peers.stand_in().absent().is_some();
-        let absent = other_of_pair(self.id, &metrics.membership_config)
-            .filter(|other| !is_alone && heard.is_none() && !self.peers.may_lead(*other));
+        // An election cancels the calls to a silent leader before they fail.
+        let is_silent = self.has_silent_partner(election_silence(&self.raft));
+        let absent = other_of_pair(self.id, &metrics.membership_config).filter(|other| {
+            !is_alone && heard.is_none() && (is_silent || !self.peers.may_lead(*other))
+        });
         UnreachableVoters {
             pair: absent.map(|absent| Box::new([self.id, absent].map(name))),
             heard: heard.and_then(|id| Some(self.peers.get(id)?.member())),
@@ -448,6 +454,19 @@ impl Forwarder {
                 .filter(|_| has_third_vote),
             voters: voters.len(),
         }
+    }
+
+    /// Whether this node needs the other one of its pair, whose last Raft message is at least `time` old.
+    fn has_silent_partner(&self, time: Duration) -> bool {
+        let members = Arc::clone(
+            &self
+                .raft
+                .server_metrics()
+                .borrow_watched()
+                .membership_config,
+        );
+        let heard = other_of_pair(self.id, &members).and_then(|other| self.peers.last_heard(other));
+        self.peers.stand_in().absent().is_none() && heard.is_some_and(|at| at.elapsed() >= time)
     }
 }
 

@@ -7,7 +7,7 @@
 //! False evidence of a majority deposes a live leader. That is safe: no read and no change relies on the lease.
 
 use crate::peers::{Peers, Transport};
-use crate::raft::{Raft, lease};
+use crate::raft::{Raft, election_silence, lease};
 use futures::StreamExt as _;
 use futures::stream::FuturesUnordered;
 use openraft::async_runtime::WatchReceiver as _;
@@ -58,8 +58,7 @@ impl LeaderWatch {
         let peers = &self.transport.peers;
         let mut closed = peers.closed_streams();
         // After this time, openraft starts an election itself.
-        let time =
-            lease(&self.raft) + Duration::from_millis(self.raft.config().election_timeout_min);
+        let time = election_silence(&self.raft);
         while closed.changed().await.is_ok() {
             let vote = self.raft.server_metrics().borrow_watched().vote;
             let (leader, term) = (vote.leader_id.voted_for, vote.leader_id.term);

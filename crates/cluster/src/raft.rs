@@ -156,6 +156,11 @@ pub fn lease(raft: &Raft) -> Duration {
     Duration::from_millis(raft.config().election_timeout_max)
 }
 
+/// The shortest time without a heartbeat after which a follower starts an election.
+pub(crate) fn election_silence(raft: &Raft) -> Duration {
+    lease(raft) + Duration::from_millis(raft.config().election_timeout_min)
+}
+
 /// How often a caller looks whether a lease was renewed. Over slow links, a new one may last for a few milliseconds.
 pub const LEASE_CHECK_INTERVAL: Duration = Duration::from_millis(5);
 

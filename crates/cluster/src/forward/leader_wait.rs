@@ -25,7 +25,7 @@ pub(super) struct LeaderWait {
 }
 
 /// How long a call waits for an election: some three times the longest election with the default timings.
-const ELECTION_TIME: Duration = Duration::from_secs(3);
+pub(super) const ELECTION_TIME: Duration = Duration::from_secs(3);
 
 /// The timeout of the single attempt that a call makes while there is no leader. Without these attempts, no call would
 /// notice the next leader. It is longer than three round trips of 250 ms: the request, a heartbeat that is under way, and
@@ -62,6 +62,11 @@ impl LeaderPresence {
 }
 
 impl LeaderWait {
+    /// Whether the wait ends before [`ELECTION_TIME`].
+    pub(super) fn is_short(self) -> bool {
+        self.until < self.began + ELECTION_TIME
+    }
+
     /// Extends the wait to `deadline`: the call needs an answer to an attempt that may have been appended.
     pub(super) fn extend(&mut self, deadline: Instant) {
         self.until = deadline;
