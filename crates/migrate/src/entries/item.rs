@@ -137,6 +137,15 @@ impl<'a> Item<'a> {
         self.words().filter_map(|word| word.parse().ok())
     }
 
+    /// Whether it is the SOA or an NS record of a local zone of Unbound. No device needs these.
+    pub(super) fn describes_zone(&self) -> bool {
+        // The option and the name come first. A TTL and a class may precede the type.
+        let mut words = self.words().skip(2).take(3);
+        self.form == Form::Unbound
+            && self.kind == Some(EntryKind::Record)
+            && words.any(|word| word.eq_ignore_ascii_case("SOA") || word.eq_ignore_ascii_case("NS"))
+    }
+
     /// Whether it blocks a name, or means another machine on each machine.
     pub(super) fn is_blocking_or_local(&self) -> bool {
         let is_local = |ip: IpAddr| ip.is_unspecified() || ip.is_loopback() || ip.is_multicast();

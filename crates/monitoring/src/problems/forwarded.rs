@@ -1,6 +1,7 @@
 //! A type that a resolver forwards, such as AAAA for `example.com`, is a problem only if another resolver does not.
 
 use super::Survey;
+use dns::compare::NAMES_MAX;
 use proto::DifferenceCause;
 use proto::cluster::{ComparedName, resolver_check, router_report};
 
@@ -24,6 +25,8 @@ pub(super) fn is_alike_in_site(survey: &Survey, site: &str, name: &ComparedName)
     let is_same = |other: &ComparedName| other.name == name.name && is_forwarded(other);
     of_nodes
         .chain(of_routers)
+        // A full list may have left the name out.
+        .filter(|differences| differences.len() < NAMES_MAX)
         .all(|differences| differences.iter().any(is_same))
 }
 
@@ -83,6 +86,19 @@ mod tests {
             home.nodes[0].site = "paris".into();
         };
         assert_eq!(findings(at_other_site), 0);
+    }
+
+    #[test]
+    fn a_full_list_of_other_forwarded_names_shows_no_difference() {
+        let has_others = |home: &mut Survey| {
+            let others = (0..NAMES_MAX).map(|number| ComparedName {
+                name: format!("example{number}.com"),
+                ..forwarded()
+            });
+            first(home).differences = others.collect();
+        };
+        // Only the first node is reported, because the short lists of the others lack its names.
+        assert_eq!(findings(has_others), 1);
     }
 
     #[test]
