@@ -8,6 +8,8 @@ pub const REQUEST_ID: &str = "router-hosts-request-id";
 /// With a request id: a log index from before the first attempt, or 0 if unknown. Without it, the request is new. A
 /// node returns it with an error if the outcome of a change is unknown.
 pub const REQUEST_SINCE: &str = "router-hosts-request-since";
+/// `true` in a call that changes hosts or records: followed names that it edits move to the cluster, in the same change.
+pub const MOVE: &str = "router-hosts-move";
 /// The name that a sink reports, which distinguishes it from others with the same certificate.
 pub const INSTANCE: &str = "router-hosts-instance";
 /// The original caller of a call that a node forwards, `editor:alice`. Ignored from other clients, which are
@@ -46,6 +48,8 @@ pub const ACCEPTS_MORE: &str = "router-hosts-accepts-more";
 
 /// A key in the `ErrorInfo` of an error: the name whose present use is the cause.
 pub const TAKEN_NAME: &str = "name";
+/// A key in the `ErrorInfo` of `FOLLOWED_NAME`, if the call would succeed with [`MOVE`]: the question for its user.
+pub const MOVE_QUESTION: &str = "move_question";
 /// A key in the `ErrorInfo` of `VOTE_FOLDER`: `true` if the folder is read-only for the node, else `false`. It is absent
 /// if that node or the leader is older than 0.7.
 pub const READ_ONLY: &str = "read_only";

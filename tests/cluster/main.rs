@@ -37,6 +37,7 @@ mod kill;
 mod large;
 mod membership;
 mod monitoring;
+mod moving;
 mod pair;
 mod pause;
 mod quorum;

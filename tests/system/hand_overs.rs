@@ -133,16 +133,24 @@ fn a_followed_name_says_where_it_lives_and_can_be_taken_over(resolver: Resolver)
         attic.run(&format!("cat {}", resolver.file())),
         resolver.text(ENTRIES)
     );
-    for command in ["host list", "explain nas.lan", "explain wiki.apps.lan"] {
+    for (command, home_shown) in [
+        ("host list", "LIVES IN"),
+        ("explain nas.lan", "the resolver on attic"),
+        ("explain wiki.apps.lan", "the resolver on attic"),
+    ] {
         let shown = cellar.run(&format!("router-hosts {command} -f table"));
-        assert!(shown.contains("the resolver on attic"), "{shown}");
+        assert!(shown.contains(home_shown), "{shown}");
     }
     for edit in [
         "host update tv.lan --ip 192.168.1.70",
         "host add nas.lan 192.168.1.80",
         "record delete '*.apps.lan' A",
     ] {
-        let words = ["lives in the resolver on attic", "host take-over"];
+        let words = [
+            "lives in the resolver on attic",
+            resolver.file(),
+            "--allow-edits",
+        ];
         for machine in [attic, cellar] {
             machine.fails(&format!("router-hosts {edit}"), &words);
         }

@@ -33,6 +33,7 @@ pub mod joined;
 mod known_nodes;
 mod learned;
 mod lookup;
+mod moving;
 mod network;
 mod node_client;
 mod observer;
@@ -58,6 +59,7 @@ pub use calls::vote_folders::{FolderTest, InvalidVoteFolder, NodeFolder, VoteFol
 pub use calls::{Method, MethodOf, Service, services};
 pub use commit::{Committed, Request};
 pub use discovery::AddedAuthority;
+pub use moving::Confirms;
 pub use node_client::{AttemptError, NodeClient};
 pub use observer::Observer;
 pub use transport::{Transport, failure_of};
@@ -76,7 +78,7 @@ use std::time::Duration;
 use tls::{Tls, TlsFiles};
 use tokio::sync::Mutex;
 use tokio::time::{Instant, sleep};
-use tonic::metadata::MetadataMap;
+use tonic::metadata::{MetadataMap, MetadataValue};
 
 /// A connection to a cluster, through one node at a time.
 pub struct Client {
@@ -98,6 +100,7 @@ pub struct Client {
     without_quorum: WithoutQuorum,
     /// Whether the client has checked for a quorum before a call.
     has_checked_quorum: bool,
+    moving: moving::Moving,
 }
 
 /// How a client reaches the cluster.
@@ -266,6 +269,7 @@ impl Client {
             main_answer: MetadataMap::new(),
             without_quorum: WithoutQuorum::Fail,
             has_checked_quorum: false,
+            moving: moving::Moving::default(),
         }
     }
 
@@ -333,11 +337,18 @@ impl Client {
         call: Call<'a>,
         attempt: &'a Attempt<'a>,
     ) -> BoxFuture<'a, Result<(), Failure>> {
-        Box::pin(self.call_or_ask(call, attempt))
+        Box::pin(self.call_or_move(call, attempt))
     }
 
     /// Makes the attempts of one call.
     async fn call_nodes(&mut self, call: Call<'_>, attempt: &Attempt<'_>) -> Result<(), Failure> {
+        let may_move = self.moving.is_permitted;
+        let attempt = &move |transport, mut metadata: MetadataMap| {
+            if may_move {
+                metadata.insert(metadata::MOVE, MetadataValue::from_static("true"));
+            }
+            attempt(transport, metadata)
+        };
         let give_up = Instant::now() + self.limit(VERSIONS_KNOWN).min(VERSIONS_KNOWN);
         loop {
             let answer = match &mut self.reach {

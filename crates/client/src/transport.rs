@@ -59,6 +59,7 @@ pub(super) fn data_of(status: &Status) -> FailureData {
     };
     if let Some(mut info) = status.get_details_error_info() {
         data.name = info.metadata.remove(metadata::TAKEN_NAME);
+        data.move_question = info.metadata.remove(metadata::MOVE_QUESTION);
         let read_only = info.metadata.get(metadata::READ_ONLY);
         data.is_read_only = read_only.and_then(|value| value.parse().ok());
         let uncalled = info.metadata.get(metadata::LEADER_UNCALLED);

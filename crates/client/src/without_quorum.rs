@@ -193,7 +193,7 @@ impl Client {
                 return Ok(Offer::NotMade);
             }
         };
-        if !offer.was_alone && !confirms(&offer).await? {
+        if !offer.was_alone && !self.confirm_move_alone(&offer).await? && !confirms(&offer).await? {
             return Ok(Offer::Declined);
         }
         match self.continue_alone(&offer.absent, false).await {

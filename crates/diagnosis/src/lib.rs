@@ -7,6 +7,7 @@
 pub mod dhcp;
 pub mod dns;
 pub mod earlier;
+pub mod following;
 pub mod wire;
 
 /// The ranks at a virtual address that readers of a report interpret. The crate `vip` has the rule.

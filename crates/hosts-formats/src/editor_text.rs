@@ -18,7 +18,7 @@ use thiserror::Error;
 use crate::ParseFault;
 use crate::text::{BYTE_ORDER_MARK, convert_utf16, decode, line_ranges, lines};
 use hosts::limits::LISTED_MAX;
-use hosts::{Data, Host, HostFields, Hostname, counted};
+use hosts::{Data, Host, HostFields, Hostname, Tags, counted};
 
 pub use commands::commands;
 pub use line::line;
@@ -119,7 +119,7 @@ impl EditableText {
         let new = read_lines(text)?;
         // As their lines are read: another form of a stored tag is no edit, and a line has no policy, TTL or end.
         let old = self.hosts.iter().map(|host| HostFields {
-            tags: host.tags.composed(),
+            tags: shown_tags(host),
             policy: None,
             ttl: None,
             expires: None,
@@ -141,6 +141,7 @@ impl EditableText {
             if *fields != new {
                 let (old, policy) = (host.clone(), host.policy.clone());
                 let new = HostFields {
+                    tags: with_hidden_tags(new.tags.clone(), host),
                     policy,
                     ttl: old.ttl,
                     expires: old.expires,
@@ -173,6 +174,20 @@ impl EditableText {
         let replaces_one = total == 1 && edits.len() > 1;
         (deletes_all && !replaces_one).then_some(total)
     }
+}
+
+/// The tags in the line of `host`.
+fn shown_tags(host: &Host) -> Tags {
+    let mut tags = host.tags.composed().as_slice().to_vec();
+    tags.retain(|tag| !line::is_hidden(tag));
+    Tags::new(tags).expect("the list has not grown")
+}
+
+/// Adds the tags of `host` that its line lacks, unless there is no room for them.
+fn with_hidden_tags(typed: Tags, host: &Host) -> Tags {
+    let hidden = host.tags.iter().filter(|tag| line::is_hidden(tag));
+    let all = typed.iter().chain(hidden).cloned().collect();
+    Tags::new(all).unwrap_or(typed)
 }
 
 impl Edit {

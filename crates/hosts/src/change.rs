@@ -10,6 +10,7 @@ pub(crate) mod expiry;
 pub(crate) mod followed;
 pub(crate) mod id_seeds;
 pub(crate) mod import;
+mod moving;
 pub(crate) mod plan;
 pub(crate) mod preview;
 pub(crate) mod recovery;
@@ -21,5 +22,6 @@ pub use command::{
     LeftOut, Outcome, PolicyParts, RollbackCounts, SnapshotMade,
 };
 pub use event::{Change, DeleteReason, DropReason, Event, Expected, Reply};
-pub use followed::FollowedRejection;
+pub use followed::{FollowedRejection, MoveAdvice};
+pub use moving::Move;
 pub use rejection::{Holder, ImportConflict, Rejection};

@@ -63,7 +63,8 @@ pub use change::undo::UndoRejection;
 pub use change::{
     Answer, Change, Command, ConflictMode, Decision, DeleteReason, DropReason, EditCounts, Event,
     Expected, FollowedRejection, Holder, HostPatch, ImportConflict, ImportCounts, ImportRow,
-    LeftOut, Outcome, PolicyParts, Rejection, Reply, RollbackCounts, SnapshotMade,
+    LeftOut, Move, MoveAdvice, Outcome, PolicyParts, Rejection, Reply, RollbackCounts,
+    SnapshotMade,
 };
 pub use consequence::{
     Consequence, Consequences, ImportedFile, WarningCode, WeakenedList, consequences,

@@ -18,6 +18,7 @@ pub mod join;
 pub mod leader_proxy;
 pub(crate) mod leases;
 mod metadata;
+mod moving;
 pub mod peer;
 mod read_view;
 pub mod records;

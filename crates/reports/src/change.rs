@@ -229,6 +229,8 @@ pub struct TakenOver {
     /// The resolver that they have followed.
     #[serde(skip)]
     pub source: String,
+    /// Whether the machine of that resolver disables their entries by itself.
+    pub disables_entries: bool,
     #[serde(flatten)]
     pub done: CommitInfo,
 }
@@ -240,10 +242,20 @@ impl Report for TakenOver {
         let Self {
             names,
             source,
+            disables_entries,
             done,
         } = self;
+        let next = if *disables_entries {
+            format!(
+                "The entry in {source} is disabled for you, as soon as its node has this change."
+            )
+        } else {
+            format!(
+                "Remove the entry from {source}, but keep other names of its line: it answers beside the cluster's."
+            )
+        };
         format!(
-            "took over {}{}Remove the entry from {source}: it answers that entry beside the cluster's.\n",
+            "took over {}{}{next}\n",
             page.letters(&names.join(", ")),
             done.tail(page)
         )

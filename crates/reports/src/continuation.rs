@@ -38,6 +38,19 @@ pub struct ExpectedMove {
 impl Continuation {
     /// The lines with which an admin is asked for the confirmation.
     pub fn question(&self) -> String {
+        let absent = &self.absent;
+        self.after_effects(&format!("{absent} does not answer. Continue without it?"))
+    }
+
+    /// The same as part of another `question`, whose change needs the confirmation.
+    pub fn question_with(&self, question: &str) -> String {
+        let absent = &self.absent;
+        self.after_effects(&format!(
+            "{absent} does not answer, so a yes also continues without it.\n{question}"
+        ))
+    }
+
+    fn after_effects(&self, question: &str) -> String {
         let Self { node, absent, .. } = self;
         let mut lines = Vec::new();
         if self.may_lack_changes {
@@ -54,7 +67,7 @@ impl Continuation {
             ));
             lines.extend(self.moves_if_alone.iter().map(ExpectedMove::line));
         }
-        lines.push(format!("{absent} does not answer. Continue without it?"));
+        lines.push(question.to_owned());
         lines.join("\n")
     }
 }

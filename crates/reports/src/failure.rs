@@ -67,6 +67,8 @@ pub struct FailureData {
     pub is_leader_uncalled: Option<bool>,
     /// The node that lacks a quorum is one of a pair, and could continue alone. Nodes before 0.9 do not send it.
     pub pair: Option<Pair>,
+    /// The change would succeed if it may move its followed names; a person is asked this first.
+    pub move_question: Option<String>,
     /// Whether the report has said all, so that only the exit status is left.
     pub is_reported: bool,
     /// The row of a failure that has arisen in this process. It tells apart the rows that share a reason.

@@ -2,6 +2,7 @@
 
 use crate::failover::{MoveView, VerdictView};
 use crate::failure::escaped;
+use crate::host::{HostView, shown_tags};
 use crate::snapshot::{DifferenceView, Differences, Kind};
 use crate::status::some;
 use crate::table::{Table, or, with_header};
@@ -219,6 +220,7 @@ fn describe(difference: &DifferenceView) -> String {
         return host.unwrap_or_default();
     };
     let text = |comment: &Option<String>| comment.clone().unwrap_or_default();
+    let tags = |host: &HostView| shown_tags(&host.tags).join(" ");
     let fields = [
         ("", before.value(), after.value()),
         ("", before.hostname.clone(), after.hostname.clone()),
@@ -227,7 +229,12 @@ fn describe(difference: &DifferenceView) -> String {
             before.aliases.join(" "),
             after.aliases.join(" "),
         ),
-        ("tags ", before.tags.join(" "), after.tags.join(" ")),
+        ("tags ", tags(before), tags(after)),
+        (
+            "lives in ",
+            before.home().to_owned(),
+            after.home().to_owned(),
+        ),
         ("comment ", text(&before.comment), text(&after.comment)),
         ("", before.state().to_owned(), after.state().to_owned()),
         ("policy ", before.policy_summary(), after.policy_summary()),
@@ -242,7 +249,7 @@ fn describe(difference: &DifferenceView) -> String {
     };
     let changed = changed.map(|(field, old, new)| format!("{field}{} → {}", some(old), some(new)));
     match changed.collect::<Vec<_>>().join(", ") {
-        // Only the time of `--stay`, which `failover return` sets, is not shown.
+        // The time of `--stay`, which `failover return` sets, is not shown; nor is whether a row is movable.
         fields if fields.is_empty() => format!("{}: {} updated", after.hostname, after.ip_address),
         fields => format!("{}: {fields}", before.hostname),
     }

@@ -3,7 +3,7 @@
 
 use crate::table::{Table, or, pairs, records};
 use crate::{Page, Report, failover};
-use hosts::{Host, Ttl};
+use hosts::{FollowedFrom, Home, Host, Tag, Ttl};
 use hosts_formats::{PolicyColumns, PolicyRecord};
 use serde::{Serialize, Serializer};
 use std::collections::BTreeMap;
@@ -92,6 +92,27 @@ pub(crate) fn lives_in(row: &Host) -> Option<String> {
     row.followed_from().map(|source| source.to_string())
 }
 
+/// The tags that people see: without those that mark a followed row.
+pub fn shown_tags(tags: &[String]) -> Vec<String> {
+    let marks_home = |text: &str| {
+        let is_of_resolver =
+            |tag: Tag| matches!(tag.home(), Some(Home::Resolver(_))) || tag.is_movable();
+        Tag::parse(text).is_ok_and(is_of_resolver)
+    };
+    tags.iter()
+        .filter(|tag| !marks_home(tag))
+        .cloned()
+        .collect()
+}
+
+/// The home of a followed row in the column LIVES IN.
+pub(crate) fn home_cell(row: &Host) -> Option<String> {
+    Some(match row.followed_from()? {
+        FollowedFrom::Node(node) => node.to_owned(),
+        FollowedFrom::Router(router) => format!("router {router}"),
+    })
+}
+
 /// The usual notation of a record, if its data is displayed in another one.
 pub(crate) fn notation(row: &Host) -> Option<String> {
     let displayed = row.record()?.to_string();
@@ -153,6 +174,11 @@ impl HostView {
         "updated_at",
     ];
 
+    /// Where it is edited, as the object of "lives in".
+    pub fn home(&self) -> &str {
+        self.lives_in.as_deref().unwrap_or("the cluster")
+    }
+
     /// Names and values for a table.
     pub fn pairs(&self) -> Vec<(&'static str, String)> {
         let mut pairs = vec![
@@ -160,7 +186,7 @@ impl HostView {
             ("address", self.ip_address.clone()),
             ("hostname", self.hostname.clone()),
             ("aliases", self.aliases.join(" ")),
-            ("tags", self.tags.join(" ")),
+            ("tags", shown_tags(&self.tags).join(" ")),
             ("comment", or(self.comment.as_ref(), "")),
             ("state", self.state().to_owned()),
             ("version", self.version.clone()),
@@ -279,19 +305,14 @@ impl Report for Hosts {
             false => table,
         };
         let table = if self.0.iter().any(|host| host.followed_from().is_some()) {
-            table.flowing("LIVES IN", |host| or(host.followed_from(), "the cluster"))
+            table.fixed("LIVES IN", |host| or(home_cell(host), "cluster"))
         } else {
             table
         };
-        // A terminal has no room to name the resolver twice.
-        let tags = |host: &Host| {
-            if page.width.is_some() && host.followed_from().is_some() {
-                return host.tags_without_owner();
-            }
-            host.tags.clone()
-        };
         let table = table
-            .flowing("TAGS", |host| texts(tags(host).iter()).join(" "))
+            .flowing("TAGS", |host| {
+                shown_tags(&texts(host.tags.iter())).join(" ")
+            })
             .flowing("COMMENT", |host| or(host.comment.as_ref(), ""))
             .flowing("STATE", |host| HostView::from(host).state_cell(page));
         let table = match page.width {

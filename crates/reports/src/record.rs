@@ -1,6 +1,7 @@
 //! Reports of DNS records.
 
 use crate::change::{CommitInfo, Outcome};
+use crate::host::{home_cell, shown_tags};
 use crate::table::{Table, or};
 use crate::{Csv, Page, Report};
 use hosts::{Host, RecordCounts, Ttl, counted};
@@ -27,6 +28,9 @@ pub struct RecordView {
     pub ttl: Option<u32>,
     /// Its tags.
     pub tags: Vec<String>,
+    /// The machine whose resolver it follows, for a table. JSON has the tag.
+    #[serde(skip)]
+    pub home: Option<String>,
     /// Its comment.
     pub comment: Option<String>,
     /// Whether it is left out of answers.
@@ -66,6 +70,7 @@ impl From<&Host> for RecordView {
             notation: crate::host::notation(record),
             ttl: record.ttl.map(Ttl::seconds),
             tags: record.tags.iter().map(ToString::to_string).collect(),
+            home: home_cell(record),
             comment: record.comment.as_ref().map(ToString::to_string),
             disabled: !record.enabled,
             version: record.version.to_string(),
@@ -107,12 +112,18 @@ impl Report for RecordList {
         if self.is_empty() {
             return "no records\n".to_owned();
         }
-        Table::of(&self.0)
+        let table = Table::of(&self.0)
             .fixed("NAME", |record| page.letters(&record.name))
             .fixed("TYPE", |record| &record.kind)
             .flowing("DATA", |record| record.shown())
-            .fixed("TTL", |record| or(record.ttl, ""))
-            .flowing("TAGS", |record| record.tags.join(" "))
+            .fixed("TTL", |record| or(record.ttl, ""));
+        let table = if self.0.iter().any(|record| record.home.is_some()) {
+            table.fixed("LIVES IN", |record| or(record.home.as_ref(), "cluster"))
+        } else {
+            table
+        };
+        table
+            .flowing("TAGS", |record| shown_tags(&record.tags).join(" "))
             .flowing("COMMENT", |record| or(record.comment.as_ref(), ""))
             .fixed("STATE", |record| crate::host::state(record.disabled))
             .spare("ID", |record| &record.id)

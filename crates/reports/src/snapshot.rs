@@ -391,7 +391,9 @@ impl Report for Differences {
             .fixed("ADDRESS", |(_, host)| host.value())
             .fixed("HOSTNAME", |(_, host)| page.letters(&host.hostname))
             .flowing("ALIASES", |(_, host)| page.letters(&host.aliases.join(" ")))
-            .flowing("TAGS", |(_, host)| host.tags.join(" "))
+            .flowing("TAGS", |(_, host)| {
+                crate::host::shown_tags(&host.tags).join(" ")
+            })
             .flowing("COMMENT", |(_, host)| or(host.comment.as_ref(), ""))
             .flowing("STATE", |(_, host)| host.state_cell(page))
             .spare("ID", |(_, host)| &host.id)

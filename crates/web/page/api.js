@@ -12,9 +12,9 @@ import { mayContinue, reload, state, update } from './state.js';
 export class ApiError extends Error {
   /**
    * @param {number} status
-   * @param {{ message: string, reason?: string, hint?: string | null, field?: string, detail?: string, lines?: FileLine[], lines_total?: number, taken?: string }} error
+   * @param {{ message: string, reason?: string, hint?: string | null, field?: string, detail?: string, lines?: FileLine[], lines_total?: number, taken?: string, move_question?: string }} error
    */
-  constructor(status, { message, reason, hint, field, detail, lines, lines_total, taken }) {
+  constructor(status, { message, reason, hint, field, detail, lines, lines_total, taken, move_question }) {
     super(message);
     this.status = status;
     this.reason = reason;
@@ -26,6 +26,8 @@ export class ApiError extends Error {
     this.linesTotal = lines_total;
     /** The name whose present use is the cause. */
     this.taken = taken;
+    /** The change would succeed if it moved its followed names: the question for the user. */
+    this.moveQuestion = move_question;
     /** For the retry after an unknown outcome. */
     this.since = 0;
     /** Whether the user has declined to continue without a node. */
@@ -126,19 +128,61 @@ export function cancellable(work, signal) {
 }
 
 /**
- * Sends a change until the cluster answers, for at most 30 s after the first failure.
+ * Sends a change. If it edits followed names, it asks once whether to move them to the cluster.
  * @param {string} label what to report if the page is reloaded meanwhile
  * @param {string} path
  * @param {Options} options
  */
 export async function change(label, path, options) {
+  const signal = cancellation;
+  let question = mayContinue() ? await foreseeMove(path, options.body) : undefined;
+  if (!question) {
+    try {
+      return await sendChange(label, path, options, signal);
+    } catch (error) {
+      if (!(error instanceof ApiError && error.moveQuestion)) throw error;
+      question = error.moveQuestion;
+    }
+  }
+  const text = question;
+  const isConfirmed = !signal?.aborted && await new Promise((answer) => update({ moves: [...state.moves, { text, answer }] }));
+  if (!isConfirmed) throw new ApiError(409, { message: 'nothing was changed' });
+  return sendChange(label, withQuery(path, { move: true }), options, signal);
+}
+
+/**
+ * The question of a change that the paused cluster cannot judge, so that one answer also continues without the absent node.
+ * Throws if a name cannot move. @param {string} path @param {any} body @returns {Promise<string | undefined>}
+ */
+async function foreseeMove(path, body) {
+  const [, kind, key] = /^\/(hosts|records|failover|edits)(?:\/([^/?]+))?$/.exec(path) ?? [];
+  const edits = /** @type {Record<string, { id?: string }>[]} */ (body?.edits ?? []);
+  const ids = key && kind !== 'failover' ? [key] : edits.flatMap((edit) => (edit.update ?? edit.delete)?.id ?? []);
+  const isAddress = body?.ip_address || body?.addresses || ['A', 'AAAA', 'CNAME'].includes(body?.type);
+  const added = kind && isAddress && !body.site && (kind === 'failover' ? decodeURIComponent(key) : body.hostname ?? body.name);
+  if (!ids.length && !added) return undefined;
+
+  const query = { ids: ids.slice(0, FORESEEN_IDS_MAX).join() || undefined, name: added || undefined };
+  const { data } = await send(withQuery('/followed', query)).catch((error) => {
+    // The change itself reports an invalid name at its field, and waits for a node that does not answer.
+    if (error instanceof ApiError) return { data: {} };
+    throw error;
+  });
+  if (data.refusal) throw new ApiError(409, { message: data.refusal, reason: 'FOLLOWED_NAME' });
+  return data.move_question;
+}
+
+/**
+ * Sends a change until the cluster answers, for at most 30 s after the first failure.
+ * @param {string} label @param {string} path @param {Options} options @param {AbortSignal} [signal] ends the retries
+ */
+async function sendChange(label, path, options, signal) {
   const request = JSON.stringify({ path, ...options });
   const earlier = stored().find((it) => it.request === request);
   const pending = { request, label, key: earlier?.key ?? crypto.randomUUID(), since: earlier?.since ?? state.applied };
   // A file does not fit into the storage. The version of its preview prevents a second import.
   const isStored = !(options.body instanceof Blob);
   if (isStored) store(request, pending);
-  const signal = cancellation;
   const abandon = () => store(request, isStored ? { ...pending, abandonedAt: Date.now() } : undefined);
   // A reload must not complete a cancelled change.
   signal?.addEventListener('abort', () => stored().some((it) => it.key === pending.key) && abandon());
@@ -209,6 +253,8 @@ export const API = 'api/v1';
 const SINCE = 'router-hosts-request-since';
 const PENDING = 'router-hosts-pending';
 const PENDING_MAX = 8;
+/** So many ids fit into a URL. */
+const FORESEEN_IDS_MAX = 100;
 const ABANDONED_MS_MAX = 600_000;
 /** No answer, or none behind a proxy, or none from the leader. */
 const UNKNOWN_OUTCOME = [0, 502, 504];

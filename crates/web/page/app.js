@@ -6,6 +6,7 @@ import { ApiError, call } from './api.js';
 import { capital } from './format.js';
 import { Brand, DnsLine, Notices, Side } from './frame.js';
 import { connect, forget } from './live.js';
+import { MoveQuestion } from './move.js';
 import { Question } from './pair.js';
 import { onUpdate, state, update } from './state.js';
 import { resume, Toast } from './toast.js';
@@ -92,6 +93,7 @@ function App() {
       <main tabindex="-1"><${DnsLine} /><${Notices} /><${view(name)} view=${name} path=${path} /><${Toast} /></main>
     </div>
     ${state.dialog}
+    ${state.moves.length > 0 && html`<${MoveQuestion} key=${state.moves[0]} move=${state.moves[0]} />`}
     ${state.refused.length > 0 && html`<${Question} />`}`;
 }
 

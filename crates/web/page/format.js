@@ -129,9 +129,11 @@ export function checkOptions(source, prefix = '') {
 /** The node whose address a host follows. @param {{ tags: string[] }} host */
 export const nodeOf = ({ tags }) => tags.find(isNodeTag)?.slice(NODE_TAG.length);
 /** @param {{ tags: string[] }} host */
-export const userTags = ({ tags }) => tags.filter((tag) => !isNodeTag(tag) && !isResolverTag(tag));
+export const userTags = ({ tags }) => tags.filter((tag) => !isOwnTag(tag));
+/** Whether the product has set a tag, and the page shows it in other words. @param {string} tag */
+export const isOwnTag = (tag) => isNodeTag(tag) || isResolverTag(tag) || tag === MOVABLE_TAG;
 /** @param {string} tag */
-export const isNodeTag = (tag) => tag.startsWith(NODE_TAG);
+const isNodeTag = (tag) => tag.startsWith(NODE_TAG);
 const NODE_TAG = 'address-of-node:';
 
 /** The resolver in which a followed name lives, in words. @param {{ tags: string[] }} host */
@@ -140,6 +142,11 @@ export function homeOf({ tags }) {
   if (machine === undefined) return undefined;
   return machine.startsWith('router.') ? `the router ${machine.slice('router.'.length)}` : `the resolver on ${machine}`;
 }
+/** The name of the machine with that resolver. @param {{ tags: string[] }} host */
+export const machineOf = ({ tags }) => tags.find(isResolverTag)?.slice(RESOLVER_TAG.length).replace(/^router\./, '');
+/** Whether a name can be edited only in its resolver. @param {{ tags: string[] }} host */
+export const isFixed = ({ tags }) => tags.some(isResolverTag) && !tags.includes(MOVABLE_TAG);
 /** @param {string} tag */
-export const isResolverTag = (tag) => tag.startsWith(RESOLVER_TAG);
+const isResolverTag = (tag) => tag.startsWith(RESOLVER_TAG);
 const RESOLVER_TAG = 'applied-by:resolver=';
+const MOVABLE_TAG = 'resolver:movable';

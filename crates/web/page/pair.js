@@ -66,7 +66,7 @@ function answer(mayRepeat) {
 }
 
 /** @param {Pair} props */
-const Offer = ({ present, absent }) => html`
+export const Offer = ({ present, absent }) => html`
   ${present.may_lack_changes && html`<p>If ${absent.name} has accepted changes alone, they are missing until it is back.</p>`}
   <p>${present.name} can accept changes alone. ${absent.name} catches up when it is back.</p>
   <${ExpectedMoves} present=${present} />`;
@@ -82,4 +82,4 @@ function ExpectedMoves({ present }) {
 }
 
 /** @param {Member} absent */
-const continueWithout = ({ name }) => send('/cluster/continue', { method: 'POST', body: { absent: name } });
+export const continueWithout = ({ name }) => send('/cluster/continue', { method: 'POST', body: { absent: name } });

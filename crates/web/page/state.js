@@ -35,6 +35,8 @@ export const state = {
   dialog: undefined,
   /** The refused changes that wait for the answer whether to continue without a node. @type {((mayRepeat: boolean) => void)[]} */
   refused: [],
+  /** The changes that wait for the answer whether to move their followed names. @type {{ text: string, answer: (isConfirmed: boolean) => void }[]} */
+  moves: [],
 };
 
 let listener = () => {};

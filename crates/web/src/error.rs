@@ -292,6 +292,9 @@ struct ErrorDetails {
     /// The name whose present use is the cause of a conflict.
     #[serde(skip_serializing_if = "Option::is_none")]
     name: Option<String>,
+    /// With `FOLLOWED_NAME`, if the request would succeed with `move=true`: the question for its user.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    move_question: Option<String>,
     /// The first invalid lines of a file.
     #[serde(skip_serializing_if = "Option::is_none")]
     lines: Option<Vec<FileLine>>,
@@ -318,6 +321,7 @@ impl IntoResponse for ApiError {
             is_read_only: _,
             is_leader_uncalled: _,
             pair: _,
+            move_question,
             is_reported: _,
             row: _,
         } = *data;
@@ -325,10 +329,14 @@ impl IntoResponse for ApiError {
             code: exit as u8,
             reason: reason.into(),
             message,
-            hint,
+            hint: match move_question {
+                Some(_) => Some("to move it, repeat the request with `move=true`".to_owned()),
+                None => hint,
+            },
             field,
             detail,
             name,
+            move_question,
             lines: (total > 0).then_some(shown),
             lines_total: (total > 0).then_some(total),
         };

@@ -241,6 +241,19 @@ pub(crate) struct ChangeOptions {
     pub(crate) wait: Wait,
 }
 
+/// The parameters of a change that may edit a followed name.
+#[derive(Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct EditOptions {
+    /// Move the followed names that it edits to the cluster.
+    #[serde(default, rename = "move")]
+    pub(crate) may_move: bool,
+    #[serde(default)]
+    #[param(inline)]
+    pub(crate) wait: Wait,
+}
+
 /// The parameters of a change that can be tried.
 #[derive(Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]

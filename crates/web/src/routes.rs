@@ -10,6 +10,7 @@ pub(crate) mod edits;
 pub(crate) mod events;
 pub(crate) mod export;
 pub(crate) mod failover;
+pub(crate) mod followed;
 pub(crate) mod hosts;
 pub(crate) mod import;
 pub(crate) mod leases;
@@ -90,6 +91,7 @@ routes! {
     VIEWER leases::list_leases,
     EDITOR leases::keep_lease,
     EDITOR edits::edit,
+    VIEWER followed::foresee_move,
     EDITOR import::import,
     VIEWER export::export,
     VIEWER failover::explain,

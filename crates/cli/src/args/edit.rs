@@ -1,6 +1,6 @@
 //! Arguments of `router-hosts edit`.
 
-use super::host::Waits;
+use super::host::{Moves, Waits};
 use clap::Args;
 
 #[derive(Args, Debug)]
@@ -12,6 +12,8 @@ pub(crate) struct Edit {
     /// Do not ask again before all hosts are deleted
     #[arg(long)]
     pub(crate) delete_all: bool,
+    #[command(flatten)]
+    pub(crate) moves: Moves,
     #[command(flatten)]
     pub(crate) waits: Waits,
 }

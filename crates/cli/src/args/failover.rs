@@ -1,6 +1,6 @@
 //! Arguments of `router-hosts failover` and `explain`.
 
-use super::host::{Change, Read};
+use super::host::{Change, Moves, Read};
 use clap::builder::NonEmptyStringValueParser;
 use clap::{Args, Subcommand};
 use client::flags::parse_duration;
@@ -53,7 +53,7 @@ pub(crate) enum Failover {
 #[derive(Args, Debug)]
 pub(crate) struct Set {
     /// The name
-    name: Hostname,
+    pub(crate) name: Hostname,
     /// An address, or a pool; repeat it in the order of preference
     #[arg(long, required = true, value_name = "IP,…")]
     to: Vec<Pool>,
@@ -89,7 +89,7 @@ pub(crate) struct Set {
     autonomous: bool,
     /// The list for the nodes of this site; they fall back to the addresses without a site
     #[arg(long)]
-    site: Option<Site>,
+    pub(crate) site: Option<Site>,
     /// Do not ask, also if the list of another site loses its check or its autonomy
     #[arg(long, short, hide_short_help = true)]
     pub(crate) yes: bool,
@@ -97,6 +97,8 @@ pub(crate) struct Set {
     /// Timeout of each call to the cluster
     #[arg(long = "call-timeout", value_name = "TIME", value_parser = parse_duration)]
     timeout: Option<Duration>,
+    #[command(flatten)]
+    pub(crate) moves: Moves,
     #[command(flatten)]
     pub(crate) change: Change,
 }
@@ -120,6 +122,7 @@ impl Set {
             site,
             yes: _,
             timeout: _,
+            moves: _,
             change: _,
         } = self;
         let timing = Timing::new(*interval, *probe_timeout)?;

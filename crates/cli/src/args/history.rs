@@ -1,6 +1,6 @@
 //! Arguments of `router-hosts log`, `watch` and `undo`, and the flag `--at`.
 
-use super::host::{Change, Read};
+use super::host::{Change, Moves, Read};
 use clap::Args;
 use hosts::{Hostname, Revision, Timestamp};
 use proto::convert::FailoverFilter;
@@ -47,6 +47,8 @@ pub(crate) struct Undo {
     /// Show every change and the result, but apply none
     #[arg(long, conflicts_with_all = ["wait", "request_id"])]
     pub(crate) dry_run: bool,
+    #[command(flatten)]
+    pub(crate) moves: Moves,
     #[command(flatten)]
     pub(crate) change: Change,
 }

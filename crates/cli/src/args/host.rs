@@ -50,7 +50,7 @@ pub(crate) enum Host {
     /// Rename a device, with all its addresses and its short alias
     #[command(after_help = RENAME_HELP)]
     Rename(Rename),
-    /// Make the cluster the home of a name that follows a resolver
+    /// Move a followed name to the cluster, without changing it
     #[command(after_help = TAKE_OVER_HELP)]
     TakeOver(TakeOver),
     /// Delete a host
@@ -163,6 +163,8 @@ pub(crate) struct Add {
     #[arg(long)]
     pub(crate) if_not_exists: bool,
     #[command(flatten)]
+    pub(crate) moves: Moves,
+    #[command(flatten)]
     pub(crate) change: Change,
 }
 
@@ -216,6 +218,8 @@ pub(crate) struct Rename {
     /// New host name; without a dot, it keeps the domain
     pub(crate) new: Hostname,
     #[command(flatten)]
+    pub(crate) moves: Moves,
+    #[command(flatten)]
     pub(crate) change: Change,
 }
 
@@ -238,6 +242,8 @@ pub(crate) struct Delete {
     /// Exit with status 0 if the host does not exist
     #[arg(long)]
     pub(crate) missing_ok: bool,
+    #[command(flatten)]
+    pub(crate) moves: Moves,
     #[command(flatten)]
     pub(crate) change: Change,
 }
@@ -272,6 +278,8 @@ pub(crate) struct Import {
     pub(crate) no_follow_symlinks: bool,
     #[command(flatten)]
     pub(crate) sheet: Box<Sheet>,
+    #[command(flatten)]
+    pub(crate) moves: Moves,
     #[command(flatten)]
     pub(crate) change: Change,
 }
@@ -420,9 +428,9 @@ Example:
   router-hosts host rename tv.lan telly.lan";
 
 const TAKE_OVER_HELP: &str = "\
-A followed name is edited in its resolver. This command makes its hosts and records ordinary
-ones, with their aliases, so that commands and the web UI can edit them. It also works while
-that resolver's machine is down. The resolver keeps its entry until you remove it.
+The hosts and records of the name become ordinary ones, with their aliases and a wildcard of
+the same address. It also works while the resolver's machine is down. A machine with
+`dns follow --allow-edits` disables the entry; otherwise you remove it.
 
 Example:
   router-hosts host take-over nas.lan";
@@ -479,6 +487,8 @@ pub(crate) struct Update {
     /// Only if the host still has this version (see `host get`)
     #[arg(long, value_name = "VERSION")]
     pub(crate) if_version: Option<Revision>,
+    #[command(flatten)]
+    pub(crate) moves: Moves,
     #[command(flatten)]
     pub(crate) change: Change,
 }
@@ -591,6 +601,14 @@ pub(crate) struct Change {
     pub(crate) request_since: Option<Revision>,
     #[command(flatten)]
     pub(crate) waits: Waits,
+}
+
+/// The flag of a change that may edit a followed name.
+#[derive(Args, Copy, Clone, Debug)]
+pub(crate) struct Moves {
+    /// Move followed names to the cluster without asking; a host changes with its wildcard
+    #[arg(long = "move", id = "move")]
+    pub(crate) is_permitted: bool,
 }
 
 /// The flags with which a change waits.

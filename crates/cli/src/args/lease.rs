@@ -1,6 +1,6 @@
 //! Arguments of `router-hosts lease`.
 
-use super::host::Change;
+use super::host::{Change, Moves};
 use clap::Subcommand;
 use hosts::Hostname;
 use std::net::Ipv4Addr;
@@ -30,6 +30,8 @@ pub(crate) enum Lease {
         /// Succeed without a change if the host exists but no lease
         #[arg(long)]
         if_not_exists: bool,
+        #[command(flatten)]
+        moves: Moves,
         #[command(flatten)]
         change: Change,
     },

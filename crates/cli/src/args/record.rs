@@ -1,7 +1,7 @@
 //! Arguments of `router-hosts record`.
 
 use super::history::At;
-use super::host::{Change, Import, Read, Remark, ttl};
+use super::host::{Change, Import, Moves, Read, Remark, ttl};
 use clap::{Args, Subcommand, ValueEnum};
 use hosts::{Address, Data, InvalidRecord, RecordName, RecordType, Tag, Ttl};
 use std::path::{Path, PathBuf};
@@ -102,6 +102,8 @@ pub(crate) struct Add {
     #[arg(long)]
     pub(crate) if_not_exists: bool,
     #[command(flatten)]
+    pub(crate) moves: Moves,
+    #[command(flatten)]
     pub(crate) change: Change,
 }
 
@@ -138,6 +140,8 @@ pub(crate) struct Update {
     /// Disable the record: it is kept, but not answered
     #[arg(long)]
     pub(crate) disable: bool,
+    #[command(flatten)]
+    pub(crate) moves: Moves,
     #[command(flatten)]
     pub(crate) change: Change,
 }
@@ -180,6 +184,8 @@ pub(crate) struct Delete {
     /// Exit with status 0 if there is no such record
     #[arg(long)]
     pub(crate) missing_ok: bool,
+    #[command(flatten)]
+    pub(crate) moves: Moves,
     #[command(flatten)]
     pub(crate) change: Change,
 }

@@ -47,8 +47,10 @@ pub(super) async fn run(
     let Edit {
         yes,
         delete_all,
+        moves,
         waits,
     } = arguments;
+    moves.give_to(client);
     if client.session().is_some() {
         return Err(Failure::of(
             reasons::EDIT_IN_SESSION,

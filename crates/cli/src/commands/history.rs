@@ -158,8 +158,10 @@ pub(super) async fn undo(undo: Undo, client: &mut Client, output: &Output) -> Re
         revision: undone,
         partial,
         dry_run,
+        moves,
         change,
     } = undo;
+    moves.give_to(client);
     // The history contains only committed changes.
     client.enter(None);
     let undone = match undone {

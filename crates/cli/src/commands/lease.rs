@@ -37,8 +37,10 @@ pub(super) async fn run(
             name,
             ip,
             if_not_exists,
+            moves,
             change,
         } => {
+            moves.give_to(client);
             let request = wait::request(&change, client)?;
             let existing = if if_not_exists {
                 kept_host(&name, ip, client).await?

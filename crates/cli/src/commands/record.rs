@@ -63,6 +63,7 @@ async fn add(add: Add, client: &mut Client, output: &Output) -> Result<(), Failu
         tag,
         comment,
         if_not_exists,
+        moves,
         change,
     } = add;
     let (kind, data) = first.with(data);
@@ -76,6 +77,7 @@ async fn add(add: Add, client: &mut Client, output: &Output) -> Result<(), Failu
         comment: comment.and_then(|Remark(comment)| comment),
         ..parsed.map_err(Failure::usage)?
     };
+    moves.of_addition(client, &record, if_not_exists);
     let request = wait::request(&change, client)?;
     let send = async |client: &mut Client| client.add_record(&record, &request.key).await;
     let (outcome, answer) = if if_not_exists {
@@ -113,6 +115,7 @@ async fn update(update: Update, client: &mut Client, output: &Output) -> Result<
     if kind.is_some_and(|kind| name.is_host(kind)) {
         return Err(Failure::usage(InvalidMessage::HostAsRecord));
     }
+    update.moves.of_rows(client, selector(name, kind));
     let listed = client.list_records(Some(name), kind, View::default());
     let Answer { value, revision } = listed.await?;
     request.key = request.key.after(revision);
@@ -159,6 +162,14 @@ async fn update(update: Update, client: &mut Client, output: &Output) -> Result<
         false => Outcome::Updated,
     };
     report(outcome, answer, request, client, output).await
+}
+
+/// Selects the records with this name and, if given, this type.
+fn selector(name: &RecordName, kind: Option<RecordType>) -> impl Fn(&Host) -> bool + use<> {
+    let name = name.clone();
+    move |row| {
+        row.is_record() && row.name() == name && kind.is_none_or(|kind| row.data.kind() == kind)
+    }
 }
 
 /// The only one of `records` that has this name and, if given, this data. `kind` is that of all of them.
@@ -214,6 +225,7 @@ async fn delete(delete: Delete, client: &mut Client, output: &Output) -> Result<
         first,
         data,
         missing_ok,
+        moves,
         change,
     } = delete;
     let (kind, data) = first.with(data);
@@ -223,6 +235,7 @@ async fn delete(delete: Delete, client: &mut Client, output: &Output) -> Result<
     let data = data.map(|text| Data::parse(kind, name.wildcard, &text));
     let data = data.transpose().map_err(Failure::usage)?;
     let data = data.map(|data| data.to_string());
+    moves.of_rows(client, selector(&name, Some(kind)));
     let request = wait::request(&change, client)?.comparing(true);
     let report = |deleted, done| RecordsDeleted {
         name: name.to_string(),

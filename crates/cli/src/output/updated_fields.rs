@@ -1,6 +1,6 @@
 //! Describes what an update has changed in a host.
 
-use reports::host::HostView;
+use reports::host::{HostView, shown_tags};
 
 /// The changed fields of a host, as lines for people.
 pub(crate) struct UpdatedFields {
@@ -16,6 +16,7 @@ impl UpdatedFields {
             ("address", before.ip_address.as_str(), &*after.ip_address),
             ("name", &before.hostname, &after.hostname),
             ("state", before.state(), after.state()),
+            ("lives in", before.home(), after.home()),
         ] {
             if old != new {
                 others.push(format!("{field}: {old} → {new}"));
@@ -23,7 +24,7 @@ impl UpdatedFields {
         }
         for (what, old, new) in [
             ("alias", &before.aliases, &after.aliases),
-            ("tag", &before.tags, &after.tags),
+            ("tag", &shown_tags(&before.tags), &shown_tags(&after.tags)),
         ] {
             let gone = old.iter().filter(|value| !new.contains(value));
             removed.extend(gone.map(|value| format!("removed {what} {value}")));

@@ -37,11 +37,24 @@ impl Client {
         self.request_status(limit, true).await
     }
 
+    /// What each node reports about itself.
+    pub(crate) async fn node_reports(&mut self) -> Result<Vec<pb::NodeStatus>, Failure> {
+        Ok(self.status_message(self.limit(READ), true).await?.nodes)
+    }
+
     async fn request_status(
         &mut self,
         limit: Duration,
         without_file_hash: bool,
     ) -> Result<Status, Failure> {
+        Ok(self.status_message(limit, without_file_hash).await?.into())
+    }
+
+    async fn status_message(
+        &mut self,
+        limit: Duration,
+        without_file_hash: bool,
+    ) -> Result<pb::StatusResponse, Failure> {
         let message = pb::StatusRequest {
             without_file_hash,
             reads_codes: true,
@@ -51,7 +64,7 @@ impl Client {
         let addresses = answer.nodes.iter();
         let addresses = addresses.filter_map(|node| Some((node.id, node.address.parse().ok()?)));
         self.nodes = addresses.collect();
-        Ok(answer.into())
+        Ok(answer)
     }
 
     /// Waits until every reachable node has written its hosts file at `revision` or later, or the time is over.

@@ -1,7 +1,7 @@
 //! Releases rows that follow a resolver: they lose the tag of their owner, and stay as ordinary rows (ADR 86).
 
 use crate::{Answer, Client, Listing, RequestKey, View, required};
-use hosts::{Home, Host, HostFields, Owner, RecordName};
+use hosts::{Home, Host, HostFields, Move, Owner, RecordName};
 use proto::convert::plan_to_wire;
 use reports::failure::{Failure, reasons};
 use std::collections::BTreeSet;
@@ -11,8 +11,7 @@ use std::collections::BTreeSet;
 pub enum Release<'a> {
     /// All rows of a resolver.
     Owner(&'a Owner),
-    /// The rows with these names, and those that share another name with them. A name has one home, so a row that
-    /// stayed behind would lose the shared name.
+    /// The rows with these names, and those that [move](Move) with them.
     Names(&'a BTreeSet<RecordName>),
 }
 
@@ -65,12 +64,20 @@ impl Client {
 
     /// The hosts and records that follow any resolver. None of them is older than the revision of the answer.
     pub async fn followed_rows(&mut self) -> Result<Answer<Vec<Host>>, Failure> {
+        self.followed_rows_in(View::default()).await
+    }
+
+    pub(crate) async fn followed_rows_in(
+        &mut self,
+        view: View,
+    ) -> Result<Answer<Vec<Host>>, Failure> {
         let listing = Listing {
             filter: Some(Home::SEARCH_FOR_RESOLVERS.to_owned()),
+            view,
             ..Listing::default()
         };
         let mut rows = self.list_hosts(&listing).await?;
-        rows.value.extend(self.all_records(View::default()).await?);
+        rows.value.extend(self.all_records(view).await?);
         rows.value.retain(|row| row.followed_from().is_some());
         Ok(rows)
     }
@@ -78,24 +85,15 @@ impl Client {
 
 impl Release<'_> {
     fn select(self, mut followed: Vec<Host>) -> Vec<Host> {
-        let mut names = match self {
+        match self {
             Self::Owner(owner) => {
                 followed.retain(|row| row.is_owned_by(owner));
-                return followed;
+                followed
             }
-            Self::Names(names) => names.clone(),
-        };
-
-        let mut selected = Vec::new();
-        loop {
-            let has_name = |row: &mut Host| row.record_sets().any(|set| names.contains(&set.name));
-            let found = Vec::from_iter(followed.extract_if(.., has_name));
-            if found.is_empty() {
-                return selected;
+            Self::Names(names) => {
+                let has_name = |row: &Host| row.record_sets().any(|set| names.contains(&set.name));
+                Move::among(&followed, has_name).rows().cloned().collect()
             }
-            let sets = found.iter().flat_map(|row| row.record_sets());
-            names.extend(sets.map(|set| set.name));
-            selected.extend(found);
         }
     }
 }

@@ -34,7 +34,7 @@ impl Subject {
     /// policies, and an earlier leader could not undo new data of a record.
     pub(super) fn format(&self) -> u32 {
         match self {
-            Self::Command(it) => match **it {
+            Self::Command(it) => match it.without_move() {
                 Command::Failover(_) | Command::Record(hosts::RecordCommand::Update { .. }) => {
                     raft_store::record::command_format(it)
                 }
@@ -97,14 +97,17 @@ impl Subject {
 
 /// Whether the decision relies on rows that do not exist, which `apply` cannot check: an exact import deletes all hosts
 /// that are not in its file, a conditional one needs all unchanged, and a dynamic update has conditions on whole names.
-/// Edits count, too, because they lock none of their hosts.
+/// Edits count, too, because they lock none of their hosts, and so does a move, which takes all rows of a name.
 pub(super) fn relies_on_all_rows(order: &WriteOperation) -> bool {
     match order {
         WriteOperation::Command(command) => {
             matches!(**command, Command::ImportHosts { mode, .. } if mode.is_exact())
                 || matches!(
                     **command,
-                    Command::UpdateNames(_) | Command::IfUnchanged { .. } | Command::Edits(_)
+                    Command::UpdateNames(_)
+                        | Command::IfUnchanged { .. }
+                        | Command::Edits(_)
+                        | Command::Moving(_)
                 )
         }
         WriteOperation::FinishEdit { .. } => false,
@@ -124,7 +127,7 @@ pub fn is_long(command: &Command) -> bool {
             mode.is_exact() || rows.len() + records > limits::ROWS_DECIDED_INLINE
         }
         Command::UpdateNames(update) => update.parts() > limits::ROWS_DECIDED_INLINE,
-        Command::IfUnchanged { import, .. } => is_long(import),
+        Command::IfUnchanged { import, .. } | Command::Moving(import) => is_long(import),
         Command::Edits(edits) => edits.len() > limits::ROWS_DECIDED_INLINE,
         Command::RollBack { .. } | Command::Undo { .. } => true,
         Command::AddHost(_)

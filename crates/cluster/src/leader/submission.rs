@@ -312,7 +312,7 @@ fn kib(order: &WriteOperation) -> u32 {
             Command::ImportHosts { mode, .. } if mode.is_exact() => {
                 raft_store::limits::CHANGE_BYTES_MAX
             }
-            Command::IfUnchanged { import, .. } => {
+            Command::IfUnchanged { import, .. } | Command::Moving(import) => {
                 return kib(&WriteOperation::Command(Arc::clone(import)));
             }
             command => command.bytes(),

@@ -68,6 +68,8 @@ pub enum Command {
         /// A [`Command::ImportHosts`]; or [`Command::Edits`], for which only changes of their names and owners count.
         import: Arc<Self>,
     },
+    /// A command that [can move](Self::can_move), and moves the followed names that it edits to the cluster.
+    Moving(Arc<Self>),
     /// Add, change and delete hosts and records as one change. Each id occurs once.
     Edits(Vec<HostEdit>),
     /// Create a snapshot of all hosts. Snapshots that exceed the leader's retention are deleted in the same change.
@@ -236,10 +238,37 @@ impl Command {
         }
     }
 
+    /// Whether it is a user's edit of hosts or records, and so can be inside [`Self::Moving`].
+    pub const fn can_move(&self) -> bool {
+        matches!(
+            self,
+            Self::AddHost(_)
+                | Self::AddExpiring { .. }
+                | Self::Undo { .. }
+                | Self::UpdateHost { .. }
+                | Self::DeleteHost { .. }
+                | Self::ImportHosts { .. }
+                | Self::IfUnchanged { .. }
+                | Self::Edits(_)
+                | Self::Failover(_)
+                | Self::FailoverWithout { .. }
+                | Self::Record(_)
+        )
+    }
+
+    /// The command inside [`Self::Moving`], or else itself.
+    pub fn without_move(&self) -> &Self {
+        match self {
+            Self::Moving(edit) => edit,
+            _ => self,
+        }
+    }
+
     /// Whether it computes an end from the leader's clock.
     pub fn sets_end(&self) -> bool {
         match self {
             Self::AddExpiring { .. } => true,
+            Self::Moving(edit) => edit.sets_end(),
             Self::UpdateHost { patch, .. } => patch.lifetime.is_some(),
             Self::Edits(edits) => edits.iter().any(|edit| edit.alone().sets_end()),
             _ => false,
@@ -250,6 +279,7 @@ impl Command {
     pub fn bytes(&self) -> usize {
         match self {
             Self::IfUnchanged { import, .. } => import.bytes(),
+            Self::Moving(edit) => edit.bytes(),
             Self::Edits(edits) => edits.iter().map(HostEdit::bytes).sum(),
             Self::AddHost(host) | Self::AddExpiring { host, .. } => host.bytes(),
             Self::ImportHosts { rows, records, .. } => {
@@ -377,6 +407,8 @@ impl Command {
             Self::Withdraw => encoder.byte(8),
             // The condition does not change what is requested.
             Self::IfUnchanged { import, .. } => return import.fingerprint(),
+            // Nor does the permission to move: a retry can reach a node that ignores it.
+            Self::Moving(edit) => return edit.fingerprint(),
             Self::Edits(edits) => encoder.byte(75).list(edits, |encoder, edit| {
                 encoder.bytes(edit.fingerprint().as_bytes())
             }),

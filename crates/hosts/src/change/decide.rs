@@ -47,19 +47,31 @@ pub fn decide_within(
     stamp: Stamp,
     retention: &Retention,
 ) -> Result<Decision, Rejection> {
-    decide_with(hosts, stamp, retention, |stamp| {
+    let may_move = matches!(command, Command::Moving(_));
+    decide_moving(hosts, stamp, retention, may_move, |stamp| {
         draft(hosts, command, stamp, retention)
     })
+}
+
+/// As [`decide_moving`], for a request that moves no name.
+pub(crate) fn decide_with<E: From<Rejection>>(
+    hosts: &Projection,
+    stamp: Stamp,
+    retention: &Retention,
+    draft: impl FnOnce(&Stamp) -> Result<Drafted, E>,
+) -> Result<Decision, E> {
+    decide_moving(hosts, stamp, retention, false, draft)
 }
 
 /// Decides a request with the result of `draft`, unless the request was answered before. Adds the events of the
 /// retention and checks that `hosts` accepts the change. Only an admin may add a target, by whichever command: every
 /// node sends probes to it. The same holds for a change of a reservation. A token with a domain changes only names in it.
-/// A name that follows a resolver is edited there.
-pub(crate) fn decide_with<E: From<Rejection>>(
+/// A name that follows a resolver is edited there, or moves to the cluster with `may_move`.
+pub(crate) fn decide_moving<E: From<Rejection>>(
     hosts: &Projection,
     mut stamp: Stamp,
     retention: &Retention,
+    may_move: bool,
     draft: impl FnOnce(&Stamp) -> Result<Drafted, E>,
 ) -> Result<Decision, E> {
     if let Some(answer) = hosts.repeated_answer(&stamp.by, &stamp.request, &stamp.fingerprint)? {
@@ -90,9 +102,14 @@ pub(crate) fn decide_with<E: From<Rejection>>(
         expected,
         stamp,
     };
-    let planned = plan_replacing_automatic(hosts, &mut change)?;
+    let mut planned = plan_replacing_automatic(hosts, &mut change)?;
     trust::check_domain(hosts, &change, &planned)?;
-    followed::check(hosts, &change, &planned).map_err(Rejection::from)?;
+    let needed_move = followed::needed_move(hosts, &change, &planned).map_err(Rejection::from)?;
+    if let Some((needed, _)) = &needed_move {
+        needed.add_to(&mut change, &planned);
+        planned = plan_replacing_automatic(hosts, &mut change)?;
+        trust::check_domain(hosts, &change, &planned)?;
+    }
     if let Some(target) = planned.failover.new_target
         && change.stamp.by.role != Role::Admin
     {
@@ -102,7 +119,11 @@ pub(crate) fn decide_with<E: From<Rejection>>(
     if change.stamp.by.role != Role::Admin && !matches!(change.reply, Reply::Expired(_)) {
         reservation::check_kept(&planned.touched).map_err(Rejection::from)?;
     }
-    Ok(Decision::Commit(change))
+    // This comes last, so that nobody is asked about a change that would fail.
+    match needed_move {
+        Some((_, rejection)) if !may_move => Err(Rejection::from(rejection).into()),
+        _ => Ok(Decision::Commit(change)),
+    }
 }
 
 /// Plans `change`, and adds the events by which [automatic](HostFields::is_automatic) hosts yield the names that it needs.
@@ -198,6 +219,7 @@ fn draft(
             }
             draft(hosts, import, stamp, retention)?
         }
+        Command::Moving(edit) => draft(hosts, edit, stamp, retention)?,
         Command::Edits(edits) => batch::draft(hosts, edits, stamp)?,
         Command::CreateSnapshot { name, trigger } => {
             let id = new_snapshot_id(hosts, stamp);

@@ -1,5 +1,5 @@
-//! The rule that a name which follows a resolver is edited there (ADR 86). It looks at the effect of a change, so it holds
-//! for every command.
+//! The rule that a name which follows a resolver is edited there, or moves to the cluster (ADR 86, 90). It looks at the
+//! effect of a change, so it holds for every command.
 //!
 //! Only the leader checks it. The node of the resolver corrects what an earlier leader or a rollback has changed.
 
@@ -7,6 +7,7 @@ use std::collections::BTreeSet;
 use std::fmt;
 use std::sync::Arc;
 
+use crate::change::moving::Move;
 use crate::change::plan::Plan;
 use crate::change::{Change, Reply};
 use crate::host::{Host, HostFields};
@@ -23,30 +24,65 @@ pub struct FollowedRejection {
     /// The name of the node beside that resolver, or of the router.
     pub machine: String,
     pub is_router: bool,
+    pub advice: Box<MoveAdvice>,
 }
 
-/// Rejects a change that edits or deletes a followed row, or adds a row to its record set. The author of the row may do
-/// that, and anyone may take the row from its owner, or change the claims of migrations, which the node keeps.
-pub(super) fn check(
-    hosts: &Projection,
+/// Whether the rejected change could move its names to the cluster.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum MoveAdvice {
+    /// It would succeed as a [`Command::Moving`](crate::Command::Moving). A person is asked this question first.
+    Ask(String),
+    /// The row is not movable. The leader leaves both texts empty: only the status of its machine has them.
+    Fixed {
+        /// The file or page with the entry.
+        place: String,
+        /// Why a machine with consent cannot disable the entry, as the end of a sentence.
+        obstacle: String,
+    },
+}
+
+/// Returns the move that a change needs, because it edits or deletes a followed row, or adds a row to its record set.
+/// The author of the row may do that, and anyone may take the row from its owner, or change the claims of migrations,
+/// which the node keeps.
+///
+/// # Errors
+/// One of the rows is not movable.
+pub(super) fn needed_move<'a>(
+    hosts: &'a Projection,
     change: &Change,
     plan: &Plan,
-) -> Result<(), FollowedRejection> {
+) -> Result<Option<(Move<'a>, FollowedRejection)>, FollowedRejection> {
     if matches!(change.reply, Reply::RolledBack(_) | Reply::Expired(_)) {
-        return Ok(());
+        return Ok(None);
     }
-    let by = &change.stamp.by;
+    let edited = edited_rows(hosts, &change.stamp.by, plan);
+    let Some((name, first)) = edited.first() else {
+        return Ok(None);
+    };
 
+    let rows_at =
+        |name: &RecordName| Vec::from_iter(hosts.stored_at(name).into_iter().map(Arc::as_ref));
+    let needed = Move::of(edited.iter().map(|(_, row)| *row).collect(), rows_at);
+    let rejection = needed.rejection(name.clone(), first);
+    if rejection.question().is_none() {
+        return Err(rejection);
+    }
+    Ok(Some((needed, rejection)))
+}
+
+/// The followed rows that `plan` edits against this rule, each with the name that is concerned.
+fn edited_rows<'a>(hosts: &'a Projection, by: &Actor, plan: &Plan) -> Vec<(RecordName, &'a Host)> {
+    let mut edited = Vec::new();
     // Many rows can share a name, whose rows are read only once.
     let mut searched = BTreeSet::new();
-    for touched in plan.touched.values() {
+    for (id, touched) in &plan.touched {
         let before = touched.before.as_deref();
         let after = touched.after.as_deref();
         if let Some(old) = before
-            && let Some(source) = foreign_source(old, by)
+            && is_foreign(old, by)
             && after.is_none_or(|new| is_edit(old, new))
         {
-            return Err(FollowedRejection::new(old.name(), source));
+            edited.extend(hosts.host(*id).map(|row| (row.name(), row.as_ref())));
         }
 
         // A host with a site is the way to give one site another address.
@@ -58,13 +94,15 @@ pub(super) fn check(
             if was_in_set || searched.contains(&set) {
                 continue;
             }
-            if let Some(source) = source_of_set(hosts, plan, &set, by) {
-                return Err(FollowedRejection::new(set.name, source));
+            for row in hosts.stored_at(&set.name) {
+                if !plan.touched.contains_key(&row.id) && is_in(row, &set) && is_foreign(row, by) {
+                    edited.push((set.name.clone(), row.as_ref()));
+                }
             }
             searched.insert(set);
         }
     }
-    Ok(())
+    edited
 }
 
 /// `row` as an undo or a rollback restores it. If its name follows no resolver now, it returns as an ordinary row: the
@@ -80,7 +118,12 @@ pub(crate) fn restored(hosts: &Projection, row: Arc<Host>) -> Arc<Host> {
     if is_followed_now {
         return row;
     }
-    let mut released = Host::clone(&row);
+    released(&row)
+}
+
+/// `row` without its resolver.
+pub(crate) fn released(row: &Host) -> Arc<Host> {
+    let mut released = row.clone();
     released.fields.tags = row.tags_without_owner();
     Arc::new(released)
 }
@@ -99,24 +142,13 @@ fn without_claims(row: &HostFields) -> HostFields {
     }
 }
 
-/// The resolver that a row follows, unless `by` is the author of that resolver.
-fn foreign_source<'a>(row: &'a Host, by: &Actor) -> Option<FollowedFrom<'a>> {
-    let source = row.followed_from()?;
+/// Whether a row follows a resolver whose author is not `by`.
+fn is_foreign(row: &Host, by: &Actor) -> bool {
+    if row.followed_from().is_none() {
+        return false;
+    }
     let author = row.applied_by().map(crate::owner::author_name);
-    let is_author = by.role == Role::Admin && author.as_deref() == Some(by.name.as_str());
-    (!is_author).then_some(source)
-}
-
-/// As [`foreign_source`], for the stored rows of a set that the change leaves alone.
-fn source_of_set<'a>(
-    hosts: &'a Projection,
-    plan: &Plan,
-    set: &RecordSet,
-    by: &Actor,
-) -> Option<FollowedFrom<'a>> {
-    let rows = hosts.stored_at(&set.name).into_iter();
-    rows.filter(|row| !plan.touched.contains_key(&row.id) && is_in(row, set))
-        .find_map(|row| foreign_source(row, by))
+    by.role != Role::Admin || author.as_deref() != Some(by.name.as_str())
 }
 
 fn is_in(row: &Host, set: &RecordSet) -> bool {
@@ -124,37 +156,71 @@ fn is_in(row: &Host, set: &RecordSet) -> bool {
 }
 
 impl FollowedRejection {
-    fn new(name: RecordName, source: FollowedFrom<'_>) -> Self {
+    pub(super) fn new(name: RecordName, row: &Host, advice: MoveAdvice) -> Self {
+        let source = row.followed_from().expect("a move has only followed rows");
         let (FollowedFrom::Node(machine) | FollowedFrom::Router(machine)) = source;
         Self {
             name,
             machine: machine.to_owned(),
             is_router: matches!(source, FollowedFrom::Router(_)),
+            advice: Box::new(advice),
+        }
+    }
+
+    /// The question for a person, if the change could move its names.
+    pub fn question(&self) -> Option<&str> {
+        match &*self.advice {
+            MoveAdvice::Ask(question) => Some(question),
+            MoveAdvice::Fixed { .. } => None,
+        }
+    }
+
+    /// The resolver that has the entry.
+    pub fn home(&self) -> FollowedFrom<'_> {
+        if self.is_router {
+            FollowedFrom::Router(&self.machine)
+        } else {
+            FollowedFrom::Node(&self.machine)
+        }
+    }
+}
+
+impl Default for MoveAdvice {
+    fn default() -> Self {
+        Self::Fixed {
+            place: String::new(),
+            obstacle: String::new(),
         }
     }
 }
 
 impl fmt::Display for FollowedRejection {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self {
-            name,
-            machine,
-            is_router,
-        } = self;
-        let (source, migrate) = if *is_router {
-            let router = shell::word(machine);
-            let migrate = format!("`router-hosts migrate --router {router}`");
-            (FollowedFrom::Router(machine), migrate)
-        } else {
-            let migrate = format!("`router-hosts migrate` on {machine}");
-            (FollowedFrom::Node(machine), migrate)
+        write!(out, "{} lives in {}: edit it there", self.name, self.home())?;
+        let MoveAdvice::Fixed { place, obstacle } = &*self.advice else {
+            return out
+                .write_str(", or add `--move` to move it to the cluster and disable its entry");
         };
-        write!(
-            out,
-            "{name} lives in {source}: edit it there. To edit it here, run `router-hosts host take-over {}`; {migrate} \
-             moves all its names",
-            shell::word(&name.to_string())
-        )
+        if !place.is_empty() {
+            write!(out, ", in {place}")?;
+        }
+        if !obstacle.is_empty() {
+            return write!(out, ". It cannot move to the cluster, because {obstacle}");
+        }
+
+        out.write_str(
+            ". To edit its names on any node, run `router-hosts dns follow --allow-edits",
+        )?;
+        match self.home() {
+            FollowedFrom::Node(node) => write!(out, "` on {node}"),
+            FollowedFrom::Router(router) => {
+                write!(
+                    out,
+                    " --router {}` on the node that follows it",
+                    shell::word(router)
+                )
+            }
+        }
     }
 }
 

@@ -75,7 +75,7 @@ pub(crate) fn undo(
             conflicts.extend(now.or(after.as_ref()));
             continue;
         }
-        back.push(Difference {
+        let reversal = Difference {
             before: now.cloned(),
             after: match before {
                 // With its end, the leader would delete it again at once.
@@ -85,9 +85,19 @@ pub(crate) fn undo(
                     Some(Arc::new(host))
                 }
                 Some(host) if now.is_none() => Some(followed::restored(hosts, Arc::clone(host))),
+                // The entry is disabled by now, so its resolver would delete the row.
+                Some(host)
+                    if host.is_movable()
+                        && now.is_some_and(|now| now.applied_by() != host.applied_by()) =>
+                {
+                    Some(followed::released(host))
+                }
                 _ => before.clone(),
             },
-        });
+        };
+        if reversal.is_change() {
+            back.push(reversal);
+        }
     }
     let total = count(conflicts.len());
     if total > 0 && !partial {

@@ -15,7 +15,8 @@ pub(super) fn find(step: Step<'_>, found: &mut Consequences) {
     find_declared(step, found);
 }
 
-/// Warns once for each followed name whose rows are changed or deleted. The leader permits that only to a rollback.
+/// Warns once for each followed name whose rows are changed or deleted. The leader permits that only to a rollback,
+/// and to a move, after which the machine disables the entry.
 fn find_followed(step: Step<'_>, found: &mut Consequences) {
     let mut warned = BTreeSet::new();
     for Difference { before, after } in step.changed {
@@ -23,7 +24,9 @@ fn find_followed(step: Step<'_>, found: &mut Consequences) {
             continue;
         };
         if let Some(source) = old.followed_from()
-            && after.as_ref().is_none_or(|new| followed::is_edit(old, new))
+            && after
+                .as_ref()
+                .map_or(!old.is_movable(), |new| followed::is_edit(old, new))
             && warned.insert(old.name())
         {
             let message = format_args!(

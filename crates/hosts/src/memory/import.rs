@@ -102,7 +102,9 @@ pub fn check_import(
     limit: u64,
 ) -> Result<(), OverMemory> {
     let (rows, mode, records) = match command {
-        Command::IfUnchanged { import, .. } => return check_import(hosts, import, staged, limit),
+        Command::IfUnchanged { import, .. } | Command::Moving(import) => {
+            return check_import(hosts, import, staged, limit);
+        }
         Command::ImportHosts {
             rows,
             mode,

@@ -7,7 +7,7 @@ use crate::sort;
 use std::fmt;
 use std::sync::Arc;
 
-use crate::change::decide::{Draft, Drafted, decide_with, difference_events};
+use crate::change::decide::{Draft, Drafted, decide_moving, difference_events};
 use crate::change::{Decision, EditCounts, Event, Expected, Outcome, Reply};
 use crate::failover::Policy;
 use crate::host::{Host, HostFields, HostId};
@@ -56,7 +56,10 @@ pub fn finish(
     retention: &Retention,
 ) -> Result<Decision, SessionError> {
     let fingerprint = stamp.fingerprint;
-    let decided = decide_with(hosts, stamp, retention, |_| draft(hosts, session?, rebase));
+    let may_move = session.as_ref().is_ok_and(|session| session.may_move());
+    let decided = decide_moving(hosts, stamp, retention, may_move, |_| {
+        draft(hosts, session?, rebase)
+    });
     match decided {
         Err(SessionError::Finished { answer, .. }) => Ok(Decision::Answered(answer)),
         // Another request may have finished it, and its answer was lost with the leader.

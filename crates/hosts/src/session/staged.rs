@@ -30,6 +30,7 @@ pub struct Session {
     seeds: IdSeeds,
     staged: u32,
     bytes: usize,
+    may_move: bool,
 }
 
 /// The first version of hosts changed in a session. No log reaches this index, so these versions never equal one
@@ -48,6 +49,7 @@ impl Session {
             seeds: IdSeeds::default(),
             staged: 0,
             bytes: 0,
+            may_move: false,
         }
     }
 
@@ -116,6 +118,7 @@ impl Session {
         self.touched.extend(change.expected.iter().map(|e| e.id));
         self.staged += 1;
         self.bytes = bytes;
+        self.may_move |= matches!(command, Command::Moving(_));
         Ok(Answer {
             revision,
             ..applied.answer
@@ -133,6 +136,11 @@ impl Session {
             before: self.base.host(id).cloned(),
             after: self.overlay.host(id).cloned(),
         })
+    }
+
+    /// Whether one of its commands was permitted to move followed names.
+    pub(crate) const fn may_move(&self) -> bool {
+        self.may_move
     }
 
     /// Whether its commands changed this host or relied on it.

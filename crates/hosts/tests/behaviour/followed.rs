@@ -71,18 +71,18 @@ fn every_way_to_edit_it_is_rejected() {
 }
 
 #[test]
-fn the_rejection_names_the_place_and_both_ways_out() {
+fn the_rejection_names_the_home_and_the_command_that_gives_consent() {
     let (mut world, id) = on_attic();
     assert_eq!(
         world.run(&delete(id)).unwrap_err().to_string(),
-        "nas.lan lives in the resolver on attic: edit it there. To edit it here, run `router-hosts host take-over \
-         nas.lan`; `router-hosts migrate` on attic moves all its names"
+        "nas.lan lives in the resolver on attic: edit it there. To edit its names on any node, run \
+         `router-hosts dns follow --allow-edits` on attic"
     );
 
     let (mut world, id) = with_followed_host(&Owner::of_router("gw"));
     let message = world.run(&delete(id)).unwrap_err().to_string();
     assert!(message.contains("lives in the router gw:"), "{message}");
-    assert!(message.contains("migrate --router gw`"), "{message}");
+    assert!(message.contains("--allow-edits --router gw`"), "{message}");
 }
 
 #[test]

@@ -27,6 +27,7 @@ mod machine_hosts;
 mod memory;
 mod merged_lines;
 mod model;
+mod moving;
 mod query;
 mod records;
 mod records_touched;

@@ -81,6 +81,7 @@ impl Model {
             | Command::AddExpiring { .. }
             | Command::Expire
             | Command::Undo { .. }
+            | Command::Moving(_)
             | Command::Withdraw
             | Command::Trust(_)
             | Command::Failover(_)

@@ -82,7 +82,8 @@ impl HostsApi {
     ) -> Result<(Response<T>, Warnings), Status> {
         let permit = self.stream_permit(call).await?;
         let view = self.view(&call.metadata, Consistency::Linearizable).await?;
-        let decided = self.simulate(&view, call.by.clone(), Arc::new(command), None);
+        let command = call.with_move(Arc::new(command));
+        let decided = self.simulate(&view, call.by.clone(), command, None);
         let decision = decided
             .await?
             .map_err(|error| grpc_status::write_failed(&error))?;
@@ -125,9 +126,9 @@ impl HostsApi {
             forwarder.check_memory(&seen.projection, &decision)?;
             Ok(decision)
         };
-        run_blocking(self.work, decide)
-            .await
-            .map_err(grpc_status::internal)
+        let decided = run_blocking(self.work, decide).await;
+        let decided = decided.map_err(grpc_status::internal)?;
+        Ok(decided.map_err(|error| self.with_place(error)))
     }
 
     /// The stamp of a change of `hosts` that is only computed.

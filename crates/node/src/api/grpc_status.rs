@@ -21,7 +21,8 @@ use node_config::limits::INSTANCE_CHARS_MAX;
 use proto::Reason;
 use proto::convert::InvalidField;
 use proto::metadata::{
-    ABSENT_NODE, INSTANCE, LEADER_UNCALLED, PRESENT_NODE, READ_ONLY, REQUEST_SINCE, TAKEN_NAME,
+    ABSENT_NODE, INSTANCE, LEADER_UNCALLED, MOVE_QUESTION, PRESENT_NODE, READ_ONLY, REQUEST_SINCE,
+    TAKEN_NAME,
 };
 use std::collections::HashMap;
 use std::error::Error;
@@ -367,7 +368,12 @@ pub fn rejected(rejection: &Rejection) -> Status {
         Rejection::Record(rejection) => record_code(rejection),
     };
     let known = taken_name(rejection).map(|name| (TAKEN_NAME.to_owned(), name));
-    let known: HashMap<_, _> = known.into_iter().collect();
+    let mut known: HashMap<_, _> = known.into_iter().collect();
+    if let Rejection::Followed(followed) = rejection
+        && let Some(question) = followed.question()
+    {
+        known.insert(MOVE_QUESTION.to_owned(), question.to_owned());
+    }
     let mut details = ErrorDetails::with_error_info(rejection.reason(), DOMAIN, known);
     if let Some(field) = rejected_field(rejection) {
         details.add_bad_request_violation(field, "");

@@ -33,9 +33,7 @@ impl HostsApi {
     ) -> Result<Answer, Status> {
         self.check_reservable(&command)?;
         let write_request = self.write_request(call, Arc::new(command))?;
-        let written = self
-            .submit(call.token, write_request, call.deadline())
-            .await;
+        let written = self.submit(call, write_request, call.deadline()).await;
         written.map_err(|error| grpc_status::change_failed(&error, version.as_deref()))
     }
 
@@ -58,17 +56,19 @@ impl HostsApi {
         })
     }
 
-    /// Sends a request to the leader, or stages it in the edit session of `token`.
+    /// Sends a request to the leader, or stages it in the edit session of `call`.
     pub(super) async fn submit(
         &self,
-        token: Option<EditToken>,
-        write_request: WriteRequest,
+        call: &Call,
+        mut write_request: WriteRequest,
         deadline: Instant,
     ) -> Result<Answer, WriteError> {
-        match token {
+        write_request.command = call.with_move(write_request.command);
+        let written = match call.token {
             None => self.forwarder.write(write_request, deadline).await,
             Some(token) => Box::pin(self.stage(token, write_request, deadline)).await,
-        }
+        };
+        written.map_err(|error| self.with_place(error))
     }
 
     async fn stage(
@@ -163,7 +163,7 @@ impl HostsApi {
         };
         write_request.command = Arc::new(command(id));
         self.check_reservable(&write_request.command)?;
-        let written = self.submit(token, write_request, deadline).await;
+        let written = self.submit(call, write_request, deadline).await;
         written.map_err(|error| grpc_status::change_failed(&error, version.as_deref()))
     }
 

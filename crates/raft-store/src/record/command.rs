@@ -26,6 +26,7 @@ use crate::limits::COMMAND_BYTES_MAX;
 /// The oldest format that supports a command. A leader that does not read it rejects the command.
 pub fn command_format(command: &Command) -> u32 {
     match command {
+        Command::Moving(edit) => command_format(edit),
         _ if has_mac(command) => RESERVATIONS,
         _ if has_new_update(command) => hosts::FormatLevel::UPDATES,
         Command::AddExpiring { .. } | Command::Expire | Command::Undo { .. } => RECORDS,
@@ -120,7 +121,7 @@ fn has_new_update(command: &Command) -> bool {
 
 /// Encodes a command for a peer.
 pub fn encode_command(command: &Command) -> Bytes {
-    let unchanged_since = match command {
+    let unchanged_since = match command.without_move() {
         Command::IfUnchanged { since, import: _ } => Some(since.get()),
         _ => None,
     };
@@ -128,6 +129,7 @@ pub fn encode_command(command: &Command) -> Bytes {
         format: command_format(command),
         kind: Some(command.store()),
         unchanged_since,
+        is_moving: matches!(command, Command::Moving(_)),
     })
 }
 
@@ -138,6 +140,7 @@ pub fn decode_command(bytes: &Bytes) -> Result<Command, DecodeError> {
         format: _,
         kind,
         unchanged_since,
+        is_moving,
     } = versioned(WHAT, bytes, COMMAND_BYTES_MAX)?;
     load_required("", "kind", kind)
         .and_then(
@@ -150,6 +153,11 @@ pub fn decode_command(bytes: &Bytes) -> Result<Command, DecodeError> {
                 (Some(_), _) => Err(FieldError::new("unchanged_since", "the command has none")),
             },
         )
+        .and_then(|command| match command {
+            command if !is_moving => Ok(command),
+            edit if edit.can_move() => Ok(Command::Moving(Arc::new(edit))),
+            _ => Err(FieldError::new("is_moving", "the command moves no name")),
+        })
         .map_err(|error| error.in_record(WHAT))
 }
 
@@ -185,6 +193,8 @@ oneof! {
         1 format: uint32,
         // Makes an import or edits conditional. Versions before 0.7 reject it for edits.
         76 unchanged_since: optional uint64,
+        // Versions before 0.10 ignore it, and reject the edit of a followed name. So it needs no format of its own.
+        77 is_moving: bool,
         kind: Kind
     } for Command {
         2 AddHost(_) as "host": message(FieldsShape),
@@ -231,6 +241,7 @@ oneof! {
     }
     store {
         Self::IfUnchanged { since: _, import } => import.store(),
+        Self::Moving(edit) => edit.store(),
         Self::ImportHosts { rows, mode, delete_all, records } => {
             Kind::Import(import_shape(rows, *mode, *delete_all, records))
         }

@@ -3,7 +3,7 @@
 use hosts::dynamic_update::{
     NameSet, NameUpdate, Operation, Prerequisite, UpdateFault, UpdateRejection,
 };
-use hosts::{Data, FollowedRejection, Hostname, RecordName, RecordType, Rejection};
+use hosts::{Data, FollowedRejection, Hostname, MoveAdvice, RecordName, RecordType, Rejection};
 
 use super::stored::{Stored, load, within};
 use super::wire::{FieldError, required};
@@ -128,6 +128,7 @@ message! {
         // The node or router whose resolver the name follows; empty for the rejection of an update.
         4 followed_from: string,
         5 is_router: bool,
+        6 question: optional string,
     }
 }
 
@@ -138,11 +139,13 @@ impl UpdateRejectionShape {
             name,
             machine,
             is_router,
+            advice: _,
         } = rejection.clone();
         let fault = UpdateFault::NotOwned;
         Self {
             followed_from: machine,
             is_router,
+            question: rejection.question().map(str::to_owned),
             ..UpdateRejection { name, fault }.store()
         }
     }
@@ -150,6 +153,7 @@ impl UpdateRejectionShape {
     pub(super) fn into_rejection(self, field: &'static str) -> Result<Rejection, FieldError> {
         let machine = self.followed_from.clone();
         let is_router = self.is_router;
+        let question = self.question.clone();
         let rejection: UpdateRejection = load(field, self)?;
         if machine.is_empty() {
             return Ok(rejection.into());
@@ -158,6 +162,7 @@ impl UpdateRejectionShape {
             name: rejection.name,
             machine,
             is_router,
+            advice: Box::new(question.map(MoveAdvice::Ask).unwrap_or_default()),
         }))
     }
 }
@@ -171,6 +176,7 @@ impl Stored<UpdateRejectionShape> for UpdateRejection {
             wildcard: name.wildcard,
             followed_from: String::new(),
             is_router: false,
+            question: None,
         }
     }
 

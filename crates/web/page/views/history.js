@@ -97,7 +97,7 @@ const isRoutine = ({ changed_by: by, hosts, records }) => by.startsWith('node:')
 function OneChange({ change, newer }) {
   const { revision, changed_at: at, changed_by: by, changed_from: from, hosts, records, differences, verdicts = [], moves = [] } = change;
   const canUndo = may('editor') && differences.length > 0;
-  const trial = useRead(canUndo && !outage() && url`/changes/${revision}/undo?partial=true&dry_run=true`, { method: 'POST' });
+  const trial = useRead(canUndo && !outage() && url`/changes/${revision}/undo?partial=true&dry_run=true&move=true`, { method: 'POST' });
   const form = useForm({});
   const restored = /** @type {Difference[]} */ (trial.data?.differences ?? []);
   const ids = new Set(restored.map((it) => subject(it).id));

@@ -162,7 +162,7 @@ export default function Import() {
 /** A dry run. The leader tells whether the import deletes all hosts. @param {string} path @param {Blob} body */
 async function tryOut(path, body) {
   const run = async (deletesAll = false) =>
-    ({ deletesAll, preview: (await call(withQuery(path, { dry_run: true, delete_all: deletesAll }), { method: 'POST', body })).data });
+    ({ deletesAll, preview: (await call(withQuery(path, { dry_run: true, move: true, delete_all: deletesAll }), { method: 'POST', body })).data });
   return run().catch((failure) => (failure.reason === 'DELETES_ALL' ? run(true) : Promise.reject(failure)));
 }
 
@@ -173,7 +173,7 @@ async function tryOut(path, body) {
  */
 async function invalidLines(path, body, preview) {
   if (preview.invalid_total || !preview.omitted_total) return preview.invalid_total;
-  const strict = withQuery(path.replace('invalid=skip', 'invalid=reject'), { dry_run: true, delete_all: true });
+  const strict = withQuery(path.replace('invalid=skip', 'invalid=reject'), { dry_run: true, move: true, delete_all: true });
   return call(strict, { method: 'POST', body }).then(() => 0, (failure) => failure.linesTotal ?? Promise.reject(failure));
 }
 

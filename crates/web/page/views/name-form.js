@@ -2,7 +2,7 @@
 
 import { useState } from 'preact/hooks';
 import { ApiError, call, url } from '../api.js';
-import { grouped, letters, listed, seconds, words } from '../format.js';
+import { grouped, homeOf, isFixed, letters, listed, seconds, words } from '../format.js';
 import { Dialog, Field, invalid, useForm } from '../forms.js';
 import { local, useRead } from '../live.js';
 import { bits, storedName } from '../query.js';
@@ -33,6 +33,7 @@ export function NewName({ type: firstType = 'Address', name = '', failover }) {
   const isWildcard = hostname.startsWith('*.');
   const rivals = useRivals(type === 'Address' ? hostname : '', values.ip_address);
   const target = rivals.find((host) => host.id === replaced?.id);
+  const fixed = rivals.find(isFixed);
   // The question about other sites holds only for the values for which it was asked.
   const [asked, setAsked] = useState({ typed: '', losses: /** @type {string[]} */ ([]) });
   const losses = type === 'Failover' && asked.typed === JSON.stringify(values) ? asked.losses : [];
@@ -77,10 +78,11 @@ export function NewName({ type: firstType = 'Address', name = '', failover }) {
       ${!failover && { Address: values.ip_address, Failover: values.primary, CNAME: values.data }[type] && html`<${NameAdvice} form=${form} />`}
       ${rivals.length > 0 && html`
         <${SecondAddress} name=${hostname} rivals=${rivals} isReplaced=${Boolean(target)}>
-          <div class="actions">
-            ${rivals.length === 1 && html`<button type="button" class="small" aria-pressed=${Boolean(target)} disabled=${form.isLocked} onClick=${() => setReplaced(rivals[0])}>Replace it</button>`}
-            <button type="button" class="small" aria-pressed=${replaced === null} disabled=${form.isLocked} onClick=${() => setReplaced(null)}>Keep ${rivals.length === 1 ? 'both' : 'all'}</button>
-          </div>
+          ${fixed ? html`<p>It lives in ${homeOf(fixed)}: <a class="inline" href="#/host/${fixed.id}" onClick=${form.close}>edit it there</a>.</p>` : html`
+            <div class="actions">
+              ${rivals.length === 1 && html`<button type="button" class="small" aria-pressed=${Boolean(target)} disabled=${form.isLocked} onClick=${() => setReplaced(rivals[0])}>Replace it</button>`}
+              <button type="button" class="small" aria-pressed=${replaced === null} disabled=${form.isLocked} onClick=${() => setReplaced(null)}>Keep ${rivals.length === 1 ? 'both' : 'all'}</button>
+            </div>`}
         <//>`}
       ${disabled.length > 0 && html`
         <${Notice} role="status" title="Saving enables ${disabled.join(', ')} again"><p>Every address in this form is enabled. You can disable it afterwards, under Names.</p><//>`}

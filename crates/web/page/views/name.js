@@ -3,14 +3,14 @@
 import { useState } from 'preact/hooks';
 import { url } from '../api.js';
 import { ChangeList, differing, fields } from '../changes.js';
-import { ago, homeOf, isNodeTag, letters, moment, nodeOf, remaining, userTags, words } from '../format.js';
+import { ago, homeOf, isFixed, isOwnTag, letters, moment, nodeOf, remaining, userTags, words } from '../format.js';
 import { Check, Field, Outcome, useForm } from '../forms.js';
 import { local, useRead } from '../live.js';
 import { may } from '../state.js';
 import { attempt, save } from '../toast.js';
 import { Action, Card, Empty, Head, html, Icon, Missing, Notice } from '../ui.js';
 import { Answers } from './answers.js';
-import { Followed } from './followed.js';
+import { HomeLabel, NotMovable } from './followed.js';
 import { asHost, MacField, NameAdvice, NoteFields, pathOf, PLACES, RareFields, SecondAddress, time, useRivals } from './name-form.js';
 import { aliasesAfterRename, RenameEffects, saveWithSiblings } from './rename.js';
 import { Reservation } from './reservation.js';
@@ -41,13 +41,13 @@ export default function OneName({ view, path: [id = ''] }) {
   return html`
     <section>
       ${back}
-      <${Head} title=${html`${letters(host)}${[nodeOf(host) && 'Node', host.type, host.disabled && 'Disabled'].map((label) => label && html`<span class="kind">${label}</span>`)}`} about=${about}>
-        <${Action} icon="trash" disabled=${isGone || Boolean(homeOf(host))} onClick=${remove}>Delete<//>
+      <${Head} title=${html`${letters(host)}${[nodeOf(host) && 'Node', host.type, host.disabled && 'Disabled'].map((label) => label && html`<span class="kind">${label}</span>`)}${homeOf(host) && html`<${HomeLabel} host=${host} />`}`} about=${about}>
+        <${Action} icon="trash" disabled=${isGone || isFixed(host)} onClick=${remove}>Delete<//>
       <//>
       ${isGone && html`<${Notice} role="alert" title="${letters(host)} was deleted"><p>Its history below can undo that.</p><//>`}
-      ${!isGone && homeOf(host) && html`<${Followed} host=${host} />`}
+      ${!isGone && isFixed(host) && html`<${NotMovable} host=${host} />`}
       <div class="split">
-        <div class="card detail">${may('editor') && !homeOf(host) ? html`<${HostForm} key=${id} host=${host} isGone=${isGone} />` : html`<${Facts} host=${host} />`}</div>
+        <div class="card detail">${may('editor') && !isFixed(host) ? html`<${HostForm} key=${id} host=${host} isGone=${isGone} />` : html`<${Facts} host=${host} />`}</div>
         <div class="column">${!isGone && html`<${Answers} name=${host.hostname} />`}${!isGone && host.mac && !host.disabled && html`<${Reservation} id=${host.id} />`}<${Past} id=${host.id} /></div>
       </div>
     </section>`;
@@ -66,7 +66,7 @@ function HostForm({ host, isGone }) {
   const [{ base, before }, setBase] = useState({ base: host, before: /** @type {Record<string, any>} */ (valuesOf(host)) });
   const form = useForm(before, PLACES, { staysOpen: true });
   const { values } = form;
-  const tags = [...host.tags.filter(isNodeTag), ...words(values.tags)];
+  const tags = [...host.tags.filter(isOwnTag), ...words(values.tags)];
   const typed = Object.fromEntries(Object.entries(values).filter(([field, value]) => field !== 'renamesAll' && value !== before[field]));
   const isUsed = Object.keys(typed).length > 0;
   const isOvertaken = Number(host.version) > Number(base.version);

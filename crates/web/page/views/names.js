@@ -3,19 +3,20 @@
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { API, ApiError, withQuery } from '../api.js';
 import { failoverLink, failoverNames, position } from '../cluster.js';
-import { ago, amount, amountOf, count, grouped, homeOf, letters, moment, nodeOf, remaining, userTags, words } from '../format.js';
+import { ago, amount, amountOf, count, grouped, homeOf, isFixed, letters, moment, nodeOf, remaining, userTags, words } from '../format.js';
 import { Confirm, Dialog, Field, FieldError, invalid, openDialog, UNASKED_MAX, useForm, Waiting } from '../forms.js';
 import { local, useRead } from '../live.js';
 import { answer, bits, parseQuery, widened } from '../query.js';
 import { may, obstacle, ownNode, state } from '../state.js';
 import { attempt, save } from '../toast.js';
 import { Action, Empty, Failure, Head, html, Icon, Menu, Missing, Name, Notice, Prose, Search, Segments, State, useRested } from '../ui.js';
+import { HomeLabel } from './followed.js';
 import { isUnused, leaseAsHost, LeaseRow, useLeases } from './lease.js';
 import { asHost, NewName, pathOf } from './name-form.js';
 
 /** @import { ComponentChildren } from 'preact' */
 /** @import { Change, Host, Lease } from '../types.js' */
-/** @typedef {{ key: string, kind: string, host: Host, hosts: Host[], changed: string, lease?: Lease, isDeleted?: boolean }} Row a failover name has several hosts, and a device may have two */
+/** @typedef {{ key: string, kind: string, host: Host, hosts: Host[], changed: string, lease?: Lease, isDeleted?: boolean, hasWildcard?: boolean }} Row a failover name has several hosts, and a device may have two */
 /** @typedef {{ row: Row, field: 'ip_address' | 'data' | 'comment', text: string }} Draft `row` has only the edited host, from the time when the field was opened */
 
 /** The search and the order, which stay while another view is open. */
@@ -45,7 +46,7 @@ export default function Names({ path: [wanted] }) {
   const { problem } = parseQuery(text);
   const equal = useMemo(() => search(all, text), [all, text]);
   const matching = useMemo(() => (equal.length || widened(text) === text ? equal : search(all, widened(text))), [all, equal, text]);
-  const rows = useMemo(() => paired(matching.filter((row) => isOfKind(row, kind))), [matching, kind]);
+  const rows = useMemo(() => withWildcards(paired(matching.filter((row) => isOfKind(row, kind)))), [matching, kind]);
   const selection = picked.size ? rows.filter((row) => picked.has(row.key)) : [];
   const drafted = draft && stored.flatMap((row) => row.hosts).find((host) => host.id === draft.row.key);
   const edited = draft && { ...draft.row, host: drafted ?? draft.row.host, isDeleted: !drafted && !first.more };
@@ -155,6 +156,22 @@ function paired(rows) {
     const [four, six] = [false, true].map((isSix) => all.length === 2 && all.find((it) => it.host.ip_address.includes(':') === isSix));
     if (!four || !six) return row;
     return row === all[0] ? { ...four, hosts: [four.host, six.host], changed: four.changed > six.changed ? four.changed : six.changed } : [];
+  });
+}
+
+/**
+ * Shows a followed wildcard in the row of the host that has its name and address. They are one entry of their resolver, and
+ * an edit changes both. @param {Row[]} rows @returns {Row[]}
+ */
+function withWildcards(rows) {
+  const entryOf = (/** @type {Host} */ host) => `${homeOf(host)} ${host.hostname.replace(/^\*\./, '')} ${answer(host)}`;
+  const followed = rows.flatMap((row) => row.hosts.filter(homeOf));
+  const wildcards = new Set(followed.filter((host) => host.hostname.startsWith('*.')).map(entryOf));
+  const shared = new Set(followed.filter((host) => !host.type).map(entryOf).filter((entry) => wildcards.has(entry)));
+  if (!shared.size) return rows;
+  return rows.flatMap((row) => {
+    if (!row.hosts.some((host) => shared.has(entryOf(host)))) return row;
+    return row.host.type ? [] : { ...row, hasWildcard: true };
   });
 }
 
@@ -276,6 +293,7 @@ function NameRow({ row, leases, index, isPicked, toggle, draft, setDraft }) {
   const { hostname, policy_site: site = null } = host;
   const [name, own] = [letters(host), shownHosts(row)];
   const aliases = [...new Set(own.flatMap((it) => it.aliases.map((alias) => letters(it, alias))))];
+  const followed = own.find(homeOf);
   const isFailover = row.kind === 'failover';
   const failover = isFailover ? failoverNames().find((it) => it.name === hostname && it.site === site) : undefined;
   const [tone, where] = failover ? position(failover) : [];
@@ -295,7 +313,7 @@ function NameRow({ row, leases, index, isPicked, toggle, draft, setDraft }) {
   function editable(it, field, content) {
     const single = { ...row, key: it.id, host: it, hosts: [it] };
     if (isOpen(it, field)) return html`<${Cell} key=${it.id} draft=${draft} row=${single} setDraft=${setDraft} />`;
-    if (!may('editor') || isFailover || homeOf(it) || obstacle()) return content;
+    if (!may('editor') || isFailover || isFixed(it) || obstacle()) return content;
     return html`<button class="plain edit" title="Edit in place" onClick=${() => setDraft({ row: single, field, text: it[field] ?? '' })}>${content}</button>`;
   }
 
@@ -306,6 +324,8 @@ function NameRow({ row, leases, index, isPicked, toggle, draft, setDraft }) {
         <${Name} name=${name} href=${href} />
         ${isFailover && html`<span class="kind failover">Failover</span>`}
         ${[own.some(nodeOf) && 'Node', type, site, isOff && 'Disabled'].map((label) => label && html`<span class="kind">${label}</span>`)}
+        ${followed && html`<${HomeLabel} host=${followed} />`}
+        ${row.hasWildcard && html`<small>*.${name}</small>`}
         ${aliases.length > 0 && html`<small title=${aliases.join(', ')}><span class="wide">${aliases.join(', ')}</span><span class="narrow">+${count(aliases.length, 'alias', 'aliases')}</span></small>`}
       </th>
       <td class="answer"><div class="addresses">${own.map((it) => editable(it, it.type ? 'data' : 'ip_address', html`<code class=${(shown(it)?.length ?? 0) > ANSWER_LETTERS_MAX ? 'tight' : ''} title=${shown(it)}>${shown(it)}</code>`))}</div></td>
@@ -313,7 +333,6 @@ function NameRow({ row, leases, index, isPicked, toggle, draft, setDraft }) {
         ${failover && html`<${State} tone=${tone}><span>${where}${tone !== 'ok' && failover.since && html`<span class="wide"> since ${moment(failover.since)}</span>`}</span><//>`}
         ${having('expires_at').map((it) => html`<${State} tone="wait">${hosts.some((other) => !other.expires_at) ? `${it.ip_address} expires` : 'Expires'} in ${remaining(it.expires_at ?? '')}<//>`)}
         ${lagging && html`<${State} tone="warn">Still has ${lagging.ip_address}: connect it again<//>`}
-        ${own.some(homeOf) && html`<span>Lives in ${own.map(homeOf).find(Boolean)}</span>`}
         ${[...new Set(own.flatMap(userTags))].map((tag) => html`<span class="tag">${tag}</span>`)}
         ${having('comment').map((it) => editable(it, 'comment', html`<span title=${it.comment}>${it.comment}</span>`))}
         ${having('mac').map((it) => html`<span title="The address is reserved for this device">${it.mac}</span>`)}
@@ -322,7 +341,7 @@ function NameRow({ row, leases, index, isPicked, toggle, draft, setDraft }) {
       <td class="when">${ago(row.changed)}</td>
       <td class="end">${may('editor') && html`
         <${Menu} label="Actions for ${name}">
-          ${own.every(homeOf) ? html`<a class="button" href=${href}><${Icon} name="pen" />Take over…</a>` : html`
+          ${own.every(isFixed) ? html`<a class="button" href=${href}><${Icon} name="pen" />Where to edit…</a>` : html`
             ${own.map((it) => html`<a class="button" href=${it === host ? href : `#/host/${it.id}`}><${Icon} name="pen" />Edit${own.length > 1 && (it === host ? ' IPv4' : ' IPv6')}</a>`)}<${Changes} rows=${[row]} />`}
         <//>`}</td>
     </tr>`;

@@ -3,8 +3,9 @@
 use super::hosts::{HostPatch, NewHost};
 use crate::call::{Call, required};
 use crate::error::ApiError;
-use crate::extract::{Json, Query, TryOptions, fields};
+use crate::extract::{Json, Query, fields};
 use crate::reply::Reply;
+use client::choices::Wait;
 use client::services::Hosts;
 use hosts::{Difference, EditCounts};
 use proto::v1::{self, host_edit};
@@ -13,7 +14,22 @@ use reports::session::SessionFinished;
 use reports::snapshot::Differences;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
-use utoipa::ToSchema;
+use utoipa::{IntoParams, ToSchema};
+
+#[derive(Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct EditsOptions {
+    /// Return the result without changing anything.
+    #[serde(default)]
+    dry_run: bool,
+    /// Move the followed names that it edits to the cluster.
+    #[serde(default, rename = "move")]
+    may_move: bool,
+    #[serde(default)]
+    #[param(inline)]
+    wait: Wait,
+}
 
 /// At most 1,000 edits, each about another host or record.
 #[derive(Deserialize, ToSchema)]
@@ -103,13 +119,18 @@ struct TriedEdits {
 }
 
 /// Add, change and delete hosts and records as one change
-#[utoipa::path(post, path = "/edits", tag = "hosts", params(TryOptions), request_body = Edits,
+#[utoipa::path(post, path = "/edits", tag = "hosts", params(EditsOptions), request_body = Edits,
     responses((status = 200, description = "As `session finish`; after a dry run, the differences.", body = Edited)))]
 pub(crate) async fn edit(
     mut call: Call,
-    Query(TryOptions { dry_run, wait }): Query<TryOptions>,
+    Query(EditsOptions {
+        dry_run,
+        may_move,
+        wait,
+    }): Query<EditsOptions>,
     Json(Edits { edits }): Json<Edits>,
 ) -> Result<Reply, ApiError> {
+    call.client.permit_move(may_move);
     let edits = (0..).zip(edits).map(|(index, edit)| edit.into_wire(index));
     let edits = edits.collect::<Result<_, _>>()?;
     let message = v1::EditHostsRequest { edits, dry_run };

@@ -2,7 +2,9 @@
 
 use crate::call::{Call, checked};
 use crate::error::ApiError;
-use crate::extract::{ChangeOptions, Json, NoOptions, Path, Query, ReadOptions, parsed};
+use crate::extract::{
+    ChangeOptions, EditOptions, Json, NoOptions, Path, Query, ReadOptions, parsed,
+};
 use crate::reply::Reply;
 use client::choices::Wait;
 use client::services::Failover;
@@ -93,15 +95,16 @@ enum FailoverMode {
 }
 
 /// Set the addresses of a failover name
-#[utoipa::path(put, path = "/failover/{name}", tag = "failover", params(("name" = String, Path), ChangeOptions),
+#[utoipa::path(put, path = "/failover/{name}", tag = "failover", params(("name" = String, Path), EditOptions),
     request_body = FailoverSettings,
     responses((status = 200, description = "As `failover set`.", body = FailoverChanged)))]
 pub(crate) async fn set_failover(
-    call: Call,
+    mut call: Call,
     Path(name): Path,
-    Query(ChangeOptions { wait }): Query<ChangeOptions>,
+    Query(EditOptions { may_move, wait }): Query<EditOptions>,
     Json(settings): Json<FailoverSettings>,
 ) -> Result<Reply, ApiError> {
+    call.client.permit_move(may_move);
     change(call, checked(set_request(name, settings)?)?, wait).await
 }
 
@@ -119,6 +122,8 @@ pub(crate) async fn preview_failover(
 ) -> Result<Reply, ApiError> {
     let message = set_request(name, settings)?;
     checked::<FailoverCommand>(message.clone())?;
+    // The losses are the same, and nothing moves.
+    call.client.permit_move(true);
     let preview = call.read(message, Failover::preview_failover).await?;
     Ok(call.reply(&FailoverPreview::from(preview)))
 }

@@ -3,7 +3,7 @@
 use crate::call::{Call, required};
 use crate::error::ApiError;
 use crate::extract::{
-    ChangeOptions, Json, NoOptions, Path, Query, null_as_empty, parsed, ttl_update,
+    EditOptions, Json, NoOptions, Path, Query, null_as_empty, parsed, ttl_update,
 };
 use crate::reply::Reply;
 use axum::http::Uri;
@@ -183,13 +183,14 @@ impl From<NewHost> for v1::AddHostRequest {
 }
 
 /// Add a host
-#[utoipa::path(post, path = "/hosts", tag = "hosts", params(ChangeOptions), request_body = NewHost,
+#[utoipa::path(post, path = "/hosts", tag = "hosts", params(EditOptions), request_body = NewHost,
     responses((status = 201, description = "As `host add`.", body = Changed)))]
 pub(crate) async fn add_host(
     mut call: Call,
-    Query(ChangeOptions { wait }): Query<ChangeOptions>,
+    Query(EditOptions { may_move, wait }): Query<EditOptions>,
     Json(new): Json<NewHost>,
 ) -> Result<Reply, ApiError> {
+    call.client.permit_move(may_move);
     let added = call
         .change(v1::AddHostRequest::from(new), Hosts::add_host)
         .await?;
@@ -262,15 +263,16 @@ impl From<HostPatch> for v1::UpdateHostRequest {
 
 /// Change a host
 #[utoipa::path(patch, path = "/hosts/{host}", tag = "hosts", request_body = HostPatch,
-    params(("host" = String, Path, description = "Its id, or a name that only it has."), ChangeOptions,
+    params(("host" = String, Path, description = "Its id, or a name that only it has."), EditOptions,
         ("If-Match" = Option<String>, Header, description = "Only if it has this version.")),
     responses((status = 200, description = "As `host update`.", body = Changed)))]
 pub(crate) async fn update_host(
     mut call: Call,
     Path(named): Path,
-    Query(ChangeOptions { wait }): Query<ChangeOptions>,
+    Query(EditOptions { may_move, wait }): Query<EditOptions>,
     Json(patch): Json<HostPatch>,
 ) -> Result<Reply, ApiError> {
+    call.client.permit_move(may_move);
     let (named, expected) = (host_ref(&named)?, call.if_match()?);
     let before = match (expected, call.is_retry) {
         (None, false) => match find(&mut call, &named, GetOptions::default()).await {
@@ -299,14 +301,15 @@ pub(crate) async fn update_host(
 
 /// Delete a host
 #[utoipa::path(delete, path = "/hosts/{host}", tag = "hosts",
-    params(("host" = String, Path, description = "Its id, or a name that only it has."), ChangeOptions,
+    params(("host" = String, Path, description = "Its id, or a name that only it has."), EditOptions,
         ("If-Match" = Option<String>, Header, description = "Only if it has this version.")),
     responses((status = 200, description = "As `host delete`.", body = Deleted)))]
 pub(crate) async fn delete_host(
     mut call: Call,
     Path(named): Path,
-    Query(ChangeOptions { wait }): Query<ChangeOptions>,
+    Query(EditOptions { may_move, wait }): Query<EditOptions>,
 ) -> Result<Reply, ApiError> {
+    call.client.permit_move(may_move);
     let message = v1::DeleteHostRequest {
         expected_version: call.if_match()?.map(|version| version.to_string()),
         ..(&host_ref(&named)?).into()

@@ -56,6 +56,9 @@ pub(crate) struct ImportOptions {
     /// Return the result and the first 2,000 changed hosts, without changing anything.
     #[serde(default)]
     dry_run: bool,
+    /// Move the followed names that it edits to the cluster.
+    #[serde(default, rename = "move")]
+    may_move: bool,
     #[serde(default)]
     #[param(inline)]
     wait: Wait,
@@ -83,6 +86,7 @@ pub(crate) async fn import(
     Query(options): Query<ImportOptions>,
     body: Body,
 ) -> Result<Reply, ApiError> {
+    call.client.permit_move(options.may_move);
     let mode = match options.exact {
         true => ConflictMode::Exact,
         false => options.conflict.into(),

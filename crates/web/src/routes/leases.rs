@@ -30,6 +30,9 @@ pub(crate) struct KeepOptions {
     wait: Wait,
     /// Keep the device with this address, and give it the name in the path.
     ip_address: Option<String>,
+    /// Move the followed names that it edits to the cluster.
+    #[serde(default, rename = "move")]
+    may_move: bool,
 }
 
 /// List the names of DHCP devices and containers
@@ -61,8 +64,13 @@ pub(crate) async fn list_leases(
 pub(crate) async fn keep_lease(
     mut call: Call,
     Path(name): Path,
-    Query(KeepOptions { wait, ip_address }): Query<KeepOptions>,
+    Query(KeepOptions {
+        wait,
+        ip_address,
+        may_move,
+    }): Query<KeepOptions>,
 ) -> Result<Reply, ApiError> {
+    call.client.permit_move(may_move);
     let (name, request) = (parsed("name", &name)?, call.request(wait));
     let kept = match ip_address {
         Some(address) => {

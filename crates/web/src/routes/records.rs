@@ -3,7 +3,7 @@
 use super::hosts::host;
 use crate::call::Call;
 use crate::error::ApiError;
-use crate::extract::{ChangeOptions, Json, Path, Query, null_as_empty, ttl_update};
+use crate::extract::{EditOptions, Json, Path, Query, null_as_empty, ttl_update};
 use crate::reply::Reply;
 use client::ChangedHost;
 use client::choices::{Consistency, Wait};
@@ -71,11 +71,11 @@ pub(crate) struct NewRecord {
 }
 
 /// Add a record
-#[utoipa::path(post, path = "/records", tag = "records", params(ChangeOptions), request_body = NewRecord,
+#[utoipa::path(post, path = "/records", tag = "records", params(EditOptions), request_body = NewRecord,
     responses((status = 201, description = "As `record add`.", body = RecordAdded)))]
 pub(crate) async fn add_record(
     mut call: Call,
-    Query(ChangeOptions { wait }): Query<ChangeOptions>,
+    Query(EditOptions { may_move, wait }): Query<EditOptions>,
     Json(NewRecord {
         name,
         kind,
@@ -85,6 +85,7 @@ pub(crate) async fn add_record(
         comment,
     }): Json<NewRecord>,
 ) -> Result<Reply, ApiError> {
+    call.client.permit_move(may_move);
     let record = v1::NewRecord {
         name,
         r#type: kind,
@@ -122,13 +123,13 @@ pub(crate) struct RecordPatch {
 
 /// Change a record
 #[utoipa::path(patch, path = "/records/{id}", tag = "records", request_body = RecordPatch,
-    params(("id" = String, Path), ChangeOptions,
+    params(("id" = String, Path), EditOptions,
         ("If-Match" = Option<String>, Header, description = "Only if it has this version.")),
     responses((status = 200, description = "The record after the change.", body = RecordAdded)))]
 pub(crate) async fn update_record(
     mut call: Call,
     Path(id): Path,
-    Query(ChangeOptions { wait }): Query<ChangeOptions>,
+    Query(EditOptions { may_move, wait }): Query<EditOptions>,
     Json(RecordPatch {
         data,
         ttl,
@@ -137,6 +138,7 @@ pub(crate) async fn update_record(
         disabled,
     }): Json<RecordPatch>,
 ) -> Result<Reply, ApiError> {
+    call.client.permit_move(may_move);
     let (name, kind) = match data {
         Some(_) => name_and_type(&mut call, &id).await?,
         None => Default::default(),
@@ -183,14 +185,15 @@ async fn name_and_type(call: &mut Call, id: &str) -> Result<(String, String), Ap
 
 /// Delete a record
 #[utoipa::path(delete, path = "/records/{id}", tag = "records",
-    params(("id" = String, Path), ChangeOptions,
+    params(("id" = String, Path), EditOptions,
         ("If-Match" = Option<String>, Header, description = "Only if it has this version.")),
     responses((status = 200, description = "As for a host.", body = Deleted)))]
 pub(crate) async fn delete_record(
     mut call: Call,
     Path(id): Path,
-    Query(ChangeOptions { wait }): Query<ChangeOptions>,
+    Query(EditOptions { may_move, wait }): Query<EditOptions>,
 ) -> Result<Reply, ApiError> {
+    call.client.permit_move(may_move);
     let message = pb::DeleteRecordsRequest {
         id: id.clone(),
         expected_version: call.if_match()?.map(|version| version.to_string()),

@@ -19,6 +19,9 @@ pub(crate) struct UndoOptions {
     /// Return the result without changing anything.
     #[serde(default)]
     dry_run: bool,
+    /// Move the followed names that it edits to the cluster.
+    #[serde(default, rename = "move")]
+    may_move: bool,
     #[serde(default)]
     #[param(inline)]
     wait: Wait,
@@ -41,6 +44,7 @@ pub(crate) async fn undo_change(
     Query(options): Query<UndoOptions>,
 ) -> Result<Reply, ApiError> {
     let (revision, partial) = (parsed("revision", &revision)?, options.partial);
+    call.client.permit_move(options.may_move);
     let request = call.request(options.wait);
     let report = match options.dry_run {
         true => UndoReport::Tried(call.client.try_undo(revision, partial).await?),

@@ -28,6 +28,7 @@ pub(super) async fn add(add: Add, client: &mut Client, output: &Output) -> Resul
         mac: add.mac,
         ..HostFields::new(address, hostname)
     };
+    add.moves.of_addition(client, &host, add.if_not_exists);
     let request = wait::request(&add.change, client)?;
     let lifetime = add.expires;
     // A repeated request must be the same as the first one.
@@ -68,8 +69,10 @@ pub(super) async fn update(
         host,
         fields,
         if_version,
+        moves,
         change,
     } = update;
+    moves.of_rows(client, resolve::selector(&host));
     let patch = Patch::of(fields)?;
     let mut request = wait::request(&change, client)?;
     let target = Target {
@@ -131,7 +134,7 @@ async fn keeps_alias_or_owner(
     target: &Target<'_>,
 ) -> Result<bool, Failure> {
     let renames = patch.renames_to().is_some();
-    if !renames && !patch.replaces_tags() {
+    if !renames && patch.fields.tags.is_none() {
         return Ok(false);
     }
     let mut hosts = Vec::new();
@@ -144,6 +147,7 @@ async fn keeps_alias_or_owner(
     Ok(hosts.iter().any(|host| {
         (renames && host.short_alias().is_some())
             || (patch.replaces_tags() && host.applied_by().is_some())
+            || (patch.fields.tags.is_some() && host.is_movable())
     }))
 }
 
@@ -180,8 +184,9 @@ async fn note_fields_from_history(
             // After an update without an effect, the version is that of another request.
             let own = changes.first();
             let own = own.filter(|change| read_first::key_of(&change.request, key).is_some());
-            let before = own.and_then(|change| change.differences.first()?.before.as_deref());
-            if let Some(before) = before {
+            let differences = own.iter().flat_map(|change| &change.differences);
+            let mut rows = differences.filter_map(|row| row.before.as_deref());
+            if let Some(before) = rows.find(|row| row.id == after.id) {
                 note_fields(before, after, output);
             }
         }
@@ -212,8 +217,10 @@ pub(super) async fn delete(
         host,
         if_version,
         missing_ok,
+        moves,
         change,
     } = delete;
+    moves.of_rows(client, resolve::selector(&host));
     // An entry of a resolver can keep the name.
     let request = wait::request(&change, client)?.comparing(true);
     let named = host.to_string();

@@ -54,8 +54,10 @@ pub(in crate::commands) async fn run(
         check,
         no_follow_symlinks,
         sheet,
+        moves,
         change,
     } = arguments;
+    moves.give_to(client);
     let sheet = SheetOptions::from(*sheet);
     if take == Take::Records && !sheet.is_empty() {
         let failure = Failure::usage("--domain and the column options apply only to hosts");

@@ -124,11 +124,16 @@ pub(super) fn tags(tags: Vec<Tag>) -> Result<Tags, Failure> {
 }
 
 /// Adds the `applied-by:` tag of `row` to its `new` tags, unless these name an owner or are empty (`--clear-tags`).
+/// A movable row always keeps its home: the tags are hidden, and only the question moves it.
 pub(in crate::commands) fn with_owner_tag(new: &[Tag], row: &Host) -> Vec<Tag> {
     let is_owner = |tag: &Tag| tag.owner().is_some();
     let mut tags = new.to_vec();
-    if !new.is_empty() && !new.iter().any(is_owner) {
-        tags.extend(row.tags.iter().filter(|tag| is_owner(tag)).cloned());
+    if (row.is_movable() || !new.is_empty()) && !new.iter().any(is_owner) {
+        let of_home = row
+            .tags
+            .iter()
+            .filter(|tag| is_owner(tag) || tag.is_movable());
+        tags.extend(of_home.cloned());
     }
     tags
 }

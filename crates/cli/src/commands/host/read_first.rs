@@ -52,7 +52,7 @@ pub(super) async fn change<T>(
     if !target.may_be_repeated || !matches!(failure.exit, Exit::Usage | Exit::NotFound) {
         return Err(failure);
     }
-    let selects = |host: &Host| !host.is_record() && resolve::selects(target.named, host);
+    let selects = resolve::selector(target.named);
     let Some((before, key)) = earlier_attempt(client, target.key, selects).await? else {
         return Err(failure);
     };
@@ -112,8 +112,12 @@ pub(in crate::commands) async fn earlier_attempt(
     let changes = client.list_changes(&ALL_CHANGES).await?.value;
     Ok(changes.iter().rev().find_map(|change| {
         let key = key_of(&change.request, key)?;
-        let before = change.differences.first()?.before.as_deref()?;
-        selects(before).then(|| (before.clone(), key))
+        // A move changes further rows.
+        let mut rows = change
+            .differences
+            .iter()
+            .flat_map(|row| row.before.as_deref());
+        Some((rows.find(|row| selects(row))?.clone(), key))
     }))
 }
 

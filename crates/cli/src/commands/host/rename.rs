@@ -1,7 +1,7 @@
 //! Runs `host rename`: all hosts of a name get the new name in one change, and their short aliases follow.
 
-use super::read_first;
-use crate::args::host::Rename;
+use super::{read_first, resolve};
+use crate::args::host::{HostRef, Rename};
 use crate::commands::wait;
 use client::output::Output;
 use client::{Client, View};
@@ -10,10 +10,16 @@ use reports::change::Renamed;
 use reports::failure::{Failure, reasons};
 
 pub(super) async fn run(
-    Rename { old, new, change }: Rename,
+    Rename {
+        old,
+        new,
+        moves,
+        change,
+    }: Rename,
     client: &mut Client,
     output: &Output,
 ) -> Result<(), Failure> {
+    moves.of_rows(client, resolve::selector(&HostRef::Name(old.clone())));
     // An entry of a resolver can keep the old name.
     let mut request = wait::request(&change, client)?.comparing(true);
 

@@ -54,12 +54,12 @@ pub(super) async fn ask(
 }
 
 /// An alias must not move its whole host, and an address that `expires` must not end a permanent one. A followed
-/// host is edited in its resolver.
+/// host that is not movable is edited in its resolver.
 fn is_replaceable(old: &HostFields, new: &HostFields, expires: bool) -> bool {
     old.hostname == new.hostname
         && old.data != new.data
         && old.failover().is_none()
-        && old.followed_from().is_none()
+        && (old.followed_from().is_none() || old.is_movable())
         && (!expires || old.expires.is_some())
 }
 

@@ -33,6 +33,12 @@ pub(in crate::commands) fn selects(named: &HostRef, host: &Host) -> bool {
     }
 }
 
+/// [`selects`] for any row.
+pub(in crate::commands) fn selector(named: &HostRef) -> impl Fn(&Host) -> bool + use<> {
+    let named = named.clone();
+    move |row| !row.is_record() && selects(&named, row)
+}
+
 /// Changes the host. The node resolves the name, so that a retry applies to the same host, even if that has been
 /// renamed or deleted meanwhile. Nodes do not select by address: [`HostRef::At`] needs [`super::read_first`].
 pub(super) async fn change<T>(

@@ -33,6 +33,7 @@ pub(super) async fn run(
     output.committed(done.map(|done| TakenOver {
         names: names.into_iter().collect(),
         source: source.to_string(),
+        disables_entries: released.value.iter().all(|row| row.is_movable()),
         done,
     }))
 }

@@ -60,7 +60,7 @@ impl ClusterApi {
         }
         let mut write = self.hosts.write_request(&call, Arc::new(put(&router)))?;
         write.fingerprint = Some(fingerprint);
-        let written = self.hosts.submit(None, write, call.deadline()).await;
+        let written = self.hosts.submit(&call, write, call.deadline()).await;
         let revision = written
             .map_err(|error| grpc_status::write_failed(&error))?
             .revision;

@@ -104,7 +104,7 @@ impl HostsApi {
             fingerprint: None,
         };
         let deadline = metadata::part_deadline(metadata, began, limits::CALL_TIME);
-        let written = self.forwarder.write(write_request, deadline).await;
+        let written = self.submit(call, write_request, deadline).await;
         let answer = written.map_err(|error| grpc_status::write_failed(&error))?;
         match &answer.outcome {
             Outcome::Added(host) => Ok(host.id.to_string()),

@@ -135,7 +135,7 @@ impl HostsApi {
     ) -> Result<Response<AnswerStream<v1::ImportHostsResponse>>, ImportFailure> {
         let seen = self.hosts_here(call).await;
         let write_request = self.import_request(call, import.with_condition()).await?;
-        let written = self.submit(call.token, write_request, deadline).await;
+        let written = self.submit(call, write_request, deadline).await;
         let answer = written.map_err(|error| import.refused(&error))?;
         let Outcome::Imported(counts) = &answer.outcome else {
             return Err(unexpected_outcome("an import").into());
@@ -212,7 +212,8 @@ impl HostsApi {
     ) -> Result<(Result<DryRunResult, WriteError>, Arc<Applied>), Status> {
         let view = self.select_view(call, Consistency::Linearizable, None);
         let view = view.await?;
-        let (command, permit) = (import.with_condition(), Arc::clone(&import.permit));
+        let command = call.with_move(import.with_condition());
+        let permit = Arc::clone(&import.permit);
         let decided = self.simulate(&view, call.by.clone(), command, Some(permit));
         let decision = match decided.await? {
             Err(error) => return Ok((Err(error), view)),

@@ -62,6 +62,7 @@ fn updates_and_their_rejections_keep_their_bytes() {
         name: set.name.clone(),
         machine: "gw".to_owned(),
         is_router: true,
+        advice: Box::default(),
     });
     let (encode, decode) = (record::encode_rejection, record::decode_rejection);
     frozen("rejection_followed", &followed, encode, decode);

@@ -28,6 +28,7 @@ pub(in crate::commands) async fn run(
         let message = "a merge is one change by itself, and cannot be staged in an edit session";
         return Err(Failure::usage(message).hint("finish or cancel the session first"));
     }
+    arguments.moves.give_to(client);
     let saved_file = SavedFile::at(&arguments.file);
     let path = saved_file
         .as_ref()

@@ -53,7 +53,8 @@ impl HostsApi {
         let call = call.for_all_hosts();
         let deadline = call.deadline().min(Instant::now() + PREVIEW_RECEIVE_TIME);
         let permit = Arc::new(self.plan_permit(deadline).await?);
-        let command = Arc::new(self.receive_plan(&call, parts, deadline).await?);
+        let command = self.receive_plan(&call, parts, deadline).await?;
+        let command = call.with_move(Arc::new(command));
 
         // The role that will apply the plan is unknown. This decision is never proposed.
         let admin = Actor {

@@ -1,0 +1,124 @@
+//! Lets a change move the followed names that it edits, by an option or after one question (ADR 90).
+//!
+//! The leader rejects such a change with the question, and the client repeats it with the permission. Without a quorum
+//! there is no leader, so the question about continuing alone takes it from the copy of one node.
+
+use crate::{Attempt, Call, Client, View};
+use diagnosis::following::fixed_advice;
+use futures::future::BoxFuture;
+use hosts::{FollowedRejection, Host, Move};
+use proto::convert::Consistency;
+use reports::continuation::Continuation;
+use reports::failure::{Failure, reasons};
+use std::sync::Arc;
+
+/// Asks a person a question, and returns whether the answer is yes.
+pub type Confirms = fn(&str) -> BoxFuture<'_, Result<bool, Failure>>;
+
+/// Selects the rows that a command edits, or to whose record set it adds.
+type IsEdited = Arc<dyn Fn(&Host) -> bool + Send + Sync>;
+
+/// What a client does about followed names.
+#[derive(Default)]
+pub(crate) struct Moving {
+    pub(crate) is_permitted: bool,
+    confirms: Option<Confirms>,
+    is_edited: Option<IsEdited>,
+}
+
+impl Client {
+    /// Sets whether further changes move the followed names that they edit.
+    pub const fn permit_move(&mut self, is_permitted: bool) {
+        self.moving.is_permitted = is_permitted;
+    }
+
+    /// Lets the client ask for that permission when a change needs it.
+    pub fn ask_before_move(&mut self, confirms: Confirms) {
+        self.moving.confirms = Some(confirms);
+    }
+
+    /// Tells which rows the command edits, so that one question covers their move and continuing alone.
+    pub fn announce_edit(&mut self, is_edited: impl Fn(&Host) -> bool + Send + Sync + 'static) {
+        self.moving.is_edited = Some(Arc::new(is_edited));
+    }
+
+    /// The rejection that an edit of the selected rows would get without the permission, by the copy of the answering
+    /// node. `None` if none of them follows a resolver.
+    pub async fn foresee_move(
+        &mut self,
+        is_edited: &(dyn Fn(&Host) -> bool + Send + Sync),
+    ) -> Result<Option<FollowedRejection>, Failure> {
+        let local = View {
+            consistency: Consistency::Local,
+            at: None,
+        };
+        let followed = self.followed_rows_in(local).await?.value;
+        let Some(first) = followed.iter().find(|row| is_edited(row)) else {
+            return Ok(None);
+        };
+        let mut rejection = Move::among(&followed, is_edited).rejection(first.name(), first);
+        if rejection.question().is_none() {
+            let nodes = self.node_reports().await?;
+            *rejection.advice = fixed_advice(rejection.home(), &rejection.name, &nodes);
+        }
+        Ok(Some(rejection))
+    }
+
+    /// Makes a call, and repeats it if a person confirms the move that it needs.
+    pub(crate) async fn call_or_move(
+        &mut self,
+        call: Call<'_>,
+        attempt: &Attempt<'_>,
+    ) -> Result<(), Failure> {
+        let Err(failure) = self.call_or_ask(call, attempt).await else {
+            return Ok(());
+        };
+        // The cluster has withdrawn the id of a rejected request that an earlier command may have sent.
+        let is_new = call.key.is_none_or(|key| key.since.is_none());
+        if let Some(question) = &failure.data.move_question
+            && let Some(confirms) = self.moving.confirms
+            && is_new
+        {
+            self.confirm_move(confirms, question).await?;
+            return self.call_or_ask(call, attempt).await;
+        }
+        Err(failure)
+    }
+
+    /// Asks about the move of the announced edit and about `offer` at once. Returns false if there is no such move.
+    ///
+    /// # Errors
+    /// The answer is no, or the edit would be rejected even after a yes.
+    pub(crate) async fn confirm_move_alone(
+        &mut self,
+        offer: &Continuation,
+    ) -> Result<bool, Failure> {
+        let (Some(is_edited), Some(confirms), None) = (
+            self.moving.is_edited.clone(),
+            self.moving.confirms,
+            self.session,
+        ) else {
+            return Ok(false);
+        };
+        let Some(rejection) = self.foresee_move(&*is_edited).await? else {
+            return Ok(false);
+        };
+        let Some(question) = rejection.question() else {
+            return Err(Failure::of(reasons::FOLLOWED_NAME, rejection));
+        };
+        if self.moving.is_permitted {
+            return Ok(false);
+        }
+        self.confirm_move(confirms, &offer.question_with(question))
+            .await?;
+        Ok(true)
+    }
+
+    async fn confirm_move(&mut self, confirms: Confirms, question: &str) -> Result<(), Failure> {
+        if !confirms(question).await? {
+            return Err(Failure::of(reasons::DECLINED, "nothing was changed"));
+        }
+        self.permit_move(true);
+        Ok(())
+    }
+}
