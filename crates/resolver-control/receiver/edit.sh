@@ -10,6 +10,20 @@ require_receiver() {
     refuse_staged_changes
 }
 
+# allow_edits: lets the cluster disable entries. An earlier receiver cannot do that, so it is replaced.
+allow_edits() {
+    [ -e "$home/settings" ] || fail "it has no receiver: run \`router-hosts router add\` for it again"
+    if ! printf '%s\n' "$receiver" | cmp -s - "$home/receiver" || [ ! -e "$home/disable" ]; then
+        # A new id ends the open sessions.
+        { write_scripts && sed "s/^id=.*/id='$$-$(date +%s)'/" "$home/settings" | put "$home/settings"; } ||
+            fail "its files cannot be written: check that /etc is writable, and has free space"
+        guard_aliases
+    fi
+    [ -e "$home/allow-edits" ] || put "$home/allow-edits" </dev/null || fail "$home/allow-edits cannot be written"
+}
+
+forbid_edits() { rm -f "$home/allow-edits"; }
+
 # refuse_pending_edits FILE...: rpcd keeps the edits of each login to LuCI apart, where `uci changes` does not look. Until LuCI
 # confirms applied edits, rpcd may restore its snapshot.
 refuse_pending_edits() {
@@ -52,29 +66,6 @@ copied_records() { show_files "$records"; }
 copied_hosts() { show_files "$dir/$name"; }
 
 copied_directives() { show_files "$records" "$servers" && show_files "$reserved/router-hosts" | sed -n 's/^[0-9a-f]/dhcp-host=&/p'; }
-
-# yield_aliases TEXT: takes the CNAME records that these settings name out of the copy, because dnsmasq does not start with an
-# alias twice. A node sends those again that the copy still needs.
-yield_aliases() {
-    for copy in "$records" "$run/records" "$home/records"; do
-        [ -s "$copy" ] || continue
-        rest=$(printf %s "$1" | awk -v copy="$copy" '
-            { count = split(tolower($0), words, /[^a-z0-9_.*-]+/) }
-            FILENAME != copy { if ($0 ~ /^[^#]*cname/) for (i = 1; i <= count; i++) own[words[i]] = 1; next }
-            !(words[1] == "cname" && (words[2] in own))' - "$copy") || return
-        [ "$rest" = "$(cat "$copy")" ] || printf '%s\n' "$rest" | put "$copy" || return
-    done
-}
-
-# within SECONDS COMMAND...: repeats the command until it succeeds. The `sleep` of a small router takes only whole seconds.
-within() {
-    seconds_left=$1
-    shift
-    until "$@"; do
-        [ $((seconds_left -= 1)) -ge 0 ] || return
-        sleep 1
-    done
-}
 
 # The write or restart of an interrupted login may still run. A lock that lasts longer than this has lost its owner.
 until_unlocked() { within 30 test ! -d "$run-lock" || rmdir "$run-lock"; }
@@ -133,13 +124,6 @@ until_records_arrive() {
 }
 
 has_node_looked() { set -- "$run"/seen-* && [ -e "$1" ]; }
-
-# Whether a dnsmasq has a UDP socket. It opens them after it has read its settings, and queries wait there.
-is_listening() {
-    for pid in $(pidof dnsmasq); do
-        for file in "/proc/$pid/fd"/*; do readlink "$file"; done
-    done | awk 'FILENAME !~ /udp/ { open[$0] = 1; next } ("socket:[" $10 "]") in open { found = 1 } END { exit !found }' - /proc/net/udp*
-}
 
 restart_checked() {
     take_lock

@@ -1,7 +1,7 @@
 #!/bin/sh
 # Installs and removes the receiver of router-hosts. To remove it: sh /etc/router-hosts-copy/setup remove
 #
-# `router-hosts router add` sets $receiver and $setup to the two scripts, and calls `install_receiver` and then `keep`.
+# `router-hosts router add` sets $receiver, $disable and $setup to the scripts, and calls `install_receiver` and then `keep`.
 # A shell that ends between these calls undoes a first installation.
 export PATH="$PATH:/usr/sbin:/sbin" LC_ALL=C
 umask 022
@@ -43,6 +43,69 @@ test_dnsmasq() {
     else
         dnsmasq --test 2>&1
     fi
+}
+
+# next_aliases INSTANCE: the `cname=` lines that OpenWrt generates at its next start.
+next_aliases() {
+    [ ! -e /etc/config/dhcp ] || tr -d "\"'" </etc/config/dhcp | awk -v instance="$1" '
+        function end_section() {
+            is_read = option["instance"] == "" || option["instance"] == instance
+            if (kind == "cname" && is_read && option["cname"] != "" && option["target"] != "") print "cname=" option["cname"] "," option["target"]
+            split("", option)
+        }
+        $1 == "config" { end_section(); kind = $2 }
+        $1 == "option" { option[$2] = $3 }
+        END { end_section() }'
+}
+
+# As test_dnsmasq, with the aliases that /etc/config/dhcp has now.
+test_next_start() {
+    [ "$kind" = openwrt ] || { test_dnsmasq; return; }
+    for file in /var/etc/dnsmasq.conf*; do
+        aliases=$(next_aliases "${file##*.}")
+        if [ "$aliases" = "$(grep ^cname= "$file")" ]; then
+            dnsmasq --test -C "$file"
+        else
+            { grep -v ^cname= "$file"; echo "$aliases"; } | dnsmasq --test -C -
+        fi 2>&1 || return
+    done
+}
+
+# After "Save & Apply", procd runs one trigger at a time, and reloads dnsmasq only after a second. So the copy has yielded a
+# CNAME that the user has typed, also without a node.
+guard_aliases() {
+    script="[\"if\",[\"eq\",\"package\",\"dhcp\"],[\"run_script\",\"/bin/sh\",\"$home/setup\",\"yield\"]]"
+    [ "$kind" != openwrt ] || ubus call service set "{\"name\":\"$name\",\"triggers\":[[\"config.change\",$script]]}"
+}
+
+# yield_aliases TEXT: takes the CNAME records that these settings name out of the copy, because dnsmasq does not start with an
+# alias twice. A node sends those again that the copy still needs.
+yield_aliases() {
+    for copy in "$records" "$run/records" "$home/records"; do
+        [ -s "$copy" ] || continue
+        rest=$(printf %s "$1" | awk -v copy="$copy" '
+            { count = split(tolower($0), words, /[^a-z0-9_.*-]+/) }
+            FILENAME != copy { if ($0 ~ /^[^#]*cname/) for (i = 1; i <= count; i++) own[words[i]] = 1; next }
+            !(words[1] == "cname" && (words[2] in own))' - "$copy") || return
+        [ "$rest" = "$(cat "$copy")" ] || printf '%s\n' "$rest" | put "$copy" || return
+    done
+}
+
+# within SECONDS COMMAND...: repeats the command until it succeeds. The `sleep` of a small router takes only whole seconds.
+within() {
+    seconds_left=$1
+    shift
+    until "$@"; do
+        [ $((seconds_left -= 1)) -ge 0 ] || return
+        sleep 1
+    done
+}
+
+# Whether a dnsmasq has a UDP socket. It opens them after it has read its settings, and queries wait there.
+is_listening() {
+    for pid in $(pidof dnsmasq); do
+        for file in "/proc/$pid/fd"/*; do readlink "$file"; done
+    done | awk 'FILENAME !~ /udp/ { open[$0] = 1; next } ("socket:[" $10 "]") in open { found = 1 } END { exit !found }' - /proc/net/udp*
 }
 
 # systemd limits the starts of a service. The script of OpenWrt succeeds before dnsmasq has started. Its `restart` would take
@@ -189,17 +252,23 @@ remove_settings() {
     done
 }
 
+write_scripts() {
+    printf '%s\n' "${setup:?}" | put $home/setup && printf '%s\n' "${disable:?}" | put $home/disable &&
+        printf '%s\n' "${receiver:?}" | put $home/receiver && chmod 755 $home/receiver
+}
+
 write_files() {
     for path in "$keys" "${keys%/*}" $conf; do
         [ -e "$path" ] || case "$created " in *" $path "*) ;; *) created="$created $path" ;; esac
     done
-    rm -f $run/rejected $run/recorded
+    rm -f $run/rejected* $run/recorded
+    # A consent is for one cluster.
+    case $old_key in *"$1"*) ;; *) rm -f $home/allow-edits ;; esac
     # A new id ends the open sessions.
     mkdir -p $home $run "$dir" && touch $run/fresh && (umask 077 && mkdir -p "${keys%/*}") &&
         printf "%s='%s'\n" id "$$-$(date +%s)" kind "$kind" dir "$dir" keys "$keys" \
             conf "$conf" records "$records" created "$created" | put $home/settings &&
-        printf '%s\n' "${setup:?}" | put $home/setup &&
-        printf '%s\n' "${receiver:?}" | put $home/receiver && chmod 755 $home/receiver &&
+        write_scripts &&
         { [ "$kind" != openwrt ] || write_start_script; } && create_places && { [ -z "$is_new" ] || add_settings; } &&
         { [ "$earlier_keys" = "$keys" ] || ! grep -qs "$ours" "$earlier_keys" || remove_line "$earlier_keys"; } &&
         add_line "$keys" "command=\"$home/receiver\",no-port-forwarding,no-agent-forwarding,no-X11-forwarding,no-pty $1 $name"
@@ -216,7 +285,7 @@ install_receiver() {
     find_dnsmasq
     find_ssh_server
     free=$(df -k /etc | awk 'END { print $(NF - 2) }')
-    [ "$free" -ge 64 ] || fail "its flash or disk is full: /etc has $free KiB free, and needs 64; delete files or packages there"
+    [ "$free" -ge 96 ] || fail "its flash or disk is full: /etc has $free KiB free, and needs 96; delete files or packages there"
     is_new='' old_key=$(grep -s "$ours" "$keys")
     if ! has_settings; then
         is_new=1 ranges=$(ranges)
@@ -244,6 +313,7 @@ install_receiver() {
     case $old_key in '' | *"$2"*) ;; *)
         echo "warning: the router had the copy of another cluster, or of a router that was removed here; that copy is replaced"
     esac
+    guard_aliases || echo "warning: procd has refused a trigger, so a CNAME in LuCI that the cluster has stops dnsmasq for seconds"
     echo "host key: $host_key"
 }
 
@@ -272,6 +342,7 @@ remove() {
     for path in $created; do
         if [ -d "$path" ]; then rmdir "$path" 2>/dev/null; elif [ ! -s "$path" ]; then rm -f "$path"; fi
     done
+    [ "$kind" != openwrt ] || ubus call service delete "{\"name\":\"$name\"}" 2>/dev/null
     rm -rf $home $run /var/lib/$name /tmp/hosts/$name /tmp/hosts/$name-leases || return
     # A dnsmasq that would not start again keeps running, and only misses the files.
     if [ -n "$must_restart" ] && pidof dnsmasq >/dev/null && test_dnsmasq >/dev/null; then
@@ -291,5 +362,9 @@ reload_dnsmasq() {
 
 case ${1:-} in
 remove) remove ;;
-test) test_dnsmasq ;;
+test) test_next_start ;;
+put) put "$2" ;;
+listens) within 10 is_listening ;;
+guard) guard_aliases ;;
+yield) yield_aliases "$(grep -E '^[[:space:]]*option' /etc/config/dhcp)" ;;
 esac

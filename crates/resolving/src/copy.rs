@@ -3,7 +3,9 @@
 //! `session` is the SSH client with the router's receiver behind it, and [`reply`] reads what that sends. The requests are
 //! described in `crates/resolver-control/receiver/receiver.sh`. Each router has its own process and future, so a silent one delays no other.
 
+mod disabling;
 pub mod ipv6;
+mod listing;
 mod own_entries;
 mod records;
 pub mod reply;
@@ -19,6 +21,7 @@ use crate::resolver::compare::Comparer;
 use cluster::Handles;
 use cluster::backoff::Backoff;
 use cluster::tasks::PartResult;
+use disabling::{Disabler, Outcome};
 use dns::ShortNames;
 use dnsmasq::Switch;
 use findings::faults::routers::add_command;
@@ -36,6 +39,7 @@ use raft_store::blocking::run_blocking;
 use reply::End;
 use session::{Failure, Login, Session};
 use source::RouterSource;
+use std::collections::BTreeSet;
 use std::convert::Infallible;
 use std::future::pending;
 use std::mem::replace;
@@ -93,6 +97,7 @@ impl Copier {
             leases: self.leases.clone().map(|it| RouterLeases::new(it, router)),
             hosts: None,
             rendered: None,
+            disabler: Disabler::default(),
             is_outdated: false,
         };
         let (mut login, mut pause) = (None, Duration::ZERO);
@@ -212,6 +217,7 @@ struct Keeper<'a> {
     hosts: Option<((Revision, u32, ResolverEntries), Arc<Offer>)>,
     /// The last records and servers file.
     rendered: Option<Arc<records::Rendered>>,
+    disabler: Disabler,
     /// Whether the router has the receiver of version 0.5, which knows no `look`.
     is_outdated: bool,
 }
@@ -241,6 +247,9 @@ impl Keeper<'_> {
         let mut state = reply::Reply::default();
         let mut source = Arc::<RouterSource>::default();
         self.is_outdated = false;
+        if let Some(readings) = &readings {
+            self.disabler.begin(readings);
+        }
         loop {
             state = self.look(&mut session, state).await?;
             if !state.is_same {
@@ -248,6 +257,10 @@ impl Keeper<'_> {
             }
             let mut observation = state.static_leases();
             if let Some(readings) = &mut readings {
+                let handles = &self.copier.handles;
+                self.disabler
+                    .survey(&mut session, &state, &source, readings, handles)
+                    .await?;
                 readings.note(Arc::clone(&source.source)).await?;
                 observation = observation.map(Observation::without_deletions);
             }
@@ -266,6 +279,11 @@ impl Keeper<'_> {
                 (None, None, None, None);
             let mut of_records = None;
             while Instant::now() < next || of_hosts.is_none() {
+                // The files below are at least as new, so they have the rows that replace these entries.
+                let outdated = readings.as_ref().map(|readings| {
+                    let keys = Arc::clone(&readings.outdated().borrow());
+                    (readings, keys)
+                });
                 let (revision, hosts) = self.hosts().await?;
                 let mut refusal = hosts
                     .deliver(&mut session, &state.sums, &mut of_hosts)
@@ -289,8 +307,18 @@ impl Keeper<'_> {
                         .deliver(&mut session, &state.sums, &mut of_servers)
                         .await?);
                 }
+                let mut disabling = Outcome::Idle;
+                if let (Some((readings, keys)), None) = (outdated, &refusal) {
+                    disabling = self
+                        .disable(&mut session, &state, &rendered, readings, keys)
+                        .await?;
+                }
+                if disabling == Outcome::Changed {
+                    sleep(PAUSE).await;
+                    break;
+                }
                 let rejection = self
-                    .deliver_records(&mut session, &state, &rendered, &mut of_records)
+                    .deliver_records(&mut session, &state, &rendered, &mut of_records, disabling)
                     .await?;
                 match refusal
                     .map(|detail| Failure::new(Fault::TooLarge, detail))
@@ -300,13 +328,34 @@ impl Keeper<'_> {
                     None => self.show(Fault::None, self.warning(&state)),
                 }
                 sleep(PAUSE).await;
-                if self.comparer.copied_records() == CopiedRecords::Due {
+                let is_due = self.comparer.copied_records() == CopiedRecords::Due;
+                if is_due || disabling == Outcome::Soon {
                     self.change(next.min(Instant::now() + OFFER_INTERVAL)).await;
                 } else {
                     self.change(next).await;
                 }
             }
         }
+    }
+
+    /// Has the router disable the entries with the `outdated` keys, and take the records that replace them.
+    async fn disable(
+        &mut self,
+        session: &mut Session,
+        state: &reply::Reply,
+        rendered: &records::Rendered,
+        readings: &Readings,
+        outdated: Arc<BTreeSet<String>>,
+    ) -> Result<Outcome, Failure> {
+        let handles = &self.copier.handles;
+        let Some(plan) = self.disabler.plan(outdated, readings, handles).await? else {
+            return Ok(Outcome::Idle);
+        };
+        let settings = plan.settings_after(&state.settings);
+        let records = self.records_for(rendered, settings).await?;
+        self.disabler
+            .send(&plan, &records, session, readings, handles)
+            .await
     }
 
     /// The present state of the router. `last` is the previous one of this session.

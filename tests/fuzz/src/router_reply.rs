@@ -19,7 +19,7 @@ pub fn run(mut bytes: &[u8]) {
         };
         let (taken, _) = before.split_at(before.len() - bytes.len());
         assert!(taken.ends_with(b"\n") && taken.len() as u64 <= BYTES_MAX);
-        if let End::Failed(text) | End::Full { medium: text, .. } = &reply.end {
+        if let End::Failed(text) | End::Waits(text) | End::Full { medium: text, .. } = &reply.end {
             assert!(text.len() <= 200 && text.bytes().all(|byte| matches!(byte, b' '..=b'~')));
         }
         assert!(reply.sums.iter().all(|sum| sum.len() == 64));

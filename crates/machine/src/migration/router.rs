@@ -116,6 +116,11 @@ impl<'a> RemoteResolver<'a> {
         })
     }
 
+    /// See [`RouterShell::set_consent`].
+    pub(crate) async fn set_consent(&self, is_on: bool) -> Result<(), Failure> {
+        self.shell.set_consent(is_on).await
+    }
+
     fn without_delivery(&self, what: &str) -> Failure {
         let message = format!("the router {} {what}", self.shell.router.name);
         Failure::of(reasons::ROUTER_UNCHECKED, message).hint(

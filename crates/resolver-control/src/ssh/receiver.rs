@@ -96,11 +96,20 @@ impl Installed {
 /// A shell runs no line that it has received only in part, because each is one command that a cut makes invalid.
 fn commands(kind: RouterKind, public_key: &[u8]) -> String {
     format!(
-        "{}{}eval \"$setup\"\n{{ install_receiver {kind} '{}' </dev/null; }}\n",
-        variable("receiver", include_str!("../../receiver/receiver.sh")),
-        variable("setup", include_str!("../../receiver/setup.sh")),
+        "{}eval \"$setup\"\n{{ install_receiver {kind} '{}' </dev/null; }}\n",
+        scripts(),
         public_key_text(public_key)
     )
+}
+
+/// The commands that give the shell a variable for each script that is installed.
+pub(super) fn scripts() -> String {
+    [
+        variable("receiver", include_str!("../../receiver/receiver.sh")),
+        variable("disable", include_str!("../../receiver/disable.sh")),
+        variable("setup", include_str!("../../receiver/setup.sh")),
+    ]
+    .concat()
 }
 
 /// The host key or the error that the script prints; `None` if its output ends without one.

@@ -71,6 +71,16 @@ impl RouterShell {
         }
     }
 
+    /// Lets the cluster disable the router's own entries, or ends that (ADR 90). A consent also replaces an earlier receiver.
+    pub async fn set_consent(&self, is_on: bool) -> Result<(), Failure> {
+        let (action, function) = if is_on {
+            ("allow edits", "allow_edits")
+        } else {
+            ("forbid edits", "forbid_edits")
+        };
+        self.run(action, &[function]).await.map(drop)
+    }
+
     /// The failure of `action` on this router.
     pub fn failure(&self, action: &str, why: &str) -> Failure {
         let message = format!("cannot {action} on the router {}: {why}", self.router.name);
@@ -82,7 +92,7 @@ impl RouterShell {
     pub async fn send_functions(&self) -> Result<(), Failure> {
         let functions = format!(
             "{}{}eval \"$setup\"; eval \"$edit\"; until_unlocked",
-            variable("setup", include_str!("../../receiver/setup.sh")),
+            super::receiver::scripts(),
             variable("edit", include_str!("../../receiver/edit.sh")),
         );
         self.exchange(&functions, LOGIN_TIME).await.map(drop)

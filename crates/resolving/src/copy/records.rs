@@ -1,5 +1,6 @@
 //! The records and the servers file of a copy. Both depend on the router's own settings.
 
+use super::disabling::Outcome;
 use super::reply::{End, Reply};
 use super::session::{Failure, Session};
 use super::source::RouterSource;
@@ -103,9 +104,7 @@ impl Keeper<'_> {
                     .reads_servers
                     .then(|| Offer::new("servers", servers.into_bytes(), &hosts_order)),
                 has_records: records.as_ref().is_ok_and(|lines| !lines.is_empty()),
-                records: records.map(|lines| {
-                    Offer::new("records", format!("{HEADER}{lines}").into_bytes(), &order)
-                }),
+                records: records.map(|lines| offer(&lines, &order)),
                 completed_names: ShortNames::of(&source.settings)
                     .added_names(&visible, COMPLETED_NAMES_MAX),
                 own_entries: source.own_entries.report(address, &view),
@@ -127,14 +126,37 @@ impl Keeper<'_> {
         Ok(rendered)
     }
 
-    /// Sends the records unless the router has them, and returns why it refuses them. `taken` is the sum of the last file
-    /// that it has taken since `state`.
-    pub(super) async fn deliver_records(
+    /// The records of `rendered` for a router that has these `settings` instead.
+    pub(super) async fn records_for(
         &self,
+        rendered: &Rendered,
+        settings: Settings,
+    ) -> Result<Offer, Failure> {
+        let own = self.own.borrow().clone();
+        let served = self.applied.borrow().projection.served(&own);
+        let handles = &self.copier.handles;
+        let lineage = handles.peers.lineage().unwrap_or(handles.cluster);
+        let order = format!("{lineage} {}", served.revision());
+        let site = self.router.site.clone();
+        let entries = rendered.source.entries.clone();
+        let reads_servers = rendered.source.reads_servers;
+        let render = move || {
+            let published = served.for_resolver(site.as_ref(), &entries);
+            let files = directives::for_router(&published, &settings, reads_servers);
+            offer(&files.records, &order)
+        };
+        Ok(run_blocking(handles.work, render).await?)
+    }
+
+    /// Sends the records unless the router has them, and returns why it refuses them. `taken` is the sum of the last file
+    /// that it has taken since `state`. They wait for the restart that is `Soon` due for `disabling`.
+    pub(super) async fn deliver_records(
+        &mut self,
         session: &mut Session,
         state: &Reply,
         rendered: &Rendered,
         taken: &mut Option<String>,
+        disabling: Outcome,
     ) -> Result<Option<Failure>, Failure> {
         let offer = match &rendered.records {
             Ok(offer) => offer,
@@ -154,8 +176,15 @@ impl Keeper<'_> {
             return Ok(None);
         }
 
-        if self.comparer.copied_records() != CopiedRecords::Refused {
+        let last = self.comparer.copied_records();
+        if matches!(last, CopiedRecords::At(_)) && last != current {
+            self.disabler.note_new_records();
+        }
+        if last != CopiedRecords::Refused {
             self.comparer.note_records(CopiedRecords::Due);
+        }
+        if self.disabler.holds_records() || disabling == Outcome::Soon {
+            return Ok(None);
         }
         let end = match session.ask(offer.request.as_bytes()).await?.end {
             End::Send => session.ask_within(&offer.bytes, RESTART_TIME).await?.end,
@@ -185,8 +214,12 @@ impl Keeper<'_> {
     }
 }
 
+fn offer(lines: &str, order: &str) -> Offer {
+    Offer::new("records", format!("{HEADER}{lines}").into_bytes(), order)
+}
+
 /// Why a router in this state gets no records.
-fn obstacle(state: &Reply) -> Option<RecordsObstacle> {
+pub(super) fn obstacle(state: &Reply) -> Option<RecordsObstacle> {
     match state.reads_records {
         None => Some(RecordsObstacle::OldReceiver),
         Some(false) => Some(RecordsObstacle::Unread),

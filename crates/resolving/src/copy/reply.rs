@@ -3,13 +3,14 @@
 //! Unknown lines are skipped, because the profile of a shell may print some, and so may a later receiver.
 
 use super::ipv6::Ipv6Facts;
+use super::listing::Listing;
 use super::own_entries::OwnHosts;
 use crate::reservations::lease_edits::Observation;
 use dnsmasq::{Settings, Switch};
 use std::io::{self, ErrorKind};
 use tokio::io::{AsyncBufRead, AsyncBufReadExt as _, AsyncReadExt as _};
 
-/// One reply. Only those to `look` and `state` have facts.
+/// One reply. Only those to `look`, `state` and `entries` have facts.
 #[derive(Clone, Default, PartialEq, Eq, Debug)]
 pub struct Reply {
     /// The router's clock, in seconds since 1970.
@@ -50,10 +51,13 @@ pub struct Reply {
     pub has_records: bool,
     /// The first file of its settings that is not sent whole.
     pub cut: Option<String>,
+    /// Whether its owner lets the cluster disable its entries.
+    pub allows_edits: bool,
     /// The lines of its own files with reservations.
     pub(super) entries: String,
     pub(super) ipv6: Ipv6Facts,
     pub(super) own_hosts: OwnHosts,
+    pub(super) listing: Listing,
     pub end: End,
 }
 
@@ -68,6 +72,8 @@ pub enum End {
     Older,
     /// It has restarted dnsmasq within the last 10 s.
     Later,
+    /// It cannot disable entries now, for the cause with this word.
+    Waits(String),
     /// dnsmasq does not start with the file, for this reason.
     Rejected(String),
     /// The file exceeds its share of the memory, flash or disk.
@@ -138,6 +144,7 @@ impl Reply {
             ("older", "") => return Some(End::Older),
             ("later", "") => return Some(End::Later),
             ("rejected", why) => return Some(End::Rejected(printable(why))),
+            ("waits", cause) => return Some(End::Waits(printable(cause))),
             ("failed", why) => return Some(End::Failed(printable(why))),
             ("full", _) => {
                 let (medium, bytes) = rest.split_once(' ')?;
@@ -164,6 +171,10 @@ impl Reply {
             ("servers", "") => self.reads_servers = true,
             ("records", state) => self.reads_records = Some(state == "read"),
             ("has-records", "") => self.has_records = true,
+            ("allows-edits", "") => self.allows_edits = true,
+            ("file", fact) => self.listing.add_file(fact),
+            ("line", fact) => self.listing.add_line(fact),
+            ("listed", sum) => self.listing.sum = printable(sum),
             ("ipv6", fact) => self.ipv6.add(fact),
             ("cut", file) => _ = self.cut.get_or_insert_with(|| printable(file)),
             _ => {}
