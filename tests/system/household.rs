@@ -33,7 +33,7 @@ use test_support::{SeededRng, namespaces, needs, number};
 use choice::Pairs;
 use house::House;
 use model::Model;
-use steps::{Setup, Shape, Step};
+use steps::{Consent, Setup, Shape, Step};
 
 #[test]
 fn a_household_keeps_its_invariants() {
@@ -93,10 +93,15 @@ fn live(dir: &Path, default_list: &str) {
     let can_upgrade = drawn == 0 || matches!(shape, Shape::Pair | Shape::Trio);
     let released = path("ROUTER_HOSTS_FIRST_BINARY").filter(|_| can_upgrade);
     if drawn > 0 {
-        setup.is_following &= can_follow(released.as_ref().unwrap_or(&program));
+        let first = released.as_ref().unwrap_or(&program);
+        setup.is_following &= follows_with(first, "--off");
+        if !follows_with(first, "--allow-edits") {
+            setup.consent = Consent::None;
+        }
     }
     let mut house = House::new(setup, dir, &program, released.as_deref());
-    house.model.following.is_possible = can_follow(&program);
+    house.model.following.is_possible = follows_with(&program, "--off");
+    house.model.following.knows_consent = follows_with(&program, "--allow-edits");
     let mut taken = Vec::<Step>::new();
 
     eprintln!("{setup}");
@@ -145,19 +150,28 @@ fn live(dir: &Path, default_list: &str) {
     }
 }
 
-/// Consecutive seeds take the shapes in turn, and two of three begin with following.
+/// Consecutive seeds take the shapes in turn, and two of three begin with following. Three of five of these have consent.
 fn setup_of(seed: u64) -> Setup {
+    let is_following = !seed.is_multiple_of(3);
+    let consent = match seed % 5 {
+        _ if !is_following => Consent::None,
+        0 => Consent::None,
+        1 => Consent::First,
+        _ => Consent::All,
+    };
     Setup {
         shape: Shape::ALL[usize::try_from(seed % 8).unwrap()],
-        is_following: !seed.is_multiple_of(3),
+        is_following,
+        consent,
     }
 }
 
-fn can_follow(program: &Path) -> bool {
+/// Whether a program has `dns follow` with this option.
+fn follows_with(program: &Path, option: &str) -> bool {
     let help = Command::new(program)
         .args(["dns", "follow", "--help"])
         .output();
-    help.unwrap().status.success()
+    String::from_utf8_lossy(&help.unwrap().stdout).contains(option)
 }
 
 static BEGUN: LazyLock<Instant> = LazyLock::new(Instant::now);

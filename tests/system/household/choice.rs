@@ -102,11 +102,14 @@ fn weight(model: &Model, step: Step) -> usize {
     match step {
         Step::Begin(_) if model.faults.len() >= FAULTS_MAX => 0,
         Step::Recover(_) | Step::Continue(_) => 30,
-        Step::On(_, Act::Follow) if !model.following.has_begun => 1,
+        Step::On(_, Act::Follow | Act::Allow) if !model.following.has_begun => 1,
         Step::On(_, Act::Restore) => 90,
         Step::On(_, Act::Unmigrate | Act::Revert | Act::Deploy(None) | Act::Retype(_)) => 25,
-        Step::On(_, Act::Unfollow | Act::Deploy(Some(_))) | Step::Withdraw(_) => 6,
-        Step::On(..) => 12,
+        Step::On(_, Act::Redeploy) => 40,
+        // The other resolver may then be down.
+        Step::Edit(_) | Step::Withdraw(_) if !model.faults.is_empty() => 20,
+        Step::On(_, Act::Unfollow | Act::Allow | Act::Deploy(Some(_))) | Step::Withdraw(_) => 6,
+        Step::On(..) | Step::Edit(_) => 12,
         // Each of these needs a house without faults.
         Step::Renew if model.gives_virtual_address => 1,
         Step::Renew => 30,

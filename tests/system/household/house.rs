@@ -29,6 +29,8 @@ pub(crate) struct House {
     pub(crate) trouble: Option<Trouble>,
     /// The resolvers for which the owner has run the status's `dns follow` since the last step.
     pub(crate) followed_again: BTreeSet<Source>,
+    /// A problem of this step that has asked for `dns connect --apply` on a box with consent.
+    pub(crate) needless_request: Option<String>,
     /// The revision of the last change of names.
     pub(crate) revision: u64,
     /// The backups that the share has ever had, the oldest first.
@@ -65,6 +67,7 @@ impl House {
             device: Device::default(),
             trouble: None,
             followed_again: BTreeSet::new(),
+            needless_request: None,
             revision: 0,
             backups: Vec::new(),
             first_answers: Vec::new(),

@@ -114,8 +114,31 @@ impl House {
         })?;
         self.followed_again.clear();
         if self.model.shape == Shape::Routers {
-            return self.live_with_routers(step);
+            self.live_with_routers(step)?;
+        } else {
+            self.live_with_virtual_address(step)?;
         }
+
+        // Only lost settings and a changed network may need that command.
+        let lacks_settings = self
+            .model
+            .faults
+            .iter()
+            .any(|fault| matches!(fault, Settings(_)));
+        let may_connect = lacks_settings
+            || matches!(
+                step,
+                Step::Repair(Settings(_)) | Step::Renew | Step::Reset | Step::Alter(..)
+            );
+        if let Some(text) = self.needless_request.take().filter(|_| !may_connect) {
+            return Err(format!(
+                "{DEGRADED}: despite consent, the status has had {text}"
+            ));
+        }
+        self.note_homes()
+    }
+
+    fn live_with_virtual_address(&mut self, step: Step) -> Result<(), String> {
         let mut before = self.before();
         let needs_standby = step.may_move_address() && !matches!(step, Step::Repair(_));
         if let Some(desk) = self.informant().filter(|_| needs_standby) {

@@ -92,6 +92,7 @@ impl Model {
         Setup {
             shape,
             is_following,
+            consent,
         }: Setup,
     ) -> Self {
         let first = BoxState {
@@ -137,7 +138,7 @@ impl Model {
             model.apply(Add(PUBLIC_HOST));
         }
         if is_following {
-            model.begin_with_following();
+            model.begin_with_following(consent);
         }
         model.undone = None;
         model
@@ -221,7 +222,7 @@ impl Model {
         match step {
             _ if !self.knows_result(step) || !self.fits_routers(step) => false,
             _ if !self.files_permit(step) => false,
-            Restart(_) | On(..) | Withdraw(_) => true,
+            Restart(_) | On(..) | Edit(_) | Withdraw(_) => true,
             // A list with a check needs a node at its site.
             Add(name) | Change(name) if FAILOVER.contains(&name) && self.has(Site) => false,
             Add(name) => changes && !exists(name) && name != PUBLIC_HOST,
@@ -368,7 +369,7 @@ impl Model {
             Undo => *names = self.undone.take().unwrap(),
             Snapshot => self.data.snapshot = Some((format!("state-{number}"), before.clone())),
             Rollback => *names = self.data.snapshot.clone().unwrap().1,
-            Night | Wait | Restart(_) | On(..) | Withdraw(_) => {}
+            Night | Wait | Restart(_) | On(..) | Edit(_) | Withdraw(_) => {}
             Continue(it) => self.continues = Some(it),
             Renew => self.gives_virtual_address = true,
             Reset => {
@@ -426,7 +427,7 @@ impl Model {
         match step {
             Recover(_) | Restore => (self.undone, self.alone, self.continues) = (None, None, None),
             // These can change the aliases of the CNAME's target.
-            On(_, Act::Migrate | Act::Unmigrate | Act::Follow) => self.undone = None,
+            On(_, Act::Migrate | Act::Unmigrate | Act::Follow | Act::Allow) => self.undone = None,
             // These are two changes each.
             Delete(name) if FAILOVER.contains(&name) => self.undone = None,
             Add(name) | Change(name) if FAILOVER.contains(&name) && self.shape == Shape::Sites => {

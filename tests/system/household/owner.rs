@@ -221,7 +221,7 @@ impl House {
                 self.has_public_names_at_once(it)?;
             }
             On(source, act) => self.act(source, act, before)?,
-            Withdraw(name) => self.withdraw(name, before)?,
+            Edit(name) | Withdraw(name) => self.edit_by_command(name, before)?,
             Continue(it) => drop(self.on(it).run("router-hosts cluster continue --yes")?),
             Recover(it) => drop(self.on(it).run("router-hosts cluster recover --yes")?),
             Restore => self.restore()?,

@@ -73,7 +73,7 @@ impl Model {
                 self.speaks(0) && self.router_replies(gate)
             }
             Add(_) | Change(_) | Delete(_) | Undo | Snapshot | Rollback | Drain(_) | Resume => true,
-            Reboot(_) | Upgrade(_) | Wait | Repair(_) | On(..) | Withdraw(_) => true,
+            Reboot(_) | Upgrade(_) | Wait | Repair(_) | On(..) | Edit(_) | Withdraw(_) => true,
             Begin(Fault::Power(_) | Fault::Node(_) | Fault::Link(_)) => true,
             _ => !has_routers,
         }
@@ -184,7 +184,13 @@ impl House {
                 self.write_blank_file(Source::Router(gate))?;
             }
             Mishap::Reset => {
-                let command = until(|| self.printed_command(gate))?;
+                let mut command = until(|| self.printed_command(gate))?;
+                // The router has lost the owner's consent, too.
+                if self.model.has_consent(Source::Router(gate))
+                    && !command.contains("--allow-edits")
+                {
+                    command += " --allow-edits";
+                }
                 self.log_in(&command)?;
                 self.routers[gate].flash.clear();
             }

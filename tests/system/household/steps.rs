@@ -37,6 +37,15 @@ pub(crate) struct Setup {
     pub(crate) shape: Shape,
     /// Whether each resolver is followed from the start.
     pub(crate) is_following: bool,
+    pub(crate) consent: Consent,
+}
+
+/// The resolvers that are followed with `--allow-edits`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Consent {
+    None,
+    First,
+    All,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -50,7 +59,9 @@ pub(crate) enum Step {
     Reserve(Name),
     /// The owner edits the file of a resolver, or runs a command for it.
     On(Source, Act),
-    /// Deletes a host of such a file from the cluster.
+    /// Gives a name of such a file another address, by a command on any node.
+    Edit(Name),
+    /// Deletes such a name by a command.
     Withdraw(Name),
     Drain(Server),
     Resume,
@@ -328,7 +339,12 @@ impl fmt::Display for Shape {
 impl fmt::Display for Setup {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let following = if self.is_following { " following" } else { "" };
-        write!(f, "{}{following}", self.shape)
+        let consent = match self.consent {
+            Consent::None => "",
+            Consent::First => " with mixed consent",
+            Consent::All => " with consent",
+        };
+        write!(f, "{}{following}{consent}", self.shape)
     }
 }
 
@@ -337,7 +353,7 @@ impl fmt::Display for Step {
         use Step::*;
         let verb = word(self);
         match *self {
-            Add(name) | Change(name) | Delete(name) | Move(name) | Reserve(name)
+            Add(name) | Change(name) | Delete(name) | Move(name) | Reserve(name) | Edit(name)
             | Withdraw(name) => {
                 write!(f, "{verb} {name}")
             }
@@ -378,9 +394,16 @@ pub(crate) fn parse(text: &str) -> Result<(Setup, Vec<Step>), String> {
     let lines = text.lines().filter_map(|it| it.split('#').next());
     let mut lines = lines.map(str::trim).filter(|it| !it.is_empty());
     let setups = Shape::ALL.map(|shape| {
-        [false, true].map(|is_following| Setup {
+        let ways = [
+            (false, Consent::None),
+            (true, Consent::None),
+            (true, Consent::First),
+            (true, Consent::All),
+        ];
+        ways.map(|(is_following, consent)| Setup {
             shape,
             is_following,
+            consent,
         })
     });
     let setup = find(setups.concat(), lines.next().unwrap_or_default())?;

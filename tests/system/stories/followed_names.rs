@@ -49,6 +49,12 @@ fn each_edit_reaches_the_virtual_ip_and_outlasts_its_source_and_the_nodes() {
     );
     lan.until_answer(&[CELLAR], "git.lan", "192.168.1.7");
 
+    chapter("an edit on the other machine");
+    attic.run("sudo router-hosts dns follow --allow-edits --yes");
+    cellar.until("sudo router-hosts host update printer.lan --ip 192.168.1.14 --move");
+    lan.until_answer(&[ATTIC, VIP], "printer.lan", "192.168.1.14");
+    until_redundant(&attic);
+
     chapter("an edit without a quorum");
     deploy(&attic, &entries("last", 4));
     until_entries(&lan, "last", 4);
@@ -95,6 +101,13 @@ pub(super) fn install_attic(lan: &Lan) -> Debian<'_> {
 }
 
 pub(super) fn install_cellar(lan: &Lan) -> Debian<'_> {
+    let cellar = add_cellar(lan);
+    cellar.install_router_hosts();
+    cellar
+}
+
+/// A machine with Unbound, and still without the package.
+pub(super) fn add_cellar(lan: &Lan) -> Debian<'_> {
     let cellar = lan.add_debian("cellar", 12);
     let own = "host-record=scanner.lan,192.168.1.5 cname=scans.lan,scanner.lan";
     cellar.write(Resolver::Unbound.file(), &Resolver::Unbound.text(own));
@@ -103,7 +116,6 @@ pub(super) fn install_cellar(lan: &Lan) -> Debian<'_> {
         &format!("{UNBOUND_OPEN}{UNBOUND_UPSTREAM}"),
     );
     cellar.install("unbound keepalived");
-    cellar.install_router_hosts();
     cellar
 }
 
@@ -128,7 +140,7 @@ fn names(label: &str) -> [String; 4] {
     ]
 }
 
-fn deploy(attic: &Debian<'_>, options: &str) {
+pub(super) fn deploy(attic: &Debian<'_>, options: &str) {
     attic.write(Resolver::Dnsmasq.file(), &Resolver::Dnsmasq.text(options));
     // The story restarts dnsmasq more often than systemd allows.
     attic.run("sudo systemctl reset-failed dnsmasq; sudo systemctl restart dnsmasq");
@@ -157,7 +169,7 @@ fn until_gone(lan: &Lan, label: &str) {
 }
 
 #[track_caller]
-fn until_holds_vip(machine: &Debian<'_>) {
+pub(super) fn until_holds_vip(machine: &Debian<'_>) {
     machine.until(&format!("ip -brief address show eth0 | grep -F {VIP}"));
 }
 
@@ -172,8 +184,8 @@ fn boot_without_node(machine: &mut Debian<'_>) {
 
 pub(super) const ATTIC: &str = "192.168.1.11";
 pub(super) const CELLAR: &str = "192.168.1.12";
-const VIP: &str = "192.168.1.53";
-const MAC: &str = "00:00:5e:00:53:01";
+pub(super) const VIP: &str = "192.168.1.53";
+pub(super) const MAC: &str = "00:00:5e:00:53:01";
 
 const DNSMASQ_SETTINGS: &str = "domain=lan
 local=/lan/

@@ -25,11 +25,15 @@ pub(crate) enum Act {
     Revert,
     /// Puts the file back that a replacement or a reset has taken.
     Restore,
+    /// Deploys the disabled entries once more, and then deletes them.
+    Redeploy,
     Migrate,
     /// `migrate --undo`.
     Unmigrate,
     /// `dns follow`, and the undo of a migration if its output names one.
     Follow,
+    /// The same with `--allow-edits`.
+    Allow,
     /// `dns follow --off`.
     Unfollow,
 }
@@ -45,13 +49,14 @@ pub(super) const NAMES: [Name; 5] = [HOSTS[0], HOSTS[1], WILDCARD, CNAME, LEASE]
 pub(crate) fn steps() -> Vec<Step> {
     use Act::*;
     let mut acts = vec![Revert, Restore, Migrate, Unmigrate, Follow, Unfollow];
-    acts.push(Deploy(None));
+    acts.extend([Deploy(None), Redeploy, Allow]);
     for name in NAMES {
         acts.extend([Type, Change, Delete, Retype].map(|act| act(name)));
         acts.push(Deploy(Some(name)));
     }
 
-    let mut steps = Vec::from(HOSTS.map(Step::Withdraw));
+    let mut steps = Vec::from(NAMES.map(Step::Withdraw));
+    steps.extend([HOSTS[0], HOSTS[1], WILDCARD, LEASE].map(Step::Edit));
     for source in (0..3).map(Source::Node).chain((0..2).map(Source::Router)) {
         steps.extend(acts.iter().map(|&act| Step::On(source, act)));
     }
@@ -116,9 +121,11 @@ impl fmt::Display for Act {
             Self::Deploy(None) => f.write_str("deploy"),
             Self::Revert => f.write_str("revert"),
             Self::Restore => f.write_str("restore"),
+            Self::Redeploy => f.write_str("redeploy"),
             Self::Migrate => f.write_str("migrate"),
             Self::Unmigrate => f.write_str("unmigrate"),
             Self::Follow => f.write_str("follow"),
+            Self::Allow => f.write_str("allow"),
             Self::Unfollow => f.write_str("unfollow"),
         }
     }

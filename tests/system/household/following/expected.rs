@@ -1,7 +1,7 @@
 //! The answers that the manual promises for the followed names.
 
 use super::acts::{CNAME, HOSTS, LEASE, Source};
-use super::oracle::Entries;
+use super::last_edits::Entries;
 use crate::household::dhcp::POOL;
 use crate::household::expected::NO_ADDRESS;
 use crate::household::model::{Data, Model};

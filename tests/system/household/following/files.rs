@@ -4,10 +4,11 @@ use std::fs;
 use std::path::PathBuf;
 
 use super::acts::{CNAME, LEASE, NAMES, Source, WILDCARD, stem};
-use super::oracle::Entries;
+use super::last_edits::Entries;
 use crate::household::dhcp::mac;
 use crate::household::house::House;
 use crate::household::invariants::{ensure, until};
+use crate::household::model::Model;
 use crate::household::note;
 use crate::household::steps::{Name, Shape};
 
@@ -21,9 +22,13 @@ enum Syntax {
 impl House {
     /// Replaces the whole file by that of the model.
     pub(crate) fn write_file(&self, source: Source) -> Result<(), String> {
+        self.write_file_of(&self.model, source)
+    }
+
+    pub(super) fn write_file_of(&self, model: &Model, source: Source) -> Result<(), String> {
         let syntax = self.syntax(source);
         let mut text = syntax.head().to_owned();
-        for (name, data) in &self.model.file(source).entries {
+        for (name, data) in &model.file(source).entries {
             syntax.add(&mut text, name, data);
         }
         self.save(source, &text)
@@ -34,7 +39,7 @@ impl House {
         self.save(source, self.syntax(source).head())
     }
 
-    /// Edits the entries that differ from `before`. What a migration has disabled stays.
+    /// Edits the entries that differ from `before`. What is disabled stays.
     pub(super) fn edit_file(&self, source: Source, before: &Entries) -> Result<(), String> {
         let entries = &self.model.file(source).entries;
         if entries == before {
@@ -51,7 +56,8 @@ impl House {
         {
             if let Some(old) = before.get(name) {
                 let old = format!("\n{}", syntax.entry(name, old));
-                ensure(text.contains(&old), || {
+                let may_be_disabled = self.model.file(source).may_be_disabled.contains(name);
+                ensure(text.contains(&old) || may_be_disabled, || {
                     format!("the file of {source} lacks {name}: {text}")
                 })?;
                 text = text.replace(&old, "\n");
@@ -63,22 +69,56 @@ impl House {
         self.save(source, &text)
     }
 
-    /// Checks which entries a command has left in the file, or put back.
-    pub(super) fn file_has_entries(
-        &self,
-        source: Source,
-        disabled: &Entries,
-    ) -> Result<(), String> {
-        let text = fs::read_to_string(self.path(source)).unwrap();
-        let syntax = self.syntax(source);
-        let is_there = |(name, data): (&Name, &String)| {
-            text.contains(&format!("\n{}", syntax.entry(name, data)))
+    /// Checks that the real file has the entries of `model`, and none of those that it has disabled.
+    pub(super) fn file_agrees(&self, model: &Model, source: Source) -> Result<(), String> {
+        let file = model.file(source);
+        let mut known = file.entries.iter().chain(&file.disabled);
+        let agrees = known.all(|(name, data)| {
+            self.has_entry(source, name, data) == (file.entries.get(name) == Some(data))
+        });
+        ensure(agrees, || {
+            let text = self.text(source);
+            format!(
+                "the file of {source} must have {:?}, and is: {text}",
+                file.entries
+            )
+        })
+    }
+
+    /// Tells the model of the entries that were still right, and that a machine has disabled with its permission.
+    pub(super) fn note_disabled_entries(&mut self) {
+        for source in Source::all(self.model.shape) {
+            let file = self.model.file(source).clone();
+            for (name, data) in file.entries {
+                let may_be_disabled =
+                    file.may_be_disabled.contains(name) && self.model.is_read(source);
+                if may_be_disabled && !self.has_entry(source, name, &data) {
+                    note(&format!("{source} has also disabled {name}"));
+                    self.model.disable(source, name);
+                }
+            }
+        }
+    }
+
+    /// Whether `dns connect` has given the dnsmasq of a box a fallback line for the wildcard.
+    pub(super) fn has_fallback_line(&self, source: Source) -> bool {
+        let path = self.path(source);
+        let Ok(files) = fs::read_dir(path.parent().unwrap()) else {
+            return false;
         };
-        let entries = &self.model.file(source).entries;
-        ensure(
-            entries.iter().all(is_there) && !disabled.iter().any(is_there),
-            || format!("the file of {source} must have {entries:?}, and is: {text}"),
-        )
+        let line = format!("\naddress=/{WILDCARD}/");
+        let mut texts = files.filter_map(|file| fs::read_to_string(file.ok()?.path()).ok());
+        texts.any(|text| text.contains(&line))
+    }
+
+    fn has_entry(&self, source: Source, name: Name, data: &str) -> bool {
+        let entry = self.syntax(source).entry(name, data);
+        self.text(source).contains(&format!("\n{entry}"))
+    }
+
+    /// A box has no file before its first entry.
+    fn text(&self, source: Source) -> String {
+        fs::read_to_string(self.path(source)).unwrap_or_default()
     }
 
     fn save(&self, source: Source, text: &str) -> Result<(), String> {

@@ -2,10 +2,10 @@
 
 use serde_json::Value;
 
-use super::acts::{CNAME, LEASE, NAMES, Source};
+use super::acts::{CNAME, LEASE, NAMES, Source, WILDCARD};
 use crate::household::dhcp::offer;
 use crate::household::house::House;
-use crate::household::invariants::{all, ensure, list};
+use crate::household::invariants::{all, ensure, list, until};
 use crate::household::network::{VIRTUAL_ADDRESSES, ask};
 use crate::household::routers;
 use crate::household::steps::{Fault, Name, Place, Shape};
@@ -25,6 +25,7 @@ impl House {
         }
         let result = all([
             self.no_entry_contradicts(),
+            self.files_are_current(),
             self.resolvers_give_last_edits(),
             self.virtual_address_gives_last_edits(),
             self.cluster_has_last_edits(),
@@ -40,6 +41,22 @@ impl House {
             Err(format!(
                 "the entry {name} of {source} is outdated, and the status does not name it"
             ))
+        }))
+    }
+
+    /// With consent, a machine has disabled its outdated entries, and has no fallback line that could hide a typed wildcard.
+    /// Without, it has changed no entry.
+    fn files_are_current(&self) -> Result<(), String> {
+        let model = &self.model;
+        let read = Source::all(model.shape).filter(|&source| model.is_read(source));
+        all(read.map(|source| {
+            let needs_line = model.data.last_edits.entries.contains_key(WILDCARD)
+                && !model.file(source).entries.contains_key(WILDCARD);
+            let is_left_over = !needs_line && self.has_fallback_line(source);
+            ensure(!is_left_over || !model.has_consent(source), || {
+                format!("{source} has a left-over fallback line for {WILDCARD}")
+            })?;
+            self.file_agrees(model, source)
         }))
     }
 
@@ -80,9 +97,7 @@ impl House {
     fn gives_last_edits(&self, server: &str, sources: &[Source]) -> Result<(), String> {
         let answers = NAMES.into_iter().zip(ask(server, &NAMES));
         all(answers.map(|(name, answer)| {
-            let promised = sources
-                .iter()
-                .map(|&source| self.model.promised_by(source, name));
+            let promised = sources.iter().map(|&source| self.promised_by(source, name));
             let Some(right) = promised.collect::<Option<Vec<_>>>() else {
                 return Ok(());
             };
@@ -92,6 +107,44 @@ impl House {
                 format!("at {server}, {name} is {got} instead of {right:?}")
             })
         }))
+    }
+
+    /// Without consent, a stale fallback line answers for the wildcard while the node is stopped. The status has named it.
+    fn promised_by(&self, source: Source, name: Name) -> Option<Vec<String>> {
+        let model = &self.model;
+        let may_be_stale =
+            name == WILDCARD && !model.has_consent(source) && !model.runs(source.place());
+        if may_be_stale && self.has_fallback_line(source) {
+            return None;
+        }
+        model.promised_by(source, name)
+    }
+
+    /// Ends a step. If several files have a name, the cluster tells which of them was first.
+    pub(crate) fn note_homes(&mut self) -> Result<(), String> {
+        let sources = Vec::from_iter(Source::all(self.model.shape));
+        for &source in &sources {
+            if self.model.is_read(source) {
+                self.model.file_mut(source).may_be_disabled.clear();
+            }
+        }
+        let model = &self.model;
+        let Some(desk) = model
+            .desk()
+            .filter(|_| model.following.has_begun && !model.is_unsteady())
+        else {
+            return Ok(());
+        };
+
+        let export = until(|| self.on(desk).run("router-hosts export"))?;
+        for name in NAMES {
+            let row = list(&export).iter().find(|row| has_name(row, name));
+            let is_home = |&&source: &&Source| row.is_some_and(|row| self.lives_in(row, source));
+            if let Some(&home) = sources.iter().find(is_home) {
+                self.model.data.last_edits.homes.insert(name, home);
+            }
+        }
+        Ok(())
     }
 
     /// The cluster has each name, and it lives in a resolver with its entry. Otherwise deleting the entry would do nothing.
@@ -126,23 +179,37 @@ impl House {
             let file = model.file(source);
             file.is_followed && (file.entries.contains_key(name) || file.waiting.contains(name))
         });
-        let is_home = |tag: &Value| homes.iter().any(|&source| *tag == self.tag(source));
-        let lives_there = |row: &&Value| list(&row["tags"]).iter().any(is_home);
+        let lives_there = |row: &&Value| homes.iter().any(|&source| self.lives_in(row, source));
         match homes.iter().find(|&&source| model.is_read(source)) {
             Some(source) if !rows.iter().all(lives_there) => Err(format!(
                 "the entry {name} of {source} is dead, because the name lives elsewhere: {}",
                 described(rows)
             )),
-            _ => Ok(()),
+            _ => all(rows.iter().map(|row| self.is_movable_with_consent(row))),
         }
     }
 
-    /// The tag of the rows that live in a resolver.
-    fn tag(&self, source: Source) -> String {
-        match source {
+    fn is_movable_with_consent(&self, row: &Value) -> Result<(), String> {
+        let model = &self.model;
+        let is_home = |&source: &Source| model.is_read(source) && self.lives_in(row, source);
+        let Some(home) = Source::all(model.shape).find(is_home) else {
+            return Ok(());
+        };
+        let is_movable = list(&row["tags"]).contains(&"resolver:movable".into());
+        ensure(is_movable == model.has_consent(home), || {
+            format!(
+                "this row of {home} is movable: {is_movable}: {}",
+                described(&[row])
+            )
+        })
+    }
+
+    fn lives_in(&self, row: &Value, source: Source) -> bool {
+        let tag = match source {
             Source::Node(place) => format!("applied-by:resolver={}", self.model.name(place)),
             Source::Router(_) => format!("applied-by:resolver=router.{source}"),
-        }
+        };
+        list(&row["tags"]).contains(&tag.into())
     }
 
     /// Whether a text says that a resolver repeats names while the owner does not let it be followed. The step `follow` ends that.
@@ -189,7 +256,7 @@ fn described(rows: &[&Value]) -> String {
     Vec::from_iter(texts).join(" ")
 }
 
-fn has_name(row: &Value, name: Name) -> bool {
+pub(super) fn has_name(row: &Value, name: Name) -> bool {
     let mut names = [&row["hostname"], &row["name"]]
         .into_iter()
         .chain(list(&row["aliases"]));

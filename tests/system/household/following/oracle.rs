@@ -1,37 +1,21 @@
-//! The last edit of each name, the files of the resolvers, and what each step does to both.
+//! The files of the resolvers, and what each step does to them and to the last edits.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::mem;
 
 use super::acts::{Act, CNAME, HOSTS, LEASE, NAMES, Source, WILDCARD};
+use super::consent::group;
+use super::last_edits::{Editor, Entries};
 use crate::household::model::Model;
-use crate::household::steps::{self, Fault, Mishap, Name, Shape, Step};
-
-/// For each name, its address; for the CNAME, its target.
-pub(super) type Entries = BTreeMap<Name, String>;
-
-/// What has reached the cluster. A restore or a recovery sets it back, as all data.
-#[derive(Clone, Default)]
-pub(crate) struct LastEdits {
-    pub(super) entries: Entries,
-    /// Who has changed or deleted former data.
-    pub(super) ended: BTreeSet<(Name, String, Editor)>,
-    /// The names that a person has moved to the cluster. Only these may need a further `dns follow`.
-    pub(super) moved: BTreeSet<Name>,
-    pub(super) at_snapshot: Entries,
-}
-
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Editor {
-    File(Source),
-    Command,
-}
+use crate::household::steps::{self, Consent, Fault, Mishap, Name, Shape, Step};
 
 /// What is outside of the cluster.
 #[derive(Clone)]
 pub(crate) struct Following {
     /// False for a program without `dns follow`.
     pub(crate) is_possible: bool,
+    /// False for a program without `--allow-edits`.
+    pub(crate) knows_consent: bool,
     pub(crate) has_begun: bool,
     pub(super) files: BTreeMap<Source, File>,
     /// The data that the last step has typed over, if the cluster may keep them with a warning.
@@ -41,6 +25,8 @@ pub(crate) struct Following {
 #[derive(Clone, Default)]
 pub(super) struct File {
     pub(super) is_followed: bool,
+    /// Whether the owner gives `--allow-edits` to each command that begins to follow it.
+    pub(super) allows_edits: bool,
     pub(super) entries: Entries,
     /// The names whose last edit here has not reached the cluster.
     pub(super) waiting: BTreeSet<Name>,
@@ -52,6 +38,17 @@ pub(super) struct File {
     pub(super) migrated: Entries,
     /// Whether the machine has the journal of a migration.
     pub(super) has_journal: bool,
+    /// The entries that the machine or a migration has disabled since the last `dns follow`.
+    pub(super) disabled: Entries,
+    /// The names whose entries the machine may disable in this step, or when it is back.
+    pub(super) may_be_disabled: BTreeSet<Name>,
+}
+
+/// The entries that a resolver has when it begins to be followed take no name from another one.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Reading {
+    First,
+    Later,
 }
 
 impl Following {
@@ -59,6 +56,7 @@ impl Following {
         let files = Source::all(shape).map(|source| (source, File::default()));
         Self {
             is_possible: true,
+            knows_consent: true,
             has_begun: false,
             files: files.collect(),
             displaced: BTreeMap::new(),
@@ -66,32 +64,17 @@ impl Following {
     }
 }
 
-impl LastEdits {
-    fn set(&mut self, name: Name, data: Option<String>, editor: Editor) {
-        if let Some(old) = self.entries.remove(name) {
-            self.ended.insert((name, old, editor));
-        }
-        let Some(data) = data else {
-            self.moved.remove(name);
-            return;
-        };
-        self.entries.insert(name, data);
-    }
-
-    pub(super) fn was_ended_by(&self, name: Name, data: &str, editor: Editor) -> bool {
-        self.ended.contains(&(name, data.to_owned(), editor))
-    }
-}
-
 impl Model {
     /// Lets the setup follow each resolver. The first one has an entry of each kind.
-    pub(crate) fn begin_with_following(&mut self) {
+    pub(crate) fn begin_with_following(&mut self, consent: Consent) {
         self.following.has_begun = true;
-        for file in self.following.files.values_mut() {
+        let first = Source::all(self.shape).next().unwrap();
+        for (&source, file) in &mut self.following.files {
             file.is_followed = true;
+            file.allows_edits =
+                consent == Consent::All || consent == Consent::First && source == first;
         }
 
-        let first = Source::all(self.shape).next().unwrap();
         let lease = (self.shape == Shape::Routers).then_some(LEASE);
         for name in [HOSTS[0], WILDCARD, CNAME].into_iter().chain(lease) {
             self.apply(Step::On(first, Act::Type(name)));
@@ -103,12 +86,23 @@ impl Model {
         &self.following.files[&source]
     }
 
-    fn file_mut(&mut self, source: Source) -> &mut File {
+    pub(super) fn file_mut(&mut self, source: Source) -> &mut File {
         self.following.files.get_mut(&source).unwrap()
     }
 
     pub(crate) fn is_followed(&self, source: Source) -> bool {
         self.file(source).is_followed
+    }
+
+    /// The resolver in which a name lives.
+    pub(super) fn home(&self, name: Name) -> Option<Source> {
+        let source = *self.data.last_edits.homes.get(name)?;
+        let is_there = self.is_followed(source) && self.boxes[source.place()].is_member;
+        (is_there && self.concerns(source, name)).then_some(source)
+    }
+
+    pub(super) fn editor(&self, source: Source) -> Editor {
+        Editor::File(source, self.boxes[source.place()].generation)
     }
 
     /// The other resolvers with an entry for this name.
@@ -124,7 +118,8 @@ impl Model {
         let last = &mut self.data.last_edits;
         match step {
             Step::On(source, act) => self.act(source, act),
-            Step::Withdraw(name) => last.set(name, None, Editor::Command),
+            Step::Edit(name) => self.edit_by_command(name, Some(self.new_address())),
+            Step::Withdraw(name) => self.edit_by_command(name, None),
             Step::Snapshot => last.at_snapshot = last.entries.clone(),
             Step::Rollback => last.moved.extend(NAMES),
             Step::Replace(place) => self.lose_file(Source::Node(place)),
@@ -136,11 +131,21 @@ impl Model {
             Step::Repair(Fault::Power(place) | Fault::Removed(place)) if !was_member[place] => {
                 let file = self.file_mut(Source::Node(place));
                 file.waiting.clear();
+                file.disabled.clear();
                 let entries = mem::take(&mut file.entries);
-                self.put_back(Source::Node(place), entries);
+                self.put_back(Source::Node(place), entries, Reading::First);
             }
             _ => {}
         }
+    }
+
+    fn edit_by_command(&mut self, name: Name, data: Option<String>) {
+        self.note_move(name, None);
+        let last = &mut self.data.last_edits;
+        for file in self.following.files.values() {
+            last.moved.extend(group(&file.entries, name));
+        }
+        last.set(name, data, Editor::Command);
     }
 
     fn act(&mut self, source: Source, act: Act) {
@@ -150,27 +155,37 @@ impl Model {
             Act::Delete(name) => self.edit(source, name, None),
             Act::Retype(name) => self.edit(source, name, Some(file.former[name].clone())),
             Act::Deploy(changed) => self.deploy(source, changed),
-            Act::Revert => self.put_back(source, file.before_edit.unwrap()),
-            Act::Restore => self.put_back(source, file.before_loss.unwrap()),
+            Act::Revert => self.put_back(source, file.before_edit.unwrap(), Reading::Later),
+            Act::Restore => self.put_back(source, file.before_loss.unwrap(), Reading::Later),
+            Act::Redeploy => {
+                self.deploy_returning_entries(source);
+                self.disable_outdated(source);
+                let entries = &mut self.file_mut(source).entries;
+                entries.retain(|name, _| file.entries.contains_key(name));
+            }
             Act::Migrate => {
-                self.data.last_edits.moved.extend(file.entries.keys());
+                self.release_entries(source);
                 let file = self.file_mut(source);
                 file.migrated = mem::take(&mut file.entries);
                 file.former.extend(file.migrated.clone());
+                file.disabled.extend(file.migrated.clone());
                 file.has_journal = true;
                 return;
             }
             Act::Unmigrate => return self.unmigrate(source),
-            Act::Follow => {
+            Act::Follow | Act::Allow => {
                 self.following.has_begun = true;
                 if self.lacks_migrated_entries(source) {
                     self.unmigrate(source);
                 }
-                self.file_mut(source).is_followed = true;
+                let file = self.file_mut(source);
+                file.is_followed = true;
+                file.allows_edits |= act == Act::Allow;
+                file.disabled.clear();
                 return;
             }
             Act::Unfollow => {
-                self.data.last_edits.moved.extend(file.entries.keys());
+                self.release_entries(source);
                 self.file_mut(source).is_followed = false;
                 return;
             }
@@ -180,10 +195,21 @@ impl Model {
         }
     }
 
+    fn release_entries(&mut self, source: Source) {
+        for name in self.file(source).entries.clone().into_keys() {
+            self.note_move(name, Some(source));
+            self.data.last_edits.moved.insert(name);
+        }
+    }
+
+    fn new_address(&self) -> String {
+        format!("10.0.0.{}", self.number)
+    }
+
     fn type_new_data(&mut self, source: Source, name: Name) {
         let data = match name {
             CNAME => self.next_target(source).unwrap().to_owned(),
-            _ => format!("10.0.0.{}", self.number),
+            _ => self.new_address(),
         };
         self.edit(source, name, Some(data));
     }
@@ -200,16 +226,21 @@ impl Model {
         targets.into_iter().find(is_other)
     }
 
-    /// Edits an entry. [`Self::share_edits`] makes that the last edit of its name.
+    /// Edits an entry. [`Self::share_edits`] makes that the last edit of its name. With consent, an old copy is no edit.
     fn edit(&mut self, source: Source, name: Name, data: Option<String>) {
-        if let Some(data) = &data {
-            let last = &self.data.last_edits;
-            let old = last.entries.get(name).cloned();
-            let lives_elsewhere = old.is_some() && !self.file(source).entries.contains_key(name);
-            let is_own_deletion = self.file(source).waiting.contains(name);
-            let is_refused = lives_elsewhere && !is_own_deletion
-                || last.was_ended_by(name, data, Editor::Command);
-            if is_refused && old.as_ref() != Some(data) {
+        if let Some(new) = &data {
+            let is_old_copy = self.is_old_copy(source, name, new);
+            let has_consent = self.has_consent_for(source, name);
+            if has_consent && is_old_copy {
+                return self.write(source, name, data);
+            }
+
+            let old = self.data.last_edits.entries.get(name).cloned();
+            let is_refused = match old {
+                Some(_) => self.home(name) != Some(source),
+                None => is_old_copy,
+            };
+            if !has_consent && is_refused && old != data {
                 self.following.displaced.insert(name, old);
             }
         }
@@ -223,9 +254,7 @@ impl Model {
             Some(data) => file.entries.insert(name, data),
             None => file.entries.remove(name),
         };
-        file.former.extend(old.clone().map(|old| (name, old)));
-        let ended = old.map(|old| (name, old, Editor::File(source)));
-        self.data.last_edits.ended.extend(ended);
+        file.former.extend(old.map(|old| (name, old)));
     }
 
     fn deploy(&mut self, source: Source, changed: Option<Name>) {
@@ -236,8 +265,10 @@ impl Model {
         for other in self.deployed_to(source) {
             let before = self.file(other).entries.clone();
             for name in NAMES {
-                if before.get(name) != entries.get(name) {
-                    self.edit(other, name, entries.get(name).cloned());
+                match entries.get(name) {
+                    None if before.contains_key(name) => self.edit(other, name, None),
+                    data if data != before.get(name) => self.write(other, name, data.cloned()),
+                    _ => {}
                 }
             }
             let file = self.file_mut(other);
@@ -253,7 +284,7 @@ impl Model {
     }
 
     /// Replaces a file by an older one. Putting back data that an edit elsewhere has ended is no edit.
-    fn put_back(&mut self, source: Source, entries: Entries) {
+    fn put_back(&mut self, source: Source, entries: Entries, reading: Reading) {
         self.file_mut(source).migrated.clear();
         for name in NAMES {
             let present = self.file(source).entries.get(name);
@@ -262,11 +293,10 @@ impl Model {
                 continue;
             }
 
-            let last = &self.data.last_edits;
-            let is_withdrawn = |data: &String| last.was_ended_by(name, data, Editor::Command);
-            let is_free = !last.entries.contains_key(name) && !data.iter().any(is_withdrawn);
-            let is_own = present.is_some() || self.file(source).waiting.contains(name);
-            if is_own || is_free {
+            let is_old_copy = data.iter().any(|data| self.is_old_copy(source, name, data));
+            let is_free = !self.data.last_edits.entries.contains_key(name) && !is_old_copy;
+            let may_take = self.has_consent_for(source, name) && reading == Reading::Later;
+            if self.concerns(source, name) || is_free || may_take {
                 self.edit(source, name, data);
             } else {
                 self.write(source, name, data);
@@ -277,6 +307,7 @@ impl Model {
     fn unmigrate(&mut self, source: Source) {
         let file = self.file_mut(source);
         file.entries.append(&mut file.migrated);
+        file.disabled.clear();
     }
 
     /// A blank machine deletes nothing.
@@ -285,6 +316,7 @@ impl Model {
         let mut lost = mem::take(&mut file.entries);
         lost.append(&mut file.migrated);
         file.waiting.clear();
+        file.disabled.clear();
         // The journal of a router is on its node.
         file.has_journal &= matches!(source, Source::Router(_));
         file.former.extend(lost.clone());
@@ -293,20 +325,53 @@ impl Model {
         }
     }
 
-    /// Gives the cluster the waiting edits that can reach it now. A name ends when all files have lost it.
+    /// Gives the cluster the waiting edits that can reach it now. The resolvers with consent then follow the last edits.
     pub(crate) fn share_edits(&mut self) {
-        for source in Source::all(self.shape) {
-            if !self.is_read(source) {
-                continue;
+        let read = Vec::from_iter(Source::all(self.shape).filter(|&source| self.is_read(source)));
+        for &source in &read {
+            for name in self.file(source).waiting.clone() {
+                self.share_edit(source, name);
+                self.file_mut(source).waiting.remove(name);
             }
-            for name in mem::take(&mut self.file_mut(source).waiting) {
-                let data = self.file(source).entries.get(name).cloned();
-                let others = self.others_with(name, source);
-                let stays = others.into_iter().any(|other| self.is_read(other));
-                if data.is_some() || !stays {
-                    self.data.last_edits.set(name, data, Editor::File(source));
-                }
+        }
+        for &source in &read {
+            self.disable_outdated(source);
+        }
+
+        // A name without a home goes to a resolver with its entry, by itself or by the remedy of the status.
+        for name in NAMES {
+            let last = self.data.last_edits.entries.get(name);
+            let is_equal =
+                |source: &Source| last.is_some() && self.file(*source).entries.get(name) == last;
+            let home = self.home(name).or(read.iter().copied().find(is_equal));
+            let homes = &mut self.data.last_edits.homes;
+            homes.remove(name);
+            homes.extend(home.map(|home| (name, home)));
+        }
+    }
+
+    fn share_edit(&mut self, source: Source, name: Name) {
+        let data = self.file(source).entries.get(name).cloned();
+        if data.as_ref() == self.data.last_edits.entries.get(name) {
+            return;
+        }
+        self.note_move(name, Some(source));
+
+        // Only its home can delete a name, and it stays while a resolver without consent has it.
+        let keeps_it = |other| self.is_read(other) && !self.has_consent_for(other, name);
+        let is_kept = self.others_with(name, source).into_iter().any(keeps_it);
+        if data.is_none() && (self.home(name) != Some(source) || is_kept) {
+            return;
+        }
+
+        let editor = self.editor(source);
+        let last = &mut self.data.last_edits;
+        match data {
+            // This ends no data before the owner has corrected the other entries.
+            Some(data) if self.following.displaced.contains_key(name) => {
+                last.entries.insert(name, data);
             }
+            data => last.set(name, data, editor),
         }
     }
 
@@ -325,29 +390,32 @@ impl Model {
 
     /// What the owner does when the status says that the cluster does not take an entry: "correct the entry, or the name in
     /// the cluster". If no file has the other data, the owner gives up the edit. Without a contradiction, nothing happens.
-    pub(super) fn correct(&mut self, source: Source, name: Name) {
+    pub(super) fn correct(&mut self, name: Name) {
         let mut wrong = self.contradictions();
         wrong.retain(|&(_, other)| other == name);
-        if wrong.is_empty()
-            && let Some(old) = self.following.displaced.remove(name)
-        {
-            self.data.last_edits.set(name, old, Editor::File(source));
-            wrong.push((source, name));
+        if let Some(old) = self.following.displaced.remove(name) {
+            let editor = self.home(name).map(|home| self.editor(home));
+            let last = &mut self.data.last_edits;
+            let new = last.entries.remove(name);
+            last.entries.extend(old.map(|old| (name, old)));
+            match editor {
+                Some(editor) if !wrong.is_empty() => last.set(name, new, editor),
+                _ => wrong = self.contradictions(),
+            }
         }
-        self.following.displaced.remove(name);
 
-        for (source, name) in wrong {
+        for (source, _) in wrong.into_iter().filter(|&(_, other)| other == name) {
             let data = self.data.last_edits.entries.get(name).cloned();
+            self.note_move(name, None);
             self.write(source, name, data);
         }
     }
 
     /// Corrects all entries that the status would name, for a run without machines.
     pub(crate) fn correct_all(&mut self) {
-        for source in Source::all(self.shape) {
-            for name in self.file(source).entries.clone().into_keys() {
-                self.correct(source, name);
-            }
+        for name in NAMES {
+            self.correct(name);
         }
+        self.share_edits();
     }
 }

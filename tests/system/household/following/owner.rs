@@ -1,10 +1,14 @@
 //! The owner's edits and commands for the followed names, and the remedies of the status.
 
+use std::thread;
+use std::time::Duration;
+
 use serde_json::Value;
 
-use super::acts::{Act, NAMES, Source, stem};
+use super::acts::{Act, CNAME, NAMES, Source, WILDCARD, stem};
+use super::invariants::has_name;
 use crate::household::house::House;
-use crate::household::invariants::{ensure, list};
+use crate::household::invariants::{ensure, list, until};
 use crate::household::model::Model;
 use crate::household::note;
 use crate::household::steps::{Name, Place};
@@ -24,13 +28,18 @@ impl House {
                 others.try_for_each(|other| self.write_file(other))
             }
             Act::Revert | Act::Restore => self.write_file(source),
+            Act::Redeploy => self.redeploy(source, before),
             Act::Migrate => {
                 self.run_for(source, &command("migrate", source))?;
-                self.file_has_entries(source, &old.entries)
+                self.file_agrees(&self.model, source)
             }
             Act::Unmigrate => self.unmigrate(source, &command("migrate --undo", source)),
-            Act::Follow => {
-                let said = self.run_for(source, &command("dns follow", source))?;
+            Act::Follow | Act::Allow => {
+                let mut follow = command("dns follow", source);
+                if self.model.has_consent(source) && !before.has_consent(source) {
+                    follow += " --allow-edits";
+                }
+                let said = self.run_for(source, &follow)?;
                 if !before.lacks_migrated_entries(source) {
                     return Ok(());
                 }
@@ -46,9 +55,23 @@ impl House {
         }
     }
 
+    /// The owner cleans the file up once its old copies are disabled. Its equal entries must not have taken their names.
+    fn redeploy(&self, source: Source, before: &Model) -> Result<(), String> {
+        let mut deployed = before.clone();
+        deployed.deploy_returning_entries(source);
+        self.write_file_of(&deployed, source)?;
+        deployed.disable_outdated(source);
+        until(|| self.file_agrees(&deployed, source))?;
+        thread::sleep(READING_TIME);
+
+        self.write_file(source)?;
+        thread::sleep(READING_TIME);
+        Ok(())
+    }
+
     fn unmigrate(&self, source: Source, command: &str) -> Result<(), String> {
         self.run_for(source, command)?;
-        self.file_has_entries(source, &[].into())
+        self.file_agrees(&self.model, source)
     }
 
     /// Runs a command on the node of a resolver, and returns its text. The owner agrees, and knows the password of a router.
@@ -65,29 +88,67 @@ impl House {
         Ok(printed.text)
     }
 
-    /// Deletes a host by commands, wherever it lives.
-    pub(crate) fn withdraw(&self, name: Name, before: &Model) -> Result<(), String> {
+    /// Gives a name its last edit by commands, wherever it lives.
+    pub(crate) fn edit_by_command(&self, name: Name, before: &Model) -> Result<(), String> {
         let desk = self.on(before.desk().unwrap());
-        let has_entry = |source| before.file(source).entries.contains_key(name);
-        if Source::all(before.shape).any(has_entry) {
-            desk.run(&format!("router-hosts host take-over {name}"))?;
+        let is_moved = before
+            .home(name)
+            .is_some_and(|home| before.has_consent(home));
+        if before.home(name).is_some() && !is_moved {
+            desk.run(&format!("router-hosts host take-over {}", stem(name)))?;
         }
-        desk.run(&format!("router-hosts host delete {name}"))
-            .map(drop)
+
+        let export = desk.run("router-hosts export")?;
+        let row_of = |name| list(&export).iter().find(|row| has_name(row, name));
+        let address = self.model.data.last_edits.entries.get(name);
+        let for_host = match address {
+            Some(address) => format!("host update {} --ip {address}", stem(name)),
+            None => format!("host delete {}", stem(name)),
+        };
+        let mut commands = Vec::new();
+        if name == WILDCARD {
+            commands.push(match address {
+                Some(address) => format!("record update '{name}' A {address}"),
+                None => format!("record delete '{name}' A"),
+            });
+            // Only a move also edits the host of the wildcard.
+            if !is_moved && row_of(stem(name)).is_some() {
+                commands.push(for_host);
+            }
+        } else if name == CNAME {
+            commands.push(
+                match row_of(name).and_then(|row| row["hostname"].as_str()) {
+                    Some(host) => format!("host update {host} --remove-alias {name}"),
+                    None => format!("record delete {name} CNAME"),
+                },
+            );
+        } else {
+            commands.push(for_host);
+        }
+
+        let option = if is_moved { "--move" } else { "" };
+        for words in commands {
+            desk.run(&format!("router-hosts {words} {option}"))?;
+        }
+        Ok(())
     }
 
     /// Does what the status says about one entry, if the oracle knows a cause. Any other warning stays, and fails the step.
     pub(crate) fn mend_entries(&mut self, statuses: &[(Place, Value)]) -> Result<(), String> {
+        self.note_disabled_entries();
         let problems = statuses
             .iter()
             .flat_map(|(_, status)| list(&status["problems"]));
         for problem in problems {
+            if self.asks_to_connect_despite_consent(problem) {
+                self.needless_request = Some(problem["text"].to_string());
+            }
             let Some((source, name)) = self.entry_in(problem) else {
                 continue;
             };
             let is_mended = match problem["code"].as_str().unwrap_or_default() {
                 "FOLLOW_CONFLICT" | "FOLLOW_LEASE_CONFLICT" | "FOLLOW_REMOVED" => {
-                    self.correct_entries(source, name)?
+                    self.correct_entries(name)?
                 }
                 "FOLLOW_REPEATED" => self.follow_again(source, name, problem)?,
                 _ => false,
@@ -101,6 +162,15 @@ impl House {
         Ok(())
     }
 
+    fn asks_to_connect_despite_consent(&self, problem: &Value) -> bool {
+        let remedy = &problem["remedy"];
+        let is_about = |place| remedy["node"] == self.model.name(place);
+        let mut members = self.model.members();
+        let command = remedy["command"].as_str().unwrap_or_default();
+        command.contains("dns connect --apply")
+            && members.any(|place| is_about(place) && self.model.has_consent(Source::Node(place)))
+    }
+
     /// The entry that a problem names.
     fn entry_in(&self, problem: &Value) -> Option<(Source, Name)> {
         let model = &self.model;
@@ -111,9 +181,9 @@ impl House {
         model.is_read(source).then_some((source, name))
     }
 
-    fn correct_entries(&mut self, source: Source, name: Name) -> Result<bool, String> {
+    fn correct_entries(&mut self, name: Name) -> Result<bool, String> {
         let before = self.model.clone();
-        self.model.correct(source, name);
+        self.model.correct(name);
         let mut has_edited = false;
         for source in Source::all(before.shape) {
             let old = &before.file(source).entries;
@@ -131,8 +201,12 @@ impl House {
         problem: &Value,
     ) -> Result<bool, String> {
         let model = &self.model;
+        let file = model.file(source);
+        // With consent, any other entry takes its name by itself.
+        let has_returned = file.disabled.contains_key(name) || file.may_be_disabled.contains(name);
         let is_due = model.data.last_edits.moved.contains(name)
-            && model.file(source).entries.contains_key(name)
+            && file.entries.contains_key(name)
+            && (has_returned || !model.has_consent(source))
             && model.contradictions().is_empty()
             && model.following.displaced.is_empty();
         if !is_due || !self.followed_again.insert(source) {
@@ -144,6 +218,7 @@ impl House {
             source,
             command.ok_or_else(|| format!("no command is printed: {text}"))?,
         )?;
+        self.model.file_mut(source).disabled.clear();
         Ok(true)
     }
 }
@@ -159,13 +234,18 @@ impl Model {
 
     /// The option that lets `init`, `join` or `router add` follow the resolver.
     pub(crate) fn follow_option(&self, source: Source) -> &'static str {
-        if self.is_followed(source) {
+        if self.has_consent(source) {
+            "--allow-edits"
+        } else if self.is_followed(source) {
             "--follow"
         } else {
             ""
         }
     }
 }
+
+/// A node has read an edit within this time. Nothing shows that it has, if the edit rightly does nothing.
+const READING_TIME: Duration = Duration::from_secs(4);
 
 fn command(words: &str, source: Source) -> String {
     match source {

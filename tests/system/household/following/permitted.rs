@@ -1,7 +1,6 @@
 //! The steps with followed names whose result the manual promises.
 
-use super::acts::{Act, CNAME, LEASE, NAMES, Source};
-use super::oracle::Editor;
+use super::acts::{Act, CNAME, HOSTS, LEASE, NAMES, Source};
 use crate::household::model::Model;
 use crate::household::steps::{self, Fault, Mishap, Name, Shape, Step};
 
@@ -46,8 +45,10 @@ impl Model {
                     && self.is_meaningful(source, act)
                     && self.has_known_result(step)
             }
-            Step::Withdraw(name) => {
-                self.desk().is_some()
+            Step::Edit(name) | Step::Withdraw(name) => {
+                let is_released = matches!(step, Step::Withdraw(_)) && HOSTS.contains(&name);
+                (is_released || self.following.knows_consent)
+                    && self.desk().is_some()
                     && last.entries.contains_key(name)
                     && self.has_known_result(step)
             }
@@ -94,9 +95,22 @@ impl Model {
                 let is_current = || self.are_last_edits(file.before_loss.iter().flatten());
                 is_blank && self.is_editable(source) && (file.is_followed || is_current())
             }
+            Act::Redeploy => {
+                let mut deployed = self.clone();
+                deployed.deploy_returning_entries(source);
+                let mut names = self.returning_entries(source).into_keys();
+                self.has_consent(source)
+                    && self.is_read(source)
+                    && deployed.file(source).entries != file.entries
+                    && deployed.cname_has_target()
+                    && names.all(|name| self.can_warn_of(name))
+            }
             Act::Migrate => self.can_run_commands(source) && !file.entries.is_empty(),
             Act::Unmigrate => self.can_run_commands(source) && self.can_unmigrate(source),
             Act::Follow => self.can_run_commands(source),
+            Act::Allow => {
+                self.following.knows_consent && !file.allows_edits && self.can_run_commands(source)
+            }
             Act::Unfollow => self.can_run_commands(source) && file.is_followed,
         }
     }
@@ -145,15 +159,13 @@ impl Model {
             edited.extend(names.map(|name| (source, name)));
         }
         let is_known = match step {
-            Step::Withdraw(name) => self.can_warn_of(name),
+            Step::Edit(name) | Step::Withdraw(name) => self.can_warn_of(name),
             _ => edited.iter().all(|&(source, name)| {
                 self.is_only_here(source, name, &after)
                     || self.is_read(source) && self.can_warn_of(name)
             }),
         };
-        let is_old_file = matches!(step, Step::On(_, Act::Revert | Act::Restore));
-        let revives = |&(source, name): &(Source, Name)| self.revives(source, name, &after);
-        if !is_known || is_old_file && edited.iter().any(revives) {
+        if !is_known {
             return false;
         }
 
@@ -174,31 +186,24 @@ impl Model {
             && !Source::all(self.shape).any(has_other_writer)
     }
 
-    /// Whether the cluster reads each resolver with this name, and the owner could run a remedy.
+    /// Whether the cluster reads each resolver with this name, and the owner could run a remedy. One with consent may
+    /// be down, unless it has a waiting edit: the order of two edits would be open.
     fn can_warn_of(&self, name: Name) -> bool {
         let mut concerned = Source::all(self.shape).filter(|&source| self.concerns(source, name));
+        let catches_up = |source| {
+            let is_near = |other| self.share_site(source, other);
+            self.has_consent(source)
+                && self.file(source).waiting.is_empty()
+                && Source::all(self.shape).all(is_near)
+        };
         self.desk().is_some()
             && !self.has(Fault::Folder)
-            && concerned.all(|source| self.is_read(source))
+            && concerned.all(|source| self.is_read(source) || catches_up(source))
     }
 
-    fn concerns(&self, source: Source, name: Name) -> bool {
+    pub(super) fn concerns(&self, source: Source, name: Name) -> bool {
         let file = self.file(source);
         file.entries.contains_key(name) || file.waiting.contains(name)
-    }
-
-    /// Whether an old file has a name that only another resolver has deleted. The cluster cannot tell that from a new entry:
-    /// follow.md, "Two resolvers with the same entries".
-    fn revives(&self, source: Source, name: Name, after: &Self) -> bool {
-        let last = &self.data.last_edits;
-        let Some(data) = after.file(source).entries.get(name) else {
-            return false;
-        };
-        let has_ended = |other| last.was_ended_by(name, data, Editor::File(other));
-        !last.entries.contains_key(name)
-            && !last.was_ended_by(name, data, Editor::Command)
-            && !has_ended(source)
-            && Source::all(self.shape).any(has_ended)
     }
 
     /// A CNAME without a local target is not followed. A file must have the target itself, so that it can wait as a whole.
