@@ -109,12 +109,6 @@ fn section<'a>(text: &'a str, heading: &str) -> &'a str {
 }
 
 fn steps(section: &str) -> Vec<Step<'_>> {
-    if section.contains(" it there -->") {
-        return section
-            .split("<!-- not run: ")
-            .filter_map(marked_step)
-            .collect();
-    }
     section.split("```sh ").skip(1).map(step).collect()
 }
 
@@ -129,19 +123,6 @@ fn step(text: &str) -> Step<'_> {
         script,
         output: output.and_then(|text| text.split("```").next()),
     }
-}
-
-/// The step at the start of `text`, which follows the first words of a mark; `None` if the mark is for no machine.
-fn marked_step(text: &str) -> Option<Step<'_>> {
-    let (mark, rest) = text.split_once(" it there -->\n```sh\n")?;
-    let (script, rest) = rest.split_once("```\n")?;
-    let output = rest.strip_prefix("\n```text\n");
-    Some(Step {
-        machine: mark.split_once(';')?.0,
-        repeats: mark.ends_with(" repeats"),
-        script,
-        output: output.and_then(|it| it.split("```").next()),
-    })
 }
 
 /// Whether `shown` is `pattern`, with any text for each `…`. Blanks at the ends of lines do not count.
