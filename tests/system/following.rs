@@ -1,6 +1,11 @@
 //! A cluster follows the own entries of real resolvers: A and B are followed, and C is blank.
 
+mod consent;
+mod job;
+mod lines;
+mod moving;
 mod other_resolvers;
+mod pi_holes;
 pub(crate) mod resolver;
 mod setup;
 mod two_sources;
@@ -400,7 +405,7 @@ pub(crate) fn until_problem(machine: &Machine, code: &str, words: &str) {
 }
 
 #[track_caller]
-fn until_no_problem(machine: &Machine, code: &str) {
+pub(crate) fn until_no_problem(machine: &Machine, code: &str) {
     wait_for(&format!("the status has no {code}"), || {
         let all = problems(machine);
         let is_gone = all.iter().all(|problem| problem["code"] != code);

@@ -91,7 +91,10 @@ impl<'a> EntryGroups<'a> {
             if group.obstacle.is_some() {
                 continue;
             }
-            group.obstacle = if let Some(why) = migration.kept.get(&number) {
+            let is_lease = item.kind == Some(EntryKind::Lease) && item.pinned.is_none();
+            group.obstacle = if is_lease && reading.kept.contains_key(&number) {
+                Some("the cluster cannot store all of its static lease, such as options".to_owned())
+            } else if let Some(why) = migration.kept.get(&number) {
                 Some(why.clone())
             } else if !migration.whole.contains(&number) {
                 Some("the cluster cannot replace all that it says".to_owned())

@@ -6,6 +6,7 @@ mod adguard;
 mod adguard_rules;
 mod archives;
 mod config_xml;
+mod disabling;
 mod dnsmasq;
 mod earlier_server;
 mod entries;

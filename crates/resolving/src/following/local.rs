@@ -180,19 +180,25 @@ async fn poll(
     }
 }
 
-/// The keys of the entries that a node with `config` would follow in the present files of a dnsmasq. Blocks.
+/// The keys of the entries that a node with `config` would follow in the present files. `settings` are those of a dnsmasq.
+/// Blocks.
 ///
 /// It has none if those files are invalid. The follower reports that.
 pub fn followed_keys(config: &Config, settings: &Settings, is_pihole: bool) -> Vec<String> {
-    let mut files = DnsmasqFiles {
-        ignores_start: true,
-        ..dnsmasq_files(config, Path::new("/"), Texts::new(Extent::Whole))
+    let texts = Texts::new(Extent::Whole);
+    let source = if let Some(places) = config.unbound.clone() {
+        Files::Unbound(places, None, texts).read()
+    } else {
+        let mut files = DnsmasqFiles {
+            ignores_start: true,
+            ..dnsmasq_files(config, Path::new("/"), texts)
+        };
+        files.read(&ResolverSettings {
+            settings: settings.clone(),
+            is_pihole,
+            ..ResolverSettings::default()
+        })
     };
-    let source = files.read(&ResolverSettings {
-        settings: settings.clone(),
-        is_pihole,
-        ..ResolverSettings::default()
-    });
     let lists = source.and_then(|source| source.lists).unwrap_or_default();
     let rows = Entries::of(&lists).unwrap_or_default().rows;
     let keys = rows.iter().flat_map(|entry| following::keys(&entry.fields));

@@ -50,13 +50,13 @@ impl Survey {
             EntryGroups::of(&settings.files, cluster, keys, why_read_only).map_err(unreadable)?;
 
         let mut obstacles = groups.obstacles();
-        if has_dnsmasq {
-            // Pi-hole, OpenWrt and its packages generate the files that the follower reads.
+        // The follower also reads generated files, and those that are too large for an edit.
+        if has_dnsmasq || !settings.unread.is_empty() {
             let editable = BTreeSet::from_iter(groups.keys());
             let is_pihole = place.kind().profile().is_pihole;
             for key in followed_keys(&node.config, settings.options(), is_pihole) {
                 if !editable.contains(&key) {
-                    obstacles.insert(key, GENERATED.to_owned());
+                    obstacles.insert(key, NOT_EDITABLE.to_owned());
                 }
             }
         }
@@ -67,16 +67,13 @@ impl Survey {
 
         let mut outdated = status.outdated.clone();
         outdated.retain(|key| !obstacles.contains_key(key));
-        let all = groups.disable(&outdated).map_err(unreadable)?;
-        let is_held = |key: &String| journal.pacing.keeps_returning(key, pacing::now());
-        let has_other_work = all
-            .groups
-            .iter()
-            .any(|group| !group.keys.iter().any(is_held));
+        let mut disabling = groups.disable(&outdated).map_err(unreadable)?;
 
+        // An entry that keeps returning goes only together with another one.
+        let is_held = |key: &String| journal.pacing.keeps_returning(key, pacing::now());
+        let mut due = disabling.groups.iter();
         let mut delay = None;
-        let mut disabling = all;
-        if !disabling.groups.is_empty() && !has_other_work {
+        if !disabling.groups.is_empty() && due.all(|group| group.keys.iter().any(is_held)) {
             delay = Some(pacing::KEEPS_RETURNING.to_owned());
             disabling = Disabling::default();
         }
@@ -112,4 +109,4 @@ fn unreadable(cause: Unreadable) -> Failure {
     Failure::of(reasons::RESOLVER_SETUP, cause)
 }
 
-const GENERATED: &str = "it is in a generated file, or in one that only you can edit";
+const NOT_EDITABLE: &str = "its file is generated, or too large for an edit";

@@ -1,0 +1,349 @@
+//! With consent, the job on a resolver's machine disables the entries whose names were edited in the cluster.
+
+use super::resolver::{Resolver, with_each_resolver};
+use super::{addresses, deploy, form, machine, until_addresses, until_problem, with_dnsmasq};
+use crate::dns_connect::{OPENWRT, pihole};
+use crate::support::Switch;
+use crate::support::namespaces::Machine;
+
+const ENTRIES: &str = "host-record=nas.lan,10.0.0.7 cname=files.lan,nas.lan \
+    address=/apps.lan/10.0.0.9 host-record=tv.lan,10.0.0.8";
+
+const HOME: &str = "/etc/dnsmasq.d/home.conf";
+
+/// Prints the disabled lines of its input files.
+const DISABLED: &str = "sed -n 's/^# moved to router-hosts: //p'";
+
+with_each_resolver!(an_edit_disables_its_whole_group_and_a_removal_gives_it_back);
+
+fn an_edit_disables_its_whole_group_and_a_removal_gives_it_back(resolver: Resolver) {
+    let switch = Switch::boot();
+    let a = resolver.machine(&switch, "a", 11);
+    resolver.deploy(&a, ENTRIES);
+    let file = resolver.file();
+    let original = a.run(&format!("cat {file}"));
+    consent(&a, "nas.lan");
+
+    a.run("router-hosts host update nas.lan --ip 10.0.0.17 --move");
+    let names = "nas.lan files.lan wiki.apps.lan tv.lan";
+    until_addresses(&a, names, "10.0.0.17 10.0.0.17 10.0.0.9 10.0.0.8");
+    let disabled = a.run(&format!("{DISABLED} {file}"));
+    assert_eq!(disabled.lines().count(), 2, "{disabled}");
+    a.until(&format!(
+        "router-hosts explain nas.lan -f table | grep 'disabled.*10.0.0.7.*{file}'"
+    ));
+    assert_eq!(a.restarts().split(' ').count(), 1);
+
+    a.run("systemctl stop router-hosts; router-hosts dns withdraw");
+    assert_eq!(a.run(&format!("cat {file}")), original);
+    until_addresses(&a, "nas.lan", "10.0.0.7");
+    a.run("router-hosts dns withdraw --undo; systemctl restart router-hosts");
+    assert_eq!(a.run(&format!("{DISABLED} {file}")), disabled);
+    until_addresses(&a, "files.lan", "10.0.0.17");
+}
+
+with_each_resolver!(a_moved_wildcard_is_answered_without_the_node_and_after_leaving);
+
+fn a_moved_wildcard_is_answered_without_the_node_and_after_leaving(resolver: Resolver) {
+    let switch = Switch::boot();
+    let a = resolver.machine(&switch, "a", 11);
+    resolver.deploy(&a, ENTRIES);
+    consent(&a, "apps.lan");
+
+    a.run("router-hosts host update apps.lan --ip 10.0.0.19 --move");
+    let names = "apps.lan wiki.apps.lan tv.lan";
+    let expected = "10.0.0.19 10.0.0.19 10.0.0.8";
+    until_addresses(&a, names, expected);
+    until_disabled(&a, "apps.lan");
+    assert_eq!(a.restarts().split(' ').count(), 1);
+    a.run("systemctl stop router-hosts");
+    assert_eq!(addresses(&a, "other.apps.lan"), "10.0.0.19");
+
+    a.run("systemctl restart router-hosts");
+    a.until("router-hosts host list");
+    a.run("router-hosts cluster leave --keep-names --force --yes");
+    assert_eq!(addresses(&a, names), expected);
+    a.run("test ! -e /etc/systemd/system/router-hosts-edits.service -a ! -e /etc/router-hosts/edits.json");
+}
+
+#[test]
+fn a_hosts_file_needs_no_restart_and_an_entry_that_keeps_returning_is_left_to_the_user() {
+    let switch = Switch::boot();
+    let a = with_dnsmasq(&switch, "a", 11);
+    let write = "echo 10.0.0.7 nas.lan >/etc/new; mv /etc/new /etc/names";
+    a.run(write);
+    deploy(&a, "addn-hosts=/etc/names");
+    consent(&a, "nas.lan");
+
+    a.run("router-hosts host update nas.lan --ip 10.0.0.17 --move");
+    for _ in 0..5 {
+        a.until(&format!("{DISABLED} /etc/names | grep nas.lan"));
+        until_addresses(&a, "nas.lan", "10.0.0.17");
+        a.run(&format!(
+            "{write}; kill -HUP $(cat /run/dnsmasq/dnsmasq.pid)"
+        ));
+    }
+    until_problem(&a, "FOLLOW_OUTDATED", "remove it from the source");
+    a.run("grep -x '10.0.0.7 nas.lan' /etc/names");
+    assert_eq!(a.restarts(), "");
+}
+
+#[test]
+fn a_resolver_that_does_not_start_gets_its_files_back_and_no_second_attempt() {
+    let switch = Switch::boot();
+    let a = with_dnsmasq(&switch, "a", 11);
+    deploy(&a, ENTRIES);
+    consent(&a, "nas.lan");
+    a.run("echo 'moved to router-hosts' >/run/dnsmasq-rejects");
+    fails_once(&a, "dnsmasq.service failed");
+
+    // An edit of the settings may be the repair.
+    a.run(&format!(
+        "rm /run/dnsmasq-rejects; echo txt-record=note.lan,new >>{HOME}; systemctl restart dnsmasq"
+    ));
+    until_addresses(&a, "nas.lan", "10.0.0.17");
+}
+
+#[test]
+fn a_resolver_that_stays_silent_gets_its_files_back() {
+    let switch = Switch::boot();
+    let a = with_dnsmasq(&switch, "a", 11);
+    deploy(&a, ENTRIES);
+    consent(&a, "nas.lan");
+    a.run(&format!(
+        r#"cp /run/tools/systemctl /run/tools/stub; rm /run/tools/systemctl
+        printf '%s\n' '#!/bin/sh' 'rm -f /etc/dnsmasq.d/mute' \
+            '! grep -q moved {HOME} || echo except-interface=lo >/etc/dnsmasq.d/mute' 'exec stub "$@"' >/run/tools/systemctl
+        chmod +x /run/tools/systemctl"#
+    ));
+    fails_once(&a, "stays silent");
+}
+
+/// Changes nas.lan, and checks that the job takes its change back for this `reason`.
+#[track_caller]
+fn fails_once(machine: &Machine, reason: &str) {
+    let original = machine.run(&format!("cat {HOME}"));
+    machine.run("router-hosts host update nas.lan --ip 10.0.0.17 --move");
+    until_problem(machine, "FOLLOW_OUTDATED", reason);
+    assert_eq!(machine.run(&format!("cat {HOME}")), original);
+    assert_eq!(addresses(machine, "tv.lan"), "10.0.0.8");
+    machine.run("router-hosts dns edits");
+    assert_eq!(machine.restarts(), "dnsmasq dnsmasq");
+}
+
+#[test]
+fn the_job_waits_for_valid_settings_and_for_a_command_and_leaves_a_read_only_file() {
+    let switch = Switch::boot();
+    let a = with_dnsmasq(&switch, "a", 11);
+    a.run("echo 10.0.0.6 radio.lan >/etc/fixed; mount -o bind,ro /etc/fixed /etc/fixed");
+    deploy(&a, &format!("{ENTRIES} addn-hosts=/etc/fixed"));
+    consent(&a, "nas.lan");
+    a.fails(
+        "router-hosts host update radio.lan --ip 10.0.0.16 --move",
+        &["cannot move", "/etc/fixed is read-only"],
+    );
+    a.run(
+        "router-hosts host take-over radio.lan; router-hosts host update radio.lan --ip 10.0.0.16",
+    );
+    until_problem(&a, "FOLLOW_OUTDATED", "/etc/fixed is read-only");
+
+    let until_delay =
+        |words: &str| a.until(&format!("grep '{words}' /etc/router-hosts/edits.json"));
+    a.run("echo no-such-option >/etc/dnsmasq.d/draft; router-hosts host update nas.lan --ip 10.0.0.17 --move");
+    until_delay("bad option");
+    a.run(
+        "flock -s /etc/router-hosts sh -c 'rm /etc/dnsmasq.d/draft; until [ -e /run/done ]; do sleep 0.1; done' >/dev/null 2>&1 &",
+    );
+    until_delay("another command");
+    assert_eq!(a.run(&format!("{DISABLED} {HOME}")), "");
+    assert_eq!(a.restarts(), "");
+    a.run("touch /run/done");
+    until_addresses(&a, "nas.lan", "10.0.0.17");
+}
+
+/// Each write has a flush before and after its rename, and each check and restart is a child process.
+#[test]
+fn a_kill_at_any_step_leaves_files_that_start_and_the_next_run_ends_the_move() {
+    let switch = Switch::boot();
+    let a = with_dnsmasq(&switch, "a", 11);
+    a.needs(&["/usr/bin/strace"]);
+    a.run("for n in $(seq 40); do echo 10.0.1.$n h$n.lan; done >/etc/names");
+    a.run("for n in $(seq 40); do echo cname=c$n.lan,h$n.lan; echo address=/h$n.lan/10.0.1.$n; done >/etc/dnsmasq.d/names");
+    deploy(&a, "addn-hosts=/etc/names");
+    consent(&a, "h1.lan");
+    a.run("systemctl stop router-hosts-edits");
+
+    let mut number = 0;
+    for call in ["fsync", "wait4"] {
+        for count in 1.. {
+            number += 1;
+            let new = format!("10.0.2.{number}");
+            // Without its journal, the job does not wait 10 s after the last restart.
+            a.run(&format!(
+                "rm -f /etc/router-hosts/migration/edits.json; router-hosts host update h{number}.lan --ip {new} --move --wait"
+            ));
+            // A run does nothing until the node has listed the entries as outdated.
+            a.until(&format!(
+                "rm -f /run/killed
+                strace -o /dev/null -e inject={call}:signal=KILL:when={count} router-hosts dns edits || touch /run/killed
+                [ -e /run/killed ] || {DISABLED} /etc/names | grep -w h{number}"
+            ));
+            let was_killed = !a.run("find /run -maxdepth 1 -name killed").is_empty();
+            a.run("dnsmasq --test -7 /etc/dnsmasq.d");
+
+            let names = format!("h{number}.lan c{number}.lan www.h{number}.lan");
+            a.until(&format!(
+                "router-hosts dns edits; [ $(dig @127.0.0.1 +short {names} | grep -v lan | tee /dev/stderr | tr '\n' ,) = {new},{new},{new}, ]"
+            ));
+            a.until(&format!(
+                "router-hosts dns edits; grep 'h{number}.lan/fallback.*/{new}$' /etc/dnsmasq.d/router-hosts-connect.conf"
+            ));
+            let disabled = a.run(&format!("{DISABLED} /etc/names /etc/dnsmasq.d/names"));
+            assert_eq!(disabled.lines().count(), 3 * number, "{call} {count}");
+            if !was_killed {
+                assert!(count > 3, "the job made only {count} calls of {call}");
+                break;
+            }
+        }
+    }
+}
+
+with_each_resolver!(an_entry_in_a_block_list_is_followed_but_cannot_move);
+
+fn an_entry_in_a_block_list_is_followed_but_cannot_move(resolver: Resolver) {
+    let switch = Switch::boot();
+    let a = resolver.machine(&switch, "a", 11);
+    let entry = resolver.text("host-record=radio.lan,10.0.0.6");
+    a.run(&format!(
+        "{{ printf %s '{entry}'; seq -f '# %070.0f' 70000; }} >/etc/large"
+    ));
+    resolver.deploy(&a, "host-record=nas.lan,10.0.0.7 conf-file=/etc/large");
+    consent(&a, "nas.lan");
+    a.fails(
+        "router-hosts host update radio.lan --ip 10.0.0.16 --move",
+        &["cannot move", "too large"],
+    );
+}
+
+#[test]
+fn pi_hole_loses_a_moved_line_beside_its_shared_list() {
+    let switch = Switch::boot();
+    let a = machine(&switch, "a", 11);
+    pihole::install(&a, r#"pihole-FTL --config dns.hosts '["10.0.0.8 tv.lan"]'"#);
+    form(&a, &[]);
+    a.run(
+        r#"router-hosts migrate --share --yes
+        pihole-FTL --config misc.dnsmasq_lines '["conf-dir=/etc/pihole,*.router-hosts",
+            "cname=video.lan,tv.lan", "address=/apps.lan/b.lan/10.0.0.9"]'"#,
+    );
+    until_addresses(&a, "video.lan", "10.0.0.8");
+    allow_edits(&a, "apps.lan");
+
+    a.run("router-hosts host update apps.lan --ip 10.0.0.19 --move");
+    let names = "apps.lan wiki.apps.lan wiki.b.lan video.lan";
+    until_addresses(&a, names, "10.0.0.19 10.0.0.19 10.0.0.9 10.0.0.8");
+    until_disabled(&a, "apps.lan");
+    let settings = a.run("cat /etc/pihole/pihole.toml");
+    assert!(!settings.contains("address=/"), "{settings}");
+    for kept in ["cname=video.lan", "10.0.0.8 tv.lan"] {
+        assert!(settings.contains(kept), "{settings}");
+    }
+    a.until("router-hosts status");
+
+    a.run("systemctl stop router-hosts; router-hosts dns withdraw");
+    until_addresses(&a, "wiki.b.lan wiki.apps.lan", "10.0.0.9 10.0.0.9");
+}
+
+#[test]
+fn on_openwrt_the_node_starts_the_job_which_waits_for_luci() {
+    let switch = Switch::boot();
+    let a = machine(&switch, "a", 11);
+    a.run(OPENWRT);
+    a.run(
+        "printf '%s\n' 'config dnsmasq' 'option domain home' 'option expandhosts 1' 'list address /apps.lan/192.168.1.6' \
+            'config dhcp lan' 'config domain' 'option ip 192.168.1.8' 'option name nas' \
+            'config cname' 'option cname files.home' 'option target nas.home' \
+            'config host' 'option name tv' 'option dns 1' 'option mac 00:00:5e:00:53:01' 'option ip 192.168.1.7' \
+            'config host' 'option name radio' 'option mac 00:00:5e:00:53:02' 'option ip 192.168.1.9' 'option tag guest' \
+            >/etc/config/dhcp
+        echo 192.168.1.5 addon.home >/tmp/hosts/addon
+        printf '%s\n' no-resolv expand-hosts dhcp-leasefile=/run/leases dhcp-range=192.168.1.50,192.168.1.99 >/etc/dnsmasq.conf
+        /etc/init.d/dnsmasq restart",
+    );
+    form(&a, &[]);
+    allow_edits(&a, "nas.home");
+    for name in ["tv.home", "apps.lan"] {
+        until_movable(&a, name);
+    }
+    for (name, why) in [("radio.home", "options"), ("addon.home", "generated")] {
+        let update = format!("router-hosts host update {name} --ip 192.168.1.30 --move");
+        a.fails(&update, &["cannot move", why]);
+    }
+
+    a.run(
+        "mkdir -p /var/run/rpcd/uci-1; echo dhcp.lan.start=9 >/var/run/rpcd/uci-1/dhcp
+        router-hosts host update nas.home --ip 192.168.1.18 --move
+        router-hosts host update tv.home --ip 192.168.1.17 --move
+        router-hosts host update apps.lan --ip 192.168.1.16 --move",
+    );
+    a.until("grep 'LuCI has pending edits' /etc/router-hosts/edits.json");
+    assert_eq!(a.run(&format!("{DISABLED} /etc/config/dhcp")), "");
+
+    a.run("rm -r /var/run/rpcd");
+    let names = "files.home tv.home wiki.apps.lan";
+    until_addresses(&a, names, "192.168.1.18 192.168.1.17 192.168.1.16");
+    a.run("grep -x 'option name radio' /etc/config/dhcp");
+
+    a.run("/etc/init.d/router-hosts stop; router-hosts dns withdraw");
+    until_addresses(&a, names, "192.168.1.8 192.168.1.7 192.168.1.6");
+}
+
+#[test]
+fn a_boot_with_cloud_init_does_not_bring_a_moved_entry_back() {
+    let switch = Switch::boot();
+    let a = with_dnsmasq(&switch, "a", 11);
+    a.run(
+        "printf '%s\n' \"# Your system has configured 'manage_etc_hosts' as True.\" '127.0.0.1 localhost' '10.0.0.7 nas.lan' |
+            tee /run/template >/etc/hosts
+        systemctl restart dnsmasq",
+    );
+    consent(&a, "nas.lan");
+    a.run("router-hosts host update nas.lan --ip 10.0.0.17 --move");
+    until_disabled(&a, "nas.lan");
+
+    a.run("systemctl stop router-hosts; cp /run/template /etc/hosts; router-hosts dns prepare");
+    assert_eq!(
+        a.run(&format!("{DISABLED} /etc/hosts")),
+        "10.0.0.7 nas.lan\n"
+    );
+}
+
+/// Forms a cluster of one, and calls [`allow_edits`].
+#[track_caller]
+fn consent(machine: &Machine, name: &str) {
+    form(machine, &[]);
+    allow_edits(machine, name);
+}
+
+/// Follows the resolver with consent, and waits until `name` can move. It forgets the restarts so far.
+#[track_caller]
+pub(super) fn allow_edits(machine: &Machine, name: &str) {
+    machine.run("router-hosts dns follow --allow-edits --yes");
+    until_movable(machine, name);
+    machine.restarts();
+}
+
+#[track_caller]
+fn until_movable(machine: &Machine, name: &str) {
+    machine.until(&format!(
+        "router-hosts host get {name} -f json | grep resolver:movable || {{ cat /etc/router-hosts/edits.json >&2; false; }}"
+    ));
+}
+
+/// Waits until the job has completed the change that disables `name`.
+#[track_caller]
+fn until_disabled(machine: &Machine, name: &str) {
+    machine.until(&format!(
+        "router-hosts explain {name} -f table | grep disabled"
+    ));
+}
