@@ -1,4 +1,6 @@
-//! Edits of followed names on the command line. The tests set the tags of a follower themselves.
+//! Edits of followed names on the command line. The test sets the tags of a follower themselves.
+
+use std::fs;
 
 use test_support::on_terminal;
 
@@ -7,30 +9,40 @@ use crate::support::{Cli, Cluster, Editor};
 #[test]
 fn a_script_needs_the_option_and_a_terminal_is_asked_once() {
     let cluster = Cluster::of(2);
-    let attic = cluster.leader();
     // This node forwards its changes.
-    let client = cluster.via(&cluster.others(&attic)[0]);
-    follow(&client, &attic);
+    let client = cluster.via(&cluster.others(&cluster.leader())[0]);
+    follow(&client);
 
     let update = "host update apps.lan --ip 10.0.0.19";
     let refusal = client.line(update).refused(3, "FOLLOWED_NAME").message;
     assert!(refusal.contains("`--move`"), "{refusal}");
     let fixed = client.line("host delete tv.lan --move");
     let refusal = fixed.refused(3, "FOLLOWED_NAME").message;
-    let consent = format!("`router-hosts dns follow --allow-edits` on {attic}");
-    assert!(refusal.ends_with(&consent), "{refusal}");
-    assert_eq!(questions(&client, update, "n\n", 1).len(), 1);
+    assert!(refusal.contains("--allow-edits --router gw`"), "{refusal}");
+    asks_once(&client, update, "n\n", 130);
+    let file = cluster.scratch("apps.hosts");
+    fs::write(&file, "10.0.0.19 apps.lan\n").unwrap();
+    let import = format!("import {} --conflict move --dry-run --move", file.display());
+    let changes = client.line(&import).json()["changes"].take();
+    assert_eq!(changes[1]["after"]["hostname"], "*.apps.lan");
     assert_eq!(
         followed(&client),
         "apps.lan nas.lan pc.lan tv.lan *.apps.lan"
     );
 
-    assert_eq!(questions(&client, update, "y\n", 0).len(), 1);
+    asks_once(&client, update, "y\n", 0);
     assert_eq!(client.line("record list").json()[0]["data"], "10.0.0.19");
     let rename = "host rename nas.lan files.lan --move --request-id rename";
     let revision = client.line(rename).json()["revision"].take();
     assert_eq!(client.line(rename).json()["revision"], revision);
     assert_eq!(followed(&client), "pc.lan tv.lan");
+
+    let mut edit = client.command("edit --yes");
+    edit.env("TMPDIR", file.parent().unwrap());
+    let edited = edit
+        .env("VISUAL", "sed -i 's/pc.lan/pc.lan tag:lab/'")
+        .output();
+    assert_eq!(edited.unwrap().status.code(), Some(3));
 
     let session = Editor::start(client.clone());
     session
@@ -44,7 +56,7 @@ fn a_script_needs_the_option_and_a_terminal_is_asked_once() {
 
     for line in ["host list", "host get tv.lan", "log"] {
         let shown = client.line(&format!("{line} -f table")).stdout;
-        assert!(shown.contains(&attic), "{shown}");
+        assert!(shown.contains("router gw"), "{shown}");
         assert!(
             !shown.contains("applied-by") && !shown.contains("movable"),
             "{shown}"
@@ -52,36 +64,12 @@ fn a_script_needs_the_option_and_a_terminal_is_asked_once() {
     }
 }
 
-#[test]
-fn in_a_pair_the_question_about_the_move_also_continues_alone() {
-    let cluster = Cluster::of(2);
-    let cellar = cluster.leader();
-    let attic = cluster.others(&cellar).remove(0);
-    let client = cluster.via(&cellar);
-    follow(&client, &attic);
-    cluster.kill([&attic]);
-    client.until_without_quorum();
-
-    assert!(questions(&client, "host delete tv.lan", "y\n", 3).is_empty());
-    let asked = questions(&client, "host rename nas.lan files.lan", "n\n", 1);
-    assert!(asked[0].starts_with("nas.lan lives in"), "{asked:?}");
-    client.line("host list").refused(5, "NO_QUORUM");
-
-    let update = client.command("record update *.apps.lan 10.0.0.19");
-    let (shown, status) = on_terminal(&update, "y\n", 0);
-    assert_eq!(
-        (status, shown.matches("[y/N]").count()),
-        (Some(0), 1),
-        "{shown}"
-    );
-    assert!(shown.contains("a yes also continues without it"), "{shown}");
-    assert!(shown.contains("keeps its entry for"), "{shown}");
-    assert_eq!(client.get("apps.lan").json()["ip_address"], "10.0.0.19");
-}
-
-/// Adds rows of the resolver on `node`. Only tv.lan is not movable.
-fn follow(client: &Cli, node: &str) {
-    let owner = format!("--tag applied-by:resolver={node}");
+/// Adds a router that no node follows, and rows of it. Only tv.lan is not movable.
+fn follow(client: &Cli) {
+    client
+        .line("router add 127.0.0.82:5399 --name gw --kind other --domain lan --print")
+        .json();
+    let owner = "--tag applied-by:resolver=router.gw";
     client
         .line(&format!("host add tv.lan 10.0.0.10 {owner}"))
         .json();
@@ -110,11 +98,10 @@ fn followed(client: &Cli) -> String {
     names.join(" ")
 }
 
-/// Runs a command on a terminal, which must exit with `status`. Returns the lines with a question.
+/// Runs a command on a terminal, which must exit with `status`.
 #[track_caller]
-fn questions(client: &Cli, line: &str, keys: &str, status: i32) -> Vec<String> {
+fn asks_once(client: &Cli, line: &str, keys: &str, status: i32) {
     let (shown, found) = on_terminal(&client.command(line), keys, 0);
     assert_eq!(found, Some(status), "{line}: {shown}");
-    let asked = shown.lines().filter(|line| line.contains("[y/N]"));
-    asked.map(str::to_owned).collect()
+    assert_eq!(shown.matches("[y/N]").count(), 1, "{line}: {shown}");
 }

@@ -3,13 +3,14 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer } from 'node:net';
-import { button, field, open, prepareMocks, refuseNextChange, row, scenario, screenshot, sees, typeNewName } from './browser.js';
+import { act, button, field, open, prepareMocks, refuseNextChange, row, scenario, screenshot, sees, typeNewName } from './browser.js';
 import { until } from './cluster.js';
 import { withMachines } from './home-nodes.js';
 import { inspect } from './inspect.js';
 
 const CONTINUE = 'Continue without cellar';
 const MOVE = 'db.lan from 127.0.0.181 to 127.0.0.182';
+const CHECKS = '\n[checks]\nallow = ["127.0.0.0/8"]\n';
 const WHOLE = 'If one machine fails, changes continue after a confirmation';
 
 /** Signs in on attic, and lets cellar join. The result has the banners that the page has shown since. */
@@ -39,6 +40,7 @@ async function startService(host, port) {
 scenario('in a pair, a refused change asks once, and the other machine catches up', ({ page, allow }) => withMachines(async (attic, cellar) => {
   allow(/status of 50[34]/);
   await prepareMocks(page);
+  for (const machine of [attic, cellar]) machine.settings = CHECKS;
   const banners = await formPair(page, attic, cellar);
   await open(page, 'setup');
   await sees(row(page, 'cellar'), 'After a confirmation');
@@ -85,12 +87,30 @@ scenario('in a pair, a refused change asks once, and the other machine catches u
     return status.verdict === 'healthy' && status.nodes.every((node) => node.hosts === 2);
   });
   await page.locator('.notices .notice').waitFor({ state: 'detached' });
+
+  // The question about a followed name continues alone, too. A name that cannot move gets no question.
+  await attic.cli('router', 'add', '127.0.0.82:5399', '--name', 'gw', '--kind', 'other', '--print');
+  const followed = ['--tag', 'applied-by:resolver=router.gw'];
+  await attic.cli('host', 'add', 'fixed.lan', '192.168.1.9', ...followed);
+  await attic.cli('host', 'add', 'pc.lan', '192.168.1.10', ...followed, '--tag', 'resolver:movable');
+  await cellar.kill();
+  await sees(page, 'changes are paused');
+  await field(page, 'Select fixed.lan').check();
+  await button(page.getByRole('group', { name: 'Selection' }), 'Delete').click();
+  await sees(page, 'fixed.lan lives in the router gw: edit it there');
+  await button(page, 'Clear the selection').click();
+  await act(page, 'pc.lan', 'Delete');
+  const move = page.getByRole('dialog', { name: 'Move to the cluster?' });
+  await sees(move, 'attic can accept changes alone');
+  await screenshot(page, 'pair move');
+  await button(move, 'Move and continue').click();
+  await sees(page, 'keeps its entry for pc.lan until its node is back');
   await page.close();
 }));
 
 scenario('in a pair, the banner continues without a dead machine, which is then replaced', ({ page, allow }) => withMachines(async (attic, cellar, shed) => {
   allow(/status of 503/);
-  for (const machine of [attic, cellar, shed]) machine.settings = '\n[checks]\nallow = ["127.0.0.0/8"]\n';
+  for (const machine of [attic, cellar, shed]) machine.settings = CHECKS;
   await formPair(page, attic, cellar);
   const primary = await startService('127.0.0.181', 0);
   const { port } = primary.address();
@@ -108,6 +128,7 @@ scenario('in a pair, the banner continues without a dead machine, which is then 
   await button(page, 'Create the invitation').click();
   const question = page.getByRole('dialog', { name: 'cellar does not answer' });
   await sees(question, MOVE);
+  await screenshot(page, 'pair question with moves');
   await question.press('Escape');
   await button(page.getByRole('dialog', { name: 'Replace cellar' }), 'Cancel').click();
 

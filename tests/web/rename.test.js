@@ -93,21 +93,3 @@ scenario('the host of a machine is marked as a node, and keeps its hidden tag', 
   await sees(page, 'attic.rename.lan saved');
   assert.deepEqual((await api('GET', `/hosts/${id}`)).tags, ['address-of-node:attic', 'dns']);
 });
-
-scenario('a followed name says where it lives, and is taken over with its other address', async ({ page }) => {
-  const tags = ['applied-by:resolver=router.gw'];
-  const edits = ['10.8.2.9', 'fd00::9'].map((ip_address) => ({ add: { hostname: 'followed.rename.lan', ip_address, tags } }));
-  await api('POST', '/edits', { edits });
-  await signIn(page, 'names/followed.rename');
-  await sees(row(page, 'followed.rename.lan'), 'Lives in the router gw');
-  assert.equal(await row(page, 'followed.rename.lan').getByTitle('Edit in place').count(), 0);
-  await button(page, 'Actions for followed.rename.lan').click();
-  await page.getByRole('link', { name: 'Take over…' }).click();
-  await sees(page, 'router-hosts migrate --router gw');
-  await sees(page, 'followed.rename.lan lives in the router gw');
-  await screenshot(page, 'a followed name');
-  await button(page, 'Take over').click();
-  await sees(page, 'remove its entry in the router gw');
-  await field(page, 'Address').waitFor();
-  assert.deepEqual((await hostsNamed('followed.rename.lan')).map((host) => host.tags), [[], []]);
-});

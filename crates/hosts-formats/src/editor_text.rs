@@ -179,13 +179,13 @@ impl EditableText {
 /// The tags in the line of `host`.
 fn shown_tags(host: &Host) -> Tags {
     let mut tags = host.tags.composed().as_slice().to_vec();
-    tags.retain(|tag| !line::is_hidden(tag));
+    tags.retain(|tag| !tag.marks_following());
     Tags::new(tags).expect("the list has not grown")
 }
 
-/// Adds the tags of `host` that its line lacks, unless there is no room for them.
+/// Adds the tags of a followed `host`, if there is room for them. Otherwise an edit would release it without a question.
 fn with_hidden_tags(typed: Tags, host: &Host) -> Tags {
-    let hidden = host.tags.iter().filter(|tag| line::is_hidden(tag));
+    let hidden = host.tags.iter().filter(|tag| tag.marks_following());
     let all = typed.iter().chain(hidden).cloned().collect();
     Tags::new(all).unwrap_or(typed)
 }

@@ -96,6 +96,11 @@ impl Tag {
         self.as_str() == MOVABLE
     }
 
+    /// Whether it marks a followed row. People see the home of that row instead.
+    pub fn marks_following(&self) -> bool {
+        self.is_movable() || matches!(self.home(), Some(Home::Resolver(_)))
+    }
+
     /// The tag of the host with the address of `node`; `None` if that name does not fit into a tag.
     pub fn of_machine(node: &str) -> Option<Self> {
         Self::parse(&format!("{MACHINE_PREFIX}{node}")).ok()

@@ -3,7 +3,7 @@
 
 use crate::table::{Table, or, pairs, records};
 use crate::{Page, Report, failover};
-use hosts::{FollowedFrom, Home, Host, Tag, Ttl};
+use hosts::{FollowedFrom, Host, Tag, Ttl};
 use hosts_formats::{PolicyColumns, PolicyRecord};
 use serde::{Serialize, Serializer};
 use std::collections::BTreeMap;
@@ -94,15 +94,8 @@ pub(crate) fn lives_in(row: &Host) -> Option<String> {
 
 /// The tags that people see: without those that mark a followed row.
 pub fn shown_tags(tags: &[String]) -> Vec<String> {
-    let marks_home = |text: &str| {
-        let is_of_resolver =
-            |tag: Tag| matches!(tag.home(), Some(Home::Resolver(_))) || tag.is_movable();
-        Tag::parse(text).is_ok_and(is_of_resolver)
-    };
-    tags.iter()
-        .filter(|tag| !marks_home(tag))
-        .cloned()
-        .collect()
+    let is_shown = |text: &&String| !Tag::parse(text).is_ok_and(|tag| tag.marks_following());
+    tags.iter().filter(is_shown).cloned().collect()
 }
 
 /// The home of a followed row in the column LIVES IN.

@@ -27,8 +27,8 @@ export function MoveQuestion({ move }) {
     answer(true);
   }
   return html`
-    <${Dialog} title="Move to the cluster?" action=${pair ? `Move, and continue without ${pair.absent.name}` : 'Move'} form=${form} onSubmit=${onSubmit} onCancel=${() => answer(false)}>
+    <${Dialog} title="Move to the cluster?" action=${pair ? 'Move and continue' : 'Move'} form=${form} onSubmit=${onSubmit} onCancel=${() => answer(false)}>
       <p>${decoded(move.text)}</p>
-      ${pair && html`<p><b>${pair.absent.name} does not answer.</b></p><${Offer} ...${pair} />`}
+      ${pair && html`<p><b>${pair.absent.name} does not answer, so this also continues without it.</b></p><${Offer} ...${pair} />`}
     <//>`;
 }

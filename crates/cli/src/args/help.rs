@@ -57,6 +57,7 @@ const RARE: &[&str] = &[
     "login-file",
     "mac-column",
     "migrate",
+    "move",
     "name-column",
     "no-connect",
     "no-follow-symlinks",

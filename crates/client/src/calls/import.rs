@@ -198,10 +198,11 @@ fn imported(replies: Replies, dry_run: bool) -> Result<Import, Failure> {
     let hosts = hosts.map(|count| usize::try_from(count).unwrap_or(0));
     let records = RecordCounts::from(summary.records.unwrap_or_default());
     let changed = hosts.iter().sum::<usize>() + records.total() as usize;
-    if replies.listed > 0 && replies.listed != changed {
+    // A move lists rows that are not in the file, too.
+    if replies.listed > 0 && replies.listed < changed {
         return Err(malformed("the list of changes is incomplete"));
     }
-    let changes = (replies.listed == changed).then_some(replies.changes);
+    let changes = (replies.listed >= changed).then_some(replies.changes);
     Ok(Import { summary, changes })
 }
 

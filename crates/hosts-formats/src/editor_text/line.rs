@@ -4,7 +4,7 @@ use super::{EditFault, NOTE};
 use crate::hosts_file::split_comment;
 use crate::text::{self, is_blank, is_legacy};
 use crate::{ParseFault, aliases_beside};
-use hosts::{Address, Comment, Home, HostFields, Hostname, Mac, Tag, Tags};
+use hosts::{Address, Comment, HostFields, Hostname, Mac, Tag, Tags};
 
 /// The prefix of a tag, as in a query. No host name contains a colon.
 const TAG: &str = "tag:";
@@ -33,18 +33,13 @@ pub fn line(host: &HostFields) -> String {
         line.extend([" ", name.as_str()]);
     }
     line.extend(mac.map(|mac| format!(" {MAC}{mac}")));
-    for tag in tags.iter().filter(|tag| !is_hidden(tag)) {
+    for tag in tags.iter().filter(|tag| !tag.marks_following()) {
         line.extend([" ", TAG, tag.as_str()]);
     }
     if let Some(comment) = comment {
         line.extend([" # ", comment.as_str()]);
     }
     line
-}
-
-/// Whether it marks a followed host. An edit of the line keeps it, so that the rule for followed names holds.
-pub(super) fn is_hidden(tag: &Tag) -> bool {
-    matches!(tag.home(), Some(Home::Resolver(_))) || tag.is_movable()
 }
 
 /// Reads the host of a line; `None` for an empty line or a note.

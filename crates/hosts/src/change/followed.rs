@@ -208,18 +208,16 @@ impl fmt::Display for FollowedRejection {
             return write!(out, ". It cannot move to the cluster, because {obstacle}");
         }
 
-        out.write_str(
-            ". To edit its names on any node, run `router-hosts dns follow --allow-edits",
-        )?;
+        out.write_str(". To permit edits on any node, run ")?;
         match self.home() {
-            FollowedFrom::Node(node) => write!(out, "` on {node}"),
-            FollowedFrom::Router(router) => {
-                write!(
-                    out,
-                    " --router {}` on the node that follows it",
-                    shell::word(router)
-                )
+            FollowedFrom::Node(node) => {
+                write!(out, "`router-hosts dns follow --allow-edits` on {node}")
             }
+            FollowedFrom::Router(router) => write!(
+                out,
+                "`router-hosts dns follow --allow-edits --router {}` on the node that follows it",
+                shell::word(router)
+            ),
         }
     }
 }

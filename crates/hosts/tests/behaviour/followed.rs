@@ -75,7 +75,7 @@ fn the_rejection_names_the_home_and_the_command_that_gives_consent() {
     let (mut world, id) = on_attic();
     assert_eq!(
         world.run(&delete(id)).unwrap_err().to_string(),
-        "nas.lan lives in the resolver on attic: edit it there. To edit its names on any node, run \
+        "nas.lan lives in the resolver on attic: edit it there. To permit edits on any node, run \
          `router-hosts dns follow --allow-edits` on attic"
     );
 

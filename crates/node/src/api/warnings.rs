@@ -208,7 +208,8 @@ impl HostsApi {
                 rewrites::warn(&mut found, &changed);
             }
             ttl::warn(&mut found, &hosts, &changed, || status.polled());
-            without_node::warn(&mut found, &hosts, &changed, || status.polled());
+            let nodes = || status.polled();
+            without_node::warn(&mut found, &hosts, &changed, short.as_ref(), nodes);
             let limited = status.limited_to_zones();
             if let Some(OfFile { import, add }) = file {
                 zones::warn(

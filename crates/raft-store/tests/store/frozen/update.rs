@@ -69,6 +69,41 @@ fn updates_and_their_rejections_keep_their_bytes() {
 }
 
 #[test]
+fn a_move_and_its_question_keep_their_bytes_and_need_no_format() {
+    let host = HostFields::parse_record("nas.lan", "A", "10.0.0.7").unwrap();
+    let name = host.name();
+    let import = Arc::new(Command::Edits(vec![hosts::HostEdit::Add(host)]));
+    let since = Revision::new(7);
+    let edit = Command::IfUnchanged { since, import };
+    let moving = Command::Moving(Arc::new(edit.clone()));
+    frozen(
+        "command_moving",
+        &moving,
+        record::encode_command,
+        record::decode_command,
+    );
+    assert_eq!(
+        record::command_format(&moving),
+        record::command_format(&edit)
+    );
+    let no_edit = record::encode_command(&Command::Moving(Arc::new(Command::Expire)));
+    assert!(record::decode_command(&no_edit).is_err());
+
+    let asked = Rejection::Followed(hosts::FollowedRejection {
+        name,
+        machine: "attic".to_owned(),
+        is_router: false,
+        advice: Box::new(hosts::MoveAdvice::Ask("Move it?".to_owned())),
+    });
+    frozen(
+        "rejection_movable",
+        &asked,
+        record::encode_rejection,
+        record::decode_rejection,
+    );
+}
+
+#[test]
 fn the_records_of_a_new_key_keep_their_bytes() {
     let (name, salt): (KeyName, _) = ("k8s.lan".parse().unwrap(), Sha256::from_bytes([7; 32]));
     let identity = name.identity();
