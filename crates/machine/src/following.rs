@@ -263,7 +263,7 @@ impl Source {
         // Only the report of a followed router tells of its consent.
         if let Err(Failure { message, .. }) = self.end_consent_of_router(client, user).await {
             warnings.push(format!(
-                "the router may still allow edits, because {message}: delete {ROUTER_CONSENT} there"
+                "the router may still allow edits, because {message}: if it has {ROUTER_CONSENT}, delete that file"
             ));
         }
         if changed || table::is_in(&self.config_text()?) {
@@ -311,11 +311,17 @@ impl Source {
         let Some(name) = &self.router else {
             return Ok(());
         };
-        let reported = self.reported(client).await?;
-        if reported.is_some_and(|followed| followed.allows_edits) {
-            set_router_consent(name, false, None, client, user).await?;
+        match self.reported(client).await? {
+            Some(followed) if followed.allows_edits => {
+                set_router_consent(name, false, None, client, user).await
+            }
+            Some(followed) if followed.revision > 0 => Ok(()),
+            _ if !self.is_followed() => Ok(()),
+            _ => Err(Failure::of(
+                reasons::ROUTER_UNCHECKED,
+                "no node has read it",
+            )),
         }
-        Ok(())
     }
 
     /// Writes the table, and restarts the node. `None` ends following.

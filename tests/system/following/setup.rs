@@ -1,5 +1,6 @@
 //! The ways into following: the questions of a setup, a replacement, and `dns follow` after a migration.
 
+use super::consent::has_consent;
 use super::resolver::Resolver;
 use super::{
     A, addresses, deploy, form, problems, until_addresses, until_two_machines, with_dnsmasq,
@@ -15,6 +16,7 @@ fn a_setup_in_a_terminal_follows_blank_resolvers_without_a_further_question() {
     let shown = typed(&a, "router-hosts init", "\n\n");
     assert_eq!(shown.matches("[Y/n]").count(), 1, "{shown}");
     assert!(shown.contains("and follow its entries?"), "{shown}");
+    assert!(has_consent(&a));
 
     // The setup says why this entry stays behind.
     let b = with_dnsmasq(&switch, "b", 12);
@@ -62,6 +64,7 @@ fn a_replacement_in_a_terminal_follows_again_and_names_the_lost_dhcp_server() {
         "{shown}"
     );
     assert!(shown.contains(danger), "{shown}");
+    assert!(has_consent(&new));
     c.until(&format!("({doctor}) | grep '{danger}'"));
 
     deploy(&new, A);
@@ -252,13 +255,13 @@ fn only_a_following_node_may_read_home_directories_also_after_an_upgrade() {
 }
 
 /// The command with which a machine joins the cluster of `member`, by an invitation with these `flags`.
-fn join(member: &Machine, flags: &str) -> String {
+pub(super) fn join(member: &Machine, flags: &str) -> String {
     let token = member.json(&format!("router-hosts invite {flags}"))["token"].take();
     format!("router-hosts join {token}")
 }
 
 #[track_caller]
-fn typed(machine: &Machine, command: &str, keys: &str) -> String {
+pub(super) fn typed(machine: &Machine, command: &str, keys: &str) -> String {
     let (shown, succeeded) = machine.type_keys(command, keys);
     assert!(succeeded, "{shown}");
     shown

@@ -3,6 +3,7 @@
 use super::{Router, dig, first_node, until_answers};
 use crate::following::{commits, until_problem};
 use crate::support::Switch;
+use crate::support::small_router::TYPING;
 
 #[test]
 fn the_entries_of_a_router_are_followed_and_a_reset_deletes_none() {
@@ -108,6 +109,17 @@ fn a_blank_router_is_followed_also_after_its_reset_and_by_the_successor_of_its_n
     );
     deploy(&router, "host-record=tv.lan,10.0.0.7");
     until_answers(&node, 11, "tv.lan", "10.0.0.7");
+
+    // The terminal has given the consent to edits, which ends with following.
+    let follow = |flags: &str| {
+        node.json(&format!(
+            "HOME=/root {TYPING} router-hosts dns follow --router 192.168.1.2 {flags}"
+        ))
+    };
+    assert_eq!(follow("--if-not-exists")["allows_edits"], true);
+    follow("--off");
+    assert_eq!(follow("--yes")["allows_edits"], false);
+    assert_eq!(follow("--allow-edits")["allows_edits"], true);
 
     router.reset();
     deploy(&router, "");

@@ -80,6 +80,7 @@ fn story(beside_resolved: BesideResolved, follows: bool) {
         "router_hosts_package": package,
         "router_hosts_site": "home",
         "router_hosts_follow": follows,
+        "router_hosts_allow_edits": format!("{{{{ {follows} and inventory_hostname == 'attic' }}}}"),
         "router_hosts_resolver": "{{ 'unbound' if inventory_hostname == 'cellar' else 'dnsmasq' }}",
         "router_hosts_connect_options": "{{ ['--local', 'home.test'] if inventory_hostname == 'attic' else [] }}",
     })
@@ -113,6 +114,8 @@ fn story(beside_resolved: BesideResolved, follows: bool) {
     assert_eq!(machines.each_ref().map(state), before);
     if follows {
         attic.run("sudo router-hosts host get tv.lan | grep applied-by:resolver=attic");
+        attic.run("systemctl is-active router-hosts-edits");
+        cellar.run("! sudo grep allow_edits /etc/router-hosts/node.toml");
         return;
     }
 

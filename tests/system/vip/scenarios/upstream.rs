@@ -87,10 +87,11 @@ fn a_migration_defers_the_site_and_a_named_server_replaces_the_provisional_one()
     let printed = lan.run(B, "router-hosts migrate --yes -f table");
     assert!(printed.contains("domain rules of its site"), "{printed}");
 
-    lan.run(
+    let printed = lan.run(
         B,
-        "router-hosts dns connect --apply --upstream 192.168.1.99",
+        "router-hosts dns connect --apply --upstream 192.168.1.99 -f table",
     );
+    assert!(printed.contains("bypasses 192.168.1.13."), "{printed}");
     assert_eq!(
         lan.run(B, PINNED),
         "no-resolv server=192.168.1.99 server=/home/192.168.1.99\n"

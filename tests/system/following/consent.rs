@@ -1,0 +1,105 @@
+//! Who gives the consent to edits, and what a machine with outdated entries does at a virtual IP.
+
+use super::setup::{join, typed};
+use super::{addresses, deploy, form, until_addresses, until_problem, with_dnsmasq};
+use crate::support::Switch;
+use crate::support::namespaces::Machine;
+
+const VIP: &str = "192.168.1.53";
+
+#[test]
+fn only_the_question_and_its_own_flag_give_consent() {
+    let switch = Switch::boot();
+    let a = with_dnsmasq(&switch, "a", 11);
+    // A script can run in a terminal.
+    let shown = typed(&a, "router-hosts init --connect", "\n");
+    assert!(shown.contains("dns follow --allow-edits"), "{shown}");
+    assert!(!has_consent(&a));
+
+    let follow = |flags: &str| a.json(&format!("router-hosts dns follow {flags}"));
+    assert_eq!(follow("--allow-edits --if-not-exists")["changed"], true);
+    assert_eq!(follow("--allow-edits --if-not-exists")["changed"], false);
+    assert_eq!(follow("--yes")["allows_edits"], true);
+    assert!(has_consent(&a));
+
+    follow("--off");
+    assert!(!has_consent(&a));
+    typed(&a, "router-hosts dns follow --yes", "");
+    assert!(!has_consent(&a));
+
+    follow("--off");
+    let shown = typed(&a, "router-hosts dns follow", "\n");
+    assert_eq!(shown.matches("[Y/n]").count(), 1, "{shown}");
+    assert!(shown.contains("its old entry is disabled"), "{shown}");
+    assert!(has_consent(&a));
+}
+
+#[test]
+fn a_repeated_setup_gives_consent_only_with_its_flag() {
+    let switch = Switch::boot();
+    let a = with_dnsmasq(&switch, "a", 11);
+    typed(&a, "router-hosts init --follow", "\n\n");
+    assert!(!has_consent(&a));
+    let init = "router-hosts init --if-not-exists --allow-edits";
+    assert_eq!(a.json(init)["changed"], true);
+    assert!(has_consent(&a));
+    assert_eq!(a.json(init)["changed"], false);
+}
+
+#[test]
+fn the_virtual_ip_prefers_the_earlier_resolver_but_not_with_an_outdated_entry() {
+    let switch = Switch::boot();
+    let [a, b, c] =
+        [("a", 11), ("b", 12), ("c", 13)].map(|(name, number)| with_dnsmasq(&switch, name, number));
+    a.run("echo 10.0.0.6 radio.lan >/etc/fixed; mount -o bind,ro /etc/fixed /etc/fixed");
+    deploy(&a, "host-record=nas.lan,10.0.0.7 addn-hosts=/etc/fixed");
+    form(&b, &[&c]);
+    let add = format!("router-hosts vip add {VIP} --no-upstream-check");
+    let shown = typed(&b, &add, "");
+    assert!(!shown.contains("prefers"), "{shown}");
+    let shown = typed(&a, &join(&b, ""), "\n\n");
+    assert!(shown.contains("prefers this machine"), "{shown}");
+    until_holder(&a);
+
+    // The machine returns after a deletion, and its job is late.
+    b.until("router-hosts host get nas.lan | grep resolver:movable");
+    a.run("systemctl stop router-hosts-edits; systemctl stop router-hosts");
+    until_holder(&b);
+    b.until("router-hosts host delete nas.lan --move");
+    a.run("systemctl restart router-hosts");
+    a.until("router-hosts host list >/run/hosts && grep radio.lan /run/hosts && ! grep nas.lan /run/hosts");
+    a.run(&format!(
+        "for second in $(seq 8); do ! ip -4 address | grep {VIP} || exit 1; sleep 1; done"
+    ));
+    assert_eq!(addresses(&a, "nas.lan"), "10.0.0.7");
+    a.run("systemctl restart router-hosts-edits");
+    until_holder(&a);
+    assert_eq!(addresses(&a, "nas.lan"), "");
+
+    // No job can edit this file.
+    b.run("router-hosts host take-over radio.lan; router-hosts host delete radio.lan");
+    until_problem(&a, "FOLLOW_OUTDATED", "/etc/fixed");
+    until_holder(&b);
+
+    // The last machine holds the address, whatever its names are.
+    b.run("systemctl stop router-hosts-vip; systemctl stop router-hosts");
+    c.run("systemctl stop router-hosts");
+    until_holder(&a);
+    until_addresses(&a, "radio.lan", "10.0.0.6");
+}
+
+/// Whether the node has the key. Its job is installed just then.
+#[track_caller]
+pub(super) fn has_consent(machine: &Machine) -> bool {
+    let has_key = machine
+        .run("cat /etc/router-hosts/node.toml")
+        .contains("\nallow_edits = true");
+    let units = machine.run("ls /etc/systemd/system");
+    assert_eq!(units.contains("router-hosts-edits"), has_key, "{units}");
+    has_key
+}
+
+#[track_caller]
+fn until_holder(machine: &Machine) {
+    machine.until(&format!("ip -4 address | grep {VIP}"));
+}
