@@ -147,14 +147,12 @@ fn the_job_waits_for_valid_settings_and_for_a_command_and_leaves_a_read_only_fil
     );
     until_problem(&a, "FOLLOW_OUTDATED", "/etc/fixed is read-only");
 
-    let until_delay =
-        |words: &str| a.until(&format!("grep '{words}' /etc/router-hosts/edits.json"));
     a.run("echo no-such-option >/etc/dnsmasq.d/draft; router-hosts host update nas.lan --ip 10.0.0.17 --move");
-    until_delay("bad option");
+    until_delay(&a, "bad option");
     a.run(
         "flock -s /etc/router-hosts sh -c 'rm /etc/dnsmasq.d/draft; until [ -e /run/done ]; do sleep 0.1; done' >/dev/null 2>&1 &",
     );
-    until_delay("another command");
+    until_delay(&a, "another command");
     assert_eq!(a.run(&format!("{DISABLED} {HOME}")), "");
     assert_eq!(a.restarts(), "");
     a.run("touch /run/done");
@@ -239,7 +237,13 @@ fn pi_hole_loses_a_moved_line_beside_its_shared_list() {
     until_addresses(&a, "video.lan", "10.0.0.8");
     allow_edits(&a, "apps.lan");
 
-    a.run("router-hosts host update apps.lan --ip 10.0.0.19 --move");
+    // Pi-hole would not start again with a file that it has not loaded yet.
+    a.run(
+        "echo no-such-option >/etc/pihole/draft.router-hosts
+        router-hosts host update apps.lan --ip 10.0.0.19 --move",
+    );
+    until_delay(&a, "bad option");
+    a.run("rm /etc/pihole/draft.router-hosts");
     let names = "apps.lan wiki.apps.lan wiki.b.lan video.lan";
     until_addresses(&a, names, "10.0.0.19 10.0.0.19 10.0.0.9 10.0.0.8");
     until_disabled(&a, "apps.lan");
@@ -286,10 +290,12 @@ fn on_openwrt_the_node_starts_the_job_which_waits_for_luci() {
         router-hosts host update tv.home --ip 192.168.1.17 --move
         router-hosts host update apps.lan --ip 192.168.1.16 --move",
     );
-    a.until("grep 'LuCI has pending edits' /etc/router-hosts/edits.json");
+    until_delay(&a, "LuCI has pending edits");
     assert_eq!(a.run(&format!("{DISABLED} /etc/config/dhcp")), "");
 
-    a.run("rm -r /var/run/rpcd");
+    a.run("echo no-such-option >>/etc/dnsmasq.conf; rm -r /var/run/rpcd");
+    until_delay(&a, "bad option");
+    a.run("sed -i /no-such/d /etc/dnsmasq.conf");
     let names = "files.home tv.home wiki.apps.lan";
     until_addresses(&a, names, "192.168.1.18 192.168.1.17 192.168.1.16");
     a.run("grep -x 'option name radio' /etc/config/dhcp");
@@ -346,4 +352,10 @@ fn until_disabled(machine: &Machine, name: &str) {
     machine.until(&format!(
         "router-hosts explain {name} -f table | grep disabled"
     ));
+}
+
+/// Waits until the report of the job has these `words`. The status shows a delay only after 30 s.
+#[track_caller]
+fn until_delay(machine: &Machine, words: &str) {
+    machine.until(&format!("grep '{words}' /etc/router-hosts/edits.json"));
 }

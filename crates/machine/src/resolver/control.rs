@@ -69,6 +69,13 @@ impl Control {
         }
     }
 
+    /// Fails if it would not start again with the files that it has now, as far as a check can tell.
+    pub(crate) fn check_present_files(&self) -> Result<(), Failure> {
+        self.check_settings()?;
+        let adapter = self.resolver.kind.adapter();
+        adapter.check_included_files(&self.resolver)
+    }
+
     /// As [`Target::restart`], if only the lines of `dns connect` have changed. OpenWrt has a quicker way for those.
     pub(super) fn reload(&self) -> Result<(), Failure> {
         self.restart_by(|service| self.resolver.kind.adapter().restart(service))

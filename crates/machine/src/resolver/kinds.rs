@@ -123,6 +123,11 @@ pub(crate) trait Adapter: Sync {
     /// Has the resolver of this machine validate its settings, if it has a command for that.
     fn check_settings(&self) -> Result<(), Failure>;
 
+    /// Validates the files that its generated options include. The user may have edited one since its start.
+    fn check_included_files(&self, _resolver: &Resolver) -> Result<(), Failure> {
+        Ok(())
+    }
+
     /// Makes the resolver of this machine read its settings again.
     fn restart(&self, service: Service) -> Result<(), Failure>;
 
@@ -222,6 +227,14 @@ impl Kind {
     /// The kind of the result of a search.
     pub(crate) fn of(resolver: Option<&Resolver>) -> Self {
         resolver.map_or(Self::Other, |resolver| resolver.kind)
+    }
+
+    /// The kind that the configuration names. Early versions wrote none.
+    pub(super) fn connected(config: &Config) -> Option<Self> {
+        Self::all().find(|kind| {
+            Some(kind.profile().config_kind) == config.connection.kind
+                && kind.adapter().fits_system()
+        })
     }
 
     /// The kind of a connected resolver that no search finds. Earlier versions wrote only `only_zones` for it.

@@ -56,7 +56,7 @@ impl Change {
         }
         place.control.refuse_pending_edits(&paths).await?;
         if self.restarts(place) {
-            place.control.check_settings()?;
+            place.control.check_present_files()?;
         }
         Ok(())
     }

@@ -10,7 +10,7 @@ use crate::resolver::local::user_files::{self, EntryFiles};
 use crate::resolver::plan::Planner;
 use crate::system::{Service, flash_copy, is_openwrt, run};
 use dns::own_lines::{Claim, of_dnsmasq};
-use dnsmasq::{OPENWRT_HOSTS, Settings};
+use dnsmasq::{OPENWRT_HOSTS, PathOption, Settings};
 use findings::connection::ResolverKind;
 use findings::faults::lan::SettingsSyntax;
 use migrate::entries::Syntax;
@@ -110,6 +110,13 @@ impl Adapter for OpenWrt {
     /// The file for dnsmasq exists only after the reload.
     fn check_settings(&self) -> Result<(), Failure> {
         Ok(())
+    }
+
+    fn check_included_files(&self, resolver: &Resolver) -> Result<(), Failure> {
+        let Some(generated) = resolver.settings.paths_of(PathOption::ConfFile).next() else {
+            return Ok(());
+        };
+        run(&[binary(), "--test", "-C", &generated.to_string_lossy()])
     }
 
     fn restart(&self, service: Service) -> Result<(), Failure> {

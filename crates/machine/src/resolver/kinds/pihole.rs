@@ -5,6 +5,7 @@
 use super::dnsmasq::{hosts_file_obstacle, printed_version};
 use super::{Adapter, DnsmasqProfile, Profile};
 use crate::resolver::container::{self, table};
+use crate::resolver::editors::pihole::file::PiHoleFile;
 use crate::resolver::editors::pihole::lines::PiHoleLines;
 use crate::resolver::facts::{Facts, Installation};
 use crate::resolver::find::{Resolver, process_of};
@@ -125,6 +126,11 @@ impl Adapter for PiHole {
     /// `pihole-FTL --config` validates each value before it stores it, and our file is checked when it is written.
     fn check_settings(&self) -> Result<(), Failure> {
         Ok(())
+    }
+
+    fn check_included_files(&self, resolver: &Resolver) -> Result<(), Failure> {
+        let container = resolver.container_table().cloned();
+        PiHoleFile { container }.check_all_files()
     }
 
     fn restart(&self, service: Service) -> Result<(), Failure> {

@@ -78,12 +78,17 @@ impl PiHoleFile {
         refuse_second_servers_file(&setting, &new)?;
         self.write(NAME, &new)?;
         if is_included(&setting) {
-            self.check(&["dnsmasq-test"])?;
+            self.check_all_files()?;
         } else if self.container.is_some() {
             // Outside of a container, `pihole-FTL --config` tests the file when it adds the constant line.
             self.check(&["dnsmasq-test-file", &format!("/etc/pihole/{NAME}")])?;
         }
         Ok(is_included(&setting))
+    }
+
+    /// Has Pi-hole test its generated options, and the files that they include.
+    pub(crate) fn check_all_files(&self) -> Result<(), Failure> {
+        self.check(&["dnsmasq-test"])
     }
 
     /// Runs a test of `pihole-FTL`, unless it is in a container that this command cannot enter.
