@@ -1,5 +1,6 @@
 //! Routers that get a copy of the hosts file: real Dropbear, BusyBox and dnsmasq, with both SSH clients.
 
+mod disabling;
 mod disturbance;
 mod following;
 mod luci;
@@ -591,6 +592,12 @@ fn first_node(switch: &Switch) -> Machine {
     node.run("router-hosts cluster init --name attic --address 192.168.1.11 --connect");
     node.run("router-hosts host add nas.lan 192.168.1.8");
     node
+}
+
+/// Follows the advice of the status about the wildcards that are newer than the connection of the node's own dnsmasq.
+#[track_caller]
+fn add_fallback_lines(node: &Machine) {
+    crate::remedies::Printed::of("StepMissing", "no current fallback line", &[node]).ends_it();
 }
 
 /// Whether a file has the secret half of the cluster's key: as bytes, in hexadecimal, or in Base64 at any offset.

@@ -116,7 +116,7 @@ must_wait() { cause=$(cause_to_wait) && [ -n "$cause" ] && echo "waits $cause"; 
 offer_disabling() {
     case $listed$chosen in '' | *[!0-9a-f:,]*) echo 'failed request' && return ;; esac
     allows_edits && [ -n "$records" ] || { echo 'failed consent' && return; }
-    if has_restarted || is_busy || has_other_writer; then echo later && return; fi
+    if is_busy || has_other_writer || { has_restarted && grep -qsxF "$listed $sum $chosen" $run/delayed; }; then echo later && return; fi
     read_settings
     is_rejected || must_wait || receive "$records"
 }
@@ -177,6 +177,8 @@ prepare_disabling() {
 
     fault=$(dnsmasq --test -C "$new" 2>&1 && sh $home/setup test </dev/null) || { reject "$fault"; return 1; }
     if grep -qE '^[0-9]+ [0-9]+ restart' $disabling/lines || [ "$(grep -v '^#' "$new")" != "$(grep -sv '^#' "$records")" ]; then
+        # A reload need not wait. The note spares the next requests this work.
+        if has_restarted; then echo "$listed $sum $chosen" >$run/delayed; echo later; return 1; fi
         touch $disabling/restart
     fi
     ! must_wait

@@ -108,6 +108,10 @@ is_listening() {
     done | awk 'FILENAME !~ /udp/ { open[$0] = 1; next } ("socket:[" $10 "]") in open { found = 1 } END { exit !found }' - /proc/net/udp*
 }
 
+# OpenWrt's reload signal can end a dnsmasq that is just starting, as when the LAN comes up after a boot. procd then starts it
+# again after 5 s.
+until_dnsmasq_runs() { within 6 pidof dnsmasq >/dev/null; }
+
 # systemd limits the starts of a service. The script of OpenWrt succeeds before dnsmasq has started. Its `restart` would take
 # seconds: it looks for another DHCP server first, and gives way to one.
 restart_dnsmasq() {
@@ -120,7 +124,7 @@ restart_dnsmasq() {
         systemctl reset-failed dnsmasq
         systemctl restart dnsmasq || /etc/init.d/dnsmasq restart || return
     fi
-    for _ in 1 2 3 4 5; do sleep 1 && pidof dnsmasq && return; done
+    sleep 1 && until_dnsmasq_runs
 } </dev/null >/dev/null 2>&1
 
 fail_without_dns() { fail "its dnsmasq has not started again, so its DNS and DHCP are down: see its log there, and start it"; }
@@ -137,6 +141,7 @@ refuse_staged_changes() {
 is_free() { ! echo "$options" | grep "^$1=" | grep -qvx "$1=$2"; }
 
 find_dnsmasq() {
+    if [ "$kind" = openwrt ] && ubus call service list '{"name":"dnsmasq"}' | grep -q instances; then until_dnsmasq_runs; fi
     pids=$(pidof dnsmasq) || fail "dnsmasq does not run on it: start dnsmasq, or let its resolver forward with --kind other"
     options=$(sh -c "${receiver:?}" receiver options) has_dhcp='' has_servers=''
     case $options in *dhcp-range=*) has_dhcp=1 ;; esac

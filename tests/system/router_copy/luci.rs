@@ -53,6 +53,46 @@ fn a_router_with_a_node_hands_its_sections_over() {
     home.leave("router-hosts cluster leave --yes --keep-names");
 }
 
+#[test]
+fn a_router_whose_node_was_off_gives_up_a_name_and_takes_it_back() {
+    let switch = Switch::boot();
+    let other = first_node(&switch);
+    let router = switch.add_machine(2);
+    router.run(&OPENWRT.replace("domain=home", "domain=lan"));
+    let invitation = other.json("router-hosts cluster invite -f json");
+    router.run(&format!(
+        "printf '%s\n' no-resolv stop-dns-rebind >/etc/dnsmasq.conf; {SECTIONS}
+        router-hosts cluster join {} --name hall --address 192.168.1.2 --connect --allow-edits",
+        invitation["token"]
+    ));
+    let home = Home {
+        on_router: &|script| router.run(script),
+        admin: &router,
+        other: &other,
+    };
+    other.until("router-hosts host get git.lan -f json | grep resolver:movable");
+
+    router.run("/etc/init.d/router-hosts stop");
+    other.until("router-hosts cluster continue --yes");
+    other.run(
+        "router-hosts host update git.lan --ip 192.168.1.41 --move
+        router-hosts record add '*.home.example.org' A 192.168.1.42",
+    );
+    router.run("/etc/init.d/router-hosts restart");
+    until_answers(
+        &other,
+        2,
+        "git.lan app.home.example.org",
+        "192.168.1.41 192.168.1.42",
+    );
+    assert!(!home.sections().contains("git.lan"));
+
+    home.edit("$a config domain\\noption name git.lan\\noption ip 192.168.1.43");
+    home.until_both_answer("git.lan", "192.168.1.43");
+    home.edit("s/1.43/1.44/");
+    home.until_both_answer("git.lan", "192.168.1.44");
+}
+
 /// A followed router at 192.168.1.2, and a node at 192.168.1.11.
 struct Home<'a> {
     on_router: &'a dyn Fn(&str) -> String,

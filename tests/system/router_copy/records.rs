@@ -179,5 +179,6 @@ fn a_typo_on_the_router_holds_back_the_records_until_it_is_corrected() {
     assert_eq!(linux.restarts(), "");
     linux.run("sed -i /dhcp-hots/d /etc/dnsmasq.conf");
     until_answers(&node, 2, "wiki.apps.lan", "192.168.1.9");
+    add_fallback_lines(&node);
     until_no_problem(&node);
 }

@@ -1,6 +1,6 @@
 //! What the import and the status say about the wildcards and records of a router must be true for the devices.
 
-use super::{Router, dig, first_node, until_answers, until_no_problem};
+use super::{Router, add_fallback_lines, dig, first_node, until_answers, until_no_problem};
 use crate::support::Switch;
 use test_support::script;
 
@@ -33,6 +33,7 @@ fn imported_records_are_right_before_and_after_their_lines_are_deleted() {
     let answers = "192.168.1.9 \"token\" nas.lan.";
     assert_eq!(dig(&node, 2, questions), answers);
     crate::following::until_problem(&node, "FOLLOW_REPEATED", "repeats files.lan");
+    add_fallback_lines(&node);
     let status = node.json("router-hosts status -f json");
     assert_eq!(status["routers"][0]["state"], "right", "{status}");
     assert!(status["problems"][1].is_null(), "{status}");
@@ -80,6 +81,7 @@ fn the_receiver_of_version_0_6_gets_only_hosts_until_the_printed_command_replace
     ));
 
     // Devices that ask the virtual IP do not miss the wildcard.
+    add_fallback_lines(&node);
     node.run("router-hosts vip add 192.168.1.53 --no-upstream-check");
     let setting = "dhcp_option=6,192.168.1.53";
     node.until(&format!("router-hosts doctor | grep {setting}"));

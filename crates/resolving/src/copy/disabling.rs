@@ -365,7 +365,7 @@ impl Allowances {
 }
 
 const KEEPS_RETURNING: &str = "it keeps returning, so remove it from the source of that file";
-const GENERATED: &str = "it is in a generated file, or an argument of dnsmasq";
+const GENERATED: &str = "it comes from a generated file, an argument of dnsmasq, or a static lease without DHCP";
 const GENERATED_PATH: &str = "the generated settings of dnsmasq";
 const TAKES_NO_RECORDS: &str = "the router takes no records from the cluster";
 

@@ -2,7 +2,8 @@
 
 use super::{AtServer, NO_DEVICE, Servers, rival};
 use hosts::{
-    Address, Consequences, Data, Difference, Host, Hostname, Projection, WarningCode, counted,
+    Address, Consequences, Data, Difference, FollowedFrom, Host, Hostname, Projection, WarningCode,
+    counted,
 };
 use leases::{Grant, Names, Outcome, Row, Source, Unused, quoted, until};
 use monitoring::dhcp_servers::DhcpServer;
@@ -54,7 +55,9 @@ pub(in crate::api) fn warn(
                     warn_of_node(found, old, &servers.outcomes(old), &reports);
                 }
             } else if now.map(|(mac, _)| mac) != old.mac {
-                warn_of_end(found, old, &servers.outcomes(old));
+                let mut all = servers.outcomes(old);
+                all.retain(|at| !disables_entry(at, old));
+                warn_of_end(found, old, &all);
             }
         }
         let Some(host) = new.as_ref().filter(|it| it.reservation().is_some()) else {
@@ -75,7 +78,7 @@ pub(in crate::api) fn warn(
             leases,
             after,
         );
-        warn_of_servers(found, host, &all);
+        warn_of_servers(found, before.as_deref(), host, &all);
         let mut connected = all.iter().filter(|it| it.report.may_get_reservations());
         if let Some(lag) = connected.find_map(|it| it.lag(host)) {
             found.add(
@@ -263,13 +266,30 @@ fn warn_of_left_names(
     }
 }
 
+/// Whether the server itself disables its entry for `old`, which the change has moved to the cluster (ADR 90).
+fn disables_entry(at: &AtServer<'_>, old: &Host) -> bool {
+    match old.followed_from() {
+        Some(FollowedFrom::Node(name) | FollowedFrom::Router(name)) => {
+            old.is_movable() && name == at.report.name
+        }
+        None => false,
+    }
+}
+
 /// Servers that will not give the address.
-fn warn_of_servers(found: &mut Consequences, host: &Arc<Host>, all: &[AtServer<'_>]) {
+fn warn_of_servers(
+    found: &mut Consequences,
+    old: Option<&Host>,
+    host: &Arc<Host>,
+    all: &[AtServer<'_>],
+) {
     let (Some((_, address)), name) = (host.reservation(), &host.hostname) else {
         return;
     };
     for at in all {
-        if let Outcome::Overridden(entry) = at.outcome {
+        if let Outcome::Overridden(entry) = at.outcome
+            && !old.is_some_and(|old| disables_entry(at, old))
+        {
             let action = if at.server.settings.is_beside_odhcpd() {
                 "change"
             } else {
