@@ -45,7 +45,6 @@ fn one_machine_gives_a_router_its_names() {
         "## 2. Create the cluster",
         "## 3. Connect the router",
         "## 4. Add a name",
-        "## Try a failure",
     ] {
         guide.follow(heading, &machines);
     }
@@ -81,7 +80,7 @@ fn the_entries_of_a_dnsmasq_are_followed() {
         "cat >/etc/dnsmasq.d/home.conf <<'END'\n{settings}END
         systemctl restart dnsmasq; router-hosts cluster init --connect"
     ));
-    for heading in ["## Turn it on", "## Edit a name", "## Take a name over"] {
+    for heading in ["## Turn it on", "## Edit a name", "## Edit it elsewhere"] {
         guide.follow(heading, &[("attic", &attic)]);
     }
     guide.end();
