@@ -91,7 +91,10 @@ fn follow(heading: &str, [attic, cellar]: &[Host; 2], directory: &str) {
         for (name, host) in [("attic", attic), ("cellar", cellar)] {
             if place.starts_with(name) || place.starts_with("both") {
                 let printed = host.in_project(&format!("cd {directory}; {command}"));
-                assert!(!printed.contains("warning: "), "{command}: {printed}");
+                // `OWN_LINE` is a wildcard in a public domain, which the guide's home lacks.
+                let mut warnings = printed.lines().filter(|line| line.contains("warning: "));
+                let is_expected = warnings.all(|line| line.contains("_acme-challenge"));
+                assert!(is_expected, "{command}: {printed}");
                 if let Some((_, rest)) = printed.split_once("\"token\": \"") {
                     rest.split('"').next().unwrap().clone_into(&mut invitation);
                 }
@@ -284,7 +287,7 @@ fn the_image_connects_pi_hole_as_the_guide_says() {
     ));
     assert_eq!(cellar.in_project("cat etc-pihole/pihole.toml"), before);
 
-    // The wildcard was added after the connection, so `doctor` would suggest this for its fallback line.
+    // The wildcard was added after the connection, so the status asks for its fallback line.
     attic.run(&format!("{IN_IMAGE} dns connect --apply"));
     let doctor = attic.run(&format!("{IN_IMAGE} doctor -f table || true"));
     assert!(

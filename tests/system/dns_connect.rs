@@ -255,7 +255,7 @@ fn the_names_of_an_upstream_server_are_hidden_only_on_request() {
     );
     assert_eq!(
         machine.run(&format!("grep -v '#' {LINES}; {phone}")),
-        "addn-hosts=/var/lib/names\nservers-file=/etc/dnsmasq.router-hosts\naddn-hosts=/run/router-hosts-leases/hosts\n192.168.1.50\n"
+        "addn-hosts=/var/lib/names\nservers-file=/etc/dnsmasq.router-hosts\naddn-hosts=/run/router-hosts-leases/hosts\ndhcp-hostsfile=/etc/router-hosts-reservations\n192.168.1.50\n"
     );
     follows_changes(&machine);
     machine.run(&format!("{APPLY} --local lan"));

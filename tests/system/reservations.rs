@@ -88,6 +88,7 @@ fn a_dnsmasq_that_gets_its_range_after_the_connection_gives_the_reserved_address
     assert_eq!(attic.run("ss -Hlun sport = :67"), "");
     let warned = warnings(&attic, &add("printer.lan", 20, 1));
     assert!(warned.contains("no DHCP server gets"), "{warned}");
+    attic.until(&format!("grep 192.168.1.20 {DIRECTORY}/*"));
 
     let settings = settings("no-resolv domain=lan address=/apps.lan/192.168.1.9");
     attic.run(&format!("{settings}; systemctl restart dnsmasq"));

@@ -40,10 +40,7 @@ impl LocalResolver {
     }
 
     fn beside(node: OwnNode) -> Result<Self, Failure> {
-        let connected = Kind::all().find(|kind| {
-            Some(kind.profile().config_kind) == node.config.connection.kind
-                && kind.adapter().fits_system()
-        });
+        let connected = Kind::connected(&node.config);
         let resolver = Resolver::find(connected).or_else(|| stopped(&node, connected?));
         Ok(Self {
             control: Control::new(&node, resolver.ok_or_else(not_found)?),

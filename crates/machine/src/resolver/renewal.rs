@@ -42,17 +42,14 @@ impl Renewal {
         node: &OwnNode,
         disabled: &[Hostname],
     ) -> Result<Option<Self>, Failure> {
-        let connected = Kind::all().find(|kind| {
-            Some(kind.profile().config_kind) == node.config.connection.kind
-                && kind.adapter().fits_system()
-        });
-        let (Some(kind), Some(port)) = (
-            connected.filter(|kind| kind.has_dnsmasq()),
-            &node.config.dns,
-        ) else {
+        let Some(port) = &node.config.dns else {
             return Ok(None);
         };
-        let mut resolver = Resolver::find(Some(kind)).ok_or_else(not_found)?;
+        let mut resolver = Resolver::find(Kind::connected(&node.config)).ok_or_else(not_found)?;
+        let kind = resolver.kind;
+        if !kind.has_dnsmasq() {
+            return Ok(None);
+        }
         if let Some(delivery) = resolver.delivery(node.config.originals()) {
             resolver.settings = settings::of_container(&delivery);
         }
@@ -68,30 +65,26 @@ impl Renewal {
         let records = cluster::records().await?;
         let records = Vec::from_iter(records.iter().map(|row| &row.fields));
         let mut read = settings.paths_of(PathOption::ServersFile);
-        let has_routes = installation.knows_wildcards()
-            && read.any(|path| port.servers_file.iter().any(|(ours, _)| ours == path));
+        let has_routes = read.any(|path| port.servers_file.iter().any(|(ours, _)| ours == path));
         let owner = Owner::of_resolver(&node.config.name);
         let changes = Changes::of(&settings, &records, Some(&owner), has_routes);
         if changes.is_empty() {
             return Ok(None);
+        }
+        if !changes.added.is_empty() && !installation.knows_wildcards() {
+            return Err(manual("dnsmasq is not known to have version 2.86 or later"));
         }
 
         // An unused exemption is worth no restart of its own.
         let before = Additions::read(&node.path)?;
         let zones = Vec::from_iter(port.zones.iter().cloned());
         let unused = unused_exemptions(&settings, &zones, &records);
-        let mut edit = LineEdit::default();
-        edit.removed.extend(
-            unused
-                .iter()
-                .map(exemption)
-                .filter(|line| before.has_line(line)),
-        );
-        edit.removed
-            .extend(changes.removed.iter().map(ToString::to_string));
-        edit.added.extend(changes.exempted.iter().map(exemption));
-        edit.added
-            .extend(changes.added.iter().map(ToString::to_string));
+        let mut removed = Vec::from_iter(unused.iter().map(exemption));
+        removed.retain(|line| before.has_line(line));
+        removed.extend(changes.removed.iter().map(ToString::to_string));
+        let mut added = Vec::from_iter(changes.exempted.iter().map(exemption));
+        added.extend(changes.added.iter().map(ToString::to_string));
+        let edit = LineEdit { added, removed };
         Self::new(before, edit, changes.is_urgent(), &control, &installation).map(Some)
     }
 
@@ -102,10 +95,6 @@ impl Renewal {
         control: &Control,
         installation: &Installation,
     ) -> Result<Self, Failure> {
-        let manual = |why: &str| {
-            let message = format!("the lines for wildcards are outdated, and {why}");
-            Failure::of(reasons::RESOLVER_MANUAL, message)
-        };
         let mut without_engine = None;
         if control.lacks_engine() {
             let mut lines = installation.pihole_lines.iter();
@@ -196,6 +185,11 @@ impl fmt::Display for Renewal {
         let changes = Vec::from_iter(removed.chain(added)).join(", ");
         write!(out, "{}: {changes}", self.store.place())
     }
+}
+
+fn manual(why: &str) -> Failure {
+    let message = format!("the lines for wildcards are outdated, and {why}");
+    Failure::of(reasons::RESOLVER_MANUAL, message)
 }
 
 /// Whether `option` is an `address=` line of the user for one of the `domains`.

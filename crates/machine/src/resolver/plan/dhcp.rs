@@ -164,10 +164,10 @@ impl<'a> Planner<'a> {
     /// The file of the user in the single option of OpenWrt.
     fn other_uci_hostsfile(&self) -> Option<&'a Path> {
         let directory = self.reservations_directory();
-        let is_read = self.hostsfiles().any(|named| named == directory);
-        self.hostsfiles()
-            .next()
-            .filter(|_| self.has_uci() && !is_read)
+        if !self.has_uci() || self.hostsfiles().any(|named| named == directory) {
+            return None;
+        }
+        self.hostsfiles().next()
     }
 
     /// Has systemd create the directory at each start, for the user of the node.

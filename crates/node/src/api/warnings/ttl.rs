@@ -50,7 +50,7 @@ pub(super) fn warn(
 }
 
 /// Whether `row` is a host, or a CNAME record to one.
-pub(super) fn is_in_hosts_file(row: &Host, hosts: &Projection) -> bool {
+fn is_in_hosts_file(row: &Host, hosts: &Projection) -> bool {
     let Some(record) = row.record() else {
         return true;
     };

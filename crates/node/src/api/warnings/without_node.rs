@@ -1,6 +1,8 @@
 //! The warning about a new record that dnsmasq answers only while its node runs (ADR 79).
 
-use super::ttl::{has_dnsmasq, is_in_hosts_file};
+use super::ttl::has_dnsmasq;
+use dns::ShortNames;
+use dns::routes::aliases;
 use hosts::{Consequences, Difference, Host, Projection, RecordType, WarningCode, counted, sort};
 use proto::cluster::NodeStatus;
 
@@ -9,6 +11,7 @@ pub(super) fn warn(
     found: &mut Consequences,
     hosts: &Projection,
     changed: &[Difference],
+    short: Option<&ShortNames>,
     nodes: impl FnOnce() -> Vec<NodeStatus>,
 ) {
     let mut rows = Vec::new();
@@ -17,10 +20,16 @@ pub(super) fn warn(
             && !before
                 .iter()
                 .any(|old| old.enabled && old.name() == row.name())
-            && needs_node(row, hosts)
+            && may_need_node(row)
         {
             rows.push(row);
         }
+    }
+    if rows.iter().any(|row| row.data.kind() == RecordType::CNAME) {
+        // The second hosts file has those that lead to a host.
+        let aliases = aliases(hosts, &short.cloned().unwrap_or_default());
+        let in_file = sort::set(aliases.iter().map(|alias| alias.name));
+        rows.retain(|row| row.data.is_wildcard() || !in_file.contains(&row.hostname));
     }
     let Some(first) = rows.first() else {
         return;
@@ -46,12 +55,9 @@ pub(super) fn warn(
 }
 
 /// A wildcard with an address can get a fallback line. Only its machine knows whether it has one, and tells the status.
-fn needs_node(row: &Host, hosts: &Projection) -> bool {
+fn may_need_node(row: &Host) -> bool {
     let Some(record) = row.record() else {
         return false;
     };
-    row.enabled
-        && record.kind() != RecordType::DHCID
-        && record.ip().is_none()
-        && !is_in_hosts_file(row, hosts)
+    row.enabled && record.kind() != RecordType::DHCID && record.ip().is_none()
 }
