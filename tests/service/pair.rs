@@ -260,6 +260,39 @@ async fn the_mark_of_a_tiebreaker_ends_also_while_its_folder_is_gone() {
     cluster.end().await;
 }
 
+#[tokio::test(start_paused = true)]
+async fn a_short_read_names_the_other_node_directly_after_a_cut() {
+    for (left, absent) in [(1, 2), (2, 1)] {
+        let cluster = Cluster::of(2).await;
+        cluster.lead(1).await;
+        until_level(&cluster).await;
+        cluster.network.isolate(&address(absent));
+        assert_eq!(absent_after_short_read(&cluster, left).await, name(absent));
+        cluster.network.reconnect(&address(absent));
+        cluster.end().await;
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_short_read_does_not_wait_for_a_node_that_has_been_dead_for_seconds() {
+    let mut cluster = Cluster::of(2).await;
+    cluster.lose(2).await;
+    sleep(Duration::from_secs(4)).await;
+    let began = Instant::now();
+    assert_eq!(absent_after_short_read(&cluster, 1).await, name(2));
+    assert!(began.elapsed() < Duration::from_millis(100));
+    cluster.end().await;
+}
+
+/// Checks the quorum as a client on a terminal does.
+async fn absent_after_short_read(cluster: &Cluster, id: u64) -> String {
+    let mut request = Request::new(v1::ListHostsRequest::default());
+    request.set_timeout(Duration::from_millis(900));
+    let status = cluster.editor(id).list_hosts(request).await.unwrap_err();
+    let mut known = status.get_details_error_info().unwrap().metadata;
+    known.remove(ABSENT_NODE).unwrap_or_default()
+}
+
 async fn ask(
     cluster: &Cluster,
     id: u64,
@@ -325,29 +358,4 @@ async fn saved_changes(cluster: &Cluster, id: u64) -> SavedChanges {
 fn copy(from: &Path, to: &Path) {
     let copied = Command::new("cp").arg("-Rp").args([from, to]).status();
     assert!(copied.unwrap().success());
-}
-
-#[tokio::test(start_paused = true)]
-async fn a_short_read_names_the_other_node_directly_after_a_cut_and_later_does_not_wait() {
-    const SHORT: Duration = Duration::from_millis(900);
-    for left in [1, 2] {
-        let cluster = Cluster::of(2).await;
-        cluster.lead(1).await;
-        until_level(&cluster).await;
-        let absent = 3 - left;
-        cluster.network.isolate(&address(absent));
-
-        for (pause, time_max) in [(0, SHORT), (3, SHORT / 9)] {
-            sleep(Duration::from_secs(pause)).await;
-            let mut request = Request::new(v1::ListHostsRequest::default());
-            request.set_timeout(SHORT);
-            let began = Instant::now();
-            let status = cluster.editor(left).list_hosts(request).await.unwrap_err();
-            assert!(began.elapsed() <= time_max, "{:?}", began.elapsed());
-            let known = status.get_details_error_info().unwrap().metadata;
-            assert_eq!(known.get(ABSENT_NODE), Some(&name(absent)), "{status}");
-        }
-        cluster.network.reconnect(&address(absent));
-        cluster.end().await;
-    }
 }

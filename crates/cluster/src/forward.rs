@@ -435,12 +435,12 @@ impl Forwarder {
         let silent = others.filter(|voter| !is_third_vote(*voter) && !self.peers.answers(*voter));
         let unreachable = silent.map(name).collect();
         let has_third_vote = voters.iter().any(|voter| is_third_vote(*voter));
+        // An election cancels the calls to a silent leader before they fail. Failed calls may be from an earlier cut.
+        let is_silent = self.has_silent_partner(election_silence(&self.raft));
         let heard = metrics
             .current_leader
-            .filter(|id| self.peers.only_hears(*id));
+            .filter(|id| !is_silent && self.peers.only_hears(*id));
         let is_alone = self.peers.stand_in().absent().is_some();
-        // An election cancels the calls to a silent leader before they fail.
-        let is_silent = self.has_silent_partner(election_silence(&self.raft));
         let absent = other_of_pair(self.id, &metrics.membership_config).filter(|other| {
             !is_alone && heard.is_none() && (is_silent || !self.peers.may_lead(*other))
         });
