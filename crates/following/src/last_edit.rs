@@ -129,7 +129,7 @@ pub(crate) fn old_copies(
         is_put_back
             && !previous.since.contains_key(&name.key)
             && rows_of(hosts, &name.set).is_empty()
-            && past.ender_of(name) == Some(Editor::OtherResolver)
+            && past.ender_of(name, &[]) == Some(Editor::OtherResolver)
     };
     let old = names.iter().filter(is_old);
     old.map(|name| data_key(&name.set, &name.entry.fields))
@@ -193,7 +193,7 @@ impl<'a> Judge<'a, '_> {
 
     /// For a name whose data the cluster lacks.
     fn is_old_copy(&self, name: &EntryName<'_>, rows: &[&Host], past: &Past<'_>) -> bool {
-        match past.ender_of(name) {
+        match past.ender_of(name, rows) {
             Some(Editor::OwnResolver) => rows.iter().any(|row| !self.own.contains(&row.id)),
             Some(Editor::OtherResolver | Editor::Person) => true,
             Some(Editor::Nobody) => false,

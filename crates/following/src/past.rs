@@ -31,7 +31,14 @@ struct Edits<'a> {
     /// The last revision at which another editor has changed, deleted or released the set.
     elsewhere_at: u64,
     /// The rows whose data the set has lost, the oldest first.
-    ended: Vec<(&'a Host, Editor)>,
+    ended: Vec<Ended<'a>>,
+}
+
+struct Ended<'a> {
+    row: &'a Host,
+    editor: Editor,
+    /// Whether the name was an alias that its host has lost. It stands for a CNAME, and so for any address of that host.
+    is_lost_alias: bool,
 }
 
 /// The rows of one set that a change has touched.
@@ -86,15 +93,25 @@ impl<'a> Past<'a> {
                     _ => is_elsewhere,
                 });
 
-                let ended = Vec::from_iter(lacking(&rows.before, &rows.after, &set));
+                let to_ended = |row: &'a Host| {
+                    let kept = change.difference(row.id).and_then(|one| one.after.as_ref());
+                    let is_lost_alias = row.hostname != set.name.hostname
+                        && kept.is_some_and(|kept| {
+                            !kept.names().any(|name| *name == set.name.hostname)
+                        });
+                    Ended {
+                        row,
+                        editor,
+                        is_lost_alias,
+                    }
+                };
+                let ended = Vec::from_iter(lacking(&rows.before, &rows.after, &set).map(to_ended));
                 let has_new_data = lacking(&rows.after, &rows.before, &set).next().is_some();
                 let edits = past.by_set.entry(set).or_default();
                 if is_release || (is_elsewhere && (has_new_data || !ended.is_empty())) {
                     edits.elsewhere_at = change.revision.get();
                 }
-                edits
-                    .ended
-                    .extend(ended.into_iter().map(|row| (row, editor)));
+                edits.ended.extend(ended);
             }
         }
         past
@@ -106,12 +123,19 @@ impl<'a> Past<'a> {
         edits.is_some_and(|edits| edits.elsewhere_at > revision)
     }
 
-    /// Who has last taken the data of `name` from the cluster. A CNAME may have been stored as an alias.
-    pub(crate) fn ender_of(&self, name: &EntryName<'_>) -> Option<Editor> {
-        let mut ended = self.by_set.get(&name.set)?.ended.iter();
-        let has_data = |row: &Host| name.equals(row) || is_cname_of(&name.entry.fields, row);
-        let (_, editor) = ended.rfind(|(row, _)| has_data(row))?;
-        Some(*editor)
+    /// Who has last taken the data of `name` from the cluster, whose set has these `rows` now. A CNAME may have been stored
+    /// as an alias.
+    pub(crate) fn ender_of(&self, name: &EntryName<'_>, rows: &[&Host]) -> Option<Editor> {
+        let entry = &name.entry.fields;
+        let is_alias_now = rows.iter().any(|row| row.hostname == entry.hostname);
+        let has_data = |ended: &&Ended<'_>| {
+            let is_same_alias = ended.is_lost_alias && ended.row.hostname == entry.hostname;
+            name.equals(ended.row)
+                || is_cname_of(entry, ended.row)
+                || (is_same_alias && !is_alias_now)
+        };
+        let last = self.by_set.get(&name.set)?.ended.iter().rfind(has_data)?;
+        Some(last.editor)
     }
 }
 

@@ -351,6 +351,32 @@ fn a_deployed_old_file_brings_only_its_new_lines_also_without_the_history() {
 }
 
 #[test]
+fn a_deleted_cname_is_an_old_copy_also_beside_a_new_address_of_its_host() {
+    let mut cluster = Cluster::default();
+    let mut x = Resolver::new("x", &format!("{NAS} {FILES}"), &mut cluster);
+    cluster.edit("nas.lan", |row| row.aliases = hosts::Aliases::default());
+    x.run(&mut cluster);
+    x.save(
+        &format!("host-record=nas.lan,10.0.0.17 {FILES}"),
+        &mut cluster,
+    );
+    assert_eq!(cluster.rows(), ["nas.lan 10.0.0.17"]);
+
+    // A host that was deleted as a whole may return with its CNAME.
+    x.save(&format!("{RADIO} cname=music.lan,radio.lan"), &mut cluster);
+    cluster.delete("radio.lan");
+    x.run(&mut cluster);
+    x.save(
+        "host-record=radio.lan,10.0.0.16 cname=music.lan,radio.lan",
+        &mut cluster,
+    );
+    assert_eq!(
+        cluster.rows()[1],
+        "radio.lan music.lan 10.0.0.16 resolver=x"
+    );
+}
+
+#[test]
 fn an_old_copy_in_place_of_a_typed_entry_deletes_no_name() {
     let mut cluster = Cluster::default();
     let mut x = Resolver::new("x", NAS, &mut cluster);
