@@ -94,7 +94,8 @@ fn a_router_that_was_off_gives_up_a_static_lease_and_takes_its_name_back() {
 #[test]
 fn the_receiver_disables_only_whole_entries_and_only_with_consent() {
     let switch = Switch::boot();
-    let (node, router) = (first_node(&switch), Router::boot(&switch, 2));
+    let node = first_node(&switch);
+    let router = Router::boot(&switch, 2);
     router.run(&format!(
         "printf '%s\n' no-negcache address=/ads.test/0.0.0.0 local=/x.test/ dhcp-host=02:00:00:00:00:09,ignore \
             host-record=tv.lan,10.0.0.7 >/etc/dnsmasq.conf
@@ -152,7 +153,8 @@ fn the_receiver_disables_only_whole_entries_and_only_with_consent() {
 #[test]
 fn a_lost_connection_or_a_kill_leaves_dnsmasq_running() {
     let switch = Switch::boot();
-    let (node, router) = (first_node(&switch), Router::boot(&switch, 2));
+    let node = first_node(&switch);
+    let router = Router::boot(&switch, 2);
     router.run(SECTIONS);
     router.trust_at(&node);
     node.run(&format!("{} --allow-edits", router.add_command()));
@@ -199,7 +201,8 @@ fn a_lost_connection_or_a_kill_leaves_dnsmasq_running() {
 #[test]
 fn a_cname_of_the_cluster_that_is_typed_in_luci_does_not_stop_dnsmasq() {
     let switch = Switch::boot();
-    let (node, mut router) = (first_node(&switch), Router::boot(&switch, 2));
+    let node = first_node(&switch);
+    let mut router = Router::boot(&switch, 2);
     node.run("router-hosts record add files.lan CNAME nas.lan");
     router.run(SECTIONS);
     router.add(&node);
@@ -222,7 +225,8 @@ fn a_cname_of_the_cluster_that_is_typed_in_luci_does_not_stop_dnsmasq() {
 #[test]
 fn another_linux_disables_lines_and_starts_again_after_a_typed_cname() {
     let switch = Switch::boot();
-    let (node, linux) = (first_node(&switch), linux(&switch, ""));
+    let node = first_node(&switch);
+    let linux = linux(&switch, "");
     let deploy = "printf '%s\n' '# mine' '10.0.0.7 tv.lan' '10.0.0.8 pc.lan' >/etc/hosts; pkill -HUP -F /run/dnsmasq/dnsmasq.pid";
     linux.run(&format!(
         "mkdir -p /etc/dnsmasq.d; echo cname=docs.lan,nas.lan >/etc/dnsmasq.d/mine.conf
@@ -263,7 +267,8 @@ fn another_linux_disables_lines_and_starts_again_after_a_typed_cname() {
 #[test]
 fn a_later_consent_replaces_an_earlier_receiver_and_ends_with_its_cluster() {
     let switch = Switch::boot();
-    let (node, router) = (first_node(&switch), Router::boot(&switch, 2));
+    let node = first_node(&switch);
+    let router = Router::boot(&switch, 2);
     router.run(SECTIONS);
     router.add(&node);
     router.install_receiver(include_str!("../../released/receiver-0.9.0.sh"));

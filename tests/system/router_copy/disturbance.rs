@@ -33,7 +33,8 @@ pub(super) fn offer_after(
 #[test]
 fn the_installation_waits_for_a_dnsmasq_that_procd_starts_again() {
     let switch = Switch::boot();
-    let (node, router) = (first_node(&switch), Router::boot(&switch, 2));
+    let node = first_node(&switch);
+    let router = Router::boot(&switch, 2);
     router.run("/etc/init.d/dnsmasq stop; touch /tmp/respawn");
     router.add(&node);
     assert_eq!(dig(&node, 2, "nas.lan"), "192.168.1.8");

@@ -79,7 +79,7 @@ impl Disabler {
     /// Whether the follower may still find entries that those records replace. A restart for the records alone would delay
     /// that for the entries by 10 s.
     pub(super) fn holds_records(&self) -> bool {
-        let Some(since) = self.new_records_at.filter(|_| self.survey.is_some()) else {
+        let (Some(since), Some(_)) = (self.new_records_at, &self.survey) else {
             return false;
         };
         let start = self.unconfirmed_at.map_or(since, |time| time.max(since));
@@ -141,9 +141,12 @@ impl Disabler {
         if !readings.is_confirmed() {
             self.unconfirmed_at = Some(Instant::now());
         }
-        let Some(survey) = self.survey.clone().filter(|_| !outdated.is_empty()) else {
+        if outdated.is_empty() {
             self.next_try = None;
             readings.set_delay(None);
+            return Ok(None);
+        }
+        let Some(survey) = self.survey.clone() else {
             return Ok(None);
         };
         let now = Instant::now();
@@ -365,7 +368,8 @@ impl Allowances {
 }
 
 const KEEPS_RETURNING: &str = "it keeps returning, so remove it from the source of that file";
-const GENERATED: &str = "it comes from a generated file, an argument of dnsmasq, or a static lease without DHCP";
+const GENERATED: &str =
+    "it comes from a generated file, an argument of dnsmasq, or a static lease without DHCP";
 const GENERATED_PATH: &str = "the generated settings of dnsmasq";
 const TAKES_NO_RECORDS: &str = "the router takes no records from the cluster";
 
