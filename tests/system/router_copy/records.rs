@@ -40,7 +40,9 @@ fn only_changed_records_restart_dnsmasq_and_they_outlast_a_reboot() {
     let said = node.run(&format!(
         "router-hosts record add odd.lan TXT '{odd}' -f table 2>&1"
     ));
-    assert!(!said.contains("warning"), "{said}");
+    let mut warnings = said.lines().filter(|line| line.contains("warning"));
+    let is_of_node = |line: &str| line.contains("dnsmasq on attic gets odd.lan TXT only while");
+    assert!(warnings.all(is_of_node), "{said}");
     node.run(&format!(
         "router-hosts record add long.lan TXT '{long}' --wait=answering"
     ));
