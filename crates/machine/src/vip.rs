@@ -288,20 +288,20 @@ pub struct Add {
 
 impl Add {
     /// Sets `prefer` for a user in a terminal, if the address is new here and the home had this resolver before.
-    /// Returns a note if it has done that.
-    pub fn prefer_by_default(&mut self, settings: &Settings) -> Result<Option<String>, Failure> {
+    /// Returns whether it has done that.
+    pub fn prefer_by_default(&mut self, settings: &Settings) -> Result<bool, Failure> {
         if self.prefer || settings.all.iter().any(|vip| vip.address == self.address) {
-            return Ok(None);
+            return Ok(false);
         }
         let Some((_, status)) = in_one_thread(async { Ok(settings.status().await) })? else {
-            return Ok(None);
+            return Ok(false);
         };
         let interfaces = Interfaces::list();
         let mut nodes = status.nodes.iter();
         let own = nodes.find(|node| node.reachable && is_own_node(node, &interfaces));
         self.prefer =
             own.is_some_and(|own| preference::is_due(&status.answer, own.id, self.address));
-        Ok(self.prefer.then(|| preference::note(self.address)))
+        Ok(self.prefer)
     }
 
     fn chosen_router_id(&self) -> NonZeroU8 {

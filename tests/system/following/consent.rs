@@ -57,7 +57,15 @@ fn the_virtual_ip_prefers_the_earlier_resolver_but_not_with_an_outdated_entry() 
     let add = format!("router-hosts vip add {VIP} --no-upstream-check");
     let shown = typed(&b, &add, "");
     assert!(!shown.contains("prefers"), "{shown}");
-    let shown = typed(&a, &join(&b, ""), "\n\n");
+    typed(&a, &join(&b, ""), "\n\n");
+    until_holder(&a);
+
+    // The same default holds for `vip add`, but not in a script.
+    let remove = format!("router-hosts vip remove {VIP} --force");
+    a.run(&format!(
+        "{remove}; {add}; ! grep 'prefer = true' /etc/router-hosts/vip.toml"
+    ));
+    let shown = typed(&a, &format!("{remove}; {add}"), "");
     assert!(shown.contains("prefers this machine"), "{shown}");
     until_holder(&a);
 

@@ -330,8 +330,6 @@ impl Choice {
             words.extend(prefers.then(|| PREFER.to_owned()));
             if is_unfit || install.is_some() || !run(machine, &words, user) {
                 missing.push(format!("`{}`", line(&words)));
-            } else if prefers {
-                user.note(&preference::note(vip.address));
             }
         }
         if let Some(words) = self.accepted.backup.map(|it| schedule(machine, &it)) {
@@ -389,9 +387,6 @@ pub(super) async fn share(
     pinning::pin_if_at_risk(user).await;
     pinning::refuse_loop(&format!("run `{}`", line(&own_words))).await?;
     let is_added = run(machine, &own_words, user);
-    if is_added && prefers {
-        user.note(&preference::note(address));
-    }
     if is_added && known.is_none() && status.nodes.len() > 1 {
         user.note(&format!(
             "On the other machines of this network, run:\n  {}",

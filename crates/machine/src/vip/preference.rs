@@ -27,11 +27,6 @@ pub(crate) fn is_due(status: &StatusResponse, own_id: u64, address: Ipv4Addr) ->
     Work::of(own) != Work::default() && !others.filter(|node| node.site == own.site).any(is_better)
 }
 
-/// What a command says when it adds `--prefer`.
-pub(crate) fn note(address: Ipv4Addr) -> String {
-    format!("{address} prefers this machine, because its resolver is already in use (--prefer).")
-}
-
 /// What a resolver does apart from the cluster's names. An earlier field outweighs the later ones.
 #[derive(Default, PartialEq, Eq, PartialOrd, Ord)]
 struct Work {

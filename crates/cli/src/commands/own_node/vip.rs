@@ -39,15 +39,14 @@ pub(in crate::commands) fn change(command: Change, global: &Global) -> ExitCode 
                     return output.report(&found);
                 }
                 // A script can run in a terminal.
-                let preference = if offer::has_user(&output) && !if_not_exists {
-                    new.prefer_by_default(&all)?
-                } else {
-                    None
-                };
+                let prefers_by_default =
+                    offer::has_user(&output) && !if_not_exists && new.prefer_by_default(&all)?;
                 let progress = || output.waiting("testing the address");
                 let added = vip::add(all, &new, &Terminal(&output), progress)?;
-                if let Some(note) = preference {
-                    output.note(&note);
+                if prefers_by_default {
+                    output.note(&format!(
+                        "{address} prefers this machine, because its resolver is already in use (--prefer)."
+                    ));
                 }
                 output.report(&added)
             })

@@ -37,8 +37,7 @@
 
 # A migration that shares the list of a followed Pi-hole moves nothing else.
 - name: Follow the entries of the resolver
-  ansible.builtin.command: >-
-    router-hosts dns follow --yes --if-not-exists --format=json {{ '--allow-edits' if router_hosts_allow_edits | bool else '' }}
+  ansible.builtin.command: router-hosts dns follow --if-not-exists --format=json {{ '--allow-edits' if router_hosts_allow_edits | bool else '--yes' }}
   throttle: 1
   register: router_hosts_following
   changed_when: router_hosts_following.rc == 0 and (router_hosts_following.stdout | from_json).changed
