@@ -15,7 +15,8 @@ async function stored() {
 }
 
 scenario('a followed name moves after one question, and one that cannot says where to edit it', async ({ page, allow }) => {
-  allow(/status of 409/);
+  // After the rename, the page may still ask for the answers of the old name.
+  allow(/status of 409/, /status of 404.*explain/);
   const hosts = [['nas', '10.8.3.7'], ['nas', 'fd00::7'], ['pc', '10.8.3.8'], ['apps', '10.8.3.9'], ['b', '10.8.3.9']];
   await api('POST', '/edits', { edits: hosts.map(([name, ip_address]) => ({ add: { hostname: `${name}.moved.lan`, ip_address, tags: MOVABLE } })) });
   for (const name of ['apps', 'b']) await api('POST', '/records', { name: `*.${name}.moved.lan`, type: 'A', data: '10.8.3.9', tags: MOVABLE });
