@@ -325,7 +325,7 @@ function NameRow({ row, leases, index, isPicked, toggle, draft, setDraft }) {
         ${isFailover && html`<span class="kind failover">Failover</span>`}
         ${[own.some(nodeOf) && 'Node', type, site, isOff && 'Disabled'].map((label) => label && html`<span class="kind">${label}</span>`)}
         ${followed && html`<${HomeLabel} host=${followed} />`}
-        ${row.hasWildcard && html`<small title="*.${name}">+ wildcard</small>`}
+        ${row.hasWildcard && html`<small title="*.${name}">+wildcard</small>`}
         ${aliases.length > 0 && html`<small title=${aliases.join(', ')}><span class="wide">${aliases.join(', ')}</span><span class="narrow">+${count(aliases.length, 'alias', 'aliases')}</span></small>`}
       </th>
       <td class="answer"><div class="addresses">${own.map((it) => editable(it, it.type ? 'data' : 'ip_address', html`<code class=${(shown(it)?.length ?? 0) > ANSWER_LETTERS_MAX ? 'tight' : ''} title=${shown(it)}>${shown(it)}</code>`))}</div></td>
