@@ -31,6 +31,7 @@ pub(super) const GROUPS: &[Group] = &[
 /// Flags that only `--help` lists.
 const RARE: &[&str] = &[
     "allow-checks",
+    "allow-edits",
     "answer",
     "base",
     "base-port",

@@ -48,7 +48,7 @@ pub(crate) struct NodeArgs {
     #[arg(long, conflicts_with_all = WITHOUT_RESOLVER, conflicts_with = "migrate")]
     pub(crate) follow: bool,
     /// As --follow, and let edits elsewhere disable the resolver's entries
-    #[arg(long, conflicts_with_all = WITHOUT_RESOLVER, conflicts_with = "migrate", hide_short_help = true)]
+    #[arg(long, conflicts_with_all = WITHOUT_RESOLVER, conflicts_with = "migrate")]
     pub(crate) allow_edits: bool,
     /// Connect, and migrate the resolver's entries without asking; see `migrate`
     #[arg(long, conflicts_with_all = WITHOUT_RESOLVER)]
