@@ -31,6 +31,7 @@ pub(crate) struct House {
     pub(crate) followed_again: BTreeSet<Source>,
     /// A problem of this step that has asked for `dns connect --apply` on a box with consent.
     pub(crate) needless_request: Option<String>,
+    pub(crate) last_step_ended: Instant,
     /// The revision of the last change of names.
     pub(crate) revision: u64,
     /// The backups that the share has ever had, the oldest first.
@@ -68,6 +69,7 @@ impl House {
             trouble: None,
             followed_again: BTreeSet::new(),
             needless_request: None,
+            last_step_ended: Instant::now(),
             revision: 0,
             backups: Vec::new(),
             first_answers: Vec::new(),

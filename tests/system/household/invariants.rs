@@ -9,7 +9,7 @@ use serde_json::Value;
 use test_support::number;
 
 use super::device::{is_address, longest_gap};
-use super::following::is_typed;
+use super::following::{Source, is_typed};
 use super::house::House;
 use super::model::{Group, Model};
 use super::network::{NO_REPLY, PUBLIC_ANSWER, VIRTUAL_ADDRESS, VIRTUAL_ADDRESSES, ask, open};
@@ -33,8 +33,12 @@ const LIMIT_SECONDS: u64 = 150;
 pub(crate) const SLACK_SECONDS: u64 = 5;
 /// The boxes notice a change of their upstream server within this time, each at another moment.
 const UPSTREAM_TIME: Duration = Duration::from_secs(59);
+/// Within this time after an edit, a box with consent has restarted its resolver, and has the address back.
+const HAND_OVER_TIME: Duration = Duration::from_secs(20);
 /// How long a problem lasts before the owner runs its remedy.
 const PATIENCE: Duration = Duration::from_secs(12);
+/// A stale fallback line ends by itself only while the deletion of its wildcard is on its way.
+const LINE_PATIENCE: Duration = Duration::from_secs(4);
 
 /// Returns the last error after the time limit.
 pub(crate) fn until<T>(mut poll: impl FnMut() -> Result<T, String>) -> Result<T, String> {
@@ -135,10 +139,25 @@ impl House {
                 "{DEGRADED}: despite consent, the status has had {text}"
             ));
         }
+        self.last_step_ended = Instant::now();
         self.note_homes()
     }
 
     fn live_with_virtual_address(&mut self, step: Step) -> Result<(), String> {
+        // virtual-ip.md, "Limits": a box that gets the address behind a firewall can keep it for a minute.
+        let is_firewall = matches!(
+            step,
+            Step::Begin(Firewall(_)) | Step::Trouble(Firewall(_), _)
+        );
+        if is_firewall
+            && self
+                .model
+                .members()
+                .any(|place| self.model.has_consent(Source::Node(place)))
+        {
+            thread::sleep(HAND_OVER_TIME.saturating_sub(self.last_step_ended.elapsed()));
+        }
+
         let mut before = self.before();
         let needs_standby = step.may_move_address() && !matches!(step, Step::Repair(_));
         if let Some(desk) = self.informant().filter(|_| needs_standby) {
@@ -240,12 +259,20 @@ impl House {
             let statuses = self.statuses();
             self.mend_entries(&statuses)?;
             let problems = statuses.iter().flat_map(|(_, it)| list(&it["problems"]));
+            let is_about_fallback = problems
+                .clone()
+                .all(|problem| problem["text"].to_string().contains("fallback line"));
+            let patience = if is_about_fallback {
+                LINE_PATIENCE
+            } else {
+                PATIENCE
+            };
             for (place, command) in problems.flat_map(|it| self.remedies(it)) {
                 let remedy = format!("on {}: {command}", self.model.name(place));
                 let since = first_seen
                     .entry(remedy.clone())
                     .or_insert_with(Instant::now);
-                if since.elapsed() > PATIENCE && done.insert(remedy.clone()) {
+                if since.elapsed() > patience && done.insert(remedy.clone()) {
                     let failure = self.on(place).run(&command).err();
                     note(&failure.unwrap_or(remedy));
                 }

@@ -7,7 +7,7 @@ use std::{env, thread};
 
 use super::followed_names::{ATTIC, CELLAR, MAC, VIP, add_cellar, deploy, until_holds_vip};
 use super::lan::Lan;
-use super::queries::{NO_ADDRESS, NO_REPLY, Queries, now};
+use super::queries::{LOST, NO_ADDRESS, Queries, now};
 use super::two_machines::until_redundant;
 use crate::following::resolver::Resolver;
 use crate::support::{Debian, wait_for};
@@ -53,7 +53,7 @@ fn a_name_lives_where_it_was_last_edited() {
         begun.elapsed().as_secs(),
         answers.len()
     );
-    answers.retain(|answer| answer.text != PRINTER && answer.text != NO_REPLY);
+    answers.retain(|answer| answer.differs_from(PRINTER));
     assert!(answers.is_empty(), "{answers:?}");
 }
 
@@ -220,7 +220,7 @@ fn delete_while_off(home: &mut Home<'_>) {
     home.rest();
 
     let mut old = at_vip.since(0.0);
-    old.retain(|answer| answer.text != NO_ADDRESS && answer.text != NO_REPLY);
+    old.retain(|answer| answer.differs_from(NO_ADDRESS));
     assert!(old.is_empty(), "the virtual IP has given {old:?}");
     let seconds = seconds_with_old_answer(&at_attic, booted, NO_ADDRESS);
     eprintln!("attic has given new.lan for {seconds:.2} s after its boot");
@@ -311,7 +311,7 @@ impl<'a> Home<'a> {
         }
     }
 
-    /// Checks that all resolvers soon give only the `new` answer, and that the virtual IP loses no query meanwhile.
+    /// Checks that all resolvers soon give only the `new` answer, and that no restart of one shows at the virtual IP.
     #[track_caller]
     fn time_edit(&self, name: &str, new: &str, edit: impl FnOnce()) {
         self.rest();
@@ -328,9 +328,13 @@ impl<'a> Home<'a> {
             "{name}: the edit took {command_seconds:.2} s; old answers at {servers:?} for {seconds:.2?} s"
         );
         assert!(seconds.iter().all(|&seconds| seconds < 5.0 + slack()));
-        let mut lost = self.printer.since(begun);
-        lost.retain(|answer| answer.text != PRINTER);
-        assert!(lost.is_empty(), "the virtual IP has given {lost:?}");
+
+        // A query can be on its way at the moment at which the address moves. It moves twice.
+        let mut missed = self.printer.since(begun);
+        missed.retain(|answer| answer.text != PRINTER);
+        let is_of_moves = missed.len() <= 2 && missed.iter().all(|answer| answer.text == LOST);
+        assert!(is_of_moves, "the virtual IP has given {missed:?}");
+        eprintln!("{name}: lost queries at the virtual IP: {}", missed.len());
     }
 
     /// Waits until attic holds the virtual IP, and until each machine may restart its resolver at once.
@@ -401,9 +405,7 @@ impl<'a> Home<'a> {
 /// The time from `begin` to the last reply with another answer than `new`.
 fn seconds_with_old_answer(queries: &Queries<'_>, begin: f64, new: &str) -> f64 {
     let answers = queries.since(begin);
-    let last_old = answers
-        .iter()
-        .rfind(|answer| answer.text != new && answer.text != NO_REPLY);
+    let last_old = answers.iter().rfind(|answer| answer.differs_from(new));
     last_old.map_or(0.0, |answer| answer.time - begin)
 }
 

@@ -16,12 +16,21 @@ pub(super) struct Queries<'a> {
 pub(super) struct Answer {
     /// When the query was sent, as [`now`] gives it.
     pub(super) time: f64,
-    /// The addresses, or else [`NO_ADDRESS`], [`NO_REPLY`] or the number of an error.
+    /// The addresses, or else [`NO_ADDRESS`], [`LOST`], [`CLOSED`] or the number of an error.
     pub(super) text: String,
 }
 
 pub(super) const NO_ADDRESS: &str = "no address";
-pub(super) const NO_REPLY: &str = "no reply";
+pub(super) const LOST: &str = "lost";
+/// The machine has replied that no resolver listens.
+const CLOSED: &str = "closed";
+
+impl Answer {
+    /// Whether a resolver has replied, and not with `expected`.
+    pub(super) fn differs_from(&self, expected: &str) -> bool {
+        ![expected, LOST, CLOSED].contains(&&*self.text)
+    }
+}
 
 impl<'a> Queries<'a> {
     /// Returns after the first answer.
@@ -84,8 +93,10 @@ while os.path.exists(log):
             records = re.findall(rb"\0\x01\0\x01.{4}\0\x04(.{4})", reply[17 + len(labels):], re.S)
             code = reply[3] & 15
             text = " ".join(map(socket.inet_ntoa, records)) or ("no address" if code in (0, 3) else f"error {code}")
+        except ConnectionRefusedError:
+            text = "closed"
         except OSError:
-            text = "no reply"
+            text = "lost"
     os.write(1, f"{sent} {text}\n".encode())
     time.sleep(0.02)
 "#;

@@ -60,9 +60,16 @@ impl Model {
         let file = self.file_mut(source);
         if let Some(data) = file.entries.remove(name) {
             file.former.insert(name, data.clone());
+            *file.times_disabled.entry((name, data.clone())).or_default() += 1;
             file.disabled.insert(name, data);
             self.data.last_edits.moved.insert(name);
         }
+    }
+
+    /// Whether an entry has returned so often that the machine may leave it to the owner, who is told so.
+    pub(super) fn keeps_returning(&self, source: Source) -> bool {
+        let mut counts = self.file(source).times_disabled.values();
+        counts.any(|&count| count > DISABLINGS_AT_ONCE)
     }
 
     /// Lets each resolver but the `editor` disable its entries for a name and its group, even if they are still right.
@@ -111,3 +118,6 @@ pub(super) fn group(entries: &Entries, name: Name) -> Vec<Name> {
     members.retain(|member| entries.contains_key(member));
     members
 }
+
+/// After these, a machine disables the same entry only once in 10 minutes.
+const DISABLINGS_AT_ONCE: u8 = 5;

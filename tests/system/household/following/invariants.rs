@@ -109,11 +109,10 @@ impl House {
         }))
     }
 
-    /// Without consent, a stale fallback line answers for the wildcard while the node is stopped. The status has named it.
+    /// While its node is stopped, nothing removes a fallback line, which hides a typed wildcard.
     fn promised_by(&self, source: Source, name: Name) -> Option<Vec<String>> {
         let model = &self.model;
-        let may_be_stale =
-            name == WILDCARD && !model.has_consent(source) && !model.runs(source.place());
+        let may_be_stale = name == WILDCARD && !model.runs(source.place());
         if may_be_stale && self.has_fallback_line(source) {
             return None;
         }

@@ -40,6 +40,10 @@ pub(super) struct File {
     pub(super) has_journal: bool,
     /// The entries that the machine or a migration has disabled since the last `dns follow`.
     pub(super) disabled: Entries,
+    /// The entries that the owner has last deleted here while their names lived elsewhere.
+    given_up: Entries,
+    /// How often the machine has disabled each entry.
+    pub(super) times_disabled: BTreeMap<(Name, String), u8>,
     /// The names whose entries the machine may disable in this step, or when it is back.
     pub(super) may_be_disabled: BTreeSet<Name>,
 }
@@ -286,6 +290,7 @@ impl Model {
     /// Replaces a file by an older one. Putting back data that an edit elsewhere has ended is no edit.
     fn put_back(&mut self, source: Source, entries: Entries, reading: Reading) {
         self.file_mut(source).migrated.clear();
+        let was_blank = self.file(source).entries.is_empty();
         for name in NAMES {
             let present = self.file(source).entries.get(name);
             let data = entries.get(name).cloned();
@@ -293,8 +298,16 @@ impl Model {
                 continue;
             }
 
-            let is_old_copy = data.iter().any(|data| self.is_old_copy(source, name, data));
-            let is_free = !self.data.last_edits.entries.contains_key(name) && !is_old_copy;
+            // Without consent, any other entry could have been cut from another file.
+            let is_recognized = self.has_consent(source)
+                || was_blank
+                || self.file(source).given_up.get(name) == data.as_ref();
+            let last = &self.data.last_edits;
+            let stays_out = data.iter().any(|data| {
+                let is_withdrawn = last.ended_by(name, data) == Some(Editor::Command);
+                is_withdrawn || is_recognized && self.is_old_copy(source, name, data)
+            });
+            let is_free = !last.entries.contains_key(name) && !stays_out;
             let may_take = self.has_consent_for(source, name) && reading == Reading::Later;
             if self.concerns(source, name) || is_free || may_take {
                 self.edit(source, name, data);
@@ -360,7 +373,12 @@ impl Model {
         // Only its home can delete a name, and it stays while a resolver without consent has it.
         let keeps_it = |other| self.is_read(other) && !self.has_consent_for(other, name);
         let is_kept = self.others_with(name, source).into_iter().any(keeps_it);
-        if data.is_none() && (self.home(name) != Some(source) || is_kept) {
+        if data.is_none() && self.home(name) != Some(source) {
+            let file = self.file_mut(source);
+            file.given_up.insert(name, file.former[name].clone());
+            return;
+        }
+        if data.is_none() && is_kept {
             return;
         }
 

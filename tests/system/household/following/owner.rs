@@ -19,13 +19,20 @@ impl House {
     pub(crate) fn act(&self, source: Source, act: Act, before: &Model) -> Result<(), String> {
         let old = before.file(source);
         match act {
-            Act::Type(_) | Act::Change(_) | Act::Delete(_) | Act::Retype(_) => {
-                self.edit_file(source, &old.entries)
+            Act::Type(_) | Act::Change(_) | Act::Retype(_) => self.edit_file(source, &old.entries),
+            Act::Delete(name) => {
+                self.edit_file(source, &old.entries)?;
+                if before.home(name) != Some(source) {
+                    thread::sleep(READING_TIME);
+                }
+                Ok(())
             }
             Act::Deploy(_) => {
                 self.edit_file(source, &old.entries)?;
                 let mut others = self.model.deployed_to(source).into_iter();
-                others.try_for_each(|other| self.write_file(other))
+                others.try_for_each(|other| self.write_file(other))?;
+                thread::sleep(READING_TIME);
+                Ok(())
             }
             Act::Revert | Act::Restore => self.write_file(source),
             Act::Redeploy => self.redeploy(source, before),
@@ -61,7 +68,9 @@ impl House {
         deployed.deploy_returning_entries(source);
         self.write_file_of(&deployed, source)?;
         deployed.disable_outdated(source);
-        until(|| self.file_agrees(&deployed, source))?;
+        if !deployed.keeps_returning(source) {
+            until(|| self.file_agrees(&deployed, source))?;
+        }
         thread::sleep(READING_TIME);
 
         self.write_file(source)?;
@@ -151,6 +160,10 @@ impl House {
                     self.correct_entries(name)?
                 }
                 "FOLLOW_REPEATED" => self.follow_again(source, name, problem)?,
+                "FOLLOW_OUTDATED" if self.model.keeps_returning(source) => {
+                    self.write_file(source)?;
+                    true
+                }
                 _ => false,
             };
             // The other problems may be outdated now.
