@@ -9,7 +9,7 @@ use futures::future::BoxFuture;
 use hosts::{FollowedRejection, Host, Move};
 use proto::convert::Consistency;
 use reports::continuation::Continuation;
-use reports::failure::{Failure, reasons};
+use reports::failure::{Exit, Failure, reasons};
 use std::sync::Arc;
 
 /// Asks a person a question, and returns whether the answer is yes.
@@ -100,8 +100,15 @@ impl Client {
         ) else {
             return Ok(false);
         };
-        let Some(rejection) = self.foresee_move(&*is_edited).await? else {
-            return Ok(false);
+        let rejection = match self.foresee_move(&*is_edited).await {
+            Ok(Some(rejection)) => rejection,
+            Ok(None) => return Ok(false),
+            Err(failure) if failure.exit == Exit::Interrupted => return Err(failure),
+            // The leader then asks about the move, once the node continues.
+            Err(failure) => {
+                tracing::info!(failure = failure.message, "cannot foresee a move");
+                return Ok(false);
+            }
         };
         let Some(question) = rejection.question() else {
             return Err(Failure::of(reasons::FOLLOWED_NAME, rejection));

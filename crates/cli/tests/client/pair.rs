@@ -15,7 +15,8 @@ fn the_question_comes_before_the_change_is_sent() {
         shown.contains(QUESTION) && shown.ends_with("status 5\n"),
         "{shown}"
     );
-    assert_eq!(methods(&setup.node), ["ListHosts"]);
+    // The first read checks the quorum, and the second one looks for followed names.
+    assert_eq!(methods(&setup.node), ["ListHosts", "ListHosts"]);
     assert!(setup.node.limits()[0].unwrap() < 1.0);
 
     let shown = typed(&setup, &[], ADD, "y\n");
