@@ -24,7 +24,10 @@ fn key(set: &RecordSet, row: &HostFields) -> String {
 
 /// The MAC of `row`, unless `set` is that of an alias.
 pub(crate) fn mac_in(set: &RecordSet, row: &HostFields) -> Option<Mac> {
-    row.mac.filter(|_| set.name.hostname == row.hostname)
+    if set.name.hostname != row.hostname {
+        return None;
+    }
+    row.mac
 }
 
 /// Whether `row` gives the name of `set` all that `entry` does.

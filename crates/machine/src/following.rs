@@ -9,14 +9,13 @@ mod table;
 pub(crate) use report::FollowReport;
 
 use crate::User;
-use crate::migration::router::RemoteResolver;
 use crate::resolver::find::Resolver;
 use crate::resolver::{Kind, ONLY_ROOT};
 use crate::system::node_change::{self, NodeService};
 use crate::system::own_node::OwnNode;
 use crate::system::service::{edits, read_access};
 use crate::system::{files, require_linux, require_root};
-use client::router::kind_of_copy;
+use client::router::{destination, kind_of_copy};
 use client::signals::Interrupt;
 use client::{Client, Release, RequestKey, View};
 use findings::faults::following::{FollowFault, FollowingFault};
@@ -26,6 +25,7 @@ use proto::cluster::FollowedResolver;
 use proto::convert::Consistency;
 use reports::failure::{Failure, reasons};
 use reports::user_command;
+use resolver_control::ssh::RouterShell;
 use std::fmt::Display;
 use std::time::Duration;
 use tokio::process::Child;
@@ -202,14 +202,13 @@ impl Source {
         report: FollowReport,
         login: Option<Child>,
         client: &mut Client,
-        user: &impl User,
     ) -> Result<FollowReport, Failure> {
         if report.allows_edits {
             return Ok(report);
         }
         match &self.router {
             Some(name) => {
-                let allowed = set_router_consent(name, true, login, client, user).await;
+                let allowed = set_router_consent(name, true, login, client).await;
                 allowed.map_err(|failure| {
                     failure.hint(format!(
                         "the router is followed, but allows no edits yet: correct that, and run `{}`",
@@ -253,15 +252,11 @@ impl Source {
     }
 
     /// Ends following, and the consent to edits. The rows stay, as ordinary ones.
-    pub(crate) async fn stop(
-        &self,
-        client: &mut Client,
-        user: &impl User,
-    ) -> Result<FollowReport, Failure> {
+    pub(crate) async fn stop(&self, client: &mut Client) -> Result<FollowReport, Failure> {
         let mut warnings = Vec::new();
         let mut changed = self.is_followed();
         // Only the report of a followed router tells of its consent.
-        if let Err(Failure { message, .. }) = self.end_consent_of_router(client, user).await {
+        if let Err(Failure { message, .. }) = self.end_consent_of_router(client).await {
             warnings.push(format!(
                 "the router may still allow edits, because {message}: if it has {ROUTER_CONSENT}, delete that file"
             ));
@@ -303,17 +298,13 @@ impl Source {
         })
     }
 
-    async fn end_consent_of_router(
-        &self,
-        client: &mut Client,
-        user: &impl User,
-    ) -> Result<(), Failure> {
+    async fn end_consent_of_router(&self, client: &mut Client) -> Result<(), Failure> {
         let Some(name) = &self.router else {
             return Ok(());
         };
         match self.reported(client).await? {
             Some(followed) if followed.allows_edits => {
-                set_router_consent(name, false, None, client, user).await
+                set_router_consent(name, false, None, client).await
             }
             Some(followed) if followed.revision > 0 => Ok(()),
             _ if !self.is_followed() => Ok(()),
@@ -448,11 +439,10 @@ async fn set_router_consent(
     is_on: bool,
     login: Option<Child>,
     client: &mut Client,
-    user: &impl User,
 ) -> Result<(), Failure> {
     let router = client.router(name).await?;
-    let place = RemoteResolver::open(&router, login, client, user).await?;
-    place.set_consent(is_on).await
+    let shell = RouterShell::open(destination(&router)?, login).await?;
+    shell.set_consent(is_on).await
 }
 
 /// The router of a report; `None` for the resolver beside its node.

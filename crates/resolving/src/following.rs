@@ -15,8 +15,8 @@ pub(crate) mod readings;
 mod report;
 mod state;
 mod text;
-mod view;
 mod unfollowed;
+mod view;
 mod writer;
 
 use std::collections::BTreeMap;

@@ -36,7 +36,7 @@ pub async fn follow(arguments: &Follow, user: &impl User) -> Result<(), Failure>
         source = Source::find(Some(&client.router(name).await?.name))?;
     }
     if arguments.off {
-        return user.report(&source.stop(&mut client, user).await?);
+        return user.report(&source.stop(&mut client).await?);
     }
 
     if arguments.allow_edits && source.router().is_none() {
@@ -45,7 +45,7 @@ pub async fn follow(arguments: &Follow, user: &impl User) -> Result<(), Failure>
     if source.is_followed() && arguments.if_not_exists {
         let mut report = source.until_current(&mut client).await?;
         if arguments.allow_edits {
-            report = source.allow_edits(report, None, &mut client, user).await?;
+            report = source.allow_edits(report, None, &mut client).await?;
         }
         return user.report(&with_migrated_names(report, &source, &mut client).await);
     }
@@ -121,7 +121,7 @@ pub(super) async fn complete_consent(
     }
     let mut client = own_client().await?;
     let report = source.until_current(&mut client).await?;
-    let report = source.allow_edits(report, login, &mut client, user).await?;
+    let report = source.allow_edits(report, login, &mut client).await?;
     if report.has_changed() {
         user.note(EDITS_CONSEQUENCE);
     }
@@ -152,7 +152,7 @@ async fn start(
 ) -> Result<FollowReport, Failure> {
     let report = source.start(edits, client, user).await?;
     if edits == Edits::Allow && source.router().is_some() {
-        return source.allow_edits(report, login, client, user).await;
+        return source.allow_edits(report, login, client).await;
     }
     Ok(report)
 }
