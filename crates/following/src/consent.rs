@@ -24,6 +24,7 @@ pub struct Obstacles {
 }
 
 impl Consent {
+    /// Whether it is [`Self::Given`].
     pub const fn is_given(&self) -> bool {
         matches!(self, Self::Given(_))
     }
