@@ -123,37 +123,32 @@ impl House {
             self.live_with_virtual_address(step)?;
         }
 
-        // Only lost settings and a changed network may need that command.
-        let lacks_settings = self
-            .model
-            .faults
-            .iter()
-            .any(|fault| matches!(fault, Settings(_)));
-        let may_connect = lacks_settings
-            || matches!(
-                step,
-                Step::Repair(Settings(_)) | Step::Renew | Step::Reset | Step::Alter(..)
-            );
-        if let Some(text) = self.needless_request.take().filter(|_| !may_connect) {
-            return Err(format!(
-                "{DEGRADED}: despite consent, the status has had {text}"
-            ));
-        }
+        self.has_no_needless_request(step)?;
         self.last_step_ended = Instant::now();
         self.note_homes()
     }
 
+    /// With consent, only lost settings and a changed network may need `dns connect --apply`.
+    fn has_no_needless_request(&mut self, step: Step) -> Result<(), String> {
+        let Some(text) = self.needless_request.take() else {
+            return Ok(());
+        };
+        let mut faults = self.model.faults.iter();
+        let lacks_settings = faults.any(|fault| matches!(fault, Settings(_)));
+        let is_cause = matches!(
+            step,
+            Step::Repair(Settings(_)) | Step::Renew | Step::Reset | Step::Alter(..)
+        );
+        ensure(lacks_settings || is_cause, || {
+            format!("{DEGRADED}: despite consent, the status has had {text}")
+        })
+    }
+
     fn live_with_virtual_address(&mut self, step: Step) -> Result<(), String> {
         // virtual-ip.md, "Limits": a box that gets the address behind a firewall can keep it for a minute.
-        let is_firewall = matches!(
-            step,
-            Step::Begin(Firewall(_)) | Step::Trouble(Firewall(_), _)
-        );
-        if is_firewall
-            && self
-                .model
-                .members()
-                .any(|place| self.model.has_consent(Source::Node(place)))
+        let has_consent = |place| self.model.has_consent(Source::Node(place));
+        if let Step::Begin(Firewall(_)) | Step::Trouble(Firewall(_), _) = step
+            && self.model.members().any(has_consent)
         {
             thread::sleep(HAND_OVER_TIME.saturating_sub(self.last_step_ended.elapsed()));
         }
@@ -662,7 +657,10 @@ impl House {
         let nodes = list(&status.json["nodes"]).iter();
         let nodes = nodes.filter(|node| names.iter().any(|name| node["name"] == *name));
         let mut vips = nodes.flat_map(|node| list(&node["vips"]));
-        let is_ready = vips.all(|it| it["state"] == "holds" || it["state"] == "standby");
+        // A box that does not hear the holder takes the address, too, and the holder reports that.
+        let is_shared = |vip: &Value| model.has_bad_link() && vip["code"] == "VIP_SHARED";
+        let is_ready =
+            vips.all(|vip| vip["state"] == "holds" || vip["state"] == "standby" || is_shared(vip));
         ensure(is_ready, || {
             format!(
                 "{DOCTOR}: a sound box cannot take the address: {}",

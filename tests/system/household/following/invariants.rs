@@ -128,10 +128,10 @@ impl House {
             }
         }
         let model = &self.model;
-        let Some(desk) = model
-            .desk()
-            .filter(|_| model.following.has_begun && !model.is_unsteady())
-        else {
+        if !model.following.has_begun || model.is_unsteady() {
+            return Ok(());
+        }
+        let Some(desk) = model.desk() else {
             return Ok(());
         };
 

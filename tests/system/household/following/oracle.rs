@@ -169,6 +169,7 @@ impl Model {
             }
             Act::Migrate => {
                 self.release_entries(source);
+                self.data.last_edits.migrated.extend(file.entries.keys());
                 let file = self.file_mut(source);
                 file.migrated = mem::take(&mut file.entries);
                 file.former.extend(file.migrated.clone());
@@ -374,8 +375,11 @@ impl Model {
         let keeps_it = |other| self.is_read(other) && !self.has_consent_for(other, name);
         let is_kept = self.others_with(name, source).into_iter().any(keeps_it);
         if data.is_none() && self.home(name) != Some(source) {
-            let file = self.file_mut(source);
-            file.given_up.insert(name, file.former[name].clone());
+            let has_entry = |home| self.file(home).entries.contains_key(name);
+            if self.home(name).is_some_and(has_entry) {
+                let file = self.file_mut(source);
+                file.given_up.insert(name, file.former[name].clone());
+            }
             return;
         }
         if data.is_none() && is_kept {

@@ -216,7 +216,9 @@ impl House {
         let model = &self.model;
         let file = model.file(source);
         // With consent, any other entry takes its name by itself.
-        let has_returned = file.disabled.contains_key(name) || file.may_be_disabled.contains(name);
+        let has_returned = file.disabled.contains_key(name)
+            || file.may_be_disabled.contains(name)
+            || model.data.last_edits.migrated.contains(name);
         let is_due = model.data.last_edits.moved.contains(name)
             && file.entries.contains_key(name)
             && (has_returned || !model.has_consent(source))
