@@ -192,6 +192,9 @@ offer_records() {
     elif is_busy || { has_restarted && ! is_stopped_by_alias; }; then
         echo later
     else
+        # Also records that cause no restart change the time of the directory, so the start is noted before.
+        # shellcheck disable=SC2086 # a list of paths
+        (set -f && is_unread "$pid_file" $sources)
         receive "$records"
     fi
 }

@@ -70,6 +70,12 @@ fn only_changed_settings_need_a_restart_of_dnsmasq() {
         "echo dhcp-host=tv,192.168.1.9 >>{mine}"
     )));
     assert!(!needs_restart("systemctl restart dnsmasq"));
+
+    // Records that are not taken arrive before the receiver has seen this start.
+    linux.run("touch -d '-2 hours' /etc/dnsmasq.conf /etc/dnsmasq.d /etc/dnsmasq.d/* /run/dnsmasq/dnsmasq.pid");
+    assert!(!needs_restart(&format!(
+        "printf 'records 2 0 a 1\\nx\\n' | {HOME}/receiver | grep 'failed sum'"
+    )));
 }
 
 #[test]
