@@ -254,22 +254,22 @@ impl House {
             let statuses = self.statuses();
             self.mend_entries(&statuses)?;
             let problems = statuses.iter().flat_map(|(_, it)| list(&it["problems"]));
-            let is_about_fallback = problems
-                .clone()
-                .all(|problem| problem["text"].to_string().contains("fallback line"));
-            let patience = if is_about_fallback {
-                LINE_PATIENCE
-            } else {
-                PATIENCE
-            };
-            for (place, command) in problems.flat_map(|it| self.remedies(it)) {
-                let remedy = format!("on {}: {command}", self.model.name(place));
-                let since = first_seen
-                    .entry(remedy.clone())
-                    .or_insert_with(Instant::now);
-                if since.elapsed() > patience && done.insert(remedy.clone()) {
-                    let failure = self.on(place).run(&command).err();
-                    note(&failure.unwrap_or(remedy));
+            for problem in problems {
+                // A further line can become stale after the remedy.
+                let text = problem["text"].as_str().unwrap();
+                let (patience, cause) = if text.contains("fallback line") {
+                    (LINE_PATIENCE, text)
+                } else {
+                    (PATIENCE, "")
+                };
+                for (place, command) in self.remedies(problem) {
+                    let remedy = format!("on {}: {command}", self.model.name(place));
+                    let key = format!("{remedy} {cause}");
+                    let since = first_seen.entry(key.clone()).or_insert_with(Instant::now);
+                    if since.elapsed() > patience && done.insert(key) {
+                        let failure = self.on(place).run(&command).err();
+                        note(&failure.unwrap_or(remedy));
+                    }
                 }
             }
             self.all_hold(before, &statuses)
