@@ -475,11 +475,13 @@ impl House {
                         && model.majority.iter().all(votes)
                 }
                 true => {
-                    let holder = model.alone.filter(|_| !model.has_forgotten_vote);
+                    // The other box may remember a holder that has forgotten the file.
+                    let holder = model.alone.map(|it| model.name(it));
+                    let held_by = vote_file["held_by"].as_str();
                     status["verdict"] != "no quorum"
                         && model.majority.iter().all(votes)
-                        && vote_file["held_by"].as_str()
-                            == holder.map(|it| model.name(it)).as_deref()
+                        && (held_by == holder.as_deref()
+                            || model.has_forgotten_vote && held_by.is_none())
                 }
             };
             ensure(is_right, || {
