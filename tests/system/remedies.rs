@@ -172,8 +172,10 @@ fn resolvers(switch: &Switch) {
     second.run("rm /etc/dnsmasq.d/*; systemctl restart dnsmasq; systemctl restart router-hosts");
     Printed::of("ResolverWrong", "the resolver of n12", &both).ends_it();
 
+    // Version 0.9 has connected a resolver without DHCP like this.
     second.run(
-        "echo dhcp-range=192.168.1.100,192.168.1.199 >>/etc/dnsmasq.conf; systemctl restart dnsmasq
+        "sed -i /^dhcp-hostsfile=/d /etc/dnsmasq.d/*
+        echo dhcp-range=192.168.1.100,192.168.1.199 >>/etc/dnsmasq.conf; systemctl restart dnsmasq
         router-hosts host add tv.lan 192.168.1.20 --mac 00:00:5e:00:53:01",
     );
     Printed::of("ReservationsUnread", "n12 lacks 1 reservation", &both).ends_it();
