@@ -25,7 +25,7 @@ use client::client_files::ClientFiles;
 use hosts::Address;
 use journal::Journal;
 use node_config::image::{UNFINISHED_MIGRATION, system_directory};
-use pacing::Turn;
+use pacing::{Cost, Turn};
 use reports::failure::{Failure, reasons};
 use resolving::following::job::{JobReport, request_path};
 use std::collections::BTreeSet;
@@ -116,7 +116,7 @@ async fn round(user: &impl User) -> Result<Option<Duration>, Failure> {
         report.obstacle = Some(failure.message.clone());
         report.leaves_lines = true;
     }
-    let Ok(Some((place, change))) = reviewed else {
+    let Ok(Some((place, mut change))) = reviewed else {
         return store(&report).map(|()| None);
     };
 
@@ -139,8 +139,23 @@ async fn round(user: &impl User) -> Result<Option<Duration>, Failure> {
         Turn::Later(_) => return Ok(None),
     }
 
+    // A deployed file makes lines stale before the node has judged its entries. Both need only one restart.
+    let has_only_lines = change.entries.edits.is_empty();
+    if has_only_lines && change.cost(&place) == Cost::Restart {
+        sleep(JUDGING_TIME).await;
+    }
+
     // This is before the first write, after which the node may take its entries for gone, and claim the virtual IP.
     let _hand_over = change.restarts(&place).then(HandOver::begin);
+    if has_only_lines {
+        match review(&node, &journal, &mut JobReport::default()).await? {
+            Some((_, later)) if later.entries.edits.is_empty() => {}
+            Some((_, later)) if later.is_published && later.check(&place).await.is_ok() => {
+                change = later;
+            }
+            _ => return Ok(Some(BUSY_PAUSE)),
+        }
+    }
     if config_text != files::read(&node.path)? || !change.is_current(&place)? {
         return Ok(Some(BUSY_PAUSE));
     }
@@ -251,6 +266,9 @@ fn store(report: &JobReport) -> Result<(), Failure> {
 
 /// How long a run waits for its turn. The node then requests the next one.
 const RUN_TIME: Duration = Duration::from_secs(15);
+
+/// A node has judged the entries of a loaded file within this time.
+const JUDGING_TIME: Duration = Duration::from_secs(1);
 
 const BUSY_PAUSE: Duration = Duration::from_millis(500);
 const REQUEST_INTERVAL: Duration = Duration::from_millis(100);
