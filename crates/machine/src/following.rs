@@ -258,7 +258,8 @@ impl Source {
         // Only the report of a followed router tells of its consent.
         if let Err(Failure { message, .. }) = self.end_consent_of_router(client).await {
             warnings.push(format!(
-                "the router may still allow edits, because {message}: if it has {ROUTER_CONSENT}, delete that file"
+                "the router may still allow edits, because {message}: if it has {}, delete that file",
+ RouterShell::CONSENT_FILE
             ));
         }
         if changed || table::is_in(&self.config_text()?) {
@@ -486,6 +487,5 @@ fn no_service() -> Failure {
     )
 }
 
-const ROUTER_CONSENT: &str = "/etc/router-hosts-copy/allow-edits";
 const CURRENT_TIME: Duration = Duration::from_secs(30);
 const PAUSE: Duration = Duration::from_millis(250);

@@ -154,15 +154,26 @@ async fn edits(
     Ok(edits)
 }
 
-/// Writes the files, and restarts dnsmasq. After a failure, the router has its earlier files and its earlier copy.
+/// Writes the files, and restarts dnsmasq. After a failure, the router has its earlier files, copy and consent.
 async fn apply(shell: &RouterShell, edits: &[Edit]) -> Result<(), Failure> {
     let transaction = Transaction::new(edits.to_vec());
     shell.refuse_pending_edits(&transaction.paths()).await?;
     let records = shell.run("read the copy", &["copied_records"]).await?;
 
+    // Until the router is removed, its follower could take a kept name for an outdated entry.
+    let consent = shell.read(Path::new(RouterShell::CONSENT_FILE)).await?;
+    if consent.is_some() {
+        shell.set_consent(false).await?;
+    }
+
     let Err(mut failure) = transaction.apply(shell).await else {
         return Ok(());
     };
+    if consent.is_some()
+        && let Err(further) = shell.set_consent(true).await
+    {
+        failure.message = format!("{}; {}", failure.message, further.message);
+    }
     if let Err(further) = restore_records(shell, edits, &records).await {
         failure.message = format!("{}; {}", failure.message, further.message);
     }
