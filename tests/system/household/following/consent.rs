@@ -100,6 +100,14 @@ impl Model {
         entries
     }
 
+    /// Whether the step since `before` has put a disabled entry back into this file.
+    pub(super) fn gets_disabled_entry_back(&self, source: Source, before: &Self) -> bool {
+        let old = before.file(source);
+        old.disabled.iter().any(|(name, data)| {
+            self.file(source).entries.get(name) == Some(data) && !old.entries.contains_key(name)
+        })
+    }
+
     /// The first half of the step `redeploy`.
     pub(super) fn deploy_returning_entries(&mut self, source: Source) {
         let entries = self.returning_entries(source);

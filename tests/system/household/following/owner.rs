@@ -17,6 +17,12 @@ use crate::support::small_router::{SSH_SETTINGS, TYPING};
 impl House {
     /// Takes an act that the model has applied already. `before` is the model without it.
     pub(crate) fn act(&self, source: Source, act: Act, before: &Model) -> Result<(), String> {
+        // An entry that returns before the node has read its absence is still outdated.
+        let gets_entry_back = |other| self.model.gets_disabled_entry_back(other, before);
+        if act == Act::Redeploy || Source::all(before.shape).any(gets_entry_back) {
+            thread::sleep(READING_TIME.saturating_sub(self.last_step_ended.elapsed()));
+        }
+
         let old = before.file(source);
         match act {
             Act::Type(_) | Act::Change(_) | Act::Retype(_) => self.edit_file(source, &old.entries),
