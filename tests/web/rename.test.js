@@ -93,3 +93,19 @@ scenario('the host of a machine is marked as a node, and keeps its hidden tag', 
   await sees(page, 'attic.rename.lan saved');
   assert.deepEqual((await api('GET', `/hosts/${id}`)).tags, ['address-of-node:attic', 'dns']);
 });
+
+scenario('a link opens its name also if the list is drawn again during the click', async ({ page }) => {
+  const { id } = await addHost('link.rename.lan', '10.8.2.4');
+  await signIn(page, 'names');
+  await row(page, 'link.rename.lan').waitFor();
+  await page.evaluate(async (link) => {
+    const tick = () => new Promise((resolve) => setTimeout(resolve));
+    location.hash = '#/names/link.rename';
+    while (location.hash !== '#/names') await tick();
+    location.hash = link;
+    const search = document.querySelector('input[type=search]');
+    search.value = 'link';
+    search.dispatchEvent(new Event('input', { bubbles: true }));
+  }, `#/host/${id}`);
+  await field(page, 'Tags').waitFor({ timeout: 10_000 });
+});

@@ -29,7 +29,8 @@ export default function Names({ path: [wanted] }) {
   const [picked, setPicked] = useState(/** @type {Set<string>} */ (new Set()));
   const [draft, setDraft] = useState(/** @type {Draft | undefined} */ (undefined));
   const { text, kind, by, isDescending } = choice;
-  if (wanted && location.hash !== '#/names') {
+  // A click on a link changes the address before this view is told.
+  if (wanted && location.hash.startsWith('#/names/')) {
     history.replaceState(null, '', '#/names');
     choose({ text: wanted, kind: 'all' });
   }
