@@ -19,6 +19,7 @@ use crate::keys::{EntryName, keys};
 use crate::last_edit::{LastEdits, old_copies};
 use crate::outdated::{FixedNames, Outdated};
 use crate::sightings::Sightings;
+use crate::split::{Part, split};
 use crate::typed;
 
 /// The entries that stay out because a user has removed them from the cluster, each as `NAME TYPE DATA`.
@@ -184,6 +185,10 @@ pub fn plan(entries: &Entries, hosts: &Projection, follower: Follower<'_>) -> Pl
     let moved = Vec::from_iter(own.extract_if(.., moves));
     let mut live = entries.clone();
     live.rows.retain(|entry| !is_outdated(entry));
+    let splits = split(&staying_parts(&moved, &live), hosts, follower.owner);
+    if !splits.is_empty() {
+        return plan.preparing(splits, typed_rows);
+    }
 
     let adoption = Adoption::new(&live, hosts, &own, follower, &plan.memory.orphaned_at);
     let adopted = adoption.select(is_requested, &last);
@@ -218,6 +223,24 @@ pub fn plan(entries: &Entries, hosts: &Projection, follower: Follower<'_>) -> Pl
     let previous = follower.previous_reading().cloned().unwrap_or_default();
     plan.memory.sightings = Some(previous.after(&names, outdated_keys, hosts, follower));
     plan
+}
+
+/// The names of the `moved` rows that `live` entries still have, as a host whose CNAME has become an old copy.
+fn staying_parts<'a>(moved: &[&'a Host], live: &Entries) -> Vec<Part<'a>> {
+    if moved.is_empty() {
+        return Vec::new();
+    }
+    let rows = live.rows.iter().map(|entry| &entry.fields);
+    let live_sets = BTreeSet::from_iter(rows.flat_map(HostFields::record_sets));
+    let mut parts = Vec::new();
+    for &row in moved {
+        let staying = row.record_sets().filter(|set| live_sets.contains(set));
+        let names = BTreeSet::from_iter(staying.map(|set| set.name.hostname));
+        if !names.is_empty() && names.len() < row.names().count() {
+            parts.push((row, names));
+        }
+    }
+    parts
 }
 
 /// Whether an own `row` has lost its entry, although no user has deleted that.

@@ -377,6 +377,24 @@ fn a_deleted_cname_is_an_old_copy_also_beside_a_new_address_of_its_host() {
 }
 
 #[test]
+fn a_host_stays_with_its_resolver_if_its_cname_becomes_an_old_copy() {
+    let mut cluster = Cluster::default();
+    cluster.add(host("nas.lan", "10.0.0.7"));
+    let mut x = Resolver::new("x", FILES, &mut cluster);
+    cluster.delete("files.lan");
+    x.save(&format!("{RADIO} cname=files.lan,radio.lan"), &mut cluster);
+    let planned = x.save(&format!("{RADIO} {FILES}"), &mut cluster);
+
+    assert_eq!((x.file().as_str(), planned.repeated.len()), (RADIO, 0));
+    let expected = [
+        "files.lan radio.lan.",
+        "nas.lan 10.0.0.7",
+        "radio.lan 10.0.0.6 resolver=x",
+    ];
+    assert_eq!(cluster.rows(), expected);
+}
+
+#[test]
 fn an_old_copy_in_place_of_a_typed_entry_deletes_no_name() {
     let mut cluster = Cluster::default();
     let mut x = Resolver::new("x", NAS, &mut cluster);
