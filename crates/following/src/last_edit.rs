@@ -177,7 +177,7 @@ impl<'a> Judge<'a, '_> {
             }
             return Verdict::Typed;
         };
-        // Whoever deploys an old file once more, and then cleans it up, must lose no name.
+        // An old file that is deployed once more, and then cleaned up, must delete no name.
         let is_migrated = self.hosts.origin_at(row.version) == Some(Origin::Migration);
         if is_migrated || previous.given_up.contains_key(&name.key) {
             return Verdict::Ordinary;
@@ -196,7 +196,7 @@ impl<'a> Judge<'a, '_> {
         match past.ender_of(name, rows) {
             Some(Editor::OwnResolver) => rows.iter().any(|row| !self.own.contains(&row.id)),
             Some(Editor::OtherResolver | Editor::Person) => true,
-            Some(Editor::Nobody) => false,
+            Some(Editor::Ignored) => false,
             // The history may have forgotten it.
             None => {
                 let declined = &self.follower.memory.declined;

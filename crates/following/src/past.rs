@@ -23,7 +23,7 @@ pub(crate) enum Editor {
     /// Any caller of the API.
     Person,
     /// The change says nothing against an entry, as the undo of an import or an edit at another site.
-    Nobody,
+    Ignored,
 }
 
 #[derive(Default)]
@@ -84,7 +84,7 @@ impl<'a> Past<'a> {
                 let mut editor = editor_of(origin, &request.by, &own, &remote);
                 // The follower corrects a rollback of its rows, and an undo of an import leaves the entries to the resolver.
                 if is_reversal && rows.after.iter().all(|row| rows.has_kept_its_resolver(row)) {
-                    editor = Editor::Nobody;
+                    editor = Editor::Ignored;
                 }
                 let is_elsewhere = matches!(editor, Editor::OtherResolver | Editor::Person);
                 let is_release = rows.released().any(|row| match origin {
@@ -172,7 +172,7 @@ fn editor_of(origin: Option<Origin>, by: &Actor, own: &Actor, remote: &[Actor]) 
         Some(Origin::Following | Origin::Orphaning) if !remote.contains(by) => {
             Editor::OtherResolver
         }
-        Some(_) => Editor::Nobody,
+        Some(_) => Editor::Ignored,
     }
 }
 

@@ -476,7 +476,7 @@ impl House {
                 }
                 true => {
                     // The other box may remember a holder that has forgotten the file.
-                    let holder = model.alone.map(|it| model.name(it));
+                    let holder = model.alone.map(|place| model.name(place));
                     let held_by = vote_file["held_by"].as_str();
                     status["verdict"] != "no quorum"
                         && model.majority.iter().all(votes)

@@ -222,7 +222,8 @@ fn a_dnsmasq_lacks_its_connection_without_the_reservations_only_if_it_serves_dhc
     let home = Home::new();
     let mut earlier = plan(&home.native(Kind::Dnsmasq, ""));
     earlier.steps.drain(earlier.for_later_dhcp.clone());
-    let (home, lines) = (home.after(&earlier), added(&earlier).join("\n"));
+    let home = home.after(&earlier);
+    let lines = added(&earlier).join("\n");
     for (range, lacks_connection) in [("", false), (DHCP, true)] {
         let plan = plan(&home.native(Kind::Dnsmasq, &format!("{lines}\ndomain=lan\n{range}")));
         assert_eq!(added(&plan), DEBIAN_LINES[3..]);
