@@ -8,12 +8,16 @@
 //! They are requested again here. An import has few, but large entries: a log that is long in bytes is covered by a
 //! snapshot and purged completely. After a large deletion, the log and the last snapshot consist mostly of deleted data,
 //! and are replaced in the same way. The store must build these snapshots, because they free disk space.
+//!
+//! Under load, the store defers the writes of its state. They are requested here: before a purge, so that state and log
+//! can always replace a damaged snapshot, and when the load has ended.
 
 use crate::raft::Raft;
 use crate::tasks::PartResult;
 use openraft::async_runtime::WatchReceiver as _;
 use raft_store::raft::{RaftLogId, RaftTimings};
 use raft_store::snapshot::Snapshots;
+use raft_store::state::StoredState;
 use raft_store::{StoreSizes, StoreStats};
 use tokio::time::sleep;
 
@@ -22,16 +26,18 @@ use tokio::time::sleep;
 /// `keep_log` at most.
 ///
 /// # Errors
-/// Raft has stopped, or the last purge could not be written.
+/// Raft has stopped, or the state or the last purge could not be written.
 pub async fn run(
     raft: Raft,
     snapshots: Snapshots,
+    state: StoredState,
     store: StoreStats,
     timings: RaftTimings,
 ) -> PartResult {
     // The last entry that a snapshot covered at the check before the last one, and at the last one.
     let (mut earlier, mut last) = (0_u64, 0);
     let mut purged = 0;
+    let mut last_applied = 0;
     loop {
         let sizes = store.sizes();
         let is_long = is_long(&sizes, timings.log_bytes);
@@ -53,9 +59,15 @@ pub async fn run(
         let kept = if is_long { 0 } else { timings.snapshot_keep };
         let upto = earlier.saturating_sub(kept);
         if upto > purged {
+            state.include(upto).await?;
             raft.trigger().purge_log(upto).await?;
             purged = upto;
         }
+        let is_loaded = applied.saturating_sub(last_applied) >= LOAD_ENTRIES;
+        if !is_loaded {
+            state.catch_up().await?;
+        }
+        last_applied = applied;
         (earlier, last) = (last, covered);
         sleep(timings.keep_log / 2).await;
         // Raft does not wait for a purge, so it gets its error only at the next change.
@@ -68,6 +80,9 @@ pub async fn run(
 fn is_long(sizes: &StoreSizes, bytes_max: u64) -> bool {
     sizes.log_bytes > bytes_max.max(sizes.snapshot_bytes) || sizes.is_log_mostly_unused()
 }
+
+/// The number of entries between two checks that counts as a load: 100 per second by default.
+const LOAD_ENTRIES: u64 = 1000;
 
 #[cfg(test)]
 mod tests {

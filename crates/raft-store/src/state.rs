@@ -1,10 +1,10 @@
 //! The state store: hosts, requests, history and named snapshots as rows, and their log position.
 //!
 //! All of it can be rebuilt from snapshot and log. It only makes starts fast, so it is written
-//! rarely: with each snapshot, after many changes and at a normal stop, unless that takes long. The
-//! stored state may therefore be older than the applied one; openraft applies the missing entries
-//! again at the next start. A state that cannot be opened or verified is kept under another name
-//! and rebuilt. A node with little memory has none.
+//! rarely: before the log is purged beyond it, after many changes and at a normal stop, unless that
+//! takes long. The stored state may therefore be older than the applied one; openraft applies the
+//! missing entries again at the next start. A state that cannot be opened or verified is kept under
+//! another name and rebuilt. A node with little memory has none.
 
 mod batches;
 mod checksums;
@@ -14,6 +14,7 @@ mod load;
 mod memory;
 mod rewrite;
 mod sled;
+mod stored;
 #[cfg(test)]
 mod test_hosts;
 mod worker;
@@ -29,6 +30,7 @@ pub use self::generations::OpenStateError;
 pub use self::load::LoadStateError;
 pub use self::memory::MemoryStates;
 pub use self::sled::SledStates;
+pub use self::stored::StoredState;
 pub use self::writer::StateFault;
 pub(crate) use self::writer::StateWriter;
 

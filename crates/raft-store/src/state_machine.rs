@@ -246,10 +246,12 @@ impl RaftSnapshotBuilder<TypeConfig> for SnapshotBuilder {
             Ok::<_, io::Error>(snapshots.build(&state)?)
         })
         .await??;
-        // The log may now be purged up to the snapshot. A state that reaches as far is not rebuilt at
-        // the next start, and replaces the snapshot if that is damaged.
+        // A state that reaches as far as the snapshot is not rebuilt at the next start. A deferred
+        // one is written before the log is purged.
         failpoint::SNAPSHOT_SYNC.pass()?;
-        writer.sync().await?;
+        if !writer.is_deferred() {
+            writer.sync().await?;
+        }
         Ok(RaftSnapshot {
             meta: built.meta,
             snapshot: built.file,

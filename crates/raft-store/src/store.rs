@@ -30,7 +30,7 @@ use crate::replacement;
 use crate::snapshot::{OpenSnapshotsError, SnapshotError, Snapshots, load};
 use crate::state::{
     Generations, OpenStateError, SledStates, StateError, StateFault, StateStore, StateStores,
-    StateWriter,
+    StateWriter, StoredState,
 };
 use crate::state_machine::StateMachine;
 
@@ -47,8 +47,8 @@ pub struct Store {
     pub snapshots: Snapshots,
     /// Sizes for the node's status.
     pub stats: StoreStats,
-    /// Set when the state can no longer be stored; the node must then stop.
-    pub fault: watch::Receiver<Option<StateFault>>,
+    /// The state store.
+    pub state: StoredState,
     /// Closes the store.
     pub closer: StoreCloser,
 }
@@ -81,7 +81,7 @@ pub struct StoreOptions {
     /// The options of the log. `must_exist` is ignored: the store determines it.
     pub log: LogOptions,
     /// Number of changed keys after which the state is written: [`STORED_AFTER_ROWS`] by default,
-    /// which is also the maximum. 0 writes it after each change.
+    /// which is also the maximum. 0 writes it after each change. A lasting load defers the write.
     pub stored_after_rows: usize,
     /// The memory that the node may use. A state that exceeds it is not opened, and a change that
     /// exceeds it is not applied. Both are errors, after which the limit reports the excess.
@@ -150,8 +150,9 @@ impl Store {
                 .map_err(|cause| OpenError::State(Box::new(cause)))?;
             let (generations, store, state) =
                 recover(&log, &snapshots, generations, opened, &raft_dir)?;
+            let log = log.clone();
             let writer =
-                StateWriter::start(generations, store, log.clone(), work, stored_after_rows);
+                StateWriter::start(generations, store, &state, log, work, stored_after_rows);
             (writer.map_err(OpenError::Thread)?, state)
         };
         let writer = Arc::new(writer);
@@ -175,7 +176,7 @@ impl Store {
             stats: StoreStats::new(log.clone(), snapshots.clone(), applied.clone()),
             applied,
             snapshots,
-            fault: writer.fault(),
+            state: StoredState(Arc::clone(&writer)),
             closer: StoreCloser {
                 log,
                 writer,

@@ -27,7 +27,7 @@ use probes::own_changes::OwnChanges;
 use raft_store::log::Log;
 use raft_store::raft::{Member, openraft_config};
 use raft_store::snapshot::Snapshots;
-use raft_store::state::StateFault;
+use raft_store::state::StoredState;
 use raft_store::{Identity, MemoryLimit, Store, StoreCloser, StoreOptions, StoreStats};
 use std::sync::Arc;
 use tokio::sync::watch;
@@ -57,7 +57,7 @@ pub(super) struct Owned {
     pub(super) rounds: Rounds,
     /// Sets [`Core::clocks`].
     pub(super) clocks: watch::Sender<Clocks>,
-    pub(super) fault: watch::Receiver<Option<StateFault>>,
+    pub(super) state: StoredState,
     pub(super) closer: StoreCloser,
     /// The lineage of the cluster, if this node forms it.
     pub(super) new_lineage: ClusterId,
@@ -105,7 +105,7 @@ impl Core {
             applied,
             snapshots,
             stats,
-            fault,
+            state: stored_state,
             closer,
         } = store;
         let pinned_keys = certificates.pinned_keys();
@@ -253,7 +253,7 @@ impl Core {
                 leader_watch,
                 rounds,
                 clocks: judging,
-                fault,
+                state: stored_state,
                 closer,
                 new_lineage,
             },

@@ -8,17 +8,12 @@ use cluster::tasks::{PartResult, Tasks};
 use cluster::{heartbeats, purge};
 use node_config::config::Config;
 use openraft::async_runtime::WatchReceiver as _;
-use raft_store::state::StateFault;
+use raft_store::state::{StateFault, StoredState};
 use std::sync::Arc;
 use tokio::sync::watch;
 
-/// Spawns the tasks. `fault` is that of the state store.
-pub(super) fn spawn(
-    tasks: &mut Tasks,
-    core: &Core,
-    config: &Config,
-    fault: watch::Receiver<Option<StateFault>>,
-) {
+/// Spawns the tasks.
+pub(super) fn spawn(tasks: &mut Tasks, core: &Core, config: &Config, state: StoredState) {
     let raft = || core.handles.raft.clone();
     tasks.spawn("third-vote", |stop| {
         Arc::clone(&core.handles.third_vote).run(raft(), stop)
@@ -41,7 +36,8 @@ pub(super) fn spawn(
     };
     tasks.until_stop("disk-watch", disk_watch.run());
     let (snapshots, stats) = (core.snapshots.clone(), core.stats.clone());
-    let purged = purge::run(raft(), snapshots, stats, config.raft.clone());
+    let fault = state.fault();
+    let purged = purge::run(raft(), snapshots, state, stats, config.raft.clone());
     tasks.try_until_stop("purge", purged);
     tasks.try_until_stop("raft", alive(raft()));
     tasks.try_until_stop("state", sound(fault));

@@ -186,7 +186,7 @@ impl Node {
         tasks.try_until_stop("leader", owned.leader.run());
         tasks.until_stop("peer-monitor", monitor.run());
         tasks.until_stop("membership", membership.run());
-        replication::spawn(&mut tasks, &core, &config, owned.fault);
+        replication::spawn(&mut tasks, &core, &config, owned.state);
         let problem = senders.health_port_problem;
         let hand_over = vip::HandOver::new(&senders.vips);
         let close = hand_over.health_port.clone();

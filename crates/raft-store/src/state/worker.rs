@@ -44,6 +44,11 @@ pub(super) struct Job {
 }
 
 impl Job {
+    /// The index of the last entry that the job stores.
+    pub(super) fn index(&self) -> Option<u64> {
+        self.to.as_ref().or(self.replace.as_ref())?.index()
+    }
+
     /// Adds changed keys. This takes long only if there are many new ones and many earlier ones.
     pub(super) fn add(&mut self, mut keys: BTreeSet<StateKey>) {
         if keys.len() > self.keys.len() {

@@ -1,10 +1,14 @@
 //! Writes the state store in the background, long after changes are acknowledged.
 //!
 //! The queue has a set of changed keys and the newest state, where the writer looks their values
-//! up. It is written when a caller waits for it, as each snapshot does, when it has many keys, and
+//! up. It is written with each snapshot, when a caller waits for it, when it has many keys, and
 //! when the store is closed. Many changes of one host thus become one write, and memory is bounded
 //! by the number of keys; `apply` waits only if that limit is reached. The first failure is final:
 //! the node stops, and the next start applies the missing changes again.
+//!
+//! Under a lasting load, these writes would take a quarter of a follower's CPU time. So a queue that
+//! spans [`DEFERRED_FROM_ENTRIES`] entries is deferred: it is not written with a snapshot, and only
+//! at [`PENDING_ROWS_MAX`] keys. The node requests it through [`super::StoredState`].
 //!
 //! A stop leaves out long writes: it removes an unfinished generation, and drops a queue of
 //! [`STORED_AFTER_ROWS`] keys or more. The stored state then ends at an earlier entry, as after a
@@ -39,7 +43,7 @@ use super::worker::{Job, Worker};
 use super::{Generations, StateError, StateStore};
 use crate::applied::Applied;
 use crate::disk::Work;
-use crate::limits::{PENDING_ROWS_MAX, STORED_AFTER_ROWS};
+use crate::limits::{DEFERRED_FROM_ENTRIES, PENDING_ROWS_MAX, STORED_AFTER_ROWS};
 use crate::log::Log;
 
 /// The state can no longer be stored, so the node must stop.
@@ -88,14 +92,17 @@ struct Queue {
     /// Whether the worker has ended a job early because of that.
     has_rest: bool,
     stop: bool,
+    /// The index of the last entry in the durable state; 0 if there is none.
+    stored_index: u64,
 }
 
 impl StateWriter {
-    /// Starts a writer on `store`, the current generation, for entries that `log` has flushed. It
-    /// writes after `rows_max` changed keys, and after [`STORED_AFTER_ROWS`] at the latest.
+    /// Starts a writer on `store`, the current generation with the state `stored`, for entries that
+    /// `log` has flushed. It writes after `rows_max` changed keys, at most [`STORED_AFTER_ROWS`].
     pub(crate) fn start(
         generations: Generations,
         store: Box<dyn StateStore>,
+        stored: &Applied,
         log: Log,
         work: Work,
         rows_max: usize,
@@ -107,6 +114,7 @@ impl StateWriter {
             Work::Threads => (None, Some(worker)),
         };
         let shared = Shared::new(inline, rows_max);
+        shared.queue().stored_index = stored.index().unwrap_or(0);
         let thread = threaded
             .map(|worker| {
                 let shared = Arc::clone(&shared);
@@ -134,6 +142,22 @@ impl StateWriter {
     /// Set when the state can no longer be stored.
     pub(crate) fn fault(&self) -> watch::Receiver<Option<StateFault>> {
         self.shared.fault.subscribe()
+    }
+
+    /// The index of the last entry in the durable state; 0 if there is none.
+    pub(super) fn stored_index(&self) -> u64 {
+        self.shared.queue().stored_index
+    }
+
+    /// Whether the queue has enough keys for a write, and no large change is arriving.
+    pub(super) fn has_many_keys(&self) -> bool {
+        let queue = self.shared.queue();
+        !queue.is_postponed && queue.has_keys(self.shared.rows_max)
+    }
+
+    /// Whether the queue spans so many entries that a snapshot does not write it.
+    pub(crate) fn is_deferred(&self) -> bool {
+        self.shared.queue().is_deferred()
     }
 
     /// Queues the values of `rows` in `to`, and its position.
@@ -286,7 +310,11 @@ impl Shared {
 
     /// Whether a caller waits, or there are many keys and no large change is arriving.
     fn is_due(&self, queue: &Queue) -> bool {
-        let is_long = queue.job.to.is_some() && queue.job.keys.len() >= self.rows_max;
+        let is_long = if queue.is_deferred() {
+            queue.has_keys(PENDING_ROWS_MAX)
+        } else {
+            queue.has_keys(self.rows_max)
+        };
         queue.stop
             || queue.job.replace.is_some()
             || !queue.waiting.is_empty()
@@ -336,7 +364,9 @@ impl Shared {
             is_postponed: _,
             has_rest,
             stop,
+            stored_index: _,
         } = queue;
+        let index = job.index();
         // A job that was ended early once is finished, so that the state is stored at some time.
         let can_wait = waiting.is_empty() && !has_rest;
         let is_unwanted = || {
@@ -352,6 +382,9 @@ impl Shared {
         }));
         let fault = match done {
             Ok(Ok(true)) => {
+                if let Some(index) = index {
+                    self.queue().stored_index = index;
+                }
                 for done in waiting {
                     // A cancelled caller has dropped its receiver.
                     done.send(()).unwrap_or_default();
@@ -386,11 +419,21 @@ impl Shared {
 }
 
 impl Queue {
-    /// Takes the queue; the requests to stop and to wait for a large change remain.
+    fn has_keys(&self, count: usize) -> bool {
+        self.job.to.is_some() && self.job.keys.len() >= count
+    }
+
+    fn is_deferred(&self) -> bool {
+        let first_deferred = self.stored_index + DEFERRED_FROM_ENTRIES;
+        self.job.index() >= Some(first_deferred)
+    }
+
+    /// Takes the queue; the stored index and the requests to stop and to wait for a large change remain.
     fn take(&mut self) -> Self {
         let next = Self {
             is_postponed: self.is_postponed,
             stop: self.stop,
+            stored_index: self.stored_index,
             ..Self::default()
         };
         mem::replace(self, next)

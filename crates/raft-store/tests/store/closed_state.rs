@@ -64,7 +64,7 @@ fn a_database_that_is_damaged_while_closed_stops_the_node_and_is_rebuilt() {
         history.add(1);
         damage(&dir.path().join("raft/state/sm.1"));
         assert!(node.run(&history.entries[done..]).is_err());
-        assert!(node.store.fault.borrow().is_some());
+        assert!(node.store.state.fault().borrow().is_some());
         drop(node);
         let mut node = opened(dir.path());
         node.commit(history.last()).unwrap();

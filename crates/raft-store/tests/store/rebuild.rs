@@ -227,11 +227,11 @@ fn a_write_error_of_the_state_is_reported_and_stops_the_node() {
     history.add(1);
     let mut node = machine.open().unwrap();
     node.run(&history.entries).unwrap();
-    assert!(node.store.fault.borrow().is_none());
+    assert!(node.store.state.fault().borrow().is_none());
     machine.states.fail("no space left");
     history.add(2);
     node.run(&history.entries[2..]).unwrap_err();
-    let fault = node.store.fault.borrow().clone().unwrap();
+    let fault = node.store.state.fault().borrow().clone().unwrap();
     let cause = std::error::Error::source(&fault).unwrap();
     assert!(cause.to_string().contains("state"), "{cause}");
     history.add(3);

@@ -1,5 +1,8 @@
 //! A start after a kill or a power cut applies the changes again that the stored state lacks.
 
+use futures::executor::block_on;
+use raft_store::disk::Disk as _;
+use raft_store::limits::DEFERRED_FROM_ENTRIES;
 use raft_store::{Store, StoreOptions};
 
 use crate::driver::{IDENTITY, Machine, Node};
@@ -95,4 +98,80 @@ fn the_state_is_written_before_many_changed_rows_are_missing() {
             assert!(missing <= ROWS as u64, "{missing} changes are not stored");
         }
     }
+}
+
+/// A node that has deferred the write of more changed keys than it otherwise keeps.
+fn after_load(machine: &Machine) -> (Node, History) {
+    let mut history = History::new();
+    while history.next() < DEFERRED_FROM_ENTRIES {
+        history.blank();
+    }
+    for number in 0..200 {
+        history.add(number);
+    }
+    let mut node = open(machine, 100);
+    node.vote(1).unwrap();
+    for entries in history.entries.chunks(1000) {
+        node.run(entries).unwrap();
+    }
+    node.vote(2).unwrap(); // also flushes the committed id
+    (node, history)
+}
+
+/// Kills the node of `machine`, deletes its snapshot, and starts it again.
+fn without_snapshot(machine: &Machine) -> Node {
+    let killed = killed(machine);
+    let dir = Machine::raft_path("snapshots");
+    for name in killed.disk.list(&dir).unwrap() {
+        killed.disk.remove(&dir.join(name)).unwrap();
+    }
+    open(&killed, usize::MAX)
+}
+
+#[test]
+fn a_start_with_a_deferred_state_applies_nothing_that_the_snapshot_has() {
+    let machine = Machine::default();
+    let (mut node, history) = after_load(&machine);
+    node.snapshot().unwrap();
+
+    let started = open(&killed(&machine), usize::MAX);
+    assert_eq!(started.applied().applied, Some(history.last()));
+    assert_complete(started, &history);
+}
+
+#[test]
+fn a_deferred_state_replaces_a_lost_snapshot_before_and_after_a_purge() {
+    let machine = Machine::default();
+    let (mut node, mut history) = after_load(&machine);
+    node.snapshot().unwrap();
+    let covered = history.last();
+    let started = without_snapshot(&machine);
+    assert_eq!(started.applied().index(), None, "the write is deferred");
+    assert_complete(started, &history);
+
+    block_on(node.store.state.include(covered.index)).unwrap();
+    node.purge(covered).unwrap();
+    assert_complete(without_snapshot(&machine), &history);
+
+    // A state that includes the entry is not written again.
+    history.add(200);
+    node.run(history.after(Some(covered.index))).unwrap();
+    block_on(node.store.state.include(covered.index)).unwrap();
+    assert_eq!(without_snapshot(&machine).applied().applied, Some(covered));
+}
+
+#[test]
+fn the_state_catches_up_after_a_load_but_not_after_a_single_change() {
+    let machine = Machine::default();
+    let stored = || open(&killed(&machine), usize::MAX).applied().applied;
+    let (mut node, mut history) = after_load(&machine);
+    assert_eq!(stored(), None);
+    let end_of_load = history.last();
+    block_on(node.store.state.catch_up()).unwrap();
+    assert_eq!(stored(), Some(end_of_load));
+
+    history.add(200);
+    node.run(history.after(Some(end_of_load.index))).unwrap();
+    block_on(node.store.state.catch_up()).unwrap();
+    assert_eq!(stored(), Some(end_of_load));
 }

@@ -141,7 +141,7 @@ fn the_old_database_remains_if_there_is_no_space_for_a_new_one() {
     let mut node = reopen(&machine, &unused).unwrap();
     unused.is_full.store(true, Ordering::Relaxed);
     node.run(&after.entries[before.entries.len()..]).unwrap();
-    assert!(node.store.fault.borrow().is_none());
+    assert!(node.store.state.fault().borrow().is_none());
     node.close();
     assert_eq!(machine.state_path(), old);
     let node = machine.open().unwrap();

@@ -1,4 +1,4 @@
-//! Calls while the state writer fails or stops.
+//! Calls while the state writer fails, stops or defers a write.
 
 use std::path::Path;
 use std::pin::Pin;
@@ -99,6 +99,10 @@ impl StateStore for BlockingState {
 }
 
 fn writer(stores: &BlockingStates) -> Arc<StateWriter> {
+    writer_with(stores, Work::Threads)
+}
+
+fn writer_with(stores: &BlockingStates, work: Work) -> Arc<StateWriter> {
     let disk: Arc<dyn crate::disk::Disk> = Arc::new(MemoryDisk::new());
     let log = Log::open(
         Arc::clone(&disk),
@@ -110,8 +114,9 @@ fn writer(stores: &BlockingStates) -> Arc<StateWriter> {
     let stores = Arc::new(stores.clone());
     let (mut generations, _) =
         Generations::open(disk, stores, Path::new("/state"), &MemoryLimit::default()).unwrap();
-    let store = generations.rebuild(&Applied::default()).unwrap();
-    let writer = StateWriter::start(generations, store, log.unwrap(), Work::Threads, 0);
+    let empty = Applied::default();
+    let store = generations.rebuild(&empty).unwrap();
+    let writer = StateWriter::start(generations, store, &empty, log.unwrap(), work, 0);
     Arc::new(writer.unwrap())
 }
 
@@ -232,6 +237,42 @@ fn a_large_change_ends_the_write_of_a_new_generation_once() {
     block_on(writer.sync()).unwrap();
     assert_eq!(stores.stored(), Some(4));
     writer.stop().unwrap();
+}
+
+#[test]
+fn a_write_is_deferred_after_many_entries_until_the_queue_is_full() {
+    const MANY: u64 = DEFERRED_FROM_ENTRIES;
+    let stores = BlockingStates::default();
+    let writer = writer_with(&stores, Work::Inline);
+    let empty = Arc::default();
+    for (index, rows, stored) in [
+        (MANY - 1, 1, MANY - 1),
+        (2 * MANY - 1, PENDING_ROWS_MAX - 1, MANY - 1),
+        (2 * MANY, PENDING_ROWS_MAX, 2 * MANY),
+        (2 * MANY + 1, 1, 2 * MANY + 1),
+    ] {
+        writer.store(state_at(index, &empty), keys(rows)).unwrap();
+        assert_eq!(stores.stored(), Some(stored), "at entry {index}");
+    }
+}
+
+#[test]
+fn changes_wait_while_a_full_queue_follows_an_unfinished_write() {
+    let stores = BlockingStates::default();
+    let writer = writer(&stores);
+    let (until_started, release) = stores.block();
+    let empty = Arc::default();
+    writer.store(state_at(1, &empty), keys(0)).unwrap();
+    until_started.recv_timeout(STEP_TIMEOUT).unwrap();
+
+    let later = state_at(2 * DEFERRED_FROM_ENTRIES, &empty);
+    writer.store(later, keys(PENDING_ROWS_MAX)).unwrap();
+    let mut capacity = Box::pin(writer.wait_for_capacity());
+    assert!(block_on(async { poll!(&mut capacity) }).is_pending());
+
+    release.send(()).unwrap();
+    wait_until(|| writer.stored_index() == 2 * DEFERRED_FROM_ENTRIES);
+    block_on(capacity).unwrap();
 }
 
 fn cause(fault: &StateFault) -> String {
