@@ -60,7 +60,6 @@ fn a_terminal_reads_without_a_quorum_and_a_change_asks_once() {
         "host add tv.lan 10.0.0.8",
         "host update nas.lan --add-tag a",
         "record add tv.lan TXT a",
-        "edit --yes",
         &format!("import {}", hosts.display()),
         &format!("apply {}", yaml.display()),
         &format!("invite --replaces {cellar}"),
@@ -68,7 +67,25 @@ fn a_terminal_reads_without_a_quorum_and_a_change_asks_once() {
     ] {
         let shown = typed(&client, line, "n\n", 5);
         assert_eq!(shown.matches(QUESTION).count(), 1, "{line}: {shown}");
+        let error = format!("{cellar} does not answer, and {attic} waits for it");
+        assert!(shown.contains(&error), "{line}: {shown}");
     }
+    for (line, status) in [("status", 0), ("doctor", 1), ("export", 5)] {
+        let shown = typed(&client, line, "", status);
+        for word in ["vot", "quorum", "leader", "tiebreaker"] {
+            assert!(!shown.contains(word), "{line}: {shown}");
+        }
+    }
+    assert!(typed(&client, "status -v", "", 0).contains("no quorum"));
+
+    let mut edit = client.command("edit --yes");
+    edit.env("TMPDIR", hosts.parent().unwrap());
+    let (shown, status) = on_terminal(edit.env("VISUAL", "sed -i s/nas.lan/tv.lan/"), "n\n", 0);
+    assert_eq!(
+        (shown.matches(QUESTION).count(), status),
+        (1, Some(5)),
+        "{shown}"
+    );
 
     confirm(&client, "host update nas.lan --ip 10.0.0.9");
     session.run(&["session", "finish"]).json();

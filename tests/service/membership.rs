@@ -52,7 +52,7 @@ async fn a_removed_node_keeps_its_hosts_file_and_never_takes_part_again() {
 
     let answer = remove(&cluster, other, gone, false).await;
     let name = format!("without n{gone}");
-    let words = [&*name, "both voters"];
+    let words = [&*name, "both nodes"];
     refused(answer, Code::FailedPrecondition, "NO_SPARE_VOTER", &words);
     assert_eq!(remove(&cluster, other, gone, true).await.unwrap(), 2);
     assert_ends_as_removed(&mut cluster, gone).await;
@@ -195,7 +195,7 @@ async fn a_new_node_gets_a_vote_by_itself_and_replaces_a_failed_one() {
     until(async || cluster.node(41).await.hosts == 1).await;
     let status = cluster.status(leader).await;
     assert!(
-        !status.explanation.contains("does not vote"),
+        !status.explanation.contains("is still joining"),
         "it is in reserve: {status:?}"
     );
     assert_eq!(cluster.node(41).await.role(), Role::Learner);
@@ -245,7 +245,7 @@ async fn a_node_that_fails_while_it_gets_its_vote_prevents_changes_until_it_is_b
     disk.slow_down(Duration::ZERO);
     until(async || {
         let status = cluster.status(1).await;
-        let words = "only 1 of 2 voting nodes answers (not n41): hosts cannot be changed";
+        let words = "n41 does not answer: hosts cannot be changed";
         status.verdict() == Verdict::NoQuorum && status.explanation.contains(words)
     })
     .await;

@@ -51,7 +51,7 @@ async fn a_voter_that_lacks_many_entries_is_refused_as_the_next_leader() {
 #[tokio::test(start_paused = true)]
 async fn a_voter_that_takes_no_entries_does_not_count() {
     let mut cluster = losing_packets(3, 3).await;
-    let words = "n3 takes no entries from leader n1";
+    let words = "n3 takes no changes from n1";
     assert_eq!(until_says(&cluster, 2, Verdict::Degraded, words).await, 0);
     cluster.stop(2).await.unwrap();
     until_says(&cluster, 1, Verdict::NoQuorum, words).await;
@@ -80,7 +80,7 @@ async fn a_node_that_hears_its_leader_but_cannot_call_it_says_so() {
     let cluster = cluster.started_with_third_vote().await;
     cluster.lead(1).await;
     cluster.network.reject(&address(2), &address(1), true);
-    let words = format!("n2 hears leader n1, but cannot call it at {}", address(1));
+    let words = format!("n2 hears n1, but cannot call it at {}", address(1));
     let refused = cluster.editor(2).add_host(add("10.0.0.7", "nas.lan")).await;
     let refused = refused.unwrap_err();
     assert!(refused.message().contains("cannot call it at"), "{refused}");

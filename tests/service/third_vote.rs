@@ -252,7 +252,7 @@ async fn the_third_vote_stays_while_a_node_is_away() {
     add_soon(&cluster, leader, "nas.lan").await;
     let answer = change(&cluster, leader, Action::Remove, &[]).await;
     let name = format!("n{other} does not answer");
-    let words = ["the tiebreaker cannot be removed now", "both voters", &name];
+    let words = ["the tiebreaker cannot be removed now", "both nodes", &name];
     refused(answer, Code::FailedPrecondition, "TOO_FEW_VOTERS", &words);
 
     cluster.start(other);

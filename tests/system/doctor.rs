@@ -112,7 +112,8 @@ fn a_pasted_command_asks_for_its_placeholder() {
         ("schedule DIR", &both[..1], "/run/nas/Ann's backups"),
     ] {
         first.until(r#"router-hosts status | grep '"verdict": *"healthy"'"#);
-        until_line(&first, words);
+        // A pair without failover names has the steps for a tiebreaker only in JSON.
+        first.until(&format!("router-hosts doctor -f json | grep -F '{words}'"));
         let printed = command(&first, words);
         for machine in machines {
             paste(machine, &printed, value);

@@ -215,6 +215,28 @@ fn dropped_datagrams(switch: &Switch) {
     only.until("router-hosts status -f table | grep ^healthy");
 }
 
+#[test]
+fn a_left_over_line_of_a_hosts_file_is_one_problem_with_one_remedy() {
+    let switch = Switch::boot();
+    let only = new_box(&switch, 11);
+    only.run(
+        "router-hosts init --connect
+        router-hosts dns follow --yes
+        router-hosts host add nas.lan 10.0.0.18 --alias files.lan --wait=answering
+        echo 10.0.0.8 nas.lan files.lan >>/etc/hosts; systemctl restart dnsmasq",
+    );
+    let shown = |flags: &str| format!("script -qec 'router-hosts status {flags}' /dev/null");
+    only.until(&format!("{} | grep '2 more problems'", shown("")));
+    only.run(&format!(
+        "{brief} | grep -c -e degraded -e warning -e remedy -e 'other lines' | grep -x 2
+        {verbose} | grep -c -e 'as a result' -e 'other lines' | grep -x 3
+        sed -i /^10.0.0.8/d /etc/hosts; systemctl restart dnsmasq",
+        brief = shown(""),
+        verbose = shown("-v"),
+    ));
+    only.until("router-hosts status -f table | grep ^healthy");
+}
+
 /// Pi-hole serves expired answers by default, and can lose its port if a TCP connection arrives while it restarts.
 #[test]
 fn the_check_opens_no_tcp_connection_and_sees_a_dead_port_behind_a_stale_cache() {
@@ -228,7 +250,7 @@ fn the_check_opens_no_tcp_connection_and_sees_a_dead_port_behind_a_stale_cache()
         router-hosts host add tv.lan 10.0.0.6 --wait=answering
         nft add rule inet t c udp dport 5300 drop",
     );
-    only.until("router-hosts status -f table | grep '^degraded.*router-hosts-check.*over UDP'");
+    only.until("router-hosts status -f table | grep '^degraded.*over UDP'");
     only.run("nft list ruleset | grep 'counter packets 0 '");
 }
 
@@ -659,7 +681,7 @@ fn two_confirmations(switch: &Switch) {
     for (present, absent, numbers) in [(&first, &second, "1 2"), (&second, &first, "3")] {
         absent.run("systemctl stop router-hosts");
         present.run("systemctl restart router-hosts");
-        Printed::of("NoMajority", "only 1 of 2", &[present])
+        Printed::of("NoMajority", "does not answer", &[present])
             .confirmed()
             .ends_it();
         present.run(&format!(

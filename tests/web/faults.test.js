@@ -132,7 +132,7 @@ scenario('without quorum the page reads and says why it cannot save; without its
   await healing(async () => {
     for (const node of [leader, other]) await cli('chaos', 'kill', node.name);
     await sees(page.getByRole('alert'), /no quorum, so nothing can be saved/);
-    await sees(page.getByRole('article', { name: own.name }), /Hosts file\s*Unknown/);
+    await sees(page.getByRole('article', { name: own.name }), /Hosts file\s*May be behind/);
     await link(page, 'Names').click();
     await field(page, 'Search names').fill('fault.lan');
     await row(page, 'kept.fault.lan').waitFor();

@@ -121,6 +121,7 @@ scenario('what follows from a problem is below it, and many moved names are one 
   await sees(lines.first(), 'dnsmasq is stopped on n3');
   assert.equal(await lines.count(), 2);
   assert.deepEqual(await lines.locator('.secret code').allInnerTexts(), ['sudo systemctl start dnsmasq']);
+  await page.getByText('As a result: 2 more problems').click();
   const effects = lines.first().getByRole('list', { name: 'As a result' }).getByRole('listitem');
   assert.deepEqual(await effects.allInnerTexts(), [`n3 cannot take ${ADDRESS}.`, 'The hook reload-dnsmasq fails on n3.']);
   assert.equal((await lines.last().innerText()).trim(), '13 names have moved.');

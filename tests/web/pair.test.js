@@ -27,7 +27,12 @@ async function formPair(page, attic, cellar) {
   });
   await cellar.setUp('join', (await attic.cli('invite')).token);
   await sees(page, WHOLE);
+  await lacksVotes(page);
   return banners;
+}
+
+async function lacksVotes(page) {
+  assert.doesNotMatch(await page.locator('body').innerText(), /quorum|vote|leader|tiebreaker/i);
 }
 
 /** Starts a service that accepts connections, and does not keep the tests running. */
@@ -44,7 +49,8 @@ scenario('in a pair, a refused change asks once, and the other machine catches u
   const banners = await formPair(page, attic, cellar);
   await open(page, 'setup');
   await sees(row(page, 'cellar'), 'After a confirmation');
-  await sees(page.getByRole('list', { name: 'Suggestions' }), 'To need no confirmation');
+  await sees(page.getByRole('list', { name: 'Suggestions' }), 'No destination gets alarms');
+  await lacksVotes(page);
   await screenshot(page, 'pair setup');
 
   await open(page, 'names');
@@ -119,7 +125,10 @@ scenario('in a pair, the banner continues without a dead machine, which is then 
   await cellar.kill();
   const banner = page.getByRole('alert').filter({ hasText: 'cellar does not answer, so changes are paused' });
   await banner.waitFor();
-  assert.doesNotMatch(await banner.innerText(), /quorum|vot|leader|recover|db\.lan/i);
+  assert.doesNotMatch(await banner.innerText(), /recover|db\.lan/i);
+  await lacksVotes(page);
+  await sees(page.getByRole('article', { name: 'attic' }), /Hosts file\s*Current/);
+  await screenshot(page, 'pair with a dead machine');
   primary.close();
   await sees(banner, MOVE);
   assert.deepEqual(await inspect(page, 'pair paused'), []);

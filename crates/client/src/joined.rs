@@ -152,9 +152,7 @@ impl Joined {
             (2, true) => {
                 "Changes need both nodes until `status` shows that the tiebreaker is free.\n"
             }
-            (2, false) => {
-                "If one fails, changes continue after a confirmation; with a third node, they need none.\n"
-            }
+            (2, false) => "If one fails, changes continue after a confirmation.\n",
             (3, _) => "When `status` shows that all three nodes vote, any one of them may fail.\n",
             (4, _) => {
                 "It is in reserve: it votes when another node has left, or a fifth one has joined.\n"
@@ -344,6 +342,10 @@ impl Report for Joined {
         let config = config.display().to_string();
         let row = vec![self.identity.clone(), self.name.clone(), config];
         with_header(&["identity", "name", "config"], [row])
+    }
+
+    fn quotes_commands(&self) -> bool {
+        true
     }
 }
 

@@ -286,7 +286,10 @@ impl<'a> Attempts<'a> {
         });
         if let Some(answered) = answers.max_by_key(|answer| answer.data.pair.is_some()) {
             let mut failure = answered.clone();
-            failure.message = format!("cannot {operation}: {list}");
+            // In a pair, the absent node is the whole cause, whichever call of a command has met it.
+            if failure.data.pair.is_none() {
+                failure.message = format!("cannot {operation}: {list}");
+            }
             // One node that hears a leader shows that the cluster has one.
             let is_heard = self.failed.iter().any(|(_, attempt)| {
                 matches!(attempt, NodeFailure::NotNow(answer) if answer.is_leader_uncalled())

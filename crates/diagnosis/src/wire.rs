@@ -150,6 +150,10 @@ pub fn difference(name: &ComparedName) -> Difference {
         fact: name.fact.clone(),
         connect_helps: name.connect_helps,
         by_hand: name.by_hand.clone(),
+        is_own_entry: matches!(
+            proto::DifferenceCause::from(name.cause.as_str()),
+            proto::DifferenceCause::OwnData | proto::DifferenceCause::OwnRule
+        ),
     }
 }
 

@@ -57,6 +57,17 @@ pub fn asked(name: &RecordName) -> Option<Hostname> {
     }
 }
 
+/// A name of a query, for a message. A user does not know the names of [`asked`] and [`port_sample`].
+pub fn shown(name: &str) -> String {
+    if let Some(domain) = name.strip_prefix("router-hosts-check.") {
+        return format!("*.{domain}");
+    }
+    match name.split_once("port.router-hosts-check.") {
+        Some((_, zone)) => format!("a test record in {zone}"),
+        None => name.to_owned(),
+    }
+}
+
 /// The names that a resolver gets.
 #[derive(Clone, Debug, Default)]
 pub enum Scope {
@@ -400,7 +411,8 @@ impl Expected {
 /// A wrong answer, as the end of a sentence whose subject is the resolver.
 pub fn mismatch(name: &RecordName, answer: &Answer, expected: &Answers) -> String {
     format!(
-        "answers {name} with {answer} instead of {}",
+        "answers {} with {answer} instead of {}",
+        shown(&name.to_string()),
         listed(expected)
     )
 }

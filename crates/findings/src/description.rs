@@ -28,8 +28,19 @@ pub struct Description {
     pub matters_without_majority: bool,
     /// The [`Self::key`] of the finding that explains this one, if that finding holds, too.
     pub cause: Option<(AlarmKind, String)>,
+    /// The entry of a resolver from which it comes. One entry can cause several findings.
+    pub entry: Option<OwnEntry>,
     /// The alarm that it raises if it lasts.
     pub alarm: Option<AlarmText>,
+}
+
+/// What a finding knows of an entry in the files of a resolver.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum OwnEntry {
+    /// It gives other answers than the cluster. The text is equal for all names of the entry.
+    Contradicting(String),
+    /// The cluster does not take this name from it.
+    Unfollowed(String),
 }
 
 /// What a finding does to the verdict. The explanation has the sentences in this order.
@@ -63,6 +74,7 @@ impl Code {
             is_unreached_by_sites: false,
             matters_without_majority: self.matters_without_majority(),
             cause: None,
+            entry: None,
             alarm: None,
         }
     }
@@ -87,6 +99,24 @@ impl Description {
         let alarm = self.alarm.as_ref()?;
         let mut names = [&alarm.object, &alarm.node].into_iter();
         Some((alarm.kind, names.find(|name| !name.is_empty())?))
+    }
+
+    /// Whether the remedy of this finding also ends `other`. Unlike [`Self::cause`], that has no effect on alarms.
+    pub fn explains(&self, other: &Self) -> bool {
+        match (self.code, other.code) {
+            (Code::NoMajority, Code::FollowWaiting | Code::ListEditsWaiting) => return true,
+            // The wildcard lacks a fallback line.
+            (Code::StepMissing, Code::AddressLineIgnored) => return self.remedy == other.remedy,
+            _ if self.subject != other.subject => return false,
+            _ => {}
+        }
+        match (&self.entry, &other.entry) {
+            (Some(OwnEntry::Contradicting(_)), Some(OwnEntry::Unfollowed(name))) => {
+                self.names.contains(name)
+            }
+            (Some(OwnEntry::Contradicting(_)), _) => self.entry == other.entry,
+            _ => false,
+        }
     }
 
     /// The words after the number of a group, if many such findings are one entry of the status.

@@ -21,7 +21,7 @@ mod subject;
 
 pub use alarm::{AlarmKind, AlarmText, Reporter};
 pub use code::Code;
-pub use description::{Description, Severity};
+pub use description::{Description, OwnEntry, Severity};
 pub use doubt::Doubt;
 pub use faults::Fault;
 pub use remedy::{Machine, Remedy};

@@ -189,7 +189,7 @@ impl Settings {
         let mut were_missing = false;
         let shared = in_one_thread(async {
             let Some((mut client, names)) = self.machine_names(address).await? else {
-                user.warn("the names of the machines are unchecked; run this command again when the cluster has quorum");
+                user.warn("the names of the machines are unchecked; run this command again when the cluster accepts changes");
                 return Ok(());
             };
             were_missing = !names.is_empty();

@@ -94,6 +94,8 @@ pub struct Published {
     pub warnings: Vec<String>,
     /// Why the servers file of dnsmasq cannot be written. `warnings` has that, too.
     pub servers_error: Option<String>,
+    /// The one of `warnings` about names that have a further address outside the block.
+    pub other_lines_warning: Option<String>,
 }
 
 /// The content of the hosts file, as the publisher has written it.
@@ -136,6 +138,7 @@ impl Published {
             error: None,
             warnings: Vec::new(),
             servers_error: None,
+            other_lines_warning: None,
         }
     }
 }

@@ -551,6 +551,7 @@ impl Output {
                 warn!(%path, "{new}");
             }
             now.warnings = warnings;
+            now.other_lines_warning = shadowed(&shadows);
             now.servers_error = self
                 .servers
                 .as_ref()

@@ -115,7 +115,7 @@ pub struct Advice {
     pub on: Vec<String>,
     /// Whether it continues the task of the advice before it.
     pub is_next_step: bool,
-    /// Whether this risk costs only a confirmation, so that it is shown as a suggestion.
+    /// Whether this risk costs only a confirmation, so that the table and the web UI leave it out.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub is_optional: bool,
 }

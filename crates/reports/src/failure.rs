@@ -135,10 +135,16 @@ impl Failure {
             .unwrap_or_else(|| findings::legacy::read_uncalled_leader(&self.message))
     }
 
-    /// Adds the values that a node has sent with its error, and the hint that follows from them.
+    /// Adds the values that a node has sent with its error, and the words that follow from them.
     pub fn with_data(mut self, data: FailureData) -> Self {
         *self.data = data;
-        if let Some(hint) = self.data.pair.as_ref().map(Pair::hint) {
+        if let Some(pair) = &self.data.pair {
+            // The node's own words count votes.
+            self.message = format!(
+                "{} does not answer, and {} waits for it",
+                pair.absent, pair.present
+            );
+            let hint = pair.hint();
             return self.hint(hint);
         }
         if !self.is_leader_uncalled() {

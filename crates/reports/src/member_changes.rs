@@ -39,11 +39,11 @@ impl Report for NodeRemoved {
 
     fn table(&self, _: Page) -> String {
         let left = match self.voters {
-            1 => "1 voter is left".to_owned(),
-            voters => format!("{voters} voters are left"),
+            ..=2 => String::new(),
+            voters => format!(": {voters} voters are left"),
         };
         format!(
-            "removed {}: {left}\nIf its machine still runs, run `router-hosts cluster leave` there.\n",
+            "removed {}{left}\nIf its machine still runs, run `router-hosts cluster leave` there.\n",
             self.removed.name
         )
     }

@@ -171,7 +171,11 @@ fn the_short_status_has_states_in_words_and_fits_into_100_columns() {
         changes_behind: [(1, 0), (2, 3)].into(),
     });
     let brief = |status: &Status, width| {
-        status::Brief { status }.table(Page {
+        status::Brief {
+            status,
+            is_verbose: false,
+        }
+        .table(Page {
             width,
             color: false,
         })
@@ -182,7 +186,11 @@ fn the_short_status_has_states_in_words_and_fits_into_100_columns() {
     );
     let narrow = brief(&status, Some(50));
     assert!(narrow.lines().all(|line| line.len() <= 50), "{narrow}");
-    assert_eq!(json(&status::Brief { status: &status }), json(&status));
+    let verbose = status::Brief {
+        status: &status,
+        is_verbose: true,
+    };
+    assert_eq!(json(&verbose), json(&status));
 
     // An earlier version has answered.
     status.overview = None;

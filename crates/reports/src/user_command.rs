@@ -15,6 +15,30 @@ pub fn in_message(message: String) -> String {
     Caller::of_process().spell_quoted(message)
 }
 
+/// The message with `sudo` before each command in backticks that needs root, for machines that have sudo.
+pub(crate) fn for_machines(message: &str) -> String {
+    let mut spelled = message.to_owned();
+    for command in NEED_ROOT {
+        spelled = spelled.replace(
+            &format!("`router-hosts {command}"),
+            &format!("`sudo router-hosts {command}"),
+        );
+    }
+    in_message(spelled)
+}
+
+/// The commands in remedies that only root can run. `doctor` is advised for its probe of the LAN.
+const NEED_ROOT: [&str; 8] = [
+    "backup schedule",
+    "cluster leave",
+    "cluster recover",
+    "dns connect",
+    "dns follow",
+    "doctor",
+    "migrate",
+    "vip add",
+];
+
 /// How the user has started this process.
 #[derive(Copy, Clone, PartialEq, Eq, Debug)]
 enum Caller {

@@ -68,6 +68,25 @@ pub(crate) fn wrapped(text: &str, width: usize) -> String {
     out
 }
 
+/// Gives each clause of a `line` that is longer than `width` a line of its own, indented like a continuation.
+pub(crate) fn by_clauses(line: &str, width: usize) -> String {
+    if visible_length(line) <= width {
+        return line.to_owned();
+    }
+    let words = line.trim_start();
+    let indent = line.strip_suffix(words).unwrap_or_default();
+    let mut out = indent.to_owned();
+    for word in words_and_commands(words) {
+        out.push_str(word);
+        if word.ends_with(';') {
+            out.extend(["\n  ", indent]);
+        } else {
+            out.push(' ');
+        }
+    }
+    out.trim_end().to_owned()
+}
+
 /// Splits `line` at the spaces that are not between backticks.
 fn words_and_commands(line: &str) -> impl Iterator<Item = &str> {
     let mut is_quoted = false;

@@ -1,7 +1,7 @@
 // What the status and the failover names mean, in the words that several views use.
 
 import { capital } from './format.js';
-import { pausedPair, state } from './state.js';
+import { pausedPair, showsVotes, state } from './state.js';
 
 /** @import { DnsState, FailoverName, Hook, Member } from './types.js' */
 /** @import { Tone } from './ui.js' */
@@ -12,7 +12,7 @@ export function health() {
   const verdict = state.status?.verdict;
   if (verdict === 'healthy') return ['ok', 'Healthy'];
   if (pausedPair()) return ['warn', 'Read-only'];
-  if (verdict === 'no quorum') return ['bad', 'No quorum'];
+  if (verdict === 'no quorum') return ['bad', showsVotes() ? 'No quorum' : 'Read-only'];
   return verdict ? ['warn', capital(verdict)] : ['wait', 'Connecting'];
 }
 
@@ -28,7 +28,7 @@ export function standing(node) {
   if (state.status?.verdict === 'no quorum') return ['wait', 'waiting'];
   if (state.status?.alone?.node === node.name) return ['ok', 'alone'];
   if (state.status?.alone?.absent === node.name) return ['wait', 'behind'];
-  if (node.role === 'leader') return ['ok', 'leader'];
+  if (node.role === 'leader' && showsVotes()) return ['ok', 'leader'];
   return behind(node) ? ['wait', `${behind(node)} behind`] : ['ok', 'in sync'];
 }
 

@@ -3,7 +3,7 @@
 import { useId, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { ApiError, cancellable } from './api.js';
 import { once } from './clicks.js';
-import { obstacle, outage, pausedPair, state, update } from './state.js';
+import { obstacle, outage, showsVotes, state, update } from './state.js';
 import { Failure, Hint, html, Icon, Notice, Progress, Prose } from './ui.js';
 
 /** @import { ComponentChild, ComponentChildren } from 'preact' */
@@ -106,7 +106,7 @@ export function Outcome({ form }) {
 
 export function Waiting() {
   const hasLeader = state.status?.nodes.some((node) => node.role === 'leader' && node.reachable) ?? true;
-  const why = outage() ?? (hasLeader || pausedPair() ? undefined : 'The cluster is electing a leader');
+  const why = outage() ?? (hasLeader || !showsVotes() ? undefined : 'The cluster is electing a leader');
   return html`<${Progress} after=${0.5}>${why ? `${why}. Trying again…` : 'Waiting for the cluster…'}<//>`;
 }
 

@@ -4,7 +4,7 @@ import { call, forgetInterrupted } from './api.js';
 import { failoverNames, health, position, standing, TONES } from './cluster.js';
 import { author, capital, clock, count } from './format.js';
 import { AloneNotice, PausedNotice } from './pair.js';
-import { pausedPair, state, update } from './state.js';
+import { outage, pausedPair, state, update } from './state.js';
 import { attempt } from './toast.js';
 import { html, Icon, Menu, Notice, Prose, State } from './ui.js';
 
@@ -76,7 +76,7 @@ export function Notices() {
       ${!lostAt && status?.alone && html`<${AloneNotice} ...${status.alone} />`}
       ${!lostAt && noMajority && pair && html`<${PausedNotice} ...${pair}>${links}<//>`}
       ${!lostAt && noMajority && !pair && html`
-        <${Notice} tone="bad" role="alert" title="The cluster has no quorum, so nothing can be saved">
+        <${Notice} tone="bad" role="alert" title="${outage()}, so nothing can be saved">
           ${status?.problems?.filter((it) => it.follows === undefined).map(({ text }) => html`<p><${Prose} text=${text} /></p>`)}<p>You see the copy on ${me?.node}, which may be behind.</p>${links}
         <//>`}
       ${outdated && html`

@@ -15,7 +15,7 @@ import { html, Notice, Prose } from './ui.js';
 
 /** @param {Parent & Pair} props */
 export function PausedNotice({ present, absent, children }) {
-  const notes = new Set(state.status?.problems?.filter((problem) => problem.follows === undefined).map(note));
+  const notes = new Set(state.status?.problems?.map(note));
   const action = mayContinue() && html`<button onClick=${() => attempt(() => continueWithout(absent))}>Continue without ${absent.name}</button>`;
   return html`
     <${Notice} role="alert" title="${absent.name} does not answer, so changes are paused" action=${action}>
@@ -26,11 +26,11 @@ export function PausedNotice({ present, absent, children }) {
 }
 
 /** What a problem adds to the banner. @param {Problem} problem */
-function note({ code, text, remedy }) {
+function note({ code, text, remedy, follows }) {
   // Its command is the button.
   if (code === 'NO_MAJORITY') return !remedy?.command && remedy?.text;
   if (code === 'LIST_EDITS_WAITING' || code === 'FOLLOW_WAITING') return 'edits that were made in a resolver wait, too';
-  return text;
+  return follows === undefined && text;
 }
 
 /** @param {LoneNode} props */

@@ -65,8 +65,12 @@ export function outage() {
   if (state.lostAt) return `${state.me?.node ?? 'The node'} does not answer`;
   if (!state.noMajority) return undefined;
   const pair = pausedPair();
-  return pair ? `${pair.absent.name} does not answer` : 'The cluster has no quorum';
+  if (pair) return `${pair.absent.name} does not answer`;
+  return showsVotes() ? 'The cluster has no quorum' : 'Changes are paused';
 }
+
+/** Whether the views speak of votes, quorum and leader. One or two nodes without a tiebreaker do without these words. */
+export const showsVotes = () => (state.status?.nodes.length ?? 0) > 2 || Boolean(state.status?.third_vote);
 
 /** The nodes of a pair whose changes wait for the absent one, or for a confirmation. */
 export function pausedPair() {

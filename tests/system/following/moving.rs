@@ -21,7 +21,7 @@ fn in_a_pair_one_question_moves_a_line_of_the_absent_machine_and_continues_alone
     let shown = asked(&b, "host delete radio.lan", "y\n", 0, false);
     assert!(shown.contains("lives in the resolver on a"), "{shown}");
     asked(&b, "host rename apps.lan web.lan", "n\n", 1, false);
-    b.fails("router-hosts host list", &["no leader"]);
+    b.fails("router-hosts host list", &["does not answer"]);
 
     let shown = asked(&b, "record update '*.apps.lan' 10.0.0.19", "y\n", 1, true);
     for words in ["a yes also continues without it", "keeps its entry for"] {

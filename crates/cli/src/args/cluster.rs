@@ -206,8 +206,8 @@ Example:
 
 const STATUS_HELP: &str = "\
 The exit status is 0 if a node answers, whatever the verdict. The JSON field
-`verdict` is healthy, degraded, no quorum or unknown. Quorum is a majority of
-the votes. The table shows `no leader yet` if all nodes answer in an election.
+`verdict` is healthy, degraded, no quorum (changes are rejected) or unknown.
+With -v, the table has the roles of a pair, and what follows from each problem.
 
 Examples:
   router-hosts cluster status --wide

@@ -19,10 +19,6 @@ mod vote;
 
 pub(super) async fn run(
     command: &Manage,
-    #[cfg_attr(
-        not(feature = "node"),
-        expect(unused_variables, reason = "only for a node")
-    )]
     global: &Global,
     client: &mut Client,
     output: &Output,
@@ -38,7 +34,10 @@ pub(super) async fn run(
             }
             match *wide || !io::stdout().is_terminal() {
                 true => output.report(&status),
-                false => output.report(&Brief { status: &status }),
+                false => output.report(&Brief {
+                    status: &status,
+                    is_verbose: global.verbose > 0,
+                }),
             }
         }
         Manage::Invite(Invite {
@@ -151,7 +150,7 @@ async fn invited(
     let invitation = client.invite(&invitee, name.as_deref()).await?;
     output.warn(awaited.map(|absent| {
         format!(
-            "the new node gets no vote until {absent} is back or removed; if {absent} is lost, use \
+            "the new node is no full member until {absent} is back or removed; if {absent} is lost, use \
              `router-hosts invite --replaces {}` instead",
             shell_word(&absent)
         )

@@ -89,7 +89,7 @@ fn a_removal_that_leaves_no_spare_voter_needs_a_confirmation() {
     let bench = Setup::new();
     let refused = bench.run("cluster remove n2 -f json");
     refused.refused(2, "NO_SPARE_VOTER");
-    let message = "without n2, changes need the only voter left";
+    let message = "without n2, changes need the only node left";
     assert_eq!(refused.error()["message"], json!(message));
 
     let report = bench.run("cluster remove n2 --yes -f json").json();
@@ -100,7 +100,7 @@ fn a_removal_that_leaves_no_spare_voter_needs_a_confirmation() {
     let table = bench.run("cluster remove 2 -y -f table").stdout;
     assert_eq!(
         table,
-        "removed n2: 1 voter is left\nIf its machine still runs, run `router-hosts cluster leave` there.\n"
+        "removed n2\nIf its machine still runs, run `router-hosts cluster leave` there.\n"
     );
     let csv = bench.run("cluster remove n2 -y -f csv").stdout;
     assert_eq!(csv, "id,name\n2,n2\n");
@@ -118,8 +118,7 @@ fn on_a_terminal_the_command_asks_before_a_removal_that_leaves_no_spare_voter() 
         ("\n", "status 130"),
     ] {
         let seen = on_terminal(&config, line, &[], answer);
-        let question =
-            "without n2, changes need the only voter left; remove it all the same? [y/N]";
+        let question = "without n2, changes need the only node left; remove it all the same? [y/N]";
         for words in [question, outcome] {
             assert!(seen.contains(words), "{words}: {seen}");
         }

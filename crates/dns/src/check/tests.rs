@@ -259,3 +259,18 @@ fn each_round_at_a_router_asks_a_name_of_each_of_its_domains() {
     check.begin();
     assert_eq!(asked(&check), all, "an idle round");
 }
+
+#[test]
+fn no_message_shows_the_name_of_a_probe() {
+    let wildcard = RecordName {
+        hostname: "apps.lan".parse().unwrap(),
+        wildcard: true,
+    };
+    assert_eq!(
+        shown(super::asked(&wildcard).unwrap().as_str()),
+        "*.apps.lan"
+    );
+    let unique = format!("x1.{}", port_sample(&Zones::default()).as_str());
+    assert_eq!(shown(&unique), "a test record in internal");
+    assert_eq!(shown("port.lan"), "port.lan");
+}

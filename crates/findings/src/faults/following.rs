@@ -1,7 +1,7 @@
 //! Why the cluster does not follow all entries of a resolver (ADR 86). The subject is its node, or the router.
 
 use super::pair::advice_for_edits;
-use crate::{Code, Description, Machine, Remedy};
+use crate::{Code, Description, Machine, OwnEntry, Remedy};
 use hosts::shell::Task;
 
 /// What the follower of one resolver reports. Each is a warning, because the resolver itself answers its entries.
@@ -95,6 +95,19 @@ impl FollowFault {
             entry: alike.next()?.clone(),
             more: alike.count(),
         })
+    }
+
+    /// The name for which the entry has other data than the cluster.
+    fn contradicted_name(&self) -> Option<String> {
+        match self {
+            Self::Skipped { entry, .. }
+                if matches!(entry.reason, SkipReason::Conflict | SkipReason::Removed) =>
+            {
+                Some(entry.name.clone())
+            }
+            Self::Outdated { name, .. } => Some(name.clone()),
+            _ => None,
+        }
     }
 
     /// Its code and its data on the wire.
@@ -209,13 +222,13 @@ impl FollowingFault {
                     "restore the entries, or run `router-hosts dns follow` again (for a router with --router), which makes them ordinary hosts and records",
                 ),
             ),
-            FollowFault::Waiting { why } => {
-                let advice = self.awaited.as_deref().map(advice_for_edits);
-                (
-                    format!("edits of {resolver} wait ({why})"),
-                    advice.map_or(Remedy::Wait, Remedy::ByHand),
-                )
-            }
+            FollowFault::Waiting { why } => match &self.awaited {
+                Some(absent) => (
+                    format!("edits of {resolver} wait for {absent}"),
+                    Remedy::ByHand(advice_for_edits(absent)),
+                ),
+                None => (format!("edits of {resolver} wait ({why})"), Remedy::Wait),
+            },
             FollowFault::Skipped { entry, more } => skipped(&resolver, entry, *more),
             FollowFault::Outdated {
                 name,
@@ -246,7 +259,10 @@ impl FollowingFault {
         if remedy == Remedy::Wait {
             return code.remarks(fact, remedy);
         }
-        code.remarks(fact, remedy).advised(": ")
+        Description {
+            entry: self.fault.contradicted_name().map(OwnEntry::Unfollowed),
+            ..code.remarks(fact, remedy).advised(": ")
+        }
     }
 
     fn follow(&self, subject: &str) -> Remedy {

@@ -158,11 +158,11 @@ impl MemberFault {
                 Code::AddressLost.degrades(fact, remedy).advised(": ")
             }
             Self::NotFollowing { leader } => {
-                let fact = format!("{node} does not follow leader {leader} yet");
+                let fact = format!("{node} gets no changes from {leader} yet");
                 Code::NotFollowing.degrades(fact, Remedy::Wait)
             }
             Self::CutOff { leader } => {
-                let fact = format!("{node} receives no changes: leader {leader} cannot reach it");
+                let fact = format!("{node} receives no changes: {leader} cannot reach it");
                 Code::CutOff.degrades(fact, repair_link(leader, node))
             }
             Self::Link(link) => link.describe(node),
@@ -189,7 +189,7 @@ impl MemberFault {
 
 fn learner(node: &str, blocker: Option<&VoteBlocker>) -> Description {
     let waits = |condition: &str, remedy| {
-        let fact = format!("{node} does not vote: it gets a vote after {condition}");
+        let fact = format!("{node} is still joining: it is a full member after {condition}");
         Code::Learner.remarks(fact, remedy)
     };
     match blocker {
@@ -202,7 +202,7 @@ fn learner(node: &str, blocker: Option<&VoteBlocker>) -> Description {
             waits(&condition, Remedy::ByHand(remedy)).following(AlarmKind::NodeSilent, Some(absent))
         }
         Some(VoteBlocker::LinkFrom(leader)) => waits(
-            &format!("the changes of leader {leader} reach it"),
+            &format!("the changes of {leader} reach it"),
             repair_link(leader, node),
         ),
         Some(VoteBlocker::OwnFault) => waits(
@@ -224,7 +224,7 @@ fn stopped_changes(cause: &str, remedy: Remedy) -> Description {
     Code::NoMajority
         .described(Severity::Stops, fact, remedy)
         .advised(": ")
-        .announces(NO_QUORUM, MAJORITY_IS_BACK.to_owned())
+        .announces(NO_QUORUM, CHANGES_ARE_BACK.to_owned())
         .capitalized()
 }
 
@@ -287,7 +287,7 @@ fn no_majority(
     Code::NoMajority
         .described(Severity::Stops, fact, remedy)
         .adding(advice)
-        .raises(NO_QUORUM, begins, MAJORITY_IS_BACK.to_owned())
+        .raises(NO_QUORUM, begins, CHANGES_ARE_BACK.to_owned())
 }
 
 fn one_of_pair(stop: &Stop, seen_by: &str, absent: &str, has_full_disk: bool) -> Description {
@@ -303,7 +303,7 @@ fn one_of_pair(stop: &Stop, seen_by: &str, absent: &str, has_full_disk: bool) ->
     Code::NoMajority
         .described(Severity::Stops, stop.fact(), remedy)
         .adding(stop.advice())
-        .raises(NO_QUORUM, begins, MAJORITY_IS_BACK.to_owned())
+        .raises(NO_QUORUM, begins, CHANGES_ARE_BACK.to_owned())
 }
 
 /// The step for `nodes` that may only have new addresses. A replacement or a recovery would cost their newest changes.
@@ -355,9 +355,8 @@ impl Link {
     fn describe(&self, node: &str) -> Description {
         match self {
             Self::Stalled { leader } => {
-                let fact = format!(
-                    "{node} takes no entries from leader {leader}, although heartbeats pass"
-                );
+                let fact =
+                    format!("{node} takes no changes from {leader}, although heartbeats pass");
                 let remedy = format!(
                     "check whether the link from {leader} to {node} loses large packets, and give both machines an MTU that it carries"
                 );
@@ -371,7 +370,7 @@ impl Link {
             }
             // No alarm: that node sees no majority, which is an alarm.
             Self::Uncalled { leader, address } => {
-                let fact = format!("{node} hears leader {leader}, but cannot call it at {address}");
+                let fact = format!("{node} hears {leader}, but cannot call it at {address}");
                 let remedy = format!(
                     "{}; otherwise permit that port in the firewall of {leader}",
                     moved_remedy(leader)
@@ -407,7 +406,7 @@ impl Stop {
                 format!("only {answering} of {voters} voting nodes {answer} (not {down}): {EFFECT}")
             }
             Self::OneOfPair { absent } => {
-                format!("only 1 of 2 voting nodes answers (not {absent}): {EFFECT}")
+                format!("{absent} does not answer: {EFFECT}")
             }
             Self::Unconfirmed { leader } => {
                 format!("no majority confirms leader {leader}: {EFFECT}")
@@ -465,7 +464,7 @@ impl fmt::Display for Stop {
 
 const NO_QUORUM: (AlarmKind, &str, Reporter) = (AlarmKind::NoQuorum, "", Reporter::Everyone);
 
-const MAJORITY_IS_BACK: &str = "A leader has quorum again, and hosts can be changed.";
+const CHANGES_ARE_BACK: &str = "Hosts can be changed again.";
 
 /// What follows from a missing majority.
 pub const EFFECT: &str = "hosts cannot be changed, and the last hosts files stay in use";

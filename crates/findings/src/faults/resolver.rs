@@ -3,7 +3,7 @@
 use super::vip::Options;
 use crate::connection::ResolverKind;
 pub use crate::connection::manual_forwarding;
-use crate::{AlarmKind, Code, Description, Machine, Remedy, Reporter};
+use crate::{AlarmKind, Code, Description, Machine, OwnEntry, Remedy, Reporter};
 use hosts::shell::{Task, word};
 use std::fmt;
 use std::net::SocketAddr;
@@ -135,6 +135,8 @@ pub struct Difference {
     pub connect_helps: bool,
     /// What to do by hand, also if `dns connect` does not help; may be empty.
     pub by_hand: String,
+    /// Whether the cause is an entry of the resolver. Its remedy can differ for each name of that entry.
+    pub is_own_entry: bool,
 }
 
 /// The remedy for an answer from a cache.
@@ -543,6 +545,7 @@ impl Difference {
             fact: fact.into(),
             connect_helps: false,
             by_hand: remedy.into(),
+            is_own_entry: false,
         }
     }
 
@@ -572,6 +575,7 @@ impl Difference {
                 .map(|advice| format!("; {advice}"))
                 .unwrap_or_default(),
             names: names.to_vec(),
+            entry: self.entry(),
             ..Code::NamesDiffer.remarks(fact, self.remedy(machine))
         }
     }
@@ -590,10 +594,16 @@ impl Difference {
         );
         Description {
             names: names.to_vec(),
+            entry: self.entry(),
             ..Code::NamesMissing
                 .degrades(fact, self.remedy(machine))
                 .advised("; ")
         }
+    }
+
+    fn entry(&self) -> Option<OwnEntry> {
+        self.is_own_entry
+            .then(|| OwnEntry::Contradicting(self.fact.clone()))
     }
 
     fn remedy(&self, machine: Option<&Machine>) -> Remedy {

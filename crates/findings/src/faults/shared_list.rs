@@ -39,7 +39,10 @@ impl SharedListFault {
             || (fault.stops_sharing() && !url.is_empty());
         let remedy = match fault {
             ListFault::EditsWaiting { .. } => match awaited {
-                Some(absent) => advice_for_edits(absent),
+                Some(absent) => {
+                    fact = format!("edits in the list of {program} on {name} wait for {absent}");
+                    advice_for_edits(absent)
+                }
                 None => return fault.code().remarks(fact, Remedy::Wait),
             },
             ListFault::EditRefused { command, .. } if command.is_empty() => {

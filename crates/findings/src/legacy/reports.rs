@@ -205,6 +205,7 @@ pub fn difference(
         fact,
         connect_helps,
         by_hand,
+        ..
     }: &Difference,
 ) -> String {
     match (connect_helps, &**by_hand) {

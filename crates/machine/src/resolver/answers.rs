@@ -4,7 +4,7 @@
 //! difference that leaves a question without records counts here.
 
 use super::find::Resolver;
-use dns::check::asked;
+use dns::check::{asked, shown};
 use dns::own_lines::Claim;
 use dns_compare::{Answer, Difference, NoReply, Questions, RateLimit, SavedAnswers, Server};
 use hosts::{Hostname, RecordName, RecordType};
@@ -127,7 +127,8 @@ impl fmt::Display for Loss {
         } = &self.0;
         write!(
             out,
-            "answered {name} {record_type} with {after} instead of {before}"
+            "answered {} {record_type} with {after} instead of {before}",
+            shown(name)
         )
     }
 }

@@ -189,7 +189,7 @@ async fn warn_of_absent_node(client: &ClientFiles, config: &Config, user: &impl 
     let absent = answers.find_map(|status| status.absent_of_pair().map(str::to_owned));
     if let Some(absent) = absent {
         user.warn(&format!(
-            "{} gets no vote until {absent} is back; if {absent} is lost, run `router-hosts cluster remove {}`",
+            "{} is no full member until {absent} is back; if {absent} is lost, run `router-hosts cluster remove {}`",
             config.name,
             shell_word(&absent)
         ));

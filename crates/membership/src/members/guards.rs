@@ -89,8 +89,8 @@ impl FromIterator<(u64, Voter)> for Voters {
 impl fmt::Display for Voters {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match (self.majority(), self.0.len()) {
-            (1, 1) => f.write_str("changes need the only voter left")?,
-            (2, 2) => f.write_str("changes need both voters")?,
+            (1, 1) => f.write_str("changes need the only node left")?,
+            (2, 2) => f.write_str("changes need both nodes")?,
             (majority, all) => write!(f, "changes need {majority} of {all} voters")?,
         }
         let silent = self.0.values().filter(|voter| !voter.answers);
@@ -157,9 +157,9 @@ mod tests {
     #[test]
     fn a_removal_that_leaves_no_spare_voter_must_be_confirmed() {
         for (count, silent, id, reason) in [
-            (3, &[][..], 3, "without n3, changes need both voters"),
-            (3, &[3], 3, "without n3, changes need both voters"),
-            (2, &[], 1, "without n1, changes need the only voter left"),
+            (3, &[][..], 3, "without n3, changes need both nodes"),
+            (3, &[3], 3, "without n3, changes need both nodes"),
+            (2, &[], 1, "without n1, changes need the only node left"),
             (
                 5,
                 &[4, 5],
@@ -187,13 +187,13 @@ mod tests {
                 3,
                 &[3],
                 2,
-                "n2 cannot be removed now: changes need both voters, and n3 does not answer",
+                "n2 cannot be removed now: changes need both nodes, and n3 does not answer",
             ),
             (
                 2,
                 &[2],
                 2,
-                "n2 cannot be removed now: changes need both voters, and n2 does not answer",
+                "n2 cannot be removed now: changes need both nodes, and n2 does not answer",
             ),
             (
                 5,
@@ -211,7 +211,7 @@ mod tests {
     fn one_of_two_nodes_is_removed_if_the_other_has_the_third_vote() {
         for silent in [&[][..], &[2]] {
             let before = with_third_vote(silent);
-            let reason = "without n2, changes need the only voter left";
+            let reason = "without n2, changes need the only node left";
             assert_eq!(removed(&before, 2, false), Err(reason.to_owned()));
             assert_eq!(removed(&before, 2, true), Ok(1), "{silent:?}");
         }
@@ -224,12 +224,12 @@ mod tests {
             (
                 &[2],
                 1,
-                "n1 cannot be removed now: changes need the only voter left, and n2 does not answer",
+                "n1 cannot be removed now: changes need the only node left, and n2 does not answer",
             ),
             (
                 &[2],
                 9,
-                "the tiebreaker cannot be removed now: changes need both voters, and n2 does not answer",
+                "the tiebreaker cannot be removed now: changes need both nodes, and n2 does not answer",
             ),
         ] {
             let refused = removed(&with_third_vote(silent), id, true);

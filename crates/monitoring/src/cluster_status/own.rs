@@ -48,6 +48,7 @@ impl StatusCollector {
             warnings,
             ahead,
             servers_error,
+            other_lines_warning,
             ..
         } = published;
         let size = self.board.stats.sizes();
@@ -119,6 +120,7 @@ impl StatusCollector {
                 repairs,
                 warnings,
                 servers_error: servers_error.unwrap_or_default(),
+                other_lines_warning: other_lines_warning.unwrap_or_default(),
             }),
             certificate_expires_at: Some(timestamp_to_wire(self.handles.tls.borrow().not_after())),
             version: env!("CARGO_PKG_VERSION").into(),

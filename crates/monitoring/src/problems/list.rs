@@ -66,7 +66,25 @@ pub(crate) fn listed(problems: &[Description], cluster: ClusterId) -> Vec<Listed
             },
         }
     });
-    listed.collect()
+    let mut listed = Vec::from_iter(listed);
+    follow_explanations(&mut listed, &entries);
+    listed
+}
+
+/// Lets each problem without a cause follow the first earlier one that explains it.
+fn follow_explanations(listed: &mut [ListedProblem], entries: &[Entry<'_>]) {
+    for (entry, index) in entries.iter().zip(0..) {
+        let mut earlier = entries.iter().zip(&*listed).zip(0..index);
+        let Some(((_, cause), place)) =
+            earlier.find(|((other, _), _)| other.first.explains(entry.first))
+        else {
+            continue;
+        };
+        let origin = cause.follows.unwrap_or(place);
+        if let Some(problem) = listed.get_mut(index as usize) {
+            problem.follows.get_or_insert(origin);
+        }
+    }
 }
 
 /// Finds the problems from which others follow. Each has an alarm, which stands for those of the others.

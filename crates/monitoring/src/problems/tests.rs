@@ -183,7 +183,7 @@ fn a_learner_is_a_problem_only_while_it_waits_for_a_vote() {
     });
     assert_eq!(survey.problems(), [], "n5 is in reserve");
     survey.voters.pop();
-    let expected = "all 5 nodes answer; n5 does not vote: it gets a vote after it has kept up for some seconds";
+    let expected = "all 5 nodes answer; n5 is still joining: it is a full member after it has kept up for some seconds";
     assert_eq!(status(&survey), ("healthy", expected.to_owned()));
     survey.voters.clear();
     assert_eq!(survey.problems(), [], "a new node has no log yet");

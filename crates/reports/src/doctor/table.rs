@@ -22,11 +22,15 @@ impl Report for Doctor {
         let caveat = self.caveat.as_ref().map_or_else(String::new, |caveat| {
             escape_controls(&format!("{caveat}.\n"))
         });
-        format!(
+        let text = format!(
             "Result: {result}.\n{caveat}\n{}\n{todo}",
             self.grid(&titles, "after a confirmation")
                 .text_or_blocks(page)
-        )
+        );
+        if self.has_sudo {
+            return user_command::for_machines(&text);
+        }
+        text
     }
 
     fn csv(&self) -> Vec<Vec<String>> {
@@ -40,13 +44,12 @@ impl Report for Doctor {
 
 impl Doctor {
     fn lists(&self) -> String {
-        if self.todo.is_empty() {
+        let shown = self.todo.iter().filter(|advice| !advice.is_optional);
+        let (suggestions, dangers): (Vec<_>, Vec<_>) =
+            shown.partition(|advice| advice.level == Level::Suggestion);
+        if suggestions.is_empty() && dangers.is_empty() {
             return "Nothing to do.\n".to_owned();
         }
-        let (suggestions, dangers): (Vec<_>, Vec<_>) = self
-            .todo
-            .iter()
-            .partition(|advice| advice.level == Level::Suggestion || advice.is_optional);
         let mut lists = Vec::new();
         for (title, items) in [("Dangers", dangers), ("Suggestions", suggestions)] {
             if !items.is_empty() {

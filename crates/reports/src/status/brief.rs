@@ -1,9 +1,10 @@
 //! The status for people at a terminal: few columns, states in words, and at most 100 characters in a line.
 
+use super::table::Style;
 use super::{NodeStatus, Role, Status, Verdict};
 use crate::table::Table;
 use crate::wrap::wrapped;
-use crate::{Page, Report};
+use crate::{Page, Report, user_command};
 use hosts::{Timestamp, counted};
 use proto::cluster as pb;
 use proto::convert::timestamp_from_wire;
@@ -16,6 +17,9 @@ use std::collections::BTreeMap;
 pub struct Brief<'a> {
     /// The status.
     pub status: &'a Status,
+    /// Whether the user has asked for details: the consequences of problems, and the roles in a pair.
+    #[serde(skip)]
+    pub is_verbose: bool,
 }
 
 /// What the answering node derives from the answers of all nodes.
@@ -49,14 +53,23 @@ impl Report for Brief<'_> {
             ..page
         };
         let status = self.status;
+        let style = Style {
+            lists_effects: self.is_verbose,
+            shows_votes: self.is_verbose || status.nodes.len() > 2 || status.third_vote.is_some(),
+            width: width.into(),
+        };
+
         let mut table = Table::of(&status.nodes)
             .fixed("NODE", |node| &node.name)
-            .spare("ADDRESS", |node| &node.address)
-            .fixed("ROLE", |node| match node.role {
+            .spare("ADDRESS", |node| &node.address);
+        if style.shows_votes {
+            table = table.fixed("ROLE", |node| match node.role {
                 _ if !node.reachable => "-",
                 Role::Learner => "no vote",
                 role => role.as_str(),
-            })
+            });
+        }
+        table = table
             .flowing("STATE", |node| self.state(node))
             .flowing("HOSTS FILE", |node| self.file(node))
             .flowing("DNS", |node| {
@@ -69,8 +82,13 @@ impl Report for Brief<'_> {
         if status.has_found_leases() {
             table = table.flowing("LEASES", NodeStatus::leases_cell);
         }
-        let mut below = status.remarks() + &status.verdict_line(page) + &self.numbers();
+
+        let mut below = status.remarks(style) + &status.verdict_line(page, style) + &self.numbers();
         below += &status.settings(status.backup.as_ref());
+        // A later `sudo` would push the last words of a full line onto a line of their own.
+        if status.quotes_commands() {
+            below = user_command::for_machines(&below);
+        }
         let tables = table.text(page) + &status.router_table(page);
         status.dns_line(page) + &tables + &wrapped(&below, width.into())
     }

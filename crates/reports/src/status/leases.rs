@@ -81,7 +81,10 @@ mod tests {
             nodes: leases.into_iter().zip(1..).map(node).collect(),
             ..pb::StatusResponse::default()
         });
-        let brief = Brief { status: &status };
+        let brief = Brief {
+            status: &status,
+            is_verbose: false,
+        };
         let page = Page {
             width: None,
             color: false,

@@ -1,8 +1,10 @@
 //! A problem of the status, with its remedy.
 
 use super::some;
+use super::table::Style;
 use crate::user_command;
-use crate::wrap::COMMAND_INDENT;
+use crate::wrap::{COMMAND_INDENT, by_clauses};
+use findings::Code;
 use proto::cluster as pb;
 use serde::Serialize;
 
@@ -99,19 +101,19 @@ impl From<pb::ListedProblem> for ListedProblem {
 
 impl ListedProblem {
     /// Whether it is a problem of this kind.
-    pub fn has_code(&self, code: findings::Code) -> bool {
+    pub fn has_code(&self, code: Code) -> bool {
         self.code.as_deref() == Some(code.as_str())
     }
 
-    /// The problems that follow from no other one, each with the facts of those that follow from it.
-    pub fn causes(all: &[Self]) -> impl Iterator<Item = (&Self, Vec<&str>)> {
+    /// The problems that follow from no other one, each with those that follow from it.
+    pub fn causes(all: &[Self]) -> impl Iterator<Item = (&Self, Vec<&Self>)> {
         let causes = all
             .iter()
             .enumerate()
             .filter(|(_, it)| it.follows.is_none());
         causes.map(|(index, cause)| {
             let effects = all.iter().filter(|it| it.follows == Some(index));
-            (cause, effects.map(Self::sentence).collect())
+            (cause, effects.collect())
         })
     }
 
@@ -119,10 +121,26 @@ impl ListedProblem {
         self.fact.as_ref().unwrap_or(&self.text)
     }
 
+    /// Whether it says more than its cause: the changes that only one disk has, or the way out for a new node.
+    fn is_always_listed(&self) -> bool {
+        self.has_code(Code::ContinuesAlone) || self.has_code(Code::Learner)
+    }
+
     /// The problem on one line, and below it its `effects` and its remedy. A command has a line of its own, to be copied.
-    pub(super) fn lines(&self, effects: &[&str]) -> String {
+    pub(super) fn lines(&self, effects: &[&Self], style: Style) -> String {
         let mut lines = format!("{}\n", self.sentence());
-        lines.extend(effects.iter().map(|it| format!("  as a result: {it}\n")));
+        let (listed, counted): (Vec<&Self>, Vec<&Self>) = effects
+            .iter()
+            .partition(|effect| style.lists_effects || effect.is_always_listed());
+        for effect in listed {
+            lines += &format!("  as a result: {}\n", effect.sentence());
+        }
+        match counted.len() {
+            0 => {}
+            1 => lines += "  as a result: 1 more problem (-v lists it)\n",
+            count => lines += &format!("  as a result: {count} more problems (-v lists them)\n"),
+        }
+
         let Some(Remedy {
             command,
             node,
@@ -134,7 +152,8 @@ impl ListedProblem {
         };
         let wait = command.is_none().then_some("wait; it ends by itself");
         if let Some(text) = text.as_deref().or(wait) {
-            lines += &format!("  remedy: {text}\n");
+            lines += &by_clauses(&format!("  remedy: {text}"), style.width);
+            lines.push('\n');
         }
         if let Some(command) = command {
             // A command for a node is spelled for that machine already.
@@ -200,7 +219,8 @@ mod tests {
                 width: Some(40),
                 color: false,
             };
-            Brief { status }.table(page)
+            let is_verbose = true;
+            Brief { status, is_verbose }.table(page)
         };
         let warning = "warning: cellar is new\n  remedy: wait; it ends by itself\n";
         let expected = format!(
@@ -211,5 +231,44 @@ mod tests {
         status.problems = vec![status.problems.remove(2)];
         (status.verdict, status.nodes) = (Verdict::Healthy, vec![Default::default(); 2]);
         assert!(table(&status).contains(&format!("\nhealthy: both nodes answer\n{warning}")));
+    }
+
+    #[test]
+    fn consequences_are_counted_and_a_long_remedy_has_a_line_for_each_clause() {
+        let remedy = "if the entry is right, run `router-hosts migrate; reboot` there; otherwise delete that line, and \
+                      restart the resolver";
+        let problem = |fact: &str, follows| pb::ListedProblem {
+            fact: fact.into(),
+            degrades: true,
+            follows,
+            remedy: Some(pb::Remedy {
+                text: remedy.into(),
+                ..Default::default()
+            }),
+            ..Default::default()
+        };
+        let problems = [("a line", None), ("nas", Some(0)), ("files", Some(0))];
+        let status = Status {
+            verdict: Verdict::Degraded,
+            problems: problems
+                .map(|(fact, follows)| problem(fact, follows).into())
+                .into(),
+            ..Status::default()
+        };
+        let brief = Brief {
+            status: &status,
+            is_verbose: false,
+        };
+        let table = brief.table(Page {
+            width: Some(100),
+            color: false,
+        });
+        let expected = "
+degraded: a line
+  as a result: 2 more problems (-v lists them)
+  remedy: if the entry is right, run `sudo router-hosts migrate; reboot` there;
+    otherwise delete that line, and restart the resolver
+";
+        assert!(table.contains(expected), "{table}");
     }
 }

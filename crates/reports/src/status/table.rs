@@ -14,6 +14,26 @@ use std::fmt::Display;
 mod hooks;
 mod sinks;
 
+/// How the lines below the tables are printed.
+#[derive(Copy, Clone)]
+pub(super) struct Style {
+    /// Whether the consequences of a problem are listed, and not only counted.
+    pub(super) lists_effects: bool,
+    /// Whether the verdict may speak of the quorum and the leader.
+    pub(super) shows_votes: bool,
+    /// The length above which a remedy has a line for each clause.
+    pub(super) width: usize,
+}
+
+impl Style {
+    /// For `--wide`, and for scripts, which expect a remedy on one line.
+    const FULL: Self = Self {
+        lists_effects: true,
+        shows_votes: true,
+        width: usize::MAX,
+    };
+}
+
 impl Report for Status {
     /// A row for every node, or several lines for each one on a narrow terminal.
     fn table(&self, page: Page) -> String {
@@ -28,8 +48,8 @@ impl Report for Status {
         text.push_str(&sinks::table(&self.nodes, page));
         let backups = self.backup.as_ref().filter(|it| it.last.is_some());
         text.push_str(&self.settings(backups));
-        text.push_str(&self.remarks());
-        text.push_str(&self.verdict_line(page));
+        text.push_str(&self.remarks(Style::FULL));
+        text.push_str(&self.verdict_line(page, Style::FULL));
         text
     }
 
@@ -153,7 +173,7 @@ impl Status {
     }
 
     /// The third vote and the problems of the nodes, each after an empty line.
-    pub(super) fn remarks(&self) -> String {
+    pub(super) fn remarks(&self, style: Style) -> String {
         let mut text = String::new();
         if let Some(third_vote) = &self.third_vote {
             text.push_str(&format!("\ntiebreaker: {}\n", holder(third_vote)));
@@ -161,7 +181,7 @@ impl Status {
         let problems: String = self
             .nodes
             .iter()
-            .flat_map(|node| problems(node, self))
+            .flat_map(|node| problems(node, self, style))
             .map(|(name, problem)| format!("{name}: {problem}\n"))
             .chain(super::dns_port::different_zones(&self.nodes).map(|line| line + "\n"))
             .chain(super::dns_port::closed_at_vip(&self.nodes).map(|line| line + "\n"))
@@ -178,8 +198,9 @@ impl Status {
         text
     }
 
-    pub(super) fn verdict_line(&self, page: Page) -> String {
+    pub(super) fn verdict_line(&self, page: Page, style: Style) -> String {
         let word = match self.verdict {
+            Verdict::NoQuorum if !style.shows_votes => "read-only",
             _ if self.is_leaderless() => "no leader yet",
             verdict => verdict.as_str(),
         };
@@ -187,7 +208,7 @@ impl Status {
         // A healthy cluster has its own words before the problems. Version 0.2 lists no problems.
         let mut causes = ListedProblem::causes(&self.problems).peekable();
         let first = match causes.next_if(|(it, _)| it.degrades) {
-            Some((first, effects)) => first.lines(&effects),
+            Some((first, effects)) => first.lines(&effects, style),
             None if !self.problems.is_empty() => findings::all_answer(self.nodes.len()) + "\n",
             None if self.explanation.is_empty() => return format!("\n{word}\n"),
             None => format!("{}\n", self.explanation),
@@ -197,7 +218,7 @@ impl Status {
             format!(
                 "{}: {}",
                 tinted(Tint::of_verdict(Verdict::Degraded), level, page),
-                it.lines(&effects)
+                it.lines(&effects, style)
             )
         });
         format!("\n{word}: {first}{}", String::from_iter(others))
@@ -234,9 +255,12 @@ fn holder(third_vote: &ThirdVote) -> String {
 fn problems<'a>(
     node: &'a NodeStatus,
     status: &'a Status,
+    style: Style,
 ) -> impl Iterator<Item = (&'a str, String)> {
     let file = node.published.iter();
     let file = file.flat_map(|file| file.error.iter().chain(&file.warnings));
+    let repeated = repeated_warning(node, status).filter(|_| !style.lists_effects);
+    let file = file.filter(move |warning| Some(*warning) != repeated);
     let what = file.chain(&node.health_port_problem);
     let what = what.chain(&node.web_problem);
     let dns_port = node.dns.iter().flat_map(|port| &port.problem);
@@ -254,6 +278,15 @@ fn problems<'a>(
         .chain(hooks)
         .chain(sinks::problems(node))
         .map(|problem| (node.name.as_str(), problem))
+}
+
+/// The warning about other lines of the hosts file, if a problem names the answers that such lines change.
+fn repeated_warning<'a>(node: &NodeStatus, status: &'a Status) -> Option<&'a String> {
+    if !status.has_problem(Code::NamesDiffer, &node.name) {
+        return None;
+    }
+    let report = status.answer.nodes.iter().find(|one| one.id == node.id)?;
+    Some(&report.published.as_ref()?.other_lines_warning)
 }
 
 /// The first 12 digits of a hash on a terminal, all of them in a pipe.

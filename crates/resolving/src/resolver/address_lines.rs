@@ -136,7 +136,11 @@ fn ended_fallback(
         .find(|row| address_of(row).is_none_or(|ip| !of_lines.contains(&ip)));
     let fact = match further {
         Some(row) => format!("the cluster has {name} {} {}", row.data.kind(), row.data),
-        None => format!("the cluster lacks an address of {name}"),
+        None => {
+            let is_gone = |ip: &&IpAddr| rows.iter().all(|row| address_of(row) != Some(**ip));
+            let gone = of_lines.iter().find(is_gone)?;
+            format!("the cluster does not give {name} the address {gone}")
+        }
     };
 
     // `dns connect` can add addresses to those of the user, but takes none away.
@@ -152,6 +156,12 @@ fn ended_fallback(
             format!(
                 "take that change of the wildcard back, or remove that entry for {domain} and restart the resolver"
             ),
+        ),
+        None if further.is_none() => Difference::until_connected(
+            &format!(
+                "{fact}, unlike an outdated fallback line beside the `address=` entry for {domain}"
+            ),
+            "",
         ),
         None => Difference::until_connected(
             &format!("{fact}, unlike the `address=` entry for {domain}"),

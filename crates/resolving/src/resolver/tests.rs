@@ -429,7 +429,7 @@ async fn the_port_is_sampled_when_idle_once_a_record_needs_it() {
 
         lab.set(Behaviour::Unconnected(DB.into()));
         let (seconds, state) = lab.until(|state| !state.wrong.is_empty()).await;
-        let problem = "127.0.0.1:53 answers port.router-hosts-check.lan with NXDOMAIN instead of 192.168.255.254 (path: port)";
+        let problem = "127.0.0.1:53 answers a test record in lan with NXDOMAIN instead of 192.168.255.254 (path: port)";
         assert_eq!((seconds, state.problem().as_deref()), (35, Some(problem)));
         // Hosts do not need the port.
         lab.set(Behaviour::Unconnected(format!("{DB};tv.lan A 10.0.0.8")));
@@ -711,6 +711,18 @@ async fn the_check_of_all_names_shows_as_running_until_its_result_is_reported() 
         );
     })
     .await;
+}
+
+#[test]
+fn an_entry_with_the_address_of_the_cluster_is_not_blamed_for_an_old_fallback_line() {
+    let lines = "address=/a.lan/10.0.0.9\naddress=/*.a.lan/fallback.router-hosts.invalid/10.0.0.8";
+    let settings = dnsmasq::Settings::of_file_at("/etc/dnsmasq.conf".as_ref(), lines);
+    let found = address_lines::ignored_lines(&settings, &projection(9, "*.a.lan A 10.0.0.9"));
+    assert_eq!(
+        found[0].fact,
+        "the cluster does not give *.a.lan the address 10.0.0.8, unlike an outdated fallback line beside the `address=` \
+         entry for a.lan"
+    );
 }
 
 #[test]

@@ -18,7 +18,7 @@ export function Invitations({ ofClients = false }) {
   const cancel = (/** @type {string} */ id) => attempt(() => changeOnce(url`/cluster/invitations/${id}`, { method: 'DELETE' }).then(() => say('Invitation cancelled')));
   const rows = open.map(({ id, name, role, created_by, ends_at }) => ({
     key: id,
-    cells: [name ?? 'Any name', role === 'learner' ? 'No vote' : capital(role), author(created_by), ends_at ? `In ${remaining(ends_at)}` : '–', html`<${Action} class="small" aria-label="Cancel the invitation of ${name ?? 'any name'}" onClick=${() => cancel(id)}>Cancel<//>`],
+    cells: [name ?? 'Any name', { learner: 'No vote', voter: 'Node' }[role] ?? capital(role), author(created_by), ends_at ? `In ${remaining(ends_at)}` : '–', html`<${Action} class="small" aria-label="Cancel the invitation of ${name ?? 'any name'}" onClick=${() => cancel(id)}>Cancel<//>`],
   }));
   if (error && error.status !== 503) return html`<${Failure} error=${error} />`;
   return rows.length > 0 && html`<${Card} title="Open invitations"><${Table} columns=${['Name', 'Role', 'Created by', 'Expires', '']} rows=${rows} /><//>`;
@@ -39,10 +39,11 @@ export function Invite({ replaced = '' }) {
       <//>`);
   }
   const replaceable = state.status?.nodes.map((node) => [node.name, node.name]) ?? [];
+  const makesPair = role === 'voter' && replaceable.length - Number(Boolean(replaces)) < 2;
   return html`
     <${Dialog} title=${replaces ? `Replace ${replaces}` : 'Add node'} action="Create the invitation" form=${form} onSubmit=${onSubmit}>
       <${Field} form=${form} name="name" label="Name" optional help="Without one, the machine chooses its own." />
-      <${Field} form=${form} name="role" label="Kind" options=${[['voter', 'Node: votes and writes a hosts file'], ['witness', 'Witness: only votes']]} />
+      ${!makesPair && html`<${Field} form=${form} name="role" label="Kind" options=${[['voter', 'Node: votes and writes a hosts file'], ['witness', 'Witness: only votes']]} />`}
       <${Field} form=${form} name="replaces" label="Replaces" optional options=${[['', 'No node'], ...replaceable]} help="That node is removed when the new one joins." />
     <//>`;
 }

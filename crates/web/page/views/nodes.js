@@ -5,7 +5,7 @@ import { ApiError, changeOnce, url, withQuery } from '../api.js';
 import { behind, hasFailed, leader } from '../cluster.js';
 import { ago, capital, count, elapsed, grouped, listed, remaining } from '../format.js';
 import { Check, Dialog, invalid, openDialog, useForm } from '../forms.js';
-import { may, outage, pausedPair, state } from '../state.js';
+import { may, outage, pausedPair, showsVotes, state } from '../state.js';
 import { attempt, say } from '../toast.js';
 import { Action, Card, Head, html, Icon, Menu, Missing, Notice, Prose, State, Table } from '../ui.js';
 import { Invitations, Invite } from './invitations.js';
@@ -34,7 +34,7 @@ export default function Nodes({ view, path: [wanted] }) {
       <//>
       ${!outage() && !pausedPair() && html`<${Problems} status=${status} />`}
       <${Picture} status=${status} />
-      <div class="card"><${Table} columns=${['Node', 'Role', 'Changes', 'Version', 'Memory', 'Disk write', 'Hosts', ...(hasLeases ? ['Leases'] : []), 'Certificate', '']} rows=${nodes.map((node) => facts(node, hasLeases))} /></div>
+      <div class="card"><${Table} columns=${['Node', ...(showsVotes() ? ['Role'] : []), 'Changes', 'Version', 'Memory', 'Disk write', 'Hosts', ...(hasLeases ? ['Leases'] : []), 'Certificate', '']} rows=${nodes.map((node) => facts(node, hasLeases))} /></div>
       <${Routers} routers=${status.routers ?? []} />
       ${may('admin') && html`<${Invitations} />`}
       <${Hooks} nodes=${nodes} /><${Sinks} nodes=${nodes} />
@@ -43,8 +43,8 @@ export default function Nodes({ view, path: [wanted] }) {
 
 /** Which failure the cluster survives, or why it takes no changes. @param {Status} status */
 function summary({ verdict, spare_voters: spare, nodes, alone }) {
-  if (pausedPair()) return 'Changes are paused';
-  if (verdict === 'no quorum') return 'No quorum';
+  if (!showsVotes() && (verdict === 'no quorum' || !leader())) return 'Changes are paused';
+  if (verdict === 'no quorum') return pausedPair() ? 'Changes are paused' : 'No quorum';
   if (!leader()) return 'The voters are electing a leader';
   if (spare) return `${count(spare, 'machine')} may fail`;
   if (!alone && nodes.filter((node) => node.other_of_pair).length === 2) return 'If one machine fails, changes continue after a confirmation';
@@ -80,8 +80,9 @@ function Problems({ status: { dns, nodes, problems = [], alarms = [] } }) {
         <${Fact} text=${text} members=${members} />${since && html` <small>Alarm for ${elapsed(since)}</small>`}${remedy && !members && html`<${Steps} ...${remedy} />`}
         ${names.length > 0 && html`<p>Explain: ${names.map((name, index) => html`${index > 0 && ', '}<a class="inline" href="#/explain/${name}">${name}</a>`)}</p>`}
         ${effects.length > 0 && html`
-          <p>As a result:</p>
-          <ul aria-label="As a result">${effects.map((it) => html`<li><${Fact} text=${factOf(it)} members=${it.members} /></li>`)}</ul>`}
+          <details class="effects"><summary>As a result: ${count(effects.length, 'more problem')}</summary>
+            <ul aria-label="As a result">${effects.map((it) => html`<li><${Fact} text=${factOf(it)} members=${it.members} /></li>`)}</ul>
+          </details>`}
       </div></li>`)}
     </ul>`;
 }
@@ -105,8 +106,9 @@ function facts(node, hasLeases) {
   const share = memory?.limit_bytes && { width: `${Math.max(2, (100 * memory.needed_bytes) / memory.limit_bytes)}%` };
   const leased = leases && (leases.problem ? html`<${State} tone="warn">Failed<//>` : leases.own ? `${grouped(leases.own)} from ${listed(leases.sources.map((it) => SOURCES[it] ?? it)) || 'before its restart'}` : 'None');
   const since = state.status?.leader_since;
+  const standing = role === 'learner' ? 'No vote' : capital(role) + (role === 'leader' && since ? ` for ${elapsed(since)}` : '');
   const cells = [
-    role === 'learner' ? 'No vote' : capital(role) + (role === 'leader' && since ? ` for ${elapsed(since)}` : ''),
+    ...(showsVotes() ? [standing] : []),
     progress(node),
     version,
     memory && html`${share && html`<span class="meter" aria-hidden="true"><i style=${share} /></span>`}${size(memory.needed_bytes)}${memory.limit_bytes && ` of ${size(memory.limit_bytes)}`}`,
@@ -119,7 +121,7 @@ function facts(node, hasLeases) {
   const menu = (page || may('admin')) && html`
     <${Menu} label="Actions for ${name}">
       ${page}
-      ${reachable && node.role === 'voter' && html`<${Action} needs="admin" icon="nodes" onClick=${() => attempt(() => transfer(name))}>Make it the leader<//>`}
+      ${reachable && role === 'voter' && showsVotes() && html`<${Action} needs="admin" icon="nodes" onClick=${() => attempt(() => transfer(name))}>Make it the leader<//>`}
       <${Action} needs="admin" icon="trash" onClick=${() => openDialog(html`<${Remove} name=${name} />`)}>Remove<//>
     <//>`;
   return { key: name, cells: [name, ...cells.map((cell, index) => (reachable ? cell : index === 0 && 'No answer') || '–'), menu] };
@@ -131,7 +133,7 @@ function progress(node) {
   if (pausedPair()) return 'Paused';
   if (alone?.node === node.name) return 'Continues alone';
   if (alone?.absent === node.name) return 'Behind';
-  if (!leader()) return 'Waits for a leader';
+  if (!leader()) return showsVotes() ? 'Waits for a leader' : 'Paused';
   const trip = node.round_trip_ms;
   const delay = trip === undefined ? '' : ` · ${trip < 1 ? '<1' : Math.round(trip)} ms`;
   return (behind(node) ? `${grouped(behind(node))} behind` : 'In sync') + delay;
@@ -191,7 +193,7 @@ function Remove({ name }) {
     <${Dialog} danger title="Remove ${name}?" action="Remove" disabled=${spare < 0} form=${form} onSubmit=${onSubmit}>
       <p>It leaves the cluster and keeps its last hosts file. To come back, it needs a new invitation.${name === state.me?.node && ' It serves this web UI.'}</p>
       ${spare < 0 && html`
-        <${Notice} tone="bad" role="alert" title=${silent.length ? `Without ${name}, the cluster has no quorum` : `${name} is the only voter`}>
+        <${Notice} tone="bad" role="alert" title=${silent.length ? `Without ${name}, ${showsVotes() ? 'the cluster has no quorum' : 'no changes are possible'}` : `${name} is the only full member`}>
           <p>${silent.length ? `First start, replace or remove ${listed(silent)}, which ${silent.length > 1 ? 'do' : 'does'} not answer.` : 'Add another node first.'}</p>
         <//>`}
       ${isLastSpare && html`

@@ -3,7 +3,7 @@
 import { held, isSilent, leader, standing, TONES } from '../cluster.js';
 import { capital, count, elapsed, grouped, listed, moment } from '../format.js';
 import { openDialog } from '../forms.js';
-import { ownNode, state } from '../state.js';
+import { ownNode, pausedPair, showsVotes, state } from '../state.js';
 import { Action, html, Icon, Prose, State } from '../ui.js';
 import { Invite } from './invitations.js';
 import { KINDS, RouterState } from './routers.js';
@@ -25,7 +25,8 @@ export function Picture({ status }) {
   return html`
     <div class="card map">
       <dl class="figures"><div><dt>Hosts</dt><dd>${grouped((leader() ?? ownNode())?.hosts ?? 0)}</dd></div></dl>
-      <dl class="figures right"><div><dt>Votes</dt><dd>${present} <small>of ${all}, ${status.alone ? 1 : Math.floor(all / 2) + 1} needed</small></dd></div></dl>
+      ${showsVotes() && html`
+        <dl class="figures right"><div><dt>Votes</dt><dd>${present} <small>of ${all}, ${status.alone ? 1 : Math.floor(all / 2) + 1} needed</small></dd></div></dl>`}
       <div class="top"><${Devices} addresses=${addresses} /></div>
       <div class="below" style=${{ '--columns': String(columns) }}>
         <div class="edges" aria-hidden="true">${parts.slice(0, columns).map(({ edge }, index) => {
@@ -111,13 +112,14 @@ const Values = ({ values }) => html`
 function MemberBox({ node }) {
   const { name, address, site, role, reachable, problem, published, resolver } = node;
   const isCurrent = state.status?.nodes.every((it) => !it.reachable || it.revision <= (published?.revision ?? 0));
-  // Nodes that do not answer may have newer changes.
-  const current = state.status?.verdict === 'no quorum' ? [undefined, 'Unknown'] : ['ok', 'Current'];
+  // Nodes that do not answer may have newer changes. In a pair, that takes a confirmation while this node was away.
+  const mayBeBehind = pausedPair() ? node.may_lack_changes : state.status?.verdict === 'no quorum';
+  const current = mayBeBehind ? [undefined, 'May be behind'] : ['ok', 'Current'];
   const file = !published?.path ? [undefined, published ? 'None (witness)' : '–'] : published.error ? ['bad', 'Not written'] : isCurrent ? current : ['wait', 'Outdated'];
   const dns = isSilent(node) ? ['bad', 'No answer'] : resolver ? [RESOLVER[resolver.state], capital(resolver.summary)] : [undefined, 'Not checked'];
   const trouble = problem ?? published?.error ?? (resolver?.problem && `the resolver ${resolver.problem}`);
   return html`
-    <${Box} icon="machine" name=${name} id="node-${name}" place=${address.replace(/:50051$/, '') + (site ? `, ${site}` : '')} mark=${reachable && role === 'leader' && 'Leader'}>
+    <${Box} icon="machine" name=${name} id="node-${name}" place=${address.replace(/:50051$/, '') + (site ? `, ${site}` : '')} mark=${reachable && role === 'leader' && showsVotes() && 'Leader'}>
       ${reachable ? html`<${Values} values=${[['Hosts file', ...file], ['DNS', ...dns]]} />${trouble && html`<p><span><${Prose} text=${trouble} /></span></p>`}` : html`
         <div class="silent">
           <details><summary>Cause</summary><p><${Prose} text=${problem ?? 'the cause is not known'} /></p></details>

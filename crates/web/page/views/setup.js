@@ -71,7 +71,7 @@ function Failures({ failures, todo, caveat }) {
 function Report(props) {
   /** The steps of each task. @type {Doctor['todo'][]} */
   const tasks = [];
-  for (const step of props.todo) {
+  for (const step of props.todo.filter(({ is_optional }) => !is_optional)) {
     if (step.is_next_step) tasks.at(-1)?.push(step);
     else tasks.push([step]);
   }

@@ -68,8 +68,8 @@ pub(super) fn warnings(status: &Status, servers: &Servers, name: &KeyName) -> Ve
 
     if status.spare_voters == Some(0) {
         warnings.push(
-            "external-dns can change nothing while one voter is down, whatever its flags are, because the cluster has no \
-             spare vote: run `router-hosts doctor` for the next step"
+            "external-dns can change nothing while one voter is down, whatever its flags are: use three nodes, or two with \
+             a tiebreaker (`router-hosts cluster vote add`)"
                 .to_owned(),
         );
     }

@@ -167,7 +167,7 @@ impl ClusterService for Service {
     ) -> Result<Response<pb::RemoveNodeResponse>, Status> {
         self.enter("RemoveNode", &request).await?;
         if !request.into_inner().without_spare {
-            let message = "without n2, changes need the only voter left";
+            let message = "without n2, changes need the only node left";
             return Err(refused(Code::FailedPrecondition, "NO_SPARE_VOTER", message));
         }
         Ok(Response::new(pb::RemoveNodeResponse { voters: 1 }))

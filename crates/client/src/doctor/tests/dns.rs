@@ -160,7 +160,11 @@ fn the_status_begins_with_the_line_and_marks_the_holder_also_without_a_majority(
         width: None,
         color: false,
     };
-    let table = Brief { status }.table(page);
+    let table = Brief {
+        status,
+        is_verbose: false,
+    }
+    .table(page);
     let first = "DNS works at 192.168.1.53: a answers.\n\nNODE";
     assert!(
         table.starts_with(first) && status.table(page).starts_with(first),

@@ -13,10 +13,10 @@ IF THIS FAILS  CHANGES               DNS    BACKUPS
 a              after a confirmation  stays  end
 b              after a confirmation  stays  continue
 
-Suggestions
-  To need no confirmation, add a third node";
+";
     let table = doctor.table(PAGE);
     assert!(table.starts_with(expected), "{table}");
+    assert!(!table.contains("tiebreaker"), "{table}");
 
     assert_eq!(cells(&doctor)[1], "a,end,stays,end");
     assert_eq!(doctor.critical, ["a", "b"]);
@@ -29,6 +29,7 @@ fn failover_names_that_wait_for_a_person_are_a_danger() {
     for (mode, is_danger) in [("failback", true), ("autonomous", false)] {
         let table = examine(&pair(), Some(&[name("", mode)])).table(PAGE);
         assert_eq!(table.contains("Dangers"), is_danger, "{table}");
+        assert_eq!(table.contains("tiebreaker"), is_danger, "{table}");
     }
 }
 

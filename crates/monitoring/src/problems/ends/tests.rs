@@ -148,10 +148,7 @@ fn a_node_that_is_cut_off_ends_neither_its_silence_nor_its_missing_majority() {
         &[
             (&|s| silence(s, 3), ""),
             (&|s| node(s, 3).alarm_ids = vec![id.clone()], ""),
-            (
-                &|s| silence(s, 2),
-                "A leader has quorum again, and hosts can be changed.",
-            ),
+            (&|s| silence(s, 2), "Hosts can be changed again."),
         ],
     );
 }

@@ -122,7 +122,7 @@ fn a_learner_names_its_link_or_its_own_fault() {
         (file_is_ahead, "it has kept up for some seconds", "wait"),
         (
             |s| node(s, 1).unreached = vec![2],
-            "the changes of leader n1 reach it",
+            "the changes of n1 reach it",
             "repair the network, or the firewall, between n1 and n2",
         ),
         (
@@ -138,7 +138,7 @@ fn a_learner_names_its_link_or_its_own_fault() {
             change(s);
         });
         let learner = problem(&joined, Code::Learner);
-        let fact = format!("n2 does not vote: it gets a vote after {condition}");
+        let fact = format!("n2 is still joining: it is a full member after {condition}");
         assert_eq!(learner.fact, fact);
         assert_eq!(learner.remedy.to_string(), remedy);
     }

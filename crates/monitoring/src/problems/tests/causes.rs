@@ -256,3 +256,30 @@ fn a_closed_port_names_the_program_in_front_of_dnsmasq() {
     );
     assert!(!format!("{:?}", problem.remedy).contains("dnsmasq"));
 }
+
+#[test]
+fn one_line_of_a_hosts_file_is_one_problem() {
+    let mut survey = survey(|_| {});
+    let differs = |name: &str, line: u8, by_hand: &str| proto::cluster::ComparedName {
+        name: name.into(),
+        cause: "OWN_DATA".into(),
+        fact: format!("the entry in /etc/hosts:{line} gives the name another address"),
+        by_hand: by_hand.into(),
+        ..Default::default()
+    };
+    let check = node(&mut survey, 2).resolver.get_or_insert_default();
+    check.differences = vec![
+        differs("nas.lan", 2, "change nas.lan"),
+        differs("files.lan", 2, "remove the alias"),
+        differs("tv.lan", 3, "change tv.lan"),
+    ];
+    let values = ["files.lan", "/etc/hosts:2", "0"];
+    following::report(&mut survey, "", Code::FollowConflict, &values);
+    let expected = [
+        "the answer for nas.lan",
+        "0 > the answer for files.lan",
+        "the answer for tv.lan",
+        "0 > only the resolver on",
+    ];
+    assert_eq!(list(&survey), expected);
+}

@@ -142,7 +142,7 @@ pub(super) const ROWS: &[Row] = &[
     },
 ];
 
-fn report(survey: &mut Survey, router: &str, code: Code, values: &[&str]) {
+pub(super) fn report(survey: &mut Survey, router: &str, code: Code, values: &[&str]) {
     let fault = Fault {
         code: code.as_str().to_owned(),
         values: values.iter().map(|value| (*value).to_owned()).collect(),

@@ -34,14 +34,14 @@ pub(super) const ROWS: &[Row] = &[
         code: Code::CutOff,
         cause: |s| node(s, 1).unreached = vec![3],
         verdict: "degraded",
-        explanation: "n3 receives no changes: leader n1 cannot reach it",
+        explanation: "n3 receives no changes: n1 cannot reach it",
         alarms: &[],
     },
     Row {
         code: Code::Stalled,
         cause: |s| (node(s, 1).stalled, s.stale_since) = (vec![3], [(3, after(-60))].into()),
         verdict: "degraded",
-        explanation: "n3 takes no entries from leader n1, although heartbeats pass: check whether the link from n1 to n3 \
+        explanation: "n3 takes no changes from n1, although heartbeats pass: check whether the link from n1 to n3 \
                       loses large packets, and give both machines an MTU that it carries",
         alarms: &["FILE_LATE n3 by Leader"],
     },
@@ -49,7 +49,7 @@ pub(super) const ROWS: &[Row] = &[
         code: Code::LeaderUncalled,
         cause: |s| (node(s, 3).uncalled_leader, node(s, 1).address) = (1, "10.0.0.1:50051".into()),
         verdict: "degraded",
-        explanation: "n3 hears leader n1, but cannot call it at 10.0.0.1:50051: n1 may have got another address: run \
+        explanation: "n3 hears n1, but cannot call it at 10.0.0.1:50051: n1 may have got another address: run \
                       `router-hosts status` there as root, which then prints the command; otherwise permit that port in the firewall of n1",
         alarms: &[],
     },
@@ -57,7 +57,7 @@ pub(super) const ROWS: &[Row] = &[
         code: Code::NotFollowing,
         cause: |s| (s.own, s.followed) = (2, None),
         verdict: "degraded",
-        explanation: "n2 does not follow leader n1 yet",
+        explanation: "n2 gets no changes from n1 yet",
         alarms: &[],
     },
     Row {
@@ -75,7 +75,7 @@ pub(super) const ROWS: &[Row] = &[
             node(s, 3).role = Role::Learner.into();
         },
         verdict: "healthy",
-        explanation: "all 3 nodes answer; n3 does not vote: it gets a vote after it has kept up for some seconds",
+        explanation: "all 3 nodes answer; n3 is still joining: it is a full member after it has kept up for some seconds",
         alarms: &[],
     },
     Row {

@@ -11,7 +11,7 @@ pub(super) const ROWS: &[Row] = &[
         code: Code::NoMajority,
         cause: one_is_dead,
         verdict: "no quorum",
-        explanation: "only 1 of 2 voting nodes answers (not n2): hosts cannot be changed, and the last hosts files stay in use; \
+        explanation: "n2 does not answer: hosts cannot be changed, and the last hosts files stay in use; \
                       an admin can continue without n2: run `router-hosts cluster continue`",
         alarms: &["NO_QUORUM by Everyone", "NODE_SILENT n2 by Leader"],
     },
@@ -122,7 +122,7 @@ fn a_new_node_waits_for_the_absent_one_and_not_for_a_time() {
         .unwrap();
     assert_eq!(
         learner.fact,
-        "n3 does not vote: it gets a vote after n2 is back, or after you run `router-hosts cluster remove n2`"
+        "n3 is still joining: it is a full member after n2 is back, or after you run `router-hosts cluster remove n2`"
     );
     assert_ne!(learner.remedy, Remedy::Wait);
     let cause = Origins::new(&problems).of(learner).unwrap();
