@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use hosts::{Actor, Host, Origin, Outcome, Owner, Projection, RecordSet};
+use hosts::{Actor, Host, HostId, Origin, Outcome, Owner, Projection, RecordSet};
 
 use crate::keys::{EntryName, says_all_of};
 use crate::plan::Follower;
@@ -32,6 +32,8 @@ struct Edits<'a> {
     elsewhere_at: u64,
     /// The rows whose data the set has lost, the oldest first.
     ended: Vec<Ended<'a>>,
+    /// For each row that was split off a host, that host as it was.
+    split_from: BTreeMap<HostId, &'a Host>,
 }
 
 struct Ended<'a> {
@@ -107,11 +109,13 @@ impl<'a> Past<'a> {
                 };
                 let ended = Vec::from_iter(lacking(&rows.before, &rows.after, &set).map(to_ended));
                 let has_new_data = lacking(&rows.after, &rows.before, &set).next().is_some();
+                let splits = Vec::from_iter(rows.splits(&set));
                 let edits = past.by_set.entry(set).or_default();
                 if is_release || (is_elsewhere && (has_new_data || !ended.is_empty())) {
                     edits.elsewhere_at = change.revision.get();
                 }
-                edits.ended.extend(ended);
+                edits.end(ended);
+                edits.split_from.extend(splits);
             }
         }
         past
@@ -139,7 +143,33 @@ impl<'a> Past<'a> {
     }
 }
 
+impl<'a> Edits<'a> {
+    /// The end of a row that was an alias is also the end of that alias.
+    fn end(&mut self, rows: Vec<Ended<'a>>) {
+        for ended in rows {
+            if let Some(host) = self.split_from.remove(&ended.row.id) {
+                self.ended.push(Ended {
+                    row: host,
+                    editor: ended.editor,
+                    is_lost_alias: true,
+                });
+            }
+            self.ended.push(ended);
+        }
+    }
+}
+
 impl<'a> Touched<'a> {
+    /// The rows that have taken the name of `set` from a host of which it was an alias, each with that host.
+    fn splits(&self, set: &RecordSet) -> impl Iterator<Item = (HostId, &'a Host)> {
+        self.after.iter().filter_map(move |new| {
+            let is_origin = |old: &&Host| {
+                old.id != new.id && old.hostname != set.name.hostname && old.data == new.data
+            };
+            Some((new.id, self.before.iter().copied().find(is_origin)?))
+        })
+    }
+
     /// The rows that have lost their resolver, as they were.
     fn released(&self) -> impl Iterator<Item = &'a Host> {
         self.before.iter().copied().filter(|old| {

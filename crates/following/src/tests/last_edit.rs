@@ -377,6 +377,23 @@ fn a_deleted_cname_is_an_old_copy_also_beside_a_new_address_of_its_host() {
 }
 
 #[test]
+fn a_cname_is_an_old_copy_also_if_its_alias_has_become_a_host_before_its_end() {
+    let mut cluster = Cluster::default();
+    cluster.add(host("tv.lan", "10.0.0.8"));
+    let mut x = Resolver::new("x", &format!("{NAS} {FILES}"), &mut cluster);
+    x.occasion = Occasion::Replacement;
+    x.save("", &mut cluster);
+    let mut y = Resolver::new("y", "", &mut cluster);
+    y.save("cname=files.lan,tv.lan", &mut cluster);
+    y.save("", &mut cluster);
+
+    let mut z = Resolver::new("z", "", &mut cluster);
+    z.save(FILES, &mut cluster);
+    assert_eq!(z.file(), "");
+    assert_eq!(cluster.rows(), ["nas.lan 10.0.0.7", "tv.lan 10.0.0.8"]);
+}
+
+#[test]
 fn a_host_stays_with_its_resolver_if_its_cname_becomes_an_old_copy() {
     let mut cluster = Cluster::default();
     cluster.add(host("nas.lan", "10.0.0.7"));
