@@ -51,6 +51,8 @@ pub struct Followers {
     pub forwarder: Arc<Forwarder>,
     /// The names of the routers that this node follows while it looks after them.
     pub routers: Vec<String>,
+    /// The lineages before and after the last recovery of this node, which has kept its files and its hosts.
+    pub recovery: Option<[String; 2]>,
     /// Receives the report of each resolver, by the name of its router.
     pub reports: watch::Sender<BTreeMap<String, FollowedResolver>>,
 }

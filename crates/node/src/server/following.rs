@@ -5,7 +5,7 @@ use super::core::Core;
 use cluster::tasks::Tasks;
 use node_config::Environment;
 use node_config::config::Config;
-use node_config::data_dir::FOLLOWING;
+use node_config::data_dir::{FOLLOWING, Former};
 use proto::cluster::FollowedResolver;
 use resolving::following::{Followers, LocalResolver};
 use std::collections::BTreeMap;
@@ -24,6 +24,7 @@ impl FollowingParts {
         config: &Config,
         environment: &Environment,
         channels: &Channels,
+        former: Option<&Former>,
         reports: watch::Sender<BTreeMap<String, FollowedResolver>>,
     ) -> Self {
         let followers = Followers {
@@ -34,6 +35,7 @@ impl FollowingParts {
             reads: core.reads.clone(),
             forwarder: Arc::clone(&core.forwarder),
             routers: config.follow.routers.clone(),
+            recovery: former.and_then(|former| former.lineages.clone()),
             reports,
         };
         let local = environment.kernel_files.as_ref().and_then(|root| {

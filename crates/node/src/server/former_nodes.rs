@@ -20,22 +20,30 @@ use std::sync::Arc;
 use tokio::sync::watch;
 use tokio::time::timeout;
 
+/// What the last recovery or restore of this node has noted.
+pub(super) fn read(
+    config: &Config,
+    environment: &Environment,
+) -> Result<Option<Former>, FormationError> {
+    let former = Former::read(&*environment.store.disk, &config.data_dir);
+    former.map_err(|cause| FormationError::Marker {
+        file: FORMER,
+        directory: config.data_dir.clone(),
+        cause,
+    })
+}
+
 /// Builds the task, if this node has former ones.
 pub(super) fn build(
+    former: Option<Former>,
     core: &Core,
     config: &Config,
     environment: &Environment,
     channels: &Channels,
     running: watch::Sender<Vec<String>>,
-) -> Result<Option<FormerNodes>, FormationError> {
-    let former = Former::read(&*environment.store.disk, &config.data_dir);
-    let former = former.map_err(|cause| FormationError::Marker {
-        file: FORMER,
-        directory: config.data_dir.clone(),
-        cause,
-    })?;
+) -> Option<FormerNodes> {
     let former = former.filter(|former| !former.nodes.is_empty());
-    Ok(former.map(|former| FormerNodes {
+    former.map(|former| FormerNodes {
         former,
         network: Arc::clone(&environment.network),
         handles: core.handles.clone(),
@@ -43,7 +51,7 @@ pub(super) fn build(
         store: environment.store.clone(),
         data_dir: config.data_dir.clone(),
         saved: channels.saved_hosts.clone(),
-    }))
+    })
 }
 
 pub(super) fn spawn(tasks: &mut Tasks, former: Option<FormerNodes>) {

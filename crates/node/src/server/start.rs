@@ -107,8 +107,15 @@ impl Node {
             &leases.outputs,
             status,
         );
-        let following =
-            FollowingParts::new(&core, &config, &environment, &channels, senders.following);
+        let former = former_nodes::read(&config, &environment)?;
+        let following = FollowingParts::new(
+            &core,
+            &config,
+            &environment,
+            &channels,
+            former.as_ref(),
+            senders.following,
+        );
         let followers = following.followers.clone();
         let copier =
             super::copy::build(&core, &config, &environment, &channels, &leases, followers);
@@ -130,12 +137,13 @@ impl Node {
             &core, &config, &sources, &enrolment, names, &channels, status,
         );
         let former = former_nodes::build(
+            former,
             &core,
             &config,
             &environment,
             &channels,
             senders.former_nodes,
-        )?;
+        );
         let apis = Apis::new(
             &core,
             &config,

@@ -49,6 +49,12 @@ impl Target {
     fn name_on_wire(&self) -> &str {
         self.router.as_ref().map_or("", |router| &router.name)
     }
+
+    /// The value of [`State::begun_with`] in a cluster with this `lineage`.
+    fn identity_in(&self, lineage: &str) -> String {
+        let host_key = self.router.as_ref().map_or("", |router| &router.host_key);
+        format!("{lineage} {host_key}")
+    }
 }
 
 impl Followers {
@@ -180,8 +186,7 @@ impl Writer {
         }
         let handles = &self.node.handles;
         let lineage = handles.peers.lineage().unwrap_or(handles.cluster);
-        let router = self.target.router.as_ref();
-        let begun_with = format!("{lineage} {}", router.map_or("", |router| &router.host_key));
+        let begun_with = self.target.identity_in(&lineage.to_string());
         let occasion = self.occasion(&state, &begun_with);
         let is_routine = occasion == Occasion::Reading;
 
@@ -242,11 +247,16 @@ impl Writer {
     }
 
     fn occasion(&self, state: &State, begun_with: &str) -> Occasion {
+        // The edits that have waited for a quorum count after a recovery.
+        let is_recovered = self.node.recovery.as_ref().is_some_and(|[before, after]| {
+            state.begun_with == self.target.identity_in(before)
+                && begun_with == self.target.identity_in(after)
+        });
         if self.has_request {
             Occasion::Request
         } else if state.begun_with.is_empty() {
             Occasion::NoMemory
-        } else if state.begun_with != begun_with {
+        } else if state.begun_with != begun_with && !is_recovered {
             Occasion::Replacement
         } else {
             Occasion::Reading
