@@ -210,7 +210,7 @@ fn dropped_datagrams(switch: &Switch) {
         "router-hosts record add w.lan TXT x --wait=answering",
         &["over UDP"],
     );
-    only.until("router-hosts status -f table | grep '^degraded.*over UDP'");
+    only.until("router-hosts status -f table | grep '^degraded.*a test record.*over UDP'");
     only.run("nft flush ruleset");
     only.until("router-hosts status -f table | grep ^healthy");
 }
@@ -250,7 +250,7 @@ fn the_check_opens_no_tcp_connection_and_sees_a_dead_port_behind_a_stale_cache()
         router-hosts host add tv.lan 10.0.0.6 --wait=answering
         nft add rule inet t c udp dport 5300 drop",
     );
-    only.until("router-hosts status -f table | grep '^degraded.*over UDP'");
+    only.until("router-hosts status -f table | grep '^degraded.*a test record.*over UDP'");
     only.run("nft list ruleset | grep 'counter packets 0 '");
 }
 

@@ -78,7 +78,9 @@ pub(crate) fn by_clauses(line: &str, width: usize) -> String {
     let mut out = indent.to_owned();
     for word in words_and_commands(words) {
         out.push_str(word);
-        if word.ends_with(';') {
+        // A clause that needs two lines may have only one word on the second, so the next clause continues there.
+        let clause = out.lines().last().unwrap_or_default();
+        if word.ends_with(';') && visible_length(clause) <= width {
             out.extend(["\n  ", indent]);
         } else {
             out.push(' ');
@@ -111,7 +113,7 @@ pub(crate) const COMMAND_INDENT: &str = "      ";
 
 #[cfg(test)]
 mod tests {
-    use super::{wrap_prose, wrapped};
+    use super::{by_clauses, wrap_prose, wrapped};
 
     #[test]
     fn a_line_is_not_broken_inside_a_command() {
@@ -119,6 +121,16 @@ mod tests {
         assert_eq!(
             text,
             "if it is gone, run\n  `sed -i 1d leases; reboot`\n  there\n"
+        );
+    }
+
+    #[test]
+    fn a_break_after_a_clause_leaves_no_word_alone() {
+        let lines = |text| wrapped(&by_clauses(text, 20), 20);
+        assert_eq!(lines("start it; if the disk"), "start it;\n  if the disk\n");
+        assert_eq!(
+            lines("check that its disk is full; or wait"),
+            "check that its disk\n  is full; or wait\n"
         );
     }
 

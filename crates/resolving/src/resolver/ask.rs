@@ -1,6 +1,7 @@
 //! Sends one query to a resolver: as a device does, over UDP and after a truncated reply over TCP, or only over TCP (ADR 34).
 
 use cluster::network::Network;
+use dns::check::shown;
 use dns::query::{Answer, QueryError, Question, is_truncated};
 use dns_client::{random_label, read_message, write_message};
 use findings::faults::resolver::Symptom;
@@ -17,13 +18,13 @@ pub enum NoAnswer {
     #[error("answers no query ({0})")]
     Connect(io::ErrorKind),
     /// The reply did not come in time.
-    #[error("does not answer {} over UDP within {} s", .0.as_str(), ANSWER_TIME.as_secs())]
+    #[error("does not answer {} over UDP within {} s", shown(.0.as_str()), ANSWER_TIME.as_secs())]
     Silent(Hostname),
     /// The reply over UDP was truncated, and TCP has brought none.
-    #[error("does not answer {} over TCP, although the answer is too long for UDP ({})", .0.as_str(), .1)]
+    #[error("does not answer {} over TCP, although the answer is too long for UDP ({})", shown(.0.as_str()), .1)]
     Truncated(Hostname, io::ErrorKind),
     /// The reply cannot be used.
-    #[error("does not answer {}: {}", .0.as_str(), .1)]
+    #[error("does not answer {}: {}", shown(.0.as_str()), .1)]
     Unusable(Hostname, QueryError),
 }
 
