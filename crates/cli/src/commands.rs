@@ -19,7 +19,6 @@ mod join;
 mod lease;
 mod login;
 mod man;
-#[cfg(feature = "node")]
 mod moving;
 mod offer;
 #[cfg(feature = "node")]

@@ -38,6 +38,7 @@ mod network;
 mod node_client;
 mod observer;
 pub mod output;
+mod prerequisites;
 mod retry;
 pub mod router;
 pub mod settings;
@@ -62,6 +63,7 @@ pub use discovery::AddedAuthority;
 pub use moving::Confirms;
 pub use node_client::{AttemptError, NodeClient};
 pub use observer::Observer;
+pub use prerequisites::Prerequisites;
 pub use transport::{Transport, failure_of};
 pub use without_quorum::WithoutQuorum;
 

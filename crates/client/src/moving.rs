@@ -37,6 +37,11 @@ impl Client {
         self.moving.confirms = Some(confirms);
     }
 
+    /// Whether a person can be asked for it. In an edit session, only the leader knows what a change would move.
+    pub const fn can_ask_ahead(&self) -> bool {
+        self.moving.confirms.is_some() && self.session.is_none()
+    }
+
     /// Tells which rows the command edits, so that one question covers their move and continuing alone.
     pub fn announce_edit(&mut self, is_edited: impl Fn(&Host) -> bool + Send + Sync + 'static) {
         self.moving.is_edited = Some(Arc::new(is_edited));
@@ -56,12 +61,37 @@ impl Client {
         let Some(first) = followed.iter().find(|row| is_edited(row)) else {
             return Ok(None);
         };
-        let mut rejection = Move::among(&followed, is_edited).rejection(first.name(), first);
+        let rejection = Move::among(&followed, is_edited).rejection(first.name(), first);
+        self.with_advice(rejection).await.map(Some)
+    }
+
+    /// The question about the move that a rejection asks for.
+    ///
+    /// # Errors
+    /// The names cannot move.
+    pub(crate) async fn question_of(
+        &mut self,
+        rejection: FollowedRejection,
+    ) -> Result<String, Failure> {
+        match rejection.question() {
+            Some(question) => Ok(question.to_owned()),
+            None => Err(Failure::of(
+                reasons::FOLLOWED_NAME,
+                self.with_advice(rejection).await?,
+            )),
+        }
+    }
+
+    /// Adds where a name that cannot move is edited, and why.
+    async fn with_advice(
+        &mut self,
+        mut rejection: FollowedRejection,
+    ) -> Result<FollowedRejection, Failure> {
         if rejection.question().is_none() {
             let nodes = self.node_reports().await?;
             *rejection.advice = fixed_advice(rejection.home(), &rejection.name, &nodes);
         }
-        Ok(Some(rejection))
+        Ok(rejection)
     }
 
     /// Makes a call, and repeats it if a person confirms the move that it needs.
@@ -76,10 +106,10 @@ impl Client {
         // The cluster has withdrawn the id of a rejected request that an earlier command may have sent.
         let is_new = call.key.is_none_or(|key| key.since.is_none());
         if let Some(question) = &failure.data.move_question
-            && let Some(confirms) = self.moving.confirms
+            && self.moving.confirms.is_some()
             && is_new
         {
-            self.confirm_move(confirms, question).await?;
+            self.confirm_move(question).await?;
             return self.call_or_ask(call, attempt).await;
         }
         Err(failure)
@@ -93,11 +123,10 @@ impl Client {
         &mut self,
         offer: &Continuation,
     ) -> Result<bool, Failure> {
-        let (Some(is_edited), Some(confirms), None) = (
-            self.moving.is_edited.clone(),
-            self.moving.confirms,
-            self.session,
-        ) else {
+        if !self.can_ask_ahead() {
+            return Ok(false);
+        }
+        let Some(is_edited) = self.moving.is_edited.clone() else {
             return Ok(false);
         };
         let rejection = match self.foresee_move(&*is_edited).await {
@@ -116,13 +145,16 @@ impl Client {
         if self.moving.is_permitted {
             return Ok(false);
         }
-        self.confirm_move(confirms, &offer.question_with(question))
-            .await?;
+        self.confirm_move(&offer.question_with(question)).await?;
         Ok(true)
     }
 
-    async fn confirm_move(&mut self, confirms: Confirms, question: &str) -> Result<(), Failure> {
-        if !confirms(question).await? {
+    pub(crate) async fn confirm_move(&mut self, question: &str) -> Result<(), Failure> {
+        let is_confirmed = match self.moving.confirms {
+            Some(confirms) => confirms(question).await?,
+            None => false,
+        };
+        if !is_confirmed {
             return Err(Failure::of(reasons::DECLINED, "nothing was changed"));
         }
         self.permit_move(true);

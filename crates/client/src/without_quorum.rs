@@ -26,10 +26,13 @@ pub enum WithoutQuorum {
     #[default]
     Fail,
     /// It asks once whether one node of a pair shall continue, and repeats the call.
-    Ask(fn(&Continuation) -> BoxFuture<'_, Result<bool, Failure>>),
+    Ask(ConfirmsOffer),
     /// [`Client::default_consistency`] warns, and chooses a local read.
     ReadLocally(Output),
 }
+
+/// Asks a person whether a node shall continue alone.
+type ConfirmsOffer = fn(&Continuation) -> BoxFuture<'_, Result<bool, Failure>>;
 
 /// The result of the offer to continue with one node.
 #[derive(Copy, Clone, PartialEq, Eq)]
@@ -39,6 +42,14 @@ enum Offer {
     Declined,
     /// No node can continue, the user is no admin, or the client has asked before.
     NotMade,
+}
+
+/// A pair that accepts no change until a person confirms the `offer`.
+#[derive(Debug)]
+pub(crate) struct Pause {
+    pub(crate) offer: Continuation,
+    /// The failure of a command whose user declines.
+    refusal: Failure,
 }
 
 impl Client {
@@ -193,13 +204,61 @@ impl Client {
                 return Ok(Offer::NotMade);
             }
         };
-        if !offer.was_alone && !self.confirm_move_alone(&offer).await? && !confirms(&offer).await? {
+        self.make_offer(&offer, confirms).await
+    }
+
+    async fn make_offer(
+        &mut self,
+        offer: &Continuation,
+        confirms: ConfirmsOffer,
+    ) -> Result<Offer, Failure> {
+        if !offer.was_alone && !self.confirm_move_alone(offer).await? && !confirms(offer).await? {
             return Ok(Offer::Declined);
         }
+        self.accept_offer(offer).await?;
+        Ok(Offer::Accepted)
+    }
+
+    /// Asks the question about a pause that [`Self::find_pause`] has found, and fails unless the node continues.
+    pub(crate) async fn ask_to_end(&mut self, pause: Pause) -> Result<(), Failure> {
+        if let WithoutQuorum::Ask(confirms) = std::mem::take(&mut self.without_quorum)
+            && self.make_offer(&pause.offer, confirms).await? == Offer::Accepted
+        {
+            return Ok(());
+        }
+        Err(pause.refusal)
+    }
+
+    /// The pause about which the next call would ask. After this check, reads are sent without the question.
+    pub(crate) async fn find_pause(&mut self) -> Result<Option<Pause>, Failure> {
+        // Only the leader has an edit session.
+        if !matches!(self.without_quorum, WithoutQuorum::Ask(_)) || self.session.is_some() {
+            return Ok(None);
+        }
+        self.has_checked_quorum = true;
+        let refusal = match self.check_quorum("read from the cluster").await {
+            Ok(_) => return Ok(None),
+            Err(failure) if failure.data.pair.is_none() => return Err(failure),
+            Err(failure) => failure,
+        };
+        match self.find_survivor().await {
+            Ok(offer) if offer.was_alone => Ok(None),
+            Ok(offer) => Ok(Some(Pause { offer, refusal })),
+            Err(failure) if failure.reason == Reason::NotAbsent => Ok(None),
+            Err(failure) if failure.exit == Exit::Interrupted => Err(failure),
+            Err(failure) => {
+                tracing::info!(failure = failure.message, "no node can continue alone");
+                Err(refusal)
+            }
+        }
+    }
+
+    /// Lets the node of a confirmed `offer` continue.
+    pub(crate) async fn accept_offer(&mut self, offer: &Continuation) -> Result<(), Failure> {
         match self.continue_alone(&offer.absent, false).await {
             // The other node has returned during the question.
-            Err(failure) if failure.reason == Reason::NotAbsent => Ok(Offer::Accepted),
-            continued => continued.map(|_| Offer::Accepted),
+            Err(failure) if failure.reason == Reason::NotAbsent => Ok(()),
+            continued => continued.map(drop),
         }
     }
 }

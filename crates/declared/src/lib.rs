@@ -22,7 +22,7 @@ pub use parse::{Declaration, DeclaredRow, is_apply_file, parse};
 pub use plan::merge::{ExportedRow, Merge, MergeCause, MergeConflict, merge};
 pub use plan::reverse::{DifferingReverseName, ReverseNames};
 pub use plan::{Action, Conflict, ConflictCause, Plan, Step, plan, plan_reordering};
-pub use rehearsal::{Rehearsal, RehearsalError, rehearse};
+pub use rehearsal::{Rehearsal, RehearsalError, needed_move, rehearse};
 pub use yaml::LineError;
 
 /// The JSON Schema of the file, for editors.

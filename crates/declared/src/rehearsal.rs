@@ -3,8 +3,9 @@
 use std::sync::Arc;
 
 use hosts::{
-    Actor, ActorName, Command, Fingerprint, Host, Position, Projection, Rejection, RequestId,
-    RestoreError, Role, Row, Stamp, WarningCode, consequences, decide, preview,
+    Actor, ActorName, Command, Fingerprint, FollowedRejection, Host, Position, Projection,
+    Rejection, RequestId, RestoreError, Role, Row, Stamp, WarningCode, consequences, decide,
+    preview,
 };
 
 use crate::plan::Plan;
@@ -83,6 +84,16 @@ pub fn rehearse(
         emptied_lists,
         warnings,
     })
+}
+
+/// The rejection that `command` would get on these `rows` because it edits followed names. `None` if it has no such
+/// edit, or fails for another reason, which the leader then reports.
+pub fn needed_move(rows: Vec<Host>, command: &Command) -> Option<FollowedRejection> {
+    let hosts = projection_of(rows).ok()?;
+    match decide(&hosts, command, stamp(&hosts)) {
+        Err(Rejection::Followed(rejection)) => Some(rejection),
+        _ => None,
+    }
 }
 
 /// A state with these rows, and without a history.

@@ -3,7 +3,7 @@
 
 use crate::table::{Table, or, pairs, records};
 use crate::{Page, Report, failover};
-use hosts::{FollowedFrom, Host, Tag, Ttl};
+use hosts::{Address, FollowedFrom, Home, Host, HostFields, Tag, Ttl};
 use hosts_formats::{PolicyColumns, PolicyRecord};
 use serde::{Serialize, Serializer};
 use std::collections::BTreeMap;
@@ -56,7 +56,7 @@ pub struct HostView {
     /// The letters of each of its names that has punycode.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub unicode: BTreeMap<String, String>,
-    /// The resolver that it follows, for a table. JSON has the tag.
+    /// The resolver that it follows, or its file of `apply`, for a table. JSON has the tag.
     #[serde(skip)]
     pub lives_in: Option<String>,
 }
@@ -87,23 +87,36 @@ impl From<&Host> for HostView {
     }
 }
 
-/// The resolver that a row follows.
-pub(crate) fn lives_in(row: &Host) -> Option<String> {
-    row.followed_from().map(|source| source.to_string())
+/// The address of a wildcard; `None` for any other row.
+pub fn wildcard_address(row: &HostFields) -> Option<Address> {
+    let record = row.record().filter(|record| record.is_wildcard())?;
+    record.ip().map(Address::new)
 }
 
-/// The tags that people see: without those that mark a followed row.
+/// The resolver that a row follows, or its file of `apply`.
+pub(crate) fn lives_in(row: &Host) -> Option<String> {
+    match row.home() {
+        Home::Resolver(source) => Some(source.to_string()),
+        Home::File(owner) => Some(format!("the file with the owner {owner}")),
+        Home::Cluster | Home::DnsKey(_) | Home::Machine(_) => None,
+    }
+}
+
+/// The tags that people see: without those that mark a row of a resolver or of `apply`.
 pub fn shown_tags(tags: &[String]) -> Vec<String> {
-    let is_shown = |text: &&String| !Tag::parse(text).is_ok_and(|tag| tag.marks_following());
+    let marks_home = |tag: Tag| tag.marks_following() || tag.owner().is_some();
+    let is_shown = |text: &&String| !Tag::parse(text).is_ok_and(marks_home);
     tags.iter().filter(is_shown).cloned().collect()
 }
 
-/// The home of a followed row in the column LIVES IN.
+/// The resolver or file of a row in the column LIVES IN.
 pub(crate) fn home_cell(row: &Host) -> Option<String> {
-    Some(match row.followed_from()? {
-        FollowedFrom::Node(node) => node.to_owned(),
-        FollowedFrom::Router(router) => format!("router {router}"),
-    })
+    match row.home() {
+        Home::Resolver(FollowedFrom::Node(node)) => Some(node.to_owned()),
+        Home::Resolver(FollowedFrom::Router(router)) => Some(format!("router {router}")),
+        Home::File(owner) => Some(format!("file {owner}")),
+        Home::Cluster | Home::DnsKey(_) | Home::Machine(_) => None,
+    }
 }
 
 /// The usual notation of a record, if its data is displayed in another one.
@@ -125,6 +138,20 @@ pub(crate) fn unicode(row: &Host) -> BTreeMap<String, String> {
 }
 
 impl HostView {
+    /// The view for the commands about hosts, in which a wildcard has its address in the field of a host.
+    pub fn as_host(row: &Host) -> Self {
+        let view = Self::from(row);
+        match wildcard_address(row) {
+            Some(address) => Self {
+                ip_address: address.to_string(),
+                kind: None,
+                data: None,
+                ..view
+            },
+            None => view,
+        }
+    }
+
     /// The columns of CSV for these hosts: the optional ones only if a host needs them.
     pub fn fields(hosts: &[&Self]) -> Vec<&'static str> {
         let any = |has: fn(&Self) -> bool| hosts.iter().any(|host| has(host));
@@ -261,14 +288,55 @@ impl Report for OneHost {
     }
 }
 
-/// Report of `host list` and `host search`. On a terminal the table has no ids, versions and empty columns. Hosts
-/// are converted one by one, because there may be 100,000.
+/// Report of `host list` and `host search`. On a terminal the table has one line for each host, and no ids, versions and
+/// empty columns. Hosts are converted one by one, because there may be 100,000.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Hosts(pub Vec<Host>);
 
 impl Hosts {
     fn views(&self) -> impl Iterator<Item = HostView> {
         self.0.iter().map(HostView::from)
+    }
+
+    /// The table with all text, which wraps on a narrow terminal.
+    pub(crate) fn wrapped(&self, page: Page) -> String {
+        if self.0.is_empty() {
+            return "no hosts\n".to_owned();
+        }
+        let joins_names = page.width.is_some_and(|width| is_tight(&self.0, width));
+        self.columns(joins_names, page).text(page)
+    }
+
+    fn columns(&self, joins_names: bool, page: Page) -> Table<'_, Host> {
+        let name = |host: &Host| page.letters(&host.name().to_string());
+        let aliases = |host: &Host| page.letters(&texts(host.aliases.iter()).join(" "));
+        let table = Table::of(&self.0).fixed("ADDRESS", |host| &host.data);
+        let table = if joins_names {
+            table.flowing("NAMES", |host| format!("{} {}", name(host), aliases(host)))
+        } else {
+            table.fixed("HOSTNAME", name).flowing("ALIASES", aliases)
+        };
+        let table = match self.0.iter().any(|host| host.mac.is_some()) {
+            true => table.spare("MAC", |host| or(host.mac, "")),
+            false => table,
+        };
+        let table = if self.0.iter().any(|host| home_cell(host).is_some()) {
+            table.fixed("LIVES IN", |host| or(home_cell(host), "cluster"))
+        } else {
+            table
+        };
+        let table = table
+            .flowing("TAGS", |host| {
+                shown_tags(&texts(host.tags.iter())).join(" ")
+            })
+            .flowing("COMMENT", |host| or(host.comment.as_ref(), ""))
+            .flowing("STATE", |host| HostView::from(host).state_cell(page));
+        match page.width {
+            Some(_) => table.without_empty_columns(),
+            None => table
+                .fixed("VERSION", |host| host.version)
+                .fixed("ID", |host| host.id),
+        }
     }
 }
 
@@ -280,41 +348,15 @@ impl Serialize for Hosts {
 
 impl Report for Hosts {
     fn table(&self, page: Page) -> String {
-        if self.0.is_empty() {
-            return "no hosts\n".to_owned();
+        if self.0.is_empty() || page.width.is_none() {
+            return self.wrapped(page);
         }
-        let names = |host: &Host, skipped: usize| {
-            page.letters(&texts(host.names().skip(skipped)).join(" "))
-        };
-        let table = Table::of(&self.0).fixed("ADDRESS", |host| or(host.data.address(), ""));
-        let table = match page.width.is_some_and(|width| is_tight(&self.0, width)) {
-            true => table.flowing("NAMES", |host| names(host, 0)),
-            false => table
-                .fixed("HOSTNAME", |host| page.letters(host.hostname.as_str()))
-                .flowing("ALIASES", |host| names(host, 1)),
-        };
-        let table = match self.0.iter().any(|host| host.mac.is_some()) {
-            true => table.spare("MAC", |host| or(host.mac, "")),
-            false => table,
-        };
-        let table = if self.0.iter().any(|host| host.followed_from().is_some()) {
-            table.fixed("LIVES IN", |host| or(home_cell(host), "cluster"))
-        } else {
-            table
-        };
-        let table = table
-            .flowing("TAGS", |host| {
-                shown_tags(&texts(host.tags.iter())).join(" ")
-            })
-            .flowing("COMMENT", |host| or(host.comment.as_ref(), ""))
-            .flowing("STATE", |host| HostView::from(host).state_cell(page));
-        let table = match page.width {
-            Some(_) => table.without_empty_columns(),
-            None => table
-                .fixed("VERSION", |host| host.version)
-                .fixed("ID", |host| host.id),
-        };
-        table.text(page)
+        let optional = ["TAGS", "MAC", "COMMENT", "ALIASES"];
+        let note = "shortened to fit; --wide shows everything";
+        let text = self
+            .columns(false, page)
+            .one_line_each(page, &optional, note);
+        text.unwrap_or_else(|| self.wrapped(page))
     }
 
     fn csv(&self) -> Vec<Vec<String>> {

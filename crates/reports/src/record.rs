@@ -28,7 +28,7 @@ pub struct RecordView {
     pub ttl: Option<u32>,
     /// Its tags.
     pub tags: Vec<String>,
-    /// The machine whose resolver it follows, for a table. JSON has the tag.
+    /// The machine whose resolver it follows, or its file of `apply`, for a table. JSON has the tag.
     #[serde(skip)]
     pub home: Option<String>,
     /// Its comment.

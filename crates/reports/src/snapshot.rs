@@ -97,7 +97,7 @@ impl Report for ShownSnapshot {
         ];
         let values = record(&SnapshotView::FIELDS, &self.snapshot);
         let rows = names.into_iter().zip(values).collect();
-        let mut hosts = self.hosts.table(page);
+        let mut hosts = self.hosts.wrapped(page);
         if !self.records.is_empty() {
             hosts = format!("{hosts}\n{}", self.records.table(page));
         }

@@ -3,7 +3,7 @@
 use crate::failure::FileLines;
 use crate::status::Verdict;
 use crate::{Page, json, visible};
-use comfy_table::{ColumnConstraint, ContentArrangement, Table as Grid, presets};
+use comfy_table::{ColumnConstraint, ContentArrangement, Row, Table as Grid, presets};
 use hosts_formats::escape_formula;
 use serde::Serialize;
 use serde_json::Value;
@@ -90,6 +90,70 @@ impl<'a, T> Table<'a, T> {
         let block = |row| pairs(page, titles.clone().zip(row).collect());
         let blocks: Vec<_> = self.rows.into_iter().map(block).collect();
         blocks.join("\n")
+    }
+
+    /// The table with one line for each item. If it does not fit the page, flowing columns are cut, the `optional` ones are
+    /// left out in their order as far as needed, and `note` follows. `None` if even that is too wide.
+    pub(crate) fn one_line_each(self, page: Page, optional: &[&str], note: &str) -> Option<String> {
+        let page_width = usize::from(page.width?);
+        let mut table = Grid::new();
+        table
+            .load_style(presets::NOTHING)
+            .set_truncation_indicator("…");
+        table.set_header(self.columns.iter().map(|(title, _)| title));
+        for cells in self.rows {
+            let mut row = Row::from(cells.into_iter().map(visible));
+            row.max_height(1);
+            table.add_row(row);
+        }
+        let full = table.column_max_content_widths();
+        let needed = |widths: &[u16]| -> usize {
+            let shown = widths.iter().filter(|width| **width > 0);
+            shown
+                .map(|width| usize::from(*width) + usize::from(GAP))
+                .sum()
+        };
+
+        // Each column begins with its least width; 0 hides it.
+        let mut widths = Vec::new();
+        for ((_, rule), &width) in self.columns.iter().zip(&full) {
+            widths.push(if *rule == Width::Flowing {
+                width.min(FLOWING_MIN)
+            } else {
+                width
+            });
+        }
+        for hidden in optional {
+            let is_too_wide = needed(&widths) > page_width;
+            for ((title, _), width) in self.columns.iter().zip(&mut widths) {
+                if is_too_wide && title == hidden {
+                    *width = 0;
+                }
+            }
+        }
+
+        // The columns that are cut get the remaining room in turns.
+        let mut room = page_width.checked_sub(needed(&widths))?;
+        for _ in 0..page_width {
+            for (width, &most) in widths.iter_mut().zip(&full) {
+                if room > 0 && (1..most).contains(width) {
+                    *width += 1;
+                    room -= 1;
+                }
+            }
+        }
+        for (column, &width) in table.column_iter_mut().zip(&widths) {
+            column.set_constraint(match width {
+                0 => ColumnConstraint::Hidden,
+                _ => ColumnConstraint::Absolute(comfy_table::Width::Fixed(width + GAP)),
+            });
+        }
+        let text = bold_header(fit(table, page), page);
+        Some(if widths == full {
+            text
+        } else {
+            format!("{text}{note}\n")
+        })
     }
 
     /// The titles and the cells as CSV, for columns that are no keys of the JSON.

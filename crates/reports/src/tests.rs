@@ -471,7 +471,7 @@ fn hosts_fit_a_terminal_without_broken_words_and_show_their_letters() {
             width: Some(width),
             color: false,
         };
-        let table = hosts.table(page);
+        let table = hosts.wrapped(page);
         let widest = table.lines().map(|line| line.chars().count()).max();
         assert!(widest <= Some(width.into()), "{table}");
         for word in ["photos.storage.home.arpa", "küche.lan", "18:00", address] {
@@ -488,7 +488,7 @@ fn hosts_fit_a_terminal_without_broken_words_and_show_their_letters() {
         );
     }
     // Here only the longest word is broken.
-    let narrow = hosts.table(Page {
+    let narrow = hosts.wrapped(Page {
         width: Some(88),
         color: false,
     });

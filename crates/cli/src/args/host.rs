@@ -1,7 +1,7 @@
 //! Arguments of `router-hosts host`, and flags that other commands share.
 
 use super::history::At;
-use super::host_ref::{InvalidHost, NameOrAddress};
+use super::host_ref::{InvalidHost, NameOrAddress, new_name};
 use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
 use clap::{Args, Subcommand, ValueEnum};
 use client::choices::{Conflict, Consistency, InvalidLines, Wait};
@@ -22,10 +22,11 @@ pub(crate) use super::host_ref::HostRef;
 /// Subcommands of `router-hosts host`.
 #[derive(Subcommand, Debug)]
 pub(crate) enum Host {
-    /// Add a host
+    /// Add a host or a wildcard
     #[command(after_help = "Examples:
   router-hosts host add nas.lan 10.0.0.7
   router-hosts host add 10.0.0.20 radio.lan --alias music.lan --tag home --wait
+  router-hosts host add '*.dev.lan' 10.0.0.9
   router-hosts host add scanner.lan 10.2.0.7 --site berlin
   router-hosts host add guest.lan 10.0.0.80 --expires 2h
   router-hosts host add --ip 10.0.0.21 --hostname lamp.lan")]
@@ -56,6 +57,7 @@ pub(crate) enum Host {
     /// Delete a host
     #[command(after_help = "Examples:
   router-hosts host delete nas.lan --missing-ok
+  router-hosts host delete '*.dev.lan' --missing-ok
   router-hosts host rm radio.lan@10.0.0.20")]
     Delete(Delete),
     /// List hosts, by address and then by name
@@ -92,7 +94,7 @@ Example:
         /// Search terms
         #[arg(required = true)]
         query: Vec<String>,
-        /// Also show ids and versions, as in a pipe
+        /// Shorten nothing, and also show ids and versions, as in a pipe
         #[arg(long)]
         wide: bool,
         #[command(flatten)]
@@ -121,7 +123,7 @@ Example:
 
 #[derive(Args, Debug)]
 pub(crate) struct Add {
-    /// Host name, before or after the address
+    /// Host name or '*.DOMAIN', before or after the address
     #[arg(value_name = "NAME")]
     first: Option<NameOrAddress>,
     /// IPv4 or IPv6 address
@@ -135,9 +137,10 @@ pub(crate) struct Add {
         long,
         visible_alias = "name",
         value_name = "NAME",
+        value_parser = new_name,
         required_unless_present = "first"
     )]
-    hostname: Option<Hostname>,
+    hostname: Option<RecordName>,
     /// Additional name; may be repeated
     #[arg(long, value_name = "NAME")]
     pub(crate) alias: Vec<Hostname>,
@@ -170,7 +173,7 @@ pub(crate) struct Add {
 
 impl Add {
     /// The address and the name, from arguments and flags.
-    pub(crate) fn host(&self) -> Result<(Address, Hostname), InvalidHost> {
+    pub(crate) fn host(&self) -> Result<(Address, RecordName), InvalidHost> {
         let (mut address, mut name) = (self.ip, self.hostname.clone());
         for word in self.first.iter().chain(&self.second) {
             match word {
@@ -444,6 +447,7 @@ Examples:
   router-hosts host update nas.lan --add-alias files.lan
   router-hosts host update nas.lan --ip 10.0.0.8
   router-hosts host update nas.lan@10.0.0.8 --remove-tag home
+  router-hosts host update '*.dev.lan' --ip 10.0.0.10
   router-hosts host update guest.lan --expires 1w
   router-hosts host update nas.lan --comment '' --clear-tags --if-version 41";
 
@@ -573,7 +577,7 @@ pub(crate) struct List {
     /// Number of hosts to skip first
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(i32).range(0..))]
     pub(crate) offset: Option<i32>,
-    /// Also show ids and versions, as in a pipe
+    /// Shorten nothing, and also show ids and versions, as in a pipe
     #[arg(long)]
     pub(crate) wide: bool,
     #[command(flatten)]

@@ -7,19 +7,21 @@ mod commit;
 mod editor;
 
 use super::prompt::{Confirmation, Decision};
-use super::wait;
+use super::{moving, wait};
 use crate::args::edit::Edit;
+use crate::args::host::Moves;
 use crate::commands::new_request;
 use crate::output::{Edited, difference};
 use client::output::Output;
 use client::signals::Interrupt;
-use client::{Answer, Client, Listing, RequestKey, View};
+use client::{Answer, Client, Listing, Prerequisites, RequestKey};
 use commit::commit;
 use editor::Editor;
-use hosts::Revision;
+use hosts::{Command, HostEdit, Revision};
 use hosts_formats::editor_text as edits;
 use hosts_formats::editor_text::EditableText;
 use proto::Reason;
+use reports::escape_controls;
 use reports::failure::{Exit, Failure, FileLines, reasons};
 use std::sync::Arc;
 
@@ -32,6 +34,14 @@ const HEAD: &str = "\
 ## Moving a line has no effect: hosts keep their order in the hosts file.
 ## The changes are shown when you leave the editor. Lines that begin with ## and a space are ignored.
 ";
+
+/// What the command line permits without a question.
+#[derive(Copy, Clone)]
+struct Options {
+    confirmation: Confirmation,
+    may_delete_all: bool,
+    moves: Moves,
+}
 
 /// The committed changes and their revision.
 struct Committed {
@@ -50,7 +60,6 @@ pub(super) async fn run(
         moves,
         waits,
     } = arguments;
-    moves.give_to(client);
     if client.session().is_some() {
         return Err(Failure::of(
             reasons::EDIT_IN_SESSION,
@@ -58,14 +67,18 @@ pub(super) async fn run(
         ));
     }
     let confirmation = Confirmation::new(yes)?;
+    let options = Options {
+        confirmation,
+        may_delete_all: delete_all,
+        moves,
+    };
     let mut request = wait::request_with(new_request()?, waits)?;
     let mut editor = Editor::new(confirmation)?;
     // From here on, an interrupted command also reports where the edited text is.
     let mut interrupt = Interrupt::watch();
     let committed = edit(
         &mut editor,
-        confirmation,
-        delete_all,
+        options,
         &mut request.key,
         &mut interrupt,
         client,
@@ -86,13 +99,13 @@ pub(super) async fn run(
 /// Repeats editor, confirmation and commit until the changes are committed; `None` if the text has no changes.
 async fn edit(
     editor: &mut Editor,
-    confirmation: Confirmation,
-    may_delete_all: bool,
+    options: Options,
     key: &mut RequestKey,
     interrupt: &mut Interrupt,
     client: &mut Client,
     output: &Output,
 ) -> Result<Option<Committed>, Failure> {
+    let confirmation = options.confirmation;
     let start_key = new_request()?;
     let (mut draft, mut seen) = read(client).await?;
     let mut text = [HEAD, &draft.text()].concat().into_bytes();
@@ -127,13 +140,25 @@ async fn edit(
                 continue;
             }
         };
-        let deleted = draft.all_deleted(&edits).filter(|_| !may_delete_all);
+        let deleted = draft
+            .all_deleted(&edits)
+            .filter(|_| !options.may_delete_all);
         if let Some(hosts) = deleted {
             confirmation.can_ask_to_delete_all("the edited text", hosts, "host")?;
         }
         loop {
             difference(output, &edits, confirmation.is_interactive());
-            let mut decision = confirmation.ask(interrupt).await?;
+            // An earlier yes was about other edits.
+            options.moves.give_to(client);
+            let prerequisites = match prerequisites_of(&edits, client).await {
+                // The user can edit the text again, or try the commit.
+                Err(failure) if confirmation.is_interactive() && !is_final(&failure) => {
+                    output.failure(&failure);
+                    Prerequisites::default()
+                }
+                found => found?,
+            };
+            let mut decision = ask(confirmation, &prerequisites, interrupt).await?;
             if let (Decision::Commit, Some(hosts)) = (decision, deleted) {
                 decision = confirmation
                     .ask_to_delete_all(hosts, "host", interrupt)
@@ -148,6 +173,11 @@ async fn edit(
                 Decision::Cancel => {
                     return Err(Failure::of(reasons::DECLINED, "not committed"));
                 }
+            }
+            if confirmation.is_interactive() {
+                client.fulfil(prerequisites).await?;
+            } else {
+                client.confirm(prerequisites).await?;
             }
             let commands = edits::commands(&edits);
             match commit(&commands, seen, &start_key, key, interrupt, client).await {
@@ -177,13 +207,50 @@ async fn edit(
     ))
 }
 
+/// Asks whether to commit, unless the command has `--yes`.
+async fn ask(
+    confirmation: Confirmation,
+    prerequisites: &Prerequisites,
+    interrupt: &mut Interrupt,
+) -> Result<Decision, Failure> {
+    if !confirmation.is_interactive() {
+        return Ok(Decision::Commit);
+    }
+    let question = prerequisites.question("Commit this?", "A yes commits this.");
+    confirmation
+        .answer(&escape_controls(&question), interrupt)
+        .await
+}
+
+/// What all `edits` need together. The leader would judge them one by one, as they are staged.
+async fn prerequisites_of(
+    edits: &[edits::Edit],
+    client: &mut Client,
+) -> Result<Prerequisites, Failure> {
+    let parts = edits.iter().map(|edit| match edit {
+        edits::Edit::Add(host) => HostEdit::Add(host.clone()),
+        edits::Edit::Update { old, new } => HostEdit::Replace {
+            id: old.id,
+            fields: new.clone(),
+        },
+        edits::Edit::Delete(old) => HostEdit::Delete {
+            id: old.id,
+            expected: None,
+        },
+    });
+    let command = Command::Edits(parts.collect());
+    let mut prerequisites = client.prerequisites().await?;
+    moving::foresee(&mut prerequisites, client, |_| Some(command)).await?;
+    Ok(prerequisites)
+}
+
 /// Reads all hosts and their revision.
 async fn read(client: &mut Client) -> Result<(EditableText, Option<Revision>), Failure> {
     let all = Listing {
         filter: None,
         limit: None,
         offset: None,
-        view: View::default(),
+        view: client.prerequisites().await?.view(),
     };
     let Answer { value, revision } = client.list_hosts(&all).await?;
     let draft = EditableText::of(value.into_iter().map(Arc::new).collect());

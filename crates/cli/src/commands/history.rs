@@ -2,19 +2,20 @@
 
 use super::host::resolve;
 use super::prompt::{self, Confirmation};
-use super::wait;
 use super::without_quorum::consistency_of;
+use super::{moving, wait};
 use crate::args::history::{Log, Undo, Watch};
 use crate::args::host::HostRef;
 use crate::output::Follower;
 use client::output::{Output, abandoned};
 use client::signals::Interrupt;
 use client::{Client, View};
-use hosts::{HostId, Revision};
+use hosts::{Command, Difference, Host, HostEdit, HostId, Revision};
 use proto::convert::{Consistency, FailoverFilter, ListChanges, ReceivedChange};
 use reports::escape_controls;
 use reports::failure::{Exit, Failure, reasons};
 use reports::history::{ChangeView, Changes};
+use std::collections::BTreeMap;
 use std::pin::pin;
 use std::time::{Duration, Instant};
 
@@ -109,7 +110,9 @@ pub(super) async fn of_host(
         HostRef::Id(id) => (Some(id), None),
         HostRef::Name(name) => (None, Some(name)),
         HostRef::Either(id, name) => (Some(id), Some(name)),
-        HostRef::At(..) => (Some(last_selected(&host, &query, client).await?), None),
+        HostRef::At(..) | HostRef::Wildcard(..) => {
+            (Some(last_selected(&host, &query, client).await?), None)
+        }
     };
     let mut found = Vec::new();
     if let Some(id) = id {
@@ -165,9 +168,14 @@ pub(super) async fn undo(undo: Undo, client: &mut Client, output: &Output) -> Re
     // The history contains only committed changes.
     client.enter(None);
     let undone = match undone {
-        Some(revision) => revision,
-        None if dry_run => last_change(client).await?.revision,
-        None => confirm(&last_change(client).await?).await?,
+        // After an earlier attempt, a failure must say that the outcome is unknown.
+        Some(revision) if dry_run || change.request_since.is_some() => revision,
+        Some(revision) => {
+            confirm_in_paused_pair(revision, partial, client).await?;
+            revision
+        }
+        None if dry_run => last_change(View::default(), client).await?.revision,
+        None => confirm_last(partial, client).await?,
     };
     if dry_run {
         let tried = client.try_undo(undone, partial).await?;
@@ -179,13 +187,13 @@ pub(super) async fn undo(undo: Undo, client: &mut Client, output: &Output) -> Re
 }
 
 /// The last change of hosts or records, if it is recent and the history has its differences.
-async fn last_change(client: &mut Client) -> Result<ReceivedChange, Failure> {
+async fn last_change(view: View, client: &mut Client) -> Result<ReceivedChange, Failure> {
     let recent = ListChanges {
         records: true,
         after: None,
         limit: Some(LISTED),
         host: None,
-        consistency: Consistency::Linearizable,
+        consistency: view.consistency,
         failover: None,
     };
     let changes = client.list_changes(&recent).await?.value;
@@ -196,20 +204,79 @@ async fn last_change(client: &mut Client) -> Result<ReceivedChange, Failure> {
         .ok_or_else(|| Failure::usage(NO_REVISION).hint("find it with `router-hosts log`"))
 }
 
-/// Asks whether to undo the `last` change, which may be that of someone else. Returns its revision.
-async fn confirm(last: &ReceivedChange) -> Result<Revision, Failure> {
-    let line = ChangeView::from(last).line();
+/// Asks whether to undo the last change, which may be that of someone else. Returns its revision.
+async fn confirm_last(partial: bool, client: &mut Client) -> Result<Revision, Failure> {
+    let mut prerequisites = client.prerequisites().await?;
+    let last = last_change(prerequisites.view(), client).await?;
+    let line = ChangeView::from(&last).line();
     if !Confirmation::given().has_terminal() {
         return Err(Failure::usage(NO_REVISION).hint(format!(
             "run `router-hosts undo {}` to reverse the last change of names:\n  {line}",
             last.revision
         )));
     }
-    let question = escape_controls(&format!("The last change of names:\n  {line}\nUndo it?"));
+
+    moving::foresee(&mut prerequisites, client, |rows| {
+        reversal(&last, partial, rows)
+    })
+    .await?;
+    let question = prerequisites.question("Undo it?", "A yes undoes that change.");
+    let question = escape_controls(&format!("The last change of names:\n  {line}\n{question}"));
     if !prompt::affirms(&question, &mut Interrupt::watch()).await? {
         return Err(Failure::of(reasons::DECLINED, "nothing is undone"));
     }
+    client.fulfil(prerequisites).await?;
     Ok(last.revision)
+}
+
+/// Asks at once about continuing alone, and about the move that the undo of `revision` needs.
+async fn confirm_in_paused_pair(
+    revision: Revision,
+    partial: bool,
+    client: &mut Client,
+) -> Result<(), Failure> {
+    let mut prerequisites = client.prerequisites().await?;
+    if !prerequisites.is_paused() {
+        return Ok(());
+    }
+    let all = ListChanges {
+        records: true,
+        after: None,
+        limit: None,
+        host: None,
+        consistency: Consistency::Local,
+        failover: None,
+    };
+    let changes = client.list_changes(&all).await?.value;
+    if let Some(change) = changes.iter().find(|change| change.revision == revision) {
+        moving::foresee(&mut prerequisites, client, |rows| {
+            reversal(change, partial, rows)
+        })
+        .await?;
+    }
+    client.confirm(prerequisites).await
+}
+
+/// The edits by which an undo of `change` restores its rows. `None` if it would fail because a row has changed again.
+fn reversal(change: &ReceivedChange, partial: bool, rows: &[Host]) -> Option<Command> {
+    let present = BTreeMap::from_iter(rows.iter().map(|row| (row.id, &row.fields)));
+    let mut edits = Vec::new();
+    for Difference { before, after } in &change.differences {
+        let id = before.as_ref().or(after.as_ref())?.id;
+        if present.get(&id).copied() != after.as_ref().map(|row| &row.fields) {
+            if partial {
+                continue;
+            }
+            return None;
+        }
+        let restored = before.as_ref().map(|row| row.fields.clone());
+        edits.push(match restored {
+            Some(fields) if after.is_some() => HostEdit::Replace { id, fields },
+            Some(fields) => HostEdit::Add(fields),
+            None => HostEdit::Delete { id, expected: None },
+        });
+    }
+    Some(Command::Edits(edits))
 }
 
 const NO_REVISION: &str = "nothing is undone: name the revision of a change";

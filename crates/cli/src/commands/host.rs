@@ -10,6 +10,7 @@ mod rename;
 mod replace;
 pub(super) mod resolve;
 mod take_over;
+mod wildcard;
 
 use super::lease;
 use super::without_quorum::consistency_of;
@@ -17,12 +18,12 @@ use crate::args::history::{At, When};
 use crate::args::host::{FileKind, Host, List, Read};
 use client::output::{Format, Output};
 use client::{Client, Listing, View};
-use hosts::Query;
+use hosts::{Query, counted};
 use migrate::Take;
 use reports::failure::{Failure, chain, reasons};
-use reports::host::{HostView, Hosts, OneHost};
+use reports::host::{HostView, Hosts, OneHost, wildcard_address};
 use reports::reservation::ReservedHost;
-use std::io::{IsTerminal as _, stdout};
+use std::io::{IsTerminal as _, stderr, stdout};
 
 pub(super) async fn run(
     command: Host,
@@ -57,19 +58,20 @@ pub(super) async fn run(
             if query.trim().is_empty() {
                 return Err(Failure::of(reasons::EMPTY_QUERY, "the search has no terms"));
             }
-            check_query(&query)?;
+            parse_query(&query)?;
             let view = view(at, read, client).await?;
             let mut found = client.search_hosts(&query, view).await?.value;
             // Only for people: a script may delete what it finds.
+            let wildcards = wildcards_for_a_person(Some(&query), view, client).await?;
             let is_address = query.parse::<std::net::Ipv4Addr>().is_ok();
             let is_for_people = output.format() == Format::Table && stdout().is_terminal();
-            if found.is_empty() && is_address && is_for_people {
+            if found.is_empty() && wildcards.is_empty() && is_address && is_for_people {
                 found = client.search_hosts(&format!("{query}*"), view).await?.value;
                 if !found.is_empty() {
                     output.note(&format!("no host has {query}; these begin with it:"));
                 }
             }
-            output.wide(wide).report(&Hosts(found))
+            show_hosts(found, wildcards, &output.wide(wide))
         }
         Host::Import(import) => import::run(import, Take::Hosts, client, output).await,
         Host::Export {
@@ -96,7 +98,7 @@ async fn show_list(list: List, client: &mut Client, output: &Output) -> Result<(
         read,
     } = list;
     if let Some(filter) = &filter {
-        check_query(filter)?;
+        parse_query(filter)?;
     }
     let listing = Listing {
         filter,
@@ -105,10 +107,58 @@ async fn show_list(list: List, client: &mut Client, output: &Output) -> Result<(
         view: view(at, read, client).await?,
     };
     let found = client.list_hosts(&listing).await?;
-    output.wide(wide).report(&Hosts(found.value))?;
+    let mut wildcards = Vec::new();
+    if limit.is_none() && offset.is_none() {
+        wildcards = wildcards_for_a_person(listing.filter.as_deref(), listing.view, client).await?;
+    }
+    show_hosts(found.value, wildcards, &output.wide(wide))?;
     if listing.filter.is_none() && listing.view.at.is_none() {
         lease::note_count(client, output).await;
     }
+    Ok(())
+}
+
+/// The wildcards that match `query`, if a person sees the output or its notes.
+async fn wildcards_for_a_person(
+    query: Option<&str>,
+    view: View,
+    client: &mut Client,
+) -> Result<Vec<hosts::Host>, Failure> {
+    if !stderr().is_terminal() {
+        return Ok(Vec::new());
+    }
+    let mut wildcards = wildcard::all(view, client).await?;
+    if let Some(query) = query {
+        let query = parse_query(query)?;
+        // A query looks at the address of a host.
+        wildcards.retain(|row| {
+            let mut host = row.clone();
+            host.fields.data = wildcard_address(row).map_or(host.fields.data, Into::into);
+            query.matches(&host)
+        });
+    }
+    Ok(wildcards)
+}
+
+/// Prints a list. A table on a terminal includes the wildcards; a program gets only hosts, and its user a note.
+fn show_hosts(
+    mut hosts: Vec<hosts::Host>,
+    wildcards: Vec<hosts::Host>,
+    output: &Output,
+) -> Result<(), Failure> {
+    if wildcards.is_empty() {
+        return output.report(&Hosts(hosts));
+    }
+    if output.format() == Format::Table && stdout().is_terminal() {
+        hosts.extend(wildcards);
+        hosts.sort_by_key(|row| row.address().or(wildcard_address(row)));
+        return output.report(&Hosts(hosts));
+    }
+    output.report(&Hosts(hosts))?;
+    let omitted = counted(wildcards.len(), "wildcard");
+    output.note(&format!(
+        "note: this list omits {omitted}: see `router-hosts record list`"
+    ));
     Ok(())
 }
 
@@ -142,11 +192,9 @@ pub(super) async fn view(At { at }: At, read: Read, client: &mut Client) -> Resu
     Ok(View { consistency, at })
 }
 
-/// Checks a query without a call.
-fn check_query(query: &str) -> Result<(), Failure> {
-    Query::parse(query)
-        .map(drop)
-        .map_err(|error| Failure::of(reasons::QUERY, chain(&error)))
+/// Reads a query, so that an invalid one fails without a call.
+fn parse_query(query: &str) -> Result<Query, Failure> {
+    Query::parse(query).map_err(|error| Failure::of(reasons::QUERY, chain(&error)))
 }
 
 /// Prints a host, and for a present one the state of its reservation.
@@ -156,8 +204,8 @@ async fn show_host(
     client: &mut Client,
     output: &Output,
 ) -> Result<(), Failure> {
-    let host = OneHost(HostView::from(found));
-    let state = match view.at.is_none() {
+    let host = OneHost(HostView::as_host(found));
+    let state = match view.at.is_none() && !found.is_record() {
         true => client.reservation(found).await,
         false => Ok(None),
     };

@@ -5,7 +5,7 @@ use crate::args::host::HostRef;
 use crate::args::lease::Lease as Command;
 use client::output::{Format, Output};
 use client::{Answer, ChangedHost, Client, View};
-use hosts::{Host, Hostname, RecordType};
+use hosts::{Address, Host, HostFields, Hostname, RecordType};
 use proto::Reason;
 use reports::change::Outcome;
 use reports::existing::Existing;
@@ -40,7 +40,13 @@ pub(super) async fn run(
             moves,
             change,
         } => {
-            moves.give_to(client);
+            match ip {
+                Some(address) => {
+                    let new = HostFields::new(Address::new(address.into()), name.clone());
+                    moves.of_addition(client, &new, if_not_exists);
+                }
+                None => moves.give_to(client),
+            }
             let request = wait::request(&change, client)?;
             let existing = if if_not_exists {
                 kept_host(&name, ip, client).await?
@@ -92,8 +98,7 @@ async fn kept_host(
         host.enabled && host.data.kind() == RecordType::A && host.names().any(is_meant)
     });
 
-    let has_ip =
-        |host: &&Host| host.address().map(hosts::Address::ip) == ip.map(std::net::IpAddr::V4);
+    let has_ip = |host: &&Host| host.address().map(Address::ip) == ip.map(std::net::IpAddr::V4);
     let Some(host) = hosts.iter().find(has_ip).or(hosts.first()) else {
         return Ok(None);
     };

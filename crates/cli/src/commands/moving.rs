@@ -3,10 +3,10 @@
 use super::prompt::{self, Confirmation};
 use crate::args::host::Moves;
 use crate::args::purpose::Purpose;
-use client::Client;
 use client::output::end_progress;
 use client::signals::Interrupt;
-use hosts::{Host, HostFields};
+use client::{Client, Prerequisites};
+use hosts::{Command, Host, HostFields};
 use reports::escape_controls;
 use reports::failure::Failure;
 
@@ -14,6 +14,27 @@ use reports::failure::Failure;
 pub(super) fn offer(purpose: Purpose, client: &mut Client) {
     if purpose == Purpose::Change && Confirmation::given().has_terminal() {
         client.ask_before_move(|question| Box::pin(confirms(question)));
+    }
+}
+
+/// Adds the move that a change needs to its `prerequisites`. `command` makes that change from all rows, if any of them
+/// follows a resolver.
+///
+/// # Errors
+/// The change edits a name that cannot move.
+pub(super) async fn foresee(
+    prerequisites: &mut Prerequisites,
+    client: &mut Client,
+    command: impl FnOnce(&[Host]) -> Option<Command>,
+) -> Result<(), Failure> {
+    let view = prerequisites.view();
+    if !client.can_ask_ahead() || client.followed_rows_in(view).await?.value.is_empty() {
+        return Ok(());
+    }
+    let (rows, _) = client.all_rows(view).await?;
+    match command(&rows).and_then(|command| declared::needed_move(rows, &command)) {
+        Some(rejection) => client.add_move(prerequisites, rejection).await,
+        None => Ok(()),
     }
 }
 

@@ -58,14 +58,6 @@ impl Confirmation {
         matches!(self, Self::Interactive)
     }
 
-    /// Asks whether to commit.
-    pub(super) async fn ask(self, interrupt: &mut Interrupt) -> Result<Decision, Failure> {
-        match self {
-            Self::Interactive => self.answer("Commit this?", interrupt).await,
-            Self::Given { .. } => Ok(Decision::Commit),
-        }
-    }
-
     /// Checks that the deletion of all `count` hosts or records by `text` can be confirmed.
     ///
     /// # Errors
@@ -97,7 +89,11 @@ impl Confirmation {
     }
 
     /// Asks a question, and waits for a valid answer. With `--yes`, the editor is not opened again.
-    async fn answer(self, question: &str, interrupt: &mut Interrupt) -> Result<Decision, Failure> {
+    pub(super) async fn answer(
+        self,
+        question: &str,
+        interrupt: &mut Interrupt,
+    ) -> Result<Decision, Failure> {
         let edit = if self.is_interactive() {
             "[e]dit again, "
         } else {

@@ -15,8 +15,11 @@ fn the_question_comes_before_the_change_is_sent() {
         shown.contains(QUESTION) && shown.ends_with("status 5\n"),
         "{shown}"
     );
-    // The first read checks the quorum, and the second one looks for followed names.
-    assert_eq!(methods(&setup.node), ["ListHosts", "ListHosts"]);
+    // The reads check the quorum, and look for an address to replace and for followed names.
+    assert_eq!(
+        methods(&setup.node),
+        ["ListHosts", "SearchHosts", "ListHosts"]
+    );
     assert!(setup.node.limits()[0].unwrap() < 1.0);
 
     let shown = typed(&setup, &[], ADD, "y\n");

@@ -67,10 +67,8 @@ impl Client {
         self.followed_rows_in(View::default()).await
     }
 
-    pub(crate) async fn followed_rows_in(
-        &mut self,
-        view: View,
-    ) -> Result<Answer<Vec<Host>>, Failure> {
+    /// As [`Self::followed_rows`], in this view.
+    pub async fn followed_rows_in(&mut self, view: View) -> Result<Answer<Vec<Host>>, Failure> {
         let listing = Listing {
             filter: Some(Home::SEARCH_FOR_RESOLVERS.to_owned()),
             view,

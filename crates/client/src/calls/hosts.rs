@@ -8,6 +8,7 @@ use proto::convert::Consistency;
 use proto::v1;
 use reports::change::{Changed, CommitInfo, Outcome};
 use reports::failure::{Exit, Failure};
+use reports::host::HostView;
 
 /// Selects a part of the list of hosts.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -58,7 +59,7 @@ impl ChangedHost {
     pub fn report(self, outcome: Outcome, done: CommitInfo) -> Changed {
         Changed {
             warnings: self.warnings,
-            ..Changed::new(outcome, (&self.host).into(), done)
+            ..Changed::new(outcome, HostView::as_host(&self.host), done)
         }
     }
 }

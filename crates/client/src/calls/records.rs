@@ -3,7 +3,7 @@
 use super::hosts::host;
 use super::{Records, each};
 use crate::{Answer, CHANGE, ChangedHost, Client, RequestKey, STREAM, View, is_of_earlier_version};
-use hosts::{FormatLevel, Host, HostFields, RecordName, RecordType};
+use hosts::{FormatLevel, Host, HostFields, RecordName, RecordType, Revision};
 use proto::records as pb;
 use reports::failure::{Failure, reasons};
 
@@ -61,6 +61,24 @@ impl Client {
         let answer = answer.await;
         let answer = self.naming_members_without_records(answer).await?;
         Ok(answer.map(|answer| answer.deleted))
+    }
+
+    /// Deletes one record, if it has this version. Returns the revision of the change.
+    pub async fn delete_record(
+        &mut self,
+        record: &Host,
+        version: Revision,
+        key: &RequestKey,
+    ) -> Result<Option<Revision>, Failure> {
+        let what = format!("delete {} {}", record.name(), record.data.kind());
+        let message = pb::DeleteRecordsRequest {
+            id: record.id.to_string(),
+            expected_version: Some(version.to_string()),
+            edit_token: self.edit_token(),
+            ..Default::default()
+        };
+        let answer = self.change(&what, key, CHANGE, message, Records::delete_records);
+        Ok(answer.await?.revision)
     }
 
     /// Lists the records of a name and of the names below it, or all.

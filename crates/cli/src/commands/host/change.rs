@@ -3,22 +3,28 @@
 use super::if_not_exists::add_if_missing;
 use super::patch::{Patch, aliases, tags};
 use super::read_first::{self, Target};
-use super::{replace, resolve};
+use super::{replace, resolve, wildcard};
 use crate::args::host::{Add, Delete, HostRef, Remark, Update};
 use crate::commands::wait;
 use crate::output::UpdatedFields;
 use client::output::{Format, Output};
 use client::{Answer, ChangedHost, Client, Request, RequestKey, View};
 use hosts::failover::Policy;
-use hosts::{Host, HostFields, Revision};
+use hosts::{Host, HostFields, HostPatch, Revision};
 use proto::convert::{Consistency, ListChanges};
 use reports::change::{Deleted, Outcome};
 use reports::escape_controls;
 use reports::failure::{Exit, Failure};
+use reports::host::HostView;
 
 /// Runs `host add`.
 pub(super) async fn add(add: Add, client: &mut Client, output: &Output) -> Result<(), Failure> {
-    let (address, hostname) = add.host().map_err(Failure::usage)?;
+    let (address, name) = add.host().map_err(Failure::usage)?;
+    let mut bare = HostFields::new(address, name.hostname);
+    if name.wildcard {
+        wildcard::check_addition(&add)?;
+        bare.data = wildcard::data(address)?;
+    }
     let host = HostFields {
         aliases: aliases(add.alias)?,
         tags: tags(add.tag)?,
@@ -26,20 +32,17 @@ pub(super) async fn add(add: Add, client: &mut Client, output: &Output) -> Resul
         policy: Policy::new(add.site, None),
         ttl: add.ttl,
         mac: add.mac,
-        ..HostFields::new(address, hostname)
+        ..bare
     };
     add.moves.of_addition(client, &host, add.if_not_exists);
-    let request = wait::request(&add.change, client)?;
+    let request = wait::request(&add.change, client)?.comparing(name.wildcard);
     let lifetime = add.expires;
     // A repeated request must be the same as the first one.
     let may_ask =
         !add.if_not_exists && add.change.request_id.is_none() && output.format() == Format::Table;
     if may_ask && let Some(old) = replace::ask(&host, lifetime.is_some(), client, output).await? {
         let patch = replace::patch(&old, &host, lifetime)?;
-        let id = hosts::HostRef::Id(old.id);
-        let answer = client
-            .update_host(&id, &patch, Some(old.version), &request.key)
-            .await?;
+        let answer = update_row(&old, &patch, old.version, &request.key, client).await?;
         note_fields(&old, &answer.value.host, output);
         return report(
             Outcome::Updated,
@@ -50,7 +53,13 @@ pub(super) async fn add(add: Add, client: &mut Client, output: &Output) -> Resul
         )
         .await;
     }
-    let send = async |client: &mut Client| client.add_expiring(&host, lifetime, &request.key).await;
+    let send = async |client: &mut Client| {
+        if host.is_record() {
+            client.add_record(&host, &request.key).await
+        } else {
+            client.add_expiring(&host, lifetime, &request.key).await
+        }
+    };
     let (outcome, answer) = if add.if_not_exists {
         add_if_missing(&host, lifetime.is_some(), client, send).await?
     } else {
@@ -82,12 +91,11 @@ pub(super) async fn update(
         may_be_repeated: change.request_id.is_some(),
     };
     let depends_on_host = patch.edits_lists()
-        || matches!(host, HostRef::At(..))
+        || matches!(host, HostRef::At(..) | HostRef::Wildcard(..))
         || keeps_alias_or_owner(&patch, client, &target).await?;
     let (before, answer, replaced) = if depends_on_host {
         let send = async |client: &mut Client, host: &Host, version: Revision, key: &RequestKey| {
-            let (id, patch) = (hosts::HostRef::Id(host.id), patch.for_host(host)?);
-            client.update_host(&id, &patch, Some(version), key).await
+            update_row(host, &patch.for_host(host)?, version, key, client).await
         };
         let (before, answer) = read_first::change(client, target, send).await?;
         output.warn(patch.absent_in(&before));
@@ -127,6 +135,21 @@ pub(super) async fn update(
     report(Outcome::Updated, answer, request, client, output).await
 }
 
+/// Changes a host or a wildcard, if it has this version.
+async fn update_row(
+    row: &Host,
+    patch: &HostPatch,
+    version: Revision,
+    key: &RequestKey,
+    client: &mut Client,
+) -> Result<Answer<ChangedHost>, Failure> {
+    if row.is_record() {
+        return wildcard::update(row, patch, version, key, client).await;
+    }
+    let id = hosts::HostRef::Id(row.id);
+    client.update_host(&id, patch, Some(version), key).await
+}
+
 /// Whether the update must carry over a short alias or an owner's tag that the host has, or had before an earlier attempt.
 async fn keeps_alias_or_owner(
     patch: &Patch,
@@ -153,7 +176,8 @@ async fn keeps_alias_or_owner(
 
 /// Lists what an update has changed. If programs read the output, only what it has removed.
 fn note_fields(before: &Host, after: &Host, output: &Output) {
-    let UpdatedFields { removed, others } = UpdatedFields::of(&before.into(), &after.into());
+    let UpdatedFields { removed, others } =
+        UpdatedFields::of(&HostView::as_host(before), &HostView::as_host(after));
     let others = others.iter().filter(|_| output.format() == Format::Table);
     for line in removed.iter().chain(others) {
         output.note(&escape_controls(line));
@@ -224,7 +248,7 @@ pub(super) async fn delete(
     // An entry of a resolver can keep the name.
     let request = wait::request(&change, client)?.comparing(true);
     let named = host.to_string();
-    let deleted = if matches!(host, HostRef::At(..)) {
+    let deleted = if matches!(host, HostRef::At(..) | HostRef::Wildcard(..)) {
         let target = Target {
             named: &host,
             version: if_version,
@@ -232,6 +256,11 @@ pub(super) async fn delete(
             may_be_repeated: change.request_id.is_some(),
         };
         let send = async |client: &mut Client, host: &Host, version: Revision, key: &RequestKey| {
+            if host.is_record() {
+                let revision = client.delete_record(host, version, key).await?;
+                let value = (host.id, Vec::new());
+                return Ok(Answer { value, revision });
+            }
             let id = hosts::HostRef::Id(host.id);
             client.delete_host(&id, Some(version), key).await
         };

@@ -16,12 +16,12 @@ mod unserved;
 use super::all_hosts;
 use crate::args::host::Import as Arguments;
 use crate::commands::prompt::{Confirmation, Decision, affirms};
-use crate::commands::{request_id, wait};
+use crate::commands::{moving, request_id, wait};
 use client::output::{Format, Output, shell_word, to_stderr};
 use client::signals::Interrupt;
 use client::{
-    Answer, Client, Import, ImportFile, ImportRun, RequestKey, View, is_of_earlier_version,
-    required,
+    Answer, Client, Import, ImportFile, ImportRun, Prerequisites, RequestKey, View,
+    is_of_earlier_version, required,
 };
 use hosts::limits::{IMPORT_ROWS_MAX, TEXT_BYTES_MAX};
 use hosts::memory::ImportRoom;
@@ -100,6 +100,11 @@ pub(in crate::commands) async fn run(
     };
     let original = content.is_converted().then_some(original);
     content = content.for_mode(mode).map_err(refused)?;
+    // After an earlier attempt, a failure must say that the outcome is unknown.
+    let mut prerequisites = match change.request_since {
+        Some(_) => Prerequisites::default(),
+        None => client.prerequisites().await?,
+    };
     let mut old_member = None;
     if content.has_macs || content.lists_macs {
         match client.require_reservations().await {
@@ -112,7 +117,7 @@ pub(in crate::commands) async fn run(
     }
     // Beside the rows of the cluster, the content lacks the aliases that it has already.
     let names = followed::names_of(&content)?;
-    let existing = existing_for(&content, mode, client).await?;
+    let existing = existing_for(&content, mode, prerequisites.view(), client).await?;
     if !existing.is_empty() {
         content = content.beside(&existing, mode).map_err(refused)?;
     }
@@ -130,6 +135,14 @@ pub(in crate::commands) async fn run(
         client.require_records().await?;
     } else if content.has_policies {
         client.require_policies().await?;
+    }
+    // With a quorum, the leader asks about the move.
+    if prerequisites.is_paused() {
+        moving::foresee(&mut prerequisites, client, |_| {
+            followed::command_of(&content, mode)
+        })
+        .await?;
+        client.confirm(prerequisites).await?;
     }
     require_kept_fields(content.kept_fields(mode), client).await?;
     let warnings = FileLines::from(&content.warnings);
@@ -299,14 +312,15 @@ async fn addresses_of_nodes(client: &mut Client, output: &Output) -> Option<Vec<
 async fn existing_for(
     content: &Content,
     mode: ConflictMode,
+    view: View,
     client: &mut Client,
 ) -> Result<Vec<Host>, Failure> {
     let mut existing = Vec::new();
     if content.needs_records(mode) {
-        existing = client.all_records(View::default()).await?;
+        existing = client.all_records(view).await?;
     }
     if content.needs_hosts(mode) {
-        existing.extend(all_hosts(None, View::default(), client).await?);
+        existing.extend(all_hosts(None, view, client).await?);
     }
     Ok(existing)
 }

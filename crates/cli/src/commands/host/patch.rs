@@ -110,7 +110,7 @@ impl Patch {
     pub(super) fn absent_in(&self, host: &Host) -> Vec<String> {
         let aliases = self.aliases.absent_in(host.aliases.as_slice());
         let absent = [aliases, self.tags.absent_in(&tags_as_typed(host))].concat();
-        let warning = |what| format!("{} has no {what}", host.hostname);
+        let warning = |what| format!("{} has no {what}", host.name());
         absent.iter().map(warning).collect()
     }
 }

@@ -1,9 +1,13 @@
 //! Finds the host that the command line names.
 
+use super::wildcard;
 use crate::args::host::HostRef;
+use client::output::shell_word;
 use client::{Answer, Client, RequestKey, View};
 use hosts::{Address, Host, Hostname, limits};
 use reports::failure::{Exit, Failure, reasons};
+use reports::host::wildcard_address;
+use std::fmt::Display;
 
 /// Reads the host. A name must be the host name or an alias of exactly one host.
 pub(in crate::commands) async fn host(
@@ -13,6 +17,9 @@ pub(in crate::commands) async fn host(
 ) -> Result<Answer<Host>, Failure> {
     let address = match named {
         HostRef::At(_, address) => Some(*address),
+        HostRef::Wildcard(name, address) => {
+            return select(name, *address, wildcard::named(name, view, client).await?);
+        }
         _ => None,
     };
     let read = async |client: &mut Client, host: &hosts::HostRef| match host {
@@ -30,17 +37,22 @@ pub(in crate::commands) fn selects(named: &HostRef, host: &Host) -> bool {
         HostRef::Name(name) => has(name),
         HostRef::Either(id, name) => host.id == *id || has(name),
         HostRef::At(name, address) => host.data == *address && has(name),
+        HostRef::Wildcard(name, address) => {
+            let own = wildcard_address(host);
+            host.name() == *name && own.is_some() && (address.is_none() || *address == own)
+        }
     }
 }
 
 /// [`selects`] for any row.
 pub(in crate::commands) fn selector(named: &HostRef) -> impl Fn(&Host) -> bool + use<> {
     let named = named.clone();
-    move |row| !row.is_record() && selects(&named, row)
+    let is_wildcard = matches!(named, HostRef::Wildcard(..));
+    move |row| row.is_record() == is_wildcard && selects(&named, row)
 }
 
 /// Changes the host. The node resolves the name, so that a retry applies to the same host, even if that has been
-/// renamed or deleted meanwhile. Nodes do not select by address: [`HostRef::At`] needs [`super::read_first`].
+/// renamed or deleted meanwhile. Nodes select neither by address nor a wildcard: those need [`super::read_first`].
 pub(super) async fn change<T>(
     client: &mut Client,
     named: &HostRef,
@@ -90,6 +102,12 @@ async fn call<T>(
             return call(client, &by_its_name(name)).await;
         }
         HostRef::Either(id, name) => (id, name),
+        HostRef::Wildcard(name, _) => {
+            return Err(Failure::of(
+                reasons::INTERNAL,
+                format!("a node cannot select {name} as a host"),
+            ));
+        }
     };
     match call(client, &hosts::HostRef::Id(*id)).await {
         Err(failure) if failure.exit == Exit::NotFound => {
@@ -115,11 +133,25 @@ async fn by_name(
     view: View,
 ) -> Result<Answer<Host>, Failure> {
     let query = format!("name:{name}");
-    let answer = client.search_hosts(&query, view).await?;
-    let (mut found, revision) = (answer.value, answer.revision);
+    let mut found = client.search_hosts(&query, view).await?;
     // The search also finds parts of names.
-    found.retain(|host| host.names().any(|held| held == name));
-    let is_selected = |host: &&Host| address.is_none_or(|address| host.data == address);
+    found
+        .value
+        .retain(|host| host.names().any(|held| held == name));
+    select(name, address, found)
+}
+
+/// The only one of the rows of a name, or the one with `address`.
+fn select(
+    name: &impl Display,
+    address: Option<Address>,
+    Answer {
+        value: found,
+        revision,
+    }: Answer<Vec<Host>>,
+) -> Result<Answer<Host>, Failure> {
+    let is_selected =
+        |row: &&Host| address.is_none() || address == row.address().or(wildcard_address(row));
     let mut selected = found.iter().filter(is_selected);
     match (selected.next(), selected.next(), address) {
         (Some(host), None, _) => Ok(Answer {
@@ -128,10 +160,17 @@ async fn by_name(
         }),
         (Some(first), Some(second), _) => {
             let message = format!("{} hosts are named {name}:{}", found.len(), lines(&found));
-            Err(Failure::of(reasons::AMBIGUOUS, message).hint(format!(
-                "select one by its address, as in {name}@{} or {name}@{}, or by its id",
-                first.data, second.data
-            )))
+            let [one, other] = [first, second].map(|row| format!("{name}@{}", row.data));
+            let hint = if first.is_record() {
+                format!(
+                    "select one by its address, as in {} or {}",
+                    shell_word(&one),
+                    shell_word(&other)
+                )
+            } else {
+                format!("select one by its address, as in {one} or {other}, or by its id")
+            };
+            Err(Failure::of(reasons::AMBIGUOUS, message).hint(hint))
         }
         (None, _, Some(address)) if !found.is_empty() => {
             let others = lines(&found);
@@ -149,10 +188,7 @@ async fn by_name(
 fn lines(found: &[Host]) -> String {
     let mut text = String::new();
     for host in found.iter().take(limits::LISTED_MAX) {
-        text.push_str(&format!(
-            "\n  {}  {}  {}",
-            host.id, host.data, host.hostname
-        ));
+        text.push_str(&format!("\n  {}  {}  {}", host.id, host.data, host.name()));
     }
     if let Some(more @ 1..) = found.len().checked_sub(limits::LISTED_MAX) {
         text.push_str(&format!("\n  and {more} more"));

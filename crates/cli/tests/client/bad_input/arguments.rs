@@ -204,7 +204,7 @@ pub(super) const ARGUMENTS: &[(&str, i32, &str)] = &[
     ),
     ("host add --ip {esc} --hostname nas.lan", 2, "\\u{1b}[2J"),
     ("host add --ip 10.0.0.7 --hostname {empty}", 2, "--hostname"),
-    ("host add --ip 10.0.0.7 --hostname *.lan", 2, "*.lan"),
+    ("host add --ip 10.0.0.7 --hostname a*.lan", 2, "a*.lan"),
     ("host add --ip 10.0.0.7 --hostname -nas.lan", 2, "'-n'"),
     ("host add --ip 10.0.0.7 --hostname=-nas.lan", 2, "-nas.lan"),
     ("host add --ip 10.0.0.7 --hostname nas..lan", 2, "nas..lan"),

@@ -1,10 +1,10 @@
-//! Takes the followed names of an imported file over, before the report advises removing their entries (ADR 86).
+//! The followed names of an imported file. They are taken over before the report advises removing their entries (ADR 86).
 
 use client::output::Output;
 use client::{Client, Release, RequestKey};
-use hosts::{RecordName, counted};
-use hosts_formats::{Invalid, parse};
-use migrate::Content;
+use hosts::{Command, ConflictMode, ImportRow, RecordName, counted};
+use hosts_formats::{FileFormat, Invalid, parse};
+use migrate::{Content, Take};
 use reports::failure::{Failure, reasons};
 use std::collections::BTreeSet;
 
@@ -20,6 +20,27 @@ pub(super) fn names_of(content: &Content) -> Result<BTreeSet<RecordName>, Failur
         .chain(&content.records)
         .flat_map(|row| row.record_sets());
     Ok(sets.map(|set| set.name).collect())
+}
+
+/// The command that the leader makes of the file, to foresee which names it moves.
+pub(super) fn command_of(content: &Content, mode: ConflictMode) -> Option<Command> {
+    let records = content.record_import(mode);
+    let mut rows = Vec::new();
+    if content.take != Take::Records {
+        let parsed = parse(content.format, &content.bytes, Invalid::Skip).ok()?;
+        rows.extend(parsed.rows.into_iter().map(ImportRow::from));
+    }
+    let mode = match (content.format, content.sent_mode(mode)) {
+        (FileFormat::Hosts, ConflictMode::Replace) => ConflictMode::ReplaceLine,
+        (FileFormat::Hosts, ConflictMode::Exact) => ConflictMode::ExactLine,
+        (_, mode) => mode,
+    };
+    Some(Command::ImportHosts {
+        rows,
+        mode,
+        delete_all: true,
+        records,
+    })
 }
 
 /// Releases the followed rows with these names. That is never staged: a session does not outlast their entries.

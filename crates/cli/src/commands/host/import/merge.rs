@@ -4,12 +4,12 @@ use super::input;
 use super::saved_file::SavedFile;
 use crate::args::host::Import;
 use crate::commands::apply::{ATTEMPTS_MAX, with_retry_hint};
-use crate::commands::wait;
+use crate::commands::{moving, wait};
 use crate::output::{MergeReport, PlanState};
+use client::Client;
 use client::output::Output;
-use client::{Client, View};
 use declared::ExportedRow;
-use hosts::ConflictMode;
+use hosts::{Command, ConflictMode};
 use hosts_formats::{FileFormat, Invalid, parse};
 use migrate::{Content, ImportFormat, Options, Take};
 use proto::Reason;
@@ -60,7 +60,8 @@ async fn merge_once(
     output: &Output,
 ) -> Result<(), Failure> {
     let request = wait::request(&arguments.change, client)?;
-    let (rows, planned_at) = client.all_rows(View::default()).await?;
+    let mut prerequisites = client.prerequisites().await?;
+    let (rows, planned_at) = client.all_rows(prerequisites.view()).await?;
     let merge = declared::merge(base, saved, &rows)
         .map_err(|error| Failure::of(reasons::MALFORMED_ANSWER, chain(&error)))?;
     let has_steps = !merge.plan.steps.is_empty();
@@ -79,6 +80,12 @@ async fn merge_once(
         ));
     }
 
+    // With a quorum, the leader asks about the move.
+    if prerequisites.is_paused() {
+        let edits = Command::Edits(merge.plan.edits());
+        moving::foresee(&mut prerequisites, client, |_| Some(edits)).await?;
+        client.confirm(prerequisites).await?;
+    }
     let mut revision = Some(planned_at);
     if has_steps {
         client.require_plans().await?;
