@@ -1,7 +1,7 @@
 // Edits of followed names. The test cluster has no resolver, so the tests set the tags of a follower.
 
 import assert from 'node:assert/strict';
-import { act, button, field, link, open, row, scenario, screenshot, sees, signIn, typeNewName } from './browser.js';
+import { act, button, field, link, open, PROFILE, row, scenario, screenshot, sees, signIn, typeNewName } from './browser.js';
 import { api } from './cluster.js';
 import { inspect } from './inspect.js';
 
@@ -26,13 +26,17 @@ scenario('a followed name moves after one question, and one that cannot says whe
   assert.equal(await page.getByRole('rowheader').filter({ hasText: 'on gw' }).count(), 5);
   assert.doesNotMatch(await page.getByRole('table').innerText(), /Wildcard|applied-by|movable/);
   assert.deepEqual(await inspect(page, 'followed names'), []);
+  await page.setViewportSize({ width: 320, height: 844 });
+  const isCut = (label) => [label, label.closest('th, td')].some((box) => box.scrollWidth > box.clientWidth);
+  assert.equal(await row(page, 'apps.moved.lan').getByText('+wildcard').evaluate(isCut), false);
+  await page.setViewportSize(PROFILE.viewport);
 
   const question = page.getByRole('dialog', { name: 'Move to the cluster?' });
   await row(page, 'apps.moved.lan').getByTitle('Edit in place').click();
   await field(page, 'Address').fill('10.8.3.19');
   await field(page, 'Address').press('Enter');
   await sees(question, 'apps.moved.lan and *.apps.moved.lan live in the router gw');
-  await screenshot(page, 'move question');
+  assert.deepEqual(await inspect(page, 'move question'), []);
   await question.press('Escape');
   await sees(page, 'Nothing was changed');
   await field(page, 'Address').press('End');

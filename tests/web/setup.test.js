@@ -15,12 +15,10 @@ scenario('Setup has the cost of each failure and the commands to copy, and follo
   await sees(page, 'Changes survive the failure of any one machine');
   await sees(row(page, leader.name), 'Continue');
   const items = (name) => page.getByRole('list', { name }).getByRole('listitem');
-  const alarms = items('Suggestions').filter({ hasText: 'No destination gets alarms' });
-  for (const summary of await alarms.getByText('Or run a command on a node').all()) await summary.click();
-  await button(alarms, 'Copy').first().click();
-  await sees(alarms, 'Copied');
-  await sees(alarms, /--heartbeat/);
-  assert.equal(await page.evaluate(() => navigator.clipboard.readText()), 'sudo router-hosts alarm add URL --summary');
+  const backups = items('Suggestions').filter({ hasText: 'backup schedule' });
+  await button(backups, 'Copy').click();
+  await sees(backups, 'Copied');
+  assert.equal(await page.evaluate(() => navigator.clipboard.readText()), 'sudo router-hosts backup schedule DIR');
   assert.equal(await items('Suggestions').locator('.state').count(), 0);
   await screenshot(page, 'dangers and suggestions');
   await page.unrouteAll({ behavior: 'wait' });
@@ -42,7 +40,33 @@ scenario('Setup offers buttons before commands', async ({ page }) => {
     await button(page, 'Cancel').click();
   }
   assert.equal(await button(first, 'Copy').count(), 0);
+  assert.doesNotMatch(await first.textContent(), /router-hosts/);
   await screenshot(page, 'setup with buttons');
+});
+
+scenario('Setup has a command only for what needs root, and links to a guide', async ({ page }) => {
+  const doctor = await api('GET', '/doctor');
+  const step = (text, command, on = []) => ({ level: 'suggestion', text, command, on });
+  doctor.todo = [
+    step('Give the address of attic to all resolvers', 'router-hosts host add attic.setup.lan 10.8.4.1 --alias attic-setup --tag lab'),
+    step('Give tv its full name', 'router-hosts host update tv --add-alias tv.lan'),
+    step('Only attic gives addresses. Add a second DHCP server: docs/high-availability/dhcp.md', null),
+    step('Save a backup every day', 'sudo router-hosts backup schedule DIR', ['attic']),
+  ];
+  await page.route('**/api/v1/doctor', (route) => route.fulfill({ json: doctor }));
+  await signIn(page, 'setup');
+  const steps = page.getByRole('list', { name: 'Suggestions' });
+  assert.equal(await link(steps, 'the aliases of tv').getAttribute('href'), '#/names/tv');
+  assert.deepEqual((await steps.textContent()).match(/router-hosts \w+|docs\//g), ['router-hosts backup']);
+  assert.deepEqual(await inspect(page, 'setup steps'), []);
+
+  await button(steps, 'Add attic.setup.lan').click();
+  await sees(page, 'attic.setup.lan saved');
+  const { aliases, tags } = await api('GET', '/hosts/attic.setup.lan');
+  assert.deepEqual([aliases, tags], [['attic-setup'], ['lab']]);
+  await api('DELETE', '/hosts/attic.setup.lan');
+  await link(steps, 'the DHCP guide').click();
+  await sees(page, /dhcp-reply-delay/);
 });
 
 scenario('Setup suggests a password only to someone who came by a link', async ({ page }) => {
@@ -71,8 +95,7 @@ scenario('Setup has a column for DHCP if a node serves it', async ({ page }) => 
   await sees(row(page, doctor.failures[1].name), 'Stays');
   assert.deepEqual(await inspect(page, 'setup with DHCP'), []);
   await page.setViewportSize({ width: 360, height: 844 });
-  await page.getByText('Or run a command').first().click();
-  assert.equal(await page.getByText('--summary', { exact: true }).evaluate((option) => option.getClientRects().length), 1);
+  assert.equal(await page.getByText('--apply', { exact: true }).first().evaluate((option) => option.getClientRects().length), 1);
 });
 
 scenario('a destination is added, tested and removed, and a downloaded backup is the last one', async ({ page, allow }) => {

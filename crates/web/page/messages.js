@@ -38,7 +38,15 @@ function aboutName({ reason, field, name }) {
 }
 
 /** A text in parts: `quoted` ones are code, and a command that a view replaces is a link. @param {string} text @returns {Part[]} */
-export const parts = (text) => text.split(/`([^`]*)`/).map((part, index) => (index % 2 === 1 ? quoted(part) : { text: part }));
+export const parts = (text) => text.split(/`([^`]*)`/).flatMap((part, index) => (index % 2 === 1 ? quoted(part) : withGuide(part)));
+
+/** Replaces the path of the guide that the node serves by a link. @param {string} text @returns {Part[]} */
+function withGuide(text) {
+  const link = { text: 'the DHCP guide', href: DHCP_GUIDE };
+  return text.split(DHCP_GUIDE).flatMap((part, index) => (index ? [link, { text: part }] : { text: part }));
+}
+
+const DHCP_GUIDE = 'docs/high-availability/dhcp.md';
 
 /** @param {string} code @returns {Part} */
 function quoted(code) {
@@ -59,6 +67,7 @@ const LINKS = [
   [/^router-hosts vip list$/, 'Setup', '#/setup'],
   [/^router-hosts alarm test \S+$/, 'the test under Setup', '#/setup'],
   [/^router-hosts (?:cluster )?invite --cancel$/, 'its button under Access or Nodes', '#/nodes'],
+  [/^router-hosts host update ([\w.-]+) --add-alias \S+$/, 'the aliases of $1', '#/names/$1'],
   [/^router-hosts (?:record add.*|lease keep)$/, 'the Names page', '#/names'],
 ];
 

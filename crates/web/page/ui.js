@@ -5,7 +5,7 @@ import { h, options } from 'preact';
 import { useEffect, useId, useRef, useState } from 'preact/hooks';
 import { decoded, moment, sentence, visible } from './format.js';
 import { parts } from './messages.js';
-import { may, obstacle, reload } from './state.js';
+import { may, obstacle, reload, state } from './state.js';
 
 /** @import { ComponentChildren } from 'preact' */
 /** @import { ApiError } from './api.js' */
@@ -134,7 +134,8 @@ export function Missing({ what, error, rows = 6 }) {
 export function Progress({ after = 0, children }) {
   const [passed, setPassed] = useState(0);
   useEffect(() => {
-    const timer = setInterval(() => setPassed((before) => before + 0.5), 500);
+    // During the question about a move, the work waits for the user.
+    const timer = setInterval(() => setPassed((before) => (state.moves.length ? -0.5 : before + 0.5)), 500);
     return () => clearInterval(timer);
   }, []);
   return passed >= after && html`

@@ -326,10 +326,10 @@ function NameRow({ row, leases, index, isPicked, toggle, draft, setDraft }) {
         ${isFailover && html`<span class="kind failover">Failover</span>`}
         ${[own.some(nodeOf) && 'Node', type, site, isOff && 'Disabled'].map((label) => label && html`<span class="kind">${label}</span>`)}
         ${followed && html`<${HomeLabel} host=${followed} />`}
-        ${row.hasWildcard && html`<small title="*.${name}">+wildcard</small>`}
         ${aliases.length > 0 && html`<small title=${aliases.join(', ')}><span class="wide">${aliases.join(', ')}</span><span class="narrow">+${count(aliases.length, 'alias', 'aliases')}</span></small>`}
       </th>
-      <td class="answer"><div class="addresses">${own.map((it) => editable(it, it.type ? 'data' : 'ip_address', html`<code class=${(shown(it)?.length ?? 0) > ANSWER_LETTERS_MAX ? 'tight' : ''} title=${shown(it)}>${shown(it)}</code>`))}</div></td>
+      <td class="answer"><div class="addresses">${own.map((it) => editable(it, it.type ? 'data' : 'ip_address', html`<code class=${(shown(it)?.length ?? 0) > ANSWER_LETTERS_MAX ? 'tight' : ''} title=${shown(it)}>${shown(it)}</code>`))}
+        ${row.hasWildcard && html`<small title="*.${name}">+wildcard</small>`}</div></td>
       <td class="note"><div class="line">
         ${failover && html`<${State} tone=${tone}><span>${where}${tone !== 'ok' && failover.since && html`<span class="wide"> since ${moment(failover.since)}</span>`}</span><//>`}
         ${having('expires_at').map((it) => html`<${State} tone="wait">${hosts.some((other) => !other.expires_at) ? `${it.ip_address} expires` : 'Expires'} in ${remaining(it.expires_at ?? '')}<//>`)}

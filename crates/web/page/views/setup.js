@@ -3,7 +3,9 @@
 import { capital, listed } from '../format.js';
 import { openDialog } from '../forms.js';
 import { useRead } from '../live.js';
+import { parts } from '../messages.js';
 import { may, state } from '../state.js';
+import { attempt, save } from '../toast.js';
 import { Action, Card, Head, html, Missing, Prose, State, Table } from '../ui.js';
 import { NewLogin } from './access.js';
 import { Alarms, Backups, NewDestination } from './alarms.js';
@@ -98,22 +100,35 @@ const Tasks = ({ title, tasks, hasSudo }) => tasks.length > 0 && html`
     </ul>
   <//>`;
 
-/** The browser's machine may have no client, so each command is spelled for a node. @param {Doctor['todo'][number] & { hasSudo?: boolean }} props */
+/**
+ * A step has a command only if the web UI cannot do it. The browser's machine may have no client, so that is spelled for a node.
+ * @param {Doctor['todo'][number] & { hasSudo?: boolean }} props
+ */
 function Step({ text, command, on, hasSudo }) {
-  const place = on.length ? listed(on) : /^(sudo )?router-hosts /.test(command ?? '') && 'a node';
-  const copy = command && html`<${Copy} text=${hasSudo ? command.replace(/^router-hosts /, 'sudo $&') : command} />`;
+  const prose = html`<${Prose} text=${text} />`;
+  if (!command) return html`<div>${prose}</div>`;
   const button = buttonFor(command);
-  if (!button) return html`<div><${Prose} text=${text} />${place && ` Run on ${place}:`}${copy}</div>`;
-  return html`
-    <div class="offer">
-      <div><${Prose} text=${text} /></div>
-      <${Action} needs="admin" icon="plus" onClick=${() => openDialog(button.dialog())}>${button.label}<//>
-      <details><summary>Or run a command on ${place}</summary>${copy}</details>
-    </div>`;
+  if (button) {
+    return html`
+      <div class="offer">
+        <div>${prose}${!may('admin') && ' Ask an admin.'}</div>
+        <${Action} needs="admin" icon="plus" onClick=${button.run}>${button.label}<//>
+      </div>`;
+  }
+  const link = parts(`\`${command}\``).find(({ href }) => href);
+  if (link) return html`<div>${prose} Go to <a class="inline" href=${link.href}>${link.text}</a>.</div>`;
+  const place = on.length ? listed(on) : /^(sudo )?router-hosts /.test(command) && 'a node';
+  return html`<div>${prose}${place && ` Run on ${place}:`}<${Copy} text=${hasSudo ? command.replace(/^router-hosts /, 'sudo $&') : command} /></div>`;
 }
 
-/** The button that does the same as a command, if the user may press it. @param {string | null} command */
-const buttonFor = (command) => may('admin') && BUTTONS.find((button) => button.command === command);
+/** The button that does the same as a command. @param {string | null} command */
+function buttonFor(command) {
+  const [, hostname, ip_address, options] = /^router-hosts host add (\S+) (\S+)((?: --(?:alias|tag) [^\s']+)*)$/.exec(command ?? '') ?? [];
+  if (!hostname) return BUTTONS.find((button) => button.command === command);
+  const values = (/** @type {string} */ option) => [...options.matchAll(new RegExp(` --${option} (\\S+)`, 'g'))].map(([, value]) => value);
+  const body = { hostname, ip_address, aliases: values('alias'), tags: values('tag') };
+  return { label: `Add ${hostname}`, run: () => attempt(() => save(`${hostname} saved`, '/hosts', { method: 'POST', body })) };
+}
 
 /** @param {{ nodes: Member[], hasRouter: boolean }} props */
 function Addresses({ nodes, hasRouter }) {
@@ -134,9 +149,9 @@ function Addresses({ nodes, hasRouter }) {
 }
 
 const BUTTONS = [
-  { command: 'router-hosts invite', label: 'Add node', dialog: () => html`<${Invite} />` },
-  { command: 'router-hosts alarm add URL --summary', label: 'Set up alarms', dialog: () => html`<${NewDestination} />` },
-  { command: 'router-hosts alarm add URL --heartbeat', label: 'Set up a heartbeat', dialog: () => html`<${NewDestination} isHeartbeat />` },
+  { command: 'router-hosts invite', label: 'Add node', run: () => openDialog(html`<${Invite} />`) },
+  { command: 'router-hosts alarm add URL --summary', label: 'Set up alarms', run: () => openDialog(html`<${NewDestination} />`) },
+  { command: 'router-hosts alarm add URL --heartbeat', label: 'Set up a heartbeat', run: () => openDialog(html`<${NewDestination} isHeartbeat />`) },
 ];
 
 /** @type {Record<string, Tone>} */
