@@ -7,7 +7,7 @@
 #   copy the files ──► compare the listing ──► write ──► check ──► reload or restart
 #                                                          └── a failure ──┴──► put the files back, restart
 #
-# dnsmasq can start after each step. If the script is killed, the next request continues with the check.
+# dnsmasq can start after each step. If the script is killed, its guard continues with the check.
 # shellcheck disable=SC2154,SC2015 # the receiver sets these variables; the reply after `||` is for a failure of any step
 
 # The files that dnsmasq reads and no program generates, each after its syntax.
@@ -125,16 +125,12 @@ offer_disabling() {
 take_disabling() (
     trap '' HUP INT TERM
     mkdir $disabling 2>/dev/null || { echo later && exit; }
-    own_transaction
+    read -r pid _ </proc/self/stat
+    echo "$pid" >$disabling/owner
+    start_guard
     if prepare_disabling && write_disabled; then finish_disabling; fi
     end_transaction
 )
-
-own_transaction() {
-    read -r pid _ </proc/self/stat
-    echo "$pid" >$disabling/owner
-    previous=${records%/*}/.router-hosts-previous
-}
 
 end_transaction() {
     rm -f "$previous"
@@ -144,17 +140,10 @@ end_transaction() {
 
 # Continues a transaction whose process was killed.
 resume_disabling() {
-    ! is_running $disabling/owner || return 0
-    (
-        trap '' HUP INT TERM
-        own_transaction
-        read_settings
-        # shellcheck disable=SC2034 # the revision of the records is unknown
-        revision=''
-        if [ -e $disabling/begun ]; then touch $disabling/restart && finish_disabling; fi
-        end_transaction
-    ) &
-} </dev/null >/dev/null 2>&1
+    read_settings
+    if [ -e $disabling/begun ]; then touch $disabling/restart && finish_disabling; fi
+    end_transaction
+}
 
 # Gives each file its NUMBER.path, NUMBER.before and NUMBER.after in $disabling. Replies if it fails.
 prepare_disabling() {

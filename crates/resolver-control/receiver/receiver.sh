@@ -24,6 +24,7 @@ id='' kind='' dir='' records=''
 [ "${1:-}" = options ] || . $home/settings
 hosts=$dir/router-hosts-copy names=$dir/router-hosts-copy-leases first_id=$id
 reserved=$home/reservations/router-hosts servers=$home/servers disabling=$run/disabling
+previous=${records%/*}/.router-hosts-previous
 # dnsmasq ignores a file whose name begins with a dot.
 new=$dir/.router-hosts-$$
 # What this session knows: the settings, their paths and that of the leases, their last listing, and whether flash has the hosts.
@@ -169,7 +170,7 @@ has_restarted() { set_now && [ -e $run/restarted ] && read -r restarted <$run/re
 # A migration or removal has this directory while it restarts dnsmasq. Of two restarts at a time, one would fail.
 is_user_restarting() { [ -d $run/restarting ]; }
 
-is_busy() { is_user_restarting || [ -d $disabling ]; }
+is_busy() { is_user_restarting || [ -d $disabling ] || [ -e $run/taking ]; }
 
 # Whether dnsmasq has failed to start because the user has typed an alias that the records have.
 is_stopped_by_alias() { [ -z "$(dnsmasq_pids)" ] && sh $home/setup test </dev/null | grep -q 'duplicate CNAME'; }
@@ -209,8 +210,7 @@ take_records() {
     if has_restarted && [ -z "$must_start" ]; then echo later && return; fi
     fault=$(dnsmasq --test -C "$new" 2>&1) || { reject "$fault"; return; }
 
-    previous=${records%/*}/.router-hosts-previous
-    if ! { echo "$now" >$run/restarted && echo $$ >$run/taking && { [ ! -e "$records" ] || cat "$records"; } >"$previous"; }; then
+    if ! { echo "$now" >$run/restarted && echo $$ >$run/taking && start_guard && { [ ! -e "$records" ] || cat "$records"; } >"$previous"; }; then
         echo 'failed write'
     elif is_user_restarting || ! is_installed; then
         # A migration or removal that begins its restart after this test waits until $previous is gone.
@@ -238,12 +238,39 @@ take_records() {
 # is_running PID_FILE
 is_running() { grep -qs '^State:.[^Z]' "/proc/$(cat "$1")/status"; }
 
+is_changing() { is_running $run/taking || is_running $disabling/owner; } 2>/dev/null
+
+# Starts the process that ends a change of a killed session, so that dnsmasq runs also without a node. It has another name
+# than the receiver, and a session of its own where BusyBox has `setsid`.
+start_guard() {
+    $(command -v setsid) sh $home/receiver guard &
+    echo $! >$run/guard
+} </dev/null >/dev/null 2>&1
+
+# Only the newest guard acts.
+guard() {
+    trap '' HUP INT TERM
+    while sleep 1 && is_changing; do :; done
+    [ "$(cat $run/guard)" = $$ ] && is_installed || return
+    # The request of the killed session is unknown.
+    request=guard sum='' revision='' listed='' chosen=''
+    [ ! -e $run/taking ] || resume_restart
+    [ ! -d $disabling ] || resume_disabling
+}
+
 # A session that was killed in take_records may have stopped dnsmasq, or not have restarted it.
 resume_restart() {
-    ! is_running $run/taking || return 0
-    rm -f $run/taking "${records%/*}/.router-hosts-previous"
-    (read_settings && sh $home/setup test && restart) &
-} </dev/null >/dev/null 2>&1
+    read_settings
+    set_now
+    echo "$now" >$run/restarted
+    if sh $home/setup test && restart; then
+        keep_records
+    elif [ -e "$previous" ]; then
+        restore_records && sh $home/setup test && restart
+    fi
+    rm -f "$previous" $run/taking
+    note_start
+}
 
 # keep_records [at-once]: notes records that have worked, for the next write to flash.
 keep_records() {
@@ -631,14 +658,15 @@ shutdown) rm -f $run/next-save && save; exit ;;
 esac
 # shellcheck source=/dev/null
 . $home/disable
+if [ "${1:-}" = guard ]; then guard; exit; fi
 trap '' PIPE
 # The login shell may have printed a line without its end.
 printf '\nok\n'
 while read -r request size sum lineage revision listed chosen && is_installed; do
     stay_writer
     expire_user_restart
-    [ ! -e $run/taking ] || resume_restart
-    [ ! -d $disabling ] || resume_disabling
+    # A kill may have ended the guard, too.
+    if [ -e $run/taking ] || [ -d $disabling ]; then is_running $run/guard 2>/dev/null || start_guard; fi
     [ "$request" = look ] || is_saved=''
     case $request in
     look) look ;;
