@@ -530,7 +530,9 @@ impl<S: Source> Writer<S> {
             };
             if self.redirects.ended.contains(*name) {
                 batch.end_redirect(name, declared_type(name, data, &self.settings));
-            } else if !self.redirects.has(name) && !data.is_transferred(name) {
+            } else if data.is_transferred(name) {
+                batch.keep_zone(name);
+            } else if !self.redirects.has(name) {
                 batch.restore_zone(name, &self.settings);
             }
         }

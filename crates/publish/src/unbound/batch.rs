@@ -127,12 +127,19 @@ impl Batch {
     pub(super) fn end_redirect(&mut self, domain: &str, declared: Option<&str>) {
         let zone = format!("{domain}.");
         if let Some(kind) = declared {
-            self.old_zones.retain(|other| *other != zone);
+            self.keep_zone(domain);
             self.set_zone(domain, kind, true);
         }
         if declared != Some(REDIRECT) {
             self.ended_redirects.push(zone);
         }
+    }
+
+    /// After [`Self::add`], spares the zone at `name` that another file has declared. Without that of a transferred zone, a
+    /// static zone above it would take its queries.
+    pub(super) fn keep_zone(&mut self, name: &str) {
+        let zone = format!("{name}.");
+        self.old_zones.retain(|other| *other != zone);
     }
 
     /// After [`Self::add`], gives a zone of the user at `name` its type back. Unbound may have read that line together with
