@@ -341,9 +341,10 @@ impl Runner {
         ControlFlow::Continue(failed)
     }
 
-    /// Runs a hook, and again while it finds no Pi-hole, which restarts itself after each sync and many changes of settings.
+    /// Runs a hook, and again while its resolver may be restarting. The job restarts dnsmasq just after a change, and Pi-hole
+    /// restarts itself after each sync and many changes of settings.
     async fn run_across_restart(&self, hook: &Hook, facts: &Facts, what: &Due) -> HookRun {
-        let deadline = Instant::now() + limits::PIHOLE_RESTART;
+        let begun = Instant::now();
         loop {
             let shell = &*self.shell;
             let run = run_once(
@@ -355,10 +356,14 @@ impl Runner {
                 what.coalesced,
             )
             .await;
-            let lacks_pihole = run.has_failed()
-                && findings::legacy::read_hook_finds_no_resolver(&run.last_line)
-                && run.last_line.contains(reload::PIHOLE.program);
-            if !lacks_pihole || Instant::now() >= deadline {
+            let lacks_resolver =
+                run.has_failed() && findings::legacy::read_hook_finds_no_resolver(&run.last_line);
+            let restart_time = if run.last_line.contains(reload::PIHOLE.program) {
+                limits::PIHOLE_RESTART
+            } else {
+                limits::DNSMASQ_RESTART
+            };
+            if !lacks_resolver || begun.elapsed() >= restart_time {
                 return run;
             }
             let pause = tokio::time::sleep(limits::HOOK_REST);

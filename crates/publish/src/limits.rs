@@ -40,6 +40,9 @@ pub(crate) const OTHER_FILES_RETRY: Duration = Duration::from_secs(30);
 /// How long a hook may find no Pi-hole before that is a failure. A restart takes 1 to 2 s.
 pub(crate) const PIHOLE_RESTART: Duration = Duration::from_secs(3);
 
+/// The same for dnsmasq, whose restart takes 0.2 s.
+pub(crate) const DNSMASQ_RESTART: Duration = Duration::from_secs(1);
+
 /// Delay before a hook that failed for a written file runs again: a resolver that was starting is ready by then. Each
 /// further delay is twice as long.
 pub const HOOK_REPEAT: Duration = Duration::from_secs(10);

@@ -196,8 +196,11 @@ async fn the_end_of_the_output_is_kept_on_one_line() {
 }
 
 #[tokio::test]
-async fn a_pihole_that_restarts_is_no_failure() {
-    let hook = "[ -e $D/back ] || { touch $D/back; echo 'pihole-FTL is stopped'; exit 1; }";
-    let mut lab = Lab::of(hook, TIMEOUT);
-    assert_eq!(lab.run().await.result, HookResult::Succeeded);
+async fn a_resolver_that_restarts_is_no_failure() {
+    for program in ["pihole-FTL", "dnsmasq"] {
+        let hook =
+            format!("[ -e $D/back ] || {{ touch $D/back; echo '{program} is stopped'; exit 1; }}");
+        let mut lab = Lab::of(&hook, TIMEOUT);
+        assert_eq!(lab.run().await.result, HookResult::Succeeded, "{program}");
+    }
 }
