@@ -20,6 +20,7 @@ fn a_name_of_openwrt_lives_where_it_was_last_edited() {
     router.run("mkdir -p /var/run/rpcd/uci-0123; echo edit >/var/run/rpcd/uci-0123/dhcp");
     node.run("router-hosts host update radio.lan --ip 10.0.0.31 --move");
     until_problem(&node, "FOLLOW_OUTDATED", "Unsaved Changes");
+    until_problem(&node, "FOLLOW_OUTDATED", "the entry is then disabled");
     assert!(sections(&router).contains("10.0.0.30"));
     router.run(": >/var/run/rpcd/uci-0123/dhcp");
     until_addresses(&node, "radio.lan music.lan", "10.0.0.31 10.0.0.31");
@@ -179,9 +180,7 @@ fn a_lost_connection_or_a_kill_leaves_dnsmasq_running() {
         until(|| router.try_run("test -e /tmp/held"));
         node.run("kill -STOP $(cat /run/router-hosts.pid)");
         router.run(&format!("{end}; rm /tmp/hold"));
-        if end == END_SESSION {
-            until_addresses(&node, asked, "10.0.0.99");
-        }
+        until_addresses(&node, asked, "10.0.0.99");
         node.run("kill -CONT $(cat /run/router-hosts.pid)");
         until_addresses(&node, asked, "10.0.0.99");
         until(|| {
@@ -191,11 +190,22 @@ fn a_lost_connection_or_a_kill_leaves_dnsmasq_running() {
         });
     }
 
-    router.run(&format!("{FORGET_RESTART}; rm /tmp/held; touch /tmp/hold"));
-    node.run("router-hosts record add '*.more.lan' A 10.0.0.98");
-    until(|| router.try_run("test -e /tmp/held"));
-    router.run(&format!("{kill}; rm /tmp/hold"));
-    until_addresses(&node, "a.more.lan", "10.0.0.98");
+    // New records stay after a kill of the whole process group, unless dnsmasq does not start with them.
+    router.run("sed -i 's,^    dnsmasq -C,    grep -qr bad.lan /tmp/dnsmasq.main.d || dnsmasq -C,' /etc/init.d/dnsmasq");
+    for domain in ["more", "bad"] {
+        router.run(&format!("{FORGET_RESTART}; rm /tmp/held; touch /tmp/hold"));
+        node.run(&format!(
+            "router-hosts record add '*.{domain}.lan' A 10.0.0.98"
+        ));
+        until(|| router.try_run("test -e /tmp/held"));
+        node.run("kill -STOP $(cat /run/router-hosts.pid)");
+        router.run(&format!(
+            "kill -9 -$(cut -d' ' -f5 /proc/$(cat {RUN}/taking)/stat); rm /tmp/hold"
+        ));
+        until_addresses(&node, "a.more.lan a.bad.lan", "10.0.0.98");
+        until(|| router.try_run(&format!("test ! -e {RUN}/taking")));
+        node.run("kill -CONT $(cat /run/router-hosts.pid)");
+    }
 }
 
 #[test]

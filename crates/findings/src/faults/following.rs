@@ -25,6 +25,8 @@ pub enum FollowFault {
         place: String,
         more: usize,
         why: String,
+        /// Whether it is disabled as soon as that cause has ended.
+        is_waiting: bool,
     },
 }
 
@@ -141,9 +143,10 @@ impl FollowFault {
                 place,
                 more,
                 why,
+                is_waiting,
             } => (
                 Code::FollowOutdated,
-                vec![name, place, more.to_string(), why],
+                vec![name, place, more.to_string(), why, is_waiting.to_string()],
             ),
         }
     }
@@ -180,6 +183,7 @@ impl FollowFault {
                 place: value(1)?,
                 more: value(2)?.parse().ok()?,
                 why: value(3)?,
+                is_waiting: value(4).is_some_and(|flag| flag == "true"),
             }),
             Code::FollowRepeated => Some(Self::Repeated {
                 entry: RepeatedEntry {
@@ -235,12 +239,17 @@ impl FollowingFault {
                 place,
                 more,
                 why,
+                is_waiting,
             } => (
                 format!(
                     "{resolver} still has an outdated entry for {name} ({place}){}, because {why}",
                     and_more(*more)
                 ),
-                Remedy::by_hand("delete the entry, also from any source of that file"),
+                Remedy::by_hand(if *is_waiting {
+                    "correct that if it lasts; the entry is then disabled"
+                } else {
+                    "delete the entry, also from any source of that file"
+                }),
             ),
             FollowFault::Repeated { entry, more } => {
                 let RepeatedEntry { name, place, .. } = entry;

@@ -114,6 +114,7 @@ impl Moves {
             .as_ref()
             .filter(|outdated| outdated.is_ready)?;
         let (first, others) = outdated.entries.split_first()?;
+        let is_waiting = first.obstacle.is_none() && delay.is_some();
         let why = match first.obstacle.clone().or(delay) {
             Some(why) => why,
             None if self.warning_time().is_some() => return None,
@@ -124,6 +125,7 @@ impl Moves {
             place: first.place.clone(),
             more: others.len(),
             why,
+            is_waiting,
         })
     }
 }
