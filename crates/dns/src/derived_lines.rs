@@ -1,8 +1,9 @@
 //! The lines that a dnsmasq needs because of the records, and that it reads only at its start (ADR 79).
 //!
-//! These are the fallback lines of wildcards, and the exemptions from rebind protection. The node, its job and
+//! These are the fallback lines of wildcards, and the exemptions from rebind protection and DNSSEC. The node, its job and
 //! `dns connect` all use these rules, so each change that the node reports is one that the other two make.
 
+use crate::local_domain::{is_private, private_top};
 use crate::zone::{Zone, is_within};
 use dnsmasq::fallback::{ADDED_LINES_MAX, AddedLine, UserLines};
 use dnsmasq::{Settings, Switch};
@@ -166,6 +167,45 @@ pub fn exemption(domain: &Zone) -> String {
     format!("rebind-domain-ok=/{domain}/")
 }
 
+/// With DNSSEC, dnsmasq asks the Internet whether a private domain is signed, and then rejects the answers of the node. These
+/// are the private domains of the `records` and among the `zones` that still lack a trust anchor without a key.
+pub fn missing_trust_anchors(
+    settings: &Settings,
+    zones: &[Zone],
+    records: &[&HostFields],
+) -> Vec<Zone> {
+    let mut missing = Vec::<Zone>::new();
+    if !settings.is_on(Switch::Dnssec) {
+        return missing;
+    }
+    let mut require = |name: &str, anchor: Zone| {
+        let parents = name
+            .match_indices('.')
+            .filter_map(|(at, _)| name.get(at + 1..));
+        let mut domains = parents.chain([name]);
+        let is_covered = domains.any(|domain| settings.has_trust_anchor(domain))
+            || missing.iter().any(|above| above.contains(name));
+        if !is_covered {
+            missing.push(anchor);
+        }
+    };
+    for row in records.iter().filter(|row| row.enabled) {
+        let name = row.hostname.as_str();
+        if let Some(top) = private_top(name) {
+            require(name, top.into());
+        }
+    }
+    for zone in zones.iter().filter(|zone| is_private(zone.as_str())) {
+        require(zone.as_str(), zone.clone());
+    }
+    missing
+}
+
+/// The line that exempts `domain` from the validation of DNSSEC.
+pub fn trust_anchor(domain: &Zone) -> String {
+    format!("trust-anchor={domain}")
+}
+
 fn may_give_address(record: &HostFields) -> bool {
     [RecordType::A, RecordType::AAAA, RecordType::CNAME].contains(&record.data.kind())
 }
@@ -250,6 +290,30 @@ mod tests {
         lines.extend(first.added.iter().map(AddedLine::to_string));
         lines.extend(first.exempted.iter().map(exemption));
         assert!(changes(&lines.join("\n"), &records).is_empty());
+    }
+
+    #[test]
+    fn a_private_domain_needs_one_trust_anchor_and_only_with_dnssec() {
+        let zones = ["lan", "example.org"].map(|zone| zone.parse().unwrap());
+        let records = rows("*.k8s.internal A 10.0.0.9; a.b.internal TXT a; example.org TXT b");
+        for (settings, expected) in [
+            ("", ""),
+            ("dnssec", "internal lan"),
+            (
+                "dnssec\ntrust-anchor=lan\ntrust-anchor=b.internal",
+                "internal",
+            ),
+            (
+                "dnssec\ntrust-anchor=k8s.internal\ntrust-anchor=b.internal",
+                "lan",
+            ),
+            ("dnssec\ntrust-anchor=internal\ntrust-anchor=lan", ""),
+        ] {
+            let found = Settings::of_file(settings);
+            let missing = missing_trust_anchors(&found, &zones, &Vec::from_iter(&records));
+            let missing = Vec::from_iter(missing.iter().map(Zone::as_str));
+            assert_eq!(missing.join(" "), expected, "{settings}");
+        }
     }
 
     #[test]

@@ -140,6 +140,12 @@ pub fn is_private(domain: &str) -> bool {
     PRIVATE.iter().any(|private| is_within(domain, private))
 }
 
+/// The topmost private domain that has `name`, such as `home.arpa`.
+pub fn private_top(name: &str) -> Option<Hostname> {
+    let top = PRIVATE.iter().find(|private| is_within(name, private))?;
+    Hostname::parse(top).ok()
+}
+
 /// Whether `name` is `domain`, or below it.
 fn is_within(name: &str, domain: &str) -> bool {
     let rest = name.strip_suffix(domain);

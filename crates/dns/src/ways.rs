@@ -3,9 +3,9 @@
 
 use crate::compare::{Cause, is_blocked, rewrites};
 use crate::local_data;
-use crate::local_domain::domain_of;
+use crate::local_domain::{domain_of, is_private};
 use crate::samples::{Hosts, Paths, Records};
-use crate::zone::{View, Zones, is_within};
+use crate::zone::{View, Zone, Zones, is_within};
 use dnsmasq::Settings;
 use hosts::{Host, Hostname, RecordName, RecordType};
 use std::collections::BTreeMap;
@@ -105,6 +105,12 @@ pub fn zone_for(name: &RecordName) -> Option<Hostname> {
         true => Some(name.hostname.clone()),
         false => domain_of(&name.hostname),
     }
+}
+
+/// As [`zone_for`], unless that zone could hide public names.
+pub fn private_zone_for(name: &RecordName) -> Option<Zone> {
+    let zone = zone_for(name)?;
+    is_private(zone.as_str()).then(|| zone.into())
 }
 
 #[cfg(test)]

@@ -62,8 +62,12 @@ pub struct ResolverState {
     pub needing_node: NeedingNode,
     /// What would make the fallback lines and the rebind exemptions of dnsmasq current.
     pub stale_lines: Changes,
-    /// Whether the job of this machine makes those changes, so that the user need not.
+    /// The private domains that lack their exemption from the DNSSEC validation of dnsmasq.
+    pub lacking_trust_anchor: Vec<dns::Zone>,
+    /// Whether the job of this machine makes those changes and adds the zones of Unbound, so that the user need not.
     pub renews_lines: bool,
+    /// The private domains whose trust anchor or zone that job does not add.
+    pub left_domains: Vec<String>,
     /// The IP addresses to which dnsmasq forwards.
     pub upstream_servers: Vec<String>,
     /// Whether dnsmasq serves no DHCP, and takes upstream servers from resolv.conf.
@@ -134,7 +138,9 @@ impl ResolverState {
                 others: Vec::new(),
             },
             stale_lines: Changes::NONE,
+            lacking_trust_anchor: Vec::new(),
             renews_lines: false,
+            left_domains: Vec::new(),
             upstream_servers: Vec::new(),
             follows_resolv_conf: false,
             lacks_upstream: false,
@@ -158,6 +164,14 @@ impl ResolverState {
             Some(cause) => self.causes.insert(path, cause),
             None => self.causes.remove(&path),
         };
+    }
+
+    /// Whether the job adds the trust anchor or the zone that `name` needs.
+    pub fn job_serves(&self, name: &hosts::RecordName) -> bool {
+        let is_left = |domain: &String| dns::is_within(name.hostname.as_str(), domain);
+        self.renews_lines
+            && dns::ways::private_zone_for(name).is_some()
+            && !self.left_domains.iter().any(is_left)
     }
 
     /// How long a path has failed; zero during the first 5 s.

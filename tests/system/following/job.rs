@@ -206,6 +206,54 @@ fn a_kill_at_any_step_leaves_files_that_start_and_the_next_run_ends_the_move() {
     }
 }
 
+#[test]
+fn after_a_kill_a_failed_restart_takes_the_entries_and_the_lines_back() {
+    let switch = Switch::boot();
+    let a = with_dnsmasq(&switch, "a", 11);
+    deploy(&a, ENTRIES);
+    consent(&a, "apps.lan");
+    let files = format!("cat {HOME} /etc/dnsmasq.d/router-hosts-connect.conf");
+    let original = a.run(&files);
+    a.run(
+        r#"systemctl stop router-hosts-edits; echo /fallback. >/run/dnsmasq-rejects
+        cp /run/tools/systemctl /run/tools/stub; rm /run/tools/systemctl
+        printf '%s\n' '#!/bin/sh' '[ $1 != restart ] || ! mkdir /run/killed || exec kill -9 $PPID' 'exec stub "$@"' >/run/tools/systemctl
+        chmod +x /run/tools/systemctl
+        router-hosts host update apps.lan --ip 10.0.0.19 --move"#,
+    );
+    a.until("router-hosts dns edits || true; test -e /run/killed");
+    assert_ne!(a.run(&files), original);
+
+    a.run("router-hosts dns edits");
+    assert_eq!(a.run(&files), original);
+    assert_eq!(addresses(&a, "tv.lan"), "10.0.0.8");
+}
+
+/// FTL tests no file before it restarts itself, and a test would not find this fault.
+#[test]
+fn a_pi_hole_that_does_not_start_gets_its_files_back() {
+    let switch = Switch::boot();
+    let a = machine(&switch, "a", 11);
+    pihole::install(
+        &a,
+        r#"printf '%s\n' '#!/bin/sh' '! grep -qs fallback /etc/pihole/lines.router-hosts || printf "%s\n" bind-interfaces listen-address=192.0.2.9' >/run/fault
+        chmod 755 /run/fault
+        pihole-FTL --config misc.dnsmasq_lines '["conf-script=/run/fault", "address=/apps.lan/10.0.0.9", "host-record=tv.lan,10.0.0.8"]'"#,
+    );
+    consent(&a, "apps.lan");
+    let files = "pihole-FTL --config misc.dnsmasq_lines; cat /etc/pihole/lines.router-hosts";
+    let original = a.run(files);
+    a.run("systemctl stop router-hosts-edits; router-hosts host update apps.lan --ip 10.0.0.19 --move");
+
+    // The job waits 60 s for a start. A second such wait would exceed that of the test.
+    a.run("(until grep -q 'taken back' /run/log; do router-hosts dns edits >/run/log 2>&1; done; touch /run/done) >/dev/null 2>&1 &");
+    a.until("! dig @127.0.0.1 +time=1 +tries=1 tv.lan");
+    a.until("test -e /run/done");
+    assert_eq!(a.run(files), original);
+    assert_eq!(addresses(&a, "tv.lan"), "10.0.0.8");
+    until_problem(&a, "FOLLOW_OUTDATED", "has not opened its DNS port");
+}
+
 with_each_resolver!(an_entry_in_a_block_list_is_followed_but_cannot_move);
 
 fn an_entry_in_a_block_list_is_followed_but_cannot_move(resolver: Resolver) {
@@ -302,6 +350,24 @@ fn on_openwrt_the_node_starts_the_job_which_waits_for_luci() {
 
     a.run("/etc/init.d/router-hosts stop; router-hosts dns withdraw");
     until_addresses(&a, names, "192.168.1.8 192.168.1.7 192.168.1.6");
+}
+
+#[test]
+fn on_openwrt_a_wildcard_for_the_whole_domain_moves_beside_generated_hosts() {
+    let switch = Switch::boot();
+    let a = machine(&switch, "a", 11);
+    a.run(OPENWRT);
+    a.run(
+        "printf '%s\n' 'config dnsmasq' 'list address /lan/192.168.1.6' \
+            'config domain' 'option ip 192.168.1.8' 'option name nas.lan' >/etc/config/dhcp
+        echo 192.168.1.5 addon.lan >/tmp/hosts/addon
+        echo no-resolv >/etc/dnsmasq.conf; /etc/init.d/dnsmasq restart",
+    );
+    consent(&a, "nas.lan");
+    a.run("router-hosts record update '*.lan' A 192.168.1.16 --move");
+    let names = "wiki.lan nas.lan addon.lan";
+    until_addresses(&a, names, "192.168.1.16 192.168.1.8 192.168.1.5");
+    until_disabled(&a, "lan");
 }
 
 #[test]

@@ -1,6 +1,7 @@
 //! The lines that a dnsmasq needs for wildcards stay current with consent, and the status names them without it.
 
 use super::job::allow_edits;
+use super::resolver::Resolver;
 use super::{
     addresses, deploy, form, machine, problems, until_addresses, until_no_problem, until_problem,
     with_dnsmasq,
@@ -9,6 +10,7 @@ use crate::dns_connect::{OPENWRT, pihole};
 use crate::remedies::Printed;
 use crate::support::Switch;
 use crate::support::namespaces::Machine;
+use std::time::{Duration, Instant};
 
 const OWN: &str = "host-record=nas.lan,10.0.0.7";
 const LINES: &str = "/etc/dnsmasq.d/router-hosts-connect.conf";
@@ -89,6 +91,98 @@ fn pi_hole_gets_the_line_of_a_new_wildcard() {
     a.run("router-hosts dns connect --undo; test ! -e /etc/pihole/lines.router-hosts");
 }
 
+#[test]
+fn a_validating_pi_hole_gets_the_trust_anchor_of_a_new_domain() {
+    let switch = Switch::boot();
+    let a = machine(&switch, "a", 11);
+    let own = format!(r#"pihole-FTL --config misc.dnsmasq_lines '["{OWN}"]'"#);
+    pihole::install(&a, &format!("{own}; pihole-FTL --config dns.dnssec true"));
+    form(&a, &[]);
+    allow_edits(&a, "nas.lan");
+
+    changes_without_a_command(&a, "record add note.home TXT hello");
+    a.run("grep -x trust-anchor=home /etc/pihole/lines.router-hosts");
+    a.until("dig @127.0.0.1 +short note.home TXT | grep hello");
+    a.run("router-hosts dns connect -f table | grep 'No step is missing'");
+}
+
+#[test]
+fn unbound_gets_a_zone_for_a_private_name_that_local_data_cannot_hold() {
+    let switch = Switch::boot();
+    let a = Resolver::Unbound.machine(&switch, "a", 11);
+    // Beside this zone of the user, connecting opens no port.
+    Resolver::Unbound.deploy(&a, &format!("local=/lan/ {OWN}"));
+    form(&a, &[]);
+    allow_edits(&a, "nas.lan");
+    a.run("router-hosts host add apps.lan 10.0.0.8 --wait");
+
+    changes_without_a_command(&a, "record add '*.apps.lan' A 10.0.0.9");
+    let names = "apps.lan wiki.apps.lan nas.lan";
+    until_addresses(&a, names, "10.0.0.8 10.0.0.9 10.0.0.7");
+    a.until("router-hosts dns edits");
+    a.run("router-hosts record add www.internal CNAME nowhere.example.org");
+    a.until("dig @127.0.0.1 +short www.internal CNAME | grep nowhere");
+
+    // A zone for these would compete with that of the user, or hide public names.
+    a.until("router-hosts dns edits");
+    a.run(
+        "router-hosts record add www.lan CNAME nowhere.example.org
+        router-hosts record add www.example.com CNAME nowhere.example.org",
+    );
+    a.until(r#"grep -F '"left_domains":["lan"]' /etc/router-hosts/edits.json"#);
+    until_problem(&a, "NAMES_DIFFER", "--zone example.com");
+    a.run(r#"grep -Fx 'zones = ["apps.lan", "internal"]' /etc/router-hosts/node.toml"#);
+}
+
+#[test]
+fn a_zone_with_which_the_node_does_not_start_is_taken_back() {
+    let switch = Switch::boot();
+    let a = Resolver::Unbound.machine(&switch, "a", 11);
+    Resolver::Unbound.deploy(&a, OWN);
+    form(&a, &[]);
+    allow_edits(&a, "nas.lan");
+    let files =
+        "cat /etc/router-hosts/node.toml /etc/unbound/unbound.conf.d/router-hosts-connect.conf";
+    let connected = a.run(files);
+
+    a.run(
+        r#"echo '"internal"' >/run/router-hosts-rejects
+        router-hosts record add www.internal CNAME nowhere.example.org"#,
+    );
+    a.until(r#"grep '"leaves_lines":true' /etc/router-hosts/edits.json"#);
+    assert_eq!(a.run(files), connected);
+    assert_eq!(addresses(&a, "nas.lan"), "10.0.0.7");
+}
+
+#[test]
+fn the_lines_wait_for_a_hung_resolver_and_a_job_that_restarts_it_is_not_absent() {
+    let switch = Switch::boot();
+    let a = with_dnsmasq(&switch, "a", 11);
+    deploy(&a, OWN);
+    form(&a, &[]);
+    allow_edits(&a, "nas.lan");
+
+    a.run(
+        "kill -STOP $(cat /run/dnsmasq/dnsmasq.pid)
+        router-hosts record add '*.dev.lan' A 10.0.0.9",
+    );
+    a.until("grep 'does not answer' /etc/router-hosts/edits.json");
+    a.run(&format!("! grep dev.lan {LINES}"));
+
+    // The service manager kills it only after 60 s.
+    a.run("router-hosts host update nas.lan --ip 10.0.0.17 --move");
+    a.until("grep moved /etc/dnsmasq.d/home.conf");
+    a.run("router-hosts record add '*.web.lan' A 10.0.0.9");
+    let begun = Instant::now();
+    while begun.elapsed() < Duration::from_secs(35) {
+        let all = format!("{:?}", problems(&a));
+        assert!(!all.contains("fallback line"), "{all}");
+        assert!(!all.contains("does not respond"), "{all}");
+    }
+    a.run("kill -CONT $(cat /run/dnsmasq/dnsmasq.pid)");
+    a.until(&format!("grep web.lan {LINES}"));
+}
+
 /// Version 0.8 has left the line of a migrated wildcard active, as an import does.
 #[test]
 fn a_line_that_has_stayed_is_named_before_a_rename_and_disabled_by_it_with_consent() {
@@ -138,18 +232,23 @@ fn each_way_in_says_what_a_public_wildcard_hides_and_which_record_needs_the_node
     }
 }
 
-/// Adds a wildcard outside the zones, and waits until it is answered. Nothing may ask for a command meanwhile.
+/// Adds a wildcard outside the zones, and waits until it is answered.
 #[track_caller]
 fn adds_a_public_wildcard(machine: &Machine) {
-    let added =
-        machine.run("router-hosts record add '*.home.example.org' A 10.0.0.41 -f table 2>&1");
+    changes_without_a_command(machine, "record add '*.home.example.org' A 10.0.0.41");
+    until_addresses(machine, "app.home.example.org", "10.0.0.41");
+}
+
+/// Makes the `change`, and waits for the restart. Nothing may ask for a command meanwhile.
+#[track_caller]
+fn changes_without_a_command(machine: &Machine, change: &str) {
+    let added = machine.run(&format!("router-hosts {change} -f table 2>&1"));
     assert!(!added.contains("dns connect"), "{added}");
     crate::support::wait_for("the job has restarted the resolver", || {
         let all = format!("{:?}", problems(machine));
         assert!(!all.contains("dns connect"), "{all}");
         (!machine.restarts().is_empty()).then_some(()).ok_or(all)
     });
-    until_addresses(machine, "app.home.example.org", "10.0.0.41");
 }
 
 #[track_caller]

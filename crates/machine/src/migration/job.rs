@@ -4,8 +4,8 @@
 //! finish an interrupted change ──► ask the node ──► survey ──► report ──► wait for its turn ──► change
 //! ```
 //!
-//! The node supplies only keys, which are compared with those of the entries that the job has found itself. Each round
-//! starts from the present state, and a change is in the journal before its first write.
+//! The node supplies only validated names and addresses, and keys, which are compared with those of the entries that the job
+//! has found itself. Each round starts from the present state, and a change is in the journal before its first write.
 
 mod change;
 pub(super) mod journal;
@@ -22,12 +22,12 @@ use crate::system::resolver_lock::ResolverLock;
 use crate::system::{files, remove_file, require_linux, require_root};
 use change::Change;
 use client::client_files::ClientFiles;
-use hosts::Address;
+use hosts::{Address, RecordName};
 use journal::Journal;
 use node_config::image::{UNFINISHED_MIGRATION, system_directory};
 use pacing::{Cost, Turn};
 use reports::failure::{Failure, reasons};
-use resolving::following::job::{JobReport, request_path};
+use resolving::following::job::{JobReport, request_path, unreached_names};
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
 use std::path::Path;
@@ -54,19 +54,24 @@ pub async fn serve(user: &impl User) -> Result<(), Failure> {
     require_root(crate::resolver::ONLY_ROOT)?;
     let mut last_error = None;
     let mut error_pause = ERROR_PAUSE_MIN;
+    let mut failing_since = None;
     loop {
         let request = request_path(&OwnNode::find()?.config);
         let pause = match run(user).await {
             Ok(()) => {
                 last_error = None;
+                failing_since = None;
                 error_pause = ERROR_PAUSE_MIN;
                 stored_report().pause()
             }
-            Err(Failure { message, .. }) => {
-                if last_error.as_ref() != Some(&message) {
-                    user.warn(&message);
+            Err(failure) => {
+                let has_lasted = failing_since.get_or_insert_with(Instant::now).elapsed();
+                let may_be_restart =
+                    failure.data.row == Some(reasons::NO_RESOLVER) && has_lasted < RESTART_TIME;
+                if !may_be_restart && last_error.as_ref() != Some(&failure.message) {
+                    user.warn(&failure.message);
+                    last_error = Some(failure.message);
                 }
-                last_error = Some(message);
                 error_pause = ERROR_PAUSE_MAX.min(error_pause * 2);
                 Some(error_pause)
             }
@@ -185,8 +190,11 @@ async fn review(
     let wildcards = change.entries.names.iter().filter(|name| name.wildcard);
     let domains = Vec::from_iter(wildcards.map(|name| name.hostname.clone()));
     let failed = journal.failures(change.statements).lines;
-    match Renewal::find(node, &domains).await {
-        Ok(Some(lines)) if failed == Some(lines.to_string()) => report.leaves_lines = true,
+    let mut left = Vec::new();
+    let found = Renewal::find(node, &domains, &own.unreached, &mut left).await;
+    report.left_domains = left.iter().map(ToString::to_string).collect();
+    match found {
+        Ok(Some(lines)) if failed.as_ref() == Some(&lines.summary) => report.leaves_lines = true,
         Ok(lines) => change.lines = lines,
         Err(failure) => {
             tracing::info!(error = failure.message, "cannot renew the derived lines");
@@ -204,6 +212,14 @@ async fn turn(place: &LocalResolver, change: &Change, journal: &Journal) -> Turn
     if !change.is_published {
         return Turn::Soon(BUSY_PAUSE);
     }
+    // A hung resolver is a problem of its own, and a restart must be able to show that the new lines do no harm.
+    let control = &place.control;
+    if change.entries.edits.is_empty()
+        && !control.answers()
+        && !control.listens_in_separate_network()
+    {
+        return Turn::Later("the resolver does not answer".to_owned());
+    }
     let turn = journal.pacing.turn(change.cost(place), pacing::now());
     if turn == Turn::Now
         && let Err(failure) = change.check(place).await
@@ -219,6 +235,8 @@ struct OwnStatus {
     /// Whether the resolver's files have the rows that replace the outdated entries.
     is_published: bool,
     node_addresses: Vec<Address>,
+    /// The names that have no way to the resolver.
+    unreached: Vec<RecordName>,
 }
 
 impl OwnStatus {
@@ -241,7 +259,9 @@ impl OwnStatus {
         let sockets = nodes
             .iter()
             .filter_map(|other| other.address.parse::<SocketAddr>().ok());
+        let differences = own.resolver.iter().flat_map(|check| &check.differences);
         Ok(Self {
+            unreached: unreached_names(differences),
             is_published: published >= followed.revision,
             outdated: followed.outdated.into_iter().collect(),
             node_addresses: sockets.map(|socket| Address::new(socket.ip())).collect(),
@@ -269,6 +289,9 @@ const RUN_TIME: Duration = Duration::from_secs(15);
 
 /// A node has judged the entries of a loaded file within this time.
 const JUDGING_TIME: Duration = Duration::from_secs(1);
+
+/// A resolver that its owner restarts is back within this time.
+const RESTART_TIME: Duration = Duration::from_secs(10);
 
 const BUSY_PAUSE: Duration = Duration::from_millis(500);
 const REQUEST_INTERVAL: Duration = Duration::from_millis(100);

@@ -11,6 +11,7 @@ mod saved;
 mod withdrawn;
 mod writing;
 
+pub(super) use saved::SavedAdditions;
 pub(super) use writing::Changed;
 
 use super::Kind;

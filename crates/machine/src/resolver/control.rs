@@ -31,6 +31,8 @@ pub(crate) struct Control {
     service: Option<Service>,
     stays_stopped: bool,
     loaded: Cell<Loaded>,
+    /// Whether the last wait for its start has ended without a reply.
+    has_stayed_silent: Cell<bool>,
 }
 
 /// The files with which the process runs.
@@ -52,6 +54,7 @@ impl Control {
             service: node.service,
             stays_stopped: false,
             loaded: Cell::default(),
+            has_stayed_silent: Cell::default(),
         }
     }
 

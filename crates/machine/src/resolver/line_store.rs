@@ -11,9 +11,10 @@ use super::{Kind, container};
 use crate::system::own_node::OwnNode;
 use publish::container::Container;
 use reports::failure::Failure;
+use serde::{Deserialize, Serialize};
 
 /// The place of the lines for dnsmasq.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(crate) enum LineStore {
     /// A file that has only our lines.
     File,
@@ -141,7 +142,7 @@ fn write_to_pihole(
 }
 
 /// Lines that are added and removed together.
-#[derive(Clone, Default)]
+#[derive(Clone, Default, Serialize, Deserialize)]
 pub(crate) struct LineEdit {
     pub(super) added: Vec<String>,
     pub(super) removed: Vec<String>,

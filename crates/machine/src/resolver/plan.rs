@@ -103,6 +103,21 @@ impl Plan {
         wanted: &Connect,
         spared: &[Hostname],
     ) -> Result<Self, Failure> {
+        Self::by(facts, wanted, spared, |planner| {
+            facts.resolver.kind.adapter().plan(planner)?;
+            planner.note_missing_source();
+            planner.note_lost_rules();
+            Ok(())
+        })
+    }
+
+    /// A plan with only the steps that `add_steps` chooses.
+    pub(super) fn by(
+        facts: &Facts<'_>,
+        wanted: &Connect,
+        spared: &[Hostname],
+        add_steps: impl FnOnce(&mut Planner<'_>) -> Result<(), Failure>,
+    ) -> Result<Self, Failure> {
         let adapter = facts.resolver.kind.adapter();
         let (target, target_installation) = match &facts.dhcp_server {
             Some((server, installation)) => (server, installation),
@@ -146,9 +161,7 @@ impl Plan {
             settings,
             keeps_hosts_local: false,
         };
-        adapter.plan(&mut planner)?;
-        planner.note_missing_source();
-        planner.note_lost_rules();
+        add_steps(&mut planner)?;
         planner.plan.left_to_user = container::left_to_user(facts, &planner.plan.steps, store);
         Ok(planner.plan)
     }

@@ -1,51 +1,72 @@
-//! Makes the fallback lines and the rebind exemptions of a connected dnsmasq current, for the job (ADR 79).
+//! Makes the derived lines of a connected dnsmasq and the zones of Unbound current, for the job (ADR 79).
 //!
 //! The lines have validated names and addresses, and no other text. They are additions like those of `dns connect`, so
 //! each disconnection removes them. The job checks the settings and restarts the resolver.
+
+mod reversal;
+mod zones;
+
+pub(crate) use reversal::Reversal;
 
 use super::additions::Additions;
 use super::container::dnsmasq_version;
 use super::control::Control;
 use super::facts::{Installation, cluster};
 use super::find::Resolver;
-use super::line_store::{LineEdit, LineStore, SharedStore, restart_by_comment};
+use super::line_store::{LineEdit, LineStore};
 use super::step::Step;
 use super::{Kind, not_found, settings};
 use crate::system::own_node::OwnNode;
-use dns::derived_lines::{Changes, exemption, unused_exemptions};
+use dns::Zone;
+use dns::derived_lines::{
+    Changes, exemption, missing_trust_anchors, trust_anchor, unused_exemptions,
+};
+use dns::ways::private_zone_for;
 use dnsmasq::{Directive, PathOption, Target, Value};
-use hosts::{Hostname, Owner};
-use publish::container::Container;
+use hosts::{Hostname, Owner, RecordName};
 use reports::failure::{Failure, reasons};
-use std::fmt;
 
-/// An edit of the lines. The display lists it.
+/// An edit of the lines.
 pub(crate) struct Renewal {
     before: Additions,
     after: Additions,
-    store: LineStore,
-    edit: LineEdit,
-    /// The part of `edit` that changes a store which also has settings of the user.
-    shared: Option<(SharedStore, LineEdit)>,
-    /// The container of a Pi-hole that only an edit of its settings restarts.
-    without_engine: Option<Container>,
-    is_urgent: bool,
+    pub(crate) reversal: Reversal,
+    /// The place and its changes, for the log.
+    pub(crate) summary: String,
+    /// Whether answers are wrong until then, also while the node runs.
+    pub(crate) is_urgent: bool,
 }
 
 impl Renewal {
-    /// `None` if the lines are current, or the resolver asks no node for records. The caller is about to disable the
-    /// user's `address=` lines for the `disabled` domains.
+    /// `None` if there is nothing to renew. The caller is about to disable the user's `address=` lines for the `disabled`
+    /// domains. The `unreached` names have no way to the resolver. `left` gets the private domains whose trust anchor or
+    /// zone it does not add.
     ///
     /// # Errors
     /// The records are unknown, the resolver does not run, or only the user can make the change.
     pub(crate) async fn find(
         node: &OwnNode,
         disabled: &[Hostname],
+        unreached: &[RecordName],
+        left: &mut Vec<Zone>,
+    ) -> Result<Option<Self>, Failure> {
+        let resolver = Resolver::find(Kind::connected(&node.config)).ok_or_else(not_found)?;
+        if resolver.kind == Kind::Unbound {
+            return Box::pin(zones::renewal(node, resolver, unreached, left)).await;
+        }
+        left.extend(unreached.iter().filter_map(private_zone_for));
+        Self::of_dnsmasq(node, resolver, disabled, left).await
+    }
+
+    async fn of_dnsmasq(
+        node: &OwnNode,
+        mut resolver: Resolver,
+        disabled: &[Hostname],
+        left: &mut Vec<Zone>,
     ) -> Result<Option<Self>, Failure> {
         let Some(port) = &node.config.dns else {
             return Ok(None);
         };
-        let mut resolver = Resolver::find(Kind::connected(&node.config)).ok_or_else(not_found)?;
         let kind = resolver.kind;
         if !kind.has_dnsmasq() {
             return Ok(None);
@@ -68,7 +89,14 @@ impl Renewal {
         let has_routes = read.any(|path| port.servers_file.iter().any(|(ours, _)| ours == path));
         let owner = Owner::of_resolver(&node.config.name);
         let changes = Changes::of(&settings, &records, Some(&owner), has_routes);
-        if changes.is_empty() {
+        let zones = Vec::from_iter(port.zones.iter().cloned());
+        let mut anchored = missing_trust_anchors(&settings, &zones, &records);
+        let store = installation.store(&control.resolver);
+        let takes_anchor = |domain: &Zone| store.takes(&trust_anchor(domain));
+        if !installation.validates_records() || !anchored.iter().all(takes_anchor) {
+            left.append(&mut anchored);
+        }
+        if changes.is_empty() && anchored.is_empty() {
             return Ok(None);
         }
         if !changes.added.is_empty() && !installation.knows_wildcards() {
@@ -77,31 +105,30 @@ impl Renewal {
 
         // An unused exemption is worth no restart of its own.
         let before = Additions::read(&node.path)?;
-        let zones = Vec::from_iter(port.zones.iter().cloned());
         let unused = unused_exemptions(&settings, &zones, &records);
         let mut removed = Vec::from_iter(unused.iter().map(exemption));
         removed.retain(|line| before.has_line(line));
         removed.extend(changes.removed.iter().map(ToString::to_string));
         let mut added = Vec::from_iter(changes.exempted.iter().map(exemption));
         added.extend(changes.added.iter().map(ToString::to_string));
+        added.extend(anchored.iter().map(trust_anchor));
         let edit = LineEdit { added, removed };
-        Self::new(before, edit, changes.is_urgent(), &control, &installation).map(Some)
+        let is_urgent = changes.is_urgent() || !anchored.is_empty();
+        Self::new(before, &edit, is_urgent, &control, &installation).map(Some)
     }
 
     fn new(
         before: Additions,
-        edit: LineEdit,
+        edit: &LineEdit,
         is_urgent: bool,
         control: &Control,
         installation: &Installation,
     ) -> Result<Self, Failure> {
-        let mut without_engine = None;
         if control.lacks_engine() {
             let mut lines = installation.pihole_lines.iter();
             if !lines.any(|lines| !lines.is_locked()) {
                 return Err(manual("only you can restart the container of the resolver"));
             }
-            without_engine = control.resolver.container_table().cloned();
         }
 
         let store = installation.store(&control.resolver);
@@ -113,15 +140,14 @@ impl Renewal {
         let added = edit.added.iter().cloned();
         let added = added.map(|line| Step::Line { line, why: "" });
         let after = before.with(&Vec::from_iter(removed.chain(added)), store);
-        let mut shared = None;
+        let mut shared_edit = None;
         if let Some(store) = after.shared_store(store, &before)? {
-            let effective = store.effective(edit.clone())?;
-            shared = Some((store, effective));
+            shared_edit = Some(store.effective(edit.clone())?);
         }
 
         // A restart that changes nothing would be repeated for ever.
-        let has_effect = match &shared {
-            Some((_, effective)) => !effective.is_empty(),
+        let has_effect = match &shared_edit {
+            Some(effective) => !effective.is_empty(),
             None => after != before,
         };
         if !installation.takes_lines || !has_effect {
@@ -129,66 +155,46 @@ impl Renewal {
             return Err(manual(&format!("no edit of {place} corrects them")));
         }
         Ok(Self {
+            reversal: Reversal {
+                before: before.saved(),
+                after: after.saved(),
+                store,
+                shared_edit: shared_edit.unwrap_or_default(),
+                lacks_engine: control.lacks_engine(),
+                restarts_node: false,
+            },
             before,
             after,
-            store,
-            edit,
-            shared,
-            without_engine,
+            summary: summary(store, edit),
             is_urgent,
         })
-    }
-
-    /// As [`Changes::is_urgent`].
-    pub(crate) const fn is_urgent(&self) -> bool {
-        self.is_urgent
     }
 
     /// Whether it edits the file that has the entries, and so must come after a transaction on that file. Otherwise it comes
     /// first, because Pi-hole restarts itself for an edit of its entries.
     pub(crate) fn follows_entries(&self) -> bool {
-        self.store == LineStore::Uci
+        self.reversal.store == LineStore::Uci
     }
 
     /// Writes the lines and their records. After a failure, the caller takes them back.
     pub(crate) fn write(&self) -> Result<(), Failure> {
-        self.after.replace(&self.before, self.shared.as_slice())?;
-        self.restart_without_engine()
-    }
-
-    /// Restores what [`Self::write`] has changed.
-    pub(crate) fn take_back(&self) -> Result<(), Failure> {
-        let reversed = self
-            .shared
-            .as_ref()
-            .map(|(store, edit)| (store.clone(), edit.reversed()));
-        self.before.replace(&self.after, reversed.as_slice())?;
-        self.restart_without_engine()
-    }
-
-    /// The restart of the job is only a signal there.
-    fn restart_without_engine(&self) -> Result<(), Failure> {
-        self.without_engine
-            .as_ref()
-            .map_or(Ok(()), restart_by_comment)
+        let reversal = &self.reversal;
+        let store = self.after.shared_store(reversal.store, &self.before)?;
+        let shared = store.map(|store| (store, reversal.shared_edit.clone()));
+        self.after.replace(&self.before, shared.as_slice())?;
+        reversal.restart_without_engine(&self.after)
     }
 }
 
-impl fmt::Display for Renewal {
-    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let removed = self
-            .edit
-            .removed
-            .iter()
-            .map(|line| format!("remove {line}"));
-        let added = self.edit.added.iter().map(|line| format!("add {line}"));
-        let changes = Vec::from_iter(removed.chain(added)).join(", ");
-        write!(out, "{}: {changes}", self.store.place())
-    }
+fn summary(store: LineStore, edit: &LineEdit) -> String {
+    let removed = edit.removed.iter().map(|line| format!("remove {line}"));
+    let added = edit.added.iter().map(|line| format!("add {line}"));
+    let changes = Vec::from_iter(removed.chain(added)).join(", ");
+    format!("{}: {changes}", store.place())
 }
 
 fn manual(why: &str) -> Failure {
-    let message = format!("the lines for wildcards are outdated, and {why}");
+    let message = format!("the lines for records are outdated, and {why}");
     Failure::of(reasons::RESOLVER_MANUAL, message)
 }
 

@@ -3,20 +3,23 @@
 //! The node only asks for a run, and reads the report. `machine::migration::job` does the work as root.
 
 use std::collections::BTreeMap;
-use std::fs::{self, File};
+use std::fs::{self, File, TryLockError};
 use std::io::{self, ErrorKind, Read as _};
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::time::Duration;
 
+use dns::compare::Cause;
 use dns::derived_lines::Changes;
+use dns::ways::private_zone_for;
 use following::{Consent, Obstacles};
+use hosts::RecordName;
 use monitoring::resolver::ResolverState;
 use node_config::config::Config;
 use node_config::data_dir::FOLLOWING;
 use node_config::image::{is_image, system_directory};
-use proto::cluster::{DisabledEntry, FollowedResolver};
+use proto::cluster::{ComparedName, DisabledEntry, FollowedResolver};
 use publish::Work;
 use raft_store::blocking::run_blocking;
 use serde::{Deserialize, Serialize};
@@ -39,6 +42,8 @@ pub struct JobReport {
     pub delay: Option<String>,
     /// Whether it leaves the stale lines to the user.
     pub leaves_lines: bool,
+    /// The private domains whose trust anchor or zone it does not add.
+    pub left_domains: Vec<String>,
     /// The last entries that it has disabled.
     pub disabled: Vec<ReportedEntry>,
 }
@@ -84,6 +89,15 @@ pub fn request_path(config: &Config) -> PathBuf {
     config.data_dir.join(FOLLOWING).join("EDITS_REQUEST")
 }
 
+/// The names among the `differences` of a resolver that a zone could serve.
+pub fn unreached_names<'a>(differences: impl Iterator<Item = &'a ComparedName>) -> Vec<RecordName> {
+    let codes = [Cause::NoPort, Cause::NoZone].map(Cause::code);
+    let unreached = differences.filter(|name| codes.contains(&name.cause.as_str()));
+    unreached
+        .filter_map(|name| name.name.parse().ok())
+        .collect()
+}
+
 /// Requests the job, and passes its report on.
 pub(super) struct Job {
     work: Work,
@@ -113,6 +127,10 @@ enum Starter {
 struct Due {
     outdated: Vec<String>,
     lines: Changes,
+    /// The private domains that lack a trust anchor or a zone.
+    domains: Vec<String>,
+    /// Counts the restarts of the resolver while there are such domains. An upgraded dnsmasq may take a trust anchor.
+    settings_changes: u64,
 }
 
 type Mark = (u64, i64, i64);
@@ -181,7 +199,11 @@ impl Job {
         let renews_lines = !is_absent && !report.leaves_lines;
         if let Some(resolver) = &self.resolver {
             resolver.send_if_modified(|state| {
-                std::mem::replace(&mut state.renews_lines, renews_lines) != renews_lines
+                let is_changed =
+                    state.renews_lines != renews_lines || state.left_domains != report.left_domains;
+                state.renews_lines = renews_lines;
+                state.left_domains.clone_from(&report.left_domains);
+                is_changed
             });
         }
         Ok(())
@@ -191,8 +213,9 @@ impl Job {
     pub(super) async fn request_if_due(&mut self, change: FileChange) -> Result<(), JoinError> {
         let due = self.due();
         let waited = self.requested_at.elapsed();
-        let has_work =
-            !due.outdated.is_empty() || (!due.lines.is_empty() && !self.report.leaves_lines);
+        let is_left = |domain: &String| self.report.left_domains.contains(domain);
+        let has_stale_lines = !due.lines.is_empty() || !due.domains.iter().all(is_left);
+        let has_work = !due.outdated.is_empty() || (has_stale_lines && !self.report.leaves_lines);
         self.is_wanted |= change == FileChange::Edited
             || due != self.requested
             || (has_work && waited >= WORK_PAUSE);
@@ -242,7 +265,15 @@ impl Job {
             due.outdated.clone_from(&own.outdated);
         }
         if let Some(resolver) = &self.resolver {
-            due.lines = resolver.borrow().stale_lines.clone();
+            let state = resolver.borrow();
+            due.lines = state.stale_lines.clone();
+            let mut domains = state.lacking_trust_anchor.clone();
+            let unreached = unreached_names(state.differences.iter());
+            domains.extend(unreached.iter().filter_map(private_zone_for));
+            due.domains = domains.iter().map(ToString::to_string).collect();
+            if !domains.is_empty() {
+                due.settings_changes = state.settings_changes;
+            }
         }
         due
     }
@@ -259,20 +290,43 @@ async fn request_service(
         return Ok(false);
     }
     let path = path.to_owned();
+    let has_waited = since.is_some_and(|since| since.elapsed() >= WORK_PAUSE);
     let request = move || {
         let was_open = path.exists();
+        if was_open && has_waited && is_changing_resolver() {
+            return Ok(Request::BehindChange);
+        }
         if is_wanted && !was_open {
             path.parent().map_or(Ok(()), fs::create_dir_all)?;
             File::create(&path)?;
         }
-        io::Result::Ok(was_open)
+        io::Result::Ok(if was_open {
+            Request::Open
+        } else {
+            Request::Taken
+        })
     };
     match run_blocking(work, request).await? {
-        Ok(false) => *since = is_wanted.then(Instant::now),
-        Ok(true) => _ = since.get_or_insert_with(Instant::now),
+        Ok(Request::BehindChange) => *since = Some(Instant::now()),
+        Ok(Request::Taken) => *since = is_wanted.then(Instant::now),
+        Ok(Request::Open) => _ = since.get_or_insert_with(Instant::now),
         Err(error) => tracing::warn!(%error, "cannot request the job that disables entries"),
     }
     Ok(is_wanted)
+}
+
+/// The state of the last request to the service.
+enum Request {
+    Taken,
+    Open,
+    /// The service takes none while it changes the resolver, and the restart of a hung one takes minutes.
+    BehindChange,
+}
+
+/// Whether the job has the lock that it takes for a change. The user's commands only share that lock.
+fn is_changing_resolver() -> bool {
+    let directory = File::open(system_directory());
+    directory.is_ok_and(|open| matches!(open.try_lock_shared(), Err(TryLockError::WouldBlock)))
 }
 
 /// The state of the last process that the node has started.
@@ -338,7 +392,7 @@ fn to_wire(entry: &ReportedEntry) -> DisabledEntry {
 
 const ABSENT: &str = "the service router-hosts-edits does not respond";
 
-/// How long a request may wait. The service takes none while it restarts the resolver.
+/// How long a request may wait while the service changes nothing. A run waits 15 s for its turn.
 const ABSENCE_TIME: Duration = Duration::from_secs(25);
 
 /// The time between two requests for the same work.

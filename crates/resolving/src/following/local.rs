@@ -25,6 +25,7 @@ use tokio::time::{sleep, timeout};
 
 use super::dnsmasq_files::{DnsmasqFiles, file, gap};
 use super::job::{FileChange, Job};
+use super::pause::unless_paused;
 use super::readings::{Loading, Readings, Source};
 use super::text::{Extent, Texts};
 use super::{Followers, Target};
@@ -35,6 +36,7 @@ use crate::own_entries::OwnEntries;
 pub struct LocalResolver {
     followers: Followers,
     files: Files,
+    data_dir: Arc<Path>,
     own_entries: OwnEntriesSender,
     /// `None` without `follow.resolver`.
     followed: Option<(Target, Readings)>,
@@ -101,6 +103,7 @@ impl LocalResolver {
         Some(Self {
             followers: followers.clone(),
             files,
+            data_dir: config.data_dir.as_path().into(),
             own_entries,
             followed,
             job: has_consent.then(|| Job::new(config, root, followers, check)),
@@ -119,7 +122,15 @@ impl LocalResolver {
     pub async fn run(self) -> PartResult {
         let work = self.followers.handles.work;
         let Some((target, readings)) = self.followed else {
-            let Err(cause) = poll(self.files, self.own_entries, None, None, work).await;
+            let Err(cause) = poll(
+                self.files,
+                self.data_dir,
+                self.own_entries,
+                None,
+                None,
+                work,
+            )
+            .await;
             return Err(cause.into());
         };
         let mut job = self.job;
@@ -129,7 +140,7 @@ impl LocalResolver {
         let writer = self.followers.write(target, &readings);
         let Err(cause) = tokio::select! {
             biased;
-            ended = poll(self.files, self.own_entries, Some(readings), job, work) => ended,
+            ended = poll(self.files, self.data_dir, self.own_entries, Some(readings), job, work) => ended,
             ended = writer => ended,
         };
         Err(cause.into())
@@ -138,6 +149,7 @@ impl LocalResolver {
 
 async fn poll(
     mut files: Files,
+    data_dir: Arc<Path>,
     own_entries: OwnEntriesSender,
     mut readings: Option<Readings>,
     mut job: Option<Job>,
@@ -149,8 +161,14 @@ async fn poll(
     }
     let mut source = Arc::<Source>::default();
     loop {
-        let changed;
-        (changed, files) = run_blocking(work, move || (files.read(), files)).await?;
+        let data_dir = Arc::clone(&data_dir);
+        let read = move || (unless_paused(&data_dir, || files.read()), files);
+        let reading;
+        (reading, files) = run_blocking(work, read).await?;
+        let Some(changed) = reading else {
+            sleep(INTERVAL).await;
+            continue;
+        };
         if let Some(changed) = &changed {
             own_entries.send_replace(Some(Arc::clone(&changed.own)));
         }
@@ -201,8 +219,24 @@ pub fn followed_keys(config: &Config, settings: &Settings, is_pihole: bool) -> V
     };
     let lists = source.and_then(|source| source.lists).unwrap_or_default();
     let rows = Entries::of(&lists).unwrap_or_default().rows;
-    let keys = rows.iter().flat_map(|entry| following::keys(&entry.fields));
-    keys.collect()
+    let own = rows
+        .iter()
+        .filter(|entry| !continues_wildcard(entry, &rows));
+    own.flat_map(|entry| following::keys(&entry.fields))
+        .collect()
+}
+
+/// Whether `entry` repeats a wildcard of its own line below a host. It ends with that line, even if the host is generated.
+fn continues_wildcard(entry: &following::Entry, all: &[following::Entry]) -> bool {
+    let domain = &entry.fields.hostname;
+    let is_above = |other: &following::Entry| {
+        other.group == entry.group
+            && other.place == entry.place
+            && other.fields.data.is_wildcard()
+            && other.fields.hostname != *domain
+            && dns::is_within(domain.as_str(), other.fields.hostname.as_str())
+    };
+    entry.fields.data.is_wildcard() && all.iter().any(is_above)
 }
 
 fn dnsmasq_files(config: &Config, root: &Path, texts: Texts) -> DnsmasqFiles {

@@ -4,7 +4,7 @@
 use super::ResolverCheck;
 use super::compare::Comparer;
 use crate::own_entries::wildcards_of;
-use dns::derived_lines::Changes;
+use dns::derived_lines::{Changes, missing_trust_anchors};
 use dns::own_lines::{Claim, OwnLine};
 use dns::samples::Records;
 use dns::without_node::NeedingNode;
@@ -31,6 +31,7 @@ impl ResolverCheck {
         // Without routes, the lines answer, and the comparison of names reports them.
         let has_routes = self.comparer.paths.records == Records::ByName;
         let entries = self.comparer.entries.borrow().clone();
+        let zones = Vec::from_iter(self.comparer.zones.iter().cloned());
         let find = move || {
             let view = Projection::clone(&state).beside(&entries);
             let needing_node = if asks_port {
@@ -44,27 +45,30 @@ impl ResolverCheck {
                 Vec::new()
             };
             // A line that was not read may be there.
-            let stale = if asks_port && found.problem.is_none() {
+            let mut stale = Changes::NONE;
+            let mut anchors = Vec::new();
+            if asks_port && found.problem.is_none() {
                 let records = Vec::from_iter(state.records().map(|row| &row.fields));
                 let owner = entries.followed.as_ref().map(|followed| &followed.owner);
-                Changes::of(&found.settings, &records, owner, hides_lines)
-            } else {
-                Changes::NONE
-            };
+                stale = Changes::of(&found.settings, &records, owner, hides_lines);
+                anchors = missing_trust_anchors(&found.settings, &zones, &records);
+            }
             (
                 lines_of_deleted_names(&found.settings, &state),
                 ignored,
                 needing_node,
                 stale,
+                anchors,
             )
         };
-        let (of_deleted_names, ignored, needing_node, stale) =
+        let (of_deleted_names, ignored, needing_node, stale, anchors) =
             run_blocking(self.comparer.work, find).await?;
         self.state.send_modify(|state| {
             state.lines_of_deleted_names = of_deleted_names;
             state.ignored_lines = ignored;
             state.needing_node = needing_node;
             state.stale_lines = stale;
+            state.lacking_trust_anchor = anchors;
         });
         Ok(())
     }

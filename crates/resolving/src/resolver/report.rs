@@ -65,7 +65,19 @@ impl Comparer {
             .and_then(|kind| remedy_for_kind(cause, kind));
         let for_kind = for_kind.map(|remedy| Difference::by_hand(usual_fact(), remedy));
 
+        let state = self.state.as_ref();
+        let is_unbound = self.connection.kind == Some(ResolverKind::Unbound);
+        let job_serves = state.is_some_and(|state| state.borrow().job_serves(&compared.name));
+
         match cause {
+            Cause::NoPort | Cause::NoZone if job_serves && is_unbound => Some(Difference::by_hand(
+                Cause::NoZone.difference(&compared.name).fact,
+                "wait some seconds, until that machine has restarted it with a zone",
+            )),
+            Cause::Validation if job_serves && !compared.is_answered => Some(Difference::by_hand(
+                usual_fact(),
+                "wait some seconds, until that machine has restarted it with a trust anchor",
+            )),
             // `dns connect` would change the machine, and not this node.
             Cause::NoPort if self.is_dev && self.state.is_none() => Some(Difference::by_hand(
                 usual_fact(),

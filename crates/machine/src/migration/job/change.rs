@@ -8,7 +8,10 @@ use super::pacing::{self, Cost};
 use crate::User;
 use crate::resolver::control::Control;
 use crate::resolver::local::LocalResolver;
-use crate::resolver::renewal::Renewal;
+use crate::resolver::renewal::{Renewal, Reversal};
+use crate::system::node_change::CLOSE_TIME;
+use crate::system::own_node::OwnNode;
+use crate::system::{ports, service::NODE};
 use migrate::entries::{
     self, DisabledGroup, Disabling, Syntax, UCI_FILE, Unreadable, disabled_again, restored,
 };
@@ -39,7 +42,7 @@ impl Change {
         };
         match &self.lines {
             None if edits.iter().all(is_reread) && place.control.rereads_hosts() => Cost::Reload,
-            Some(lines) if edits.is_empty() && !lines.is_urgent() => Cost::OptionalRestart,
+            Some(lines) if edits.is_empty() && !lines.is_urgent => Cost::OptionalRestart,
             _ => Cost::Restart,
         }
     }
@@ -82,25 +85,29 @@ impl Change {
         user: &impl User,
     ) -> Result<(), Failure> {
         let cost = self.cost(place);
+        let reversal = self.lines.as_ref().map(|lines| &lines.reversal);
         let target = Supervised {
-            control: &place.control,
             is_reload: cost == Cost::Reload,
-            must_answer: place.control.answers(),
             late_lines: Cell::new(self.lines.as_ref().filter(|lines| lines.follows_entries())),
+            ..Supervised::new(&place.control, place.control.answers(), reversal)
         };
         let groups = &self.entries.groups;
         let keys = groups.iter().flat_map(|group| &group.keys);
         journal.pacing.count(cost, keys, pacing::now());
         journal.begun = Some(Attempt {
             groups: groups.clone(),
-            lines: self.lines.as_ref().map(Renewal::to_string),
+            lines: self.lines.as_ref().map(|lines| lines.summary.clone()),
+            reversal: reversal.cloned(),
+            must_answer: target.must_answer,
             statements: self.statements,
         });
         journal.save()?;
 
         let mut result = self.apply(&target).await;
-        if let (Err(failure), Some(lines)) = (&mut result, &self.lines)
-            && let Err(further) = take_back(lines, &target).await
+        result = target.without_lines_after(result);
+        if let Err(failure) = &mut result
+            && target.lacks_restart.get()
+            && let Err(further) = target.restart_checked().await
         {
             failure.message += &format!("; without the new lines: {}", further.message);
         }
@@ -126,12 +133,6 @@ impl Change {
     }
 }
 
-async fn take_back(lines: &Renewal, target: &Supervised<'_>) -> Result<(), Failure> {
-    target.late_lines.set(None);
-    lines.take_back()?;
-    target.restart_checked().await
-}
-
 /// Ends a change that was interrupted. If it has edited a file, it edits the others, too, because a group moves whole.
 /// The resolver restarts in any case: it may be stopped, or have loaded other texts.
 pub(super) async fn finish(
@@ -142,12 +143,8 @@ pub(super) async fn finish(
     let Some(begun) = &mut journal.begun else {
         return Ok(());
     };
-    let target = Supervised {
-        control: &place.control,
-        is_reload: false,
-        must_answer: false,
-        late_lines: Cell::new(None),
-    };
+    let reversal = begun.reversal.clone();
+    let target = Supervised::new(&place.control, begun.must_answer, reversal.as_ref());
     let rest = rewritten(&begun.groups, target.control, disabled_again)?;
     if rest.iter().all(|edit| edit.before != edit.after) {
         // The next round decides anew.
@@ -157,7 +154,13 @@ pub(super) async fn finish(
     let rest = Transaction::new(rest);
     target.refuse_pending_edits(&rest.paths()).await?;
 
-    let mut result = rest.apply(&target).await;
+    // No later round would notice a zone that only the node has.
+    if let Some(zones) = reversal.as_ref().filter(|lines| lines.restarts_node) {
+        zones.perform()?;
+        begun.lines = None;
+    }
+
+    let mut result = target.without_lines_after(rest.apply(&target).await);
     if let Err(failure) = &mut result
         && let Err(further) = enable(&begun.groups, &target).await
     {
@@ -243,22 +246,42 @@ struct Supervised<'a> {
     must_answer: bool,
     /// The lines to write between the edits and the first restart.
     late_lines: Cell<Option<&'a Renewal>>,
+    /// The lines that the first failure takes back.
+    reversal: Cell<Option<&'a Reversal>>,
+    /// Whether they were taken back since the last restart.
+    lacks_restart: Cell<bool>,
+    restarts_node: bool,
 }
 
-impl Target for Supervised<'_> {
-    async fn read(&self, path: &Path) -> Result<Option<String>, Failure> {
-        self.control.read(path).await
+impl<'a> Supervised<'a> {
+    fn new(control: &'a Control, must_answer: bool, reversal: Option<&'a Reversal>) -> Self {
+        Self {
+            control,
+            is_reload: false,
+            must_answer,
+            late_lines: Cell::new(None),
+            reversal: Cell::new(reversal),
+            lacks_restart: Cell::new(false),
+            restarts_node: reversal.is_some_and(|lines| lines.restarts_node),
+        }
     }
 
-    async fn write(&self, path: &Path, text: Option<&str>) -> Result<(), Failure> {
-        self.control.write(path, text).await
+    /// Takes the lines back if `result` is a failure. They may be its cause, so they must go before the transaction restores
+    /// the entries and restarts.
+    fn without_lines_after(&self, mut result: Result<(), Failure>) -> Result<(), Failure> {
+        if let Err(failure) = &mut result
+            && let Some(reversal) = self.reversal.take()
+        {
+            self.late_lines.set(None);
+            self.lacks_restart.set(true);
+            if let Err(further) = reversal.perform() {
+                failure.message += &format!("; the new lines stay: {}", further.message);
+            }
+        }
+        result
     }
 
-    async fn refuse_pending_edits(&self, paths: &[String]) -> Result<(), Failure> {
-        self.control.refuse_pending_edits(paths).await
-    }
-
-    async fn check(&self) -> Result<(), Failure> {
+    async fn check_with_lines(&self) -> Result<(), Failure> {
         if let Some(lines) = self.late_lines.take() {
             lines.write()?;
         }
@@ -268,7 +291,7 @@ impl Target for Supervised<'_> {
         self.control.check().await
     }
 
-    async fn restart(&self) -> Result<(), Failure> {
+    async fn load(&self) -> Result<(), Failure> {
         if self.is_reload {
             self.control.reread_hosts()?;
         } else {
@@ -277,6 +300,43 @@ impl Target for Supervised<'_> {
         if self.must_answer {
             self.control.until_answering()?;
         }
+        if self.restarts_node {
+            restart_node().await?;
+        }
         Ok(())
     }
+}
+
+impl Target for Supervised<'_> {
+    async fn read(&self, path: &Path) -> Result<Option<String>, Failure> {
+        self.control.read(path).await
+    }
+
+    async fn write(&self, path: &Path, text: Option<&str>) -> Result<(), Failure> {
+        self.without_lines_after(self.control.write(path, text).await)
+    }
+
+    async fn refuse_pending_edits(&self, paths: &[String]) -> Result<(), Failure> {
+        self.control.refuse_pending_edits(paths).await
+    }
+
+    async fn check(&self) -> Result<(), Failure> {
+        self.without_lines_after(self.check_with_lines().await)
+    }
+
+    async fn restart(&self) -> Result<(), Failure> {
+        self.lacks_restart.set(false);
+        self.without_lines_after(self.load().await)
+    }
+}
+
+async fn restart_node() -> Result<(), Failure> {
+    let node = OwnNode::find()?;
+    let Some(service) = node.service else {
+        return Ok(());
+    };
+    tokio::time::sleep(CLOSE_TIME).await;
+    service.tell("restart", NODE)?;
+    ports::until_started(&node.config.listen).await?;
+    ports::until_dns_port_is_open(&node.path).await
 }

@@ -3,6 +3,7 @@
 use super::pacing::Pacing;
 use crate::migration::journal::{open_private, unusable, write_private};
 use crate::migration::own_directory;
+use crate::resolver::renewal::Reversal;
 use migrate::entries::DisabledGroup;
 use reports::failure::Failure;
 use resolving::following::job::ReportedEntry;
@@ -31,6 +32,11 @@ pub(super) struct Attempt {
     pub(super) groups: Vec<DisabledGroup>,
     /// The changes of the derived lines, as text.
     pub(super) lines: Option<String>,
+    /// How to take those changes back.
+    pub(super) reversal: Option<Reversal>,
+    /// Whether the resolver answered this machine before it.
+    #[serde(default)]
+    pub(super) must_answer: bool,
     /// The hash of the user's entries and settings before it.
     pub(super) statements: u64,
 }

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-#[derive(Serialize, Deserialize)]
+#[derive(Clone, Serialize, Deserialize)]
 pub(in crate::resolver) struct SavedAdditions {
     block: String,
     drop_in: Option<String>,
@@ -37,6 +37,25 @@ impl Additions {
     pub(in crate::resolver) fn has_resolver(&self) -> bool {
         let document = self.config.parse::<toml::Table>();
         document.is_ok_and(|document| document.contains_key("resolver"))
+    }
+
+    /// The additions without the change from `before` to `after`, in each text that still has exactly that change.
+    pub(in crate::resolver) fn without_change(
+        &self,
+        before: &SavedAdditions,
+        after: &SavedAdditions,
+    ) -> Self {
+        let mut saved = self.saved();
+        if saved.block == after.block {
+            saved.block.clone_from(&before.block);
+        }
+        if saved.dnsmasq == after.dnsmasq {
+            saved.dnsmasq.clone_from(&before.dnsmasq);
+        }
+        if saved.unbound == after.unbound {
+            saved.unbound.clone_from(&before.unbound);
+        }
+        self.with_saved(saved)
     }
 
     /// The saved additions, with the present configuration around their block.

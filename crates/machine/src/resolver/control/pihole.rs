@@ -41,7 +41,7 @@ impl Control {
         // This is first, because a socket that closes with the virtual IP would look like the restart.
         let _hand_over = HandOver::begin();
         // The write may be the repair of a Pi-hole whose DNS is down.
-        if self.until_ready().is_err() {
+        if self.is_down() {
             write()?;
             return Ok(happens(|| !self.sockets().is_empty()) && self.until_ready().is_ok());
         }
@@ -88,7 +88,7 @@ impl Control {
             let lines = text.lines().filter(|line| !line.starts_with('#'));
             BTreeSet::from_iter(lines.map(str::to_owned))
         };
-        let is_ready = self.until_ready().is_ok();
+        let is_ready = !self.is_down();
         let earlier = hosts();
         write()?;
         Ok(is_ready && happens(|| hosts() != earlier) && hosts().is_superset(&earlier))

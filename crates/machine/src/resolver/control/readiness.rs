@@ -16,11 +16,13 @@ impl Control {
         let kind = self.resolver.kind;
         let mut watch = StartWatch::new(self.start_time(), self.silent_time());
         let begun = Instant::now();
+        self.has_stayed_silent.set(true);
         loop {
             // A TCP connection during its restart could keep Pi-hole from opening its port again.
             let sign = if !self.runs() {
                 Sign::Closed
             } else if self.resolver.settings.is_only_for_dhcp() || self.answers() {
+                self.has_stayed_silent.set(false);
                 return Ok(());
             } else if self.sockets().is_empty() {
                 Sign::Closed
@@ -36,6 +38,14 @@ impl Control {
                 }
             }
         }
+    }
+
+    /// Whether its port stays closed. It does not wait twice for the same start, because devices have no DNS meanwhile.
+    pub(super) fn is_down(&self) -> bool {
+        if self.has_stayed_silent.get() && !self.answers() {
+            return self.sockets().is_empty();
+        }
+        self.until_ready().is_err()
     }
 
     /// Whether it replies to this machine now.

@@ -2,6 +2,8 @@
 
 mod steps;
 
+pub(in crate::resolver) use steps::further_zones;
+
 use super::{Adapter, Profile};
 use crate::resolver::container::table::lacks_directory;
 use crate::resolver::editors::unbound::{PROGRAM, conf, mounted};

@@ -7,8 +7,9 @@ use crate::resolver::facts::cluster::reachable;
 use crate::resolver::step::Step;
 use crate::toml_text::quoted;
 use dns::check::port_sample;
+use dns::ways::zone_for;
 use dns::{Zone, Zones, local_domain};
-use hosts::RecordType;
+use hosts::{RecordName, RecordType};
 use node_config::config::{DNS_ZONES_MAX, DnsConfig};
 use reports::failure::Failure;
 use std::collections::BTreeMap;
@@ -111,6 +112,39 @@ impl Planner<'_> {
                 table.zones.push(zone);
             }
         }
+    }
+
+    /// The present table with a private zone for each of the `names`, unless that could hide names of an upstream server,
+    /// or of a domain that the resolver has or forwards `itself`.
+    ///
+    /// # Errors
+    /// As for [`Self::port_table`].
+    pub(crate) fn table_with_zones_for(
+        &self,
+        names: &[RecordName],
+        itself: &[String],
+    ) -> Result<PortTable, Failure> {
+        let mut table = self.present_table();
+        table.listen_at(&[], &self.facts.system.bind_errors)?;
+        for name in names {
+            let Some(zone) = zone_for(name).map(Zone::from) else {
+                continue;
+            };
+            // A wildcard hides the other names in its domain anyway.
+            let competes = |domain: &String| {
+                let is_below = zone.as_str().ends_with(&format!(".{domain}"));
+                zone.contains(domain) || (is_below && !name.wildcard)
+            };
+            if local_domain::is_private(zone.as_str())
+                && table.zones.len() < DNS_ZONES_MAX
+                && !covers(&table.zones, zone.as_str())
+                && !itself.iter().any(competes)
+                && self.upstream_with_names(&zone).is_none()
+            {
+                table.zones.push(zone);
+            }
+        }
+        Ok(table)
     }
 
     /// Says so if `zone` is in a domain of an upstream server, which may have a device with the name of the zone.

@@ -5,10 +5,13 @@
 use super::Planner;
 use super::port::{Port, PortTable, covers};
 use crate::resolver::additions::SERVERS_FILE;
+use crate::resolver::facts::Installation;
 use crate::resolver::step::Step;
-use dns::derived_lines::{EXEMPTIONS_MAX, exemption, missing_exemptions};
-use dns::{Zone, local_domain};
-use dnsmasq::{PathOption, Switch};
+use dns::Zone;
+use dns::derived_lines::{
+    EXEMPTIONS_MAX, exemption, missing_exemptions, missing_trust_anchors, trust_anchor,
+};
+use dnsmasq::PathOption;
 use hosts::Host;
 use node_config::config::DNS_ZONES_MAX;
 use reports::failure::Failure;
@@ -20,6 +23,13 @@ pub(super) const WILDCARDS_SINCE: (u32, u32) = (2, 86);
 
 /// An earlier dnsmasq does not validate the answers of the node, and does not start with a trust anchor without a key.
 const VALIDATES_SINCE: (u32, u32) = (2, 92);
+
+impl Installation {
+    /// Whether its dnsmasq is known to need trust anchors for the answers of the node, and to start with them.
+    pub(in crate::resolver) fn validates_records(&self) -> bool {
+        self.version >= Some(VALIDATES_SINCE)
+    }
+}
 
 impl<'a> Planner<'a> {
     /// Adds the steps, and returns the address at which dnsmasq reaches the port.
@@ -61,7 +71,7 @@ impl<'a> Planner<'a> {
             ));
         }
         self.rebind_domains(&port.table.zones);
-        if self.settings.is_on(Switch::Dnssec) && version >= Some(VALIDATES_SINCE) {
+        if facts.installation.validates_records() {
             self.trust_anchors(&port.table.zones);
         }
 
@@ -212,15 +222,13 @@ impl<'a> Planner<'a> {
         zones
     }
 
-    /// A trust anchor without a key exempts a domain from validation, which would ask the Internet about private names.
     fn trust_anchors(&mut self, zones: &[Zone]) {
-        for zone in zones.iter().map(Zone::as_str) {
-            if local_domain::is_private(zone) && !self.settings.has_trust_anchor(zone) {
-                self.line(
-                    format!("trust-anchor={zone}"),
-                    "so its records pass the validation of DNSSEC",
-                );
-            }
+        let records = Vec::from_iter(self.records().iter().map(|row| &row.fields));
+        for domain in missing_trust_anchors(&self.settings, zones, &records) {
+            self.line(
+                trust_anchor(&domain),
+                "so its records pass the validation of DNSSEC",
+            );
         }
     }
 

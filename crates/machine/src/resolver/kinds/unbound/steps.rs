@@ -4,12 +4,14 @@ use crate::resolver::container::table::mounts_value;
 use crate::resolver::editors::unbound::conf::{self, Control, DIRECTORY, INCLUDE, SOCKET};
 use crate::resolver::editors::unbound::mounted::MountedSettings;
 use crate::resolver::facts::Facts;
-use crate::resolver::plan::Planner;
+use crate::resolver::plan::{Planner, port::PortTable};
 use crate::resolver::step::Step;
 use crate::toml_text::quoted;
+use hosts::{Hostname, RecordName};
 use node_config::config::DNS_ZONES_MAX;
 use publish::container::COPIES;
 use reports::failure::Failure;
+use std::path::PathBuf;
 
 const ONLY_ZONES: &str = "Unbound gets only the names in the zones, because it takes commands over TCP, and the node needs a \
     socket. For all names and reverse names, make `control-interface: /run/unbound.ctl` its only control interface, \
@@ -161,12 +163,7 @@ pub(super) fn loop_marker(planner: &mut Planner<'_>) {
 pub(super) fn zones(planner: &mut Planner<'_>, only_zones: bool) -> Result<(), Failure> {
     let facts = planner.facts;
     let present = facts.additions.unbound_text();
-    let secondary = facts.access.address;
-
-    let (copies, end) = match &facts.installation.unbound.mounted {
-        Some(mounted) => (mounted.container.directory.join(COPIES), BACK_TO_SERVER),
-        None => (conf::COPIES.into(), ""),
-    };
+    let (_, end) = place_of_copies(facts);
 
     // A zone would compete with the user's own and with a forwarded one, and hosts in the local data need none.
     let mut avoided = facts.installation.unbound.own_zones.clone();
@@ -192,6 +189,36 @@ pub(super) fn zones(planner: &mut Planner<'_>, only_zones: bool) -> Result<(), F
     table
         .zones
         .retain(|zone| conf::has_zone(present, zone) || planner.keep_local(zone.as_str()));
+    transfer(planner, table, &local, only_zones)
+}
+
+/// Adds the zones for the `unreached` names that need no decision of the user, and no other step.
+pub(in crate::resolver) fn further_zones(
+    planner: &mut Planner<'_>,
+    unreached: &[RecordName],
+) -> Result<(), Failure> {
+    let facts = planner.facts;
+    // Only the user opens a port outside of loopback.
+    if facts.node.config.dns.is_none() && facts.for_containers().is_some() {
+        return Ok(());
+    }
+    let mut itself = facts.installation.unbound.own_zones.clone();
+    itself.extend(conf::forwarded_zones(facts.additions.unbound_text()));
+    let table = planner.table_with_zones_for(unreached, &itself)?;
+    transfer(planner, table, &[], false)
+}
+
+/// The steps for the zones of `table`. The `local` ones stand for rules of the site.
+fn transfer(
+    planner: &mut Planner<'_>,
+    mut table: PortTable,
+    local: &[Hostname],
+    only_zones: bool,
+) -> Result<(), Failure> {
+    let facts = planner.facts;
+    let present = facts.additions.unbound_text();
+    let secondary = facts.access.address;
+    let (copies, end) = place_of_copies(facts);
     if table.zones.is_empty() && facts.node.config.dns.is_none() {
         return Ok(());
     }
@@ -220,4 +247,12 @@ pub(super) fn zones(planner: &mut Planner<'_>, only_zones: bool) -> Result<(), F
     let served = planner.finish_port(&port);
     planner.plan.transferred = served.into_iter().filter(|zone| !zone.is_root()).collect();
     Ok(())
+}
+
+/// The directory in which Unbound keeps the zones, and the text that must end our clauses.
+fn place_of_copies(facts: &Facts<'_>) -> (PathBuf, &'static str) {
+    match &facts.installation.unbound.mounted {
+        Some(mounted) => (mounted.container.directory.join(COPIES), BACK_TO_SERVER),
+        None => (conf::COPIES.into(), ""),
+    }
 }
