@@ -18,11 +18,9 @@ pub fn in_message(message: String) -> String {
 /// The message with `sudo` before each command in backticks that needs root, for machines that have sudo.
 pub(crate) fn for_machines(message: &str) -> String {
     let mut spelled = message.to_owned();
-    for command in NEED_ROOT {
-        spelled = spelled.replace(
-            &format!("`router-hosts {command}"),
-            &format!("`sudo router-hosts {command}"),
-        );
+    for words in NEED_ROOT {
+        let command = format!("router-hosts {words}");
+        spelled = spelled.replace(&format!("`{command}"), &format!("`sudo {command}"));
     }
     in_message(spelled)
 }

@@ -112,8 +112,9 @@ fn the_waiting_edit_of_a_pihole_arrives_after_the_confirmation() {
     lose_quorum(&machine);
 
     machine.run("sed -i 's/10.0.0.21 nas/10.0.0.22 nas/' /etc/pihole/pihole.toml");
-    machine
-        .until(r#"router-hosts status -f json | grep 'has edits that wait[^"]*cluster continue'"#);
+    machine.until(
+        r#"router-hosts status -f json | grep 'edits in the list.* wait for[^"]*cluster continue'"#,
+    );
     machine.run("router-hosts cluster continue --yes");
     machine.until("router-hosts host get nas.lan | grep 10.0.0.22");
 }

@@ -7,7 +7,7 @@ fn a_pair_has_no_danger_for_people_and_the_released_values_for_scripts() {
     let doctor = doctor(&pair());
     let expected = "\
 Result: if one node fails, changes continue after a confirmation.
-The DNS servers that devices get are unknown: run `router-hosts doctor` as root on a node.
+The DNS servers that devices get are unknown: run `sudo router-hosts doctor` as root on a node.
 
 IF THIS FAILS  CHANGES               DNS    BACKUPS
 a              after a confirmation  stays  end
