@@ -142,9 +142,19 @@ impl<'a> Adoption<'a> {
             return false;
         }
         // `migrate` leaves static leases in the resolver, and their edits still reach the host (ADR 60).
-        let is_migrated = self.hosts.origin_at(row.version) == Some(Origin::Migration);
         let is_lease = entry.fields.mac.is_some() && row.mac == entry.fields.mac;
-        !(is_lease && (is_migrated || self.has_further_names(row)))
+        !(is_lease && (self.has_further_names(row) || self.is_migrated_from_here(row)))
+    }
+
+    /// Whether a migration has last changed `row`, and has not taken it from another resolver.
+    fn is_migrated_from_here(&self, row: &Host) -> bool {
+        if self.hosts.origin_at(row.version) != Some(Origin::Migration) {
+            return false;
+        }
+        let changes = self.hosts.history().rev();
+        let mut earlier = changes.filter_map(|change| change.difference(row.id)?.before.as_deref());
+        let last_followed = earlier.find(|old| old.followed_from().is_some());
+        last_followed.is_none_or(|old| old.is_owned_by(self.follower.owner))
     }
 
     /// The rows of `set` without an owner and a site, if the entries can take the place of all of them. Otherwise none.

@@ -270,6 +270,16 @@ fn a_static_lease_that_a_migration_has_left_is_normal_and_keeps_its_cname() {
 }
 
 #[test]
+fn a_static_lease_is_reported_if_the_migration_of_another_resolver_has_taken_its_name() {
+    let lease = format!("{DHCP} {LEASE}");
+    let mut cluster = Cluster::default();
+    cluster.follow("a", &lease, Request);
+    cluster.follow("b", &lease, Request);
+    cluster.release_all(Origin::Migration.kind());
+    assert_eq!(cluster.follow("b", &lease, Reading).repeated.len(), 1);
+}
+
+#[test]
 fn an_orphaned_static_lease_returns_without_its_cname() {
     let lease = format!("{DHCP} {LEASE}");
     let mut cluster = Cluster::default();
