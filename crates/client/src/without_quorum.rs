@@ -219,14 +219,16 @@ impl Client {
         Ok(Offer::Accepted)
     }
 
-    /// Asks the question about a pause that [`Self::find_pause`] has found, and fails unless the node continues.
+    /// Asks the question about a pause that [`Self::find_pause`] has found, and fails after a no.
     pub(crate) async fn ask_to_end(&mut self, pause: Pause) -> Result<(), Failure> {
-        if let WithoutQuorum::Ask(confirms) = std::mem::take(&mut self.without_quorum)
-            && self.make_offer(&pause.offer, confirms).await? == Offer::Accepted
-        {
+        let WithoutQuorum::Ask(confirms) = std::mem::take(&mut self.without_quorum) else {
+            // A read has asked meanwhile.
             return Ok(());
+        };
+        if self.make_offer(&pause.offer, confirms).await? == Offer::Declined {
+            return Err(pause.refusal);
         }
-        Err(pause.refusal)
+        Ok(())
     }
 
     /// The pause about which the next call would ask. After this check, reads are sent without the question.

@@ -23,7 +23,7 @@ fn the_definition_is_valid() {
 fn invalid_values_are_usage_errors() {
     for line in [
         "host add --ip 10.0.0.256 --hostname nas.lan",
-        "host add --ip 10.0.0.7 --hostname *.lan",
+        "host add --ip 10.0.0.7 --hostname a*.lan",
         "host add --ip 10.0.0.7 --hostname nas.lan --tag a*b",
         "host get 10.0.0.7",
         "host list --limit=-1",
