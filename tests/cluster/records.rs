@@ -22,7 +22,7 @@ fn records_are_added_explained_rolled_back_and_survive_a_restart() {
     let client = cluster.via(&follower);
     let shows = |line, expected| assert_shows(&client, line, expected);
 
-    let refused = client.line("host add *.apps.lan 10.0.0.9");
+    let refused = client.line("host add apps.lan 10.0.0.9 --alias *.apps.lan");
     assert!(
         refused.status == 2 && refused.stderr.contains("record add"),
         "{refused:?}"
