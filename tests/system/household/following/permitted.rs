@@ -168,6 +168,10 @@ impl Model {
         if !is_known {
             return false;
         }
+        // Unbound gives no address for a CNAME whose target its files lack. Such an entry is not followed, old or not.
+        if self.shape == Shape::Unbound && !after.cname_has_target() {
+            return false;
+        }
 
         after.share_edits();
         after.correct_all();
