@@ -39,6 +39,8 @@ pub struct View {
     all: Projection,
     leases: Arc<Names>,
     short_names: Arc<ShortNames>,
+    /// The static zones in the user's settings of Unbound.
+    static_zones: Arc<[String]>,
     serial: u32,
     /// Whether the resolver of this machine also caches records with a TTL of 0.
     caches_all: bool,
@@ -139,6 +141,7 @@ impl View {
             all: projection.clone(),
             leases: Arc::default(),
             short_names: Arc::default(),
+            static_zones: Arc::default(),
             serial: projection.serial(),
             caches_all: false,
         }
@@ -202,6 +205,15 @@ impl View {
         }
     }
 
+    /// The same view for an Unbound with these static zones of its user.
+    #[must_use]
+    pub fn with_static_zones(self, static_zones: Arc<[String]>) -> Self {
+        Self {
+            static_zones,
+            ..self
+        }
+    }
+
     /// The same view for a machine whose dnsmasq has these settings.
     #[must_use]
     pub fn with_cache(self, settings: Option<&Settings>) -> Self {
@@ -218,6 +230,13 @@ impl View {
     /// The zones.
     pub const fn zones(&self) -> &Zones {
         &self.zones
+    }
+
+    /// The zone from which Unbound answers `name`. No query in a deeper static zone reaches a transferred one.
+    pub(crate) fn transferred_zone(&self, name: &str) -> Option<&Zone> {
+        let zone = self.zones.find(name)?;
+        let hides = |own: &String| is_within(name, own) && own.len() > zone.as_str().len();
+        (!self.static_zones.iter().any(hides)).then_some(zone)
     }
 
     /// The serial of all zones. It is the same at all sites.

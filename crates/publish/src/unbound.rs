@@ -413,7 +413,12 @@ impl<S: Source> Writer<S> {
         &self.settings.lines
     }
 
-    /// Why those lines may be incomplete.
+    /// The user's static zones above the names of the cluster.
+    pub fn static_zones(&self) -> impl Iterator<Item = &str> {
+        self.settings.static_zones()
+    }
+
+    /// Why those lines and zones may be incomplete.
     pub fn settings_problem(&self) -> Option<String> {
         self.settings.problem.clone()
     }

@@ -180,6 +180,24 @@ local-data: "nas.home.example.com. A 192.168.1.7""#,
 }
 
 #[test]
+fn a_static_zone_within_a_transferred_one_gets_wildcards_and_cnames() {
+    let machine = with_unbound(r#"local-zone: "home.lan." static"#);
+    machine.run(&format!(
+        "{INIT} --connect
+        grep -q 'name: \"lan.\"' /etc/unbound/unbound.conf.d/router-hosts-connect.conf
+        router-hosts host add nas.home.lan 192.168.1.7
+        router-hosts record add '*.apps.home.lan' A 192.168.1.9
+        router-hosts record add www.home.lan CNAME nas.home.lan --wait=answering"
+    ));
+    answers(&machine, "wiki.apps.home.lan", "192.168.1.9");
+    answers(&machine, "www.home.lan", "192.168.1.7");
+    has_no_problem(&machine);
+
+    machine.run("router-hosts record delete '*.apps.home.lan' A --wait=answering");
+    answers(&machine, "wiki.apps.home.lan", "NXDOMAIN");
+}
+
+#[test]
 fn each_cname_whose_target_has_not_moved_in_is_kept_and_reported() {
     let names = ('a'..='f').map(|it| format!("cname={it}.lan,nas.lan"));
     let machine = with_dnsmasq(&format!(

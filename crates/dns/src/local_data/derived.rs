@@ -51,7 +51,7 @@ pub(super) fn flattened(view: &View, cname: &Host) -> Option<Vec<String>> {
     }
     let published = view.visible();
     let view = &*view.with_own_entries();
-    let zone = view.zones().find(name);
+    let zone = view.transferred_zone(name);
     let mut is_followed = zone.is_some();
     let mut link = cname;
     let mut ttl_max = u32::MAX;
@@ -146,7 +146,7 @@ fn wildcard_records(view: &View, domain: &Hostname) -> Option<Vec<String>> {
 
     let below = if let Some(cname) = cname_among(&rows) {
         flattened(view, cname)?
-    } else if view.zones().find(name).is_none() && rows.iter().all(|row| fits(row)) {
+    } else if view.transferred_zone(name).is_none() && rows.iter().all(|row| fits(row)) {
         let rows = Vec::from_iter(rows.iter().map(|row| &***row));
         rendered(view, name, &rows, u32::MAX)
     } else {

@@ -116,7 +116,9 @@ pub struct Queries {
     pub(super) failing: parking_lot::Mutex<BTreeSet<Path>>,
     /// The lines with names in the files of the resolver, apart from those that the node writes.
     pub(super) own_lines: parking_lot::Mutex<Arc<[OwnLine]>>,
-    /// The names to which such a line gives another address.
+    /// The static zones among those lines of Unbound.
+    pub(super) static_zones: parking_lot::Mutex<Arc<[String]>>,
+    /// The names to which an own line gives another address.
     pub(super) suspects: parking_lot::Mutex<BTreeSet<RecordName>>,
     /// How a router with a copy, or Unbound, completes short names.
     pub(super) short_names: parking_lot::Mutex<Option<ShortNames>>,
@@ -191,6 +193,7 @@ impl Default for Queries {
             open: Semaphore::new(OPEN_MAX),
             failing: parking_lot::Mutex::default(),
             own_lines: parking_lot::Mutex::default(),
+            static_zones: parking_lot::Mutex::default(),
             suspects: parking_lot::Mutex::default(),
             short_names: parking_lot::Mutex::default(),
             port_reach: watch::Sender::default(),
@@ -532,10 +535,12 @@ impl Comparer {
         let (leases, site) = (Arc::clone(&self.leases.borrow()), self.site.clone());
         let (zones, own) = (self.zones.clone(), self.own.borrow().clone());
         let short = self.short_names();
+        let static_zones = Arc::clone(&self.queries.static_zones.lock());
         let view = move || {
             let view = View::new(&applied.projection.served(&own), site.as_ref(), zones);
             let view = view.beside(&entries).with_leases(leases);
-            (applied, view.with_short_names(short))
+            let view = view.with_short_names(short).with_static_zones(static_zones);
+            (applied, view)
         };
         run_blocking(self.work, view).await
     }

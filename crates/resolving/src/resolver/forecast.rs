@@ -16,7 +16,8 @@ impl Comparer {
         let view = View::new(planned, self.site.as_ref(), self.zones.clone())
             .beside(&entries)
             .with_leases(leases)
-            .with_short_names(self.short_names());
+            .with_short_names(self.short_names())
+            .with_static_zones(Arc::clone(&self.queries.static_zones.lock()));
 
         // Only a failure that has lasted is likely to be there at the apply.
         let mut failing = BTreeSet::new();

@@ -64,6 +64,7 @@ impl LocalDataWriter {
             writer: self.open().await?,
             files: Arc::clone(&self.files),
             places: self.places.clone(),
+            static_zones: Arc::default(),
             socket_mark: None,
             file_mark: None,
             failure: None,
@@ -107,6 +108,7 @@ impl LocalDataWriter {
             });
             if has_new_names || is_reconfigured {
                 *comparer.queries.own_lines.lock() = output.writer.own_lines().into();
+                *comparer.queries.static_zones.lock() = Arc::clone(&output.static_zones);
             }
             if is_reconfigured {
                 comparer.queries.ask_all();
@@ -163,6 +165,8 @@ struct Output {
     writer: Writer<View>,
     files: Arc<dyn Files>,
     places: Places,
+    /// The user's static zones, as the writer's view has them.
+    static_zones: Arc<[String]>,
     /// Unbound makes its socket anew at each start.
     socket_mark: Option<FileMark>,
     file_mark: Option<FileMark>,
@@ -177,7 +181,7 @@ impl Output {
         self.socket_mark = socket_mark;
         let has_news = has_new_names || is_reconfigured;
         if has_news {
-            self.writer.set(view.clone(), &records_and_zones(view));
+            self.set(view);
         }
 
         let is_file_changed = self.mark(&self.places.file) != self.file_mark;
@@ -186,6 +190,19 @@ impl Output {
             self.file_mark = self.mark(&self.places.file);
         }
         is_reconfigured
+    }
+
+    /// Gives the writer `view`. The local data depend on the static zones, which the writer finds only then.
+    fn set(&mut self, view: &View) {
+        let others = records_and_zones(view);
+        let with_zones = |zones: &Arc<[String]>| view.clone().with_static_zones(Arc::clone(zones));
+        self.writer.set(with_zones(&self.static_zones), &others);
+
+        let found: Arc<[String]> = self.writer.static_zones().map(str::to_owned).collect();
+        if found != self.static_zones {
+            self.writer.set(with_zones(&found), &others);
+            self.static_zones = found;
+        }
     }
 
     fn mark(&self, path: &std::path::Path) -> Option<FileMark> {
