@@ -50,7 +50,7 @@ impl From<pb::DnsPort> for DnsPort {
 }
 
 /// The warning for nodes whose ports have different zones: a client that tries the next node would be refused. The
-/// zones do not matter for a port that only a dnsmasq with a servers file asks.
+/// zones do not matter for a port whose only client also gets the names outside them, by a servers file or as local data.
 pub(super) fn different_zones(nodes: &[NodeStatus]) -> Option<String> {
     let mut by_zones = BTreeMap::<_, Vec<_>>::new();
     for node in nodes.iter().filter(|node| node.reachable) {
@@ -58,8 +58,10 @@ pub(super) fn different_zones(nodes: &[NodeStatus]) -> Option<String> {
             text.parse()
                 .is_ok_and(|it: SocketAddr| it.ip().is_loopback())
         };
+        let has_local_data = node.resolver.iter().any(|check| check.is_unbound);
         if let Some(port) = &node.dns
-            && !(port.has_servers_file && port.addresses.iter().all(is_loopback))
+            && !((port.has_servers_file || has_local_data)
+                && port.addresses.iter().all(is_loopback))
         {
             by_zones.entry(&port.zones).or_default().push(&*node.name);
         }
@@ -143,14 +145,21 @@ mod tests {
     }
 
     #[test]
-    fn the_zones_matter_without_a_servers_file_or_for_other_machines() {
-        for (has_servers_file, address, warns) in [
-            (true, "127.0.0.1:5300", false),
-            (true, "0.0.0.0:5300", true),
-            (false, "127.0.0.1:5300", true),
+    fn the_zones_matter_to_a_resolver_that_gets_only_them_or_to_other_machines() {
+        for (has_servers_file, is_unbound, address, warns) in [
+            (true, false, "127.0.0.1:5300", false),
+            (true, false, "0.0.0.0:5300", true),
+            (false, true, "127.0.0.1:5300", false),
+            (false, true, "0.0.0.0:5300", true),
+            (false, false, "127.0.0.1:5300", true),
         ] {
+            let check = || pb::ResolverCheck {
+                is_unbound,
+                ..pb::ResolverCheck::default()
+            };
             let node = |zone: &str| NodeStatus {
                 reachable: true,
+                resolver: Some(check().into()),
                 dns: Some(DnsPort {
                     zones: vec![zone.into()],
                     addresses: vec![address.into()],

@@ -38,6 +38,9 @@ pub struct Resolver {
     /// Whether dnsmasq serves no DHCP, and takes upstream servers from resolv.conf.
     #[serde(skip)]
     pub follows_resolv_conf: bool,
+    /// Whether it is an Unbound that gets local data from the node.
+    #[serde(skip)]
+    pub is_unbound: bool,
     /// For IPv4 addresses of the machine: a name whose addresses in other networks dnsmasq hides there.
     #[serde(skip)]
     pub localised_names: BTreeMap<String, String>,
@@ -158,6 +161,7 @@ impl From<pb::ResolverCheck> for Resolver {
             path: some(message.path),
             differences: message.differences.into_iter().map(Into::into).collect(),
             settings_problem: some(message.settings_problem),
+            is_unbound: message.is_unbound,
             optional_steps: message.optional_steps,
             follows_resolv_conf: message.follows_resolv_conf,
             localised_names: message.localised_names.into_iter().collect(),
