@@ -192,6 +192,27 @@ fn an_entry_that_would_rename_a_lease_stays_and_the_others_move_despite_no_hosts
 }
 
 #[test]
+fn a_followed_entry_that_would_change_an_answer_stays_followed_and_the_others_move() {
+    let machine = home();
+    // The device has not renewed its lease since its static lease was edited.
+    machine.run(
+        r"echo '0 02:00:00:00:00:21 192.168.1.21 box *' >/tmp/leases
+        printf '%s\n' domain=lan dhcp-range=192.168.1.100,192.168.1.199 dhcp-leasefile=/tmp/leases \
+            dhcp-host=02:00:00:00:00:21,192.168.1.22,box >>/etc/dnsmasq.conf
+        systemctl restart dnsmasq
+        router-hosts dns connect --apply; router-hosts dns follow --yes",
+    );
+    let moved = report(&machine, MIGRATE, 0);
+    assert_eq!(
+        moved["held"][0]["text"],
+        "dhcp-host=02:00:00:00:00:21,192.168.1.22,box"
+    );
+    assert_migrated(&machine);
+    machine.run("dig @127.0.0.1 +short box.lan | grep -x 192.168.1.21");
+    machine.run("router-hosts host get box.lan | grep applied-by:resolver");
+}
+
+#[test]
 fn a_difference_is_rolled_back_unless_it_is_accepted() {
     let machine = home();
     // The cause is the entry of another name, so the second try differs, too.

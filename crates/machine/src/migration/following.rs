@@ -7,11 +7,12 @@ use crate::following::{Edits, Source, known_faults, router_of, sentence};
 use crate::sharing::pihole::rows::hide_list;
 use client::Release;
 use findings::faults::following::FollowFault;
-use hosts::{Hostname, Owner, RecordType};
+use hosts::{Hostname, Owner, RecordName, RecordType};
 use migrate::entries::own_rows;
 use proto::cluster::NodeStatus;
 use proto::convert::plan_to_wire;
 use reports::failure::{Failure, reasons};
+use std::collections::BTreeSet;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
@@ -58,8 +59,35 @@ impl<P: Place, U: User> Migration<'_, P, U> {
             self.separate_cnames(&owner).await?;
         }
         let key = cluster::new_key()?;
-        self.client.release(Release::Owner(&owner), &key).await?;
+        // The user removes the entries of a read-only file later, and a list to share is edited in another way.
+        let is_edited_here = self.report.manual.is_empty() && !self.report.starts_sharing;
+        if self.held.is_empty() || !is_edited_here {
+            self.client.release(Release::Owner(&owner), &key).await?;
+        } else {
+            let names = self.names_to_move(&owner).await?;
+            self.client.release(Release::Names(&names), &key).await?;
+        }
         Ok(())
+    }
+
+    /// The names of the followed rows that lose an entry. The others stay followed: the resolver gets a released row,
+    /// which would change the answers for which its entry is held.
+    async fn names_to_move(&mut self, owner: &Owner) -> Result<BTreeSet<RecordName>, Failure> {
+        let plan = self.entries().await?.plan;
+        let mut files = self.place.settings_files().await?;
+        for file in &mut files {
+            if let Some(edit) = plan.edits.iter().find(|edit| edit.path == file.path) {
+                file.text.clone_from(&edit.after);
+            }
+        }
+        let own = own_rows(&files).map_err(|cause| Failure::of(reasons::RESOLVER_SETUP, cause))?;
+        let staying = BTreeSet::from_iter(own.rows.iter().flat_map(|row| row.fields.record_sets()));
+
+        let rows = self.client.followed_rows().await?.value;
+        let owned = rows.iter().filter(|row| row.is_owned_by(owner));
+        let sets = owned.flat_map(|row| row.record_sets());
+        let moving = sets.filter(|set| !staying.contains(set));
+        Ok(moving.map(|set| set.name).collect())
     }
 
     /// Turns the followed aliases that stand for CNAMEs into records, which can be followed without the hosts of the list.
