@@ -17,7 +17,7 @@ use monitoring::StatusBoard;
 use monitoring::cluster_status::StatusCollector;
 use node_config::limits;
 use proto::DifferenceCause;
-use proto::cluster::{CompareRequest, CompareResponse, ComparedName, Comparison};
+use proto::cluster::{CompareRequest, CompareResponse, ComparedName, Comparison, FollowedResolver};
 use proto::convert::planned_row_from_wire;
 use publish::Published;
 use resolving::resolver::compare::{Comparer, REPEAT_TIME};
@@ -205,6 +205,10 @@ async fn compare_one(
                 let late = late_list(cluster.board(), revision);
                 replace_guesses(&mut comparison.names, &published.borrow(), late.as_deref());
             }
+            let router = comparer.router.as_ref().map_or("", |row| &row.name);
+            if let Some(followed) = cluster.board().following.borrow().get(router) {
+                note_disabling(&mut comparison.names, followed);
+            }
             why
         }
         Err(why) => why,
@@ -286,6 +290,23 @@ fn replace_guesses(names: &mut [ComparedName], file: &Published, late_list: Opti
     }
 }
 
+/// Replaces the cause of each difference whose entry is about to be disabled, so that no user deletes it or undoes the change.
+fn note_disabling(names: &mut [ComparedName], followed: &FollowedResolver) {
+    if !followed.allows_edits {
+        return;
+    }
+    for name in names.iter_mut().filter(|name| !name.cause.is_empty()) {
+        let mut outdated = followed.outdated.iter().map(|key| key.split(' ').next());
+        if outdated.any(|outdated| outdated == Some(&name.name)) {
+            let waiting = Difference::by_hand(
+                "its old entry is not disabled yet",
+                "wait some seconds; `router-hosts status` names any obstacle",
+            );
+            set_difference(name, waiting);
+        }
+    }
+}
+
 fn names(request: &CompareRequest) -> Result<Vec<RecordName>, Status> {
     if request.names.len() > NAMES_MAX {
         return Err(invalid(&format!(
@@ -329,6 +350,26 @@ fn before(deadline: Instant) -> Instant {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn an_entry_that_is_about_to_be_disabled_needs_only_a_wait() {
+        let followed = FollowedResolver {
+            allows_edits: true,
+            outdated: vec!["nas.lan A 10.0.0.7".into()],
+            ..FollowedResolver::default()
+        };
+        let mut names = ["nas.lan", "nas"].map(|name| ComparedName {
+            name: name.into(),
+            cause: "OWN_DATA".into(),
+            fact: "as compared".into(),
+            ..ComparedName::default()
+        });
+        note_disabling(&mut names, &followed);
+        assert_eq!(
+            names.map(|name| name.fact),
+            ["its old entry is not disabled yet", "as compared"]
+        );
+    }
 
     #[test]
     fn a_failed_write_replaces_only_a_guessed_cause() {
