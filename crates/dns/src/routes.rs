@@ -164,7 +164,7 @@ impl Routes<'_> {
             file.add_hosts(self.hosts, &short, self.local_hosts, aliases.chain(leases));
         }
         for domain in with_added_line {
-            file.hide_added_line(domain.as_str(), with_fallback.contains(domain));
+            file.hide_added_line(domain, &with_fallback);
         }
         file.text
     }

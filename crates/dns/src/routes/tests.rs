@@ -315,6 +315,13 @@ fn an_added_line_answers_only_while_it_is_current_and_the_port_is_parked() {
         ("", "local=/lan/", Some(""), Some("")),
         ("", "server=/lan/X", Some("X"), Some("X")),
         ("", "address=/lan/10.0.0.1", Some(""), Some("")),
+        // The wildcard above stays with the user's line, as a followed one does.
+        (
+            "*.lan A 10.0.0.1",
+            "address=/lan/10.0.0.1\nstop-dns-rebind",
+            node,
+            refused,
+        ),
     ] {
         let open = file(
             &projection(rows),
