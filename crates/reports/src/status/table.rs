@@ -259,7 +259,7 @@ fn problems<'a>(
 ) -> impl Iterator<Item = (&'a str, String)> {
     let file = node.published.iter();
     let file = file.flat_map(|file| file.error.iter().chain(&file.warnings));
-    let repeated = repeated_warning(node, status).filter(|_| !style.lists_effects);
+    let repeated = repeated_warning(node, status, style);
     let file = file.filter(move |warning| Some(*warning) != repeated);
     let what = file.chain(&node.health_port_problem);
     let what = what.chain(&node.web_problem);
@@ -281,8 +281,8 @@ fn problems<'a>(
 }
 
 /// The warning about other lines of the hosts file, if a problem names the answers that such lines change.
-fn repeated_warning<'a>(node: &NodeStatus, status: &'a Status) -> Option<&'a String> {
-    if !status.has_problem(Code::NamesDiffer, &node.name) {
+fn repeated_warning<'a>(node: &NodeStatus, status: &'a Status, style: Style) -> Option<&'a String> {
+    if style.lists_effects || !status.has_problem(Code::NamesDiffer, &node.name) {
         return None;
     }
     let report = status.answer.nodes.iter().find(|one| one.id == node.id)?;
