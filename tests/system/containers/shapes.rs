@@ -6,7 +6,7 @@ use test_support::script;
 use super::host::{Host, PROJECT};
 use super::{
     IN_IMAGE, NODE_COMPOSE, OWN_LINE, VIP, answers, follows_changes, is_as_before, is_healthy, lan,
-    own_compose, with_pihole,
+    own_compose, pihole_toml, with_pihole,
 };
 use crate::support::Switch;
 
@@ -148,6 +148,21 @@ fn a_container_with_the_network_of_the_machine_keeps_no_old_address() {
         host.run(then);
     }
     host.until("grep tv.lan /etc/hosts");
+}
+
+#[test]
+fn a_pi_hole_with_another_host_name_gives_devices_the_address_of_its_machine() {
+    let switch = lan();
+    let host = Host::boot(&switch, 11, "attic");
+    host.write("etc-pihole/pihole.toml", &pihole_toml(&[]));
+    host.in_project(
+        "docker run -d --network host --hostname pihole -e FTLCONF_dns_listeningMode=ALL -v $PWD/etc-pihole:/etc/pihole pihole/pihole",
+    );
+    answers(&switch, &host.address, "attic", "127.0.1.1");
+
+    host.run("router-hosts cluster init --connect");
+    let answer = switch.machine.run("dig @192.168.1.11 +short attic");
+    assert_eq!(answer, "192.168.1.11\n");
 }
 
 #[test]

@@ -25,6 +25,8 @@ pub(crate) struct Contained {
     /// Whether the engine copies the /etc/hosts of the machine into it at each start. Docker does that with the network of
     /// the machine, and Podman always.
     pub(super) copies_system_hosts: bool,
+    /// Its host name, which the engine puts into the variable `HOSTNAME`.
+    pub(super) hostname: Option<String>,
 }
 
 /// How a container is attached.
@@ -57,11 +59,16 @@ impl Contained {
     pub(super) fn of(process: Process, table: Option<Result<Container, String>>) -> Self {
         let network = Network::of(process);
         let is_podman = matches!(process.container(), Some(("podman", _)));
+        let variables = process.text("environ");
+        let hostname = variables
+            .split('\0')
+            .find_map(|variable| variable.strip_prefix("HOSTNAME="));
         Self {
             network,
             table,
             engine: Engine::of(process),
             copies_system_hosts: is_podman || network == Network::Shared,
+            hostname: hostname.map(str::to_owned),
         }
     }
 

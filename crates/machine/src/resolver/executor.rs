@@ -206,8 +206,9 @@ impl<'a> Executor<'a> {
 
         let container = plan.resolver.container.as_ref();
         let has_engine = container.is_some_and(|container| container.engine.is_some());
-        if self.withdraw_earlier_file()? && has_engine {
-            // The container has a copy of those names.
+        let has_new_own_line = self.to.own_address() != self.from.own_address();
+        if (self.withdraw_earlier_file()? || has_new_own_line) && has_engine {
+            // The container has a copy of the earlier /etc/hosts.
             Control::new(self.node, plan.resolver.clone()).reload()?;
             self.restarted.retain(|unit| *unit != Unit::Container);
             self.restarted.push(Unit::Container);

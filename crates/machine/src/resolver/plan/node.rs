@@ -268,14 +268,12 @@ impl Planner<'_> {
     fn own_line(&mut self) {
         let facts = self.facts;
         let kind = facts.resolver.kind;
-        let is_read =
-            facts.shares_files() && facts.resolver.settings.reads(Path::new(SYSTEM_HOSTS));
-        if !is_read || !kind.profile().serves_own_line {
-            return;
-        }
         let Some((present, name)) = own_name::find(&facts.system.hosts_text) else {
             return;
         };
+        if !serves_own_line(facts, name) {
+            return;
+        }
 
         if facts.system.can_edit_hosts
             && let Some(address) = facts.node.lan_address()
@@ -285,6 +283,12 @@ impl Planner<'_> {
                     name: name.to_owned(),
                     address,
                 });
+                let container = facts.resolver.container.as_ref();
+                if container.is_some_and(|container| container.engine.is_none()) {
+                    self.note(format!(
+                        "After these steps, restart the container: its copy of {SYSTEM_HOSTS} has {present} for {name}."
+                    ));
+                }
             }
         } else if present == own_name::LOOPBACK {
             self.note(format!(
@@ -293,4 +297,22 @@ impl Planner<'_> {
             ));
         }
     }
+}
+
+/// Whether the resolver answers `name`, that of the machine, with the address in its line of /etc/hosts.
+fn serves_own_line(facts: &Facts<'_>, name: &str) -> bool {
+    let profile = facts.resolver.kind.profile();
+    if facts.system.is_image {
+        return false;
+    }
+    let Some(container) = &facts.resolver.container else {
+        return profile.serves_own_line && facts.resolver.settings.reads(Path::new(SYSTEM_HOSTS));
+    };
+
+    // Pi-hole has a built-in answer only for the host name of its container.
+    let short = |name: &str| name.split('.').next().map(str::to_ascii_lowercase);
+    let hostname = container.hostname.as_deref();
+    profile.is_pihole
+        && container.copies_system_hosts
+        && hostname.is_some_and(|hostname| short(hostname) != short(name))
 }

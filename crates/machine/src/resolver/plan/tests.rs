@@ -117,6 +117,7 @@ impl Home {
             table,
             engine: None,
             copies_system_hosts: false,
+            hostname: None,
         });
         if let Some(delivery) = facts.delivery() {
             facts.resolver.settings = facts
