@@ -1,6 +1,7 @@
 //! What follows from the DNS servers that the networks give to devices (ADR 83).
 
 use diagnosis::dns::{Judgement, Kind, Service};
+use diagnosis::wire;
 use findings::faults::announced::replacement;
 use findings::listed;
 use proto::cluster::{AnnouncedDns, announced_server};
@@ -81,8 +82,14 @@ pub(super) fn caveats(
                 .members
                 .iter()
                 .find_map(|member| member.machine.site);
+            let mut members = service.members.iter();
+            let reason = if members.all(|member| wire::machine(member.machine.node).is_image) {
+                "the Docker image does not probe the network"
+            } else {
+                "run `router-hosts doctor` as root on a node"
+            };
             sentences.push(format!(
-                "The DNS servers that devices get are unknown: run `router-hosts doctor` as root on a node{}",
+                "The DNS servers that devices get are unknown: {reason}{}",
                 at_site(site.unwrap_or_default())
             ));
         }
