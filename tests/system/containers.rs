@@ -6,6 +6,7 @@ mod following;
 mod host;
 mod migration;
 mod shapes;
+mod terminal;
 mod unbound;
 
 use host::{Host, PROJECT};
@@ -84,9 +85,10 @@ fn follow(heading: &str, [attic, cellar]: &[Host; 2], directory: &str) {
     let mut invitation = String::new();
     for line in block(GUIDE, heading).lines() {
         let (command, place) = line.split_once(" # on ").unwrap();
+        // Without a terminal, the setup needs options. `terminal` answers its questions instead.
         let command = command
-            .replace("INVITATION", &invitation)
-            // The test has no terminal.
+            .replace(" init ", " init --connect --follow ")
+            .replace("INVITATION", &format!("{invitation} --connect --follow"))
             .replace("exec -it", "exec");
         for (name, host) in [("attic", attic), ("cellar", cellar)] {
             if place.starts_with(name) || place.starts_with("both") {
@@ -296,6 +298,7 @@ fn the_image_connects_pi_hole_as_the_guide_says() {
             .any(|it| doctor.contains(it)),
         "{doctor}"
     );
+    assert!(doctor.contains("image does not probe"), "{doctor}");
     attic.fails(&format!("{IN_IMAGE} vip add {VIP}"), &["needs the package"]);
     attic.fails(
         &format!("{IN_IMAGE} backup schedule /tmp"),

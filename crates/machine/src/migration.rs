@@ -150,7 +150,7 @@ pub async fn run_here(arguments: &Migrate, user: &impl User) -> Result<(), Failu
 }
 
 /// As [`offer`], for the resolver of this machine, if it has one that can be migrated.
-pub async fn offer_here(user: &impl User) -> Result<(), Failure> {
+pub(crate) async fn offer_here(user: &impl User) -> Result<(), Failure> {
     if !user.is_present() || require_root(ONLY_ROOT).is_err() {
         return Ok(());
     }

@@ -6,7 +6,7 @@ use super::router;
 use crate::args::router::Add;
 use client::output::{Format, Output};
 use machine::migration;
-use machine::setup::{Gateway, Started};
+use machine::setup::{self, Gateway, Started};
 use reports::failure::{Exit, Failure};
 
 /// Adds the router that the user has chosen.
@@ -21,7 +21,7 @@ pub(super) async fn after_connect(output: &Output) -> Result<(), Failure> {
     }
     let user = &Terminal(output);
     if migration::can_offer_sharing() {
-        optional(Box::pin(migration::offer_here(user)).await, output)?;
+        optional(Box::pin(setup::offer_for_pihole(user)).await, output)?;
     }
     let offered = Box::pin(migration::adguard::offer::after_connection(user)).await;
     optional(offered, output)

@@ -1,4 +1,5 @@
-//! The questions of `init`, `join` and `router add` about the entries of a resolver that they have connected (ADR 86).
+//! The questions of `init`, `join`, `dns connect` and `router add` about the entries of a resolver that they have
+//! connected (ADR 86).
 
 mod command;
 mod copies;
@@ -118,6 +119,15 @@ pub(super) async fn offer_here(
         decide(&source, consent, has_entries, &place, copies, user).await?
     };
     share_and_follow(share, decision, unconnected, user).await
+}
+
+/// The step of `dns connect` in a terminal, for a Pi-hole that could share its list. It asks as `init` does.
+pub async fn offer_for_pihole(user: &impl User) -> Result<(), Failure> {
+    if can_offer_following().await? {
+        Box::pin(offer_here(Consent::Missing, None, user)).await
+    } else {
+        Box::pin(migration::offer_here(user)).await
+    }
 }
 
 /// Offers following in a terminal, if the router has a copy. Only root on a node can switch that on,
