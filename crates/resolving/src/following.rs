@@ -11,6 +11,7 @@ mod dnsmasq_files;
 mod due;
 pub mod job;
 mod local;
+mod pause;
 pub(crate) mod readings;
 mod report;
 mod state;
@@ -37,6 +38,7 @@ use tokio::sync::watch;
 use crate::commit::commit;
 
 pub use local::{LocalResolver, followed_keys};
+pub use pause::Pause;
 pub(crate) use writer::{Router, Target};
 
 /// What a node needs to follow resolvers.

@@ -56,17 +56,7 @@ fn unbound_keeps_the_names_and_the_report_has_the_answer_that_differs() {
 
 #[test]
 fn one_of_two_nodes_hands_over_the_names_first_and_takes_them_back_if_it_stays() {
-    let machine = with_dnsmasq("domain=lan");
-    // A node with its data in memory gets no vote.
-    machine.run("mount --bind /run/disk /var/lib");
-    add_names(&machine);
-    let invitation = machine.json("router-hosts cluster invite");
-    machine.run(&format!(
-        "cd /run/disk; router-hosts cluster join {} --name cellar --address 127.0.0.1:50062 --dir cellar --no-service
-        setsid router-hosts serve --config cellar/node.toml >cellar.log 2>&1 </dev/null &",
-        invitation["token"]
-    ));
-    machine.until("router-hosts status | grep '\"voter\"'");
+    let machine = with_second_node();
 
     // The cluster refuses to lose a voter, and the user does not insist.
     let settings = "grep -r '' /etc/hosts* /etc/dnsmasq* /etc/router-hosts/node.toml | grep -v '^/etc/hosts:#' | sort";
@@ -93,6 +83,46 @@ fn one_of_two_nodes_hands_over_the_names_first_and_takes_them_back_if_it_stays()
     );
     was_never_denied(&machine);
     has_names_after_restart(&machine, "dnsmasq");
+}
+
+#[test]
+fn a_followed_node_that_stays_takes_its_kept_names_for_no_edit() {
+    let machine = with_second_node();
+    machine.run("router-hosts dns follow --yes --allow-edits");
+    let rows = "router-hosts host list -f csv; router-hosts record list -f csv";
+    let before = machine.run(rows);
+
+    // Each restart of the resolver leaves the follower the time for several readings.
+    machine.run(
+        r#"mkdir /run/disk/slow; printf '#!/bin/sh\n%s "$@" || exit\n[ "$1" != restart ] || sleep 2\n' "$(command -v systemctl)" >/run/disk/slow/systemctl
+        chmod +x /run/disk/slow/systemctl"#,
+    );
+    let said = machine.run(
+        r#"{ echo y; timeout 60 sh -c 'until grep -qs "all the same" /run/said; do sleep 0.2; done'; echo n; } |
+        PATH=/run/disk/slow:$PATH script -qefc 'router-hosts cluster leave --keep-names -f table' /run/said || true"#,
+    );
+    has(&said, &["not removed"]);
+    assert_eq!(machine.run(rows), before);
+
+    machine.run("echo 192.168.1.30 typed.lan >>/etc/hosts; systemctl restart dnsmasq");
+    machine.until("router-hosts host get typed.lan");
+    machine.run("router-hosts host get tv.lan");
+}
+
+/// A machine with dnsmasq, the names, and the node cellar beside its own.
+pub(super) fn with_second_node() -> Machine {
+    let machine = with_dnsmasq("domain=lan");
+    // A node with its data in memory gets no vote.
+    machine.run("mount --bind /run/disk /var/lib");
+    add_names(&machine);
+    let invitation = machine.json("router-hosts cluster invite");
+    machine.run(&format!(
+        "cd /run/disk; router-hosts cluster join {} --name cellar --address 127.0.0.1:50062 --dir cellar --no-service
+        setsid router-hosts serve --config cellar/node.toml >cellar.log 2>&1 </dev/null &",
+        invitation["token"]
+    ));
+    machine.until("router-hosts status | grep '\"voter\"'");
+    machine
 }
 
 #[test]

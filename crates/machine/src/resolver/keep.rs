@@ -31,7 +31,9 @@ use node_config::image::system_directory;
 use reports::failure::{Failure, reasons};
 use resolver_control::{Edit, Target as _, Transaction};
 use resolver_export::kept::{DNSMASQ_FILE, DnsmasqNames, appended, content};
+use resolving::following::Pause;
 use serde::{Deserialize, Serialize};
+use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -61,6 +63,8 @@ pub(crate) struct KeptNames {
 pub(crate) struct Handover {
     keeper: Keeper,
     transaction: Transaction,
+    /// `None` if the node has lost its data.
+    _pause: Option<Pause>,
 }
 
 /// Whether the resolver still has the lines of `dns connect`.
@@ -346,11 +350,13 @@ impl SavedNames {
     /// Gives the names to the resolver before it loses those of the node.
     pub(crate) async fn hand_over(&self) -> Result<Handover, Failure> {
         let keeper = Keeper::find().ok_or_else(|| with_hint(not_found()))?;
+        let pause = pause_follower().map_err(with_hint)?;
         let installed = keeper.install(&self.export, Stage::Connected).await;
         let (_, transaction) = installed.map_err(with_hint)?;
         Ok(Handover {
             keeper,
             transaction,
+            _pause: pause,
         })
     }
 
@@ -428,6 +434,15 @@ fn unbound_additions(export: &str) -> Result<Vec<(PathBuf, Vec<String>)>, Failur
         additions.push((unbound::CONFIG.into(), vec![include]));
     }
     Ok(additions)
+}
+
+fn pause_follower() -> Result<Option<Pause>, Failure> {
+    let data_dir = OwnNode::find()?.config.data_dir;
+    match Pause::begin(&data_dir) {
+        Ok(pause) => Ok(Some(pause)),
+        Err(cause) if cause.kind() == ErrorKind::NotFound => Ok(None),
+        Err(cause) => Err(unusable(&data_dir, cause)),
+    }
 }
 
 fn with_hint(failure: Failure) -> Failure {
