@@ -385,6 +385,20 @@ fn an_address_that_only_a_former_box_had_has_ended() {
 }
 
 #[test]
+fn the_virtual_ip_of_a_silent_site_has_ended_only_if_a_node_answers_there() {
+    for (site_of_c, expected) in [("paris", Outcome::Unknown), ("berlin", Outcome::Ends)] {
+        let nodes = vec![silent("a"), silent("b"), node("c", site_of_c, None)];
+        let mut status = status(0, nodes, None);
+        let rows = vec![row("a", Some("berlin")), row("b", Some("berlin"))];
+        edit(&mut status, |answer| answer.machines = rows);
+
+        let doctor = doctor(&status);
+        assert_eq!(doctor.failures[2].dns[0].outcome, expected);
+        assert_eq!(doctor.has_ended, expected == Outcome::Ends);
+    }
+}
+
+#[test]
 fn the_dns_of_a_silent_site_is_unknown() {
     let paris = pb::NodeStatus {
         reachable: false,

@@ -21,6 +21,8 @@ pub struct Service<'a> {
     unreported: Option<&'a str>,
     /// Whether the machines may share a LAN with those of another site, which only a silent one could tell.
     pub is_uncertain: bool,
+    /// Whether the members may be a site that is only cut off.
+    is_site_silent: bool,
 }
 
 /// What devices ask.
@@ -68,11 +70,15 @@ impl<'a> Service<'a> {
             .find(|it| it.report(address).is_none());
         let holder = members.iter().find(|it| it.holds());
         let site = holder.or(members.first()).and_then(|it| it.machine.site);
+        let answers_at_site = |machine: &Machine<'_>| {
+            machine.node.reachable && lan.iter().any(|member| member.site == machine.site)
+        };
         Self {
             kind: Kind::Virtual(address),
             site: site.filter(|_| has_sites),
             unreported: unreported.map(Machine::name),
             is_uncertain: has_sites && holder.is_none() && lan.iter().any(|it| !it.node.reachable),
+            is_site_silent: !machines.iter().any(answers_at_site),
             members,
         }
     }
@@ -91,6 +97,8 @@ impl<'a> Service<'a> {
                 .collect(),
             unreported: None,
             is_uncertain: false,
+            is_site_silent: site.is_some()
+                && resolvers.iter().all(|machine| !machine.node.reachable),
         }
     }
 
@@ -202,9 +210,9 @@ impl<'a> Service<'a> {
     /// The `end` of the service, unless its silent machines may still answer: a site that is only cut off serves its devices.
     fn unless_cut_off(&self, end: Evidence, lost: &dyn Fn(&Machine<'_>) -> bool) -> Evidence {
         let mut machines = self.members.iter().map(|member| &member.machine);
-        let is_site_silent = self.site.is_some() && machines.clone().all(|it| !it.node.reachable);
-        let may_answer = machines
-            .find(|it| !it.node.reachable && (self.is_uncertain || (is_site_silent && !lost(it))));
+        let may_answer = machines.find(|it| {
+            !it.node.reachable && (self.is_uncertain || (self.is_site_silent && !lost(it)))
+        });
         match may_answer {
             Some(silent) => Evidence::Unknown(Doubt::NoReport(silent.name().to_owned())),
             None => end,
