@@ -74,7 +74,7 @@ fn little_free_space_is_a_warning_and_the_remedy_for_the_stopped_node_names_its_
 }
 
 #[test]
-fn a_small_tmpfs_has_a_warning_only_while_it_is_nearly_full() {
+fn a_small_tmpfs_has_a_warning_only_while_it_is_nearly_full_and_takes_changes_that_fit() {
     let _slot = ClusterPermit::take();
     in_mount_namespace(|dir| {
         let mut mount = Command::new("mount");
@@ -93,6 +93,25 @@ fn a_small_tmpfs_has_a_warning_only_while_it_is_nearly_full() {
         assert!(warning["fact"].to_string().contains(&hosts), "{warning}");
         assert_eq!(cluster.status().verdict, "healthy");
         assert!(metrics(&cluster).contains("\nrouter_hosts_disk_space_low 1\n"));
+
+        // The hosts file takes changes while they fit into its blocks.
+        fill(&dir.join(FILLER));
+        let line = |line: &str| cluster.via("n1").line(line);
+        line("host add nas.lan 10.0.0.7 --wait -f json").json();
+        let written = fs::read_to_string(&hosts).unwrap();
+        assert!(written.contains("10.0.0.7 nas.lan\n"), "{written}");
+        assert_eq!(cluster.status().verdict, "healthy");
+
+        let label = "a".repeat(50);
+        let aliases =
+            (0..24).map(|number| format!(" --alias {label}.{label}.{label}.{label}.n{number}.lan"));
+        let add = format!(
+            "host add long.lan 10.0.0.8 -f json{}",
+            String::from_iter(aliases)
+        );
+        line(&add).json();
+        until_problem(&cluster, "n1", "FILE_UNWRITABLE");
+        assert_eq!(fs::read_to_string(&hosts).unwrap(), written);
 
         fs::write(dir.join(FILLER), vec![1; 900 << 10]).unwrap();
         wait_for("the warning ends", || {

@@ -47,7 +47,7 @@ impl Environment {
             network: Arc::new(Tcp::new()),
             clock: Arc::new(SystemClock),
             settling_time: SETTLING_TIME,
-            files: Arc::new(RealFiles::new()),
+            files: Arc::new(RealFiles::of_node()),
             shell: Arc::new(RealShell),
             reload: Arc::default(),
             vote_folders: Arc::new(SharedFolder),

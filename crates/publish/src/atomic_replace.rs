@@ -2,7 +2,7 @@
 //!
 //! The old file is never deleted first: a temporary file in the same directory gets its owner, group, mode and labels,
 //! is flushed and renamed over it, and the directory is flushed. Only where a rename cannot work, because the file
-//! itself is a mount point, is it overwritten in place, and the result says so.
+//! itself is a mount point, is it overwritten in place, and the result says so. A node does the same on a full disk.
 
 use std::fs::{self, File, Metadata};
 use std::io::{self, ErrorKind, Read as _};
@@ -20,6 +20,7 @@ use super::{FileMark, Files, Overwrite, ReadSeek, ReplaceError, Replaced};
 pub struct RealFiles {
     /// `fs::rename`; tests replace it by one that fails, or that another process follows.
     rename: fn(&Path, &Path) -> io::Result<()>,
+    overwrites_on_full_disk: bool,
 }
 
 impl RealFiles {
@@ -27,6 +28,16 @@ impl RealFiles {
     pub fn new() -> Self {
         Self {
             rename: |from, to| fs::rename(from, to),
+            overwrites_on_full_disk: false,
+        }
+    }
+
+    /// The same for the files that a node keeps current. On a full disk, [`Files::replace`] overwrites the old file if
+    /// its blocks have room for the new content: otherwise devices would keep the address of a server that has failed.
+    pub fn of_node() -> Self {
+        Self {
+            overwrites_on_full_disk: true,
+            ..Self::new()
         }
     }
 
@@ -172,11 +183,13 @@ impl Files for RealFiles {
         parts: &[&[u8]],
         overwrite: Overwrite,
     ) -> Result<Replaced, ReplaceError> {
-        self.replace_content(
-            path,
-            &|out| parts.iter().try_for_each(|part| out.write_all(part)),
-            overwrite,
-        )
+        let content: Content<'_> = &|out| parts.iter().try_for_each(|part| out.write_all(part));
+        match self.replace_content(path, content, overwrite) {
+            Err(error) if self.overwrites_on_full_disk && error.is_full_disk() => {
+                overwrite_if_fits(path, &parts.concat(), overwrite)?.ok_or(error)
+            }
+            result => result,
+        }
     }
 
     fn replace_with(&self, path: &Path, content: Content<'_>) -> Result<(), ReplaceError> {
@@ -249,6 +262,26 @@ fn check_unchanged(resolved: &TargetPath, overwrite: Overwrite) -> Result<(), Re
     }
 }
 
+/// Overwrites the old file on a full disk; `None` if it cannot be opened, or if `bytes` need a further block.
+fn overwrite_if_fits(
+    path: &Path,
+    bytes: &[u8],
+    overwrite: Overwrite,
+) -> Result<Option<Replaced>, ReplaceError> {
+    let resolved = resolve(path)?;
+    let room_bytes = resolved
+        .old()?
+        .map_or(0, |old| old.blocks() * STAT_BLOCK_BYTES);
+    if bytes.len() as u64 > room_bytes {
+        return Ok(None);
+    }
+    let Ok(file) = resolved.open_old() else {
+        return Ok(None);
+    };
+    let because = ErrorKind::StorageFull.into();
+    write_in_place(&resolved, &file, &[bytes], overwrite, because).map(Some)
+}
+
 /// Overwrites the old file in place: writes the parts, sets the length and flushes. After an error, for example on a
 /// full disk, the old bytes are written back, which needs no further space. `because` is the reason for not renaming.
 fn write_in_place(
@@ -314,6 +347,9 @@ fn mark_of(metadata: &Metadata) -> FileMark {
     }
 }
 
+/// The unit of `st_blocks`, see stat(2).
+const STAT_BLOCK_BYTES: u64 = 512;
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -322,7 +358,10 @@ mod tests {
 
     /// A `RealFiles` whose renames fail.
     fn on_a_mount_point(kind: fn(&Path, &Path) -> io::Result<()>) -> RealFiles {
-        RealFiles { rename: kind }
+        RealFiles {
+            rename: kind,
+            ..RealFiles::new()
+        }
     }
 
     fn names(directory: &Path) -> Vec<OsString> {
@@ -363,6 +402,7 @@ mod tests {
                 fs::rename(from, to)?;
                 fs::write(to, "of another process\n")
             },
+            ..RealFiles::new()
         };
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("hosts");

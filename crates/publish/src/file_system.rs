@@ -193,6 +193,11 @@ impl ReplaceError {
         !matches!(self, Self::Torn { .. })
     }
 
+    /// Whether the disk has no room for a second file.
+    pub(super) fn is_full_disk(&self) -> bool {
+        matches!(self, Self::Create { cause, .. } | Self::Write { cause, .. } if cause.kind() == ErrorKind::StorageFull)
+    }
+
     /// Whether a whole file was written and flushed in vain, and every retry will do the same until an operator fixes
     /// the cause: the target is immutable or cannot be written.
     pub(super) fn is_costly(&self) -> bool {

@@ -9,6 +9,7 @@
 
 mod servers;
 
+use std::io::ErrorKind;
 use std::sync::Arc;
 
 use hosts::{HostFields, Projection, RenderOptions, ResolverEntries, Revision, failover};
@@ -520,7 +521,11 @@ impl Output {
             debug!(%path, %revision, %rendering, bytes = written.bytes, "hosts file written");
             repairs = u64::from(written.repaired);
             self.log_replacement(state, known, rendering, &written);
-            self.in_place = written.in_place.map(|cause| {
+            // A full disk has a warning of its own, which ends with it.
+            let in_place = written
+                .in_place
+                .filter(|cause| cause.kind() != ErrorKind::StorageFull);
+            self.in_place = in_place.map(|cause| {
                 format!(
                     "the file is overwritten in place ({cause}), and readers may see a part of it: mount its directory \
                      instead of the file"
