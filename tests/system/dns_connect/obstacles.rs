@@ -4,6 +4,23 @@ use super::INIT;
 use super::moving_in::{answers, has_no_problem, status_with, with_dnsmasq, with_unbound};
 
 #[test]
+fn a_wait_includes_a_node_that_has_forgotten_its_connections() {
+    let machine = super::leaving::with_second_node();
+    machine.run("router-hosts host add first.lan 192.168.1.31 --wait");
+
+    // As after a power cut of cellar, each old connection is reset at its next use.
+    machine.run(
+        r#"nft 'add table inet t; add chain inet t c { type filter hook input priority 0; }'
+        for port in $(ss -Htn state established dport = :50062 | awk '{ sub(/.*:/, "", $3); print $3 }'); do
+            nft add rule inet t c tcp sport "$port" tcp dport 50062 reject with tcp reset
+        done"#,
+    );
+    machine.until("router-hosts host add second.lan 192.168.1.32 --if-not-exists");
+    let said = machine.run("router-hosts host add third.lan 192.168.1.33 --wait -f table");
+    assert!(said.contains("cellar: published"), "{said}");
+}
+
+#[test]
 fn a_line_of_the_user_keeps_working_while_a_firewall_blocks_the_port() {
     let machine = with_dnsmasq("address=/wild.example.com/10.0.0.9");
     machine.run(&format!(

@@ -193,24 +193,19 @@ impl Peers {
         answering: bool,
         deadline: Instant,
     ) -> Result<cluster::PublishOutcome, CallError> {
-        let left = deadline.saturating_duration_since(Instant::now());
-        let request = WaitPublishedPeer {
-            route: Some(self.route(id)),
-            revision,
-            timeout_ms: u32::try_from(left.as_millis()).unwrap_or(u32::MAX),
-            answering,
+        let call = |mut client: PeerServiceClient<Channel>, timeout| async move {
+            let left = deadline.saturating_duration_since(Instant::now());
+            let request = WaitPublishedPeer {
+                route: Some(self.route(id)),
+                revision,
+                timeout_ms: u32::try_from(left.as_millis()).unwrap_or(u32::MAX),
+                answering,
+            };
+            client.wait_published(with_timeout(request, timeout)).await
         };
         // The peer answers at the deadline; allow time for its answer to arrive.
-        let deadline = deadline + ANSWER_GRACE;
-        self.call(
-            id,
-            Purpose::Waits,
-            deadline,
-            |mut client, timeout| async move {
-                client.wait_published(with_timeout(request, timeout)).await
-            },
-        )
-        .await
+        self.repeatable_call(id, deadline + ANSWER_GRACE, call)
+            .await
     }
 
     /// Has node `id` compare the answers of its resolver. `None`: it has an earlier version.
@@ -235,7 +230,7 @@ impl Peers {
                 answer => Ok(answer?.map(Some)),
             }
         };
-        self.call(id, Purpose::Waits, deadline, call).await
+        self.repeatable_call(id, deadline, call).await
     }
 
     /// Has node `id` send a test to destinations of alarms.
@@ -257,7 +252,7 @@ impl Peers {
                 .test_destinations(with_timeout(request, timeout))
                 .await
         };
-        self.call(id, Purpose::Waits, deadline, call).await
+        self.repeatable_call(id, deadline, call).await
     }
 
     /// Has node `id` delete the receiver on the router `name`.
@@ -277,7 +272,7 @@ impl Peers {
                 .uninstall_router(with_timeout(request, timeout))
                 .await
         };
-        self.call(id, Purpose::Waits, deadline, call).await
+        self.repeatable_call(id, deadline, call).await
     }
 
     /// Requests a snapshot of node `id` that includes the log entry at `index`. The first reply is its header, the others
@@ -418,6 +413,26 @@ impl Peers {
             Ok(tonic::Response::new(answer))
         };
         self.call(id, Purpose::Calls, deadline, call).await
+    }
+
+    /// Makes a call that may wait, and repeats it once if it is unanswered before the deadline.
+    ///
+    /// Its channel sends no pings while it is idle, so only a call finds that a power cut of the peer has ended the connection.
+    async fn repeatable_call<T, F>(
+        &self,
+        id: u64,
+        deadline: Instant,
+        call: impl FnOnce(PeerServiceClient<Channel>, Duration) -> F + Clone,
+    ) -> Result<T, CallError>
+    where
+        F: Future<Output = Result<tonic::Response<T>, Status>>,
+    {
+        match self.call(id, Purpose::Waits, deadline, call.clone()).await {
+            Err(CallError::Unanswered(_)) if Instant::now() + SILENCE_MIN < deadline => {
+                self.call(id, Purpose::Waits, deadline, call).await
+            }
+            result => result,
+        }
     }
 
     /// Makes one call with a deadline, and records whether the peer answers.
