@@ -721,7 +721,7 @@ fn a_sandbox_and_a_lost_machine(switch: &Switch) {
         "router-hosts cluster vote allow /etc",
         &["use a folder of a third machine"],
     );
-    first.until("router-hosts doctor -f table | grep 'cluster vote add FOLDER'");
+    first.until("router-hosts doctor -f json | grep 'cluster vote add FOLDER'");
     let printed = wait_for("both nodes vote", || {
         let text = first.run(&script::refused(
             "router-hosts cluster vote add /run/nas -f table",
