@@ -248,13 +248,21 @@ fn is_orphaned(row: &Host, entries: &Entries, follower: Follower<'_>) -> bool {
     if follower.occasion != Occasion::Reading {
         return !is_in_files(row, entries);
     }
-    // A rollback can give the resolver a row again whose entry is disabled.
-    let is_given_up = follower.previous_reading().is_some_and(|previous| {
-        let is_gone =
-            |key| previous.given_up.contains_key(&key) && !previous.since.contains_key(&key);
-        keys(row).any(is_gone)
-    });
-    follower.lost_at_boot.contains(&key(row)) || (is_given_up && !is_in_files(row, entries))
+    if follower.lost_at_boot.contains(&key(row)) {
+        return true;
+    }
+
+    // A user can delete only what the previous reading had. A backup of the machine can be older than the row, and a
+    // rollback can give the resolver a row again whose entry is disabled.
+    let is_unseen = follower
+        .previous_reading()
+        .is_some_and(|previous| keys(row).any(|key| !previous.since.contains_key(&key)));
+    if !is_unseen {
+        return false;
+    }
+    // The static lease of the same device only has another name.
+    let mut leases = entries.rows.iter().filter_map(|entry| entry.fields.mac);
+    !leases.any(|mac| row.mac == Some(mac)) && !is_in_files(row, entries)
 }
 
 /// A row that the template once had does not become transient: a user has deleted it there, so the boot deletes it, too.

@@ -140,6 +140,27 @@ impl Cluster {
 }
 
 #[test]
+fn a_backup_of_the_files_and_the_memory_deletes_no_later_name() {
+    let mut cluster = Cluster::default();
+    let lease = |name| format!("dhcp-host=02:00:00:00:00:01,{name},10.0.0.21");
+    let file = format!("{NAS} {}", lease("desk"));
+    let mut x = Resolver::new("x", &file, &mut cluster);
+    let memory = x.memory.clone();
+    let mut expected = cluster.rows();
+    x.save(&format!("{NAS} {RADIO} {}", lease("pc")), &mut cluster);
+    let radio = cluster.rows().pop().unwrap();
+
+    x.memory = memory;
+    x.save(&file, &mut cluster);
+    expected.push(radio.replace(" resolver=x", ""));
+    assert_eq!(cluster.rows(), expected);
+
+    // The name returns with its entry.
+    x.save(&format!("{file} {RADIO}"), &mut cluster);
+    assert_eq!(cluster.rows().pop(), Some(radio));
+}
+
+#[test]
 fn only_rows_with_consent_and_without_an_obstacle_are_movable() {
     let mut cluster = Cluster::default();
     Resolver::with(Consent::Missing, "y", RADIO, &mut cluster);
