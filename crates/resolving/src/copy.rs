@@ -68,6 +68,16 @@ pub struct Copier {
     pub logins: AtomicU64,
 }
 
+/// Whether the node that looks after a router follows its own entries.
+#[derive(Copy, Clone, PartialEq, Eq, Debug)]
+pub(crate) enum Following {
+    Off,
+    /// Its `[follow]` table has the router.
+    Listed,
+    /// The table of another node has it, which is off or does not reach the router.
+    StandIn,
+}
+
 impl Copier {
     /// Why this node cannot keep copies, as the end of a sentence about it.
     pub fn obstacle(&self) -> Option<String> {
@@ -79,9 +89,10 @@ impl Copier {
     ///
     /// # Errors
     /// None: `report` has every failure.
-    pub async fn run(
+    pub(crate) async fn run(
         &self,
         router: &Router,
+        following: Following,
         comparer: &Comparer,
         report: &watch::Sender<RouterCopy>,
     ) -> PartResult {
@@ -107,7 +118,7 @@ impl Copier {
             let lease_edits =
                 self.lease_edits
                     .run(&router.name, router.site.as_ref(), &observations);
-            let (readings, writer) = self.follower(router, comparer).unzip();
+            let (readings, writer) = self.follower(router, following, comparer).unzip();
             let writer = async {
                 match writer {
                     Some(writer) => writer.await,
@@ -139,7 +150,7 @@ impl Copier {
         }
     }
 
-    /// Whether this node follows the own entries of `router` while it looks after it.
+    /// Whether the `[follow]` table of this node has `router`.
     pub(crate) fn follows(&self, router: &Router) -> bool {
         router.login.is_some() && self.followers.routers.contains(&router.name)
     }
@@ -148,12 +159,13 @@ impl Copier {
     fn follower(
         &self,
         router: &Router,
+        following: Following,
         comparer: &Comparer,
     ) -> Option<(
         Readings,
         impl Future<Output = Result<Infallible, JoinError>>,
     )> {
-        if !self.follows(router) {
+        if following == Following::Off {
             return None;
         }
         let owner = Owner::of_router(&router.name);
@@ -163,6 +175,7 @@ impl Copier {
             router: Some(crate::following::Router {
                 name: router.name.clone(),
                 host_key: router.login.as_ref()?.host_key.clone(),
+                has_stand_in: following == Following::StandIn,
             }),
             site: router.site.clone(),
             address: router.address,

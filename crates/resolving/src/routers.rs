@@ -7,7 +7,7 @@
 mod finding;
 mod turn;
 
-use crate::copy::Copier;
+use crate::copy::{Copier, Following};
 use crate::resolver::compare::Comparer;
 use crate::resolver::{LIVENESS, Presence, ResolverCheck};
 use cluster::tasks::PartResult;
@@ -115,15 +115,18 @@ impl Routers {
                     sleep(TICK).await;
                 }
                 tracing::info!(router = router.name, "this node looks after a router");
+                let following = self.following(&router).unwrap_or(Following::Off);
                 let turn = async {
-                    while self.is_turn(&router, &reach, began, true) {
+                    while self.is_turn(&router, &reach, began, true)
+                        && self.following(&router).is_none_or(|now| now == following)
+                    {
                         sleep(TICK).await;
                     }
                 };
                 tokio::select! {
                     biased;
                     () = turn => {}
-                    ended = self.look_after(&router, &reach) => ended?,
+                    ended = self.look_after(&router, &reach, following) => ended?,
                 }
                 tracing::info!(
                     router = router.name,
@@ -187,6 +190,16 @@ impl Routers {
         own.has_turn(router, others.filter_map(|it| it.status.as_ref()))
     }
 
+    /// Whether this node follows `router` during its turn; `None` while a node of the site has not said whether it does.
+    fn following(&self, router: &Router) -> Option<Following> {
+        if self.copier.follows(router) {
+            return Some(Following::Listed);
+        }
+        let view = self.cluster.board().view.borrow();
+        let statuses = view.others.values().filter_map(|node| node.status.as_ref());
+        turn::standing_in(router, statuses)
+    }
+
     /// Adds what every node reports, and puts the report into the status.
     fn report(
         &self,
@@ -217,7 +230,12 @@ impl Routers {
     }
 
     /// Returns only with an error.
-    async fn look_after(&self, router: &Arc<Router>, reach: &Reach) -> PartResult {
+    async fn look_after(
+        &self,
+        router: &Arc<Router>,
+        reach: &Reach,
+        following: Following,
+    ) -> PartResult {
         let state = watch::Sender::new(ResolverState::new(router.address));
         let (written, copy) = (watch::Sender::default(), watch::Sender::default());
         let comparer = self.comparer.for_router(router, state.clone());
@@ -247,7 +265,7 @@ impl Routers {
         };
         tokio::select! {
             biased;
-            ended = self.copier.run(router, &comparer, &copy), if router.login.is_some() => ended,
+            ended = self.copier.run(router, following, &comparer, &copy), if router.login.is_some() => ended,
             ended = watch_names(&comparer, &written) => ended,
             ended = check.run() => Ok(ended?),
             ended = reports => ended,

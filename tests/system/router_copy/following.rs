@@ -1,7 +1,7 @@
 //! A node follows the own entries of a router that has a copy.
 
-use super::{Router, dig, first_node, until_answers};
-use crate::following::{commits, until_problem};
+use super::{Router, dig, first_node, machine, until_answers};
+use crate::following::{commits, until_no_problem, until_problem};
 use crate::support::Switch;
 use crate::support::small_router::TYPING;
 
@@ -47,6 +47,44 @@ fn the_entries_of_a_router_are_followed_and_a_reset_deletes_none() {
     node.until("router-hosts host update tv.lan --ip 10.0.0.18");
     until_answers(&node, 2, "tv.lan radio.lan", "10.0.0.18 10.0.0.30");
     assert_eq!(dig(&node, 11, "wiki.apps.lan"), "10.0.0.10");
+}
+
+#[test]
+fn another_node_follows_the_router_while_its_own_is_off() {
+    let switch = Switch::boot();
+    let first = first_node(&switch);
+    let second = machine(&switch, 12);
+    let invited = first.json("router-hosts cluster invite -f json");
+    let token = invited["token"].as_str().unwrap();
+    second.run(&format!(
+        "router-hosts cluster join {token} --name cellar --address 192.168.1.12 --connect"
+    ));
+    let router = Router::boot(&switch, 2);
+    let deploy = |options: &str| {
+        router.run(&format!(
+            "{SECTIONS}; printf '%s\n' {options} >/etc/dnsmasq.conf; /etc/init.d/dnsmasq restart"
+        ));
+    };
+    deploy("host-record=tv.lan,10.0.0.7 host-record=radio.lan,10.0.0.9");
+    router.add(&first);
+    first.run("router-hosts dns follow --router 192.168.1.2 --yes");
+    until_answers(&second, 12, "tv.lan radio.lan", "10.0.0.7 10.0.0.9");
+    until_no_problem(&second, "LEARNER");
+
+    // The second node polls the first every 2 s, and shows nothing of that.
+    first.run("sleep 3; systemctl stop router-hosts");
+    second.until("test -e /var/lib/router-hosts/FOLLOWING/resolver=router.192.168.1.2.json");
+    deploy("host-record=tv.lan,10.0.0.8");
+    until_problem(&second, "FOLLOW_WAITING", "192.168.1.2");
+    until_answers(&second, 2, "tv.lan radio.lan", "10.0.0.8");
+    second.run("router-hosts cluster continue --yes");
+    until_answers(&second, 12, "tv.lan radio.lan", "10.0.0.8");
+
+    first.run("systemctl restart router-hosts");
+    deploy("host-record=tv.lan,10.0.0.10");
+    for number in [11, 12, 2] {
+        until_answers(&second, number, "tv.lan radio.lan", "10.0.0.10");
+    }
 }
 
 #[test]

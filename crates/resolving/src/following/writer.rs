@@ -42,9 +42,17 @@ pub(crate) struct Router {
     pub(crate) name: String,
     /// A reset gives it another one, and blank files.
     pub(crate) host_key: String,
+    /// Whether this node follows it for another one.
+    pub(crate) has_stand_in: bool,
 }
 
 impl Target {
+    fn has_stand_in(&self) -> bool {
+        self.router
+            .as_ref()
+            .is_some_and(|router| router.has_stand_in)
+    }
+
     /// The key of its report, which is empty for the resolver beside the node.
     fn name_on_wire(&self) -> &str {
         self.router.as_ref().map_or("", |router| &router.name)
@@ -188,7 +196,8 @@ impl Writer {
         let lineage = handles.peers.lineage().unwrap_or(handles.cluster);
         let begun_with = self.target.identity_in(&lineage.to_string());
         let occasion = self.occasion(&state, &begun_with);
-        let is_routine = occasion == Occasion::Reading;
+        // A stand-in notes unchanged entries without a quorum, so that later deletions count.
+        let is_routine = occasion == Occasion::Reading || self.target.has_stand_in();
 
         // The node's own state shows whether there is work, so that a resolver at rest causes no call.
         let settled = reading.is_settled();
@@ -254,7 +263,7 @@ impl Writer {
         });
         if self.has_request {
             Occasion::Request
-        } else if state.begun_with.is_empty() {
+        } else if state.begun_with.is_empty() && !self.target.has_stand_in() {
             Occasion::NoMemory
         } else if state.begun_with != begun_with && !is_recovered {
             Occasion::Replacement

@@ -4,6 +4,7 @@
 //! the silence. During a hand-over, and while nodes cannot reach each other, two may have the turn: the receiver then
 //! lets one of them write. A node that follows the router's own entries comes before all that do not.
 
+use crate::copy::Following;
 use hosts::failover::Site;
 use hosts::trust::Router;
 use monitoring::routers::report_of;
@@ -57,6 +58,24 @@ impl Candidate {
             _ => is_first,
         }
     }
+}
+
+/// Whether a node without `router` in its `[follow]` table follows it for another one. `others` are the last statuses, also
+/// of nodes that are off. `None` while one of them lacks the router, as just after a start.
+pub(super) fn standing_in<'a>(
+    router: &Router,
+    others: impl Iterator<Item = &'a NodeStatus>,
+) -> Option<Following> {
+    let site = Site::text_of(router.site.as_ref());
+    let mut following = Some(Following::Off);
+    for other in others.filter(|other| other.site == site) {
+        match report_of(other, &router.name) {
+            Some(report) if report.follows == Some(true) => return Some(Following::StandIn),
+            Some(_) => {}
+            None => following = None,
+        }
+    }
+    following
 }
 
 #[cfg(test)]
