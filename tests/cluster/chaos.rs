@@ -162,7 +162,7 @@ fn a_node_that_only_the_leader_cannot_reach_is_reported() {
             chaos(&cluster, "partition", &[&leader, "--from", unreachable]);
             cut.clone_from(&leader);
         }
-        let words = format!("{unreachable} receives no changes: leader {leader}");
+        let words = format!("{unreachable} receives no changes: {leader} cannot reach it");
         let status = cluster.via(other).status()?;
         match status.explanation.contains(&words) && status.verdict == "degraded" {
             true => Ok(()),

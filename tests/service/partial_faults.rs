@@ -35,7 +35,7 @@ async fn losing_packets(nodes: u64, narrow: u64) -> Cluster {
 #[tokio::test(start_paused = true)]
 async fn a_voter_that_lacks_many_entries_is_refused_as_the_next_leader() {
     let cluster = losing_packets(3, 3).await;
-    until_says(&cluster, 2, Verdict::Degraded, "n3 takes no entries").await;
+    until_says(&cluster, 2, Verdict::Degraded, "n3 takes no changes").await;
     let mut editor = cluster.editor(1);
     for n in 0..1001 {
         added(&mut editor, "10.0.0.8", &format!("host-{n}.lan")).await;
