@@ -166,6 +166,10 @@ impl<'a> Judge<'a, '_> {
             }
             return Verdict::Ordinary;
         }
+        // The job disables a group file by file. A CNAME that has just lost its host is read with another key.
+        if previous.had_as_outdated_alias(&name.entry.fields) {
+            return Verdict::Outdated;
+        }
 
         // The entry is typed.
         let Some(row) = equal else {

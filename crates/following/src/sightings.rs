@@ -2,12 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use hosts::{Projection, RecordName};
+use hosts::{HostFields, Hostname, Projection, RecordName};
 use serde::{Deserialize, Serialize};
 
 use crate::entries::ROWS_MAX;
 use crate::keys::{EntryName, keys};
 use crate::plan::Follower;
+use crate::targets::cname_target;
 
 /// All maps and sets have the [`keys`] of entries.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
@@ -66,6 +67,23 @@ impl Sightings {
         }
         next.forget_oldest();
         next
+    }
+
+    /// Whether `entry` is a CNAME that the reading had as an alias of its outdated target.
+    pub(crate) fn had_as_outdated_alias(&self, entry: &HostFields) -> bool {
+        let Some(target) = cname_target(entry) else {
+            return false;
+        };
+        let own_data = self.outdated_data(&entry.hostname);
+        !own_data.is_disjoint(&self.outdated_data(&target))
+    }
+
+    /// The first word of the data in each outdated key of `name`.
+    fn outdated_data(&self, name: &Hostname) -> BTreeSet<&str> {
+        let prefix = format!("{name} ");
+        let keys = self.outdated.iter();
+        keys.filter_map(|key| key.strip_prefix(&prefix)?.split(' ').nth(1))
+            .collect()
     }
 
     fn forget_oldest(&mut self) {

@@ -37,7 +37,7 @@ pub(crate) fn is_cname_of(row: &HostFields, entry: &HostFields) -> bool {
     !entry.is_record() && cname_target(row).is_some_and(is_of_entry)
 }
 
-fn cname_target(row: &HostFields) -> Option<Hostname> {
+pub(crate) fn cname_target(row: &HostFields) -> Option<Hostname> {
     if row.data.kind() != RecordType::CNAME {
         return None;
     }

@@ -433,6 +433,24 @@ fn a_host_stays_with_its_resolver_if_its_cname_becomes_an_old_copy() {
 }
 
 #[test]
+fn a_cname_stays_if_the_job_disables_its_host_first() {
+    let mut cluster = Cluster::default();
+    let mut x = Resolver::new("x", &format!("{NAS} {FILES}"), &mut cluster);
+    cluster.set_address("nas.lan", "10.0.0.17");
+    x.run(&mut cluster);
+    x.save("host-record=nas.lan,10.0.0.27", &mut cluster);
+    cluster.set_address("nas.lan", "10.0.0.37");
+
+    // A replacement gets the first file, and reads it again while only the host is disabled.
+    let mut y = Resolver::new("y", "", &mut cluster);
+    y.lines = vec![NAS.to_owned(), FILES.to_owned()];
+    y.memory = y.plan(&cluster).memory;
+    y.save(FILES, &mut cluster);
+    assert_eq!(y.file(), "");
+    assert_eq!(cluster.rows(), ["files.lan nas.lan.", "nas.lan 10.0.0.37"]);
+}
+
+#[test]
 fn an_old_copy_in_place_of_a_typed_entry_deletes_no_name() {
     let mut cluster = Cluster::default();
     let mut x = Resolver::new("x", NAS, &mut cluster);
