@@ -99,6 +99,36 @@ fn a_line_changes_only_the_answers_for_its_own_name() {
 }
 
 #[test]
+fn a_host_with_the_address_of_a_wildcard_keeps_its_reverse_name_in_a_reload() {
+    // `nas.lan` occurs twice, and dnsmasq puts 10.0.1.10 and 10.0.2.8 into one hash chain.
+    let machine = with_rows("nas.lan 10.0.1.10; nas.lan 10.0.1.11; apps.lan 10.0.2.8");
+    machine.run(
+        "echo no-negcache >>/etc/dnsmasq.conf; systemctl restart dnsmasq
+        router-hosts record add '*.apps.lan' A 10.0.2.8 --ttl 1s --wait=published",
+    );
+    answers(&machine, "x.apps.lan A NOERROR 10.0.2.8");
+    let reverse = "8.2.0.10.in-addr.arpa";
+
+    // A query for another type frees the expired answer.
+    machine.run(
+        "names=$(seq -f %g.apps.lan 50); dig @127.0.0.1 $names; sleep 2
+        dig @127.0.0.1 $(printf '%s TXT ' $names); kill -HUP $(cat /run/dnsmasq/dnsmasq.pid)",
+    );
+    answers(&machine, &format!("{reverse} PTR NOERROR apps.lan."));
+
+    // The freed answers outlast the wildcard and its line.
+    machine.run("router-hosts record delete '*.apps.lan' A --wait=published");
+    answers(&machine, &format!("{reverse} PTR NXDOMAIN"));
+    // A node compares all reverse names after its start.
+    machine.run("systemctl restart router-hosts");
+    machine.until(&format!(
+        "router-hosts status | grep '{reverse} .* restart the resolver'"
+    ));
+    machine.run("systemctl restart dnsmasq");
+    answers(&machine, &format!("{reverse} PTR NOERROR apps.lan."));
+}
+
+#[test]
 fn no_query_waits_for_a_port_that_is_closed() {
     let rows = "nas.lan 10.0.0.5; nas.lan TXT rack; tv.lan 10.0.0.6; backup.lan CNAME nas.lan; lan MX 10 nas.lan;\
                 *.lan A 10.0.0.9";

@@ -10,6 +10,7 @@
 //! | of a host or a lease, if dnsmasq would forward its other types | `server=/NAME/` |
 //! | below one of these, without a wildcard | `server=/*.NAME/BEFORE`: what applies without the line above |
 //! | `_acme-challenge` directly below the public domain of a wildcard, or below a host in it | `server=/NAME/BEFORE` |
+//! | the reverse name of a host with the address of a wildcard | `server=/NAME/PORT`, because a reload can drop that name |
 //! | with a `server=` rule of its own that leads elsewhere | none |
 //! | of a CNAME that leads to a host | also `ADDRESS FIRST-NAME ALIAS` in the second hosts file |
 //!
@@ -20,6 +21,7 @@
 mod added_lines;
 mod challenges;
 pub mod directives;
+mod reverse_names;
 
 pub use challenges::hidden_challenges;
 
@@ -158,6 +160,7 @@ impl Routes<'_> {
                 || !short.completed(answered, name.as_str()).is_empty();
             file.name(name.as_str(), &port, if has_address { MARK } else { "" });
         }
+        file.add_reverse_names(self.hosts);
         if file.has_settings && (self.local_hosts || has_wildcards) {
             let aliases = all_aliases.iter().map(|it| (it.name, it.address));
             let leases = self.leases.iter().map(|(name, address)| (name, *address));

@@ -1,10 +1,10 @@
 //! The names with which a resolver may answer a reverse query. Each kind of resolver prefers another one.
 
-use super::Row;
+use super::{Compared, Row};
 use crate::query::Answer;
 use crate::reverse;
 use crate::zone::View;
-use hosts::{Data, Hostname, RecordName, RecordType};
+use hosts::{Data, Hostname, Lookup, Projection, RecordName, RecordType};
 use std::collections::BTreeSet;
 
 /// All names of one address: the targets of its PTR records, its hosts and its lease, also in their longer forms.
@@ -48,6 +48,20 @@ impl ReverseNames {
     pub(crate) fn accepts(&self, answer: &Answer) -> bool {
         let is_known = |data| target(data).is_some_and(|name| self.0.contains(&name));
         !answer.data.is_empty() && answer.data.iter().all(is_known)
+    }
+}
+
+impl Compared {
+    /// Whether this is the reverse name of a line in the hosts file of `hosts`, and the resolver has answered without data.
+    pub fn lacks_reverse_name(&self, hosts: &Projection) -> bool {
+        let name = self.name.hostname.as_str();
+        let has_line =
+            reverse::address(name).is_some_and(|address| hosts.reverse(address).is_some());
+        let has_record = matches!(hosts.lookup(name), Lookup::Rows(_));
+        let mut answers = self.rows.iter().filter_map(|row| row.resolver.as_ref());
+        has_line
+            && !has_record
+            && answers.any(|answer| answer.code.is_some() && answer.data.is_empty())
     }
 }
 

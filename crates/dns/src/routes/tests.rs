@@ -53,6 +53,20 @@ fn without_settings_only_the_names_with_enabled_records_get_lines() {
 }
 
 #[test]
+fn a_host_with_the_address_of_a_wildcard_gets_a_line_for_its_reverse_name() {
+    let rows = "*.a.lan A 10.0.0.9; *.b.lan A 10.0.0.9; *.b.lan A 10.0.0.8; nas.lan A 10.0.0.9; tv.lan A 10.0.0.7";
+    let wildcards = "/*.a.lan/P /*.b.lan/P";
+    assert_eq!(
+        lines(rows, "local=/lan/"),
+        format!("{wildcards} /9.0.0.10.in-addr.arpa/P!")
+    );
+    assert_eq!(
+        lines(rows, "local=/lan/\nserver=/9.0.0.10.in-addr.arpa/X"),
+        wildcards
+    );
+}
+
+#[test]
 fn the_names_below_a_line_keep_their_way() {
     for (settings, below) in [
         ("", "/*.a.corp.net/#"),

@@ -154,7 +154,8 @@ impl Comparer {
             Cause::OwnData | Cause::OwnRule | Cause::NoWildcards | Cause::BlockList => self
                 .own_line(compared)
                 .or(for_kind)
-                .or_else(|| self.unforwarded()),
+                .or_else(|| self.unforwarded())
+                .or_else(|| self.dropped_reverse_name(compared)),
             _ => for_kind,
         }
     }
@@ -166,6 +167,21 @@ impl Comparer {
         Some(Difference::by_hand(
             format!("devices ask {front}, which may not forward that name to {behind}"),
             format!("let {front} forward the domain to {behind}, and empty its cache"),
+        ))
+    }
+
+    /// The likely cause if dnsmasq lacks the reverse name of a host. `dns/routes/reverse_names.rs` describes its fault.
+    fn dropped_reverse_name(&self, compared: &Compared) -> Option<Difference> {
+        let is_dnsmasq = self.settings.borrow().is_some();
+        if !is_dnsmasq || self.paths.hosts != Hosts::File {
+            return None;
+        }
+        if !compared.lacks_reverse_name(&self.applied.borrow().projection) {
+            return None;
+        }
+        Some(Difference::by_hand(
+            "a reload of dnsmasq can drop the reverse name of an address that was in its cache",
+            "restart the resolver, because a reload is not enough",
         ))
     }
 
