@@ -325,6 +325,7 @@ impl Compared {
             .as_ref()
             .is_some_and(|target| expected(view, target).is_empty());
         let device = leased::Device::new(view, alias.as_ref().unwrap_or(&name), &self.rows);
+        let optional = followed::completed_data(view, alias.as_ref().unwrap_or(&name));
         let (mut lacking, mut further) = (None, Vec::new());
         for row in &mut self.rows {
             let (ours, Some(theirs)) = (&row.cluster, &row.resolver) else {
@@ -352,7 +353,8 @@ impl Compared {
                 } else {
                     is_negative(theirs.code)
                 };
-            let lacks = !ours.data.is_subset(&theirs.data);
+            let mut missing = ours.data.difference(&theirs.data);
+            let lacks = missing.any(|data| !optional.contains(data));
             row.differs = lacks || !more.is_empty() || !is_same_code;
             self.is_answered &= !row.differs || (ours.data.is_empty() && exists);
             lacking = lacking.or_else(|| lacks.then(|| row.clone()));

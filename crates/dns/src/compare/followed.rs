@@ -5,7 +5,9 @@
 
 use super::{Cause, Compared, NAMES_MAX, is_blocked, is_loopback};
 use crate::routes::is_top_of_public_domain;
-use hosts::{HostFields, Hostname, RecordName, ResolverEntries};
+use crate::zone::View;
+use hosts::{Data, HostFields, Hostname, Lookup, RecordName, ResolverEntries};
+use std::collections::BTreeSet;
 
 /// The first followed hosts that have the name of a public domain, such as `example.com`.
 pub fn public_domains(entries: &ResolverEntries) -> Vec<RecordName> {
@@ -29,6 +31,26 @@ pub fn forwarding_note<'a>(rows: impl Iterator<Item = &'a HostFields>) -> Option
         "for {first}{others}, dnsmasq forwards the missing types, such as AAAA and HTTPS, unless a `local=` line covers \
          the name. Devices may then get the public answer, as `router-hosts explain {first}` shows"
     ))
+}
+
+/// The addresses that `expand-hosts` may add to the rows of `name` from the resolver's own short name. The resolver may lack
+/// them: dnsmasq completes a name in a hosts file, but none in `address=` or `host-record=`.
+pub(super) fn completed_data(view: &View, name: &Hostname) -> BTreeSet<Data> {
+    let is_followed = Hostname::stored(name.first_label())
+        .is_ok_and(|short| view.visible().leaves_to_resolver(&short.into()));
+    if !is_followed {
+        return BTreeSet::new();
+    }
+    let hosts = view.visible().with_own_entries();
+    let Lookup::Rows(stored) = hosts.lookup(name.as_str()) else {
+        return BTreeSet::new();
+    };
+    let completed = view.short_names().completed(hosts, name.as_str());
+    completed
+        .into_iter()
+        .map(|row| row.data.clone())
+        .filter(|data| stored.iter().all(|row| row.data != *data))
+        .collect()
 }
 
 fn public_domains_of<'a>(

@@ -372,6 +372,33 @@ fn a_reverse_answer_is_right_with_any_name_of_the_address() {
 }
 
 #[test]
+fn a_resolver_need_not_complete_its_own_short_name() {
+    let own = hosts::HostFields::parse_record("router", "A", "10.0.0.1").unwrap();
+    let followed = hosts::FollowedEntries {
+        owner: hosts::Owner::of_resolver("attic"),
+        rows: Some(vec![own]),
+    };
+    let entries = hosts::ResolverEntries {
+        followed: Some(followed.into()),
+        ..Default::default()
+    };
+    let rows = "router.lan A 10.0.0.2; tv A 10.0.0.3; tv.lan A 10.0.0.4";
+    let settings = Settings::of_file("expand-hosts\ndomain=lan");
+    let view = View::new(&projection(rows), None, Zones::new(Vec::new(), true))
+        .with_short_names(crate::ShortNames::of(&settings))
+        .beside(&entries);
+    for (name, replies, differs) in [
+        ("router.lan", "A 10.0.0.2", false),
+        ("router.lan", "A 10.0.0.1,10.0.0.2", false),
+        ("router.lan", "A 10.0.0.1", true),
+        ("tv.lan", "A 10.0.0.4", true),
+    ] {
+        let found = compared_in(&view, name, replies, "");
+        assert_eq!(found.cause.is_some(), differs, "{name}: {replies}");
+    }
+}
+
+#[test]
 fn of_a_followed_name_only_the_forwarded_types_of_a_public_domain_are_judged() {
     let host = |name| hosts::HostFields::parse_record(name, "A", "10.0.0.8").unwrap();
     let followed = hosts::FollowedEntries {
