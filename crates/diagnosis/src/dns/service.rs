@@ -167,7 +167,14 @@ impl<'a> Service<'a> {
             ([], None) => Evidence::Failed(Doubt::NoHolder),
             (several, _) => {
                 let names = several.iter().map(|it| it.machine.name().to_owned());
-                Evidence::Failed(Doubt::SeveralHolders(names.collect()))
+                let doubt = Doubt::SeveralHolders(names.collect());
+                let mut reports = several.iter().filter_map(|holder| holder.report);
+                let may_be_move = reports.any(|report| report.seconds < OVERLAP_SECONDS);
+                let fails = |holder: &&Member<'_>| matches!(holder.now(), Evidence::Failed(_));
+                if may_be_move && !several.iter().any(fails) {
+                    return Evidence::Unknown(doubt);
+                }
+                Evidence::Failed(doubt)
             }
         }
     }
@@ -363,3 +370,6 @@ impl<'a> Member<'a> {
         }
     }
 }
+
+/// A node looks at its addresses every 2 s, so after a move the earlier holder can report the address for this long.
+const OVERLAP_SECONDS: u64 = 3;

@@ -40,6 +40,9 @@ fn a_virtual_address_works_or_fails_only_by_a_report() {
     check(vec![silent("a"), b(State::Stopped)], Unknown, unknown);
     let moving = "DNS is not confirmed at VIP: no machine reports that it holds the address.";
     check(vec![b(State::Standby)], Unknown, moving);
+    let new_holder = holder(|it| it.vips[0].seconds = 2);
+    let overlap = "DNS is not confirmed at VIP: a and b hold the address.";
+    check(vec![new_holder, b(State::Holds)], Unknown, overlap);
     check(
         vec![b(State::Stopped)],
         Fails,

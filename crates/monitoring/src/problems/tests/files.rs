@@ -316,7 +316,7 @@ pub(super) const ROWS: &[Row] = &[
         code: Code::DnsImpaired,
         cause: |s| {
             vips(s, &[State::Holds, State::Holds]);
-            node(s, 2).vips[0].seconds = 1;
+            node(s, 2).vips[0].seconds = 3;
         },
         verdict: "degraded",
         explanation: "DNS works in part at 10.0.0.53: n1 and n2 hold the address",
