@@ -114,7 +114,11 @@ fn the_reverse_name_of_the_machine_stays() {
     machine.run(&format!(": >/etc/more; systemctl restart dnsmasq; {APPLY}"));
     assert_eq!(machine.run(reverse), "attic.\n");
 
-    machine.run("router-hosts cluster leave --yes --keep-names; systemctl restart dnsmasq");
+    // cloud-init marks the file that it writes at each boot.
+    machine.run("echo '# manage_etc_hosts' >>/etc/hosts");
+    let said = machine
+        .run("router-hosts cluster leave --yes --keep-names 2>&1; systemctl restart dnsmasq");
+    has(&said, &["s/^127.0.1.1/192.168.10.2/"]);
     super::moving_in::answers(&machine, "attic", "192.168.10.2");
 }
 

@@ -20,6 +20,7 @@ use super::{Kind, not_found, settings};
 use crate::User;
 use crate::system::files::{read, unusable, write};
 use crate::system::own_node::{OwnNode, config_path};
+use crate::system::service::boot::has_generated_hosts;
 use client::Client;
 use dns::domain_rules::{DomainRules, Route};
 use dns::routes::directives::is_helper;
@@ -361,8 +362,18 @@ impl SavedNames {
     }
 
     /// Lets the machine's line in /etc/hosts outlast the disconnection: devices cannot use 127.0.1.1.
-    pub(crate) fn keep_own_address() -> Result<(), Failure> {
-        Additions::read(&config_path())?.forget_own_address()
+    pub(crate) fn keep_own_address(user: &impl User) -> Result<(), Failure> {
+        let additions = Additions::read(&config_path())?;
+        // The template belongs to cloud-init, and no service is left to repair the file after a boot.
+        if let Some(address) = additions.own_address()
+            && has_generated_hosts()
+        {
+            user.warn(&format!(
+                "after the next boot, devices get 127.0.1.1 for this machine's name, because cloud-init writes {SYSTEM_HOSTS}. \
+                 To prevent that, run `sudo sed -i 's/^127.0.1.1/{address}/' /etc/cloud/templates/hosts.*.tmpl`"
+            ));
+        }
+        additions.forget_own_address()
     }
 
     /// Adds the lines that the resolver lacks after its disconnection, and compares the answers.

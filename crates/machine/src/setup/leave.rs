@@ -212,7 +212,7 @@ pub async fn leave(arguments: &Options, force: bool, user: &impl User) -> Result
         names.hand_over().await?;
     }
     if saved_names.is_some() {
-        SavedNames::keep_own_address()?;
+        SavedNames::keep_own_address(user)?;
     }
     if may_be_last && directory == system_directory() {
         if saved_names.is_none() {
