@@ -45,7 +45,7 @@ pub struct Memory {
 pub enum Occasion {
     /// The files or the cluster have changed.
     Reading,
-    /// The cluster was restored, or the router was reset.
+    /// The cluster was restored, or the router was reset or restored.
     Replacement,
     /// The node has no memory of this resolver. If that has no rows either, a user has just switched following on.
     NoMemory,

@@ -105,7 +105,7 @@ cause_to_wait() (
         echo uncommitted
     elif [ "$kind" = openwrt ] && [ /etc/config/dhcp -nt "$main" ] && [ ! /etc/config/dhcp -nt $run/now ]; then
         echo unread
-    elif is_unread "$pid_file" $sources; then
+    elif is_restore_unread || is_unread "$pid_file" $sources; then
         echo unread
     fi
 )

@@ -25,6 +25,8 @@ id='' kind='' dir='' records=''
 hosts=$dir/router-hosts-copy names=$dir/router-hosts-copy-leases first_id=$id
 reserved=$home/reservations/router-hosts servers=$home/servers disabling=$run/disabling
 previous=${records%/*}/.router-hosts-previous
+# Each backup of OpenWrt has this file, and only a restore or a firmware upgrade writes it again.
+host_key=/etc/dropbear/dropbear_ed25519_host_key
 # dnsmasq ignores a file whose name begins with a dot.
 new=$dir/.router-hosts-$$
 # What this session knows: the settings, their paths and that of the leases, their last listing, and whether flash has the hosts.
@@ -421,7 +423,7 @@ read_settings() {
     done
     own=$(paths 'dhcp-hostsfile|dhcp-hostsdir'; ! options | grep -q ^read-ethers || echo /etc/ethers)
     entries=$(texts entry $own)
-    watched="$main $pid_file /var/run/dnsmasq /etc/config/dhcp /etc/radvd.conf $home/allow-edits"
+    watched="$main $pid_file /var/run/dnsmasq /etc/config/dhcp /etc/radvd.conf $home/allow-edits ${host_key%/*}"
     # Of the directories, only OpenWrt's file with the user's entries counts: other files there change with each lease.
     own_hosts='' hosts_paths=$(paths 'addn-hosts|hostsdir')
     for path in /etc/hosts "/tmp/hosts/dhcp.${instance:-}" $(paths addn-hosts); do
@@ -454,6 +456,19 @@ is_unread() {
     return 1
 }
 
+# written_at FILE: a restore keeps the time of the last edit, but not this one. OpenWrt has no `stat`.
+# shellcheck disable=SC2012 # the path has no spaces
+written_at() { TZ=UTC0 ls -lLnc --full-time "$1" 2>/dev/null | awk '{ print $6 "T" $7 }'; }
+
+# Whether a backup was restored after dnsmasq's last reload. Only times of one boot can be compared.
+# shellcheck disable=SC3012 # ash and dash compare texts
+is_restore_unread() {
+    [ "$kind" = openwrt ] || return
+    restored=$(written_at $host_key)
+    [ -s $run/restored ] || echo "$restored" >$run/restored
+    [ "$restored" != "$(cat $run/restored)" ] && [ "$restored" \> "$(written_at "$main")" ]
+}
+
 # What dnsmasq does with our files, and whether it needs a restart.
 # shellcheck disable=SC2086 # a list of paths
 flags() (
@@ -465,7 +480,7 @@ flags() (
         case ${path%%,*} in "$records" | "${records%/*}" | "${records%/*}/") state='read' ;; esac
     done
     echo records $state
-    ! is_unread "$pid_file" $sources || echo restart
+    if is_restore_unread || is_unread "$pid_file" $sources; then echo restart; fi
     ! allows_edits || echo allows-edits
 )
 
@@ -613,6 +628,7 @@ look() {
             named
             missing
             dhcp_pool
+            [ "$kind" != openwrt ] || echo "named restored $(written_at $host_key)"
             printf '%s\n' "$settings" "$entries" |
                 awk '(bytes += length($0) + 1) > 524288 { print "cut", "with the last settings"; exit } NF'
         )

@@ -50,6 +50,53 @@ fn the_entries_of_a_router_are_followed_and_a_reset_deletes_none() {
 }
 
 #[test]
+fn the_backup_of_a_router_deletes_no_later_name() {
+    let switch = Switch::boot();
+    let node = first_node(&switch);
+    let mut router = Router::boot(&switch, 2);
+    let enter = |router: &Router, name: &str, address: &str| {
+        router.run(&format!(
+            "printf '%s\n' 'config domain' 'option ip {address}' 'option name {name}' >>/etc/config/dhcp
+            /etc/init.d/dnsmasq reload"
+        ));
+        until_answers(&node, 11, name, address);
+    };
+    let until_released = |name: &str| {
+        node.until(&format!(
+            "router-hosts host get {name} | grep -c applied-by: | grep -x 0"
+        ));
+    };
+    router.run(&format!("{SECTIONS}; /etc/init.d/dnsmasq restart"));
+    router.add(&node);
+    node.run("router-hosts dns follow --router 192.168.1.2 --yes");
+    enter(&router, "tv.lan", "10.0.0.7");
+    router.run("tar -czf /root/backup.tgz -C / etc/config etc/dropbear etc/router-hosts-copy");
+    let restore = "tar -xzf /root/backup.tgz -C /";
+
+    // `sysupgrade -r` reloads nothing.
+    enter(&router, "radio.lan", "10.0.0.8");
+    router.run(restore);
+    until_problem(&node, "FOLLOW_NOT_LOADED", "192.168.1.2");
+    router.run("/etc/init.d/dnsmasq reload");
+    until_released("radio.lan");
+
+    // LuCI reboots.
+    enter(&router, "cam.lan", "10.0.0.9");
+    router.run(restore);
+    router.reboot();
+    until_released("cam.lan");
+    let names = "tv.lan radio.lan cam.lan";
+    for number in [11, 2] {
+        until_answers(&node, number, names, "10.0.0.7 10.0.0.8 10.0.0.9");
+    }
+
+    // A boot alone is no restore.
+    router.run(SECTIONS);
+    router.reboot();
+    until_answers(&node, 11, names, "10.0.0.8 10.0.0.9");
+}
+
+#[test]
 fn another_node_follows_the_router_while_its_own_is_off() {
     let switch = Switch::boot();
     let first = first_node(&switch);

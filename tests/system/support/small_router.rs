@@ -99,6 +99,11 @@ impl SmallRouter {
         self.power_on();
     }
 
+    /// Unpacks its unchanged host key, as the restore of each backup does.
+    pub(crate) fn restore_host_key(&self) {
+        self.run("tar -czf /tmp/key.tgz -C / etc/dropbear/*_host_key; tar -xzf /tmp/key.tgz -C /");
+    }
+
     /// Runs a script on it. Returns its standard output, or after a failure all output.
     pub(crate) fn try_run(&self, script: &str) -> Result<String, String> {
         let (_, init) = self.running.as_ref().unwrap();

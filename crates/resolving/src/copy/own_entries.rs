@@ -17,6 +17,8 @@ pub(super) struct OwnHosts {
     pub(super) has_dhcp_pool: bool,
     /// The first file that the settings name, and that does not exist.
     pub(super) missing: Option<String>,
+    /// When OpenWrt's files were last installed or restored, by its clock. Receivers before version 0.10 do not tell.
+    pub(super) restored_at: Option<String>,
 }
 
 impl OwnHosts {
@@ -25,6 +27,7 @@ impl OwnHosts {
         match fact.split_once(' ') {
             Some(("machine", name)) => self.machine = Some(printable(name)),
             Some(("missing", path)) => _ = self.missing.get_or_insert_with(|| printable(path)),
+            Some(("restored", time)) => self.restored_at = Some(printable(time)),
             Some(("reports", "gaps")) => self.reports_gaps = true,
             Some(("has", "pool")) => self.has_dhcp_pool = true,
             Some((address, name)) => {

@@ -34,6 +34,7 @@ impl RouterSource {
         let mut source = Source {
             own: Arc::new(OwnEntries::of_dnsmasq(&lists)),
             gap: cut(state, may_lack_rules),
+            restored_at: hosts.restored_at.clone(),
             ..Source::default()
         };
 

@@ -106,6 +106,7 @@ impl DnsmasqFiles {
             gap: found.gap,
             unloaded: unloaded.map(|path| Location::File(path.into())),
             loading,
+            restored_at: None,
         })
     }
 

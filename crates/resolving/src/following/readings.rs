@@ -32,6 +32,8 @@ pub(crate) struct Source {
     /// A file that has other entries now than the resolver has loaded.
     pub(crate) unloaded: Option<Location>,
     pub(crate) loading: Loading,
+    /// For a router with a copy, a text that changes when its backup is restored.
+    pub(crate) restored_at: Option<String>,
 }
 
 /// What shows that the resolver has loaded a new entry.
@@ -54,6 +56,7 @@ pub(super) struct Reading {
     pub(super) gap: Option<FollowFault>,
     pub(super) unloaded: Option<String>,
     pub(super) loading: Loading,
+    pub(super) restored_at: Option<String>,
     /// Whether a reading at least [`QUIET_TIME`] earlier had the same entries, as had all readings in between.
     pub(super) is_confirmed: bool,
 }
@@ -157,6 +160,7 @@ fn convert(source: &Source) -> Reading {
         gap: source.gap.clone(),
         unloaded: source.unloaded.as_ref().map(Location::to_string),
         loading: source.loading,
+        restored_at: source.restored_at.clone(),
         is_confirmed: false,
     };
     if let Some(lists) = &source.lists {

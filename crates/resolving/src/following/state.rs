@@ -15,6 +15,9 @@ pub(super) struct State {
     /// The lineage of the cluster, and the host key of a router; empty without a file. With another one, the files may be
     /// those of a blank machine.
     pub(super) begun_with: String,
+    /// That of the last reading. With another one, the files are those of a backup.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) restored_at: Option<String>,
     #[serde(flatten)]
     pub(super) memory: Memory,
 }
@@ -76,6 +79,7 @@ mod tests {
         let stored = r#"{"begun_with":"01MBFHRQG4BT3ZMXS0HXTFDRH1 ","declined":["tv.home.arpa A 192.168.7.30"],"transient":[]}"#;
         let expected = State {
             begun_with: "01MBFHRQG4BT3ZMXS0HXTFDRH1 ".to_owned(),
+            restored_at: None,
             memory: Memory {
                 declined: ["tv.home.arpa A 192.168.7.30".to_owned()].into(),
                 ..Memory::default()

@@ -195,7 +195,7 @@ impl Writer {
         let handles = &self.node.handles;
         let lineage = handles.peers.lineage().unwrap_or(handles.cluster);
         let begun_with = self.target.identity_in(&lineage.to_string());
-        let occasion = self.occasion(&state, &begun_with);
+        let occasion = self.occasion(&state, &begun_with, reading);
         // A stand-in notes unchanged entries without a quorum, so that later deletions count.
         let is_routine = occasion == Occasion::Reading || self.target.has_stand_in();
 
@@ -237,8 +237,11 @@ impl Writer {
             return Ok(());
         }
 
-        let memory = plan.memory;
-        let next = State { begun_with, memory };
+        let next = State {
+            begun_with,
+            restored_at: reading.restored_at.clone(),
+            memory: plan.memory,
+        };
         if next != state {
             self.file.save(next.clone()).await??;
             self.state = Some(next);
@@ -255,17 +258,18 @@ impl Writer {
         }
     }
 
-    fn occasion(&self, state: &State, begun_with: &str) -> Occasion {
+    fn occasion(&self, state: &State, begun_with: &str, reading: &Reading) -> Occasion {
         // The edits that have waited for a quorum count after a recovery.
         let is_recovered = self.node.recovery.as_ref().is_some_and(|[before, after]| {
             state.begun_with == self.target.identity_in(before)
                 && begun_with == self.target.identity_in(after)
         });
+        let is_restored = state.restored_at.is_some() && state.restored_at != reading.restored_at;
         if self.has_request {
             Occasion::Request
         } else if state.begun_with.is_empty() && !self.target.has_stand_in() {
             Occasion::NoMemory
-        } else if state.begun_with != begun_with && !is_recovered {
+        } else if is_restored || (state.begun_with != begun_with && !is_recovered) {
             Occasion::Replacement
         } else {
             Occasion::Reading

@@ -25,6 +25,8 @@ pub(crate) enum Act {
     Revert,
     /// Puts the file back that a replacement or a reset has taken.
     Restore,
+    /// Restores a router's backup, which lacks the entries of its last edit.
+    LoadBackup,
     /// Deploys the disabled entries once more, and then deletes them.
     Redeploy,
     Migrate,
@@ -49,7 +51,7 @@ pub(super) const NAMES: [Name; 5] = [HOSTS[0], HOSTS[1], WILDCARD, CNAME, LEASE]
 pub(crate) fn steps() -> Vec<Step> {
     use Act::*;
     let mut acts = vec![Revert, Restore, Migrate, Unmigrate, Follow, Unfollow];
-    acts.extend([Deploy(None), Redeploy, Allow]);
+    acts.extend([Deploy(None), Redeploy, Allow, LoadBackup]);
     for name in NAMES {
         acts.extend([Type, Change, Delete, Retype].map(|act| act(name)));
         acts.push(Deploy(Some(name)));
@@ -121,6 +123,7 @@ impl fmt::Display for Act {
             Self::Deploy(None) => f.write_str("deploy"),
             Self::Revert => f.write_str("revert"),
             Self::Restore => f.write_str("restore"),
+            Self::LoadBackup => f.write_str("load-backup"),
             Self::Redeploy => f.write_str("redeploy"),
             Self::Migrate => f.write_str("migrate"),
             Self::Unmigrate => f.write_str("unmigrate"),

@@ -161,6 +161,10 @@ impl Model {
             Act::Deploy(changed) => self.deploy(source, changed),
             Act::Revert => self.put_back(source, file.before_edit.unwrap(), Reading::Later),
             Act::Restore => self.put_back(source, file.before_loss.unwrap(), Reading::Later),
+            Act::LoadBackup => {
+                self.lose_file(source);
+                self.file_mut(source).entries = file.before_edit.unwrap();
+            }
             Act::Redeploy => {
                 self.deploy_returning_entries(source);
                 self.disable_outdated(source);

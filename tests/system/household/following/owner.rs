@@ -41,6 +41,15 @@ impl House {
                 Ok(())
             }
             Act::Revert | Act::Restore => self.write_file(source),
+            Act::LoadBackup => {
+                let Source::Router(gate) = source else {
+                    unreachable!("only a router has such a backup");
+                };
+                self.routers[gate].system().restore_host_key();
+                self.write_file(source)?;
+                thread::sleep(2 * READING_TIME);
+                Ok(())
+            }
             Act::Redeploy => self.redeploy(source, before),
             Act::Migrate => {
                 self.run_for(source, &command("migrate", source))?;

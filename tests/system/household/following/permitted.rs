@@ -95,6 +95,16 @@ impl Model {
                 let is_current = || self.are_last_edits(file.before_loss.iter().flatten());
                 is_blank && self.is_editable(source) && (file.is_followed || is_current())
             }
+            Act::LoadBackup => {
+                let lacks_only_entries = file.before_edit.as_ref().is_some_and(|old| {
+                    let is_kept = |(name, data)| file.entries.get(name) == Some(data);
+                    old.len() < file.entries.len() && old.iter().all(is_kept)
+                });
+                matches!(source, Source::Router(_))
+                    && self.is_read(source)
+                    && lacks_only_entries
+                    && self.are_last_edits(file.entries.iter())
+            }
             Act::Redeploy => {
                 let mut deployed = self.clone();
                 deployed.deploy_returning_entries(source);
