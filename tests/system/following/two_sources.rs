@@ -126,13 +126,18 @@ fn a_renamed_or_moved_entry_ends_with_one_writer(resolver: Resolver) {
         }
     }
 
-    // The entry leaves both files before it returns to the one that was not its writer.
+    // The entry leaves both files. In the one that was not its writer, it then returns as an old copy.
     resolver.deploy(&a, "");
+    a.until(r#"grep -q '"given_up":{[^}]*three.lan' /var/lib/router-hosts/FOLLOWING/*.json"#);
     resolver.deploy(&b, "");
     until_addresses(&c, "three.lan", "");
     resolver.deploy(&a, &entry("three.lan"));
+    until_problem(&a, "FOLLOW_REMOVED", "three.lan");
+    assert_eq!(addresses(&c, "three.lan"), "");
+
+    resolver.deploy(&a, "host-record=three.lan,10.0.0.6");
     c.until("router-hosts host get three.lan | grep applied-by:resolver=a");
-    until_addresses(&b, "three.lan", "10.0.0.5");
+    until_addresses(&b, "three.lan", "10.0.0.6");
 }
 
 fn a_cname_that_leaves_its_writer_moves_to_the_other_resolver(resolver: Resolver) {
