@@ -17,10 +17,11 @@ pub struct DnsmasqNames {
 impl DnsmasqNames {
     /// The lines of a hosts file and of a settings file, without comments.
     pub fn of_files(hosts: &str, directives: &str) -> Self {
-        Self {
+        let names = Self {
             hosts: content(hosts).map(str::to_owned).collect(),
             directives: content(directives).map(str::to_owned).collect(),
-        }
+        };
+        names.with_single_names_as_hosts()
     }
 
     /// The lines of an export for [`crate::Resolver::Dnsmasq`].
@@ -36,7 +37,33 @@ impl DnsmasqNames {
                 names.directives.push(line.to_owned());
             }
         }
-        names
+        names.with_single_names_as_hosts()
+    }
+
+    /// A CNAME that has become its addresses has an `address=` line. Among the user's entries, that would be a wildcard.
+    fn with_single_names_as_hosts(mut self) -> Self {
+        let mut present = BTreeSet::new();
+        for line in &self.hosts {
+            let mut words = line.split_whitespace();
+            if let Some(address) = words.next() {
+                present.extend(words.map(|name| format!("{address} {name}")));
+            }
+        }
+
+        self.directives.retain(|line| {
+            let rule = line.strip_prefix("address=/");
+            match rule.and_then(|rule| rule.split_once('/')) {
+                Some((name, address)) if !name.starts_with('*') => {
+                    let host = format!("{address} {name}");
+                    if !present.contains(&host) {
+                        self.hosts.push(host);
+                    }
+                    false
+                }
+                _ => true,
+            }
+        });
+        self
     }
 
     /// Leaves out the directives that the `own` settings have, and those that compete with one of them: dnsmasq does

@@ -149,6 +149,17 @@ fn kept_records_can_be_migrated_again() {
 }
 
 #[test]
+fn a_cname_into_a_wildcard_is_kept_as_a_host() {
+    let machine = with_dnsmasq("domain=lan local=/lan/");
+    add_names(&machine);
+    machine.run("router-hosts record add git.lan CNAME git.apps.lan --wait=answering");
+    machine.run(LEAVE);
+    answers(&machine, "git.lan", "192.168.1.9");
+    let kept = machine.run("grep ^address= /etc/dnsmasq.d/local-names.conf");
+    assert_eq!(kept, "address=/*.apps.lan/192.168.1.9\n");
+}
+
+#[test]
 fn nothing_is_deleted_until_the_resolver_has_the_names() {
     let machine = with_dnsmasq("domain=lan");
     add_names(&machine);
