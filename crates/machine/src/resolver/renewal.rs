@@ -181,7 +181,8 @@ impl Renewal {
         let reversal = &self.reversal;
         let store = self.after.shared_store(reversal.store, &self.before)?;
         let shared = store.map(|store| (store, reversal.shared_edit.clone()));
-        self.after.replace(&self.before, shared.as_slice())?;
+        self.after
+            .replace_settings(&self.before, shared.as_slice())?;
         reversal.restart_without_engine(&self.after)
     }
 }

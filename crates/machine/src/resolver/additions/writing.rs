@@ -55,10 +55,28 @@ impl Changed {
 }
 
 impl Additions {
-    /// Writes these texts in place of `old`, and performs the `edits` among the settings of the resolvers.
+    /// As [`Self::replace_settings`], and also corrects the machine's own line.
+    pub(in crate::resolver) fn replace(
+        &self,
+        old: &Self,
+        edits: &[(SharedStore, LineEdit)],
+    ) -> Result<Changed, Failure> {
+        let mut changed = self.replace_settings(old, edits)?;
+        if self.own_address().or(old.own_address()).is_some() {
+            // AdGuard Home watches the file.
+            let is_changed = set_own_address(self.own_address())?;
+            let readers = Kind::all()
+                .filter(|kind| kind.profile().serves_own_line && kind.has_dnsmasq() && kind.runs());
+            changed.note(readers, is_changed);
+        }
+        Ok(changed)
+    }
+
+    /// Writes these texts in place of `old`, and performs the `edits` among the settings of the resolvers. It leaves
+    /// /etc/hosts as it is, for which the job may have planned an edit.
     ///
     /// Pi-hole's file must precede its setting in `edits`. Because removals are first, no line is then active in both.
-    pub(in crate::resolver) fn replace(
+    pub(in crate::resolver) fn replace_settings(
         &self,
         old: &Self,
         edits: &[(SharedStore, LineEdit)],
@@ -73,14 +91,6 @@ impl Additions {
         }
         if !self.has_links() {
             links::write(&self.links)?;
-        }
-
-        if self.own_address().or(old.own_address()).is_some() {
-            // AdGuard Home watches the file.
-            let is_changed = set_own_address(self.own_address())?;
-            let readers = Kind::all()
-                .filter(|kind| kind.profile().serves_own_line && kind.has_dnsmasq() && kind.runs());
-            changed.note(readers, is_changed);
         }
         Ok(changed)
     }

@@ -27,7 +27,7 @@ impl Reversal {
         let earlier = present.without_change(&self.before, &self.after);
         let store = earlier.shared_store(self.store, &present)?;
         let shared = store.map(|store| (store, self.shared_edit.reversed()));
-        earlier.replace(&present, shared.as_slice())?;
+        earlier.replace_settings(&present, shared.as_slice())?;
         self.restart_without_engine(&earlier)
     }
 
