@@ -100,6 +100,9 @@ pub struct DnsOutcome {
     pub site: Option<String>,
     /// Whether a resolver still answers.
     pub outcome: Outcome,
+    /// Why that is unknown, if a report or a test is missing.
+    #[serde(skip)]
+    pub doubt: Option<String>,
 }
 
 /// One thing to do.

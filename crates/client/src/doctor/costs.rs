@@ -34,10 +34,15 @@ pub(super) fn all(status: &Status, names: Option<&[Name]>, judgement: &Judgement
             let is_in_doubt = upstream_loss == UpstreamLoss::Possible
                 || router_loss::takes_names(judgement, service, lost_router)
                 || super::announced::is_bypassed(status, judgement, service);
+            let evidence = service.without(lost);
             DnsOutcome {
+                doubt: match &evidence {
+                    Evidence::Unknown(doubt) if !has_failed => Some(doubt.to_string()),
+                    _ => None,
+                },
                 address: address(service),
                 site: service.site.map(str::to_owned),
-                outcome: match outcome(&service.without(lost)) {
+                outcome: match outcome(&evidence) {
                     _ if has_failed => Outcome::Ends,
                     Outcome::Continues if upstream_loss == UpstreamLoss::Certain => Outcome::Partly,
                     Outcome::Continues if is_in_doubt => Outcome::Unknown,

@@ -23,9 +23,10 @@ impl Report for Doctor {
             escape_controls(&format!("{caveat}.\n"))
         });
         let text = format!(
-            "Result: {result}.\n{caveat}\n{}\n{todo}",
+            "Result: {result}.\n{caveat}\n{}{}\n{todo}",
             self.grid(&titles, "after a confirmation")
-                .text_or_blocks(page)
+                .text_or_blocks(page),
+            escape_controls(&self.doubts()),
         );
         if self.has_sudo {
             return user_command::for_machines(&text);
@@ -43,6 +44,16 @@ impl Report for Doctor {
 }
 
 impl Doctor {
+    /// One line for each cause of an unknown outcome of DNS.
+    fn doubts(&self) -> String {
+        let outcomes = self.failures.iter().flat_map(|cost| &cost.dns);
+        let doubts = hosts::sort::set(outcomes.filter_map(|dns| dns.doubt.as_deref()));
+        let lines = doubts
+            .into_iter()
+            .flat_map(|doubt| ["unknown: ", doubt, "\n"]);
+        lines.collect()
+    }
+
     fn lists(&self) -> String {
         let shown = self.todo.iter().filter(|advice| !advice.is_optional);
         let (suggestions, dangers): (Vec<_>, Vec<_>) =

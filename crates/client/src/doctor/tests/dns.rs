@@ -386,3 +386,16 @@ fn a_failed_or_missing_test_of_an_internet_name_is_listed() {
         "{failed:?}"
     );
 }
+
+#[test]
+fn the_table_of_doctor_says_why_an_outcome_is_unknown() {
+    let mut unheard = node("b", "", Some(State::Standby));
+    unheard.vips[0].takes_part = false;
+    let doctor = doctor(&status(0, vec![holder(|_| {}), unheard], None));
+    let table = doctor.table(Page {
+        width: None,
+        color: false,
+    });
+    let cause = "\nunknown: b is not known to hear the holder\n";
+    assert!(table.contains(cause), "{table}");
+}
