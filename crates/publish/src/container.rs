@@ -271,6 +271,25 @@ mod tests {
     }
 
     #[test]
+    fn the_node_and_a_command_can_write_one_copy_at_the_same_time() {
+        let dir = tempfile::tempdir().unwrap();
+        let write = |text: &str| {
+            for round in 0..30 {
+                let copies = Directory::open(dir.path()).unwrap();
+                copies
+                    .publish(HOSTS, format!("{text} {round}").as_bytes())
+                    .unwrap();
+            }
+        };
+        std::thread::scope(|scope| {
+            scope.spawn(|| write("node"));
+            write("command");
+        });
+        let last = fs::read_to_string(dir.path().join(HOSTS)).unwrap();
+        assert!(last.ends_with(" 29"), "{last}");
+    }
+
+    #[test]
     fn a_path_of_the_container_leads_to_the_same_content() {
         let dir = tempfile::tempdir().unwrap();
         let delivery = delivery(dir.path());

@@ -9,8 +9,13 @@ use std::io::{self, Read as _};
 use std::os::fd::OwnedFd;
 use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _, fchown};
 use std::path::Path;
+use std::thread;
+use std::time::Duration;
 
-use rustix::fs::{AtFlags, Mode, OFlags, fchmod, fsync, mkdirat, open, openat, renameat, unlinkat};
+use rustix::fs::{
+    AtFlags, FlockOperation, Mode, OFlags, fchmod, flock, fsync, mkdirat, open, openat, renameat,
+    unlinkat,
+};
 use rustix::io::Errno;
 
 use crate::file_system::{Content, write_durably};
@@ -20,6 +25,9 @@ use crate::file_system::{Content, write_durably};
 pub struct Directory(OwnedFd);
 
 const DIRECTORY: OFlags = OFlags::DIRECTORY.union(OFlags::CLOEXEC);
+
+const LOCK_TRIES: u32 = 200;
+const LOCK_PAUSE: Duration = Duration::from_millis(10);
 
 /// A named pipe in the place of a file must not block.
 const FILE: OFlags = OFlags::NOFOLLOW
@@ -174,9 +182,27 @@ impl Directory {
     ) -> io::Result<()> {
         // The dot hides it from `conf-dir`. An earlier process may have left it.
         let temporary = format!(".{name}.new");
-        self.create(&temporary, content, like)?;
-        renameat(&self.0, &temporary, &self.0, name)?;
+        let is_locked = self.lock();
+        let replaced = self
+            .create(&temporary, content, like)
+            .and_then(|()| Ok(renameat(&self.0, &temporary, &self.0, name)?));
+        if is_locked {
+            flock(&self.0, FlockOperation::Unlock)?;
+        }
+        replaced?;
         self.flush()
+    }
+
+    /// The node and a command use the same temporary names. False if the file system has no such lock, or if it is not free
+    /// in time: the container can take it, too.
+    fn lock(&self) -> bool {
+        for _ in 0..LOCK_TRIES {
+            match flock(&self.0, FlockOperation::NonBlockingLockExclusive) {
+                Err(Errno::WOULDBLOCK) => thread::sleep(LOCK_PAUSE),
+                locked => return locked.is_ok(),
+            }
+        }
+        false
     }
 
     fn create(&self, name: &str, content: Content<'_>, like: Option<&Metadata>) -> io::Result<()> {
