@@ -73,7 +73,8 @@ fn each_obstacle_of_pi_hole_has_a_remedy_that_works() {
     host.up(&with(&printed_variable(&host, APPLY)));
     has_names(&switch, &host);
     answers(&switch, &host.address, "a.home.example.org", "192.168.1.9");
-    assert!(host.run(APPLY).contains("No step is missing."));
+    let said = host.run(APPLY);
+    assert!(said.contains("No step is missing."), "{said}");
 
     // A further line needs no new value of the variable.
     host.run(&format!("{APPLY} --local own.example.com"));

@@ -9,6 +9,7 @@ use reports::failure::Failure;
 use reports::status::{NodeStatus, Status};
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
+use tokio::time::{Instant, sleep};
 use vip::{Interfaces, Vip};
 
 /// The timeout of each call. It is short, because the command also works without these answers.
@@ -26,8 +27,21 @@ pub(in crate::resolver) async fn records() -> Result<Vec<Host>, Failure> {
     Ok(records)
 }
 
-/// The problems for which the status recommends `dns connect` on this node. There are none without a status.
+/// The problems for which the status recommends `dns connect` on this node, also after it has read the present settings.
 pub(in crate::resolver) async fn recommending(config: &Config) -> Vec<String> {
+    const READING_TIME: Duration = Duration::from_secs(7);
+    let deadline = Instant::now() + READING_TIME;
+    loop {
+        let problems = recommending_now(config).await;
+        if problems.is_empty() || Instant::now() >= deadline {
+            return problems;
+        }
+        sleep(Duration::from_millis(500)).await;
+    }
+}
+
+/// There are none without a status.
+async fn recommending_now(config: &Config) -> Vec<String> {
     let files = ClientFiles::new(system_directory());
     let status = files.status(Vec::new(), Some(CALL_TIME)).await;
     let problems = status.into_iter().flat_map(|status| status.problems);
