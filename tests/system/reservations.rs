@@ -191,10 +191,15 @@ fn a_change_warns_and_each_removal_takes_the_reservations_away() {
     let attic = lan.server(11, "");
     let (_network, hall) = lan.router("");
     let warnings = |command: &str| warnings(&attic, command);
-    // As after an upgrade: the server was connected before it had the step.
-    attic.run("mv /etc/dnsmasq.conf /etc/saved; echo no-resolv >/etc/dnsmasq.conf; systemctl restart dnsmasq");
     init(&attic);
-    attic.run("mv /etc/saved /etc/dnsmasq.conf; systemctl restart dnsmasq");
+    // As after an upgrade: the server was connected before it had the step.
+    attic.run(
+        r"sed -i '/^\[reservations\]/d' /etc/router-hosts/node.toml
+        sed -i /router-hosts-reservations/d /etc/router-hosts/node.toml /etc/dnsmasq.d/router-hosts-connect.conf \
+            /etc/systemd/system/router-hosts.service.d/resolver.conf
+        systemctl restart dnsmasq; systemctl restart router-hosts",
+    );
+    attic.until("router-hosts host list");
     let unserved = warnings(&add("printer.lan", 20, 1));
     assert!(unserved.contains("no DHCP server gets"), "{unserved}");
     assert_eq!(lan.gets("attic", 1), None);
