@@ -248,6 +248,9 @@ codes! {
         FollowOutdated "FOLLOW_OUTDATED" Other
             "An edit elsewhere has replaced an entry of a followed resolver, and the entry is not disabled."
             "This resolver can give the old answer, so it ranks lower for a virtual IP."
+        FollowOldCopy "FOLLOW_OLD_COPY" Other
+            "Within the last 10 minutes, a followed resolver got an entry back that an edit elsewhere has replaced or deleted."
+            "The entry has changed no name, and is no longer active."
         FollowRepeated "FOLLOW_REPEATED" Other
             "An entry of a resolver repeats a name that lives in the cluster."
             "If you delete or change that entry, the cluster keeps the name as it is."

@@ -21,6 +21,8 @@ use crate::targets::has_local_target;
 pub(crate) struct LastEdits<'a> {
     /// The groups with an outdated entry, each with the first such name.
     pub(crate) outdated: BTreeMap<u32, &'a EntryName<'a>>,
+    /// The old copies among them that the previous reading lacked.
+    pub(crate) returned: Vec<&'a EntryName<'a>>,
     /// The sets of the cluster that equal a typed entry, and return to its resolver.
     pub(crate) adopted: BTreeSet<RecordSet>,
     /// The typed names with other data than the cluster has.
@@ -40,6 +42,8 @@ enum Verdict {
     /// The rules without consent apply.
     Ordinary,
     Outdated,
+    /// An old copy that the previous reading lacked.
+    Returned,
     Adopted,
     Typed,
 }
@@ -93,6 +97,10 @@ impl<'a> LastEdits<'a> {
             match judge.verdict(name, &past) {
                 Verdict::Ordinary => {}
                 Verdict::Outdated => _ = edits.outdated.entry(name.entry.group).or_insert(name),
+                Verdict::Returned => {
+                    edits.outdated.entry(name.entry.group).or_insert(name);
+                    edits.returned.push(name);
+                }
                 Verdict::Adopted => _ = edits.adopted.insert(name.set.clone()),
                 Verdict::Typed => typed.push(name),
             }
@@ -154,6 +162,10 @@ impl<'a> Judge<'a, '_> {
             return Verdict::Ordinary;
         }
         if equal.is_none() && self.is_old_copy(name, &rows, past) {
+            let mut earlier = self.previous.iter();
+            if earlier.any(|previous| !previous.since.contains_key(&name.key)) {
+                return Verdict::Returned;
+            }
             return Verdict::Outdated;
         }
 

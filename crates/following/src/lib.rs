@@ -30,7 +30,7 @@ pub use edits::release;
 pub use effect::Effect;
 pub use entries::{Entries, Entry, EntryList, Location, ROWS_MAX, Transient};
 pub use keys::keys;
-pub use outdated::{FixedNames, Outdated};
+pub use outdated::{FixedNames, OldCopy, Outdated};
 pub use plan::{Declined, Follower, Memory, Occasion, Plan, plan};
 pub use sightings::Sightings;
 

@@ -3,9 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use findings::faults::following::OutdatedEntry;
+use hosts::{HostFields, Projection, RecordSet};
 
+use crate::claims::rows_of;
 use crate::entries::Entry;
-use crate::keys::EntryName;
+use crate::keys::{EntryName, says_all_of};
 use crate::last_edit::LastEdits;
 
 /// The groups of entries that must be disabled.
@@ -17,6 +19,26 @@ pub struct Outdated {
     pub keys: BTreeSet<String>,
     /// Whether the cluster has the other names of these groups, so that nothing is lost with them.
     pub is_ready: bool,
+    /// The old copies that are new in this reading. A user may have typed them on purpose.
+    pub returned: Vec<OldCopy>,
+}
+
+/// One name of an entry whose data an edit elsewhere had ended.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct OldCopy {
+    pub set: RecordSet,
+    /// Its file, and its line if that is known.
+    pub place: String,
+    entry: HostFields,
+}
+
+impl OldCopy {
+    /// Whether the cluster has its data again.
+    pub fn is_in(&self, hosts: &Projection) -> bool {
+        let rows = rows_of(hosts, &self.set);
+        rows.iter()
+            .any(|row| says_all_of(row, &self.entry, &self.set))
+    }
 }
 
 /// The names in one file or page that can be edited only there.
@@ -52,6 +74,13 @@ impl Outdated {
                 outdated.keys.insert(key.clone());
             }
         }
+        outdated
+            .returned
+            .extend(last.returned.iter().map(|name| OldCopy {
+                set: name.set.clone(),
+                place: name.entry.place.clone(),
+                entry: name.entry.fields.clone(),
+            }));
         outdated
     }
 }

@@ -1,7 +1,10 @@
 //! With consent, the job on a resolver's machine disables the entries whose names were edited in the cluster.
 
 use super::resolver::{Resolver, with_each_resolver};
-use super::{addresses, deploy, form, machine, until_addresses, until_problem, with_dnsmasq};
+use super::{
+    addresses, deploy, form, machine, until_addresses, until_no_problem, until_problem,
+    with_dnsmasq,
+};
 use crate::dns_connect::{OPENWRT, pihole};
 use crate::support::Switch;
 use crate::support::namespaces::Machine;
@@ -86,6 +89,39 @@ fn a_hosts_file_needs_no_restart_and_an_entry_that_keeps_returning_is_left_to_th
     until_problem(&a, "FOLLOW_OUTDATED", "remove it from the source");
     a.run("grep -x '10.0.0.7 nas.lan' /etc/names");
     assert_eq!(a.restarts(), "");
+}
+
+#[test]
+fn an_old_hosts_file_loses_its_old_copies_beside_new_lines_and_the_status_names_them() {
+    let switch = Switch::boot();
+    let a = with_dnsmasq(&switch, "a", 11);
+    let old_hosts = r"printf '127.0.1.1 a\n10.0.0.7 nas.lan\n' >/etc/hosts";
+    let old_options = "address=/apps.lan/10.0.0.9";
+    a.run(old_hosts);
+    deploy(&a, old_options);
+    consent(&a, "nas.lan");
+    a.run("router-hosts dns connect --apply; grep '^192.168.1.11 a' /etc/hosts");
+    a.run("router-hosts host update nas.lan --ip 10.0.0.17 --move");
+    a.run("router-hosts host update apps.lan --ip 10.0.0.19 --move");
+    until_disabled(&a, "apps.lan");
+    let names = "nas.lan wiki.apps.lan";
+    until_addresses(&a, names, "10.0.0.17 10.0.0.19");
+    until_no_problem(&a, "FOLLOW_OLD_COPY");
+
+    // The old settings also lack the fallback line, and the old hosts file has Debian's line again.
+    a.run("sleep 4; systemctl stop router-hosts-edits; sed -i /fallback/d /etc/dnsmasq.d/router-hosts-connect.conf");
+    a.run(old_hosts);
+    deploy(&a, old_options);
+    until_problem(&a, "FOLLOW_OUTDATED", "only just returned");
+    a.run("systemctl restart router-hosts-edits");
+    until_problem(&a, "FOLLOW_OLD_COPY", "set the name by command");
+    until_addresses(&a, names, "10.0.0.17 10.0.0.19");
+    let log = a.run("cat /var/lib/log");
+    assert!(!log.contains("taken back"), "{log}");
+
+    a.run("router-hosts host update nas.lan --ip 10.0.0.7");
+    a.run("router-hosts host update apps.lan --ip 10.0.0.9; router-hosts host update '*.apps.lan' --ip 10.0.0.9");
+    until_no_problem(&a, "FOLLOW_OLD_COPY");
 }
 
 #[test]

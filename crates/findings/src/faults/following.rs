@@ -28,6 +28,12 @@ pub enum FollowFault {
         /// Whether it is disabled as soon as that cause has ended.
         is_waiting: bool,
     },
+    /// The first entry that was lately ignored as an old copy, and the number of the others.
+    OldCopy {
+        name: String,
+        place: String,
+        more: usize,
+    },
 }
 
 /// An entry that an edit elsewhere has replaced (ADR 90).
@@ -148,6 +154,9 @@ impl FollowFault {
                 Code::FollowOutdated,
                 vec![name, place, more.to_string(), why, is_waiting.to_string()],
             ),
+            Self::OldCopy { name, place, more } => {
+                (Code::FollowOldCopy, vec![name, place, more.to_string()])
+            }
         }
     }
 
@@ -184,6 +193,11 @@ impl FollowFault {
                 more: value(2)?.parse().ok()?,
                 why: value(3)?,
                 is_waiting: value(4).is_some_and(|flag| flag == "true"),
+            }),
+            Code::FollowOldCopy => Some(Self::OldCopy {
+                name: value(0)?,
+                place: value(1)?,
+                more: value(2)?.parse().ok()?,
             }),
             Code::FollowRepeated => Some(Self::Repeated {
                 entry: RepeatedEntry {
@@ -250,6 +264,15 @@ impl FollowingFault {
                 } else {
                     "delete the entry, also from any source of that file"
                 }),
+            ),
+            FollowFault::OldCopy { name, place, more } => (
+                format!(
+                    "the cluster has ignored an old copy of {name} ({place}){} in {resolver}, because an edit elsewhere has replaced or deleted its data",
+                    and_more(*more)
+                ),
+                Remedy::by_hand(
+                    "if you meant that entry, set the name by command or in the web UI",
+                ),
             ),
             FollowFault::Repeated { entry, more } => {
                 let RepeatedEntry { name, place, .. } = entry;

@@ -1,7 +1,7 @@
 //! The check `current`: the node has a leader, and its resolver has caught up since the node's start or its last cut.
 //!
 //! With consent to edits, catching up includes that its outdated entries are disabled (ADR 90). Later ones count only once
-//! they are a problem: an ordinary move takes seconds, and its restart needs a standby with the full rank.
+//! they are a problem, as an old copy is at once: an ordinary move takes seconds, and its restart needs a standby with the full rank.
 //!
 //! Only requests drive the check, so it costs nothing on a node without requests.
 

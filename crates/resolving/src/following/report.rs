@@ -4,7 +4,8 @@ use std::mem::discriminant;
 use std::time::Duration;
 
 use findings::faults::following::{FollowFault, SkippedEntry};
-use following::{FixedNames, Outdated, Plan};
+use following::{FixedNames, OldCopy, Outdated, Plan};
+use hosts::Projection;
 use proto::cluster::{Fault, FixedEntries, FollowedResolver};
 use tokio::time::Instant;
 
@@ -24,6 +25,10 @@ pub(super) struct Moves {
     outdated: Option<Outdated>,
     /// Since when some entry is outdated.
     since: Option<Instant>,
+    /// Whether an old copy has returned since then.
+    has_old_copy: bool,
+    /// The last old copies whose data the cluster lacks, and when they were read.
+    returned: Option<(Vec<OldCopy>, Instant)>,
     fixed: Vec<FixedEntries>,
 }
 
@@ -63,7 +68,8 @@ impl Round {
         moves: &Moves,
         job: JobState,
     ) -> FollowedResolver {
-        self.faults.extend(moves.fault(job.delay));
+        self.faults
+            .extend(moves.fault(job.delay).or_else(|| moves.old_copies()));
         let to_wire = |fault: &FollowFault| {
             let (code, values) = fault.to_values();
             let code = code.as_str().to_owned();
@@ -91,6 +97,11 @@ impl Moves {
             self.since.get_or_insert_with(Instant::now);
         } else if is_settled {
             self.since = None;
+            self.has_old_copy = false;
+        }
+        if !plan.outdated.returned.is_empty() {
+            self.has_old_copy = true;
+            self.returned = Some((plan.outdated.returned.clone(), Instant::now()));
         }
         self.outdated = Some(plan.outdated.clone());
 
@@ -101,10 +112,38 @@ impl Moves {
         }
     }
 
+    /// Forgets the old copies whose data a user has given to the cluster, and all after a while.
+    pub(super) fn expire(&mut self, hosts: &Projection) {
+        self.returned
+            .take_if(|(_, read)| read.elapsed() >= OLD_COPY_TIME);
+        if let Some((copies, _)) = &mut self.returned {
+            copies.retain(|copy| !copy.is_in(hosts));
+        }
+    }
+
+    /// When a warning next begins or ends by itself.
+    pub(super) fn next_change(&self) -> Option<Instant> {
+        let end = self
+            .returned
+            .as_ref()
+            .map(|(_, read)| *read + OLD_COPY_TIME);
+        self.warning_time().into_iter().chain(end).min()
+    }
+
     /// When an outdated entry becomes a warning, if that is still to come.
-    pub(super) fn warning_time(&self) -> Option<Instant> {
+    fn warning_time(&self) -> Option<Instant> {
         let time = self.since? + DISABLING_TIME;
         (Instant::now() < time).then_some(time)
+    }
+
+    /// The warning for the old copies, once they have left the files.
+    fn old_copies(&self) -> Option<FollowFault> {
+        let (first, others) = self.returned.as_ref()?.0.split_first()?;
+        self.since.is_none().then(|| FollowFault::OldCopy {
+            name: first.set.name.to_string(),
+            place: first.place.clone(),
+            more: others.len(),
+        })
     }
 
     /// The user may delete an entry only once the cluster has the other names in it.
@@ -114,6 +153,9 @@ impl Moves {
             .as_ref()
             .filter(|outdated| outdated.is_ready)?;
         let (first, others) = outdated.entries.split_first()?;
+        // The warning lowers the rank for a virtual IP. An ordinary move needs that rank, but an old copy gives wrong answers.
+        let is_due = self.has_old_copy && self.warning_time().is_some();
+        let delay = delay.or_else(|| is_due.then(|| "it has only just returned".to_owned()));
         let is_waiting = first.obstacle.is_none() && delay.is_some();
         let why = match first.obstacle.clone().or(delay) {
             Some(why) => why,
@@ -132,6 +174,9 @@ impl Moves {
 
 /// How long an entry is outdated before the status says so. The job restarts a resolver at most once in 10 s.
 const DISABLING_TIME: Duration = Duration::from_secs(30);
+
+/// How long the status names an old copy, for a user who wonders why a typed entry does nothing.
+const OLD_COPY_TIME: Duration = Duration::from_mins(10);
 
 /// Beyond this number of warnings, a skipped entry is counted with the last one of its code.
 const REASONS_MAX: usize = 8;

@@ -137,6 +137,7 @@ impl Writer {
             let reading = readings.borrow_and_update().clone();
             let hosts = Arc::clone(&applied.borrow_and_update().projection);
             self.job.mark_unchanged();
+            self.moves.expire(&hosts);
             let mut round = Round::default();
             round.faults.extend(reading.gap.clone());
             if let Some(path) = reading.unloaded.clone() {
@@ -154,12 +155,12 @@ impl Writer {
                     }
                 }
             }
-            let warning_time = self.moves.warning_time();
+            let next_change = self.moves.next_change();
             self.report(round);
 
             sleep(PAUSE).await;
             let retry = async {
-                match (delayed_since, warning_time) {
+                match (delayed_since, next_change) {
                     (Some(since), _) => sleep(since.elapsed().min(RETRY_PAUSE_MAX)).await,
                     (None, Some(time)) => sleep_until(time).await,
                     (None, None) => pending().await,

@@ -99,6 +99,21 @@ pub(super) const ROWS: &[Row] = &[
         alarms: &[],
     },
     Row {
+        code: Code::FollowOldCopy,
+        cause: |s| {
+            report(
+                s,
+                "",
+                Code::FollowOldCopy,
+                &["nas.lan", "/etc/hosts:4", "0"],
+            )
+        },
+        verdict: "healthy",
+        explanation: "all 3 nodes answer; the cluster has ignored an old copy of nas.lan (/etc/hosts:4) in the resolver on n2, because an edit elsewhere has \
+            replaced or deleted its data: if you meant that entry, set the name by command or in the web UI",
+        alarms: &[],
+    },
+    Row {
         code: Code::FollowRepeated,
         cause: |s| {
             let values = ["nas.lan", "/etc/hosts:4", "2", "true"];
