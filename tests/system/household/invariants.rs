@@ -494,7 +494,9 @@ impl House {
 
     /// Whether a warning is right in a house without a fault.
     fn is_expected(&self, text: &Value) -> bool {
-        self.is_about_waiting(text) || self.is_about_unfollowed(text)
+        self.is_about_waiting(text)
+            || self.is_about_unfollowed(text)
+            || self.is_about_old_copy(text)
     }
 
     fn is_about_waiting(&self, text: &Value) -> bool {

@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use super::acts::{CNAME, LEASE, NAMES, Source, WILDCARD};
+use super::acts::{CNAME, LEASE, NAMES, Source, WILDCARD, stem};
 use crate::household::dhcp::offer;
 use crate::household::house::House;
 use crate::household::invariants::{all, ensure, list, until};
@@ -222,6 +222,30 @@ impl House {
         })
     }
 
+    /// Whether a stopped resolver repeats a name that has moved to the cluster. The owner follows it again after the repair.
+    fn remedy_awaits_resolver(&self, problem: &Value) -> bool {
+        let model = &self.model;
+        let Some((source @ Source::Node(place), name)) = self.entry_in(problem) else {
+            return false;
+        };
+        problem["code"] == "FOLLOW_REPEATED"
+            && model.has_any(place, &[Fault::Resolver, Fault::Settings])
+            && model.file(source).entries.contains_key(name)
+            && model.data.last_edits.moved.contains(name)
+    }
+
+    /// Whether a text names an old copy that this resolver has had.
+    pub(crate) fn is_about_old_copy(&self, text: &Value) -> bool {
+        let model = &self.model;
+        let text = text.as_str().unwrap_or_default();
+        Source::all(model.shape).any(|source| {
+            let mut disabled = model.file(source).times_disabled.keys();
+            text.contains("ignored an old copy")
+                && text.contains(&model.spoken_name(source))
+                && disabled.any(|(name, _)| text.contains(stem(name)))
+        })
+    }
+
     /// Each remedy has ended its warning. Only a fault excuses that edits wait.
     fn warns_of_no_entry(&self, statuses: &[(Place, Value)]) -> Result<(), String> {
         let model = &self.model;
@@ -232,7 +256,9 @@ impl House {
             .filter(|problem| is_about_following(problem))
             .map(|problem| {
                 let is_excused = problem["code"] == "FOLLOW_WAITING" && !model.faults.is_empty()
-                    || self.is_about_unfollowed(&problem["text"]);
+                    || self.is_about_unfollowed(&problem["text"])
+                    || self.remedy_awaits_resolver(problem)
+                    || self.is_about_old_copy(&problem["text"]);
                 ensure(is_excused, || format!("the status has {}", problem["text"]))
             }))
     }

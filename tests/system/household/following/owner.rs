@@ -167,13 +167,16 @@ impl House {
             if self.asks_to_connect_despite_consent(problem) {
                 self.needless_request = Some(problem["text"].to_string());
             }
-            let Some((source, name)) = self.entry_in(problem) else {
+            let entry = self.entry_in(problem);
+            let Some((source, name)) = entry.filter(|entry| self.model.is_read(entry.0)) else {
                 continue;
             };
             let is_mended = match problem["code"].as_str().unwrap_or_default() {
-                "FOLLOW_CONFLICT" | "FOLLOW_LEASE_CONFLICT" | "FOLLOW_REMOVED" => {
-                    self.correct_entries(name)?
-                }
+                // The last one is for an old CNAME whose target the owner has just corrected.
+                "FOLLOW_CONFLICT"
+                | "FOLLOW_LEASE_CONFLICT"
+                | "FOLLOW_REMOVED"
+                | "FOLLOW_CNAME_LOCAL" => self.correct_entries(name)?,
                 "FOLLOW_REPEATED" => self.follow_again(source, name, problem)?,
                 "FOLLOW_OUTDATED" if self.model.keeps_returning(source) => {
                     self.write_file(source)?;
@@ -200,13 +203,13 @@ impl House {
     }
 
     /// The entry that a problem names.
-    fn entry_in(&self, problem: &Value) -> Option<(Source, Name)> {
+    pub(super) fn entry_in(&self, problem: &Value) -> Option<(Source, Name)> {
         let model = &self.model;
         let fact = problem["fact"].as_str()?;
         let is_named = |&source: &Source| fact.contains(&model.spoken_name(source));
         let source = Source::all(model.shape).find(is_named)?;
         let name = NAMES.into_iter().find(|name| fact.contains(stem(name)))?;
-        model.is_read(source).then_some((source, name))
+        Some((source, name))
     }
 
     fn correct_entries(&mut self, name: Name) -> Result<bool, String> {
