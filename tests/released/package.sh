@@ -12,6 +12,7 @@ case $version in
 0.6.0) commit=c0ccbefd ;;
 0.7.0) commit=23c39e8d ;;
 0.8.0) commit=fa449abf ;;
+0.9.0) commit=0ca0c1c7 ;;
 *) commit=v$version ;;
 esac
 git cat-file -e "$commit" || {
