@@ -4,6 +4,7 @@
 //! gives a warning.
 
 use crate::resolver::{Path, ResolverState, Wrong};
+use findings::faults::resolver::Symptom;
 use hosts::Revision;
 use proto::cluster::DnsPort;
 use std::net::SocketAddr;
@@ -68,6 +69,8 @@ impl Secondaries {
                     local().find_map(|one| Some((one.address, one.wrong.clone()?)))
                 {
                     if address != state.address {
+                        // Its symptom says nothing about the resolver.
+                        wrong.symptom = Symptom::Other;
                         let answer = wrong.answer;
                         wrong.answer =
                             format!("runs beside the secondary {address}, which {answer}");
@@ -104,7 +107,7 @@ mod tests {
             answered: Some(Revision::new(revision)),
             is_checking: answer.is_some(),
             wrong: answer.map(|answer| Wrong {
-                symptom: Default::default(),
+                symptom: Symptom::Other,
                 since: Instant::now(),
                 revision: Revision::new(9),
                 answer: answer.to_owned(),

@@ -133,6 +133,12 @@ fn a_local_secondary_that_is_stopped_or_behind_degrades_the_cluster() {
     // Unbound must find its saved zone outdated.
     run(&cluster, "host update nas.lan --ip 10.0.0.8");
     until_degraded("does not respond");
+    let status = cluster.via("n1").line("cluster status").json();
+    let problems = status["problems"].to_string();
+    assert!(
+        problems.contains("restart") && !problems.contains("dns connect"),
+        "{problems}"
+    );
 
     // Unbound answers from its saved zones, but cannot reach the primary.
     let daemon = unbound.start_with(&dir, wire::free_port());

@@ -142,16 +142,16 @@ impl Port {
                 .unwrap_or_else(|error| Some(Fault::Silent(error)));
             interim = self.set_interim_serial(to, fault.as_ref(), interim).await;
 
-            let tolerated = match fault {
-                Some(Fault::Silent(_)) => SILENCE_TOLERATED,
-                _ => LAG_TOLERATED,
+            let (symptom, tolerated) = match fault {
+                Some(Fault::Silent(_)) => (Symptom::Silent, SILENCE_TOLERATED),
+                _ => (Symptom::Other, LAG_TOLERATED),
             };
             let was_wrong = found.wrong.is_some();
             let lasting = fault
                 .as_ref()
                 .filter(|_| was_wrong || since.elapsed() >= tolerated);
             found.wrong = lasting.map(|fault| Wrong {
-                symptom: Symptom::Other,
+                symptom,
                 since,
                 revision: wanted.1,
                 answer: fault.to_string(),
