@@ -94,6 +94,31 @@ fn a_node_of_a_release_stays_alone_until_the_other_one_has_its_changes() {
 }
 
 #[test]
+fn a_site_of_a_release_keeps_its_own_verdict() {
+    for release in releases_with("sites") {
+        let copy = Copy::of(&release.join("sites"));
+        // Without a probe, only the stored verdicts can select the addresses.
+        copy.replace("127.0.39.0/24", "127.0.40.0/24");
+        for port in [50051, 50052] {
+            copy.replace(&format!("127.0.0.1:{port}"), &free_address());
+        }
+        // One at a time: a leader would end a verdict that no node of its site confirms.
+        for (node, address) in [("attic", "127.0.39.24"), ("cellar", "127.0.39.25")] {
+            let hosts = copy.path(&format!("{node}/hosts"));
+            fs::remove_file(&hosts).unwrap();
+            let _running = Cluster::of_node(node, &copy);
+            wait_for(&format!("{node} publishes {address}"), || {
+                let text = fs::read_to_string(&hosts).map_err(|error| error.to_string())?;
+                if text.contains(&format!("{address} own.home.arpa\n")) {
+                    return Ok(());
+                }
+                Err(text)
+            });
+        }
+    }
+}
+
+#[test]
 fn a_node_recognises_the_names_that_it_has_followed_with_a_release() {
     for release in releases_with("followed") {
         let copy = Copy::of(&release.join("followed"));

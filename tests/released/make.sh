@@ -1,7 +1,7 @@
 #!/bin/sh
 # sh tests/released/make.sh BINARY REVISION
 # Writes an archive of what that version, of which BINARY is the program, leaves on disk, and what it
-# answers about that. README.md says more. Needs root, curl, dig, dnsmasq, git, ip, jq, keepalived, openssl and python3.
+# answers about that. README.md says more. Needs root, curl, dig, dnsmasq, git, ip, jq, keepalived, nft, openssl and python3.
 set -eu
 # The nodes and the resolvers get no way out.
 [ "${3:-}" = inside ] || exec unshare --net --uts --mount --pid --fork --kill-child --mount-proc sh "$0" "$1" "$2" inside
@@ -328,6 +328,31 @@ router-hosts host add alone.home.arpa 192.168.7.50 --wait=published
 stop KILL
 prolong "$alone"
 
+# Two sites. paris loses its way to the first server of an autonomous name, and gets a verdict of its own.
+sites=$work/sites
+python3 -m http.server --bind 0.0.0.0 --directory "$work/bin" 19081 2>/dev/null &
+server=$!
+machine "$sites/attic" 50051 init
+until_healthy "$sites/attic/client.toml"
+machine "$sites/cellar" 50052 join "$(invitation)"
+until_status '[.nodes[] | select(.role == "voter" or .role == "leader")] | length == 2'
+kill "${node%% *}"
+wait "${node%% *}"
+sed -i s/berlin/paris/ "$sites/cellar/node.toml"
+# The firewall recognises this node by its group.
+setpriv --regid 4321 --clear-groups router-hosts serve --config "$sites/cellar/node.toml" &
+node="$! ${node#* }"
+until_healthy "$sites/attic/client.toml"
+router-hosts failover set own.home.arpa --to 127.0.39.24 --to 127.0.39.25 --check tcp:19081 --autonomous
+# The file has 16 bytes for each target.
+until test "$(wc -c <"$sites/cellar/data/REACHED")" = 32; do sleep 0.1; done
+nft 'table inet paris { chain out { type filter hook output priority 0; meta skgid 4321 ip daddr 127.0.39.24 reject; }; }'
+until grep -q '^127.0.39.25 own' "$sites/cellar/hosts"; do sleep 0.1; done
+stop KILL
+nft delete table inet paris
+kill $server
+prolong "$sites"
+
 # One node beside a dnsmasq, whose upstream server is in the row of the machine, and whose own static lease the node follows.
 # The copy has no resolver, as the test has none.
 upstream=$work/upstream
@@ -386,9 +411,15 @@ prolong "$followed"
 make_shared "$work"
 prolong "$work/shared"
 
+# shellcheck source=tests/released/moved.sh
+. "$here/moved.sh"
+make_moved "$work"
+prolong "$work/moved"
+
 # The store makes this again from snapshot and log, as ARCHITECTURE.md says; the first node of each cluster keeps it.
 rm -r "$dev"/n[23]/data/raft/state "$joined/cellar/data/raft/state" "$joined/shed/data/raft/state"
-add_to_archive "$archive" "$release"/* "$dev" "$box" "$joined" "$pair" "$alone" "$upstream" "$followed" "$work/shared"
+add_to_archive "$archive" "$release"/* "$dev" "$box" "$joined" "$pair" "$alone" "$sites" "$upstream" "$followed" \
+    "$work/shared" "$work/moved"
 
 # A backup, with its recovery key.
 sh "$here/make_backup.sh" "$work/bin/router-hosts" "$2"

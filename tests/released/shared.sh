@@ -7,6 +7,8 @@ make_shared() (
     unset ROUTER_HOSTS_CONFIG
     umask 022
     boot_machine "$1"
+    add_shed
+    router-hosts cluster init --name attic --address 127.0.0.1:50051
     share_pihole
     share_adguard
     # These write the line that answers the wildcard while the node is stopped.
@@ -27,13 +29,14 @@ make_shared() (
     umount --lazy /etc /var/lib /run
 )
 
-# boot_machine WORK
+# boot_machine WORK: gives the machine an /etc, a /var/lib and a /run of its own.
 boot_machine() {
     stand_ins=$(dirname "$0")/../system
-    cp -a /etc "$1/machine-etc"
-    mkdir "$1/machine-lib"
-    mount --bind "$1/machine-etc" /etc
-    mount --bind "$1/machine-lib" /var/lib
+    disk=$(mktemp -d -p "$1")
+    cp -a /etc "$disk/etc"
+    mkdir "$disk/lib"
+    mount --bind "$disk/etc" /etc
+    mount --bind "$disk/lib" /var/lib
     mount -t tmpfs -o mode=755 tmpfs /run
     rm -rf /etc/resolv.conf /etc/dnsmasq.* /etc/pihole /etc/router-hosts /etc/systemd/system/router-hosts*
     : >/etc/resolv.conf
@@ -42,16 +45,16 @@ boot_machine() {
     install "$stand_ins/support/systemctl" "$stand_ins/dns_connect/pihole-FTL" "$stand_ins/dns_connect/AdGuardHome" \
         "$(command -v router-hosts)" /run/tools
     PATH=/run/tools:$PATH
+}
 
-    # AdGuard Home and the DHCP server are on another machine.
+# AdGuard Home and the DHCP server are on another machine.
+add_shed() {
     ip netns add shed
     ip link add lan type veth peer eth0 netns shed
     ip address add 192.168.7.2/24 dev lan
     ip link set lan up
     ip -n shed address add 192.168.7.3/24 dev eth0
     ip -n shed link set eth0 up
-
-    router-hosts cluster init --name attic --address 127.0.0.1:50051
 }
 
 # The list ends with a replaced row and a refused edit.

@@ -6,6 +6,7 @@ mod lines;
 mod moving;
 mod other_resolvers;
 mod pi_holes;
+mod released;
 pub(crate) mod resolver;
 mod setup;
 mod two_sources;
