@@ -19,7 +19,7 @@ use crate::keys::{EntryName, keys};
 use crate::last_edit::{LastEdits, old_copies};
 use crate::outdated::{FixedNames, Outdated};
 use crate::sightings::Sightings;
-use crate::split::{Part, split};
+use crate::split::{Part, link_aliases, split};
 use crate::typed;
 
 /// The entries that stay out because a user has removed them from the cluster, each as `NAME TYPE DATA`.
@@ -188,6 +188,10 @@ pub fn plan(entries: &Entries, hosts: &Projection, follower: Follower<'_>) -> Pl
     let splits = split(&staying_parts(&moved, &live), hosts, follower.owner);
     if !splits.is_empty() {
         return plan.preparing(splits, typed_rows);
+    }
+    let links = link_aliases(&moved, &outdated, hosts, follower.owner);
+    if !links.is_empty() {
+        return plan.preparing(links, typed_rows);
     }
 
     let adoption = Adoption::new(&live, hosts, &own, follower, &plan.memory.orphaned_at);

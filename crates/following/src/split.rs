@@ -1,10 +1,11 @@
-//! Divides rows, so that a follower can adopt only some of their names. No name gets another address by that.
+//! Divides rows, so that a follower can adopt or release only some of their names. An alias keeps the address of its host.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use hosts::{Host, HostEdit, HostFields, Hostname, Owner, Projection};
 
 use crate::edits::try_edits;
+use crate::keys::EntryName;
 
 /// A row, and those of its names that a follower adopts.
 pub(crate) type Part<'a> = (&'a Host, BTreeSet<Hostname>);
@@ -21,6 +22,51 @@ pub(crate) fn split(parts: &[Part<'_>], hosts: &Projection, owner: &Owner) -> Ve
         .map(|rest| edits(parts, rest));
     let accepted = ways.find(|edits| try_edits(hosts, owner, edits).is_ok());
     accepted.unwrap_or_default()
+}
+
+/// The edits that make CNAMEs of the aliases in `outdated` entries whose host has another writer; none if the leader would
+/// reject them. The follower had a `moved` row for only these aliases, which would keep the old address of their host.
+pub(crate) fn link_aliases(
+    moved: &[&Host],
+    outdated: &[&EntryName<'_>],
+    hosts: &Projection,
+    owner: &Owner,
+) -> Vec<HostEdit> {
+    let mut edits = Vec::new();
+    let mut cnames = BTreeMap::new();
+    for row in moved.iter().filter(|row| row.mac.is_none()) {
+        let mut entries = outdated.iter().map(|name| &name.entry.fields);
+        let has_aliases = |entry: &&HostFields| {
+            let is_alias = |name| entry.aliases.iter().any(|alias| alias == name);
+            entry.data == row.data && row.names().all(is_alias)
+        };
+        let Some(entry) = entries.find(has_aliases) else {
+            continue;
+        };
+        let host = HostFields {
+            hostname: entry.hostname.clone(),
+            tags: row.tags_without_owner(),
+            ..row.fields.clone()
+        };
+        let linked = row.names().filter_map(|name| as_cname(name, &host));
+        let linked = BTreeMap::from_iter(linked.map(|cname| (cname.hostname.clone(), cname)));
+        if linked.is_empty() {
+            continue;
+        }
+        edits.push(match row.without_names(&|name| linked.contains_key(name)) {
+            Some(fields) => HostEdit::Replace { id: row.id, fields },
+            None => HostEdit::Delete {
+                id: row.id,
+                expected: Some(row.version),
+            },
+        });
+        cnames.extend(linked);
+    }
+    edits.extend(cnames.into_values().map(HostEdit::Add));
+    if edits.is_empty() || try_edits(hosts, owner, &edits).is_err() {
+        return Vec::new();
+    }
+    edits
 }
 
 /// What becomes of the aliases of an adopted host.
@@ -68,7 +114,7 @@ fn edits(parts: &[Part<'_>], rest: Rest) -> Vec<HostEdit> {
 }
 
 /// `None` for a name without a dot, whose CNAME not all resolvers answer.
-fn as_cname(alias: &Hostname, row: &Host) -> Option<HostFields> {
+fn as_cname(alias: &Hostname, row: &HostFields) -> Option<HostFields> {
     if !alias.as_str().contains('.') {
         return None;
     }

@@ -451,6 +451,19 @@ fn a_cname_stays_if_the_job_disables_its_host_first() {
 }
 
 #[test]
+fn a_cname_moves_with_a_host_that_lives_on_another_resolver() {
+    let mut cluster = Cluster::default();
+    let mut x = Resolver::new("x", NAS, &mut cluster);
+    let mut y = Resolver::new("y", &format!("{NAS} {FILES}"), &mut cluster);
+    x.save("host-record=nas.lan,10.0.0.17", &mut cluster);
+    y.run(&mut cluster);
+
+    assert_eq!(y.file(), "");
+    let expected = ["files.lan nas.lan.", "nas.lan 10.0.0.17 resolver=x"];
+    assert_eq!(cluster.rows(), expected);
+}
+
+#[test]
 fn an_old_copy_in_place_of_a_typed_entry_deletes_no_name() {
     let mut cluster = Cluster::default();
     let mut x = Resolver::new("x", NAS, &mut cluster);
