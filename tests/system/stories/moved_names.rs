@@ -73,6 +73,8 @@ fn upgrade_and_give_consent(home: &mut Home<'_>) {
         machine.run("sudo router-hosts dns follow --allow-edits --yes");
         until_redundant(machine);
     }
+    // The job restarts dnsmasq for this line, and waits before the next restart.
+    attic.until(r"sudo journalctl -b -u router-hosts-edits | grep 'renewed.*lab\.lan'");
     cellar.fails(&format!("{UPDATE_NAS} -f json"), &["FOLLOWED_NAME"]);
 }
 
