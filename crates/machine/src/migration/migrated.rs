@@ -6,7 +6,7 @@ use crate::User;
 use crate::resolver::local::LocalResolver;
 use client::Client;
 use hosts::{Home, RecordName};
-use migrate::entries::{Edit, SettingsFile, own_rows};
+use migrate::entries::{Edit, SettingsFile, Syntax, own_rows};
 use reports::failure::{Failure, reasons};
 use std::collections::BTreeSet;
 
@@ -117,7 +117,32 @@ fn names_in(edit: &Edit, text: &str) -> Result<BTreeSet<RecordName>, Failure> {
         text: text.to_owned(),
         is_writable: true,
     };
-    let own = own_rows(&[file]).map_err(|cause| Failure::of(reasons::MIGRATION_JOURNAL, cause))?;
+    // Only a DHCP server has static leases. Its range can be in a file that the journal lacks.
+    let range = SettingsFile {
+        path: String::new(),
+        syntax: Syntax::Dnsmasq,
+        text: "dhcp-range=192.0.2.0,static".to_owned(),
+        is_writable: false,
+    };
+    let own =
+        own_rows(&[range, file]).map_err(|cause| Failure::of(reasons::MIGRATION_JOURNAL, cause))?;
     let sets = own.rows.iter().flat_map(|row| row.fields.record_sets());
     Ok(sets.map(|set| set.name).collect())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_static_lease_counts_without_a_range_in_its_file() {
+        let edit = Edit {
+            path: "/etc/dnsmasq.d/home.conf".to_owned(),
+            syntax: Syntax::Dnsmasq,
+            before: "dhcp-host=00:00:5e:00:53:04,10.0.0.30,phone.lan\n".to_owned(),
+            after: String::new(),
+        };
+        let names = names_in(&edit, &edit.before).unwrap();
+        assert!(names.contains(&"phone.lan".parse().unwrap()), "{names:?}");
+    }
 }
