@@ -75,6 +75,11 @@ fn commands(house: &House, fault: Fault, kind: Kind) -> [Command; 2] {
                     format!("{FILL}\n{harm}\n{mend} || true"),
                     format!("rm /run/filler\n{mend}"),
                 ],
+                // After the previous fault, the service may still wait for its restart.
+                Hung | Stuck => {
+                    let wait = format!("until [ -s /run/units/{unit}/pid ]; do sleep 0.05; done");
+                    [format!("timeout 10 sh -c '{wait}'\n{harm}"), mend]
+                }
                 _ => [harm, mend],
             }
         }
