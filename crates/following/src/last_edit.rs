@@ -122,7 +122,7 @@ impl<'a> LastEdits<'a> {
 }
 
 /// The old copies that a follower without consent leaves out. An entry that was only cut from one file and pasted into another is
-/// none, so this resolver must have had it, or have been blank.
+/// none, so this resolver must have had it, or have been blank. An alias that a person has removed is one with any address.
 pub(crate) fn old_copies(
     names: &[EntryName<'_>],
     hosts: &Projection,
@@ -133,11 +133,14 @@ pub(crate) fn old_copies(
     };
     let past = LazyCell::new(|| Past::of(hosts, names, follower));
     let is_old = |name: &&EntryName<'_>| {
+        if previous.since.contains_key(&name.key) || !rows_of(hosts, &name.set).is_empty() {
+            return false;
+        }
         let is_put_back = previous.since.is_empty() || previous.given_up.contains_key(&name.key);
-        is_put_back
-            && !previous.since.contains_key(&name.key)
-            && rows_of(hosts, &name.set).is_empty()
-            && past.ender_of(name, &[]) == Some(Editor::OtherResolver)
+        let is_alias = name.set.name.hostname != name.entry.fields.hostname;
+        let is_ended_by = |editor| past.ender_of(name, &[]) == Some(editor);
+        (is_put_back && is_ended_by(Editor::OtherResolver))
+            || (is_alias && is_ended_by(Editor::Person))
     };
     let old = names.iter().filter(is_old);
     old.map(|name| data_key(&name.set, &name.entry.fields))

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use findings::faults::following::SkipReason;
 use hosts::failover::Site;
 use hosts::trust::{Router, RouterKind, Setting, SettingChange, TrustCommand};
-use hosts::{Command, Host, HostEdit, HostFields, Mac, Owner, Tag, Tags, Timestamp};
+use hosts::{Aliases, Command, Host, HostEdit, HostFields, Mac, Owner, Tag, Tags, Timestamp};
 
 use super::{Cluster, DHCP, entries, host, skipped};
 use crate::{Consent, Follower, Memory, Obstacles, Occasion, Plan, Transient, plan, release};
@@ -293,7 +293,7 @@ fn a_row_with_further_fields_gets_the_typed_address_and_stays_in_the_cluster() {
     cluster.add(host("radio.lan", "fd00::6"));
     cluster.add(host("tv.lan", "10.0.0.80"));
     cluster.edit("tv.lan", |row| {
-        row.aliases = hosts::Aliases::new(vec!["tv".parse().unwrap()]).unwrap();
+        row.aliases = Aliases::new(vec!["tv".parse().unwrap()]).unwrap();
     });
     let mut x = Resolver::new("x", "", &mut cluster);
     x.save(
@@ -375,7 +375,7 @@ fn a_deployed_old_file_brings_only_its_new_lines_also_without_the_history() {
 fn a_deleted_cname_is_an_old_copy_also_beside_a_new_address_of_its_host() {
     let mut cluster = Cluster::default();
     let mut x = Resolver::new("x", &format!("{NAS} {FILES}"), &mut cluster);
-    cluster.edit("nas.lan", |row| row.aliases = hosts::Aliases::default());
+    cluster.edit("nas.lan", |row| row.aliases = Aliases::default());
     x.run(&mut cluster);
     x.save(
         &format!("host-record=nas.lan,10.0.0.17 {FILES}"),
@@ -461,6 +461,21 @@ fn a_cname_moves_with_a_host_that_lives_on_another_resolver() {
     assert_eq!(y.file(), "");
     let expected = ["files.lan nas.lan.", "nas.lan 10.0.0.17 resolver=x"];
     assert_eq!(cluster.rows(), expected);
+}
+
+#[test]
+fn without_consent_a_removed_cname_stays_out_beside_another_address_of_its_host() {
+    let mut cluster = Cluster::default();
+    let options = format!("{NAS} {FILES}");
+    let mut x = Resolver::with(Consent::Missing, "x", &options, &mut cluster);
+    cluster.edit("nas.lan", |row| row.aliases = Aliases::default());
+    x.run(&mut cluster);
+
+    let planned = x.save(
+        &format!("host-record=nas.lan,10.0.0.17 {FILES}"),
+        &mut cluster,
+    );
+    assert_eq!(cluster.rows(), ["nas.lan 10.0.0.7"], "{planned:?}");
 }
 
 #[test]
