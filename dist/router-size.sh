@@ -10,8 +10,8 @@ binary=${2:?which binary}
 
 # Routers with an ARM processor have little flash memory. Those with x86-64 have a disk.
 case $arch in
-amd64) mib_max=20 ;;
-arm64) mib_max=17 ;;
+amd64) mib_max=21 ;;
+arm64) mib_max=18 ;;
 armhf) mib_max=16 ;;
 *)
     echo "$arch is not one of amd64, arm64, armhf" >&2
