@@ -137,7 +137,7 @@ fn story(beside_resolved: BesideResolved, follows: bool) {
     cellar.run("sudo systemctl stop router-hosts; sudo rm -r /etc/router-hosts");
     attic.until("{ sudo router-hosts host list -f json 2>&1 || true; } | grep 'cluster continue'");
     let uninvited = play(&["--limit=cellar", "-e", no_packages]).unwrap_err();
-    for words in ["cannot create an invitation", "cluster continue"] {
+    for words in ["cellar does not answer", "cluster continue"] {
         assert!(uninvited.contains(words), "{uninvited}");
     }
 }
