@@ -149,6 +149,8 @@ impl Model {
         for file in self.following.files.values() {
             last.moved.extend(group(&file.entries, name));
         }
+        // An edit also ends the wait of an orphan for its entry.
+        last.moved.extend(group(&last.entries, name));
         last.set(name, data, Editor::Command);
     }
 
