@@ -142,6 +142,8 @@ impl House {
         } else if name == CNAME {
             commands.push(
                 match row_of(name).and_then(|row| row["hostname"].as_str()) {
+                    // Its target lives on another resolver.
+                    Some(CNAME) => for_host,
                     Some(host) => format!("host update {host} --remove-alias {name}"),
                     None => format!("record delete {name} CNAME"),
                 },
