@@ -141,6 +141,7 @@ scenario('the names that a dead server moves are one line', async ({ page }) => 
   await signIn(page, 'nodes');
   servers[0].close();
   const problems = page.getByRole('list', { name: 'Problems' });
+  await problems.getByRole('listitem').filter({ hasText: `${addresses[0]} is down`, has: page.getByText(/names have moved/) }).getByText(/^As a result/).click();
   await sees(problems.locator('summary'), /names have moved/);
   assert.doesNotMatch(await problems.innerText(), /many\.lan has moved/);
   await screenshot(page, 'dead server');
