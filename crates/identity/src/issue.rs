@@ -27,7 +27,7 @@ use rustls_pki_types::pem::PemObject;
 use thiserror::Error;
 
 pub use page::{PAGE_VALID, cross_certificates, excludes_mbed_tls, new_web_root};
-pub use private_file::{WriteError, write_private};
+pub use private_file::{WriteError, unfinished_private, write_private};
 pub use request::{OwnKey, RequestedKey};
 
 use crate::pem_files::to_pem;

@@ -29,7 +29,7 @@ pub struct SavedHosts {
 }
 
 /// The file until it is certain that the node gives up its hosts.
-const DRAFT: &str = "saved-hosts.tmp";
+pub(crate) const DRAFT: &str = "saved-hosts.tmp";
 
 /// With this many files, the node keeps its state: it neither fills the disk nor deletes one.
 const FILES_MAX: usize = 10;

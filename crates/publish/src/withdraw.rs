@@ -19,7 +19,13 @@ pub struct WithdrawError(String);
 /// The file cannot be read or replaced, or its markers do not enclose one block.
 pub fn withdraw(files: &dyn Files, path: &Path) -> Result<bool, WithdrawError> {
     let unusable = |error: CurrentFileError| WithdrawError(error.report());
+    let copies_stay = |cause| {
+        let path = path.display();
+        WithdrawError(format!("cannot remove the copies of {path}: {cause}"))
+    };
     let Some((mark, file)) = current_file::read(files, path).map_err(unusable)? else {
+        // A kill may have interrupted the first write.
+        files.clean(path).map_err(copies_stay)?;
         return Ok(false);
     };
     let found = block::find(&file).map_err(|cause| {
@@ -41,10 +47,7 @@ pub fn withdraw(files: &dyn Files, path: &Path) -> Result<bool, WithdrawError> {
         replaced.map_err(|error| WithdrawError(error.report()))?;
     }
     let removed = files.remove_copy(path).and_then(|()| files.clean(path));
-    removed.map_err(|cause| {
-        let path = path.display();
-        WithdrawError(format!("cannot remove the copies of {path}: {cause}"))
-    })?;
+    removed.map_err(copies_stay)?;
     Ok(others.is_some())
 }
 

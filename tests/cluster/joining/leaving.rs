@@ -57,7 +57,10 @@ fn a_machine_leaves_its_own_cluster_joins_another_and_leaves_that() {
     cellar.leave(&[]).refused(3, "NODE_RUNS");
     cellar.kill();
     // The kill may interrupt the replacement of any file.
-    for unfinished in ["data/MEMBER.tmp", ".hosts.rh-1-0"] {
+    for unfinished in ["FORMED.tmp", ".WEB_KEY.unfinished", "saved-hosts.tmp"] {
+        fs::write(cellar.dir.join("data").join(unfinished), "").unwrap();
+    }
+    for unfinished in [".hosts.rh-1-0", ".hosts-leases.rh-1-1"] {
         fs::write(cellar.dir.join(unfinished), "").unwrap();
     }
     cellar.leave(&[]).json();

@@ -32,7 +32,7 @@ pub struct WriteError {
 }
 
 fn write(path: &Path, pem: &str) -> io::Result<()> {
-    let temporary = temporary(path).ok_or(io::ErrorKind::InvalidInput)?;
+    let temporary = unfinished_private(path).ok_or(io::ErrorKind::InvalidInput)?;
     // A crash may have left the temporary file.
     match fs::remove_file(&temporary) {
         Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
@@ -43,7 +43,8 @@ fn write(path: &Path, pem: &str) -> io::Result<()> {
     new.rename(path)?
 }
 
-fn temporary(path: &Path) -> Option<PathBuf> {
+/// The file that a kill during [`write_private`] leaves beside `path`.
+pub fn unfinished_private(path: &Path) -> Option<PathBuf> {
     hidden_beside(path, "unfinished")
 }
 
@@ -85,7 +86,7 @@ mod tests {
     fn the_temporary_file_of_a_crash_is_replaced() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("key.pem");
-        fs::write(temporary(&path).unwrap(), "half").unwrap();
+        fs::write(unfinished_private(&path).unwrap(), "half").unwrap();
         write_private(&path, "whole").unwrap();
         assert_eq!(fs::read_to_string(&path).unwrap(), "whole");
         assert_eq!(fs::read_dir(dir.path()).unwrap().count(), 1);

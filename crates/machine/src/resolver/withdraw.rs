@@ -8,7 +8,7 @@ use dns::local_data::LocalData;
 use dnsmasq::HostEntry;
 use node_config::config::Config;
 use publish::hooks::{Event, by_hand};
-use publish::{RealFiles, unbound::Writer};
+use publish::{Files as _, RealFiles, unbound::Writer};
 use reports::failure::Failure;
 use reports::{escape_controls, lease::lost_reservations};
 use std::collections::BTreeSet;
@@ -17,7 +17,7 @@ use std::{fs, io, path};
 /// Deletes the second file, which has the names of DHCP devices. Returns whether there was one.
 pub(crate) fn withdraw_leases(config: &Config) -> Result<bool, Failure> {
     match config.leases.as_ref().and_then(|it| it.path.as_ref()) {
-        Some(file) => remove_file(file).map_err(|cause| unusable(file, &cause)),
+        Some(file) => delete(file),
         None => Ok(false),
     }
 }
@@ -66,7 +66,7 @@ pub(crate) fn withdraw_reservations(config: &Config) -> Result<bool, Failure> {
         .as_deref()
         .map(publish::reservation_file::path)
     {
-        Some(file) => remove_file(&file).map_err(|cause| unusable(&file, &cause)),
+        Some(file) => delete(&file),
         None => Ok(false),
     }
 }
@@ -93,9 +93,13 @@ pub(crate) fn withdraw_local_data(config: &Config, user: &impl User) -> Result<(
             cause.fact
         ));
     }
-    remove_file(&places.file)
-        .map(drop)
-        .map_err(|cause| unusable(&places.file, &cause))
+    delete(&places.file).map(drop)
+}
+
+/// Deletes a file of the node, and the temporary files that a kill has left beside it. Returns whether it existed.
+fn delete(file: &path::Path) -> Result<bool, Failure> {
+    let deleted = RealFiles::new().clean(file).and_then(|_| remove_file(file));
+    deleted.map_err(|cause| unusable(file, &cause))
 }
 
 /// Runs the hooks that tell the resolver that names are gone. A hook that fails is a warning.

@@ -4,10 +4,11 @@
 
 use super::SetupError;
 use crate::recovery::former_nodes::last_change;
-use crate::saved_hosts::SavedHosts;
+use crate::saved_hosts::{DRAFT, SavedHosts};
 use cluster::alone::Mark;
 use hosts::error_chain::chain;
 use hosts::{Projection, RequestRow};
+use identity::issue::unfinished_private;
 use node_config::Environment;
 use node_config::config::{self, Config, InitialMember, MemberFile};
 use node_config::data_dir::{
@@ -189,10 +190,14 @@ impl LeavingNode {
         let data_dir = &self.config.data_dir;
         let entries = ENTRIES.iter().map(|name| data_dir.join(name));
         for path in [ticket_directory(&self.path)].into_iter().chain(entries) {
-            // A node that was killed while it replaced the file has left this one.
+            // A node that was killed while it replaced the file has left one of these.
             delete(&path.with_added_extension(UNFINISHED))?;
+            if let Some(unfinished) = unfinished_private(&path) {
+                delete(&unfinished)?;
+            }
             delete(&path)?;
         }
+        delete(&data_dir.join(DRAFT))?;
         // It stays if it has other files, or is a mount point.
         if let Err(cause) = fs::remove_dir(data_dir) {
             tracing::debug!(%cause, "the data directory stays");

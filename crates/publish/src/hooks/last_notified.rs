@@ -9,7 +9,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use raft_store::disk::{Disk, Work, read_to_end};
+use raft_store::disk::{Disk, UNFINISHED, Work, read_to_end};
 use raft_store::failpoint;
 use tracing::warn;
 
@@ -31,7 +31,6 @@ pub struct LastNotified {
 pub(super) type Sha256 = [u8; 32];
 
 const NAME: &str = "TOLD";
-const NEW_NAME: &str = "TOLD.new";
 
 impl LastNotified {
     /// Returns the hash of the file that the hooks with hash `hooks` last saw; `None` if unknown. An entry of other
@@ -92,7 +91,8 @@ fn read(disk: &dyn Disk, directory: &Path, hooks: Sha256) -> io::Result<Option<S
 }
 
 fn write(disk: &dyn Disk, directory: &Path, hashes: [Sha256; 2]) -> io::Result<()> {
-    let (path, new) = (directory.join(NAME), directory.join(NEW_NAME));
+    let path = directory.join(NAME);
+    let new = path.with_added_extension(UNFINISHED);
     if disk.len(&new)?.is_some() {
         disk.remove(&new)?;
     }

@@ -61,7 +61,7 @@ async fn leases_start_hooks_after_a_start_and_leave_the_data_directory_alone() {
     pass(PAUSE).await;
     assert_eq!(lab.shell.runs().len(), 0);
     // The next write of the state would remove this file.
-    let canary = Path::new(DATA).join("TOLD.new");
+    let canary = Path::new(DATA).join("TOLD.tmp");
     drop(lab.disk.create(&canary).unwrap());
     for runs in 1..=3 {
         lab.lease();
