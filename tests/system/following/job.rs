@@ -265,6 +265,27 @@ fn after_a_kill_a_failed_restart_takes_the_entries_and_the_lines_back() {
     assert_eq!(addresses(&a, "tv.lan"), "10.0.0.8");
 }
 
+#[test]
+fn a_change_is_repeated_if_the_resolver_crashes_with_its_earlier_files_too() {
+    let switch = Switch::boot();
+    let a = with_dnsmasq(&switch, "a", 11);
+    deploy(&a, ENTRIES);
+    consent(&a, "apps.lan");
+    a.run(
+        r#"systemctl stop router-hosts-edits
+        cp /run/tools/systemctl /run/tools/stub; rm /run/tools/systemctl
+        printf '%s\n' '#!/bin/sh' '[ $1 = restart ] && mkdir /run/failed || exec stub "$@"' \
+            '(sleep 3; stub stop dnsmasq; sleep 2; stub restart dnsmasq) >/dev/null 2>&1 & exit 1' >/run/tools/systemctl
+        chmod +x /run/tools/systemctl
+        router-hosts host update apps.lan --ip 10.0.0.19 --move"#,
+    );
+    a.until(&format!(
+        "router-hosts dns edits 2>>/run/log; {DISABLED} {HOME} | grep apps.lan"
+    ));
+    a.run("grep 'taken back' /run/log");
+    until_addresses(&a, "apps.lan", "10.0.0.19");
+}
+
 /// FTL tests no file before it restarts itself, and a test would not find this fault.
 #[test]
 fn a_pi_hole_that_does_not_start_gets_its_files_back() {

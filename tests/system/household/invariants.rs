@@ -128,8 +128,7 @@ impl House {
         self.note_homes()
     }
 
-    /// With consent, only lost settings and a changed network may need `dns connect --apply`. So may lines that the job has
-    /// taken back, because their resolver crashed during its restart (ADR 90).
+    /// With consent, only lost settings and a changed network may need `dns connect --apply`.
     fn has_no_needless_request(&mut self, step: Step) -> Result<(), String> {
         let Some(text) = self.needless_request.take() else {
             return Ok(());
@@ -140,8 +139,7 @@ impl House {
             step,
             Step::Repair(Settings(_)) | Step::Renew | Step::Reset | Step::Alter(..)
         );
-        let crashes = matches!(self.model.trouble, Some((Resolver(_), Kind::Crashing)));
-        ensure(lacks_settings || is_cause || crashes, || {
+        ensure(lacks_settings || is_cause, || {
             format!("{DEGRADED}: despite consent, the status has had {text}")
         })
     }

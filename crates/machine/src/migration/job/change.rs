@@ -20,6 +20,8 @@ use resolver_control::{Edit, Target, Transaction};
 use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::path::Path;
+use std::thread;
+use std::time::{Duration, Instant};
 
 /// The entries to disable and the lines to renew, in one restart.
 pub(super) struct Change {
@@ -114,7 +116,7 @@ impl Change {
         if cost != Cost::Reload {
             journal.pacing.note_restart(pacing::now());
         }
-        conclude(result, journal, user)
+        conclude(result, &target, journal, user)
     }
 
     async fn apply(&self, target: &Supervised<'_>) -> Result<(), Failure> {
@@ -167,7 +169,7 @@ pub(super) async fn finish(
         failure.message += &format!("; with the entries: {}", further.message);
     }
     journal.pacing.note_restart(pacing::now());
-    conclude(result, journal, user)
+    conclude(result, &target, journal, user)
 }
 
 /// The entries stay enabled even if the resolver does not start with them.
@@ -216,6 +218,7 @@ fn rewritten(
 /// Logs the `result` of the change that has begun, and stores it.
 fn conclude(
     result: Result<(), Failure>,
+    target: &Supervised<'_>,
     journal: &mut Journal,
     user: &impl User,
 ) -> Result<(), Failure> {
@@ -223,7 +226,7 @@ fn conclude(
         user.warn(&format!(
             "a change of the resolver was taken back: {message}"
         ));
-        journal.fail(&message);
+        journal.fail(&message, target.has_other_fault());
         return journal.save();
     }
     if let Some(Attempt { groups, lines, .. }) = &journal.begun {
@@ -264,6 +267,18 @@ impl<'a> Supervised<'a> {
             lacks_restart: Cell::new(false),
             restarts_node: reversal.is_some_and(|lines| lines.restarts_node),
         }
+    }
+
+    /// Whether the resolver fails with its earlier files, too, so that a change that was taken back may not be the cause.
+    fn has_other_fault(&self) -> bool {
+        let deadline = Instant::now() + WATCH_TIME;
+        while self.control.listens_in_separate_network() || self.control.answers() {
+            if Instant::now() >= deadline {
+                return false;
+            }
+            thread::sleep(WATCH_PAUSE);
+        }
+        true
     }
 
     /// Takes the lines back if `result` is a failure. They may be its cause, so they must go before the transaction restores
@@ -340,3 +355,7 @@ async fn restart_node() -> Result<(), Failure> {
     ports::until_started(&node.config.listen).await?;
     ports::until_dns_port_is_open(&node.path).await
 }
+
+/// A resolver that keeps crashing shows that within this time.
+const WATCH_TIME: Duration = Duration::from_secs(5);
+const WATCH_PAUSE: Duration = Duration::from_millis(200);

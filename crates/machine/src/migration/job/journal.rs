@@ -18,6 +18,8 @@ pub(in crate::migration) struct Journal {
     /// A change that may have been written, and that the resolver may not have loaded.
     pub(super) begun: Option<Attempt>,
     failures: Failures,
+    /// The number of changes in a row that were taken back, and are repeated.
+    repetitions: u8,
     /// The oldest first. Only the last group of each name is kept.
     disabled: Vec<(u64, DisabledGroup)>,
     pub(super) pacing: Pacing,
@@ -95,13 +97,20 @@ impl Journal {
         let surplus = self.disabled.len().saturating_sub(GROUPS_MAX);
         self.disabled.drain(..surplus);
         self.is_given_back = false;
+        self.repetitions = 0;
     }
 
-    /// Notes that the change that has begun is taken back.
-    pub(super) fn fail(&mut self, why: &str) {
+    /// Notes that the change that has begun is taken back. If the resolver `has_other_fault`, a later round plans it again.
+    pub(super) fn fail(&mut self, why: &str, has_other_fault: bool) {
         let Some(begun) = self.begun.take() else {
             return;
         };
+        if has_other_fault && self.repetitions < REPETITIONS_MAX {
+            self.repetitions += 1;
+            return;
+        }
+
+        self.repetitions = 0;
         if self.failures.statements != begun.statements {
             self.failures = Failures {
                 statements: begun.statements,
@@ -141,6 +150,9 @@ impl Journal {
         last
     }
 }
+
+/// Ends the restarts of a resolver that never works.
+const REPETITIONS_MAX: u8 = 4;
 
 /// Twice the rows of a followed resolver.
 const GROUPS_MAX: usize = 2 * ::following::ROWS_MAX;
