@@ -8,7 +8,7 @@ use crate::household::house::House;
 use crate::household::invariants::{all, ensure, list, until};
 use crate::household::network::{VIRTUAL_ADDRESSES, ask};
 use crate::household::routers;
-use crate::household::steps::{Fault, Kind, Name, Place, Shape};
+use crate::household::steps::{Fault, Name, Place, Shape};
 
 const LAST_EDIT: &str = "9, the last edit counts";
 
@@ -234,19 +234,6 @@ impl House {
             && model.data.last_edits.moved.contains(name)
     }
 
-    /// Whether the job has edited the file of a hung resolver, and waits for its restart.
-    fn job_awaits_resolver(&self, problem: &Value) -> bool {
-        let model = &self.model;
-        let Some((Fault::Resolver(place), Kind::Hung)) = model.trouble else {
-            return false;
-        };
-        let source = Source::Node(place);
-        let fact = problem["fact"].as_str().unwrap_or_default();
-        (problem["code"] == "FOLLOW_NOT_LOADED" || problem["code"] == "FOLLOW_OUTDATED")
-            && model.has_consent(source)
-            && fact.contains(&model.spoken_name(source))
-    }
-
     /// Whether a text names an old copy that this resolver has had.
     pub(crate) fn is_about_old_copy(&self, text: &Value) -> bool {
         let model = &self.model;
@@ -271,7 +258,6 @@ impl House {
                 let is_excused = problem["code"] == "FOLLOW_WAITING" && !model.faults.is_empty()
                     || self.is_about_unfollowed(&problem["text"])
                     || self.remedy_awaits_resolver(problem)
-                    || self.job_awaits_resolver(problem)
                     || self.is_about_old_copy(&problem["text"]);
                 ensure(is_excused, || format!("the status has {}", problem["text"]))
             }))
