@@ -24,31 +24,51 @@ pub(crate) fn split(parts: &[Part<'_>], hosts: &Projection, owner: &Owner) -> Ve
     accepted.unwrap_or_default()
 }
 
-/// The edits that make CNAMEs of the aliases in `outdated` entries whose host has another writer; none if the leader would
-/// reject them. The follower had a `moved` row for only these aliases, which would keep the old address of their host.
+/// The edits that make CNAMEs of the aliases in `outdated` entries whose host has another writer. The follower had a `moved`
+/// row for only these aliases, which would keep the old address of their host.
+///
+/// If the leader would reject some, these are the edits for one other host. The next plans have the rest.
 pub(crate) fn link_aliases(
     moved: &[&Host],
     outdated: &[&EntryName<'_>],
     hosts: &Projection,
     owner: &Owner,
 ) -> Vec<HostEdit> {
-    let mut edits = Vec::new();
-    let mut cnames = BTreeMap::new();
-    for row in moved.iter().filter(|row| row.mac.is_none()) {
-        let mut entries = outdated.iter().map(|name| &name.entry.fields);
-        let has_aliases = |entry: &&HostFields| {
-            let is_alias = |name| entry.aliases.iter().any(|alias| alias == name);
-            entry.data == row.data && row.names().all(is_alias)
-        };
-        let Some(entry) = entries.find(has_aliases) else {
+    let mut by_alias = BTreeMap::new();
+    for entry in outdated.iter().map(|name| &name.entry.fields) {
+        for alias in entry.aliases.iter() {
+            by_alias.entry((alias, &entry.data)).or_insert(entry);
+        }
+    }
+    let mut by_host = BTreeMap::<_, Vec<_>>::new();
+    for &row in moved.iter().filter(|row| row.mac.is_none()) {
+        let Some(entry) = by_alias.get(&(&row.hostname, &row.data)) else {
             continue;
         };
-        let host = HostFields {
-            hostname: entry.hostname.clone(),
+        let is_alias = |name| entry.aliases.iter().any(|alias| alias == name);
+        if row.names().all(is_alias) {
+            by_host.entry(&entry.hostname).or_default().push(row);
+        }
+    }
+
+    let links = Vec::from_iter(by_host.iter().map(|(host, rows)| link_rows(rows, host)));
+    let mut ways = [links.concat()].into_iter().chain(links);
+    let accepted = ways.find(|edits| !edits.is_empty() && try_edits(hosts, owner, edits).is_ok());
+    accepted.unwrap_or_default()
+}
+
+/// The edits that make the names of `rows` CNAMEs of `host`.
+fn link_rows(rows: &[&Host], host: &Hostname) -> Vec<HostEdit> {
+    let mut edits = Vec::new();
+    // The rows for IPv4 and for IPv6 have the same names.
+    let mut cnames = BTreeMap::new();
+    for row in rows {
+        let target = HostFields {
+            hostname: host.clone(),
             tags: row.tags_without_owner(),
             ..row.fields.clone()
         };
-        let linked = row.names().filter_map(|name| as_cname(name, &host));
+        let linked = row.names().filter_map(|name| as_cname(name, &target));
         let linked = BTreeMap::from_iter(linked.map(|cname| (cname.hostname.clone(), cname)));
         if linked.is_empty() {
             continue;
@@ -63,9 +83,6 @@ pub(crate) fn link_aliases(
         cnames.extend(linked);
     }
     edits.extend(cnames.into_values().map(HostEdit::Add));
-    if edits.is_empty() || try_edits(hosts, owner, &edits).is_err() {
-        return Vec::new();
-    }
     edits
 }
 

@@ -464,6 +464,21 @@ fn a_cname_moves_with_a_host_that_lives_on_another_resolver() {
 }
 
 #[test]
+fn an_alias_that_cannot_be_a_cname_keeps_no_other_one_from_its_host() {
+    let mut cluster = Cluster::default();
+    let mut x = Resolver::new("x", &format!("{NAS} {RADIO}"), &mut cluster);
+    let options = format!("{NAS} {FILES} host-record=radio.lan,music.lan,10.0.0.6");
+    let mut y = Resolver::new("y", &options, &mut cluster);
+    cluster.add(HostFields::parse_record("music.lan", "TXT", "note").unwrap());
+    let typed = "host-record=nas.lan,10.0.0.17 host-record=radio.lan,10.0.0.16";
+    x.save(typed, &mut cluster);
+    y.run(&mut cluster);
+
+    assert_eq!(y.file(), "");
+    assert_eq!(cluster.rows()[0], "files.lan nas.lan.");
+}
+
+#[test]
 fn without_consent_a_removed_cname_stays_out_beside_another_address_of_its_host() {
     let mut cluster = Cluster::default();
     let options = format!("{NAS} {FILES}");
