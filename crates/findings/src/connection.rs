@@ -89,6 +89,11 @@ impl ResolverKind {
         }
     }
 
+    /// Whether people run it to block ads.
+    pub const fn blocks_ads(self) -> bool {
+        matches!(self, Self::PiHole | Self::AdGuard)
+    }
+
     /// The inverse of [`Self::as_str`].
     pub fn parse(text: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|kind| kind.as_str() == text)

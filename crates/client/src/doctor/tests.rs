@@ -280,6 +280,32 @@ fn an_address_on_one_of_three_boxes_gets_a_command_with_its_options() {
 }
 
 #[test]
+fn a_virtual_ip_that_would_not_return_to_the_only_pi_hole_gets_a_command() {
+    let advice = |kinds: [&str; 2], prefers: [bool; 2]| {
+        let states = [("a", State::Holds), ("b", State::Standby)];
+        let mut nodes = states.map(|(name, state)| node(name, "", Some(state)));
+        for (index, node) in nodes.iter_mut().enumerate() {
+            node.shell.get_or_insert_default().resolver_kind = kinds[index].into();
+            node.vips[0].ipv6 = "fd00::53".into();
+            node.vips[0].prefer = prefers[index];
+        }
+        let mut all = commands(&doctor(&status(0, nodes.into(), None)));
+        all.retain(|command| command.starts_with("vip add"));
+        all
+    };
+    let add = "vip add 192.168.1.53 --ipv6 fd00::53 --prefer [b]";
+    assert_eq!(advice(["dnsmasq", "pihole"], [false, false]), [add]);
+    for (kinds, prefers) in [
+        (["dnsmasq", "pihole"], [false, true]),
+        (["dnsmasq", "pihole"], [true, false]),
+        (["adguard", "pihole"], [false, false]),
+        (["", "pihole"], [false, false]),
+    ] {
+        assert!(advice(kinds, prefers).is_empty(), "{kinds:?} {prefers:?}");
+    }
+}
+
+#[test]
 fn only_a_proven_standby_counts_and_a_holder_with_a_fault_may_answer() {
     for (state, is_here, rank, outcome) in [
         (State::Standby, false, 220, Outcome::Unknown),

@@ -46,10 +46,10 @@ impl Work {
             || followed.any(|resolver| resolver.router.is_empty() && resolver.rows > 0);
         let reservations = node.reservations.as_ref();
         Self {
-            blocks_ads: matches!(
-                machine.connection.kind,
-                Some(ResolverKind::PiHole | ResolverKind::AdGuard)
-            ),
+            blocks_ads: machine
+                .connection
+                .kind
+                .is_some_and(ResolverKind::blocks_ads),
             serves_dhcp: reservations.is_some_and(|file| file.dhcp_options.is_some()),
             // Devices do not ask an OpenWrt that serves no DHCP, and the main router may join later.
             has_entries: has_entries && !machine.shell.has_procd,
