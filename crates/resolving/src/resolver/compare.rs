@@ -430,7 +430,18 @@ impl Comparer {
             let answers: Option<Vec<_>> = join_all(answers).await.into_iter().collect();
             failing.extend(self.queries.failing.lock().iter());
             failing.extend(state.borrow().wrong.keys());
-            for (row, answer) in compared.rows.iter_mut().zip(answers?) {
+            let answers = answers?;
+
+            // An idle check notices a hung resolver late. A user's call has no time left for this test.
+            let is_silent = |answer: &_| matches!(answer, &Err(NoAnswer::Silent(_)));
+            if last_turn.is_none()
+                && !failing.contains(&Path::Resolver)
+                && answers.iter().any(is_silent)
+            {
+                let presence = self.queries.presence.ask(&*self.network, address).await;
+                failing.extend(presence.is_err().then_some(Path::Resolver));
+            }
+            for (row, answer) in compared.rows.iter_mut().zip(answers) {
                 failing
                     .extend(matches!(answer, Err(NoAnswer::Connect(_))).then_some(Path::Resolver));
                 // The row shows a missing reply as "no answer".

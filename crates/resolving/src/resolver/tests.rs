@@ -549,6 +549,20 @@ async fn a_resolver_that_is_a_second_behind_a_stream_of_changes_is_not_wrong() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_hung_resolver_has_no_difference_before_the_idle_check_notices_it() {
+    Lab::run(async |lab| {
+        lab.set(Behaviour::Silent);
+        let name = "db.lan".parse().unwrap();
+        let compared = lab.comparer.compare(vec![name], Duration::ZERO, None);
+        assert_eq!(
+            compared.await.unwrap()[0].cause,
+            Some(dns::compare::Cause::Stopped)
+        );
+    })
+    .await;
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_closed_port_is_no_wrong_answer() {
     Lab::run(async |lab| {
         lab.set(Behaviour::Stopped);
