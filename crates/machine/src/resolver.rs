@@ -22,6 +22,7 @@ mod line_store;
 pub(crate) mod listeners;
 pub(crate) mod local;
 pub(crate) mod offer;
+pub(crate) mod own_line;
 mod park;
 pub(crate) mod pinning;
 mod plan;

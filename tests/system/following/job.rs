@@ -118,6 +118,11 @@ fn an_old_hosts_file_loses_its_old_copies_beside_new_lines_and_the_status_names_
     until_addresses(&a, names, "10.0.0.17 10.0.0.19");
     let log = a.run("cat /var/lib/log");
     assert!(!log.contains("taken back"), "{log}");
+    until_addresses(&a, "a.", "192.168.1.11");
+
+    // Also a file that differs in nothing else gets the machine's address again.
+    a.run("sed -i 's/^192.168.1.11 a.*/127.0.1.1 a/' /etc/hosts");
+    a.until("grep '^192.168.1.11 a' /etc/hosts");
 
     a.run("router-hosts host update nas.lan --ip 10.0.0.7");
     a.run("router-hosts host update apps.lan --ip 10.0.0.9; router-hosts host update '*.apps.lan' --ip 10.0.0.9");

@@ -14,6 +14,7 @@ mod survey;
 
 use crate::User;
 use crate::resolver::local::LocalResolver;
+use crate::resolver::own_line;
 use crate::resolver::renewal::Renewal;
 use crate::system::hand_over::HandOver;
 use crate::system::node_client::client_of_node;
@@ -107,6 +108,11 @@ async fn round(user: &impl User) -> Result<Option<Duration>, Failure> {
         return Ok(None);
     }
 
+    // This is before the survey, which may plan an edit of the same file. The status names a line that stays.
+    if let Err(failure) = correct_own_line(&node, user).await {
+        tracing::info!(error = failure.message, "cannot correct the machine's line");
+    }
+
     let journal = Journal::read()?;
     let mut report = JobReport {
         disabled: journal.reported_entries(),
@@ -167,6 +173,16 @@ async fn round(user: &impl User) -> Result<Option<Duration>, Failure> {
     change.make(&place, &mut Journal::read()?, user).await?;
     drop(held);
     Ok(Some(Duration::ZERO))
+}
+
+/// A command of the user that runs now may have restored the line on purpose.
+async fn correct_own_line(node: &OwnNode, user: &impl User) -> Result<(), Failure> {
+    if own_line::is_lost(node)?
+        && let Some(_lock) = lock()?
+    {
+        own_line::correct(node, user).await?;
+    }
+    Ok(())
 }
 
 /// Finds the obstacles, and the change that is due.
