@@ -57,6 +57,26 @@ fn with_consent_a_deleted_wildcard_leaves_no_line_that_hides_the_next_entry() {
 }
 
 #[test]
+fn a_line_that_is_due_without_a_quorum_needs_no_command() {
+    let switch = Switch::boot();
+    let a = with_dnsmasq(&switch, "a", 11);
+    let b = with_dnsmasq(&switch, "b", 12);
+    deploy(&a, OWN);
+    form(&a, &[&b]);
+    allow_edits(&a, "nas.lan");
+    a.until("router-hosts status -f json | grep -c learner | grep -x 0");
+
+    a.run("systemctl stop router-hosts-edits; router-hosts record add '*.dev.lan' A 10.0.0.9");
+    b.run("systemctl stop router-hosts");
+    a.run(&format!("router-hosts dns edits; ! grep dev.lan {LINES}"));
+    a.run(r#"grep '"leaves_lines":false' /etc/router-hosts/edits.json"#);
+
+    a.run("systemctl restart router-hosts-edits");
+    b.run("systemctl restart router-hosts");
+    a.until(&format!("grep -F '*.dev.lan' {LINES}"));
+}
+
+#[test]
 fn openwrt_gets_the_exemption_and_the_line_of_a_new_wildcard() {
     let switch = Switch::boot();
     let a = machine(&switch, "a", 11);

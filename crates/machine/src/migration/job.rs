@@ -27,7 +27,7 @@ use hosts::{Address, RecordName};
 use journal::Journal;
 use node_config::image::{UNFINISHED_MIGRATION, system_directory};
 use pacing::{Cost, Turn};
-use reports::failure::{Failure, reasons};
+use reports::failure::{Exit, Failure, reasons};
 use resolving::following::job::{JobReport, request_path, unreached_names};
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
@@ -212,6 +212,13 @@ async fn review(
     match found {
         Ok(Some(lines)) if failed.as_ref() == Some(&lines.summary) => report.leaves_lines = true,
         Ok(lines) => change.lines = lines,
+        // A lost quorum or a stopped resolver shows nothing about the lines. The node repeats its request.
+        Err(failure) if matches!(failure.exit, Exit::Unavailable | Exit::NotFound) => {
+            tracing::info!(error = failure.message, "the derived lines must wait");
+            let earlier = stored_report();
+            report.leaves_lines = earlier.leaves_lines;
+            report.left_domains = earlier.left_domains;
+        }
         Err(failure) => {
             tracing::info!(error = failure.message, "cannot renew the derived lines");
             report.leaves_lines = true;

@@ -79,8 +79,8 @@ impl JobReport {
 
     /// When to run again without a request. No file shows the end of each obstacle, such as a read-only mount.
     pub fn pause(&self) -> Option<Duration> {
-        let is_clear = self.obstacle.is_none() && self.obstacles.is_empty() && self.delay.is_none();
-        (!is_clear).then_some(OBSTACLE_PAUSE)
+        let has_obstacle = self.obstacle.is_some() || !self.obstacles.is_empty();
+        (has_obstacle || self.delay.is_some() || self.leaves_lines).then_some(OBSTACLE_PAUSE)
     }
 }
 
