@@ -36,6 +36,7 @@ impl HandOver {
             return guard;
         }
         let mut held = Vec::new();
+        let mut awaited = Vec::new();
         for (address, observation) in Observations::read().0 {
             // After a claim, the other machine is known not to answer at the address.
             if observation.rank >= CLAIMED || !hand_over::path(address).exists() {
@@ -43,19 +44,27 @@ impl HandOver {
             }
             if !is_here(address) {
                 // The address must not arrive during the restart.
-                guard.request(address);
+                let is_first = !hand_over::is_requested(&hand_over::path(address));
+                if guard.request(address) && is_first {
+                    awaited.push(address);
+                }
             } else if observation.rank >= FULL {
                 // From a lower rank, a ready standby would have taken the address already.
                 held.push(address);
             }
         }
 
+        // Until the request takes effect, the holder may lend the address for a restart of its own.
+        if !awaited.is_empty() {
+            thread::sleep(REQUEST_TIME);
+        }
         for address in with_ready_standby(held) {
             if guard.request(address) {
                 guard.lent.push(address);
             }
         }
-        if !wait_until(MOVE_TIME, || !guard.lent.iter().copied().any(is_here)) {
+        let have_left = || !guard.lent.iter().chain(&awaited).copied().any(is_here);
+        if !wait_until(MOVE_TIME, have_left) {
             tracing::warn!(
                 "no standby has taken the virtual IP before the restart of the resolver"
             );
@@ -200,6 +209,9 @@ const CATCH_UP_TIME: Duration = Duration::from_secs(3);
 
 /// After a restart, the rank and the tests of a standby need up to three reports, which are 2 s apart.
 const RECOVERY_TIME: Duration = Duration::from_secs(10);
+
+/// The service looks for a request twice a second, and keepalived then needs one advertisement.
+const REQUEST_TIME: Duration = Duration::from_millis(800);
 
 /// A move takes up to 1.2 s, and longer while the standby restarts its own resolver.
 const MOVE_TIME: Duration = Duration::from_secs(5);
