@@ -38,6 +38,7 @@ fn a_name_lives_where_it_was_last_edited() {
         ("equal files", edit_equal_entries),
         ("entries that are typed later", type_entries),
         ("the old file", deploy_old_file),
+        ("a backup of /etc", restore_old_settings),
         ("a machine that was off", delete_while_off),
         ("a read-only file", deploy_read_only_file),
         ("without the nodes", stop_nodes),
@@ -203,6 +204,42 @@ fn deploy_old_file(home: &mut Home<'_>) {
     );
     home.rest();
     home.until_last_edits();
+}
+
+/// The backup also has Debian's line for the machine itself, and lacks the fallback lines.
+fn restore_old_settings(home: &mut Home<'_>) {
+    let old_hosts = "127.0.0.1 localhost\n127.0.1.1 attic\n192.168.1.60 scanner.lan\n";
+    home.attic.write("/etc/hosts", old_hosts);
+    home.attic.run("sudo systemctl reload dnsmasq");
+    home.until_answer("scanner.lan", "192.168.1.60");
+    home.time_edit("scanner.lan", "192.168.1.61", || {
+        home.cellar
+            .run("sudo router-hosts host update scanner.lan --ip 192.168.1.61 --move");
+    });
+
+    let at_vip = Queries::begin(home.lan, VIP, "scanner.lan");
+    let current = home.attic.run(&format!("cat {}", Resolver::Dnsmasq.file()));
+    home.attic.write("/etc/hosts", old_hosts);
+    home.attic
+        .run("sudo sed -i /fallback/d /etc/dnsmasq.d/router-hosts-connect.conf");
+    deploy(
+        &home.attic,
+        &format!("{current} address=/apps.lan/192.168.1.9"),
+    );
+    let restored = now();
+    home.cellar.until(
+        "sudo router-hosts status -f json | tr -d '\\n' | grep FOLLOW_OLD_COPY | grep -F 'old copy of apps.lan'",
+    );
+    home.until_answer("attic", ATTIC);
+    home.until_answer("scanner.lan", "192.168.1.61");
+    home.until_last_edits();
+    home.rest();
+
+    let journal = home.attic.run("sudo journalctl -b -u router-hosts-edits");
+    assert!(!journal.contains("taken back"), "{journal}");
+    let seconds = seconds_with_old_answer(&at_vip, restored, "192.168.1.61");
+    eprintln!("the virtual IP has given the old address for {seconds:.2} s after the restore");
+    assert!(seconds < 2.0 + slack());
 }
 
 fn delete_while_off(home: &mut Home<'_>) {
