@@ -1,9 +1,10 @@
 //! Who gives the consent to edits, and what a machine with outdated entries does at a virtual IP.
 
 use super::setup::{join, typed};
-use super::{addresses, deploy, form, until_addresses, until_problem, with_dnsmasq};
-use crate::support::Switch;
+use super::{addresses, deploy, form, machine, until_addresses, until_problem, with_dnsmasq};
+use crate::dns_connect::pihole;
 use crate::support::namespaces::Machine;
+use crate::support::{Switch, wait_for};
 
 const VIP: &str = "192.168.1.53";
 
@@ -94,6 +95,41 @@ fn the_virtual_ip_prefers_the_earlier_resolver_but_not_with_an_outdated_entry() 
     c.run("systemctl stop router-hosts");
     until_holder(&a);
     until_addresses(&a, "radio.lan", "10.0.0.6");
+}
+
+#[test]
+fn after_a_script_the_command_of_doctor_brings_the_virtual_ip_to_the_pi_hole() {
+    let switch = Switch::boot();
+    let a = with_dnsmasq(&switch, "a", 11);
+    let b = machine(&switch, "b", 12);
+    pihole::install(&b, "");
+    form(&a, &[&b]);
+    let add = format!("router-hosts vip add {VIP} --no-upstream-check");
+    a.run(&add);
+    until_holder(&a);
+    b.run(&add);
+
+    // In a pair, the command always ends with 1.
+    let advice = || {
+        let report = a.json("router-hosts doctor -f json || [ $? = 1 ]");
+        let mut todo = report["todo"].as_array().unwrap().iter();
+        todo.find(|step| step["text"].as_str().unwrap().contains("ad blocking of b"))
+            .cloned()
+    };
+    let step = wait_for("doctor has the advice", || {
+        advice().ok_or("none".to_owned())
+    });
+    assert_eq!(step["on"][0], "b");
+    b.run(
+        step["command"]
+            .as_str()
+            .unwrap()
+            .trim_start_matches("sudo "),
+    );
+    until_holder(&b);
+    wait_for("the advice has ended", || {
+        advice().map_or(Ok(()), |step| Err(step.to_string()))
+    });
 }
 
 /// Whether the node has the key. Its job is installed just then.
