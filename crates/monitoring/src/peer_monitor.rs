@@ -120,7 +120,10 @@ impl PeerMonitor {
                 .iter()
                 .map(|(id, (status, _))| (*id, status.instance));
             let starting = starts.note(instances.chain([(*id, 0)]), Instant::now());
-            self.note_alarms(&own, &nodes, starting, &mut pauses, &mut events);
+            // The members refuse an excluded node while it stops. That is no lost quorum, and no node would end that alarm.
+            if !self.handles.peers.is_excluded() {
+                self.note_alarms(&own, &nodes, starting, &mut pauses, &mut events);
+            }
             let ahead = answers.iter().map(|(&id, (_, ahead))| (id, *ahead));
             self.judge_clocks(&ahead.collect(), reading).await;
             self.yield_to_older_clock(&answers).await;

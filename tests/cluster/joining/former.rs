@@ -3,6 +3,8 @@
 use std::fs;
 use std::path::PathBuf;
 
+use rustix::process::Signal;
+
 use super::recovery::recover;
 use super::restore::Saved;
 use super::{LIMIT, Machine, directory, join, until_in_all_files, until_voters};
@@ -95,6 +97,33 @@ fn nodes_that_were_off_during_a_recovery_join_again_and_save_their_changes() {
     cellar.serve();
     shed.serve();
     until_in_all_files(&[&cellar, &shed], "after.lan");
+}
+
+#[test]
+fn a_node_that_stops_after_its_removal_reports_no_lost_quorum() {
+    let _permit = ClusterPermit::take();
+    let home = directory();
+    let [mut attic, mut cellar, mut shed] =
+        ["attic", "cellar", "shed"].map(|name| Machine::new(&home, name));
+    attic.start(&["init"]);
+    for machine in [&mut cellar, &mut shed] {
+        machine.start(&["join", &attic.invitation(&[])]);
+    }
+    until_voters(&[&attic, &cellar, &shed]);
+    // After a change, a node polls the others.
+    let root = attic.client();
+    add_soon(&root, "nas.lan");
+    until_in_all_files(&[&shed], "nas.lan");
+
+    // A node that lacks the entry of its removal waits for a call before it stops.
+    let node = shed.node.as_mut().unwrap();
+    node.signal(Signal::STOP);
+    root.run(&["cluster", "remove", "shed", "--yes"]).json();
+    node.signal(Signal::CONT);
+    assert_eq!(node.end_within(LIMIT).unwrap().code(), Some(64));
+    let log = shed.log();
+    let (_, stopping) = log.split_once("why=Re").unwrap();
+    assert!(!stopping.contains("NO_MAJORITY"), "{log}");
 }
 
 /// An invitation that was cancelled.

@@ -6,6 +6,7 @@
 
 use super::Peers;
 use crate::connect::is_revoked;
+use futures::FutureExt as _;
 use proto::Reason;
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -93,6 +94,11 @@ impl Peers {
     /// Records that another node continues the cluster without this one, which must stop.
     pub fn note_superseded(&self) {
         self.removal.is_superseded.cancel();
+    }
+
+    /// Whether [`Self::until_excluded`] would return at once.
+    pub fn is_excluded(&self) -> bool {
+        self.until_excluded().now_or_never().is_some()
     }
 
     /// Returns when a member has answered that this node cannot take part any more.
