@@ -351,7 +351,7 @@ impl Check {
         };
         // A new address shows that the resolver has read the file. The old one is then from an entry of its own.
         let now = of_kind(&one.now);
-        let has_read = now.is_subset(&ours) && !now.is_subset(&one.before) && !one.is_sample;
+        let has_read = now.is_subset(&ours) && !now.is_subset(one.known_before());
         (!is_right).then(|| Mismatch {
             text: match one.now.is_empty() {
                 true => format!("still answers the deleted name {} with {answer}", one.name),
@@ -396,6 +396,14 @@ impl Expected {
     /// Whether a host can have this type of the name. A wildcard that is a sample counts as a host.
     fn is_address(&self, kind: RecordType) -> bool {
         (self.is_sample || !self.name.wildcard) && ADDRESS_TYPES.contains(&kind)
+    }
+
+    /// The addresses that a resolver can have without reading the file again. A sample may change during its round.
+    fn known_before(&self) -> &Answers {
+        if self.is_sample {
+            return self.earlier.first().unwrap_or(&self.now);
+        }
+        &self.before
     }
 
     fn states(&self) -> impl Iterator<Item = &Answers> {

@@ -201,6 +201,16 @@ fn a_name_that_the_resolver_overrides_is_no_fault_of_the_file() {
 }
 
 #[test]
+fn the_new_address_of_a_sample_shows_that_the_file_is_read() {
+    let mut check = after("10.0.0.7 db.lan", &[]);
+    check.begin();
+    check.written(Revision::new(2), names("10.0.0.8 db.lan"));
+    let of_file = |file| mismatches(&check, file)[0].is_of_file;
+    assert!(!of_file("10.0.0.7 db.lan;10.0.0.8 db.lan"));
+    assert!(of_file("10.0.0.1 other.lan"));
+}
+
+#[test]
 fn changed_records_are_asked_beside_a_host_that_only_the_file_has() {
     let check_of = |rows: &str| {
         let state = |rows| {
