@@ -115,7 +115,7 @@ fn state(
     let Some(found) = found else {
         return (State::Unspecified, Some(Obstacle::ServiceOutdated));
     };
-    if age_seconds(found) > HUNG_SECONDS {
+    if is_hung(found) {
         return (State::Stopped, Some(Obstacle::ServiceHangs));
     }
     if let Some(obstacle) = unfitness(vip, interfaces, found, interface, own.into()) {
@@ -217,6 +217,11 @@ fn reach(vip: &Vip, interfaces: &Interfaces, found: &Observation) -> Option<Reac
         is_local_only: found.is_local_only,
         lacks_ipv6: vip.is_ipv6_off(interfaces),
     })
+}
+
+/// Whether the service that has written `found` hangs.
+pub fn is_hung(found: &Observation) -> bool {
+    age_seconds(found) > HUNG_SECONDS
 }
 
 /// 0 if the service gives no date, as that of version 0.4.

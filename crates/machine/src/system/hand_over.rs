@@ -42,6 +42,10 @@ impl HandOver {
             if observation.rank >= CLAIMED || !hand_over::path(address).exists() {
                 continue;
             }
+            // A wait for this service would only delay the change.
+            if vip::report::is_hung(&observation) {
+                continue;
+            }
             if !is_here(address) {
                 // The address must not arrive during the restart.
                 let is_first = !hand_over::is_requested(&hand_over::path(address));
