@@ -306,6 +306,16 @@ fn a_virtual_ip_that_would_not_return_to_the_only_pi_hole_gets_a_command() {
 }
 
 #[test]
+fn a_holder_beside_a_claim_supports_no_promise() {
+    let mut nodes = ["a", "b"].map(|name| node(name, "", Some(State::Holds)));
+    nodes[0].vips[0].rank = 240;
+    nodes[1].vips[0].rank = 220;
+    let report = doctor(&status(0, nodes.into(), None));
+    assert_eq!(report.failures[0].dns[0].outcome, Outcome::Unknown);
+    assert_eq!(report.failures[1].dns[0].outcome, Outcome::Continues);
+}
+
+#[test]
 fn only_a_proven_standby_counts_and_a_holder_with_a_fault_may_answer() {
     for (state, is_here, rank, outcome) in [
         (State::Standby, false, 220, Outcome::Unknown),

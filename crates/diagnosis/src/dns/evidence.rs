@@ -142,6 +142,13 @@ impl AtAddress<'_> {
         if self.others.iter().any(|other| other.unanswered) {
             return Evidence::Failed(Doubt::StandbyUnanswered(self.name()));
         }
+        // A machine that hears nothing keeps the address beside the one that has claimed it, and still answers itself.
+        let has_claimed = |other: &&VirtualAddress| {
+            other.is_here && other.rank >= rank::CLAIMED.into() && other.rank > self.report.rank
+        };
+        if self.others.iter().any(has_claimed) {
+            return Evidence::Unknown(Doubt::AddressUnanswered);
+        }
         let asks_holder = |other: &&VirtualAddress| {
             other.state() == State::Standby
                 && other.takes_part
