@@ -121,6 +121,8 @@ impl Model {
             Act::Allow => {
                 self.following.knows_consent && !file.allows_edits && self.can_run_commands(source)
             }
+            // Unbound answers its own CNAME without an address. Beside a name of the cluster, that rightly degrades the status.
+            Act::Unfollow if self.shape == Shape::Unbound && has(CNAME) => false,
             Act::Unfollow => self.can_run_commands(source) && file.is_followed,
         }
     }
