@@ -42,7 +42,10 @@ struct HolderTest {
 struct UpstreamTest {
     /// The resolver of this machine, and that of the other one.
     resolvers: [IpAddr; 2],
-    fails_alone: bool,
+    /// Whether each of them has got an answer from upstream in the last comparison.
+    answers: Option<[bool; 2]>,
+    /// The rounds since the doubt has begun.
+    rounds: u8,
     /// The rounds until the next comparison.
     pause: u8,
 }
@@ -174,11 +177,18 @@ impl Witness {
         };
         let test = self.upstream.get_or_insert(UpstreamTest {
             resolvers,
-            fails_alone: false,
+            answers: None,
+            rounds: 0,
             pause: 0,
         });
         test.resolvers = resolvers;
-        report.fails_upstream_alone = test.fails_alone;
+        test.rounds = test.rounds.saturating_add(1);
+        report.fails_upstream_alone = test.fails_alone();
+
+        // The other machine has yet to notice the outage. If it never does, this one may be unable to ask it.
+        if test.answers == Some([false, false]) && test.rounds <= NOTICE_ROUNDS {
+            report.upstream_answers = None;
+        }
     }
 
     /// One round of queries, which takes a second at most.
@@ -216,10 +226,14 @@ impl UpstreamTest {
             return;
         }
         let [own, other] = self.resolvers.map(|ip| upstream_answers((ip, 53).into()));
-        self.fails_alone = tokio::join!(own, other) == (false, true);
-        if self.fails_alone {
+        self.answers = Some(tokio::join!(own, other).into());
+        if self.fails_alone() {
             self.pause = PAUSE_ROUNDS;
         }
+    }
+
+    fn fails_alone(&self) -> bool {
+        self.answers == Some([false, true])
     }
 }
 
@@ -286,6 +300,8 @@ fn unreached(report: &VirtualAddress, others: &[Other]) -> Option<Obstacle> {
 const UDP_MISSES: u8 = 3;
 /// The rounds until a test with a clear result is repeated.
 const PAUSE_ROUNDS: u8 = 5;
+/// The rounds in which each machine has asked its upstream server again.
+const NOTICE_ROUNDS: u8 = 15;
 /// The rounds of 2 s in which another machine asks again, reports the result, and is polled by an idle node.
 const STALE_ROUNDS: u8 = 8;
 
@@ -331,6 +347,35 @@ mod tests {
             assert_eq!(next_obstacle(), None);
         }
         assert!(matches!(next_obstacle(), Some(Obstacle::Unreached { .. })));
+    }
+
+    #[test]
+    fn the_first_machine_to_notice_an_outage_of_the_internet_waits_for_the_holder() {
+        let report_of = |own: &str, upstream_answers| VirtualAddress {
+            address: "10.0.0.53".into(),
+            state: State::Standby.into(),
+            takes_part: true,
+            upstream_answers: Some(upstream_answers),
+            own_addresses: vec![own.into()],
+            ..Default::default()
+        };
+        let others = [("b".to_owned(), report_of("10.0.0.3", true))];
+        let mut witness = Witness::default();
+        let mut reported_after = |answers| {
+            if let Some(test) = &mut witness.upstream {
+                test.answers = Some(answers);
+            }
+            let mut report = report_of("10.0.0.2", false);
+            witness.follow_upstream(&mut report, &others);
+            (report.upstream_answers, report.fails_upstream_alone)
+        };
+
+        assert_eq!(reported_after([false, true]), (Some(false), false));
+        assert_eq!(reported_after([false, true]), (Some(false), true));
+        for _ in 2..NOTICE_ROUNDS {
+            assert_eq!(reported_after([false, false]), (None, false));
+        }
+        assert_eq!(reported_after([false, false]), (Some(false), false));
     }
 
     #[test]
