@@ -352,12 +352,14 @@ impl Check {
         // A new address shows that the resolver has read the file. The old one is then from an entry of its own.
         let now = of_kind(&one.now);
         let has_read = now.is_subset(&ours) && !now.is_subset(one.known_before());
+        // A CNAME of the resolver hides the host, whether the file is read or not.
+        let is_hidden = is_overridden || (answer.alias.is_some() && !answer.is_relayed);
         (!is_right).then(|| Mismatch {
             text: match one.now.is_empty() {
                 true => format!("still answers the deleted name {} with {answer}", one.name),
                 false => mismatch(&one.name, answer, &now),
             },
-            is_of_file: !is_overridden && !has_read && self.is_in_file(one, query.kind),
+            is_of_file: !is_hidden && !has_read && self.is_in_file(one, query.kind),
         })
     }
 

@@ -211,6 +211,23 @@ fn the_new_address_of_a_sample_shows_that_the_file_is_read() {
 }
 
 #[test]
+fn a_cname_of_the_resolver_is_no_fault_of_the_file() {
+    let check = after("10.0.0.7 db.lan", &["10.0.0.8 db.lan"]);
+    let query = &check.queries()[0];
+    let of_file = |is_relayed| {
+        let answer = Answer {
+            code: Some(0),
+            data: names("10.0.0.5 db.lan").data(&query.name),
+            alias: Some(Hostname::parse("cam.lan").unwrap()),
+            is_relayed,
+        };
+        check.judge(query, &answer).unwrap().is_of_file
+    };
+    assert!(!of_file(false));
+    assert!(of_file(true));
+}
+
+#[test]
 fn changed_records_are_asked_beside_a_host_that_only_the_file_has() {
     let check_of = |rows: &str| {
         let state = |rows| {
