@@ -48,7 +48,7 @@ pub(crate) enum Event {
 #[derive(Default)]
 struct State {
     routes: BTreeMap<Site, Route>,
-    /// For the present process of each node, since its last delivery.
+    /// For the present process of each node.
     failures: BTreeMap<(Site, Destination), Failures>,
     events: Vec<Event>,
     counts: BTreeMap<&'static str, u64>,
@@ -178,6 +178,9 @@ impl State {
         let (duration, retry_after) = match route {
             Route::Works | Route::Slow => {
                 *self.counts.entry("messages").or_default() += 1;
+                // The last pause still explains the time of this message, which a slow route has yet to deliver.
+                let ended = Failures { pause: 0, ..before };
+                self.failures.insert((node, destination), ended);
                 return route;
             }
             Route::Refuses => (0, 0),
