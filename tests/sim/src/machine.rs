@@ -230,13 +230,16 @@ impl Machine {
         saved.map(|name| data.join(name)).collect()
     }
 
-    /// The content of each of these files that has a base: first that of the base.
+    /// The content of each of these files that has a base: first that of the base. A failed disk may have cost the base
+    /// (ADR 88), which then counts as empty.
     pub(crate) fn saved_changes(&self) -> Vec<[String; 2]> {
         let read =
             |path: &Path| String::from_utf8(read_to_end(&self.disk, path, usize::MAX).ok()?).ok();
+        let lost_base = (!self.disk_never_failed).then(String::new);
+        let base_of = |file: &Path| read(&saved_beside(file, SAVED_BASE)).or(lost_base.clone());
         let files = self.saved_files().into_iter();
         files
-            .filter_map(|file| Some([read(&saved_beside(&file, SAVED_BASE))?, read(&file)?]))
+            .filter_map(|file| Some([base_of(&file)?, read(&file)?]))
             .collect()
     }
 
