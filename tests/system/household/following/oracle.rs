@@ -392,6 +392,14 @@ impl Model {
             return;
         }
 
+        // A typed entry moves a whole group, as a command does. Its home keeps the other entries if it lacks consent.
+        if self.has_consent_for(source, name)
+            && let Some(home) = self.home(name).filter(|&home| !self.has_consent(home))
+        {
+            let members = group(&self.file(home).entries, name);
+            self.data.last_edits.moved.extend(members);
+        }
+
         let editor = self.editor(source);
         let last = &mut self.data.last_edits;
         match data {
