@@ -99,6 +99,8 @@ pub struct Ranking {
     hand_over_due: u8,
     /// Until when this machine takes back the address that it has handed over.
     returns_until: Option<Instant>,
+    /// The rounds in a row in which it has not got that address, although it was fit again.
+    refused_rounds: u8,
     /// When the own resolver was last silent while this machine held the address, unless it has served the address since.
     silent_as_holder: Option<Instant>,
 }
@@ -320,6 +322,7 @@ impl Ranking {
             self.has_missed = true;
             self.was_unasked = !round.asks_resolver;
         }
+        self.note_return(round);
         // A machine that could not serve the second address itself must not claim for it.
         let misses_ipv6 = round.ipv6_answers == Some(false) && ipv6_due == 0;
         let address_answers = round
@@ -356,6 +359,20 @@ impl Ranking {
                 (self.claim, self.no_claim_before) = (Some(now), Some(now + 2 * CLAIM_TIME));
             }
             _ => {}
+        }
+    }
+
+    /// If both machines have handed over, both have the bonus. The standby gives up, or the address would move when the
+    /// bonus of the holder ends.
+    fn note_return(&mut self, round: Round) {
+        let is_refused = !round.holds && self.hand_over_due == 0 && self.own_rank() >= FULL;
+        self.refused_rounds = if is_refused {
+            self.refused_rounds.saturating_add(1)
+        } else {
+            0
+        };
+        if self.refused_rounds >= RETURN_ROUNDS {
+            self.returns_until = None;
         }
     }
 
@@ -438,6 +455,9 @@ const HANDING_OVER: u8 = ANSWERING + 64 + 32 - 1;
 /// What the earlier holder adds after a handover: more than the present holder, and less than `--prefer`.
 const RETURN_BONUS: u8 = HOLDER_BONUS + 1;
 const RETURN_TIME: Duration = Duration::from_secs(30);
+
+/// The rounds in which that bonus moves the address, if it does. keepalived needs less than a second.
+const RETURN_ROUNDS: u8 = 5;
 
 /// The highest rank at the beginning of a claim, which beats an earlier claim. 255 would mean "owner" in VRRP.
 const CLAIMING: u8 = 250;

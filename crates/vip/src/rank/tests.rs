@@ -134,6 +134,21 @@ fn a_handover_lasts_until_the_resolver_answers_and_then_the_address_returns() {
 }
 
 #[test]
+fn the_address_stays_after_a_handover_in_each_direction() {
+    let mut lan = Lan::of(&[false, false]);
+    lan.machines[0].0.note_hand_over(lan.now);
+    lan.holder = 1;
+    lan.run(3);
+    lan.machines[1].0.note_hand_over(lan.now);
+    lan.holder = 0;
+    for second in 0..60 {
+        lan.run(1);
+        let [holder, standby] = [0, 1].map(|it| lan.machines[it].0.priority(lan.now));
+        assert!(standby <= holder, "after {second} s");
+    }
+}
+
+#[test]
 fn a_standby_takes_no_address_after_its_restart() {
     let mut lan = Lan::of(&[false, false]);
     lan.machines[1].0.note_hand_over(lan.now);
