@@ -157,7 +157,7 @@ impl Phone {
     /// A box is given up that has reached no other node since `cut`. A delivery takes up to 8 s to be shared.
     pub(crate) fn lose_sender(&self, name: &str, cut: Instant) {
         for it in self.0.lock().iter_mut().filter(|it| it.sender == name) {
-            it.is_orphan = it.arrived + Duration::from_secs(8) > cut;
+            it.is_orphan |= it.arrived + Duration::from_secs(8) > cut;
         }
     }
 
