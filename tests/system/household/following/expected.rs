@@ -5,7 +5,7 @@ use super::last_edits::Entries;
 use crate::household::dhcp::POOL;
 use crate::household::expected::NO_ADDRESS;
 use crate::household::model::{Data, Model};
-use crate::household::steps::{self, Fault, Mishap, Name, Shape};
+use crate::household::steps::{self, Fault, Mishap, Name};
 
 impl Model {
     /// The answers that this resolver may give; `None` if the manual promises none.
@@ -38,11 +38,6 @@ impl Model {
         // dnsmasq answers its own static lease only while a device has it.
         if name == LEASE && is_own {
             answers.push(NO_ADDRESS.to_owned());
-        }
-        // Unbound's copy of the zone has a deleted host until the cluster has the deletion (ADR 87).
-        let is_deleted = !is_own && self.file(source).waiting.contains(name);
-        if self.shape == Shape::Unbound && HOSTS.contains(&name) && is_deleted {
-            answers.extend(self.data_at(source).last_edits.entries.get(name).cloned());
         }
         Some(answers)
     }
