@@ -143,7 +143,7 @@ fn the_address_stays_after_a_handover_in_each_direction() {
     lan.holder = 0;
     for second in 0..60 {
         lan.run(1);
-        let [holder, standby] = [0, 1].map(|it| lan.machines[it].0.priority(lan.now));
+        let [holder, standby] = [0, 1].map(|machine| lan.machines[machine].0.priority(lan.now));
         assert!(standby <= holder, "after {second} s");
     }
 }
