@@ -58,5 +58,7 @@ pub use codes::rcode;
 pub use index::Index;
 pub use response::UDP_BYTES_MAX;
 pub use short_names::ShortNames;
-pub use transfer::{SecondaryResponse, Transfer, is_transfer, notify, serial_query};
+pub use transfer::{
+    SecondaryResponse, Transfer, is_plain_transfer, is_transfer, notify, serial_query,
+};
 pub use zone::{View, Zone, Zones, is_within};

@@ -171,6 +171,24 @@ fn the_port_gives_a_resolver_the_wildcard_for_an_entry_that_it_has_deleted() {
 }
 
 #[test]
+fn the_zones_of_a_resolver_have_only_those_of_its_names_that_a_cname_leads_to() {
+    let own = "nas.lan A 10.0.0.5; files.lan CNAME nas.lan; cam.lan A 10.0.0.6; door.lan CNAME cam.lan;\
+        *.apps.lan A 10.0.0.7; *.dev.lan A 10.0.0.8; *.web.lan CNAME proxy.lan; proxy.lan A 10.0.0.9";
+    let plain = "tv.lan A 10.0.0.4; backup.lan CNAME files.lan; git.lan CNAME git.apps.lan";
+    let hosts = cluster(plain, own);
+    let names = |node| {
+        let zones = hosts.clone().for_zones_of(&Owner::of_resolver(node));
+        let rows = zones.by_id().values();
+        Vec::from_iter(rows.map(|row| row.name().to_string())).join(" ")
+    };
+    assert_eq!(
+        names("a"),
+        "tv.lan backup.lan git.lan nas.lan files.lan *.apps.lan proxy.lan"
+    );
+    assert_eq!(names("b").split(' ').count(), hosts.by_id().len());
+}
+
+#[test]
 fn a_cname_follows_the_waiting_edit_of_its_target() {
     let waiting = WaitingEdits {
         deleted: rows("nas.lan A 10.0.0.5"),

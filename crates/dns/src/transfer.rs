@@ -87,8 +87,17 @@ pub(crate) fn begin<'a>(
 
 /// Whether the bytes are a query of type AXFR or IXFR.
 pub fn is_transfer(bytes: &[u8]) -> bool {
-    let request = Header::read(bytes).and_then(|header| Request::read(header, bytes));
-    request.is_some_and(|request| matches!(request.kind, kind::AXFR | kind::IXFR))
+    transfer_request(bytes).is_some()
+}
+
+/// Whether they are such a query without EDNS, as Unbound sends it. Those of `dig` have EDNS.
+pub fn is_plain_transfer(bytes: &[u8]) -> bool {
+    transfer_request(bytes).is_some_and(|request| request.edns.is_none())
+}
+
+fn transfer_request(bytes: &[u8]) -> Option<Request<'_>> {
+    let request = Request::read(Header::read(bytes)?, bytes)?;
+    matches!(request.kind, kind::AXFR | kind::IXFR).then_some(request)
 }
 
 impl<'a> Transfer<'a> {

@@ -8,7 +8,7 @@ use crate::short_names::ShortNames;
 use dnsmasq::Settings;
 use hosts::failover::Site;
 use hosts::{
-    Data, FollowedEntries, Host, HostFields, Hostname, InvalidHostname, Lookup, Projection,
+    Data, FollowedEntries, Host, HostFields, Hostname, InvalidHostname, Lookup, Owner, Projection,
     RecordSet, ResolverEntries, Revision, WaitingEdits,
 };
 use leases::Names;
@@ -151,6 +151,13 @@ impl View {
     #[must_use]
     pub fn beside(self, entries: &ResolverEntries) -> Self {
         let visible = self.visible.beside(entries);
+        Self { visible, ..self }
+    }
+
+    /// The same view as [`Projection::for_zones_of`]. It reads all rows.
+    #[must_use]
+    pub fn for_zones_of(self, owner: &Owner) -> Self {
+        let visible = self.visible.for_zones_of(owner);
         Self { visible, ..self }
     }
 

@@ -179,6 +179,14 @@ impl Record {
 }
 
 impl HostFields {
+    /// `None` unless it is a CNAME.
+    pub fn cname_target(&self) -> Option<Hostname> {
+        if self.data.kind() != RecordType::CNAME {
+            return None;
+        }
+        self.record()?.target()
+    }
+
     /// An enabled record from the texts of its name, type and data. A and AAAA of a plain name give a host.
     ///
     /// # Errors

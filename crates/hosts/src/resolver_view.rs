@@ -10,8 +10,8 @@ use std::sync::Arc;
 use crate::failover::Site;
 use crate::host::{Host, HostFields, HostId};
 use crate::owner::{Owner, RecordSet};
-use crate::projection::Projection;
-use crate::record::RecordName;
+use crate::projection::{Lookup, Projection};
+use crate::record::{RecordName, RecordType};
 use crate::value::{Aliases, Hostname, Revision, Timestamp};
 
 /// What a resolver has by itself. The default is nothing, and a clone costs two pointers.
@@ -121,6 +121,42 @@ impl Projection {
             }
         }
         self
+    }
+
+    /// The rows for the zones that the resolver of `owner` transfers. Of its own names, they have only those that a CNAME
+    /// of the zones leads to, because Unbound follows no CNAME into its local data.
+    #[must_use]
+    pub fn for_zones_of(mut self, owner: &Owner) -> Self {
+        let targets = self.cname_targets(owner);
+        let all = self.by_id().clone();
+        for row in all.values().filter(|row| row.is_owned_by(owner)) {
+            self.keep_sets(row, |set| targets.contains(&set.name));
+        }
+        self
+    }
+
+    /// The names and wildcards on the chains that begin at a CNAME of another writer than `owner`. The chain of its own
+    /// wildcard counts, too: Unbound looks up the target of a redirected zone.
+    fn cname_targets(&self, owner: &Owner) -> BTreeSet<RecordName> {
+        let is_cname = |row: &&Arc<Host>| row.enabled && row.data.kind() == RecordType::CNAME;
+        let mut cnames = Vec::from_iter(self.records().filter(is_cname));
+        cnames.retain(|row| !row.is_owned_by(owner) || row.data.is_wildcard());
+
+        let mut targets = BTreeSet::new();
+        while let Some(cname) = cnames.pop() {
+            let Some(target) = cname.cname_target() else {
+                continue;
+            };
+            let (name, rows) = match self.lookup(target.as_str()) {
+                Lookup::Rows(rows) => (Some(target.into()), rows),
+                Lookup::Wildcard(rows) => (rows.first().map(|row| row.name()), rows),
+                Lookup::Empty | Lookup::Absent => continue,
+            };
+            if name.is_some_and(|name| targets.insert(name)) {
+                cnames.extend(rows.into_iter().filter(is_cname));
+            }
+        }
+        targets
     }
 
     /// All that the resolver of this view answers: the view, and its own entries for the other record sets. A CNAME finds

@@ -15,6 +15,7 @@ mod exchange;
 mod keys;
 mod notify;
 mod own_resolver;
+mod own_unbound;
 mod port;
 mod signed;
 mod tcp;

@@ -47,6 +47,30 @@ fn unbound_is_followed_once_it_has_loaded_an_entry() {
 }
 
 #[test]
+fn a_deleted_entry_of_unbound_ends_in_a_transferred_zone_without_the_node() {
+    let switch = Switch::boot();
+    let a = Resolver::Unbound.machine(&switch, "a", 11);
+    let target = "host-record=nas.lan,10.0.0.7";
+    let others = "host-record=cam.lan,10.0.0.8 address=/apps.lan/10.0.0.9";
+    Resolver::Unbound.deploy(&a, &format!("{target} {others}"));
+    form(&a, &[]);
+    a.run("router-hosts dns connect --apply --zone lan");
+    follow(&a);
+    a.until("router-hosts host get cam.lan");
+    a.run("router-hosts record add backup.lan CNAME nas.lan --wait=answering");
+    let names = "backup.lan cam.lan wiki.apps.lan";
+    assert_eq!(addresses(&a, names), "10.0.0.7 10.0.0.8 10.0.0.9");
+    a.run("dig @127.0.0.1 -p 5300 lan AXFR | grep ^cam.lan");
+
+    // This release changes no answer, so it leaves the serial of the cluster.
+    a.run("router-hosts host take-over apps.lan");
+    a.until("grep -F '*.apps.lan' /var/lib/unbound/router-hosts-lan.zone");
+    a.run("systemctl stop router-hosts");
+    Resolver::Unbound.deploy(&a, target);
+    assert_eq!(addresses(&a, names), "10.0.0.7 10.0.0.9");
+}
+
+#[test]
 fn the_block_list_of_unbound_is_not_followed_and_is_not_read_at_rest() {
     let switch = Switch::boot();
     let a = Resolver::Unbound.machine(&switch, "a", 11);

@@ -11,7 +11,7 @@ use crate::host::{Host, HostId};
 use crate::limits::CNAMES_MAX;
 use crate::projection::line_order::first_line;
 use crate::record::{Data, Record, RecordName, RecordType, Ttl};
-use crate::value::{Address, Hostname};
+use crate::value::{Address, Hostname, Revision};
 
 /// What the enabled hosts and records say about a name (RFC 4592).
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -202,14 +202,22 @@ impl Projection {
     /// modulo 2³². It is equal on all nodes, and rises when a cluster is created again. After a recovery it counts from
     /// the serial and the revision of that. A node that decides alone adds its offset, and raises the serial when it rejoins.
     pub fn serial(&self) -> u32 {
+        self.serial_at(self.position.rendered)
+    }
+
+    /// As [`Self::serial`], but it also rises with each change that affects no answer, such as that of an owner. Both are
+    /// equal after a change of an answer.
+    pub fn revision_serial(&self) -> u32 {
+        self.serial_at(self.revision())
+    }
+
+    fn serial_at(&self, revision: Revision) -> u32 {
         let level = self.position.level;
         let since = level.map_or(0, |level| level.since.as_millis() / 1000);
         let base = self.position.recovery.map_or(since, |last| {
             u64::from(last.serial).wrapping_sub(last.revision.get())
         });
-        let [b0, b1, b2, b3, ..] = base
-            .wrapping_add(self.position.rendered.get())
-            .to_le_bytes();
+        let [b0, b1, b2, b3, ..] = base.wrapping_add(revision.get()).to_le_bytes();
         let shared = u32::from_le_bytes([b0, b1, b2, b3]).wrapping_add(self.position.serial_raise);
         shared.wrapping_add(self.serial_offset())
     }

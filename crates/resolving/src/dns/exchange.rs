@@ -1,5 +1,6 @@
 //! The way back to a client, for responses that take time or several messages.
 
+use super::transferred::Recipient;
 use super::{Port, tcp, udp};
 use dns::{Asker, Outcome, Transport, View, rcode};
 use monitoring::http::DnsCounts;
@@ -92,9 +93,14 @@ impl Exchange {
     async fn respond(&mut self, bytes: &[u8], asker: Asker, sign: Sign<'_>) -> io::Result<Handled> {
         let port = Arc::clone(&self.port);
         let usual = self.view();
-        let view = port
+        let mut view = port
             .special_view(&usual, self.source, asker)
             .unwrap_or(usual);
+        let mut recipient = Recipient::Other(self.source.ip());
+        if port.may_be_own_unbound(self.source, asker) && dns::is_plain_transfer(bytes) {
+            recipient = Recipient::OwnUnbound;
+            view = Arc::new(port.zones_for_own_unbound(&view));
+        }
         let mut out = Vec::new();
         // Several views get the same interim serial.
         let has_true_serial = port.interim_serials.lock().is_empty();
@@ -106,10 +112,10 @@ impl Exchange {
             // A secondary asks for all its zones at once, so a transfer waits for its place.
             Outcome::Transfer(mut transfer) => {
                 if let Ok(Ok(_place)) = timeout(tcp::MESSAGE_TIME, port.transfers.acquire()).await {
-                    last_view =
-                        port.transferred
-                            .lock()
-                            .last(self.source.ip(), transfer.zone(), &view);
+                    last_view = port
+                        .transferred
+                        .lock()
+                        .last(recipient, transfer.zone(), &view);
                     if let Some(before) = &last_view {
                         transfer.reduce_to_changes(before);
                     }
@@ -121,7 +127,7 @@ impl Exchange {
                     let (zone, serial) = (transfer.zone(), view.serial());
                     tracing::debug!(to = %self.source, %zone, serial, "zone transferred");
                     if has_true_serial {
-                        port.transferred.lock().note(self.source.ip(), zone, &view);
+                        port.transferred.lock().note(recipient, zone, &view);
                     }
                     self.counts().transfer();
                     return Ok(Handled::Answered);

@@ -5,9 +5,9 @@
 //! true one exceeds again, because serials wrap around (RFC 2182, section 7).
 
 use super::Port;
-use dns::{SecondaryResponse, UDP_BYTES_MAX, View, Zone, rcode};
+use dns::{SecondaryResponse, UDP_BYTES_MAX, Zone, rcode};
 use findings::faults::resolver::Symptom;
-use hosts::{Address, Revision};
+use hosts::{Address, Projection, Revision};
 use monitoring::resolver::Wrong;
 use monitoring::secondaries::Secondary;
 use node_config::config::{Config, DnsConfig};
@@ -37,6 +37,25 @@ const LAG_TOLERATED: Duration = Duration::from_secs(10);
 
 /// The largest step by which a serial can rise (RFC 1982).
 const STEP_MAX: u32 = (1 << 31) - 1;
+
+/// A state of the zones.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) struct Position {
+    revision: Revision,
+    serial: u32,
+    /// The serial for the Unbound of this machine.
+    revision_serial: u32,
+}
+
+impl Position {
+    pub(super) fn of(hosts: &Projection) -> Self {
+        Self {
+            revision: hosts.revision(),
+            serial: hosts.serial(),
+            revision_serial: hosts.revision_serial(),
+        }
+    }
+}
 
 /// Why a secondary does not have the zones of the node.
 enum Fault<'a> {
@@ -108,18 +127,27 @@ impl Port {
         Ok(())
     }
 
-    /// `view` with the serial that `source` gets, if that is another one.
-    pub(super) fn interim_view(&self, view: &View, source: SocketAddr) -> Option<View> {
+    /// The serial that `source` gets while it is ahead of the cluster.
+    pub(super) fn interim_serial(&self, source: SocketAddr) -> Option<u32> {
         let (all, source) = (self.interim_serials.lock(), Address::new(source.ip()));
         let (_, serial) = all.iter().find(|(to, _)| self.is_from(*to, source))?;
-        Some(view.clone().with_serial(*serial))
+        Some(*serial)
     }
 
-    /// Follows one secondary. `newest` has the serial and the revision of the node.
+    /// The true serial for the secondary `to`.
+    fn serial_for(&self, to: SocketAddr, position: Position) -> u32 {
+        if self.own_unbound == Some(to) {
+            position.revision_serial
+        } else {
+            position.serial
+        }
+    }
+
+    /// Follows one secondary. `newest` has the position of the node.
     pub(super) async fn follow_secondary(
         &self,
         mut found: Secondary,
-        mut newest: watch::Receiver<(u32, Revision)>,
+        mut newest: watch::Receiver<Position>,
     ) {
         let (to, idle) = (
             found.address,
@@ -134,9 +162,10 @@ impl Port {
         loop {
             let now = *newest.borrow_and_update();
             let (wanted, since) = *goal.get_or_insert((now, Instant::now()));
-            let serial = interim.unwrap_or(now.0);
+            let true_serial = self.serial_for(to, now);
+            let serial = interim.unwrap_or(true_serial);
             let is_due = announced.replace(serial) != Some(serial) || since.elapsed() >= WAIT;
-            let asked = self.ask(to, is_due.then_some(serial), wanted.0, &mut has_refused);
+            let asked = self.ask(to, is_due.then_some(serial), wanted, &mut has_refused);
             let fault = asked
                 .await
                 .unwrap_or_else(|error| Some(Fault::Silent(error)));
@@ -153,7 +182,7 @@ impl Port {
             found.wrong = lasting.map(|fault| Wrong {
                 symptom,
                 since,
-                revision: wanted.1,
+                revision: wanted.revision,
                 answer: fault.to_string(),
             });
             if let Some(fault) =
@@ -163,14 +192,14 @@ impl Port {
             }
             found.is_checking = fault.is_some();
             if fault.is_none() {
-                (goal, found.answered) = (None, Some(wanted.1));
+                (goal, found.answered) = (None, Some(wanted.revision));
             }
             self.secondaries.lock().report(&found);
 
             let pause = match fault {
                 None if wanted == now => idle,
                 None => Duration::ZERO,
-                Some(_) if interim.unwrap_or(now.0) != serial => PAUSE_MIN,
+                Some(_) if interim.unwrap_or(true_serial) != serial => PAUSE_MIN,
                 Some(_) => since.elapsed().clamp(PAUSE_MIN, idle),
             };
             if let Ok(Err(_)) = timeout(pause, newest.changed()).await {
@@ -179,13 +208,13 @@ impl Port {
         }
     }
 
-    /// One round: announces `notify`, and returns a fault unless each zone has the serial `wanted` or a later one of the
+    /// One round: announces `notify`, and returns a fault unless each zone has the serial of `wanted` or a later one of the
     /// node. Only the first refusal of NOTIFY in a row is logged.
     async fn ask(
         &self,
         to: SocketAddr,
         notify: Option<u32>,
-        wanted: u32,
+        wanted: Position,
         has_refused: &mut bool,
     ) -> io::Result<Option<Fault<'_>>> {
         // Each round has a new socket, and so a new port: a late response to an earlier one does not arrive.
@@ -229,10 +258,10 @@ impl Port {
             }
             open.retain(|(other, _)| *other != query);
             fault = match serial {
-                Some(serial) if is_above(serial, self.view().serial()) => {
+                Some(serial) if is_above(serial, self.serial_for(to, self.position())) => {
                     Some(Fault::Ahead(zone, serial))
                 }
-                Some(serial) if is_above(wanted, serial) => {
+                Some(serial) if is_above(self.serial_for(to, wanted), serial) => {
                     fault.or(Some(Fault::Behind(zone, serial)))
                 }
                 Some(_) => fault,
@@ -253,8 +282,11 @@ impl Port {
         // The secondary may have a newer state from another node, so only a confirmed serial proves it wrong.
         if let Some(&Fault::Ahead(zone, serial)) = fault
             && let Ok(current) = self.signed.reads.linearizable(Instant::now() + WAIT).await
-            && is_above(serial, current.projection.serial())
-            && is_above(serial, self.view().serial())
+            && is_above(
+                serial,
+                self.serial_for(to, Position::of(&current.projection)),
+            )
+            && is_above(serial, self.serial_for(to, self.position()))
         {
             interim = Some(serial.wrapping_add(STEP_MAX));
             if interim != previous {

@@ -3,7 +3,7 @@
 use std::sync::{Arc, Weak};
 
 use dns::View;
-use hosts::ResolverEntries;
+use hosts::{Owner, ResolverEntries};
 use tokio::sync::watch;
 
 /// Caches [`View::with_uncommitted_edits`], which reads all rows.
@@ -21,6 +21,11 @@ impl OwnResolver {
             base: Weak::new(),
             edited: None,
         }
+    }
+
+    /// The owner of its rows, if it is followed.
+    pub(super) fn owner(&self) -> Option<Owner> {
+        Some(self.entries.borrow().followed.as_ref()?.owner.clone())
     }
 
     /// `None` if `base` is right for the resolver, too.

@@ -1,16 +1,17 @@
 //! Runs the thread of the DNS port, opens its addresses, and holds what its tasks share.
 
 use super::hosts_path;
+use super::notify::Position;
 use super::own_resolver::OwnResolver;
 use super::transferred::Transferred;
-use super::{Bridges, Signed, notify, tcp, udp};
+use super::{Bridges, Signed, notify, own_unbound, tcp, udp};
 use cluster::tasks::PartResult;
 use dns::samples::Hosts;
 use dns::{Asker, Index, Transport, View};
 use dnsmasq::Switch;
 use futures::future::{join, join5};
 use hosts::failover::{Own, Site};
-use hosts::{Address, ResolverEntries, Revision};
+use hosts::{Address, ResolverEntries};
 use leases::Names;
 use monitoring::http::DnsCounts;
 use monitoring::resolver::ResolverState;
@@ -48,6 +49,8 @@ pub struct Port {
     pub(super) interim_serials: Mutex<Vec<(SocketAddr, u32)>>,
     /// The secondary that listens at a LAN address of this machine, and may ask the port from loopback.
     pub(super) lan_secondary: Option<SocketAddr>,
+    /// The secondary that gets zones without its own entries.
+    pub(super) own_unbound: Option<SocketAddr>,
     /// The routers of this site that are secondaries.
     routers: Mutex<Vec<SocketAddr>>,
     allowed: AllowedNetworks,
@@ -62,7 +65,7 @@ pub struct Port {
     addresses: watch::Sender<Vec<Option<Result<SocketAddr, String>>>>,
     dnsmasq: Dnsmasq,
     newest: Mutex<Newest>,
-    own_resolver: Mutex<OwnResolver>,
+    pub(super) own_resolver: Mutex<OwnResolver>,
     /// Notified when a change has left the index incomplete.
     index_due: Notify,
     /// When the next refusal may be logged.
@@ -178,6 +181,7 @@ impl Port {
             }),
             interim_serials: Mutex::default(),
             lan_secondary: notify::lan_secondary(node, &config),
+            own_unbound: own_unbound::address(node, &config),
             routers: Mutex::default(),
             allowed: node.checks.clone(),
             bridges: Mutex::new((Bridges::default(), Instant::now())),
@@ -233,7 +237,12 @@ impl Port {
         if asker.is_loopback && !asker.may_transfer && asker.verified.is_none() {
             return self.own_resolver.lock().view(usual);
         }
-        self.interim_view(usual, source).map(Arc::new)
+        let of_unbound = || {
+            let is_unbound = self.may_be_own_unbound(source, asker);
+            is_unbound.then(|| usual.visible().revision_serial())
+        };
+        let serial = self.interim_serial(source).or_else(of_unbound)?;
+        Some(Arc::new(View::clone(usual).with_serial(serial)))
     }
 
     /// The index of [`Port::view`]. All other answers wait while it is held.
@@ -373,7 +382,7 @@ impl Port {
 
     /// Treats the routers that are secondaries as entries of `transfer`, while they have a row. Those of another site
     /// would get wrong answers here. Their own check reports their faults.
-    async fn follow_routers(&self, serial: &watch::Sender<(u32, Revision)>) {
+    async fn follow_routers(&self, serial: &watch::Sender<Position>) {
         let routers = |applied: &Applied| {
             let rows = applied.projection.routers().into_iter();
             let rows = rows.filter(|it| it.kind.is_secondary() && it.site == self.site);
@@ -402,13 +411,12 @@ impl Port {
         }
     }
 
-    fn position(&self) -> (u32, Revision) {
-        let view = self.view();
-        (view.serial(), view.revision())
+    pub(super) fn position(&self) -> Position {
+        Position::of(self.view().visible())
     }
 
     /// Reports each new serial and revision, at most every 100 ms. This also frees the state that an idle port has answered from.
-    async fn follow(&self, serial: &watch::Sender<(u32, Revision)>) {
+    async fn follow(&self, serial: &watch::Sender<Position>) {
         let mut applied = self.applied.clone();
         let mut own = self.newest.lock().inputs.own.clone();
         loop {

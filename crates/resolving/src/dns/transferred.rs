@@ -11,7 +11,14 @@ use std::sync::Arc;
 
 /// The views, by secondary and zone. They share nearly all their memory with the newest one.
 #[derive(Default)]
-pub(super) struct Transferred(BTreeMap<(IpAddr, Zone), Arc<View>>);
+pub(super) struct Transferred(BTreeMap<(Recipient, Zone), Arc<View>>);
+
+/// Who gets a transfer. Other programs can have the address of Unbound, and get other rows under its serial.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Recipient {
+    OwnUnbound,
+    Other(IpAddr),
+}
 
 /// The most views. Further secondaries get whole zones.
 const VIEWS_MAX: usize = 64;
@@ -24,12 +31,17 @@ const SAMPLE_ROWS: usize = 64;
 
 impl Transferred {
     /// The last view of a secondary, unless it is too far from the `newest` one.
-    pub(super) fn last(&self, secondary: IpAddr, zone: &Zone, newest: &View) -> Option<Arc<View>> {
+    pub(super) fn last(
+        &self,
+        secondary: Recipient,
+        zone: &Zone,
+        newest: &View,
+    ) -> Option<Arc<View>> {
         let view = self.0.get(&(secondary, zone.clone()))?;
         is_near(view, newest).then(|| Arc::clone(view))
     }
 
-    pub(super) fn note(&mut self, secondary: IpAddr, zone: &Zone, view: &Arc<View>) {
+    pub(super) fn note(&mut self, secondary: Recipient, zone: &Zone, view: &Arc<View>) {
         let key = (secondary, zone.clone());
         if self.0.len() < VIEWS_MAX || self.0.contains_key(&key) {
             self.0.insert(key, Arc::clone(view));
