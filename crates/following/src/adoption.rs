@@ -12,6 +12,7 @@ use crate::claims::rows_of;
 use crate::entries::{Entries, Entry};
 use crate::last_edit::LastEdits;
 use crate::plan::{Follower, Memory};
+use crate::sightings::Sightings;
 use crate::split::{Part, split};
 use crate::targets::{has_local_target, is_cname_of};
 
@@ -111,14 +112,18 @@ impl<'a> Adoption<'a> {
     }
 
     /// Those of the `shared` sets whose entries are dead: one for each entry.
-    pub(crate) fn repeated(&self, shared: &[(RecordSet, &Entry)]) -> Vec<RepeatedEntry> {
+    pub(crate) fn repeated(
+        &self,
+        shared: &[(RecordSet, &Entry)],
+        seen: &Sightings,
+    ) -> Vec<RepeatedEntry> {
         let mut repeated = Vec::new();
         let mut reported = None;
         for (set, entry) in shared {
             let mut rows = rows_of(self.hosts, set).into_iter();
             let is_equal =
                 |row: &Host| row.data == entry.fields.data || is_cname_of(row, &entry.fields);
-            let is_dead = rows.any(|row| is_equal(row) && self.is_dead(entry, row));
+            let is_dead = rows.any(|row| is_equal(row) && self.is_dead(entry, row, seen));
             if is_dead && reported.replace(entry) != Some(entry) {
                 repeated.push(RepeatedEntry {
                     name: set.name.to_string(),
@@ -131,7 +136,7 @@ impl<'a> Adoption<'a> {
     }
 
     /// Whether a user should know that `row` outlasts the equal `entry`.
-    fn is_dead(&self, entry: &Entry, row: &Host) -> bool {
+    fn is_dead(&self, entry: &Entry, row: &Host, seen: &Sightings) -> bool {
         // Equal files are normal, and so is the name of a machine in its own files.
         if matches!(row.home(), Home::Resolver(_) | Home::Machine(_)) {
             return false;
@@ -141,9 +146,10 @@ impl<'a> Adoption<'a> {
         if is_of_other_site || !self.has_local_target(&entry.fields) {
             return false;
         }
-        // `migrate` leaves static leases in the resolver, and their edits still reach the host (ADR 60).
+        // `migrate` leaves some static leases in the resolver, and their edits still reach the host (ADR 60).
         let is_lease = entry.fields.mac.is_some() && row.mac == entry.fields.mac;
-        !(is_lease && (self.has_further_names(row) || self.is_migrated_from_here(row)))
+        let is_left = || !seen.has_given_up(&entry.fields) && self.is_migrated_from_here(row);
+        !(is_lease && (self.has_further_names(row) || is_left()))
     }
 
     /// Whether a migration has last changed `row`, and has not taken it from another resolver.

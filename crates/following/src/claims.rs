@@ -4,7 +4,7 @@ use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
 
 use findings::faults::following::{SkipReason, SkippedEntry};
-use hosts::{Aliases, Data, Host, HostFields, HostId, Projection, RecordSet, Removed};
+use hosts::{Data, Host, HostFields, HostId, Projection, RecordSet, Removed};
 
 use crate::entries::{Entries, Entry};
 use crate::keys::data_key;
@@ -168,13 +168,8 @@ impl<'a> Context<'a> {
         if is_change {
             return false;
         }
-        let of_name = HostFields {
-            hostname: set.name.hostname.clone(),
-            aliases: Aliases::default(),
-            ..entry.clone()
-        };
         let removed = self.removed.get_or_init(|| Removed::by_people(self.hosts));
-        removed.has_row(&of_name)
+        removed.has_name_of(entry, &set.name.hostname)
     }
 
     /// The static leases of other writers that the resolver's DHCP server would get.

@@ -12,7 +12,7 @@ use crate::claims::rows_of;
 use crate::entries::Entries;
 use crate::keys::{EntryName, data_key, mac_in};
 use crate::past::{Editor, Past, of_other_sites};
-use crate::plan::{Declined, Follower};
+use crate::plan::{Declined, Follower, Occasion};
 use crate::sightings::Sightings;
 use crate::targets::has_local_target;
 
@@ -172,7 +172,11 @@ impl<'a> Judge<'a, '_> {
             return Verdict::Outdated;
         }
 
-        let Some(previous) = self.previous else {
+        let previous = match equal {
+            Some(_) => self.previous,
+            None => self.previous.or_else(|| self.reading_before_request(name)),
+        };
+        let Some(previous) = previous else {
             return Verdict::Ordinary;
         };
         if let Some(&since) = previous.since.get(&name.key) {
@@ -208,6 +212,13 @@ impl<'a> Judge<'a, '_> {
             return Verdict::Outdated;
         }
         Verdict::Adopted
+    }
+
+    /// The last reading before `dns follow`, if it lacks `name`. That command can come before the plan for a typed entry.
+    fn reading_before_request(&self, name: &EntryName<'_>) -> Option<&Sightings> {
+        let sightings = self.follower.memory.sightings.as_ref()?;
+        let is_typed = !sightings.since.contains_key(&name.key);
+        (is_typed && self.follower.occasion == Occasion::Request).then_some(sightings)
     }
 
     /// For a name whose data the cluster lacks.

@@ -78,6 +78,9 @@ pub struct Plan {
     pub leaves_orphans: bool,
     /// Whether the edits only prepare rows for an adoption, or for a typed entry. The next plan then has the same occasion.
     pub is_preparation: bool,
+    /// Whether [`Self::memory`] gives new entries the revision of the plan. That must be the newest one, or an earlier edit
+    /// elsewhere would count as the later one.
+    pub dates_entries: bool,
     pub effect: Effect,
     /// The number of lost rows, if they are too many. There are no edits then.
     pub held: Option<usize>,
@@ -209,7 +212,6 @@ pub fn plan(entries: &Entries, hosts: &Projection, follower: Follower<'_>) -> Pl
         }
     }
     let changes = edits::changes(&own, &claims.rows, follower.owner);
-    plan.repeated = adoption.repeated(&claims.shared);
     plan.skipped = claims.skipped;
     plan.leaves_orphans = !orphans.is_empty();
     plan.outdated.is_ready = moved.is_empty();
@@ -224,8 +226,15 @@ pub fn plan(entries: &Entries, hosts: &Projection, follower: Follower<'_>) -> Pl
     }
     plan.memory.declined.extend(claims.declined);
     let outdated_keys = outdated.iter().map(|name| name.key.clone()).collect();
+    let is_new = |name: &EntryName<'_>| {
+        let mut earlier = follower.previous_reading().into_iter();
+        !is_outdated(name.entry) && earlier.any(|previous| !previous.since.contains_key(&name.key))
+    };
+    plan.dates_entries = follower.consent.is_given() && names.iter().any(is_new);
     let previous = follower.previous_reading().cloned().unwrap_or_default();
-    plan.memory.sightings = Some(previous.after(&names, outdated_keys, hosts, follower));
+    let sightings = previous.after(&names, outdated_keys, hosts, follower);
+    plan.repeated = adoption.repeated(&claims.shared, &sightings);
+    plan.memory.sightings = Some(sightings);
     plan
 }
 

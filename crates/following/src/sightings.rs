@@ -2,13 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use hosts::{HostFields, Hostname, Projection, RecordName};
+use hosts::{Host, HostFields, Hostname, Origin, Projection, RecordName};
 use serde::{Deserialize, Serialize};
 
 use crate::entries::ROWS_MAX;
 use crate::keys::{EntryName, keys};
 use crate::plan::Follower;
-use crate::targets::cname_target;
 
 /// All maps and sets have the [`keys`] of entries.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
@@ -17,7 +16,8 @@ pub struct Sightings {
     pub(crate) since: BTreeMap<String, u64>,
     /// Those of them that must be disabled.
     pub(crate) outdated: BTreeSet<String>,
-    /// The entries that have left the files while their names lived elsewhere, each with the revision of that time.
+    /// The entries that have left the files while their names lived elsewhere, and the static leases that have returned after
+    /// their migration. Each has the revision of that time.
     pub(crate) given_up: BTreeMap<String, u64>,
 }
 
@@ -43,6 +43,10 @@ impl Sightings {
                 .get(key)
                 .map_or(revision, |&since| since.min(revision));
             next.since.insert(key.clone(), since);
+            let is_typed = follower.previous_reading().is_some() && !self.since.contains_key(key);
+            if is_typed && is_migrated_lease(key, hosts) {
+                next.given_up.insert(key.clone(), revision);
+            }
             let is_back = next.given_up.contains_key(key) && !next.outdated.contains(key);
             if is_back && is_own(key, hosts, follower) == Some(true) {
                 next.given_up.remove(key);
@@ -69,9 +73,14 @@ impl Sightings {
         next
     }
 
+    /// Whether the files have lacked `entry` while its name lived elsewhere.
+    pub(crate) fn has_given_up(&self, entry: &HostFields) -> bool {
+        keys(entry).any(|key| self.given_up.contains_key(&key))
+    }
+
     /// Whether `entry` is a CNAME that the reading had as an alias of its outdated target.
     pub(crate) fn had_as_outdated_alias(&self, entry: &HostFields) -> bool {
-        let Some(target) = cname_target(entry) else {
+        let Some(target) = entry.cname_target() else {
             return false;
         };
         let own_data = self.outdated_data(&entry.hostname);
@@ -98,9 +107,19 @@ impl Sightings {
 
 /// Whether the row with this `key` belongs to the follower; `None` if the cluster has none.
 fn is_own(key: &str, hosts: &Projection, follower: Follower<'_>) -> Option<bool> {
+    Some(row_with(key, hosts)?.is_owned_by(follower.owner))
+}
+
+fn is_migrated_lease(key: &str, hosts: &Projection) -> bool {
+    row_with(key, hosts).is_some_and(|row| {
+        row.mac.is_some() && hosts.origin_at(row.version) == Some(Origin::Migration)
+    })
+}
+
+fn row_with<'a>(key: &str, hosts: &'a Projection) -> Option<&'a Host> {
     let mut rows = hosts.stored_at(&name_in(key)?).into_iter();
     let row = rows.find(|row| keys(row).any(|other| other == key))?;
-    Some(row.is_owned_by(follower.owner))
+    Some(row)
 }
 
 fn name_in(key: &str) -> Option<RecordName> {

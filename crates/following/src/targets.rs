@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use hosts::{HostFields, HostId, Hostname, Projection, RecordName, RecordSet, RecordType};
+use hosts::{HostFields, HostId, Hostname, Projection, RecordName, RecordSet};
 
 use crate::claims::rows_of;
 use crate::entries::Entries;
@@ -17,7 +17,7 @@ pub(crate) fn has_local_target(
 ) -> bool {
     let mut row = entry;
     for _ in 0..CHAIN_MAX {
-        let Some(target) = cname_target(row) else {
+        let Some(target) = row.cname_target() else {
             return true;
         };
         if may_be_lease(&target, entries) {
@@ -34,14 +34,7 @@ pub(crate) fn has_local_target(
 /// Whether `row` is a CNAME to a name of the host `entry`. A CNAME in the files is an alias of that host by then.
 pub(crate) fn is_cname_of(row: &HostFields, entry: &HostFields) -> bool {
     let is_of_entry = |target| entry.names().any(|name| *name == target);
-    !entry.is_record() && cname_target(row).is_some_and(is_of_entry)
-}
-
-pub(crate) fn cname_target(row: &HostFields) -> Option<Hostname> {
-    if row.data.kind() != RecordType::CNAME {
-        return None;
-    }
-    row.record()?.target()
+    !entry.is_record() && row.cname_target().is_some_and(is_of_entry)
 }
 
 fn may_be_lease(name: &Hostname, entries: &Entries) -> bool {

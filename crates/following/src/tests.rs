@@ -456,6 +456,23 @@ fn what_a_user_has_removed_stays_out_also_when_the_history_has_forgotten_it() {
 }
 
 #[test]
+fn a_removed_cname_returns_only_with_a_new_target() {
+    let hosts = format!("{NAS} host-record=cam.lan,10.0.0.8");
+    for (target, is_taken) in [("cam.lan", false), ("nas.lan", true), ("tv.lan", true)] {
+        let mut cluster = Cluster::default();
+        cluster.follow("a", &hosts, Request);
+        cluster.add(host("tv.lan", "10.0.0.9"));
+        cluster.add(HostFields::parse_record("files.lan", "CNAME", "cam.lan").unwrap());
+        cluster.delete("files.lan");
+
+        let options = format!("{hosts} cname=files.lan,{target}");
+        let planned = cluster.follow("a", &options, Reading);
+        assert_eq!(planned.skipped.is_empty(), is_taken, "{target}");
+        assert_eq!(planned.edits.is_empty(), !is_taken, "{target}");
+    }
+}
+
+#[test]
 fn a_start_with_other_files_releases_what_they_lack_and_deletes_nothing() {
     let mut cluster = Cluster::default();
     let both = "host-record=tv.lan,10.0.0.8 host-record=pc.lan,10.0.0.5";

@@ -12,13 +12,15 @@ use crate::origin::Origin;
 use crate::projection::Projection;
 use crate::record::{Data, RecordName, RecordType};
 use crate::snapshot::Difference;
-use crate::value::RequestId;
+use crate::value::{Aliases, Hostname, RequestId};
 
 /// The removed names, each with its data.
 #[derive(Clone, Debug, Default)]
 pub struct Removed {
     /// A CNAME has `None`, because a list may have it with any address of its target.
     addresses: BTreeSet<(RecordName, Option<IpAddr>)>,
+    /// The targets that these CNAMEs have had.
+    targets: BTreeSet<(RecordName, Hostname)>,
     other_records: BTreeSet<(RecordName, Data)>,
 }
 
@@ -60,6 +62,8 @@ impl Removed {
             let replaced = differences.iter().filter_map(|one| one.before.as_deref());
             for row in replaced {
                 self.addresses.extend(keys_of(row));
+                self.targets
+                    .extend(row.cname_target().map(|target| (row.name(), target)));
                 if !row.data.kind().gives_address() {
                     self.other_records.insert((row.name(), row.data.clone()));
                 }
@@ -99,6 +103,26 @@ impl Removed {
         keys_of(row)
             .into_iter()
             .any(|key| self.addresses.contains(&key) || self.addresses.contains(&(key.0, None)))
+    }
+
+    /// As [`Self::has_row`], for one `name` of an entry. A CNAME or an alias with a new target is no removed CNAME.
+    pub fn has_name_of(&self, entry: &HostFields, name: &Hostname) -> bool {
+        let alone = HostFields {
+            hostname: name.clone(),
+            aliases: Aliases::default(),
+            ..entry.clone()
+        };
+        let mut targets = Vec::from_iter(entry.cname_target());
+        if *name != entry.hostname {
+            targets.extend(entry.names().cloned());
+        }
+
+        let had_target = |target| self.targets.contains(&(alone.name(), target));
+        if targets.is_empty() || targets.into_iter().any(had_target) {
+            return self.has_row(&alone);
+        }
+        let address = alone.address();
+        address.is_some_and(|address| self.has_address(&alone.name(), address.ip()))
     }
 }
 

@@ -2,6 +2,7 @@
 
 use hosts::{Command, HostEdit, HostFields, HostPatch, Origin, Owner, Tag, Tags};
 
+use super::last_edit::Resolver;
 use super::{Cluster, DHCP, NAS, host, plan_for};
 use crate::Occasion::{NoMemory, Reading, Replacement, Request};
 use crate::{Memory, Plan, release};
@@ -267,6 +268,26 @@ fn a_static_lease_that_a_migration_has_left_is_normal_and_keeps_its_cname() {
     let rows = cluster.rows();
     assert_eq!(repeated(&cluster.follow("a", &lease, Request)), []);
     assert_eq!(cluster.rows(), rows);
+}
+
+#[test]
+fn a_static_lease_that_returns_after_its_migration_is_reported() {
+    for was_followed in [true, false] {
+        let mut cluster = Cluster::default();
+        let mut resolver = Resolver::new("a", LEASE, &mut cluster);
+        cluster.release_all(Origin::Migration.kind());
+        assert_eq!(repeated(&resolver.run(&mut cluster)), []);
+        if was_followed {
+            resolver.save("", &mut cluster);
+        } else {
+            resolver = Resolver::new("a", "", &mut cluster);
+        }
+
+        let rows = cluster.rows();
+        let planned = resolver.save(LEASE, &mut cluster);
+        assert_eq!(repeated(&planned), [("nas.lan", true)], "{was_followed}");
+        assert_eq!(cluster.rows(), rows);
+    }
 }
 
 #[test]

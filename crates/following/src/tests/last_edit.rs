@@ -260,6 +260,21 @@ fn a_typed_entry_takes_its_name_from_the_cluster_and_from_another_resolver() {
 }
 
 #[test]
+fn a_request_does_not_turn_a_typed_entry_into_a_conflict() {
+    let mut cluster = Cluster::default();
+    cluster.add(host("nas.lan", "10.0.0.7"));
+    cluster.add(host("tv.lan", "10.0.0.8"));
+    let in_conflict = "host-record=tv.lan,10.0.0.18";
+    let mut x = Resolver::new("x", in_conflict, &mut cluster);
+
+    x.occasion = Occasion::Request;
+    let typed = format!("{in_conflict} host-record=nas.lan,10.0.0.17");
+    x.save(&typed, &mut cluster);
+    let expected = ["nas.lan 10.0.0.17 resolver=x", "tv.lan 10.0.0.8"];
+    assert_eq!(cluster.rows(), expected);
+}
+
+#[test]
 fn a_typed_cname_or_static_lease_replaces_that_of_another_resolver() {
     let mut cluster = Cluster::default();
     cluster.add(host("nas.lan", "10.0.0.7"));

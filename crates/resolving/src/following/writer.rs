@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use cluster::forward::{ReadError, WriteError};
 use findings::faults::following::FollowFault;
-use following::{Entries, Follower, Occasion, Plan, Transient};
+use following::{Entries, Follower, Memory, Occasion, Plan, Transient};
 use hosts::error_chain::chain;
 use hosts::failover::Site;
 use hosts::{Owner, Projection};
@@ -196,20 +196,26 @@ impl Writer {
         let handles = &self.node.handles;
         let lineage = handles.peers.lineage().unwrap_or(handles.cluster);
         let begun_with = self.target.identity_in(&lineage.to_string());
-        let occasion = self.occasion(&state, &begun_with, reading);
+        let is_replaced = self.is_replaced(&state, &begun_with, reading);
+        let occasion = self.occasion(&state, is_replaced);
+        let mut memory = state.memory.clone();
+        if is_replaced {
+            memory.sightings = None;
+        }
         // A stand-in notes unchanged entries without a quorum, so that later deletions count.
         let is_routine = occasion == Occasion::Reading || self.target.has_stand_in();
 
         // The node's own state shows whether there is work, so that a resolver at rest causes no call.
         let settled = reading.is_settled();
         let mut plan = self
-            .plan(entries, settled, &hosts, &state, occasion)
+            .plan(entries, settled, &hosts, &memory, occasion)
             .await?;
         round.describe(&plan);
         round.report.revision = hosts.revision().get();
         self.note(&plan, reading.is_confirmed);
-        if !is_routine || !plan.edits.is_empty() {
-            if !self.check.is_due(&plan, reading, occasion).await? {
+        let is_idle = is_routine && plan.edits.is_empty();
+        if !is_idle || plan.dates_entries {
+            if !is_idle && !self.check.is_due(&plan, reading, occasion).await? {
                 return Ok(());
             }
             let newest = self.node.reads.linearizable(Instant::now() + READ_TIME);
@@ -217,7 +223,7 @@ impl Writer {
             if newest.revision() != hosts.revision() {
                 hosts = newest;
                 plan = self
-                    .plan(entries, settled, &hosts, &state, occasion)
+                    .plan(entries, settled, &hosts, &memory, occasion)
                     .await?;
                 if !self.check.is_due(&plan, reading, occasion).await? {
                     return Ok(());
@@ -259,18 +265,23 @@ impl Writer {
         }
     }
 
-    fn occasion(&self, state: &State, begun_with: &str, reading: &Reading) -> Occasion {
+    /// Whether the `state` is about another cluster, or about other files.
+    fn is_replaced(&self, state: &State, begun_with: &str, reading: &Reading) -> bool {
         // The edits that have waited for a quorum count after a recovery.
         let is_recovered = self.node.recovery.as_ref().is_some_and(|[before, after]| {
             state.begun_with == self.target.identity_in(before)
                 && begun_with == self.target.identity_in(after)
         });
         let is_restored = state.restored_at.is_some() && state.restored_at != reading.restored_at;
+        is_restored || (state.begun_with != begun_with && !is_recovered)
+    }
+
+    fn occasion(&self, state: &State, is_replaced: bool) -> Occasion {
         if self.has_request {
             Occasion::Request
         } else if state.begun_with.is_empty() && !self.target.has_stand_in() {
             Occasion::NoMemory
-        } else if is_restored || (state.begun_with != begun_with && !is_recovered) {
+        } else if is_replaced {
             Occasion::Replacement
         } else {
             Occasion::Reading
@@ -282,14 +293,14 @@ impl Writer {
         entries: &Arc<Entries>,
         is_settled: bool,
         hosts: &Arc<Projection>,
-        state: &State,
+        memory: &Memory,
         occasion: Occasion,
     ) -> Result<Plan, JoinError> {
         let entries = Arc::clone(entries);
         let hosts = Arc::clone(hosts);
         let owner = self.target.owner.clone();
         let site = self.target.site.clone();
-        let memory = state.memory.clone();
+        let memory = memory.clone();
         let lost_at_boot = self.lost_at_boot.clone();
         let consent = self.job.borrow().consent.clone();
         let plan = move || {
