@@ -153,10 +153,13 @@ has_other_directives() {
 # Identifies the offered records and the chosen entries together with the router's own settings.
 attempt() { echo "$sum $listed $chosen $settings" | sha256sum | cut -c-64; }
 
-# reject WHY: the same attempt is not made again until `router add` or a reboot.
+# reject WHY: the same attempt is not made again until `router add` or a reboot. That does not hold if the user has edited
+# the settings meanwhile, which may be the cause.
 reject() {
     why=$(echo "$1" | sed -n '$p')
-    echo "$(attempt) $why" >"$run/rejected-$request"
+    failed=$(attempt)
+    read_settings
+    [ "$(attempt)" != "$failed" ] || echo "$failed $why" >"$run/rejected-$request"
     echo "rejected $why"
 }
 

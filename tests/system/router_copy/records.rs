@@ -154,6 +154,16 @@ fn the_receiver_keeps_its_records_after_other_lines_a_failed_test_and_a_failed_s
     assert_eq!(send("cname=fatal.lan,nas.lan"), rejection);
     assert_eq!(router.run(PID), pid);
 
+    // A start that fails through an edit at that moment says nothing about the earlier settings.
+    router.run(
+        "touch /tmp/typing
+        sed -i '/^start() {/a ! rm /tmp/typing || echo cname=typed.lan,tv.lan >>/etc/dnsmasq.conf' /etc/init.d/dnsmasq",
+    );
+    assert_eq!(send("cname=typed.lan,nas.lan"), rejection);
+    router.run("sed -i /typed.lan/d /etc/dnsmasq.conf");
+    assert_eq!(send("cname=typed.lan,nas.lan"), "ok");
+    router.run(&format!("rm {RUN}/restarted"));
+
     // A typo that is newer than the last `look` holds the records back only until it is corrected.
     let typo = r#"echo look >&3; while read -r line && [ "$line" != ok ]; do :; done
         echo dhcp-hots=1 >>/etc/dnsmasq.conf"#;
