@@ -332,6 +332,21 @@ fn a_claim_is_reported_until_the_printed_remedy() {
 }
 
 #[test]
+fn the_ranks_count_while_no_new_file_can_be_written() {
+    Machine::boot().needs(&["keepalived", "nft"]);
+    let lan = Lan::started("local-service");
+    // This fails each new file, as a full file system does.
+    until(&lan.machines[A], "mkdir /run/router-hosts-vip/new");
+    lan.run(A, KILL_RESOLVER);
+    lan.answers_from(B);
+
+    lan.run(A, RESTART_RESOLVER);
+    lan.run(B, KILL_RESOLVER);
+    lan.answers_from(A);
+    lan.run(A, "test -d /run/router-hosts-vip/new");
+}
+
+#[test]
 fn a_claim_during_a_slow_reload_ends_by_itself() {
     Machine::boot().needs(&["keepalived", "nft"]);
     let lan = Lan::with_nodes(2);

@@ -14,7 +14,7 @@ use reports::failure::{Failure, reasons};
 use rustix::io::Errno;
 use std::cell::{Cell, RefCell};
 use std::fs;
-use std::io::ErrorKind;
+use std::io::{ErrorKind, Write as _};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
@@ -432,7 +432,7 @@ impl<'a> Rounds<'a> {
             }
             let present = ranking.borrow().priority(now);
             if priority.replace(present) != present {
-                replace(&rank_file(vip.address), &format!("{}\n", present - 1))?;
+                write_rank(&rank_file(vip.address), present - 1)?;
             }
         }
         if self.written.replace(new.clone()) == new {
@@ -562,6 +562,20 @@ fn replace(path: &Path, text: &str) -> Result<(), Failure> {
         .and_then(|()| fs::set_permissions(&new, fs::Permissions::from_mode(0o644)))
         .and_then(|()| fs::rename(&new, path))
         .map_err(|cause| unusable(path, &cause))
+}
+
+/// A full file system has no room for a new file, but the present one has room for any rank.
+fn write_rank(path: &Path, rank: u8) -> Result<(), Failure> {
+    let text = format!("{rank}\n");
+    let Err(failure) = replace(path, &text) else {
+        return Ok(());
+    };
+    let overwrite = || {
+        let mut file = fs::OpenOptions::new().write(true).open(path)?;
+        file.write_all(text.as_bytes())?;
+        file.set_len(text.len() as u64)
+    };
+    overwrite().map_err(|_| failure)
 }
 
 pub(super) fn every(period: Duration) -> Interval {
