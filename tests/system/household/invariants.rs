@@ -181,6 +181,13 @@ impl House {
                 self.phone.lose_sender(&name, self.last_contacts[place]);
             }
         }
+        // A removed box that stays on learns of that from another node. Without one, it reports the lost quorum.
+        for place in self.model.shape.places() {
+            if before.model.has(Removed(place)) {
+                let name = before.model.name(place);
+                self.phone.lose_sender(&name, self.last_contacts[place]);
+            }
+        }
         self.take(step, &before.model)?;
         if step == Step::Restore {
             before.messages = 0;

@@ -8,7 +8,7 @@ use crate::household::house::House;
 use crate::household::invariants::{all, ensure, list, until};
 use crate::household::network::{VIRTUAL_ADDRESSES, ask};
 use crate::household::routers;
-use crate::household::steps::{Fault, Name, Place, Shape};
+use crate::household::steps::{Fault, Mishap, Name, Place, Shape};
 
 const LAST_EDIT: &str = "9, the last edit counts";
 
@@ -234,6 +234,17 @@ impl House {
             && model.data.last_edits.moved.contains(name)
     }
 
+    /// Whether an outdated entry waits for the stopped dnsmasq of its router, without which no change can be checked.
+    fn job_awaits_router(&self, problem: &Value) -> bool {
+        let model = &self.model;
+        let Some((source @ Source::Router(gate), name)) = self.entry_in(problem) else {
+            return false;
+        };
+        problem["code"] == "FOLLOW_OUTDATED"
+            && model.has_mishap(gate, &[Mishap::Dnsmasq])
+            && model.file(source).may_be_disabled.contains(name)
+    }
+
     /// Whether a text names an old copy that this resolver has had.
     pub(crate) fn is_about_old_copy(&self, text: &Value) -> bool {
         let model = &self.model;
@@ -258,6 +269,7 @@ impl House {
                 let is_excused = problem["code"] == "FOLLOW_WAITING" && !model.faults.is_empty()
                     || self.is_about_unfollowed(&problem["text"])
                     || self.remedy_awaits_resolver(problem)
+                    || self.job_awaits_router(problem)
                     || self.is_about_old_copy(&problem["text"]);
                 ensure(is_excused, || format!("the status has {}", problem["text"]))
             }))

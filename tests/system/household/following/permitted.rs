@@ -194,12 +194,23 @@ impl Model {
     fn is_only_here(&self, source: Source, name: Name, after: &Self) -> bool {
         let file = self.file(source);
         let is_own = file.entries.contains_key(name) || file.waiting.contains(name);
-        let is_new = !self.data.last_edits.entries.contains_key(name);
+        let is_new = !self.data.last_edits.entries.contains_key(name)
+            && !self.keeps_outdated_name(source, name);
         let has_other_writer = |other| other != source && self.concerns(other, name);
         (is_own || is_new)
             && after.file(source).waiting.contains(name)
             && !after.following.displaced.contains_key(name)
             && !Source::all(self.shape).any(has_other_writer)
+    }
+
+    /// Whether a box that lags has given its resolver this name, and would leave it beside a new entry. A running node takes
+    /// back only a followed name.
+    fn keeps_outdated_name(&self, source: Source, name: Name) -> bool {
+        let place = source.place();
+        let known = &self.boxes[place].known.last_edits;
+        let takes_it_back =
+            source == Source::Node(place) && self.runs(place) && known.homes.contains_key(name);
+        known.entries.contains_key(name) && !takes_it_back
     }
 
     /// Whether the cluster reads each resolver with this name, and the owner could run a remedy. One with consent may
@@ -223,9 +234,19 @@ impl Model {
     }
 
     /// A CNAME without a local target is not followed. A file must have the target itself, so that it can wait as a whole.
+    /// The cluster must still have it after the waiting edits.
     fn cname_has_target(&self) -> bool {
+        let present = &self.data.last_edits.entries;
+        let mut later = present.clone();
+        for file in self.following.files.values() {
+            for &name in &file.waiting {
+                later.remove(name);
+                later.extend(file.entries.get(name).map(|data| (name, data.clone())));
+            }
+        }
+
         let files = self.following.files.values().map(|file| &file.entries);
-        let mut all = files.chain([&self.data.last_edits.entries]);
+        let mut all = files.chain([present, &later]);
         all.all(|entries| {
             let target = entries.get(CNAME);
             target.is_none_or(|target| target == steps::HOSTS[0] || entries.contains_key(&**target))
