@@ -136,6 +136,10 @@ impl Readings {
         if self.last.as_ref().is_none_or(|last| last.0 != source) {
             let changed = Arc::clone(&source);
             let converted = run_blocking(self.work, move || convert(&changed)).await?;
+            // A reading during a restore can have the earlier entries.
+            if converted.restored_at != reading.restored_at {
+                since = Instant::now();
+            }
             if converted.entries != reading.entries || converted.gap != reading.gap {
                 since = Instant::now();
                 if let (Some(entries), None) = (&converted.entries, &converted.gap) {
@@ -180,3 +184,28 @@ fn convert(source: &Source) -> Reading {
 
 /// An editor or a deployment can leave a file empty or cut for a moment.
 const QUIET_TIME: Duration = Duration::from_secs(2);
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use tokio::time::sleep;
+
+    #[tokio::test(start_paused = true)]
+    async fn the_entries_after_a_restore_need_a_second_reading() {
+        let owner = Owner::of_resolver("a");
+        let mut readings = Readings::new(owner, watch::Sender::default(), Work::Inline);
+        for time in ["10:00", "11:00"] {
+            let source = Arc::new(Source {
+                lists: Some(Vec::new()),
+                restored_at: Some(time.to_owned()),
+                ..Source::default()
+            });
+            readings.note(Arc::clone(&source)).await.unwrap();
+            assert!(!readings.is_confirmed(), "{time}");
+
+            sleep(QUIET_TIME).await;
+            readings.note(source).await.unwrap();
+            assert!(readings.is_confirmed(), "{time}");
+        }
+    }
+}
