@@ -98,6 +98,9 @@ save() {
     ! differs $run/records records || copy $run/records $home/records || touch $run/unsaved
 }
 
+# load_saved NAME_IN_FLASH FILE
+load_saved() { { sh $home/setup without-own "$home/$1" </dev/null >"$new" || cp "$home/$1" "$new"; } && mv "$new" "$2"; }
+
 free_kib() { df -k "$1" | awk 'END { print $(NF - 2) }'; }
 
 # fits MEDIUM FREE_KIB DIVISOR OLD_FILE: a file may take this share of what is free, or the room of the old one.
@@ -669,8 +672,8 @@ trap 'rm -f "$new" $run/seen-$$ $run/read-$$' EXIT
 case ${1:-} in
 boot)
     sh $home/setup guard
-    [ -z "$records" ] || [ -e "$records" ] || [ ! -e $home/records ] || { mkdir -p "${records%/*}" && copy $home/records "$records"; }
-    [ -e "$hosts" ] || [ ! -e $home/hosts ] || { cp $home/hosts "$new" && mv "$new" "$hosts" && reload; }
+    [ -z "$records" ] || [ -e "$records" ] || [ ! -e $home/records ] || { mkdir -p "${records%/*}" && load_saved records "$records"; }
+    [ -e "$hosts" ] || [ ! -e $home/hosts ] || { load_saved hosts "$hosts" && reload; }
     exit
     ;;
 shutdown) rm -f $run/next-save && save; exit ;;

@@ -91,6 +91,70 @@ yield_aliases() {
     done
 }
 
+# own_entries: prints `NAME DATA` for the entries in the usual files of OpenWrt. DATA is an address, or `alias`. It does not need
+# the generated files, which a boot has not written yet.
+own_entries() {
+    for file in /etc/hosts /etc/dnsmasq.conf /etc/config/dhcp; do
+        [ ! -e $file ] || { head -c 262144 $file && echo; }
+    done | tr -d "\"'\r" | awk '
+        function is_address(word) { return word ~ /^[0-9a-f:.]+$/ && word ~ /^[0-9]+[.][0-9]+[.][0-9]+[.][0-9]+$|::|:.*:.*:.*:.*:.*:.*:/ }
+        # Gives each name among the words each address among them, unless that blocks it.
+        function entry(text, is_wildcard,    words, count, i, j) {
+            count = split(text, words, /[ \t,\/]+/)
+            for (i = 1; i <= count; i++) {
+                if (!is_address(words[i]) || words[i] ~ /^(0[.]0[.]0[.]0|127[.].*|::1?)$/) continue
+                for (j = 1; j <= count; j++) {
+                    if (words[j] == "" || is_address(words[j])) continue
+                    print words[j], words[i]
+                    if (is_wildcard) print "*." words[j], words[i]; else if (words[j] !~ /[.]/) short[words[j], words[i]] = 1
+                }
+            }
+        }
+        function end_section() {
+            if (!is_unread) { entry(values, 0); if (alias != "") print alias, "alias" }
+            values = alias = is_unread = ""
+        }
+        { $0 = tolower($0); sub(/#.*/, ""); sub(/^[ \t]+/, ""); value = substr($0, index($0, "=") + 1) }
+        is_address($1) { entry($0, 0) }
+        /^(host-record|dhcp-host)=/ { entry(value, 0) }
+        /^address=/ { entry(value, 1) }
+        /^cname=/ { print substr(value, 1, index(value, ",") - 1), "alias" }
+        $1 == "config" { end_section(); kind = $2; if (kind == "dnsmasq") instances++ }
+        $1 != "option" && $1 != "list" { next }
+        { key = kind " " $2; value = $3; $1 = $2 = "" }
+        key == "dnsmasq domain" && instances == 1 { domain = value }
+        key == "dnsmasq address" && instances == 1 { entry(value, 1) }
+        key ~ /^(domain|hostrecord|host) (name|ip)$/ { values = values " " $0 }
+        key == "cname cname" { alias = value }
+        key ~ / instance$/ || key value == "host enable0" { is_unread = 1 }
+        END {
+            end_section()
+            for (pair in short) if (domain != "" && split(pair, part, SUBSEP)) print part[1] "." domain, part[2]
+        }'
+}
+
+# without_own_names FILE: the saved hosts or records, without the names to which the router's own entries give other data. Flash
+# can be an hour older than those entries, and its lines would hide them until a node sends the copy.
+without_own_names() {
+    own_entries | awk -v copy="$1" '
+        function family(data) { return data == "alias" ? data : data ~ /:/ ? 6 : 4 }
+        function is_hidden(name, address) { return (name, "alias") in has || (name, family(address)) in has && !((name, address) in has) }
+        FILENAME != copy { has[$1] = has[$1, $2] = has[$1, family($2)] = 1; next }
+        /^#/ { print; next }
+        /=/ {
+            split($0, word, /[=\/,]+/)
+            if (word[1] == "cname" || word[1] ~ /^(address|server)$/ && word[2] ~ /^[*][.]/) is_left_out = word[2] in has
+            else is_left_out = word[1] == "address" && is_hidden(word[2], word[3])
+            if (!is_left_out) print
+            next
+        }
+        {
+            names = ""; count = 1
+            for (i = 2; i <= NF; i++) if (!is_hidden($i, $1)) { names = names " " $i; count++ }
+            if (count >= NF) print; else if (names != "") print $1 names
+        }' - "$1"
+}
+
 # within SECONDS COMMAND...: repeats the command until it succeeds. The `sleep` of a small router takes only whole seconds.
 within() {
     seconds_left=$1
@@ -371,5 +435,6 @@ test) test_next_start ;;
 put) put "$2" ;;
 listens) within 10 is_listening ;;
 guard) guard_aliases ;;
+without-own) without_own_names "$2" ;;
 yield) yield_aliases "$(grep -E '^[[:space:]]*option' /etc/config/dhcp)" ;;
 esac

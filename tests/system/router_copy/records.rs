@@ -77,6 +77,44 @@ fn the_first_records_outlast_a_power_cut_right_after_router_add() {
 }
 
 #[test]
+fn the_saved_copy_hides_no_newer_entry_after_a_power_cut() {
+    let switch = Switch::boot();
+    let node = first_node(&switch);
+    node.run(
+        "for name in cam tv phone files same; do router-hosts host add $name.lan 10.0.0.1 --alias old-$name.lan; done
+        router-hosts record add '*.dev.lan' A 10.0.0.2
+        router-hosts record add '*.apps.lan' A 10.0.0.3
+        router-hosts record add git.lan CNAME same.lan",
+    );
+    let mut router = Router::boot(&switch, 2);
+    router.add(&node);
+    until(|| router.try_run(&format!("grep same.lan {HOME}/hosts")));
+    node.run("systemctl stop router-hosts");
+
+    router.run(
+        "mkdir -p /etc/config
+        printf '%s\n' 'config dnsmasq' 'option domain lan' \"list address '/dev.lan/10.0.0.12'\" \
+            'config domain' 'option name Cam.lan' 'option ip 10.0.0.11' \
+            'config host' 'option name phone' 'option mac 02:00:00:00:00:50' 'option ip 10.0.0.13' 'option dns 1' \
+            'config host' 'option name same' 'option mac 02:00:00:00:00:51' 'option ip 10.0.0.1' \
+            'config cname' 'option cname git.lan' 'option target old-tv.lan' \
+            'config cname' 'option cname files.lan' 'option target cam.lan' >/etc/config/dhcp
+        printf '%s\n' host-record=tv.lan,10.0.0.14 '# host-record=old-cam.lan,10.0.0.15' >/etc/dnsmasq.conf",
+    );
+    router.power_off();
+    router.power_on();
+    until_answers(&node, 2, "wiki.dev.lan", "10.0.0.12");
+    assert_eq!(
+        dig(&node, 2, "cam.lan phone.lan tv.lan files.lan git.lan"),
+        "10.0.0.11 10.0.0.13 10.0.0.14 cam.lan. 10.0.0.11 old-tv.lan. 10.0.0.1"
+    );
+    assert_eq!(
+        dig(&node, 2, "wiki.apps.lan same.lan old-cam.lan"),
+        "10.0.0.3 10.0.0.1 10.0.0.1"
+    );
+}
+
+#[test]
 fn a_removal_waits_for_the_restart_with_new_records() {
     let switch = Switch::boot();
     let node = first_node(&switch);
