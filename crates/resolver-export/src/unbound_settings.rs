@@ -7,7 +7,7 @@ use dns::local_data::{LocalData, can_hold, public_challenge};
 use dns::local_domain::is_private;
 use dns::{View, Zones};
 use hosts::limits::CNAMES_MAX;
-use hosts::{Data, Host, Hostname, Lookup, Projection, Record, RecordType, hex};
+use hosts::{Data, Host, Lookup, Projection, RecordType, hex};
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
@@ -52,7 +52,10 @@ impl<'a> LocalZones<'a> {
         }
 
         let mut redirects = is_wildcard;
-        let data = match cname_target(row).map(|target| resolve(self.published, target.as_str())) {
+        let data = match row
+            .cname_target()
+            .map(|target| resolve(self.published, target.as_str()))
+        {
             None => vec![type_and_data(&row.data)],
             Some(End::Addresses(addresses)) => {
                 losses.add(Loss::Flattened, row);
@@ -140,7 +143,7 @@ fn resolve(published: &Projection, start: &str) -> End {
             _ if is_private(&name) || !name.contains('.') => break,
             Lookup::Empty | Lookup::Absent => return End::Public(name),
         };
-        if let Some(target) = rows.iter().find_map(|row| cname_target(row)) {
+        if let Some(target) = rows.iter().find_map(|row| row.cname_target()) {
             target.as_str().clone_into(&mut name);
             continue;
         }
@@ -151,13 +154,6 @@ fn resolve(published: &Projection, start: &str) -> End {
         return End::Addresses(addresses);
     }
     End::Nothing
-}
-
-fn cname_target(row: &Host) -> Option<Hostname> {
-    if row.data.kind() != RecordType::CNAME {
-        return None;
-    }
-    row.record().and_then(Record::target)
 }
 
 fn ip(data: &Data) -> Option<IpAddr> {

@@ -60,7 +60,7 @@ pub(super) fn find(step: Step<'_>, found: &mut Consequences) {
         // A CNAME with another target may have lost its address.
         if old
             .zip(new)
-            .is_some_and(|(old, new)| cname_target(old) != cname_target(new))
+            .is_some_and(|(old, new)| old.cname_target() != new.cname_target())
         {
             lost.push(row.name());
         }
@@ -101,7 +101,7 @@ impl Step<'_> {
     /// rows have led to.
     fn of_row(self, row: &Host, judged: &mut BTreeSet<String>) -> Vec<Warning> {
         let mut warnings = Vec::from_iter(self.hidden_public_records(row));
-        if let Some(target) = cname_target(row) {
+        if let Some(target) = row.cname_target() {
             let exists = !self.answering(self.after, &target).is_empty();
             if !exists && !(self.is_leased)(target.as_str()) {
                 let message = format!(
@@ -251,7 +251,7 @@ impl Step<'_> {
                          host or an alias, or replace the record"
                     );
                     warnings.push((WarningCode::LostTarget, message));
-                    lost.extend(Some(name).filter(|_| kind == RecordType::CNAME));
+                    lost.extend((kind == RecordType::CNAME).then_some(name));
                 }
             }
         }
@@ -262,7 +262,7 @@ impl Step<'_> {
     fn end(self, hosts: &Projection, mut name: Hostname, cnames_max: usize) -> End {
         for _ in 0..=cnames_max {
             let rows = self.answering(hosts, &name);
-            match rows.first().and_then(|row| cname_target(row)) {
+            match rows.first().and_then(|row| row.cname_target()) {
                 Some(target) => name = target,
                 None if has_address(&rows) || (self.is_leased)(name.as_str()) => {
                     return End::Address;
@@ -297,11 +297,6 @@ fn names(row: &Host) -> Vec<RecordName> {
 fn ip_of(row: &Host) -> Option<IpAddr> {
     let of_host = row.address().map(|it| it.ip());
     of_host.or_else(|| row.record()?.ip())
-}
-
-fn cname_target(row: &Host) -> Option<Hostname> {
-    let cname = row.record().filter(|it| it.kind() == RecordType::CNAME);
-    cname?.target()
 }
 
 /// The nearest wildcard above `name` if it gives an address, and the ancestor of `name` directly below its domain. That

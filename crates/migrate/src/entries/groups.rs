@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use hosts::{HostFields, Hostname, RecordType};
+use hosts::{HostFields, RecordType};
 
 use super::definition::{Meaning, canonical, definitions};
 use super::item::{EntryKind, Form, Item, Items};
@@ -37,7 +37,7 @@ impl Groups {
         let rows = Vec::from_iter(hosts.chain(records).filter(|(_, row)| !is_repeated(row)));
         let names = BTreeSet::from_iter(rows.iter().flat_map(|(_, row)| row.names()));
         for (number, row) in rows.iter().copied() {
-            let target = cname_target(row).filter(|target| names.contains(target));
+            let target = row.cname_target().filter(|target| names.contains(target));
             for name in row.names().chain(&target) {
                 groups.add(number, canonical(name.as_str()));
             }
@@ -81,13 +81,6 @@ fn names_of(item: &Item<'_>) -> Vec<String> {
         names.extend(item.words().nth(1).map(canonical));
     }
     names
-}
-
-fn cname_target(row: &HostFields) -> Option<Hostname> {
-    if row.data.kind() != RecordType::CNAME {
-        return None;
-    }
-    row.record()?.target()
 }
 
 #[cfg(test)]
