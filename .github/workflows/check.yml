@@ -25,8 +25,7 @@ jobs:
       volumes: ["/dev:/dev", "/tmp"]
     steps:
       - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
-        with: { node-version: 20 }
+      - uses: ./.github/actions/languages
       - uses: ./.github/actions/prepare
       # All jobs make the same build, so one of them saves its dependencies.
       - uses: Swatinem/rust-cache@v2

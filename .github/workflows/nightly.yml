@@ -18,7 +18,7 @@ jobs:
   campaigns:
     runs-on: ubuntu-24.04
     timeout-minutes: 360
-    # The campaigns need root, loop devices and namespaces, and those for ARM the Rust compiler of Debian 12.
+    # The campaigns need root, loop devices and namespaces.
     container:
       image: rust:1-bookworm
       options: --privileged --init
@@ -26,8 +26,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
         with: { fetch-depth: 0 }
-      - uses: actions/setup-node@v4
-        with: { node-version: 20 }
+      - uses: ./.github/actions/languages
       - uses: mamba-org/setup-micromamba@v2
       - uses: ./.github/actions/prepare
       - run: |
@@ -35,12 +34,12 @@ jobs:
           apt-get install -qy --no-install-recommends bindfs busybox-static chromium debootstrap dnsmasq-base dnsutils e2fsprogs \
             gcc-aarch64-linux-gnu gcc-arm-linux-gnueabihf libc6-dev-arm64-cross libc6-dev-armhf-cross iproute2 \
             docker-compose dropbear-bin iptables libdevmapper1.02.1 libseccomp2 openssh-client procps \
-            default-jdk-headless dpkg-dev fish golang-go groff-base nettle-dev pkgconf prometheus sudo systemd strace systemd-container zsh \
+            dpkg-dev fish groff-base nettle-dev pkgconf prometheus sudo systemd strace systemd-container zsh \
             isc-dhcp-server kea-dhcp-ddns-server kea-dhcp4-server knot musl-tools openssh-sftp-server pipx \
             etcd-server faketime jq keepalived lego nftables nginx-light patroni pebble postgresql python3-etcd \
-            python3-dnspython python3-pip python3-pytest python3-venv kmod qemu-system-arm qemu-system-x86 qemu-user-static sshfs unbound
+            kmod qemu-system-arm qemu-system-x86 qemu-user-static sshfs unbound
           PIPX_BIN_DIR=/usr/local/bin pipx install schemathesis
-          pip install --break-system-packages grpcio-tools ansible-core==2.19.15
+          pip install grpcio-tools ansible-core==2.22.1 -r examples/pytest/requirements.txt
           cargo install --debug --locked --git "file://$PWD" --rev 0ca0c1c7 --root /opt/released router-hosts
       # These runners have only control groups of version 2.
       - run: ROUTER_HOSTS_RELEASED=/opt/released/bin/router-hosts tests/nightly/run.sh 120 --without-cgroups

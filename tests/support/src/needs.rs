@@ -67,17 +67,18 @@ pub fn with_package(name: &str) -> String {
         "pytest" | "dns.resolver" => {
             return format!("{name}: `pip install -r examples/pytest/requirements.txt`");
         }
+        "go" | "java" | "javac" | "node" => {
+            return format!("{name}: CONTRIBUTING.md names the version");
+        }
         "busybox" => "busybox-static",
         "cc" => "gcc",
         "dbclient" | "dropbear" | "dropbearkey" => "dropbear-bin",
         "dhcpd" => "isc-dhcp-server",
         "dig" | "nsupdate" => "bind9-dnsutils",
         "dnsmasq" => "dnsmasq-base",
-        "go" => "golang-go",
         "groff" => "groff-base",
         "http.server" => "python3",
         "ip" => "iproute2",
-        "java" | "javac" => "default-jdk-headless",
         "kea-dhcp4" | "kea-lfc" => "kea-dhcp4-server",
         "knotd" => "knot",
         "losetup" => "mount",
@@ -85,7 +86,6 @@ pub fn with_package(name: &str) -> String {
         "musl-gcc" => "musl-tools",
         "nft" => "nftables",
         "nginx" => "nginx-light",
-        "node" => "nodejs",
         "pgrep" => "procps",
         "promtool" => "prometheus",
         "ssh" => "openssh-client",
