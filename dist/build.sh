@@ -12,8 +12,8 @@
 #
 # MORE_RUSTFLAGS has further flags for the compiler, separated by spaces (dist/profiled.sh).
 #
-# Another processor needs the standard library of its target, by `rustup target add` or dist/debian-rust.sh, and Debian's
-# package gcc-aarch64-linux-gnu or gcc-arm-linux-gnueabihf. dist/package.sh checks for both.
+# Another processor needs the standard library of its target, by `rustup target add`, and Debian's package
+# gcc-aarch64-linux-gnu or gcc-arm-linux-gnueabihf. dist/package.sh checks for both.
 set -eu
 arch=${1:?which processor}
 profile=${2:-release}

@@ -177,27 +177,12 @@ memory_mib() {
     echo $((bytes / 1024 / 1024))
 }
 
-# From rustup if possible; otherwise with Debian's Rust compiler, which is then RUSTC.
 provide_standard_library() {
     ! has_standard_library || return 0
     [ -z "${RUSTC:-}" ] || fail "RUSTC is $RUSTC, which has no standard library for $target" "unset RUSTC"
-    # tests/packages/arm.sh uses the same folder.
-    debian_rust=$(realpath "$CARGO_TARGET_DIR")/packages/rust-$arch
-    if [ ! -x "$debian_rust/rustc" ]; then
-        echo "Downloading Rust's standard library for $target." >&2
-        if has rustup && rustup target add "$target" >&2 && has_standard_library; then return; fi
-        if [ "$host" = x86_64-unknown-linux-gnu ] && has apt-get; then
-            echo "rustup has not provided it. Downloading Debian's Rust compiler instead; nothing is installed." >&2
-            dist/debian-rust.sh "$arch" "$debian_rust" || rm -rf "$debian_rust"
-        fi
-    fi
-    export RUSTC="$debian_rust/rustc"
-    if ! has_standard_library; then
-        # The next run downloads it again, for example after the repository has moved.
-        rm -rf "$debian_rust"
-        fail "Rust has no standard library for $target" "with Rust from https://rustup.rs, run \`rustup target add $target\`"
-    fi
-    echo "Using Debian's Rust compiler in $debian_rust." >&2
+    echo "Downloading Rust's standard library for $target." >&2
+    if has rustup && rustup target add "$target" >&2 && has_standard_library; then return; fi
+    fail "Rust has no standard library for $target" "with Rust from https://rustup.rs, run \`rustup target add $target\`"
 }
 
 has_standard_library() {

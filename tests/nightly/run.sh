@@ -80,10 +80,9 @@ stories() {
 }
 # The optimised package for arm64, whose build the arm64 campaign shares, beside the program of the campaigns.
 booted_arm() {
-    needs aarch64-linux-gnu-gcc busybox debootstrap depmod dig dnsmasq dpkg-scanpackages jq qemu-system-aarch64 systemd-nspawn
-    compiler=$PWD/target/packages/rust-arm64
-    [ -e "$compiler/rustc" ] || dist/debian-rust.sh arm64 "$compiler"
-    arm_program=$(RUSTC=$compiler/rustc dist/build.sh arm64)
+    needs aarch64-linux-gnu-gcc busybox debootstrap depmod dig dnsmasq dpkg-scanpackages jq qemu-system-aarch64 rustup systemd-nspawn
+    rustup target add aarch64-unknown-linux-gnu
+    arm_program=$(dist/build.sh arm64)
     HOST_PROGRAM=$program dist/release/pack.sh "$arm_program" arm64 "$work/booted-arm" deb
     DEB_COMPRESSION=none dist/release/pack.sh "$program" amd64 "$work/booted-arm" deb
     tests/packages/booted-arm.sh "$work"/booted-arm/router-hosts-linux-{arm64,amd64}.deb

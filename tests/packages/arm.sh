@@ -3,16 +3,16 @@
 #
 #   tests/packages/arm.sh arm64|armhf [PROGRAM ARM-PROGRAM]
 #
-# Without programs, it builds and tests the normal one and the one for routers; the compiler for ARM is that of Debian, in
-# target/packages. The nodes are in a network namespace of their own. Without root or a tool, the script prints `not run`, or
-# fails with `ROUTER_HOSTS_REQUIRE_ROOT_TESTS=1`.
+# Without programs, it builds and tests the normal one and the one for routers; rustup provides the standard library.
+# The nodes are in a network namespace of their own. Without root or a tool, the script prints `not run`, or fails with
+# `ROUTER_HOSTS_REQUIRE_ROOT_TESTS=1`.
 set -eu
 cd "$(dirname "$0")/../.."
 arch=${1:?arm64 or armhf}
 shift
 case $arch in
-arm64) emulator=qemu-aarch64-static linker=aarch64-linux-gnu-gcc ;;
-armhf) emulator=qemu-arm-static linker=arm-linux-gnueabihf-gcc ;;
+arm64) emulator=qemu-aarch64-static linker=aarch64-linux-gnu-gcc target=aarch64-unknown-linux-gnu ;;
+armhf) emulator=qemu-arm-static linker=arm-linux-gnueabihf-gcc target=armv7-unknown-linux-gnueabihf ;;
 *)
     echo "$arch is not one of arm64, armhf" >&2
     exit 2
@@ -22,7 +22,9 @@ esac
 if [ "${1:-}" != inside ]; then
     missing=
     [ "$(id -u)" = 0 ] || missing=root
-    [ $# != 0 ] || command -v "$linker" >/dev/null || missing=$linker
+    for tool in "$linker" rustup; do
+        [ $# != 0 ] || command -v "$tool" >/dev/null || missing=$tool
+    done
     for tool in ip "$emulator" setpriv unshare; do
         command -v "$tool" >/dev/null || missing=$tool
     done
@@ -32,11 +34,10 @@ if [ "${1:-}" != inside ]; then
         exit
     fi
     if [ $# = 0 ]; then
-        compiler=$(pwd)/target/packages/rust-$arch
-        [ -e "$compiler/rustc" ] || dist/debian-rust.sh "$arch" "$compiler"
+        rustup target add "$target"
         here=$(dist/build.sh amd64 router)
         for profile in router release; do
-            there=$(RUSTC=$compiler/rustc dist/build.sh "$arch" $profile)
+            there=$(dist/build.sh "$arch" $profile)
             tests/packages/arm.sh "$arch" "$here" "$there"
             [ $profile != router ] || dist/router-size.sh "$arch" "$there"
         done

@@ -1,11 +1,5 @@
 //! Tests of the gRPC services for clients, peers and operators: one or three real nodes in this process, with real
 //! files and an in-memory network.
-#![expect(
-    clippy::unwrap_used,
-    clippy::panic,
-    clippy::indexing_slicing,
-    reason = "helpers of tests panic on failure"
-)]
 
 mod alarms;
 mod bad_input;

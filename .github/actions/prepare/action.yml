@@ -6,7 +6,7 @@ runs:
     # A new Rust brings new warnings, which are errors here, and changes the size of the binary for routers.
     - shell: sh
       env:
-        RUSTUP_TOOLCHAIN: 1.95.0
+        RUSTUP_TOOLCHAIN: 1.100.1
       run: |
         rustup toolchain install "$RUSTUP_TOOLCHAIN" --no-self-update --profile minimal --component clippy,rustfmt
         echo "RUSTUP_TOOLCHAIN=$RUSTUP_TOOLCHAIN" >>"$GITHUB_ENV"

@@ -21,7 +21,6 @@ use identity::pem_files::{FILE_BYTES_MAX, PemFileError, read_certificates, read_
 use identity::tls::{TlsTime, is_of_cluster, leads_to};
 use identity::uri_name::{Caller, ClusterId};
 use identity::x509::Certificate;
-use rustls::crypto::ring;
 use rustls::{ClientConfig, RootCertStore};
 use rustls_pki_types::pem::PemObject as _;
 use rustls_pki_types::{CertificateDer, pem};
@@ -180,7 +179,7 @@ impl Tls {
         let parsed = chain.iter().filter_map(|one| Certificate::parse(one).ok());
         let parsed: Vec<_> = parsed.collect();
         let time = Arc::new(TlsTime::new(clock, &parsed, &cas));
-        let provider = Arc::new(ring::default_provider());
+        let provider = identity::tls::crypto_provider();
         let builder = ClientConfig::builder_with_details(provider, time.clone())
             .with_protocol_versions(&[&rustls::version::TLS13])
             .expect("ring has the cipher suites of TLS 1.3")

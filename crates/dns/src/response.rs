@@ -189,8 +189,8 @@ impl<'a> Response<'a> {
             self.authorities,
             self.edns.is_some().into(),
         ];
-        for (place, field) in self.out.chunks_exact_mut(2).zip(header) {
-            place.copy_from_slice(&field.to_be_bytes());
+        for (place, field) in self.out.as_chunks_mut().0.iter_mut().zip(header) {
+            *place = field.to_be_bytes();
         }
     }
 }

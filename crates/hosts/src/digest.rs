@@ -129,8 +129,8 @@ impl Sum {
 
     pub(crate) fn digest(self) -> Digest {
         let mut bytes = [0; 32];
-        for (place, lane) in bytes.chunks_exact_mut(8).zip(self.0) {
-            place.copy_from_slice(&lane.to_le_bytes());
+        for (place, lane) in bytes.as_chunks_mut().0.iter_mut().zip(self.0) {
+            *place = lane.to_le_bytes();
         }
         Digest(bytes)
     }
@@ -158,10 +158,8 @@ impl CanonicalEncoder {
     pub(crate) fn sum(&self) -> Sum {
         let hash = sha256(&self.0);
         let mut lanes = [0; 4];
-        for (lane, bytes) in lanes.iter_mut().zip(hash.chunks_exact(8)) {
-            let mut wide = [0; 8];
-            wide.copy_from_slice(bytes);
-            *lane = u64::from_le_bytes(wide);
+        for (lane, bytes) in lanes.iter_mut().zip(hash.as_chunks().0) {
+            *lane = u64::from_le_bytes(*bytes);
         }
         Sum(lanes)
     }

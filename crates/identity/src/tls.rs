@@ -37,6 +37,15 @@ use crate::{InvalidCertificate, TlsFiles, pem_files};
 use own_files::Roots;
 use verify::{CallerVerifier, PeerVerifier};
 
+/// The cryptography of all TLS connections, also of those to other servers.
+#[expect(
+    deprecated,
+    reason = "ring has no post-quantum key exchange; aws-lc has, but is a second, larger library"
+)]
+pub fn crypto_provider() -> Arc<CryptoProvider> {
+    Arc::new(rustls::crypto::ring::default_provider())
+}
+
 /// A checked certificate with its private key, and the CAs that peers must be signed by.
 pub struct Tls {
     own: Arc<Caller>,
@@ -72,7 +81,7 @@ impl Tls {
         clock: Arc<dyn Clock>,
         revocation: Arc<dyn Revocation>,
     ) -> Result<Self, TlsError> {
-        let provider = Arc::new(rustls::crypto::ring::default_provider());
+        let provider = crypto_provider();
         let key = pem_files::read_node_key(&files.key)?;
         let chain = pem_files::read_node_certificates(&files.cert)?;
         let mut cas = pem_files::read_node_certificates(&files.ca)?;

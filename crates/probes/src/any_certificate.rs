@@ -4,7 +4,6 @@
 
 use rustls::client::Resumption;
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
-use rustls::crypto::ring;
 use rustls::{ClientConfig, DigitallySignedStruct, Error, SignatureScheme};
 use rustls_pki_types::{CertificateDer, ServerName, UnixTime};
 use std::sync::Arc;
@@ -12,7 +11,7 @@ use tokio_rustls::TlsConnector;
 
 /// A connector for TLS 1.2 and 1.3 that verifies nothing.
 pub(super) fn connector() -> TlsConnector {
-    let provider = ring::default_provider();
+    let provider = identity::tls::crypto_provider();
     let mut schemes = provider
         .signature_verification_algorithms
         .supported_schemes();
@@ -21,7 +20,7 @@ pub(super) fn connector() -> TlsConnector {
         SignatureScheme::ECDSA_NISTP521_SHA512,
         SignatureScheme::ED448,
     ]);
-    let mut config = ClientConfig::builder_with_provider(Arc::new(provider))
+    let mut config = ClientConfig::builder_with_provider(provider)
         .with_safe_default_protocol_versions()
         .expect("ring has cipher suites for both versions")
         .dangerous()

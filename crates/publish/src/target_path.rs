@@ -223,7 +223,7 @@ fn keep_labels(old: &Path, new: &File) {
 
 fn directory_of(path: &Path) -> &Path {
     match path.parent() {
-        Some(parent) if parent != "" => parent,
+        Some(parent) if !parent.is_empty() => parent,
         _ => Path::new("."),
     }
 }

@@ -3,11 +3,6 @@
 //! A target panics if the tested code breaks a guarantee; rejected input is fine. `just fuzz` runs the engine beside
 //! this crate, which searches for inputs that cause a panic. `cargo test` runs the corpora and every input that failed
 //! before (`tests/replay.rs`).
-#![expect(
-    clippy::unwrap_used,
-    clippy::panic,
-    reason = "a target reports a failure by a panic"
-)]
 
 pub mod announcements;
 pub mod apply_file;

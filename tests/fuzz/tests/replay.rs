@@ -1,7 +1,5 @@
 //! Replays the corpora and every input that failed before.
 
-#![expect(clippy::unwrap_used, reason = "tests")]
-
 use std::collections::BTreeSet;
 use std::fs;
 use std::panic::catch_unwind;

@@ -7,12 +7,7 @@
 //! With `--two-sites`, the link between two sites is cut beside a witness. With `--pair`, two nodes continue alone after
 //! confirmations.
 
-#![expect(
-    clippy::print_stdout,
-    clippy::print_stderr,
-    clippy::indexing_slicing,
-    reason = "a test program"
-)]
+#![expect(clippy::print_stdout, clippy::print_stderr, reason = "a test program")]
 
 mod client;
 mod clock;

@@ -1,7 +1,6 @@
 //! A seed determines a run: two processes with the same seed write the same trace, byte for byte.
 
 #![cfg(target_os = "linux")]
-#![expect(clippy::unwrap_used, reason = "a test")]
 
 use std::path::Path;
 use std::process::Command;

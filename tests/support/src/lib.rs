@@ -2,13 +2,7 @@
 //!
 //! A fixture panics if it fails. No program of the product depends on this crate.
 
-#![expect(
-    clippy::unwrap_used,
-    clippy::panic,
-    clippy::indexing_slicing,
-    clippy::print_stderr,
-    reason = "fixtures of tests"
-)]
+#![expect(clippy::print_stderr, reason = "fixtures of tests")]
 
 mod daemon;
 mod dev;

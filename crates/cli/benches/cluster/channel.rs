@@ -4,7 +4,6 @@ use std::path::Path;
 use std::sync::Arc;
 
 use hyper_util::rt::TokioIo;
-use rustls::crypto::ring;
 use rustls::version::TLS13;
 use rustls::{ClientConfig, RootCertStore};
 use rustls_pki_types::pem::PemObject as _;
@@ -25,7 +24,7 @@ pub(crate) async fn connect(address: &str, files: &Path, ca: &Path) -> Channel {
         roots.add(root).unwrap();
     }
     let key = PrivateKeyDer::from_pem_file(files.join("key.pem")).unwrap();
-    let mut config = ClientConfig::builder_with_provider(Arc::new(ring::default_provider()))
+    let mut config = ClientConfig::builder_with_provider(identity::tls::crypto_provider())
         .with_protocol_versions(&[&TLS13])
         .unwrap()
         .with_root_certificates(roots)

@@ -16,29 +16,25 @@ pub(crate) enum Session {
     },
     /// Stage a new host
     #[command(
-        mut_arg("wait", hidden),
-        mut_arg("require_all", hidden),
+        mut_args(hide_waiting),
         after_help = "Example:\n  router-hosts session add nas.lan 10.0.0.7"
     )]
     Add(Add),
     /// Stage new fields of a host; the others stay
     #[command(
-        mut_arg("wait", hidden),
-        mut_arg("require_all", hidden),
+        mut_args(hide_waiting),
         after_help = "Example:\n  router-hosts session update nas.lan --ip 10.0.0.8"
     )]
     Update(Update),
     /// Stage the deletion of a host
     #[command(
-        mut_arg("wait", hidden),
-        mut_arg("require_all", hidden),
+        mut_args(hide_waiting),
         after_help = "Example:\n  router-hosts session delete nas.lan"
     )]
     Delete(Delete),
     /// Stage all hosts of a file
     #[command(
-        mut_arg("wait", hidden),
-        mut_arg("require_all", hidden),
+        mut_args(hide_waiting),
         after_help = "Example:\n  router-hosts session import home.hosts --conflict replace"
     )]
     Import(Import),
@@ -72,9 +68,12 @@ pub(crate) enum Session {
     },
 }
 
-/// Hides `--wait`: a staged change is published only after `session finish`.
-fn hidden(flag: Arg) -> Arg {
-    flag.hide(true)
+/// Hides `--wait` and `--require-all`: a staged change is published only after `session finish`.
+fn hide_waiting(flag: Arg) -> Arg {
+    match flag.get_id().as_str() {
+        "wait" | "require_all" => flag.hide(true),
+        _ => flag,
+    }
 }
 
 const START_HELP: &str = "\

@@ -4,7 +4,6 @@ use super::OwnCertificate;
 use hosts::Timestamp;
 use identity::uri_name::{Caller, Principal};
 use reports::failure::reasons::{self, FailureReason};
-use rustls::crypto::ring;
 use rustls::server::WebPkiClientVerifier;
 use rustls::{CertificateError, RootCertStore};
 use rustls_pki_types::{CertificateDer, UnixTime};
@@ -118,7 +117,7 @@ fn verify(
     roots: &Arc<RootCertStore>,
     now: Timestamp,
 ) -> Result<(), rustls::Error> {
-    let provider = Arc::new(ring::default_provider());
+    let provider = identity::tls::crypto_provider();
     let verifier = WebPkiClientVerifier::builder_with_provider(Arc::clone(roots), provider)
         .build()
         .map_err(|cause| rustls::Error::General(cause.to_string()))?;

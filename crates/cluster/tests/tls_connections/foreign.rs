@@ -6,7 +6,7 @@ use std::sync::Arc;
 use cluster::tls_errors;
 use identity::uri_name::{InvalidIdentity, Peer};
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
-use rustls::crypto::{CryptoProvider, ring};
+use rustls::crypto::CryptoProvider;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
 use rustls::{
@@ -22,7 +22,7 @@ use crate::support::{ADDRESS, HealthNode, TestCa, peer};
 
 /// A client that accepts every server certificate.
 #[derive(Debug)]
-struct AcceptsAnyServer(CryptoProvider);
+struct AcceptsAnyServer(Arc<CryptoProvider>);
 
 impl ServerCertVerifier for AcceptsAnyServer {
     fn verify_server_cert(
@@ -64,8 +64,8 @@ fn foreign(
     version: &'static SupportedProtocolVersion,
     presents: Option<(Vec<CertificateDer<'static>>, PrivateKeyDer<'static>)>,
 ) -> ClientConfig {
-    let provider = ring::default_provider();
-    let config = ClientConfig::builder_with_provider(Arc::new(provider.clone()))
+    let provider = identity::tls::crypto_provider();
+    let config = ClientConfig::builder_with_provider(Arc::clone(&provider))
         .with_protocol_versions(&[version])
         .unwrap()
         .dangerous()

@@ -142,7 +142,7 @@ fn lines_with_text(text: &str) -> impl Iterator<Item = Line<'_>> {
 }
 
 /// The separators that are recognised by the header.
-const SEPARATORS: [u8; 3] = [b',', b';', b'\t'];
+const SEPARATORS: [u8; 3] = *b",;\t";
 
 /// The separator in a line such as `sep=;`, which Excel reads. A program that did not know it may have added quotes and
 /// separators.

@@ -192,7 +192,7 @@ mod tests {
     fn is_trusted(root: &[u8], chain: &[CertificateDer<'_>], name: &str) -> bool {
         let mut roots = RootCertStore::empty();
         roots.add(root.into()).unwrap();
-        let provider = Arc::new(rustls::crypto::ring::default_provider());
+        let provider = crate::tls::crypto_provider();
         let verifier = WebPkiServerVerifier::builder_with_provider(Arc::new(roots), provider);
         let now = UnixTime::since_unix_epoch(Duration::from_millis(NOW.as_millis()));
         let (verifier, name) = (verifier.build().unwrap(), name.try_into().unwrap());

@@ -12,7 +12,7 @@ use std::sync::Arc;
 
 use rustls::client::danger::{ServerCertVerified, ServerCertVerifier};
 use rustls::client::{Resumption, verify_server_cert_signed_by_trust_anchor};
-use rustls::crypto::{WebPkiSupportedAlgorithms, ring};
+use rustls::crypto::WebPkiSupportedAlgorithms;
 use rustls::server::danger::{ClientCertVerified, ClientCertVerifier};
 use rustls::server::{NoServerSessionStorage, ParsedCertificate, WebPkiClientVerifier};
 use rustls::{ClientConfig, DistinguishedName, Error, RootCertStore, ServerConfig, version};
@@ -106,7 +106,7 @@ impl Tls {
 pub fn join_client(
     own: Option<(Vec<CertificateDer<'static>>, PrivateKeyDer<'static>)>,
 ) -> Result<Arc<ClientConfig>, Error> {
-    let provider = Arc::new(ring::default_provider());
+    let provider = crate::tls::crypto_provider();
     let verifier = AnyServer(provider.signature_verification_algorithms);
     let builder = ClientConfig::builder_with_provider(provider)
         .with_protocol_versions(&[&version::TLS13])?
@@ -145,7 +145,7 @@ fn node_signed_by(
 ) -> Result<Peer, NotOfCluster> {
     let (own, intermediates) = server.split_first().ok_or(NotOfCluster::NoCertificate)?;
     let first_day = first_day(own).map_err(NotOfCluster::Malformed)?;
-    let algorithms = ring::default_provider().signature_verification_algorithms;
+    let algorithms = crate::tls::crypto_provider().signature_verification_algorithms;
     ParsedCertificate::try_from(own)
         .and_then(|own| {
             verify_server_cert_signed_by_trust_anchor(
@@ -258,7 +258,7 @@ mod tests {
         let authority = authority();
         let mut roots = RootCertStore::empty();
         roots.add(der(authority.ca_pem())).unwrap();
-        let provider = Arc::new(ring::default_provider());
+        let provider = crate::tls::crypto_provider();
         let chain = WebPkiClientVerifier::builder_with_provider(Arc::new(roots), provider.clone());
         let chain = chain.build().unwrap();
         let verifier = AnyDate {

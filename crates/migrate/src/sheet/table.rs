@@ -32,7 +32,7 @@ impl<'a> Table<'a> {
             let header = cells::rows(text, separator, begins).next();
             return Some(Self::new(text, separator, header, true));
         }
-        let tables = [b'\t', b';', b',']
+        let tables = (*b"\t;,")
             .into_iter()
             .map(|separator| Self::new(text, separator, guess_header(text, separator), false));
         tables

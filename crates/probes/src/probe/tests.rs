@@ -256,7 +256,10 @@ async fn a_script_may_answer_before_the_request_and_with_a_sloppy_head() {
 fn self_signed(version: &'static SupportedProtocolVersion, protocols: &[&str]) -> TlsAcceptor {
     let issued = rcgen::generate_simple_self_signed(["other.example".to_owned()]).unwrap();
     let key = PrivateKeyDer::Pkcs8(issued.signing_key.serialize_der().into());
-    let config = ServerConfig::builder_with_protocol_versions(&[version]).with_no_client_auth();
+    let config = ServerConfig::builder_with_provider(identity::tls::crypto_provider())
+        .with_protocol_versions(&[version])
+        .unwrap()
+        .with_no_client_auth();
     let config = config.with_single_cert(vec![issued.cert.der().clone()], key);
     let mut config = config.unwrap();
     config.alpn_protocols = protocols.iter().map(|it| it.as_bytes().to_vec()).collect();

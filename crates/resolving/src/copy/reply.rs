@@ -233,7 +233,7 @@ mod tests {
 
     #[tokio::test]
     async fn an_endless_reply_is_refused() {
-        for byte in [b'x', b'\n'] {
+        for byte in *b"x\n" {
             let mut input = tokio::io::BufReader::new(tokio::io::repeat(byte));
             assert_eq!(
                 read(&mut input).await.unwrap_err().kind(),

@@ -197,8 +197,8 @@ pub(crate) async fn create_token(
     let expires =
         expires.map_err(|_| ApiError::invalid_field("expires", "write it as 12h or 90d"))?;
     let mut random = [0; 32];
-    for half in random.chunks_exact_mut(16) {
-        half.copy_from_slice(&call.app.node.random().to_be_bytes());
+    for half in random.as_chunks_mut().0 {
+        *half = call.app.node.random().to_be_bytes();
     }
     let token = token_text(&random);
     let action = Action::CreateToken(pb::NewToken {

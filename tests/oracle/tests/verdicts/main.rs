@@ -1,11 +1,5 @@
 //! The oracle detects each kind of violation, and accepts correct histories.
 
-#![expect(
-    clippy::unwrap_used,
-    clippy::panic,
-    reason = "helpers of tests; the lints' own exceptions stop at test functions"
-)]
-
 mod change_stream;
 mod edit_sessions;
 mod imports;

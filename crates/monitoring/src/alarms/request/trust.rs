@@ -7,9 +7,7 @@ use hosts::Timestamp;
 use identity::x509::Certificate;
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::client::{verify_server_cert_signed_by_trust_anchor, verify_server_name};
-use rustls::crypto::{
-    WebPkiSupportedAlgorithms, ring, verify_tls12_signature, verify_tls13_signature,
-};
+use rustls::crypto::{WebPkiSupportedAlgorithms, verify_tls12_signature, verify_tls13_signature};
 use rustls::server::ParsedCertificate;
 use rustls::{
     CertificateError, ClientConfig, DigitallySignedStruct, Error, RootCertStore, SignatureScheme,
@@ -33,13 +31,13 @@ pub(super) fn read_trusted() -> Vec<CertificateDer<'static>> {
 
 /// A connector that checks dates against `now`: the time of the node, which is never before the time of its cluster (ADR 28).
 pub(super) fn connector(trusted: Vec<CertificateDer<'static>>, now: Timestamp) -> TlsConnector {
-    let provider = ring::default_provider();
+    let provider = identity::tls::crypto_provider();
     let verifier = Verifier {
         trusted,
         now,
         algorithms: provider.signature_verification_algorithms,
     };
-    let config = ClientConfig::builder_with_provider(Arc::new(provider))
+    let config = ClientConfig::builder_with_provider(provider)
         .with_safe_default_protocol_versions()
         .expect("ring has cipher suites for both versions")
         .dangerous()
@@ -156,9 +154,11 @@ mod tests {
         name: &'static str,
         year: u64,
     ) -> String {
-        let key = ring::sign::any_supported_type(&key.serialize_der().try_into().unwrap());
+        let key = rustls::crypto::ring::sign::any_supported_type(
+            &key.serialize_der().try_into().unwrap(),
+        );
         let shown = CertifiedKey::new(vec![shown.der().clone()], key.unwrap());
-        let server = ServerConfig::builder_with_provider(Arc::new(ring::default_provider()))
+        let server = ServerConfig::builder_with_provider(identity::tls::crypto_provider())
             .with_safe_default_protocol_versions()
             .unwrap()
             .with_no_client_auth()

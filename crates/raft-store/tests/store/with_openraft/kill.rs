@@ -25,7 +25,7 @@ async fn child_process() {
     if let Some(dir) = env::var_os(CHILD_DIR) {
         let node = SingleNode::start(Path::new(&dir)).await;
         let first = u32::try_from(node.projection().len()).unwrap();
-        for number in first.. {
+        for number in first..u32::MAX {
             node.add(number).await;
             writeln!(std::io::stdout().lock(), "\nacknowledged {number}.").unwrap();
         }
