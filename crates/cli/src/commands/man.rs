@@ -45,7 +45,9 @@ fn collect(command: &Command, name: &str, into: &mut Vec<(String, Vec<u8>)>) -> 
         .manual("router-hosts")
         .source(concat!("router-hosts ", env!("CARGO_PKG_VERSION")))
         .render(&mut page)?;
-    into.push((format!("{name}.1"), page));
+    // Without spaces, a long choice of flags is one word, which groff cannot fit into a line.
+    let page = String::from_utf8_lossy(&page).replace(r"\fR|\fB", r"\fR | \fB");
+    into.push((format!("{name}.1"), page.into_bytes()));
     for sub in command.get_subcommands().filter(|sub| !sub.is_hide_set()) {
         collect(sub, &format!("{name}-{}", sub.get_name()), into)?;
     }
