@@ -43,9 +43,10 @@ mkdir -p "$root/proc" "$root/dev" "$root/tmp" "$root/root" "$root/etc"
 mount -t proc proc "$root/proc"
 mount --rbind /dev "$root/dev"
 
-# A program for development is not static: its libraries come along.
+# A program for development is not static: its libraries come along. Those of a compiler's own folder go to /lib.
 for library in $(ldd "$program" 2>/dev/null | grep -o '/[^ ]*' || true); do
-    [ -e "$root$library" ] || install -D "$library" "$root$library"
+    case $library in /lib* | /usr/lib*) place=$library ;; *) place=/lib/${library##*/} ;; esac
+    [ -e "$root$place" ] || install -D "$library" "$root$place"
 done
 
 # busybox_system: a system that has only busybox.
