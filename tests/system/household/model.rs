@@ -206,6 +206,10 @@ impl Model {
         !self.has(Folder) && !self.has(Link(place))
     }
 
+    fn is_out_of_reach(&self, place: Place) -> bool {
+        self.boxes[place].is_member && !self.majority.contains(&place)
+    }
+
     /// The box on which the owner makes changes. It varies, so that followers get changes, too.
     pub(crate) fn desk(&self) -> Option<Place> {
         let desks = self.majority.iter().filter(|&&it| self.speaks(it));
@@ -225,6 +229,8 @@ impl Model {
             Restart(_) | On(..) | Edit(_) | Withdraw(_) => true,
             // A list with a check needs a node at its site.
             Add(name) | Change(name) if FAILOVER.contains(&name) && self.has(Site) => false,
+            // Its end needs the verdicts of each site that has a node.
+            Delete(name) if FAILOVER.contains(&name) && sites && self.is_out_of_reach(2) => false,
             Add(name) => changes && !exists(name) && name != PUBLIC_HOST,
             Change(name) | Reserve(name) => changes && exists(name),
             Delete(name) => {
