@@ -11,8 +11,8 @@ cd "$(dirname "$0")/../.."
 arch=${1:?arm64 or armhf}
 shift
 case $arch in
-arm64) emulator=qemu-aarch64-static linker=aarch64-linux-gnu-gcc target=aarch64-unknown-linux-gnu ;;
-armhf) emulator=qemu-arm-static linker=arm-linux-gnueabihf-gcc target=armv7-unknown-linux-gnueabihf ;;
+arm64) emulator=qemu-aarch64-static linker=aarch64-linux-gnu-gcc ;;
+armhf) emulator=qemu-arm-static linker=arm-linux-gnueabihf-gcc ;;
 *)
     echo "$arch is not one of arm64, armhf" >&2
     exit 2
@@ -22,9 +22,13 @@ esac
 if [ "${1:-}" != inside ]; then
     missing=
     [ "$(id -u)" = 0 ] || missing=root
-    for tool in "$linker" rustup; do
-        [ $# != 0 ] || command -v "$tool" >/dev/null || missing=$tool
-    done
+    if [ $# = 0 ]; then
+        # shellcheck source=dist/processor.sh
+        . dist/processor.sh
+        choose_processor "$arch"
+        command -v "$linker" >/dev/null || missing=$linker
+        rustup target add "$target" || missing="standard library for $target"
+    fi
     for tool in ip "$emulator" setpriv unshare; do
         command -v "$tool" >/dev/null || missing=$tool
     done
@@ -34,7 +38,6 @@ if [ "${1:-}" != inside ]; then
         exit
     fi
     if [ $# = 0 ]; then
-        rustup target add "$target"
         here=$(dist/build.sh amd64 router)
         for profile in router release; do
             there=$(dist/build.sh "$arch" $profile)
