@@ -145,7 +145,7 @@ impl Network {
                 }
                 // This proves nothing about the earlier attempt: another node may know its outcome.
                 Verdict::Refused(failure) if attempts.may_be_applied() => {
-                    attempts.add(&node, NodeFailure::Refused(failure));
+                    attempts.add(&node, NodeFailure::Refused(Box::new(failure)));
                 }
                 Verdict::Settled(failure) | Verdict::Refused(failure) => {
                     tracing::info!(%node, reason = %failure.reason, "refused");

@@ -24,14 +24,14 @@ pub(super) enum NodeFailure {
     /// One side rejected the other's certificate.
     Tls(Refusal),
     /// The node cannot serve the call now, and has not executed it.
-    NotNow(Failure),
+    NotNow(Box<Failure>),
     /// The call was sent and not answered: a change may be applied.
     Lost(String),
     /// The node does not know the outcome of a change. The revision is the log index before its first attempt, if
     /// known.
-    Unsure(Failure, Option<Revision>),
+    Unsure(Box<Failure>, Option<Revision>),
     /// The node refused the call. This proves nothing about an earlier attempt, which may be applied.
-    Refused(Failure),
+    Refused(Box<Failure>),
     /// The deadline passed before this node was tried.
     NoTime,
     /// The user interrupted the call; this attempt changed nothing.
@@ -95,14 +95,14 @@ fn of_status<T>(status: &Status, change: bool) -> Verdict<T> {
     match (status.code(), &reason) {
         (_, Some(Reason::OutcomeUnknown)) if change => {
             let since = metadata::since(status.metadata());
-            Verdict::Elsewhere(NodeFailure::Unsure(failure, since))
+            Verdict::Elsewhere(NodeFailure::Unsure(Box::new(failure), since))
         }
         // A read that was forwarded to a leader that failed: it can be retried.
         (_, Some(Reason::OutcomeUnknown)) => Verdict::Elsewhere(NodeFailure::Lost(failure.message)),
         // Nodes give this code with a reason only to calls that they have not executed.
-        (Code::Unavailable, Some(_)) => Verdict::Elsewhere(NodeFailure::NotNow(failure)),
+        (Code::Unavailable, Some(_)) => Verdict::Elsewhere(NodeFailure::NotNow(Box::new(failure))),
         (Code::DeadlineExceeded, Some(_)) if !change => {
-            Verdict::Elsewhere(NodeFailure::NotNow(failure))
+            Verdict::Elsewhere(NodeFailure::NotNow(Box::new(failure)))
         }
         (_, Some(reason)) if reasons::is_settled(reason) => Verdict::Settled(failure),
         (_, Some(_)) => Verdict::Refused(failure),
@@ -281,7 +281,7 @@ impl<'a> Attempts<'a> {
             );
         }
         let answers = self.failed.iter().filter_map(|(_, failure)| match failure {
-            NodeFailure::NotNow(failure) => Some(failure),
+            NodeFailure::NotNow(failure) => Some(&**failure),
             _ => None,
         });
         if let Some(answered) = answers.max_by_key(|answer| answer.data.pair.is_some()) {

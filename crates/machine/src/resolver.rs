@@ -291,7 +291,7 @@ async fn apply(node: &OwnNode, first: &Plan, arguments: &Connect) -> Result<Conn
                     ..connected
                 });
             }
-            Err(failed) => failed,
+            Err(failed) => *failed,
         };
         let culprit = loss.as_ref().and_then(|loss| {
             let around = plan
@@ -318,7 +318,11 @@ async fn apply(node: &OwnNode, first: &Plan, arguments: &Connect) -> Result<Conn
     }
 }
 
-async fn perform(node: &OwnNode, plan: &Plan, arguments: &Connect) -> Result<Connection, Failed> {
+async fn perform(
+    node: &OwnNode,
+    plan: &Plan,
+    arguments: &Connect,
+) -> Result<Connection, Box<Failed>> {
     if let Some(obstacle) = &plan.obstacle {
         return Err(Failure::of(reasons::RESOLVER_MANUAL, obstacle).into());
     }

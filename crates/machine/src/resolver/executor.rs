@@ -66,18 +66,18 @@ pub(super) struct Executed {
 pub(super) struct Failed {
     pub(super) failure: Failure,
     /// The answer that the steps have broken, if that is the reason.
-    pub(super) loss: Option<Box<Loss>>,
+    pub(super) loss: Option<Loss>,
     /// The step that the user must take, if that is the reason. The new settings then stay.
     pub(super) left_to_user: Option<String>,
 }
 
-impl From<Failure> for Failed {
+impl From<Failure> for Box<Failed> {
     fn from(failure: Failure) -> Self {
-        Self {
+        Self::new(Failed {
             failure,
             loss: None,
             left_to_user: None,
-        }
+        })
     }
 }
 
@@ -104,7 +104,7 @@ impl<'a> Executor<'a> {
         mut self,
         plan: &Plan,
         earlier: Answers,
-    ) -> Result<Executed, Failed> {
+    ) -> Result<Executed, Box<Failed>> {
         let mut edit = LineEdit::of(&plan.steps);
         if matches!(plan.store, LineStore::Uci | LineStore::PiHoleFile) {
             edit.removed = LineEdit::of_setting(&plan.steps, plan.store).removed;
@@ -131,11 +131,11 @@ impl<'a> Executor<'a> {
                 plan.resolver.kind
             );
             let hint = "after that step, `router-hosts dns connect --apply` checks the answers";
-            return Err(Failed {
+            return Err(Box::new(Failed {
                 failure: Failure::of(reasons::RESOLVER_MANUAL, message).hint(hint),
                 loss: None,
                 left_to_user: Some(step),
-            });
+            }));
         }
 
         let answered = verify::until_answered(&self.node.path, plan).await;
@@ -144,11 +144,11 @@ impl<'a> Executor<'a> {
         if let Some(loss) = verify::lasting_loss(earlier, plan.address).await {
             let message = format!("after the change, the resolver at {} {loss}", plan.address);
             let failure = self.restore(Failure::of(reasons::RESOLVER_SETUP, message));
-            return Err(Failed {
+            return Err(Box::new(Failed {
                 failure,
-                loss: Some(Box::new(loss)),
+                loss: Some(loss),
                 left_to_user: None,
-            });
+            }));
         }
 
         // From here on, the change stays.

@@ -287,7 +287,7 @@ async fn open_store(
     let opened = Store::open(environment.store.clone(), directory, identity, options);
     opened.map_err(|cause| NodeError::Store {
         directory: directory.clone(),
-        cause,
+        cause: Box::new(cause),
     })
 }
 

@@ -18,7 +18,7 @@ pub enum NodeError {
     Store {
         directory: PathBuf,
         #[source]
-        cause: OpenError,
+        cause: Box<OpenError>,
     },
     /// openraft does not start with the stored state.
     #[error("cannot start Raft")]

@@ -133,7 +133,7 @@ pub(super) async fn run(
     );
     let store = store.map_err(|cause| NodeError::Store {
         directory: config.data_dir.clone(),
-        cause,
+        cause: Box::new(cause),
     })?;
     let listen = |cause| NodeError::Listen {
         address: config.listen.clone(),

@@ -76,7 +76,7 @@ struct DryRunResult {
 /// An import failed; nothing was changed, unless the status has another reason.
 pub(super) struct ImportFailure {
     /// The invalid lines, if they are the reason.
-    pub(super) lines: Option<v1::ImportHostsResponse>,
+    pub(super) lines: Option<Box<v1::ImportHostsResponse>>,
     /// The status of the call.
     pub(super) status: Status,
 }
@@ -397,7 +397,7 @@ impl ReceivedImport {
                 rejection.reason().into(),
                 with_lines(summary, &response.lines),
             ),
-            lines: Some(response),
+            lines: Some(Box::new(response)),
         }
     }
 

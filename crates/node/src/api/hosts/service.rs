@@ -217,7 +217,7 @@ impl HostsService for HostsApi {
             None => Err(failure.status),
             // The lines are sent as a message, because a status cannot hold all of them.
             Some(lines) => Ok(Response::new(
-                stream::iter([Ok(lines), Err(failure.status)]).boxed(),
+                stream::iter([Ok(*lines), Err(failure.status)]).boxed(),
             )),
         })
     }

@@ -52,7 +52,7 @@ pub(super) fn unreadable(errors: &ParseErrors) -> ImportFailure {
     } else {
         grpc_status::refused(Code::InvalidArgument, Reason::InvalidFile, message)
     };
-    let lines = Some(response);
+    let lines = Some(Box::new(response));
     ImportFailure { lines, status }
 }
 
