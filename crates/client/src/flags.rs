@@ -1,9 +1,20 @@
 //! Command-line flags that several commands share.
 
 use crate::output::{Format, Notes};
-use clap::Args;
+use clap::{Args, ValueEnum};
 use std::path::PathBuf;
 use std::time::Duration;
+
+/// What the cluster does with the entries that a resolver or router has of its own: the values of `--entries`.
+#[derive(ValueEnum, Copy, Clone, PartialEq, Eq, Debug)]
+pub enum Entries {
+    /// All resolvers get them, and an edit elsewhere disables the old entry
+    Follow,
+    /// All resolvers get them, and none of them is changed
+    ReadOnly,
+    /// They stay in this resolver only
+    Leave,
+}
 
 /// Flags of every command.
 #[derive(Args, Clone, Debug, Default)]

@@ -24,6 +24,7 @@ mod virtual_ip;
 mod vote_folder;
 mod withdraw;
 
+pub use client::flags::Entries;
 pub use entries::{Consent, Follow, follow, follow_router, offer_for_pihole, offer_for_router};
 pub use existing::keep_existing;
 pub use gateway::Gateway;
