@@ -109,13 +109,18 @@ pub(crate) fn scalar(value: impl Display) -> String {
     for c in text.chars() {
         match c {
             '"' | '\\' => quoted.extend(['\\', c]),
-            _ if breaks_a_line(c) || is_invisible(c) => {
+            _ if breaks_a_line(c) || is_invisible(c) || !is_printable(c) => {
                 quoted.push_str(&format!("\\U{:08x}", u32::from(c)));
             }
             _ => quoted.push(c),
         }
     }
     quoted + "\""
+}
+
+/// Whether YAML allows a character as it is (YAML 1.2, section 5.1).
+fn is_printable(c: char) -> bool {
+    !c.is_control() && !matches!(c, '\u{fffe}' | '\u{ffff}')
 }
 
 const KEYWORDS: [&str; 9] = ["null", "true", "false", "yes", "no", "on", "off", "y", "n"];

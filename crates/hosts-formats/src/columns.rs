@@ -5,7 +5,6 @@ use std::collections::btree_map::Entry;
 
 use super::host_fields::{ADDRESS, HOSTNAME, on_one_line};
 use super::policy_fields::PolicyColumn;
-use super::text;
 use hosts::{Absent, composed, shorten};
 
 /// A column whose content is read.
@@ -187,7 +186,7 @@ const LIST: [Option<Column>; 6] = [
 
 /// A name for a message, shortened. It may be in a legacy code page.
 pub(super) fn shown(name: &str) -> String {
-    shorten(&on_one_line(&text::comment(name).0))
+    shorten(&on_one_line(name))
 }
 
 /// The column with this name, and the position of the name in [`NAMES`]. Only letters and digits matter, in either case:

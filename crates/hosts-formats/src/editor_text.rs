@@ -16,7 +16,7 @@ use std::sync::Arc;
 use thiserror::Error;
 
 use crate::ParseFault;
-use crate::text::{BYTE_ORDER_MARK, convert_utf16, decode, line_ranges, lines};
+use crate::text::{BYTE_ORDER_MARK, decode, lines};
 use hosts::limits::LISTED_MAX;
 use hosts::{Data, Host, HostFields, Hostname, Tags, counted};
 
@@ -213,23 +213,22 @@ impl Edit {
 
 impl EditErrors {
     /// The text with a note above each line in `shown`; notes of an earlier call are removed. Lines end with LF, and
-    /// UTF-16 becomes UTF-8. A text that is too large or has mixed encodings is returned as it is.
+    /// the text becomes UTF-8, as the notes are. A text that is too large is returned as it is.
     pub fn marked(&self, text: &[u8]) -> Vec<u8> {
-        let Ok(lines) = convert_utf16(text) else {
+        let Ok(decoded) = decode(text) else {
             return text.to_vec();
         };
         let mut shown = self.shown.iter().peekable();
-        let mut marked = Vec::with_capacity(lines.len() + 128 * self.shown.len());
+        let mut marked = Vec::with_capacity(decoded.len() + 128 * self.shown.len());
         if text.starts_with(BYTE_ORDER_MARK) {
             marked.extend_from_slice(BYTE_ORDER_MARK);
         }
-        for (number, range) in (1..).zip(line_ranges(&lines)) {
+        for (number, line) in lines(&decoded) {
             while let Some(error) = shown.next_if(|error| error.line == number) {
                 marked.extend_from_slice(format!("{MARK}{}\n", error.fault).as_bytes());
             }
-            let line = lines.get(range).unwrap_or_default();
-            if !line.starts_with(MARK.as_bytes()) {
-                marked.extend_from_slice(line);
+            if !line.starts_with(MARK) {
+                marked.extend_from_slice(line.as_bytes());
                 marked.push(b'\n');
             }
         }

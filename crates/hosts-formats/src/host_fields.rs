@@ -9,7 +9,6 @@ use serde::Serialize;
 use super::earlier_server::respelling;
 use super::parsed::{ParseFault, ParsedRecord, WarningKind};
 use super::policy_fields::{PolicyColumns, PolicyFields, PolicyRecord};
-use super::text::{self, is_legacy};
 use hosts::{
     Address, Aliases, Comment, Host, HostFields, HostId, Hostname, InvalidHostId, Mac, Tag, Tags,
     Timestamp, TooMany, Ttl, breaks_a_line, composed, is_invisible, shorten,
@@ -106,14 +105,16 @@ impl FieldTexts<'_> {
         {
             return Err(ParseFault::NoName(address));
         }
-        let hostname = parse_name(required(HOSTNAME, hostname)?).map_err(in_field(HOSTNAME))?;
+        let hostname =
+            Hostname::parse(required(HOSTNAME, hostname)?).map_err(in_field(HOSTNAME))?;
         let hostname = in_domain(hostname, domain, &mut skipped);
         let names = aliases
             .iter()
             .flat_map(|names| names.split(separates_names));
         let names = names.map(trim).filter(|name| !name.is_empty());
-        let names: Result<Vec<Hostname>, _> = names.map(parse_name).collect();
-        let aliases = names.and_then(|names| Ok(aliases_beside(&hostname, names)?));
+        let names: Result<Vec<Hostname>, _> = names.map(Hostname::parse).collect();
+        let names = names.map_err(in_field(ALIASES))?;
+        let aliases = aliases_beside(&hostname, names);
         let tags = parse_tags(&tags, has_tag_list, &mut warnings).map_err(in_field(TAGS))?;
         let mut comment = comment;
         for (field, other) in &other_comments {
@@ -123,9 +124,7 @@ impl FieldTexts<'_> {
                 skipped.push(*field);
             }
         }
-        let (comment, legacy) = text::comment(comment);
-        warnings.extend(legacy);
-        let comment = Comment::parse_optional(&on_one_line(&comment));
+        let comment = Comment::parse_optional(&on_one_line(comment));
         let (policy, cleared) = policy.parse()?;
         let id = parse_id(id).unwrap_or_else(|_| {
             skipped.push(ID);
@@ -144,7 +143,7 @@ impl FieldTexts<'_> {
             aliases: aliases.map_err(in_field(ALIASES))?,
             hostname,
             tags,
-            comment: comment.map_err(|fault| in_field(COMMENT)(fault.into()))?,
+            comment: comment.map_err(in_field(COMMENT))?,
             enabled: !parse_bool(DISABLED, disabled)?.unwrap_or(false)
                 && parse_bool(ENABLED, enabled)?.unwrap_or(true),
             policy,
@@ -210,9 +209,9 @@ pub(super) fn in_domain(name: Hostname, domain: &str, skipped: &mut Vec<&'static
     let (label, _) = name.as_str().split_once('.').unwrap_or((name.as_str(), ""));
     let is_workgroup = WORKGROUPS.iter().any(|it| it.eq_ignore_ascii_case(domain));
     let is_domain = !is_workgroup && parse_bool(DOMAIN, domain).is_err();
-    let full = match parse_name(domain) {
+    let full = match Hostname::parse(domain) {
         Ok(full) if full.as_str().split('.').next() == Some(label) => Ok(full),
-        _ => parse_name(&format!("{label}.{domain}")),
+        _ => Hostname::parse(&format!("{label}.{domain}")),
     };
     match full {
         Ok(full) if full == name || is_domain && label == name.as_str() => full,
@@ -229,10 +228,10 @@ const WORKGROUPS: [&str; 3] = ["workgroup", "mshome", "arbeitsgruppe"];
 /// What device lists have in place of an unknown name.
 const NO_NAME: [&str; 6] = ["", "-", "--", "–", "—", "*"];
 
-pub(super) fn in_field(field: &'static str) -> impl Fn(ParseFault) -> ParseFault {
+pub(super) fn in_field<E: Into<ParseFault>>(field: &'static str) -> impl Fn(E) -> ParseFault {
     move |fault| ParseFault::Field {
         field,
-        fault: Box::new(fault),
+        fault: Box::new(fault.into()),
     }
 }
 
@@ -271,7 +270,6 @@ fn parse_address(text: &str) -> Result<Address, ParseFault> {
         return Ok(Address::new(ip));
     }
     Address::parse(text).map_err(|fault| match fault {
-        _ if is_legacy(text) => ParseFault::NotUtf8,
         _ if is_converted(text) => ParseFault::AddressAsNumber {
             input: shorten(text),
         },
@@ -319,13 +317,6 @@ fn is_converted(address: &str) -> bool {
 /// Other separators between thousands, as in French and Swiss numbers.
 const THOUSANDS: [char; 5] = [' ', '\u{a0}', '\u{202f}', '\'', '’'];
 
-fn parse_name(text: &str) -> Result<Hostname, ParseFault> {
-    match is_legacy(text) {
-        true => Err(ParseFault::NotUtf8),
-        false => Ok(Hostname::parse(text)?),
-    }
-}
-
 /// Names contain none of these characters.
 fn separates_names(c: char) -> bool {
     c.is_whitespace() || matches!(c, ';' | ',')
@@ -340,8 +331,6 @@ pub(super) fn parse_tags(
 ) -> Result<Tags, ParseFault> {
     let mut tags = Vec::new();
     for text in texts {
-        let (text, legacy) = text::comment(text);
-        warnings.extend(legacy.map(|_| WarningKind::LegacyTag));
         let items = text.split([';', ',', '\n', '\r']).map(trim);
         let is_list = are_items || texts.len() > 1 || text.contains([';', ',', '\n', '\r']);
         for item in items {

@@ -10,6 +10,7 @@
 //! - In a rendering of this crate, several lines of one host become one host again, and all names are kept.
 //! - Below the header of the earlier server, a comment may end with tags: see `earlier_server`.
 
+use std::borrow::Cow;
 use std::collections::BTreeSet;
 
 use super::earlier_server::{self, respelling, split_tags};
@@ -18,7 +19,7 @@ use super::local_lines::{is_local_line, is_local_name, is_own_name, own_names};
 use super::merge_lines::NameHashes;
 use super::parsed::{Collector, Invalid, ParseErrors, ParseFault, Parsed, Place, Row, WarningKind};
 use super::rendered_lines::RenderedLines;
-use super::text::{comment, is_blank, is_legacy, lines};
+use super::text::{is_blank, lines};
 use hosts::limits::{ALIASES_MAX, FILE_LINE_BYTES_MAX};
 use hosts::memory::ImportRoom;
 use hosts::{Address, Comment, HostFields, Hostname, Tags, is_invisible};
@@ -45,7 +46,6 @@ pub(super) fn parse_lines(
         collector,
         rendered: RenderedLines::default(),
         names: NameHashes::default(),
-        has_legacy: is_legacy(&text),
         is_of_earlier_server: false,
     };
     let mut words = Vec::new();
@@ -79,8 +79,6 @@ struct Parser {
     collector: Collector,
     rendered: RenderedLines,
     names: NameHashes,
-    /// Whether the file has characters that were not UTF-8.
-    has_legacy: bool,
     is_of_earlier_server: bool,
 }
 
@@ -93,9 +91,6 @@ impl Parser {
         words: &mut Vec<&'a str>,
     ) -> Result<(), ParseFault> {
         let (text, mut remark) = split_comment(line)?;
-        if self.has_legacy && is_legacy(text) {
-            return Err(ParseFault::NotUtf8);
-        }
         // Splitting takes most of the time of a line, so it is done once.
         words.clear();
         if text.is_ascii() && !text.contains(FORM_FEED) {
@@ -111,10 +106,6 @@ impl Parser {
         let Some((word, names)) = words.split_first() else {
             self.rendered.read_comment(line);
             self.is_of_earlier_server |= line == earlier_server::HEADER;
-            // The comment is not stored, but a file in another encoding than expected is worth a warning.
-            if self.has_legacy && is_legacy(line) {
-                self.collector.warn(place, WarningKind::LegacyComment);
-            }
             return Ok(());
         };
         // In a rendering, these names were added on purpose.
@@ -214,18 +205,18 @@ impl Parser {
 /// It separates words in ASCII, and is an invalid character here.
 const FORM_FEED: char = '\x0c';
 
-/// The comment of a host, with a warning if it is not as in the file.
+/// The comment of a host, or a warning if it is invalid.
 fn parse_comment(text: &str) -> (Option<Comment>, Option<WarningKind>) {
     if text.is_empty() {
         return (None, None);
     }
-    let (mut text, warning) = comment(text);
+    let mut text = Cow::from(text);
     let is_other_space = |c| matches!(c, '\t' | '\u{feff}');
     if text.contains(is_other_space) {
         text = text.replace(is_other_space, " ").into();
     }
     match Comment::parse_optional(&text) {
-        Ok(comment) => (comment, warning),
+        Ok(comment) => (comment, None),
         Err(why) => (None, Some(WarningKind::CommentDropped(why))),
     }
 }

@@ -36,7 +36,7 @@ use super::parsed::{
     Collector, Invalid, ParseErrors, ParseFault, Parsed, ParsedRecord, Place, WarningKind,
 };
 use super::policy_fields::PolicyColumns;
-use super::text::{LineCounter, is_blank, is_legacy};
+use super::text::{LineCounter, is_blank};
 use hosts::limits::{FILE_RECORD_BYTES_MAX, LISTED_MAX, PARSER_WORDS_CHARS_MAX};
 use hosts::memory::ImportRoom;
 use hosts::{Host, shorten_to};
@@ -329,7 +329,6 @@ impl<'a> Records<'a> {
             words: words.to_owned(),
         };
         let fault = match rest.chars().next() {
-            _ if rest.get(..2).is_some_and(is_legacy) => ParseFault::NotUtf8,
             Some('/' | '#') => json("JSON has no comments"),
             Some('}' | ']') if before.trim_end().ends_with(',') => {
                 json("delete the trailing comma before this bracket")
@@ -379,9 +378,6 @@ fn expected(what: &str, key: &str) -> ParseFault {
 
 fn fault(error: &serde_json::Error) -> ParseFault {
     let words = error.to_string();
-    if is_legacy(&words) {
-        return ParseFault::NotUtf8;
-    }
     // The caller reports the line; the parser counts lines from the start of the record.
     let words = words
         .rsplit_once(" at line ")

@@ -41,7 +41,7 @@ pub use parsed::{
 pub use policy_fields::{OptionsRecord, PolicyColumns, PolicyRecord};
 pub use rendering::{RenderedText, Rendering};
 pub use text::plain_text;
-pub use toml_text::{TomlCharacter, toml_text};
+pub use toml_text::TomlCharacter;
 
 /// Reads a file in `format`.
 ///

@@ -143,12 +143,6 @@ pub enum WarningKind {
     /// An invalid comment was dropped.
     #[error("the comment was dropped")]
     CommentDropped(#[source] InvalidText),
-    /// A comment in a legacy code page. Another one than Windows-1252 gives wrong letters.
-    #[error("the comment is not UTF-8: it was read as Windows-1252")]
-    LegacyComment,
-    /// A tag in a legacy code page. Another one than Windows-1252 gives wrong letters.
-    #[error("a tag is not UTF-8: it was read as Windows-1252")]
-    LegacyTag,
     /// Several words in a list of tags, which may be meant as one tag.
     #[error("`{0}` was read as several tags, because a tag is one word")]
     SplitTag(String),
@@ -267,7 +261,7 @@ impl Collector {
     /// Decodes a file, and starts to collect its hosts.
     ///
     /// # Errors
-    /// It is too large, or not a text in one encoding.
+    /// It is too large, or not a text.
     pub(super) fn read(
         bytes: &[u8],
         invalid: Invalid,

@@ -158,7 +158,7 @@ impl<'a> PolicyFields<'a> {
     ) -> Result<Option<T>, ParseFault> {
         let text = self.text(column).filter(|text| !text.is_empty());
         let value = text.map(parse).transpose();
-        value.map_err(|fault| in_field(column.name())(fault.into()))
+        value.map_err(in_field(column.name()))
     }
 
     fn text(&self, column: PolicyColumn) -> Option<&'a str> {

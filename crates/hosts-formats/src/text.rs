@@ -1,39 +1,29 @@
-//! Bytes of a file as text: encodings, line ends, blanks and line numbers.
+//! Bytes of a file as text: its size, line ends, blanks and line numbers.
 //!
-//! A file is UTF-8 or UTF-16. Other bytes are read as Windows-1252 and marked with [`LEGACY`], so that a parser can
-//! accept them in a comment and reject them elsewhere. A line ends with LF, CRLF, CR or CR CR LF, which is a CRLF whose
-//! LF was converted again.
+//! A line ends with LF, CRLF, CR or CR CR LF, which is a CRLF whose LF was converted again.
 
 use std::borrow::Cow;
 use std::iter;
-use std::net::IpAddr;
 use std::ops::Range;
 
-use super::parsed::{ParseFault, WarningKind};
-use hosts::limits::{FILE_BYTES_MAX, LEGACY_BYTES_MAX};
+use super::parsed::ParseFault;
+use hosts::decode_text;
+use hosts::limits::FILE_BYTES_MAX;
 
 pub(crate) const BYTE_ORDER_MARK: &[u8] = b"\xef\xbb\xbf";
-
-/// Precedes each character that was decoded from a legacy code page. It is a control character, so no name, tag or
-/// comment contains it.
-const LEGACY: char = '\u{81}';
 
 /// Decodes a file, without a leading byte order mark.
 ///
 /// # Errors
-/// The line of the first error, and the error.
+/// It is too large. The error comes with line 1.
 pub(crate) fn decode(bytes: &[u8]) -> Result<Cow<'_, str>, (u32, ParseFault)> {
-    match convert_utf16(bytes)? {
-        Cow::Borrowed(bytes) => decode_legacy(bytes),
-        Cow::Owned(bytes) => {
-            let text = String::from_utf8(bytes).expect("UTF-16 was converted to UTF-8");
-            Ok(text.into())
-        }
+    if bytes.len() > FILE_BYTES_MAX {
+        return Err((1, ParseFault::FileTooLarge));
     }
+    Ok(decode_text(bytes))
 }
 
-/// Decodes a text of another format than those in this crate: LF ends each line, and NULs at the end are removed. Bytes
-/// that are not UTF-8 are read as Windows-1252.
+/// Decodes a text of another format than those in this crate: LF ends each line, and NULs at the end are removed.
 ///
 /// # Errors
 /// The line of the first error, counted from 1, and the error.
@@ -41,10 +31,10 @@ pub fn plain_text(bytes: &[u8]) -> Result<String, (u32, ParseFault)> {
     let text = decode(bytes)?;
     let text = text.trim_end_matches('\0');
     if let Some(nul) = text.find('\0') {
-        return Err((line_at(text.as_bytes(), nul), ParseFault::Nul));
+        return Err((LineCounter::of(text.as_bytes()).at(nul), ParseFault::Nul));
     }
-    // Most files need no change. Searching for two characters takes a fraction of the time of splitting all lines.
-    if !text.contains('\r') && !is_legacy(text) {
+    // Most files need no change. Searching for a character takes a fraction of the time of splitting all lines.
+    if !text.contains('\r') {
         return Ok(text.to_owned());
     }
     let mut plain = String::with_capacity(text.len());
@@ -52,156 +42,9 @@ pub fn plain_text(bytes: &[u8]) -> Result<String, (u32, ParseFault)> {
         if number > 1 {
             plain.push('\n');
         }
-        plain.push_str(&comment(line).0);
+        plain.push_str(line);
     }
     Ok(plain)
-}
-
-/// Converts UTF-16 to UTF-8; other bytes stay as they are. A leading byte order mark is removed.
-///
-/// # Errors
-/// As [`decode`].
-pub(crate) fn convert_utf16(bytes: &[u8]) -> Result<Cow<'_, [u8]>, (u32, ParseFault)> {
-    if bytes.len() > FILE_BYTES_MAX {
-        return Err((1, ParseFault::FileTooLarge));
-    }
-    let converted: Cow<'_, [u8]> = match bytes {
-        [0xff, 0xfe, units @ ..] => from_utf16(units, u16::from_le_bytes)?.into(),
-        [0xfe, 0xff, units @ ..] => from_utf16(units, u16::from_be_bytes)?.into(),
-        [a, 0, b, 0, ..] if begins_text(*a, *b) => from_utf16(bytes, u16::from_le_bytes)?.into(),
-        [0, a, 0, b, ..] if begins_text(*a, *b) => from_utf16(bytes, u16::from_be_bytes)?.into(),
-        _ => bytes.strip_prefix(BYTE_ORDER_MARK).unwrap_or(bytes).into(),
-    };
-    match utf16_part(&converted) {
-        Some(at) => Err((line_at(&converted, at), ParseFault::MixedEncodings)),
-        None => Ok(converted),
-    }
-}
-
-fn from_utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> Result<Vec<u8>, (u32, ParseFault)> {
-    let (units, rest) = bytes.as_chunks::<2>();
-    // The text up to the first error, and whether there is none.
-    let decode = |units: &[[u8; 2]]| {
-        let mut text = String::with_capacity(units.len());
-        let mut decoded = char::decode_utf16(units.iter().map(|bytes| unit(*bytes)));
-        let is_valid = decoded.all(|decoded| match decoded {
-            // A byte order mark in the other byte order.
-            Ok('\u{fffe}') | Err(_) => false,
-            Ok(c) => {
-                text.push(c);
-                true
-            }
-        });
-        (text, is_valid)
-    };
-    let mixed = |text: &str| {
-        let line = line_at(text.as_bytes(), text.len());
-        Err((line, ParseFault::MixedEncodings))
-    };
-    if let Some(at) = ascii_part(bytes) {
-        let (before, _) = decode(units.get(..at / 2).unwrap_or_default());
-        return mixed(&before);
-    }
-    let (mut text, is_valid) = decode(units);
-    match rest {
-        _ if !is_valid => return mixed(&text),
-        [] => {}
-        // One of the NULs that a power cut leaves at the end.
-        [0] => text.push('\0'),
-        _ => return mixed(&text),
-    }
-    Ok(text.into_bytes())
-}
-
-/// The position of an ASCII part in UTF-16, as a program that appends lines makes it. Such a part decodes to valid CJK
-/// characters, and is recognised by an IP address.
-fn ascii_part(bytes: &[u8]) -> Option<usize> {
-    let mut at = 0;
-    let words = bytes.split(|byte| !byte.is_ascii_hexdigit() && !matches!(byte, b'.' | b':'));
-    let mut words = words.map(|word| {
-        let begins = at;
-        at += word.len() + 1;
-        (begins, word)
-    });
-    let is_address = |word: &[u8]| {
-        let word = std::str::from_utf8(word).unwrap_or_default();
-        word.len() > 2 && word.parse::<IpAddr>().is_ok()
-    };
-    // The word may begin with the last byte of the UTF-16 part.
-    let address = words.find(|(_, word)| is_address(word) || word.get(1..).is_some_and(is_address));
-    address.map(|(begins, _)| begins)
-}
-
-/// The position of a UTF-16 part in other text. There, ASCII characters alternate with NULs.
-fn utf16_part(bytes: &[u8]) -> Option<usize> {
-    // `contains` is faster than `position`, and most files have no NUL.
-    if !bytes.contains(&0) {
-        return None;
-    }
-    let first = bytes.iter().position(|byte| *byte == 0)?.saturating_sub(1);
-    let mut windows = bytes.get(first..)?.windows(4);
-    let at = windows.position(|window| match *window {
-        [a, 0, b, 0] | [0, a, 0, b] => is_text(a) && is_text(b),
-        _ => false,
-    })?;
-    Some(first + at)
-}
-
-const fn is_text(byte: u8) -> bool {
-    matches!(byte, b' '..=b'~')
-}
-
-/// Whether a file without a byte order mark may begin with these characters.
-fn begins_text(first: u8, second: u8) -> bool {
-    let begins = |byte| is_text(byte) || matches!(byte, b'\t' | b'\r' | b'\n');
-    begins(first) && begins(second)
-}
-
-/// Decodes UTF-8. Each invalid byte becomes [`LEGACY`] and its character in Windows-1252.
-fn decode_legacy(bytes: &[u8]) -> Result<Cow<'_, str>, (u32, ParseFault)> {
-    if let Ok(text) = std::str::from_utf8(bytes) {
-        return Ok(text.into());
-    }
-    let mut text = String::with_capacity(bytes.len());
-    let mut legacy = 0;
-    for chunk in bytes.utf8_chunks() {
-        text.push_str(chunk.valid());
-        legacy += chunk.invalid().len();
-        if legacy > LEGACY_BYTES_MAX {
-            return Err((line_at(text.as_bytes(), text.len()), ParseFault::NotUtf8));
-        }
-        for byte in chunk.invalid() {
-            text.extend([LEGACY, windows_1252(*byte)]);
-        }
-    }
-    Ok(text.into())
-}
-
-/// The character of a byte above 0x7F (WHATWG Encoding Standard, index windows-1252).
-fn windows_1252(byte: u8) -> char {
-    const FROM_0X80: [char; 32] = [
-        '€', '\u{fffd}', '‚', 'ƒ', '„', '…', '†', '‡', 'ˆ', '‰', 'Š', '‹', 'Œ', '\u{fffd}', 'Ž',
-        '\u{fffd}', '\u{fffd}', '‘', '’', '“', '”', '•', '–', '—', '˜', '™', 'š', '›', 'œ',
-        '\u{fffd}', 'ž', 'Ÿ',
-    ];
-    let special = FROM_0X80.get(usize::from(byte.wrapping_sub(0x80)));
-    special.copied().unwrap_or(char::from(byte))
-}
-
-/// Whether a text has characters that were not UTF-8.
-pub(crate) fn is_legacy(text: &str) -> bool {
-    text.contains(LEGACY)
-}
-
-/// A comment as it was meant, with a warning if it was not UTF-8.
-pub(crate) fn comment(text: &str) -> (Cow<'_, str>, Option<WarningKind>) {
-    match is_legacy(text) {
-        true => (
-            text.replace(LEGACY, "").into(),
-            Some(WarningKind::LegacyComment),
-        ),
-        false => (text.into(), None),
-    }
 }
 
 /// Whether a character separates words: a tab or any space, also one that does not break a line, or a byte order mark
@@ -239,10 +82,6 @@ pub(crate) fn line_ranges(bytes: &[u8]) -> impl Iterator<Item = Range<usize>> {
 pub(crate) fn lines(text: &str) -> impl Iterator<Item = (u32, &str)> {
     let lines = line_ranges(text.as_bytes()).map(|range| text.get(range).unwrap_or_default());
     (1..).zip(lines)
-}
-
-fn line_at(bytes: &[u8], offset: usize) -> u32 {
-    LineCounter::of(bytes).at(offset)
 }
 
 /// Counts lines while it reads each byte once.
@@ -316,28 +155,29 @@ mod tests {
     }
 
     #[test]
-    fn invalid_text_is_reported_with_its_line() {
-        assert_eq!(decode(b"\xef\xbb\xbfa\n"), Ok("a\n".into()));
-        let mixed = |line| Err((line, ParseFault::MixedEncodings));
-        assert_eq!(decode(b"a\nb\r\nc\0d\0"), mixed(3));
-        assert_eq!(decode(b"\xff\xfea\0\n\0::1 b"), mixed(2));
-        assert_eq!(decode(b"\xff\xfea\0\r\0\n\0\x00\xd8b\0"), mixed(2));
+    fn the_size_of_a_file_is_limited() {
         let large = vec![b' '; FILE_BYTES_MAX + 1];
         assert_eq!(decode(&large), Err((1, ParseFault::FileTooLarge)));
         assert!(decode(&large[1..]).is_ok());
     }
 
     #[test]
-    fn legacy_bytes_are_limited_because_they_need_more_memory() {
-        let mut text = vec![0xe4; LEGACY_BYTES_MAX];
-        assert!(is_legacy(&decode(&text).unwrap()));
-        text.extend(b"\n\xe4");
-        assert_eq!(decode(&text), Err((2, ParseFault::NotUtf8)));
-    }
-
-    #[test]
-    fn a_legacy_comment_is_windows_1252() {
-        let text = decode(b"Ger\xe4t \x80 \x81 \xc3\xa4").unwrap();
-        assert_eq!(comment(&text).0, "Gerät € \u{fffd} ä");
+    fn the_encodings_and_line_ends_of_editors_are_read() {
+        let text = "a = 1\n# Gerät\nb = 2\n";
+        let utf16 = |order: fn(u16) -> [u8; 2]| {
+            let units = "\u{feff}".encode_utf16().chain(text.encode_utf16());
+            units.flat_map(order).collect::<Vec<_>>()
+        };
+        for bytes in [
+            format!("\u{feff}{text}").into_bytes(),
+            text.replace('\n', "\r").into_bytes(),
+            text.replace('\n', "\r\n").into_bytes(),
+            format!("{text}\0\0\0").into_bytes(),
+            b"a = 1\n# Ger\xe4t\nb = 2\n".to_vec(),
+            utf16(u16::to_le_bytes),
+            utf16(u16::to_be_bytes),
+        ] {
+            assert_eq!(plain_text(&bytes).as_deref(), Ok(text));
+        }
     }
 }

@@ -22,6 +22,7 @@ mod consequence;
 mod counted;
 mod digest;
 pub mod dynamic_update;
+mod encoding;
 pub mod error_chain;
 pub mod failover;
 mod history;
@@ -71,6 +72,7 @@ pub use consequence::{
 };
 pub use counted::counted;
 pub use digest::{Digest, Fingerprint, Hasher, Sha256, hex, sha256};
+pub use encoding::decode_text;
 pub use history::{HistoryEntry, HistoryUnavailable};
 pub use home::Home;
 pub use host::{Host, HostFields, HostId, InvalidHostId};

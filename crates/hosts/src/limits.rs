@@ -84,9 +84,9 @@ pub const FILE_BYTES_MAX: usize = 128 * 1024 * 1024;
 /// the length of a line in block lists.
 pub const TEXT_BYTES_MAX: usize = 32 * 1024 * 1024;
 
-/// Bytes of an imported file that are not UTF-8. Each needs up to five bytes in memory; as parts of comments, so many
-/// would fill thousands of pages.
-pub const LEGACY_BYTES_MAX: usize = TEXT_BYTES_MAX / 8;
+/// Bytes by which the encoding of a file is guessed, from the first one that is not ASCII: about 1,000 hosts. The guess
+/// tries each byte in 27 encodings, which takes longer than parsing it.
+pub const ENCODING_SAMPLE_BYTES_MAX: usize = 64 * 1024;
 
 /// Bytes of one line of an imported hosts file, without its end. Older versions of `CoreDNS` have the same limit.
 pub const FILE_LINE_BYTES_MAX: usize = 64 * 1024;

@@ -2,7 +2,7 @@
 
 use std::net::IpAddr;
 
-use hosts::{Mac, unix_seconds};
+use hosts::{Mac, Timestamp, unix_seconds};
 use serde::Deserialize;
 
 use crate::file::{End, FileLease, InvalidFile, LeaseFile, Source, device_name};
@@ -51,19 +51,10 @@ fn lease(stored: &StoredLease) -> Option<FileLease> {
     })
 }
 
-/// Reads RFC 3339, which has the offset of the server's time zone.
+/// Reads RFC 3339, which has the offset of the server's time zone. Go writes the year 1 for a time that is not set.
 fn date(text: &str) -> Option<u64> {
-    let local = unix_seconds(text)?;
-    if text.ends_with('Z') {
-        return Some(local);
+    match Timestamp::from_rfc_3339(text) {
+        Some(time) => Some(time.as_millis() / 1000),
+        None => unix_seconds(text).filter(|seconds| *seconds == 0),
     }
-    let (_, time) = text.split_once('T')?;
-    let (hours, minutes) = time.rsplit_once(['+', '-'])?.1.split_once(':')?;
-    let (hours, minutes): (u8, u8) = (hours.parse().ok()?, minutes.parse().ok()?);
-    let offset = (u64::from(hours) * 60 + u64::from(minutes)) * 60;
-    Some(if time.contains('+') {
-        local.saturating_sub(offset)
-    } else {
-        local + offset
-    })
 }

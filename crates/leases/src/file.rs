@@ -1,9 +1,10 @@
 //! Lease files: what all formats have in common, and the detection of the format. Only IPv4 is read.
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 
-use hosts::Mac;
+use hosts::{Mac, decode_text};
 use thiserror::Error;
 
 use crate::{adguard, dnsmasq_leases, isc, kea};
@@ -16,7 +17,7 @@ pub fn parse(bytes: &[u8]) -> Result<LeaseFile, InvalidFile> {
     if kea::is_kea(bytes) {
         return kea::parse_kea(&[bytes]);
     }
-    let text = String::from_utf8_lossy(content(bytes)?);
+    let text = content(bytes)?;
     if text.trim_ascii().is_empty() {
         Ok(LeaseFile::default())
     } else if text.trim_ascii_start().starts_with('{') {
@@ -30,13 +31,12 @@ pub fn parse(bytes: &[u8]) -> Result<LeaseFile, InvalidFile> {
     }
 }
 
-/// The bytes of a file without a byte order mark.
-pub(crate) fn content(bytes: &[u8]) -> Result<&[u8], InvalidFile> {
-    match bytes {
-        _ if bytes.len() > FILE_BYTES_MAX => Err(InvalidFile::TooLarge),
-        [0xff, 0xfe, ..] | [0xfe, 0xff, ..] => Err(InvalidFile::Utf16),
-        [0xef, 0xbb, 0xbf, rest @ ..] | rest => Ok(rest),
+/// The text of a file that is not too large.
+pub(crate) fn content(bytes: &[u8]) -> Result<Cow<'_, str>, InvalidFile> {
+    if bytes.len() > FILE_BYTES_MAX {
+        return Err(InvalidFile::TooLarge);
     }
+    Ok(decode_text(bytes))
 }
 
 /// The content of a lease file. The default is that of an empty or absent file.
@@ -118,9 +118,6 @@ pub enum InvalidFile {
     /// It is cut off, as while its server writes it.
     #[error("it ends in the middle of a line")]
     Incomplete,
-    /// An editor saved it as UTF-16.
-    #[error("it is UTF-16 text: save it as UTF-8")]
-    Utf16,
     /// It has no known format.
     #[error("it is no lease file of dnsmasq, Kea (DHCPv4), ISC dhcpd or AdGuard Home")]
     UnknownFormat,

@@ -8,7 +8,7 @@ use crate::file::{
 
 /// Whether a file begins with the header of Kea for DHCPv4.
 pub fn is_kea(bytes: &[u8]) -> bool {
-    content(bytes).is_ok_and(|bytes| bytes.starts_with(b"address,hwaddr,"))
+    content(bytes).is_ok_and(|text| text.starts_with("address,hwaddr,"))
 }
 
 /// Reads the parts of a journal, the oldest first: see [`KEA_SUFFIXES`].
@@ -18,7 +18,7 @@ pub fn is_kea(bytes: &[u8]) -> bool {
 pub fn parse_kea(parts: &[&[u8]]) -> Result<LeaseFile, InvalidFile> {
     let mut texts = Vec::new();
     for part in parts.iter().filter(|part| !part.is_empty()) {
-        texts.push(String::from_utf8_lossy(content(part)?));
+        texts.push(content(part)?);
     }
     if texts.last().is_some_and(|text| !text.ends_with('\n')) {
         return Err(InvalidFile::Incomplete);

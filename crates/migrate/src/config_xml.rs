@@ -59,22 +59,10 @@ pub(crate) fn records(text: &str) -> Result<Records, (u32, ParseFault)> {
     }
     let lines = Lines::of(text);
     let skipped = text.len() - xml.len();
-    // Values of attributes contain no `<`.
-    let mut at = skipped;
-    for tag in xml.split('<') {
-        if attributes(tag) > XML_ATTRIBUTES_MAX {
-            let why = format!("an element has more than {XML_ATTRIBUTES_MAX} attributes");
-            return Err(unreadable(lines.at(at), &why));
-        }
-        at += tag.len() + 1;
-    }
-    // `contains` is faster than `matches`, and most files have no namespace.
-    if xml.contains("xmlns") && xml.matches("xmlns").nth(XML_NAMESPACES_MAX).is_some() {
-        let why = format!("it has more than {XML_NAMESPACES_MAX} namespaces");
-        return Err(unreadable(1, &why));
-    }
     let options = ParsingOptions {
         nodes_limit: XML_NODES_MAX,
+        attributes_limit: XML_ATTRIBUTES_MAX,
+        namespaces_limit: XML_NAMESPACES_MAX,
         ..ParsingOptions::default()
     };
     let document = Document::parse_with_options(xml, options).map_err(|error| {
@@ -94,27 +82,6 @@ pub(crate) fn records(text: &str) -> Result<Records, (u32, ParseFault)> {
     };
     reader.read();
     Ok(reader.records)
-}
-
-/// The number of attributes of a start tag, whose text begins after `<`.
-fn attributes(tag: &str) -> usize {
-    if tag.starts_with(['!', '?', '/']) {
-        return 0;
-    }
-    let mut quote = None;
-    let mut quotes = 0;
-    for byte in tag.bytes() {
-        match (quote, byte) {
-            (None, b'>') => break,
-            (None, b'"' | b'\'') => {
-                quote = Some(byte);
-                quotes += 1;
-            }
-            (Some(open), _) if open == byte => quote = None,
-            _ => {}
-        }
-    }
-    quotes
 }
 
 struct Reader<'a> {

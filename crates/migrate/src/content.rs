@@ -15,11 +15,13 @@ mod markdown;
 mod notes;
 mod wording;
 
+use std::borrow::Cow;
 use std::path::Path;
 
 use hosts::error_chain::chain;
+use hosts::limits::FILE_BYTES_MAX;
 use hosts::memory::ImportRoom;
-use hosts::{Absent, ConflictMode, Host, HostFields, RecordImport, sort};
+use hosts::{Absent, ConflictMode, Host, HostFields, RecordImport, decode_text, sort};
 use hosts_formats::{
     FileFormat, Invalid, ParseError, ParseErrors, ParseFault, Parsed, Place, parse_within,
 };
@@ -176,10 +178,16 @@ impl Content {
         if format::is_spreadsheet(&file) {
             return Err(ContentError::Spreadsheet);
         }
+        if room.after_file(&file, FILE_COPIES).is_none() {
+            return Err(ContentError::of_fault(Place::line(1), &ParseFault::NoRoom));
+        }
+        // A larger file is rejected later, and must not shrink below the limit: its end has not been read.
+        if file.len() <= FILE_BYTES_MAX && !archive::is_archive(&file) {
+            convert_to_utf8(&mut file);
+        }
         fence::remove(&mut file);
         if options.from.is_none()
             && options.take != Take::Records
-            && room.after_file(&file, FILE_COPIES).is_some()
             && let Some(hosts) = earlier_server::as_hosts_file(&file)
         {
             drop(file);
@@ -188,12 +196,27 @@ impl Content {
                 .map(Self::with_zone_warnings);
         }
         let as_csv = ImportFormat::File(FileFormat::Csv);
+        // The file of another format may have a table in one of its values.
+        let is_page = || {
+            detect(&file, FileFormat::Hosts, room).is_none()
+                && format::has_no_host(&file)
+                && !csv::is_table(&file, None, options, sheet, room)
+        };
         if options.from.is_none_or(|from| from == as_csv)
-            && room.after_file(&file, FILE_COPIES).is_some()
-            && let Some(csv) = markdown::table_as_csv(&file)
+            && let Some(table) = markdown::only_table(&file)
+            && (table.other_text.is_none() || is_page())
         {
-            file = csv.into_bytes();
+            drop(file);
             options.from = Some(as_csv);
+            let csv = table.csv.into_bytes();
+            let mut content = Self::read_unfenced(name, csv, options, sheet, room)?;
+            if let Some(line) = table.other_text {
+                let why = "the text outside of the table is not imported".to_owned();
+                let note = Note::new(Place::line(line), "WARNING", why);
+                content.warnings.shown.insert(0, note);
+                content.warnings.total += 1;
+            }
+            return Ok(content);
         }
         let has_table = markdown::has_table(&file);
         let has_fence = fence::is_in(&file);
@@ -203,7 +226,7 @@ impl Content {
                 return configuration;
             }
             if has_table && let ContentError::UnknownFormat(note) = error {
-                let why = "it has a Markdown table: keep only one table and no other text, and begin each row with `|`";
+                let why = "it has a Markdown table: keep only one table, and begin each row with `|`";
                 return invalid(why.to_owned(), note.into());
             }
             if has_fence && let ContentError::Invalid { why, .. } = &mut error {
@@ -228,14 +251,10 @@ impl Content {
         let may_be_json = options
             .from
             .is_none_or(|from| from == ImportFormat::File(FileFormat::Json));
-        let split = match (may_be_json, options.take) {
-            (false, _) => None,
-            // Hosts of other programs may have the keys of a record, too: the parser of hosts judges such a file.
-            (true, Take::Hosts) => json::split(&file)
-                .ok()
-                .flatten()
-                .filter(|it| it.invalid.total == 0),
-            (true, _) => json::split(&file)?,
+        let split = if may_be_json {
+            json::split(&file)?
+        } else {
+            None
         };
         let absent_of_records = split.as_ref().map(json::Split::absent);
         let mut content = match split {
@@ -590,6 +609,17 @@ impl Content {
         match self.lines.as_ref().or(self.shifted_lines.as_ref()) {
             Some(places) => Origin(places).translate_answer(lines, &self.bytes, self.format),
             None => lines,
+        }
+    }
+}
+
+/// Converts a text to UTF-8 without a byte order mark, so that all readers and the node get the same letters.
+fn convert_to_utf8(file: &mut Vec<u8>) {
+    match decode_text(file) {
+        Cow::Owned(text) => *file = text.into_bytes(),
+        Cow::Borrowed(text) => {
+            let mark_bytes = file.len() - text.len();
+            file.drain(..mark_bytes);
         }
     }
 }

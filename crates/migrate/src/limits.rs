@@ -20,7 +20,7 @@ pub const INVALID_MAX: usize = 10_000;
 /// Characters of a record in that list: the width of a terminal.
 pub const RECORD_CHARS_MAX: usize = 80;
 
-/// Bytes of a TOML or YAML file, both as it is saved and as UTF-8. 50,000 hosts fit.
+/// Bytes of a TOML or YAML file. 50,000 hosts fit.
 pub const CONFIG_BYTES_MAX: usize = 4 * 1024 * 1024;
 
 /// Bytes at the beginning of a file that are searched for signs of a program: those of the largest TOML or YAML file,
@@ -37,10 +37,10 @@ pub const YAML_DEPTH_MAX: usize = 64;
 pub const XML_NODES_MAX: u32 = 1_000_000;
 
 /// Attributes of an XML element: ten times those of the router programs. The parser compares each with all others.
-pub const XML_ATTRIBUTES_MAX: usize = 50;
+pub const XML_ATTRIBUTES_MAX: u32 = 50;
 
-/// Namespaces of an XML file. The router programs have none, and the parser copies those of the outer elements.
-pub const XML_NAMESPACES_MAX: usize = 1000;
+/// Namespaces of an XML file, with the copies that an inner element with its own gets. The router programs have none.
+pub const XML_NAMESPACES_MAX: u32 = 1000;
 
 /// Files of an archive: three times those of the largest backups of Pi-hole.
 pub const ARCHIVE_FILES_MAX: usize = 1000;

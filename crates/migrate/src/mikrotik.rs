@@ -9,6 +9,7 @@ use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::net::IpAddr;
 
+use hosts::decode_text;
 use hosts::limits::FILE_LINE_BYTES_MAX;
 use hosts_formats::ParseFault;
 
@@ -283,9 +284,6 @@ fn add(records: &mut Records, line: u32, command: &str, entry: &str, disabled: b
             _ => records.unknown(line, &format!("{key}=")),
         }
     }
-    if !disabled && raw_fields(entry).any(|(_, value)| str::from_utf8(&value).is_err()) {
-        records.latin_text.get_or_insert(line);
-    }
     let field = |wanted| {
         fields(entry)
             .find(|(key, _)| *key == wanted)
@@ -467,9 +465,10 @@ fn with_comment(line: &str) -> Cow<'_, str> {
     }
 }
 
-/// The fields `key=value` of an entry, without quotes.
+/// The fields `key=value` of an entry, without quotes. Routers store a comment as the bytes that were typed, in any
+/// encoding.
 fn fields(entry: &str) -> impl Iterator<Item = (&str, String)> {
-    raw_fields(entry).map(|(key, value)| (key, decoded(value)))
+    raw_fields(entry).map(|(key, value)| (key, decode_text(&value).into_owned()))
 }
 
 fn raw_fields(entry: &str) -> impl Iterator<Item = (&str, Vec<u8>)> {
@@ -521,12 +520,6 @@ fn value(text: &str) -> (Vec<u8>, &str) {
         }
     }
     (bytes, "")
-}
-
-/// Text in UTF-8, or else in Latin-1: routers store comments as the bytes that were typed.
-fn decoded(bytes: Vec<u8>) -> String {
-    String::from_utf8(bytes)
-        .unwrap_or_else(|error| error.as_bytes().iter().copied().map(char::from).collect())
 }
 
 /// The outermost menus besides [`MENUS`].

@@ -48,8 +48,6 @@ pub struct Migrated {
     pub(crate) short_lease: Option<u32>,
     /// A line whose CNAME becomes an alias of a host with a reservation.
     pub(crate) device_alias: Option<u32>,
-    /// The first line with escapes that are not UTF-8.
-    pub(crate) latin_text: Option<u32>,
     pub(crate) has_aliases: bool,
     pub(crate) changed_aliases: ChangedAliases,
     /// Whether it has reverse names that none of its hosts has.
@@ -135,7 +133,6 @@ pub(crate) struct Records {
     pub(crate) host_ttl: Option<u32>,
     pub(crate) short_lease: Option<u32>,
     pub(crate) device_alias: Option<u32>,
-    pub(crate) latin_text: Option<u32>,
     pub(crate) fates: Fates,
     pub(crate) one_family: OneFamily,
     kinds: Kinds,
@@ -505,7 +502,6 @@ impl Records {
             host_ttl: self.host_ttl,
             short_lease: self.short_lease,
             device_alias: self.device_alias,
-            latin_text: self.latin_text,
             has_aliases,
             changed_aliases,
             has_reverse_records,

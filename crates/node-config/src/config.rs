@@ -11,7 +11,7 @@ use std::time::Duration;
 use std::{fs, io};
 
 use hosts::Retention;
-use hosts_formats::toml_text;
+use hosts_formats::plain_text;
 use raft_store::raft::RaftTimings;
 use serde::Deserialize;
 
@@ -338,7 +338,7 @@ pub fn text(path: &Path) -> Result<String, ConfigError> {
         let message = format!("larger than {BYTES_MAX} bytes, so it is not a configuration");
         return Err(malformed(message));
     }
-    toml_text(&fs::read(path).map_err(read)?)
+    plain_text(&fs::read(path).map_err(read)?)
         .map_err(|(line, fault)| malformed(format!("line {line}: {fault}")))
 }
 

@@ -3,21 +3,20 @@
 //! A seed gives the same numbers in every version and on every machine. Generated files and schedules of faults depend
 //! on them, so the algorithm must not change.
 
-/// A SplitMix64 generator (Steele, Lea and Flood, 2014).
+use rand_xoshiro::SplitMix64;
+use rand_xoshiro::rand_core::{Rng, SeedableRng};
+
+/// The numbers of a seed.
 #[derive(Clone, Debug)]
-pub(crate) struct SeededRng(u64);
+pub(crate) struct SeededRng(SplitMix64);
 
 impl SeededRng {
     pub(crate) fn new(seed: u64) -> Self {
-        Self(seed)
+        Self(SplitMix64::seed_from_u64(seed))
     }
 
     pub(crate) fn next(&mut self) -> u64 {
-        self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
-        let mut bits = self.0;
-        bits = (bits ^ bits >> 30).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-        bits = (bits ^ bits >> 27).wrapping_mul(0x94d0_49bb_1331_11eb);
-        bits ^ bits >> 31
+        self.0.next_u64()
     }
 
     /// Draws from `0..count`; `count` is at least 1. The bias of the remainder is negligible for small counts.
@@ -44,5 +43,7 @@ mod tests {
                 0x06c4_5d18_8009_454f
             ]
         );
+        // The seed is the state: one step further, the same sequence follows.
+        assert_eq!(SeededRng::new(0x9e37_79b9_7f4a_7c15).next(), first[1]);
     }
 }

@@ -28,7 +28,7 @@ async fn an_invalid_file_is_refused_completely() {
         (b"fe80::1%eth0 a.lan\n", "line 1"),
         (b"10.0.0.20 a.lan\0\n", "line 1"),
         (b"\xff\xfe1\x000\0.\0", "line 1"),
-        (b"10.0.0.20 \xff.lan\n", "line 1"),
+        (b"\xef\xbb\xbf10.0.0.20 \xff.lan\n", "line 1"),
         (b"10.0.0.20 *.lan\n", "line 1"),
         (b"10.0.0.20 a.lan 10.0.0.21\n", "line 1"),
         (&long_line, "line 1"),

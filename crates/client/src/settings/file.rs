@@ -1,6 +1,6 @@
 //! Reads `client.toml`. An unknown key is an error that suggests the nearest known one.
 
-use hosts_formats::{ParseFault, TomlCharacter, toml_text};
+use hosts_formats::{ParseFault, TomlCharacter, plain_text};
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer};
 use std::io::{self, Read as _};
@@ -109,7 +109,7 @@ impl File {
         if u64::try_from(bytes.len()).map_or(true, |bytes| bytes > BYTES_MAX) {
             return Err(FileError::TooLarge);
         }
-        let text = toml_text(bytes).map_err(|(line, fault)| FileError::Text { line, fault })?;
+        let text = plain_text(bytes).map_err(|(line, fault)| FileError::Text { line, fault })?;
         let mut file = Self::parse(&text)?;
         if file.note.is_none() {
             for setting in [&mut file.cert, &mut file.key, &mut file.ca] {

@@ -142,3 +142,17 @@ fn an_export_equals_the_cluster_and_leaves_out_the_names_of_other_writers() {
     let left_out: Vec<_> = export.left_out.iter().map(ToString::to_string).collect();
     assert_eq!(left_out, ["guest.lan", "pi.lan"]);
 }
+
+#[test]
+fn an_export_escapes_the_characters_that_yaml_forbids() {
+    let mut cluster = Cluster::with("{owner: office, hosts: {}}");
+    let host = HostFields {
+        comment: hosts::Comment::parse_optional("a \u{fffe} \u{ffff} b").unwrap(),
+        ..row("nas.lan A 10.0.0.7")
+    };
+    cluster.run(&Command::AddHost(host)).unwrap();
+
+    let export = export(&"office".parse().unwrap(), &cluster.rows());
+    assert!(export.text.contains(r"a \U0000fffe \U0000ffff b"));
+    assert!(parse(export.text.as_bytes()).is_ok(), "{}", export.text);
+}

@@ -15,7 +15,7 @@ use crate::columns::{Column, Columns, known_name, shown};
 use crate::parsed::Place;
 use crate::{host_fields, text};
 
-/// Decodes a file; `None` if its encoding is invalid. The parser reads the result as it reads the file.
+/// Decodes a file; `None` if it is too large. The parser reads the result as it reads the file.
 pub fn decode(file: &[u8]) -> Option<Cow<'_, str>> {
     let text = text::decode(file).ok()?;
     Some(first_column::restored(&text).map_or(text, Cow::Owned))

@@ -100,7 +100,7 @@ impl<'a> Records<'a> {
         }
         let fields = match beyond {
             Some(fault) => Err(fault),
-            None => self.fields(ended),
+            None => Ok(self.fields(ended)),
         };
         Some(Record {
             place,
@@ -111,13 +111,13 @@ impl<'a> Records<'a> {
     }
 
     /// The first `count` fields in the buffer.
-    fn fields(&self, count: usize) -> Result<Vec<&str>, ParseFault> {
+    fn fields(&self, count: usize) -> Vec<&str> {
         let mut begin = 0;
         let ends = self.ends.get(..count).unwrap_or_default().iter();
         let fields = ends.map(|&end| {
             let field = self.fields.get(begin..end).unwrap_or_default();
             begin = end;
-            std::str::from_utf8(field).map_err(|_| ParseFault::NotUtf8)
+            std::str::from_utf8(field).expect("the text was split at ASCII characters")
         });
         fields.collect()
     }

@@ -2,7 +2,7 @@
 
 use super::{EditFault, NOTE};
 use crate::hosts_file::split_comment;
-use crate::text::{self, is_blank, is_legacy};
+use crate::text::is_blank;
 use crate::{ParseFault, aliases_beside};
 use hosts::{Address, Comment, HostFields, Hostname, Mac, Tag, Tags};
 
@@ -57,12 +57,8 @@ pub(super) fn read(line: &str) -> Result<Option<HostFields>, EditFault> {
         None => (true, line),
     };
     let (host, comment) = split_comment(line)?;
-    let (comment, _) = text::comment(comment);
     let mut words = host.split(is_space).filter(|word| !word.is_empty());
     let address = words.next().map(Address::parse);
-    if is_legacy(host) && (enabled || matches!(address, Some(Ok(_)))) {
-        return Err(ParseFault::NotUtf8.into());
-    }
     let address = match address {
         Some(Ok(address)) => address,
         Some(Err(fault)) if enabled => return Err(ParseFault::from(fault).into()),
@@ -71,7 +67,7 @@ pub(super) fn read(line: &str) -> Result<Option<HostFields>, EditFault> {
         None if comment.trim().is_empty() => return Ok(None),
         None => return Err(EditFault::StandaloneComment),
     };
-    parse_host(address, words, &comment, enabled)
+    parse_host(address, words, comment, enabled)
         .map(Some)
         .map_err(EditFault::Line)
 }

@@ -20,16 +20,8 @@ pub enum ParseFault {
     /// A record of a JSON or CSV file is too long.
     #[error("the record that begins here is longer than {FILE_RECORD_BYTES_MAX} bytes")]
     RecordTooLong,
-    /// It is not UTF-8, outside of a comment.
-    #[error("it is not UTF-8: save the file as UTF-8 (only comments may have another encoding)")]
-    NotUtf8,
-    /// A part of the file is UTF-16, and another part is not; nothing of it was parsed.
-    #[error(
-        "the encoding changes here: one part of the file is UTF-16, another is not. Save the whole file as UTF-8"
-    )]
-    MixedEncodings,
-    /// It contains a NUL, so this is not a text file.
-    #[error("it has a NUL")]
+    /// It contains a NUL: it is no text, or UTF-16 without a byte order mark at its start.
+    #[error("it has a NUL: if the file is a text, save all of it as UTF-8")]
     Nul,
     /// The address is invalid.
     #[error(transparent)]
@@ -120,8 +112,6 @@ impl ParseFault {
             Self::FileTooLarge => "FILE_TOO_LARGE",
             Self::LineTooLong | Self::RecordTooLong => "TOO_LONG",
             Self::NoRoom => "NODE_TOO_SMALL",
-            Self::NotUtf8 => "NOT_UTF8",
-            Self::MixedEncodings => "MIXED_ENCODINGS",
             Self::Nul => "NUL",
             Self::Address(_) => "INVALID_ADDRESS",
             Self::Hostname(_) => "INVALID_HOSTNAME",

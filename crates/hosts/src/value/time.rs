@@ -3,8 +3,10 @@
 //! Nothing here reads a clock: the leader does, once per change, and puts the [`Timestamp`] into the log entry.
 
 use std::fmt;
-use std::ops::RangeInclusive;
 use std::time::Duration;
+
+use time::format_description::well_known::Rfc3339;
+use time::{Date, Month, OffsetDateTime, UtcDateTime};
 
 /// Milliseconds since the Unix epoch, UTC. Displayed as RFC 3339 with milliseconds: `2026-11-20T18:00:00.000Z`.
 #[derive(Copy, Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default)]
@@ -32,53 +34,32 @@ impl Timestamp {
 
     /// The form for sentences and overviews: `2026-11-20 18:00 UTC`.
     pub fn short(self) -> String {
-        let (year, month, day) = civil_date(self.0 / DAY);
-        let (hour, minute) = (self.0 % DAY / HOUR, self.0 % HOUR / MINUTE);
-        format!("{year:04}-{month:02}-{day:02} {hour:02}:{minute:02} UTC")
+        let utc = self.utc();
+        format!("{} {:02}:{:02} UTC", utc.date(), utc.hour(), utc.minute())
     }
 
     /// Parses a time of RFC 3339 in the years 1970 to 9999, and drops what is less than a millisecond.
     pub fn from_rfc_3339(text: &str) -> Option<Self> {
-        let text = text.to_ascii_uppercase().replacen(' ', "T", 1);
-        let (local, rest) = text.split_at_checked(19)?;
-        let (minute, second) = (local.get(..17)?, local.get(17..)?);
-        let begin = Self(unix_seconds(&format!("{minute}00"))? * SECOND);
-        // The comparison rejects other separators, and days that the month does not have.
-        let is_date = begin.to_string().starts_with(minute);
-        let zone_at = rest.find(['Z', '+', '-']).filter(|_| is_date)?;
-        let (fraction, zone) = rest.split_at_checked(zone_at)?;
-        let number = |text: &str, max: u64| {
-            let number = text.parse().ok().filter(|number| *number <= max);
-            number.filter(|_| !text.starts_with('+'))
-        };
-        let millis = match fraction.strip_prefix('.') {
-            Some(digits) if !digits.is_empty() && digits.bytes().all(|b| b.is_ascii_digit()) => {
-                number(&format!("{digits:0<3.3}"), 999)?
-            }
-            _ => fraction.is_empty().then_some(0)?,
-        };
-        let local = begin.0 + number(second, 60)? * SECOND + millis;
-        let offset =
-            || Some(number(zone.get(1..3)?, 23)? * HOUR + number(zone.get(4..)?, 59)? * MINUTE);
-        let utc = match zone.as_bytes() {
-            b"Z" => local,
-            [b'+', _, _, b':', _, _] => local.checked_sub(offset()?)?,
-            [b'-', _, _, b':', _, _] => local + offset()?,
-            _ => return None,
-        };
-        (civil_date(utc / DAY).0 <= 9999).then_some(Self(utc))
+        let utc = OffsetDateTime::parse(text, &Rfc3339)
+            .ok()?
+            .checked_to_utc()?;
+        let seconds = u64::try_from(utc.unix_timestamp()).ok()?;
+        Some(Self(seconds * 1000 + u64::from(utc.millisecond())))
+    }
+
+    /// The date and time, at most the end of the year 9999.
+    fn utc(self) -> UtcDateTime {
+        let nanos = i128::from(self.0) * 1_000_000;
+        UtcDateTime::from_unix_timestamp_nanos(nanos).unwrap_or(UtcDateTime::MAX)
     }
 }
 
 impl fmt::Display for Timestamp {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (year, month, day) = civil_date(self.0 / DAY);
-        let (hour, minute) = (self.0 % DAY / HOUR, self.0 % HOUR / MINUTE);
-        let (second, milli) = (self.0 % MINUTE / SECOND, self.0 % SECOND);
-        write!(
-            out,
-            "{year:04}-{month:02}-{day:02}T{hour:02}:{minute:02}:{second:02}.{milli:03}Z"
-        )
+        let utc = self.utc();
+        let date = utc.date();
+        let (hour, minute, second, milli) = utc.as_hms_milli();
+        write!(out, "{date}T{hour:02}:{minute:02}:{second:02}.{milli:03}Z")
     }
 }
 
@@ -86,42 +67,12 @@ impl fmt::Display for Timestamp {
 /// Earlier dates give 0.
 pub fn unix_seconds(text: &str) -> Option<u64> {
     let mut numbers = text.split(|c: char| !c.is_ascii_digit());
-    let mut next = |range: RangeInclusive<i64>| {
-        let number = numbers.next()?.parse().ok();
-        number.filter(|number| range.contains(number))
-    };
-    let (year, month, day) = (next(1..=9999)?, next(1..=12)?, next(1..=31)?);
-    let (hour, minute, second) = (next(0..=23)?, next(0..=59)?, next(0..=60)?);
-    // Years begin in March, so that the leap day is the last day.
-    let (year, month) = (year - i64::from(month < 3), (month + 9) % 12);
-    let leap_days = year / 4 - year / 100 + year / 400;
-    let days = year * 365 + leap_days + (153 * month + 2) / 5 + day - 719_469;
-    let seconds = ((days * 24 + hour) * 60 + minute) * 60 + second;
-    Some(seconds.max(0).unsigned_abs())
-}
-
-const SECOND: u64 = 1000;
-const MINUTE: u64 = 60 * SECOND;
-const HOUR: u64 = 60 * MINUTE;
-const DAY: u64 = 24 * HOUR;
-
-/// Year, month and day from the number of days since 1970-01-01, after Howard Hinnant, "chrono-Compatible Low-Level
-/// Date Algorithms" (`civil_from_days`). Years begin in March, so that the leap day is the last day.
-fn civil_date(days: u64) -> (u64, u64, u64) {
-    let days = days + 719_468; // from 0000-03-01
-    let (era, day_of_era) = (days / 146_097, days % 146_097);
-    let year_of_era =
-        (day_of_era - day_of_era / 1460 + day_of_era / 36_524 - day_of_era / 146_096) / 365;
-    let day_of_year = day_of_era - (365 * year_of_era + year_of_era / 4 - year_of_era / 100);
-    let from_march = (5 * day_of_year + 2) / 153;
-    let day = day_of_year - (153 * from_march + 2) / 5 + 1;
-    let month = if from_march < 10 {
-        from_march + 3
-    } else {
-        from_march - 9
-    };
-    let year = era * 400 + year_of_era + u64::from(month <= 2);
-    (year, month, day)
+    let year = numbers.next()?.parse().ok()?;
+    let mut next = || numbers.next()?.parse::<u8>().ok();
+    let month = Month::try_from(next()?).ok()?;
+    let date = Date::from_calendar_date(year, month, next()?).ok()?;
+    let utc = date.with_hms(next()?, next()?, next()?).ok()?.as_utc();
+    Some(utc.unix_timestamp().max(0).unsigned_abs())
 }
 
 #[cfg(test)]
@@ -150,11 +101,13 @@ mod tests {
             ("2026-11-20t18:00:00z", 0),
             ("2026-11-20 20:30:00.5+02:30", 500),
             ("2026-11-19T23:00:00.123999-19:00", 123),
-            ("2026-11-20T17:59:60-00:00", 0),
+            ("2026-11-20T18:00:00-00:00", 0),
         ] {
             let expected = Timestamp(1_795_197_600_000 + millis);
             assert_eq!(Timestamp::from_rfc_3339(text), Some(expected), "{text}");
         }
+        let leap_second = Timestamp::from_rfc_3339("2016-12-31T23:59:60Z").unwrap();
+        assert_eq!(leap_second.to_string(), "2016-12-31T23:59:59.999Z");
         for text in [
             "",
             "1969-12-31T23:59:59.999Z",
@@ -174,10 +127,8 @@ mod tests {
 
     #[test]
     fn the_last_possible_timestamp_is_displayed_too() {
-        assert!(
-            Timestamp::from_millis(u64::MAX)
-                .to_string()
-                .ends_with(".615Z")
-        );
+        let last = Timestamp::from_millis(u64::MAX);
+        assert_eq!(last.to_string(), "9999-12-31T23:59:59.999Z");
+        assert_eq!(last.short(), "9999-12-31 23:59 UTC");
     }
 }

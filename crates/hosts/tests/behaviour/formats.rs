@@ -389,7 +389,7 @@ fn invalid_text_is_reported_with_its_line() {
     }
     assert_eq!(
         faults(FileFormat::Json, b"{}\n\n\xe9"),
-        [(1, 1, "MISSING"), (3, 0, "NOT_UTF8")]
+        [(1, 1, "MISSING"), (3, 0, "INVALID_JSON")]
     );
     assert_eq!(
         faults(FileFormat::Json, b"{} x\n{}")[1],

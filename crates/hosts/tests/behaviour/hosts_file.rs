@@ -117,10 +117,6 @@ fn lines_without_a_name_are_skipped_with_a_warning() {
 
 #[test]
 fn invalid_text_is_rejected() {
-    assert_eq!(
-        fault(b"10.0.0.1 a.lan\n10.0.0.2 b\xff.lan"),
-        ParseFault::NotUtf8
-    );
     assert_eq!(fault(b"10.0.0.1 a.lan # \0x"), ParseFault::Nul);
     assert!(matches!(
         fault(b"10.0.0.1\x0ba.lan"),

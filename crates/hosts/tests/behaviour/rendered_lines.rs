@@ -100,7 +100,8 @@ fn the_lines_of_a_host_are_recognised_in_saved_and_edited_files() {
     ] {
         assert_eq!(names(&same), expected, "{same}");
     }
-    let utf16: Vec<u8> = text.encode_utf16().flat_map(u16::to_le_bytes).collect();
+    let marked = format!("\u{feff}{text}");
+    let utf16: Vec<u8> = marked.encode_utf16().flat_map(u16::to_le_bytes).collect();
     let parsed = hosts_file::parse(&utf16).unwrap();
     assert_eq!(parsed.rows.len(), 3);
 

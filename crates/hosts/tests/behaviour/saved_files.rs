@@ -91,13 +91,10 @@ fn errors_name_the_line_with_every_line_end() {
 fn utf16_gives_the_same_hosts_as_utf8() {
     for (format, text) in FILES {
         let expected = read(format, text.as_bytes());
-        let text = text.replace('\n', "\r\n");
-        for mark in ["", "\u{feff}"] {
-            let text = format!("{mark}{text}");
-            for bytes in [u16::to_le_bytes, u16::to_be_bytes] {
-                let file = utf16(&text, bytes);
-                assert_eq!(read(format, &file), expected, "{format} {:?}", &file[..4]);
-            }
+        let text = format!("\u{feff}{}", text.replace('\n', "\r\n"));
+        for bytes in [u16::to_le_bytes, u16::to_be_bytes] {
+            let file = utf16(&text, bytes);
+            assert_eq!(read(format, &file), expected, "{format} {:?}", &file[..4]);
         }
     }
 }
@@ -123,40 +120,18 @@ fn utf16_may_contain_every_character() {
 }
 
 #[test]
-fn mixed_encodings_are_rejected_and_the_message_names_utf16() {
-    let first = "\u{feff}10.0.0.5 nas.lan # attic\r\n";
-    let [little, big] = [u16::to_le_bytes, u16::to_be_bytes].map(|bytes| utf16(first, bytes));
-    let appended = utf16("10.0.0.6 tv.lan\r\n", u16::to_le_bytes);
-    for (what, parts) in [
-        ("ASCII after UTF-16", [&little[..], b"10.0.0.6 tv.lan\r\n"]),
-        ("an odd number of bytes", [&little, b"10.0.0.6 tv.lan\n"]),
-        (
-            "ASCII after big-endian UTF-16",
-            [&big, b"10.0.0.6 tv.lan\r\n"],
-        ),
-        ("an IPv6 address", [&little, b"fd00::6 tv.lan\n"]),
-        ("the other byte order", [&little, &big]),
-        ("half of a character", [&little, b"1"]),
-        // As `>>` in Windows PowerShell.
-        ("UTF-16 after ASCII", [b"10.0.0.5 nas.lan\n", &appended]),
-        (
-            "UTF-16 after a byte order mark",
-            [b"\xef\xbb\xbf\n", &appended],
-        ),
-    ] {
-        let (line, reason, message) = refused(FileFormat::Hosts, &parts.concat());
-        assert_eq!((line, reason), (2, "MIXED_ENCODINGS"), "{what}");
-        assert!(message.contains("UTF-16"), "{message}");
+fn utf16_without_a_mark_or_in_a_part_of_the_file_is_rejected() {
+    let line = "10.0.0.6 tv.lan\r\n";
+    let unmarked = utf16(line, u16::to_le_bytes);
+    // The second is the result of `>>` in Windows PowerShell.
+    for (before, number) in [(&b""[..], 1), (b"10.0.0.5 nas.lan\n", 2)] {
+        let (line, reason, message) = refused(FileFormat::Hosts, &[before, &unmarked].concat());
+        assert_eq!((line, reason), (number, "NUL"));
+        assert!(message.contains("UTF-8"), "{message}");
     }
-    // Without a line end, a host would become a part of the comment.
-    for file in [little.clone(), big] {
-        let joined = [&file[..file.len() - 4], b"10.0.0.6 tv.lan\n"].concat();
-        assert_eq!(refused(FileFormat::Hosts, &joined).1, "MIXED_ENCODINGS");
-    }
-    for format in [FileFormat::Csv, FileFormat::Json] {
-        let (_, reason, _) = refused(format, &[&little[..], b"10.0.0.6,tv.lan\n"].concat());
-        assert_eq!(reason, "MIXED_ENCODINGS", "{format}");
-    }
+    let marked = utf16("\u{feff}10.0.0.5 nas.lan\r\n", u16::to_le_bytes);
+    let appended = [&marked, line.as_bytes()].concat();
+    assert_eq!(refused(FileFormat::Hosts, &appended).0, 2);
 }
 
 #[test]
@@ -165,9 +140,8 @@ fn nuls_at_the_end_are_ignored_with_a_warning() {
         let expected = read(format, text.as_bytes()).rows;
         let last = u32::try_from(text.split('\n').count()).unwrap();
         for count in [1, 2, 81, 4096] {
-            let nuls = vec![0; count];
-            for file in [text.as_bytes().to_vec(), utf16(text, u16::to_le_bytes)] {
-                let file = [&file[..], &nuls].concat();
+            let text = format!("\u{feff}{text}{}", "\0".repeat(count));
+            for file in [text.as_bytes().to_vec(), utf16(&text, u16::to_le_bytes)] {
                 assert_eq!(read(format, &file).rows, expected, "{format} {count}");
                 let warned = warnings(format, &file);
                 assert_eq!(warned, [(last, WarningKind::NulsAtEnd)], "{format} {count}");
@@ -180,7 +154,7 @@ fn nuls_at_the_end_are_ignored_with_a_warning() {
 fn the_end_mark_of_dos_is_ignored() {
     for (format, text) in FILES {
         let expected = read(format, text.as_bytes());
-        let text = format!("{text}\u{1a}");
+        let text = format!("\u{feff}{text}\u{1a}");
         for file in [text.as_bytes().to_vec(), utf16(&text, u16::to_le_bytes)] {
             assert_eq!(read(format, &file), expected, "{format}");
         }
@@ -203,63 +177,52 @@ fn other_nuls_are_rejected() {
 }
 
 #[test]
-fn a_comment_in_a_legacy_code_page_is_read_with_a_warning() {
-    let warning = |line| vec![(line, WarningKind::LegacyComment)];
-    let expected = row("10.0.0.5 nas.lan # Küche – 5 €");
-    for (format, file) in [
+fn a_comment_in_the_code_page_of_a_spreadsheet_has_the_right_letters() {
+    for (comment, expected) in [
+        (&b"K\xfcche \x96 5 \x80"[..], "Küche – 5 €"),
+        (b"Cam\xe9ra de l'entr\xe9e", "Caméra de l'entrée"),
         (
-            FileFormat::Hosts,
-            &b"\n10.0.0.5 nas.lan # K\xfcche \x96 5 \x80\n"[..],
+            b"Drukarka w \xb3azience na pi\xeatrze",
+            "Drukarka w łazience na piętrze",
         ),
         (
-            FileFormat::Csv,
-            b"ip_address,hostname,comment\n10.0.0.5,nas.lan,K\xfcche \x96 5 \x80\n",
+            b"\xcf\xf0\xe8\xed\xf2\xe5\xf0 \xed\xe0 \xea\xf3\xf5\xed\xe5",
+            "Принтер на кухне",
         ),
-        (
-            FileFormat::Json,
-            b"[\n{\"ip_address\":\"10.0.0.5\",\"hostname\":\"nas.lan\",\"comment\":\"K\xfcche \x96 5 \x80\"}]",
-        ),
+        (b"\x83v\x83\x8a\x83\x93\x83^", "プリンタ"),
     ] {
-        assert_eq!(read(format, file).rows[0].host, expected, "{format}");
-        assert_eq!(warnings(format, file), warning(2), "{format}");
-    }
-    // A comment on a line of its own, in several code pages.
-    for comment in [
-        &b"# Ger\xe4te in der K\xfcche"[..],
-        b"#\xcf\xf0\xe8\xed\xf2\xe5\xf0",
-        b"  # \x83v\x83\x8a\x83\x93\x83^",
-        b"# \x81\x8d\x8f\x90\x9d",
-    ] {
-        let file = [comment, b"\n10.0.0.5 nas.lan\n"].concat();
-        let rows = read(FileFormat::Hosts, &file).rows;
-        assert_eq!(rows[0].host, row("10.0.0.5 nas.lan"));
-        assert_eq!(warnings(FileFormat::Hosts, &file), warning(1));
+        let expected = row(&format!("10.0.0.5 nas.lan # {expected}"));
+        for (format, before, after) in [
+            (FileFormat::Hosts, "10.0.0.5 nas.lan # ", "\r\n"),
+            (
+                FileFormat::Csv,
+                "ip_address;hostname;comment\r\n10.0.0.5;nas.lan;",
+                "\r\n",
+            ),
+            (
+                FileFormat::Json,
+                r#"{"ip_address":"10.0.0.5","hostname":"nas.lan","comment":""#,
+                "\"}",
+            ),
+        ] {
+            let parsed = read(
+                format,
+                &[before.as_bytes(), comment, after.as_bytes()].concat(),
+            );
+            assert_eq!(parsed.rows[0].host, expected, "{format}");
+            assert_eq!(parsed.warnings, [], "{format}");
+        }
     }
 }
 
 #[test]
-fn a_legacy_code_page_is_rejected_in_names() {
-    for (format, file) in [
-        (
-            FileFormat::Hosts,
-            &b"# a\n10.0.0.5 b\xfccher.lan # b\xfccher\n"[..],
-        ),
-        (FileFormat::Hosts, b"# a\n10.0.0.5\xa0nas.lan\n"),
-        (
-            FileFormat::Csv,
-            b"ip_address,hostname\n10.0.0.5,b\xfccher.lan\n",
-        ),
-        (
-            FileFormat::Json,
-            b"[\n{\"ip_address\":\"10.0.0.5\",\"hostname\":\"b\xfccher.lan\"}]",
-        ),
-        (FileFormat::Json, b"[\n\x93]"),
-    ] {
-        let (line, reason, message) = refused(format, file);
-        let file = String::from_utf8_lossy(file);
-        assert_eq!((line, reason), (2, "NOT_UTF8"), "{file}");
-        assert!(message.contains("UTF-8"), "{message}");
-    }
+fn names_and_tags_are_read_in_the_code_page_of_their_file() {
+    let saved = b"ip_address,hostname,tags\n10.0.0.5,b\xfccher.lan,k\xfcche\n";
+    let typed = "ip_address,hostname,tags\n10.0.0.5,bücher.lan,küche\n";
+    assert_eq!(
+        read(FileFormat::Csv, saved),
+        read(FileFormat::Csv, typed.as_bytes())
+    );
 }
 
 #[test]

@@ -140,7 +140,9 @@ fn a_file_that_cannot_be_used_is_rejected_with_the_cause() {
             "{other}"
         );
     }
-    assert_eq!(parse(b"\xff\xfe0\0"), Err(InvalidFile::Utf16));
+    let marked = format!("\u{feff}{DNSMASQ}");
+    let utf16 = Vec::from_iter(marked.encode_utf16().flat_map(u16::to_le_bytes));
+    assert_eq!(parse(&utf16), parse(DNSMASQ.as_bytes()));
     assert_eq!(
         parse(&vec![b'\n'; FILE_BYTES_MAX + 1]),
         Err(InvalidFile::TooLarge)

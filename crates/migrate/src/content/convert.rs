@@ -85,7 +85,6 @@ impl Content {
             (migrated.host_ttl, HOST_TTL),
             (migrated.short_lease, SHORT_LEASE),
             (migrated.device_alias, DEVICE_ALIAS),
-            (migrated.latin_text, LATIN_TEXT),
             (dropped_mac, OLD_MEMBER),
         ] {
             let Some(line) = line else { continue };
@@ -166,5 +165,4 @@ fn names(row: &Row) -> impl Iterator<Item = (&Data, &Hostname)> {
 
 const SHORT_LEASE: &str = "the hosts of these leases have no domain: add it with `host update NAME --add-alias NAME.DOMAIN`, or use `lease keep` instead of this import";
 const DEVICE_ALIAS: &str = "each CNAME of a reserved device becomes an alias, which lacks the IPv6 addresses that only the DHCP server knows: if the device has a fixed one, add it with `host add NAME IPV6_ADDRESS --alias ALIAS`";
-const LATIN_TEXT: &str = "the text is not UTF-8: it was read as Latin-1, here and in later lines";
 const OLD_MEMBER: &str = "the reservations are not imported, because a node has an earlier version: upgrade all nodes, and import the file again";

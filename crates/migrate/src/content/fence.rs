@@ -2,11 +2,10 @@
 
 use crate::limits::DETECTED_BYTES_MAX;
 
-/// Removes a fence around the whole of a file in UTF-8. The lines keep their numbers.
+/// Removes a fence around the whole of a file. The lines keep their numbers.
 pub(super) fn remove(file: &mut Vec<u8>) {
     let is_end = |byte: &u8| matches!(byte, b'\n' | b'\r');
-    let text = file.strip_prefix("\u{feff}".as_bytes()).unwrap_or(file);
-    let text = text.trim_ascii_start();
+    let text = file.trim_ascii_start();
     let Some(length) = text.iter().position(is_end).filter(|_| is_fence(text)) else {
         return;
     };

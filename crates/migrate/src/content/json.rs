@@ -3,6 +3,7 @@
 use hosts::error_chain::chain;
 use hosts::limits::{FILE_RECORD_BYTES_MAX, LISTED_MAX, RECORDS_MAX};
 use hosts::{Absent, Comment, HostFields, HostId, Hostname, Mac, Tag, Tags, Ttl};
+use hosts_formats::cells::Meaning;
 use hosts_formats::{Export, Place, on_one_line, plain_text};
 use serde::Deserialize;
 use serde::de::IgnoredAny;
@@ -33,7 +34,6 @@ pub(super) fn is_page(file: &[u8]) -> bool {
         next: Option<String>,
         previous: Option<String>,
     }
-    let file = file.strip_prefix("\u{feff}".as_bytes()).unwrap_or(file);
     serde_json::from_slice(file).is_ok_and(|page: Page| {
         let mut links = page.next.iter().chain(&page.previous);
         links.any(|it| !it.is_empty()) || page.count.is_some() && page.total_count > page.count
@@ -56,13 +56,11 @@ impl Split {
     }
 }
 
-/// The keys that make an object a record.
+/// The key that makes an object a record, also an invalid one.
 #[derive(Deserialize)]
-struct Marks {
+struct Mark {
     #[serde(rename = "type")]
     _kind: IgnoredAny,
-    #[serde(rename = "data")]
-    _data: IgnoredAny,
 }
 
 /// The cluster assigns the id, the version and the times.
@@ -129,10 +127,12 @@ pub(super) fn split(file: &[u8]) -> Result<Option<Split>, ContentError> {
             has_none = true;
             continue;
         }
-        let is_record =
-            raw.len() <= FILE_RECORD_BYTES_MAX && serde_json::from_str::<Marks>(raw).is_ok();
-        records += usize::from(is_record);
-        let host = match is_record.then(|| record(raw)) {
+        let has_type =
+            raw.len() <= FILE_RECORD_BYTES_MAX && serde_json::from_str::<Mark>(raw).is_ok();
+        let parsed = has_type.then(|| record(raw));
+        let parsed = parsed.filter(|record| record.is_ok() || !has_hosts(raw));
+        records += usize::from(parsed.is_some());
+        let host = match parsed {
             _ if records > RECORDS_MAX => {
                 let why = format!("it has more than {RECORDS_MAX} records");
                 return Err(invalid(why.clone(), note(why).into()));
@@ -165,7 +165,18 @@ pub(super) fn split(file: &[u8]) -> Result<Option<Split>, ContentError> {
     Ok((records > 0 || has_none).then_some(split))
 }
 
-/// Parses a valid record again. `null` stands for one that is nested too deeply in a key that is not read.
+/// Whether an object is a host of another program, or has a list of them. Its `type` then means something else.
+fn has_hosts(raw: &str) -> bool {
+    let Value::Object(fields) = object(raw) else {
+        return false;
+    };
+    fields.iter().any(|(key, value)| {
+        let is_address = matches!(Meaning::of_title(key), Meaning::Address | Meaning::Ipv6);
+        is_address || value.get(0).is_some_and(Value::is_object)
+    })
+}
+
+/// Parses an object again. `null` stands for one that is nested too deeply in a key that is not read.
 fn object(raw: &str) -> Value {
     serde_json::from_str(raw).unwrap_or_default()
 }

@@ -3,17 +3,24 @@
 use hosts::limits::TEXT_BYTES_MAX;
 use hosts_formats::cells::replacement;
 
-/// `None` unless the file has one table, and otherwise only headings and blank lines: other text may hold names.
-pub(super) fn table_as_csv(file: &[u8]) -> Option<String> {
-    if file.len() > TEXT_BYTES_MAX {
+/// The only table of a page.
+pub(super) struct Table {
+    pub(super) csv: String,
+    /// The first line outside of the table that is neither blank nor a heading.
+    pub(super) other_text: Option<u32>,
+}
+
+/// `None` unless the file has exactly one table.
+pub(super) fn only_table(file: &[u8]) -> Option<Table> {
+    if file.len() > TEXT_BYTES_MAX || !has_table(file) {
         return None;
     }
-    let text = str::from_utf8(file).ok()?.trim_start_matches('\u{feff}');
+    let text = str::from_utf8(file).ok()?;
     let mut csv = String::new();
+    let mut other_text = None;
     let mut rows = 0_usize;
-    for line in text.lines().map(str::trim) {
-        if !line.is_empty() && !line.starts_with('#') {
-            let row = line.strip_prefix('|')?;
+    for (number, line) in (1..).zip(text.lines().map(str::trim)) {
+        if let Some(row) = line.strip_prefix('|') {
             rows += 1;
             match (rows, is_rule(line)) {
                 (2, true) => {}
@@ -22,10 +29,15 @@ pub(super) fn table_as_csv(file: &[u8]) -> Option<String> {
                 (_, true) if line.contains("---") => return None,
                 _ => csv.push_str(&record(row)?),
             }
+        } else if line.contains('|') && !line.starts_with('#') {
+            // It may be a row, of this table or of another one.
+            return None;
+        } else if !line.is_empty() && !line.starts_with('#') {
+            other_text.get_or_insert(number);
         }
         csv.push('\n');
     }
-    (rows >= 2).then_some(csv)
+    (rows >= 2).then_some(Table { csv, other_text })
 }
 
 /// Whether the file has a table anywhere.

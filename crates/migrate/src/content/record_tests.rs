@@ -277,6 +277,35 @@ fn an_invalid_record_of_a_zone_file_or_of_json_rejects_it_unless_it_is_skipped()
 }
 
 #[test]
+fn an_invalid_record_is_the_only_error_of_an_import_of_hosts() {
+    for invalid in [r#""data": "x", "ttl": "n/a""#, r#""ttl": 5"#] {
+        let text = format!(
+            r#"[{{"hostname": "nas.lan", "ip_address": "10.0.0.7"}},
+            {{"name": "a.lan", "type": "TXT", "data": "x"}},
+            {{"name": "b.lan", "type": "TXT", {invalid}}}]"#
+        );
+        let Err(ContentError::Invalid { lines, .. }) = read(text.as_bytes(), Take::Hosts) else {
+            panic!("{text}");
+        };
+        let first = &lines.shown[0];
+        assert_eq!((lines.total, first.place.line), (1, 3), "{text}");
+        assert_eq!(first.reason, "INVALID_RECORD");
+    }
+}
+
+#[test]
+fn the_type_of_a_device_or_of_a_list_makes_no_record() {
+    let device = r#"{"name": "nas.lan", "ip": "10.0.0.7", "type": "wired", "data": "2 GB"}"#;
+    let list = format!(r#"{{"type": "devices", "data": [{device}]}}"#);
+    for text in [device, &list] {
+        for take in [Take::Hosts, Take::All] {
+            let content = read(text.as_bytes(), take).unwrap();
+            assert_eq!((content.summary.hosts, content.records.len()), (1, 0));
+        }
+    }
+}
+
+#[test]
 fn json_has_hosts_and_records() {
     let text = r#"[
 {"name": "*.apps.lan", "type": "A", "data": "10.0.0.9", "ttl": 5, "tags": ["web"], "enabled": false},

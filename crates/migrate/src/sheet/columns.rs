@@ -235,7 +235,8 @@ impl Choice<'_> {
         let mut columns = self.unread_without(PROPERTIES);
         columns.retain(|column| are_most(&table.values(*column), is_name));
         // A name tells the devices apart.
-        let is_distinct = |column| 2 * sort::set(table.values(column)).len() > table.sample.len();
+        let devices = table.filled_rows();
+        let is_distinct = |column| 2 * sort::set(table.values(column)).len() > devices;
         columns.retain(|column| is_distinct(*column) || has_word(table.title(*column), DEVICES));
         prefer(&mut columns, is_distinct);
         prefer(&mut columns, |column| {

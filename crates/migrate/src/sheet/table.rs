@@ -90,6 +90,15 @@ impl<'a> Table<'a> {
         cells.filter(|cell| !is_placeholder(cell)).collect()
     }
 
+    /// The number of rows in the sample that have more than an address. A plan of a network also lists the free ones.
+    pub(super) fn filled_rows(&self) -> usize {
+        let is_filled = |row: &&CellRow| {
+            let mut cells = (0..row.cells.len()).map(|column| row.cell(column));
+            cells.any(|cell| !is_placeholder(cell) && !is_address(cell))
+        };
+        self.sample.iter().filter(is_filled).count()
+    }
+
     /// Columns for a message: their numbers, each with its title or its first value.
     pub(super) fn listed(&self, columns: impl IntoIterator<Item = usize>) -> String {
         let describe = |column: usize| {

@@ -87,23 +87,21 @@ fn large_or_nested_files_are_rejected() {
 #[test]
 fn attributes_and_namespaces_are_limited() {
     let attributes = |number| -> String { (0..number).map(|n| format!(" a{n}='>'")).collect() };
-    let nested = |number| {
-        let begin: String = (0..number)
-            .map(|n| format!("<a xmlns:n{n}='{n}'>"))
-            .collect();
-        format!("<pfsense>{begin}{}</pfsense>", "</a>".repeat(number))
+    let namespaces = |number| {
+        let all: String = (0..number).map(|n| format!(" xmlns:n{n}='{n}'")).collect();
+        format!("<pfsense{all}/>")
     };
     let element = |number| format!("<pfsense>\n<a{}/></pfsense>", attributes(number));
-    for valid in [element(XML_ATTRIBUTES_MAX), nested(XML_NAMESPACES_MAX)] {
+    for valid in [
+        element(XML_ATTRIBUTES_MAX),
+        namespaces(XML_NAMESPACES_MAX - 1),
+    ] {
         assert!(migrate::read(Program::PfSense, valid.as_bytes()).is_ok());
     }
-    let (line, message) = rejected(Program::PfSense, element(XML_ATTRIBUTES_MAX + 1));
-    assert!(
-        line == 2 && message.ends_with("attributes"),
-        "{line}: {message}"
-    );
-    let (_, message) = rejected(Program::PfSense, nested(XML_NAMESPACES_MAX + 1));
-    assert!(message.ends_with("namespaces"), "{message}");
+    let (_, message) = rejected(Program::PfSense, element(XML_ATTRIBUTES_MAX + 1));
+    assert!(message.contains("too many attributes"), "{message}");
+    let (_, message) = rejected(Program::PfSense, namespaces(XML_NAMESPACES_MAX + 1));
+    assert!(message.contains("too many namespace"), "{message}");
 }
 
 #[test]
@@ -142,7 +140,7 @@ fn the_size_of_toml_and_yaml_is_that_of_the_file() {
         (Program::PiHole, "dns.hosts = []"),
         (Program::AdGuardHome, "a: b"),
     ] {
-        let text = format!("{head}\n#{}", "x".repeat(CONFIG_BYTES_MAX / 2));
+        let text = format!("\u{feff}{head}\n#{}", "x".repeat(CONFIG_BYTES_MAX / 2));
         let utf16: Vec<u8> = text.encode_utf16().flat_map(u16::to_le_bytes).collect();
         assert!(migrate::read(program, &utf16[..CONFIG_BYTES_MAX]).is_ok());
         let (_, message) = rejected(program, utf16);

@@ -32,11 +32,12 @@ fn comments_are_decoded() {
         ("\"a \\\"b\\\" \\\\ \\$c\\?\\_d\"", "a \"b\" \\ $c? d"),
         ("\"K\\C3\\BCche\"", "Küche"),
         ("\"K\\FCche\"", "Küche"),
+        ("\"\\CF\\F0\\E8\\ED\\F2\\E5\\F0\"", "Принтер"),
         ("\"Küche\\r\\nunten\"", "Küche unten"),
     ] {
         let text = format!("/ip dns static\nadd address=10.0.0.5 comment={comment} name=nas.lan");
         let content = Content::read("-", text.clone().into(), Options::default()).unwrap();
-        assert_eq!(content.warnings.total, usize::from(comment.contains("FC")));
+        assert_eq!(content.warnings.total, 0);
         let (hosts, _) = crate::read(Program::MikroTik, text);
         assert_eq!(hosts, [format!("10.0.0.5 nas.lan # {expected}")]);
     }

@@ -293,7 +293,10 @@ fn a_file_that_needs_no_correction_is_sent_as_it_is() {
         "Name,IP,Access point\na,10.0.0.1,00:00:5e:00:53:01\n",
         "Name,IP,MAC\na,10.0.0.1,1132001109\n",
     ] {
-        assert_eq!(read_plain(text).unwrap().bytes, text.as_bytes());
+        assert_eq!(
+            read_plain(text).unwrap().bytes,
+            text.trim_start_matches('\u{feff}').as_bytes()
+        );
     }
 }
 
@@ -327,8 +330,38 @@ fn one_markdown_table_is_read_with_its_line_numbers() {
     assert_eq!(sent(&read(text, &in_lan()).unwrap()), ["nas.lan 10.0.0.1"]);
     let mistyped = format!("{text}| 10.0.0.999 | tv | |\n");
     assert_eq!(lines(&invalid(read_plain(&mistyped))), [6]);
-    for more in [text, "The printer has no address yet.\n"] {
+    for more in [text, "`10.0.0.2` | tv |\n"] {
         let error = read_plain(&format!("{text}{more}")).unwrap_err();
         assert!(error.to_string().contains("Markdown table"), "{error}");
     }
+}
+
+#[test]
+fn the_only_table_of_a_page_is_read_with_a_warning_about_its_other_text() {
+    let page = "# LAN\n\nAll devices, by IP:\n\n| IP | Name |\n|---|---|\n| 10.0.0.1 | nas |\n\nThe gateway is 10.0.0.254.\n";
+    let marked = format!("\u{feff}{page}");
+    let utf16 = marked.encode_utf16().flat_map(u16::to_le_bytes).collect();
+    for file in [page.into(), utf16] {
+        let content = Content::read("lan.md", file, Options::default()).unwrap();
+        assert_eq!(sent(&content), ["nas 10.0.0.1"]);
+        assert_eq!(lines(&content.warnings), [3]);
+    }
+    assert!(read_plain(&format!("{page}10.0.0.2 tv\n")).is_err());
+}
+
+#[test]
+fn a_table_in_a_cell_is_a_comment() {
+    let cell = "\"Ports:\n| IP | Name |\n|---|---|\n| 10.0.0.9 | ipmi |\n\"";
+    for titles in ["hostname,ip_address,comment", "Server,Static IP,Notes"] {
+        let content = read_plain(&format!("{titles}\nnas,10.0.0.1,{cell}\n")).unwrap();
+        assert_eq!(sent(&content), ["nas 10.0.0.1"]);
+    }
+}
+
+#[test]
+fn the_free_addresses_of_a_plan_do_not_hide_its_names() {
+    let mut plan = "10.0.0.1,router,\n10.0.0.2,nas,in the attic\n".to_owned();
+    plan.extend((3..=254).map(|last| format!("10.0.0.{last},,\n")));
+    let content = read_plain(&plan).unwrap();
+    assert_eq!(sent(&content), ["router 10.0.0.1", "nas 10.0.0.2"]);
 }

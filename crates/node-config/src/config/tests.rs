@@ -89,7 +89,8 @@ fn a_file_may_have_the_encoding_and_line_ends_of_an_editor() {
         Config::load(&path).map(|config| config.name)
     };
     let text = format!("# Büro\n{GOOD}");
-    let utf16: Vec<u8> = text.encode_utf16().flat_map(u16::to_le_bytes).collect();
+    let marked = format!("\u{feff}{text}");
+    let utf16: Vec<u8> = marked.encode_utf16().flat_map(u16::to_le_bytes).collect();
     for bytes in [
         utf16,
         format!("\u{feff}{}", text.replace('\n', "\r")).into_bytes(),
@@ -97,11 +98,11 @@ fn a_file_may_have_the_encoding_and_line_ends_of_an_editor() {
     ] {
         assert_eq!(load(&bytes).unwrap(), "attic");
     }
-    let legacy = [GOOD.as_bytes(), b"\n[log]\nlevel = '\xfc'"].concat();
+    let damaged = [GOOD.as_bytes(), b"\n[log]\nlevel = '\0'"].concat();
     let line = GOOD.lines().count() + 2;
-    let error = load(&legacy).unwrap_err().to_string();
+    let error = load(&damaged).unwrap_err().to_string();
     assert!(
-        error.contains(&format!("line {line}: it is not UTF-8")),
+        error.contains(&format!("line {line}: it has a NUL")),
         "{error}"
     );
 }

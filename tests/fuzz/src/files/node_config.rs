@@ -3,14 +3,14 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use hosts_formats::toml_text;
+use hosts_formats::plain_text;
 use node_config::config::Config;
 
 use crate::round_trip::check_error;
 
 /// Parses a configuration.
 pub fn run(bytes: &[u8]) {
-    let Ok(text) = toml_text(bytes) else {
+    let Ok(text) = plain_text(bytes) else {
         return;
     };
     let variable = |name: &str| match name {
