@@ -102,8 +102,8 @@ for module in $modules; do
     case $module in
     system | user) below= ;;
     backup | lan | resolver) below='system' ;;
-    following | machine_names | sharing) below='resolver system' ;;
-    migration) below='following sharing resolver system' ;;
+    machine_names | sharing) below='resolver system' ;;
+    following | job) below='sharing resolver system' ;;
     config) below='machine_names resolver system' ;;
     vip) below='lan machine_names resolver system' ;;
     setup) below=$(echo "$modules" | xargs) ;;

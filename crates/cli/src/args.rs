@@ -114,10 +114,6 @@ pub(crate) enum Command {
     /// Show the names of DHCP devices, and keep one
     #[command(subcommand, after_help = lease::HELP)]
     Lease(lease::Lease),
-    /// Move a resolver's entries, or share the list of Pi-hole or AdGuard Home
-    #[cfg(feature = "node")]
-    #[command(after_help = own_node::migrate::HELP)]
-    Migrate(own_node::migrate::Migrate),
     /// Import the hosts and records of a file as one change
     #[command(after_help = record::IMPORT_ALL_HELP)]
     Import(Box<host::ImportAll>),

@@ -96,8 +96,6 @@ pub(crate) fn run(Cli { global, command }: Cli) -> ExitCode {
         Command::Router(command) => with_client(&global, purpose, async |client, output| {
             router::run(command, client, output).await
         }),
-        #[cfg(feature = "node")]
-        Command::Migrate(arguments) => own_node::migrate::run(arguments, &global),
         Command::Import(arguments) => with_client(&global, purpose, async |client, output| {
             match &arguments.base {
                 Some(base) => {

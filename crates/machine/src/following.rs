@@ -3,9 +3,12 @@
 //! The switch is the `[follow]` table of this machine's node. No file of the resolver changes, unless its owner consents
 //! to edits (ADR 90). That consent is a key in the same table, or a file on a router.
 
+mod cnames;
 mod report;
 mod table;
 
+pub use crate::resolver::unconnected::Unconnected;
+pub(crate) use crate::resolver::unconnected::has_entries_here;
 pub(crate) use report::FollowReport;
 
 use crate::User;
@@ -31,12 +34,12 @@ use std::time::Duration;
 use tokio::process::Child;
 use tokio::time::{Instant, sleep};
 
-/// Fails unless this process can switch following for a router. `router add --follow` checks that before it adds one.
+/// Fails unless this process can switch following for a router. `router add` checks that before it adds one.
 pub fn require_own_node() -> Result<(), Failure> {
     find_node()?.service.map(drop).ok_or_else(no_service)
 }
 
-/// Fails unless this machine can give consent to edits of its own resolver. `--allow-edits` checks that before it changes anything.
+/// Fails unless this machine can give consent to edits of its own resolver. `--entries follow` checks that before it changes anything.
 pub(crate) fn require_editable() -> Result<(), Failure> {
     edits::obstacle(&find_node()?).map_or(Ok(()), Err)
 }
@@ -46,12 +49,14 @@ pub(crate) fn require_editable() -> Result<(), Failure> {
 pub enum Edits {
     /// It gives that consent.
     Allow,
+    /// It ends that consent.
+    Forbid,
     /// It neither gives nor ends it.
     AsBefore,
 }
 
 impl Edits {
-    /// The meaning of `--allow-edits`.
+    /// Gives the consent if `is_set`.
     pub const fn of_flag(is_set: bool) -> Self {
         if is_set { Self::Allow } else { Self::AsBefore }
     }
@@ -64,7 +69,7 @@ pub(crate) fn consequence(resolver: impl Display, edits: Edits) -> String {
     );
     match edits {
         Edits::Allow => format!("{following}\n{EDITS_CONSEQUENCE}"),
-        Edits::AsBefore => following,
+        Edits::Forbid | Edits::AsBefore => following,
     }
 }
 
@@ -161,7 +166,7 @@ impl Source {
             Some(Kind::Dnsmasq | Kind::OpenWrt | Kind::PiHole | Kind::Unbound) => return None,
             Some(Kind::AdGuard) => (
                 "AdGuard Home is not followed: it shares its DNS rewrites instead",
-                "run `router-hosts migrate`",
+                "run `router-hosts dns follow`",
             ),
             Some(Kind::Other) | None => (
                 "no dnsmasq, Pi-hole or Unbound runs here, and the node can read the entries of no other resolver",
@@ -195,41 +200,49 @@ impl Source {
         self.after_start(client).await
     }
 
-    /// Gives the consent to edits unless the `report` of this followed resolver has it. Returns the report with it.
-    /// A router needs the user's SSH, which may have a `login` already.
-    pub(crate) async fn allow_edits(
+    /// Gives or ends the consent to edits, unless the `report` of this followed resolver shows the wanted state. Returns the
+    /// new report. A router needs the user's SSH, which may have a `login` already.
+    pub(crate) async fn set_consent(
         &self,
+        edits: Edits,
         report: FollowReport,
         login: Option<Child>,
         client: &mut Client,
     ) -> Result<FollowReport, Failure> {
-        if report.allows_edits {
+        let is_on = edits == Edits::Allow;
+        if edits == Edits::AsBefore || report.allows_edits == is_on {
             return Ok(report);
         }
         match &self.router {
             Some(name) => {
-                let allowed = set_router_consent(name, true, login, client).await;
-                allowed.map_err(|failure| {
+                let (state, mode) = if is_on {
+                    ("allows no edits yet", "follow")
+                } else {
+                    ("still allows edits", "read-only")
+                };
+                let set = set_router_consent(name, is_on, login, client).await;
+                set.map_err(|failure| {
                     failure.hint(format!(
-                        "the router is followed, but allows no edits yet: correct that, and run `{}`",
-                        self.consent_command()
+                        "the router is followed, but {state}: correct that, and run `{} --entries {mode}`",
+                        self.command()
                     ))
                 })?;
             }
-            None => self.switch(Some(Edits::Allow), client).await?,
+            None => self.switch(Some(edits), client).await?,
         }
+        let has_switched = |followed: &FollowedResolver| followed.allows_edits == is_on;
         Ok(FollowReport {
             changed: true,
-            ..self.until(|followed| followed.allows_edits, client).await?
+            ..self.until(has_switched, client).await?
         })
     }
 
     fn consent_command(&self) -> String {
-        format!("{} --allow-edits", self.command())
+        format!("{} --entries follow", self.command())
     }
 
     /// The report of a command that has let following begin.
-    pub(crate) async fn after_start(&self, client: &mut Client) -> Result<FollowReport, Failure> {
+    async fn after_start(&self, client: &mut Client) -> Result<FollowReport, Failure> {
         let mut report = self.until_current(client).await?;
         report.changed = true;
         let local = View {
@@ -293,7 +306,7 @@ impl Source {
             allows_edits: false,
             consent_command: None,
             rows: 0,
-            has_migrated_names: false,
+            is_only_list: false, shared_lists: Vec::new(),
             changed,
             warnings,
         })
@@ -327,7 +340,11 @@ impl Source {
             }
             None => {
                 follow.resolver = is_on;
-                follow.allow_edits = is_on && (follow.allow_edits || edits == Some(Edits::Allow));
+                follow.allow_edits = match edits {
+                    Some(Edits::Allow) => true,
+                    Some(Edits::AsBefore) => follow.allow_edits,
+                    Some(Edits::Forbid) | None => false,
+                };
             }
         }
         let path = &self.node.path;
@@ -381,7 +398,7 @@ impl Source {
                     allows_edits: followed.allows_edits,
                     consent_command: lacks_consent.then(|| self.consent_command()),
                     rows: followed.rows,
-                    has_migrated_names: false,
+                    is_only_list: false, shared_lists: Vec::new(),
                     changed: false,
                     warnings: self.faults(followed),
                 });
@@ -447,18 +464,18 @@ async fn set_router_consent(
 }
 
 /// The router of a report; `None` for the resolver beside its node.
-pub(crate) fn router_of(followed: &FollowedResolver) -> Option<&str> {
+fn router_of(followed: &FollowedResolver) -> Option<&str> {
     Some(followed.router.as_str()).filter(|name| !name.is_empty())
 }
 
 /// The faults in a report, without those of later versions.
-pub(crate) fn known_faults(followed: &FollowedResolver) -> impl Iterator<Item = FollowFault> {
+fn known_faults(followed: &FollowedResolver) -> impl Iterator<Item = FollowFault> {
     let faults = followed.faults.iter();
     faults.filter_map(|fault| FollowFault::from_values(Code::parse(&fault.code)?, &fault.values))
 }
 
 /// The sentence of the status for a `fault` in the report `followed` of `node`.
-pub(crate) fn sentence(node: &str, followed: &FollowedResolver, fault: FollowFault) -> String {
+fn sentence(node: &str, followed: &FollowedResolver, fault: FollowFault) -> String {
     let router = router_of(followed);
     let subject = match router {
         Some(name) => SubjectKind::Router.named(name),

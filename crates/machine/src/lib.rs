@@ -1,8 +1,7 @@
 //! Changes this machine: the only crate that operates systemd, procd and uci.
 //!
 //! ```text
-//! setup ──► migration ──► sharing ──► resolver ──► system
-//!           migration ──► following ──► resolver
+//! setup ──► job, following ──► sharing ──► resolver ──► system
 //! setup ──► vip, config ──► machine_names ──► resolver
 //!           vip ──► lan ──► system
 //! setup ──► backup ──► system
@@ -16,12 +15,12 @@
 pub mod backup;
 pub mod config;
 pub mod following;
+pub mod job;
 pub mod lan;
 mod machine_names;
-pub mod migration;
 pub mod resolver;
 pub mod setup;
-mod sharing;
+pub mod sharing;
 pub mod system;
 mod user;
 pub mod vip;

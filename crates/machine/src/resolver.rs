@@ -35,6 +35,7 @@ mod reverse_name;
 pub(crate) mod short_names;
 mod step;
 pub(crate) mod sync_note;
+pub(crate) mod unconnected;
 pub(crate) mod upstream;
 mod verify;
 pub(crate) mod withdraw;
@@ -44,7 +45,7 @@ pub(crate) use editors::uci as openwrt;
 pub use kinds::Kind;
 pub use park::{park, report::Parked};
 pub use plan::port::DNS_PORT;
-pub use prepare::{MigrationEdits, Prepared, prepare};
+pub use prepare::{LastingEdits, Prepared, prepare};
 pub use report::Connection;
 
 use crate::User;
@@ -103,7 +104,7 @@ pub struct Connect {
 /// Lists the steps that connect the resolver, and performs them if `arguments` say so.
 pub async fn connect(
     arguments: &Connect,
-    migrations: MigrationEdits,
+    lasting_edits: LastingEdits,
     user: &impl User,
 ) -> Result<Connection, Failure> {
     require_linux("connecting a resolver")?;
@@ -111,7 +112,7 @@ pub async fn connect(
     let node = OwnNode::find()?;
     let resolver = chosen_resolver(&node, arguments).ok_or_else(not_found)?;
     if arguments.apply {
-        prepare::make_edits_last(&node, migrations, user).await?;
+        prepare::make_edits_last(&node, lasting_edits, user).await?;
     }
     let plan = make_plan(&node, resolver, arguments, &[]).await?;
     let mut report = if arguments.apply {

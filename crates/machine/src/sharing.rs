@@ -1,103 +1,92 @@
 //! Starts and stops the sharing of a resolver's list: Pi-hole's Local DNS Records, or the DNS rewrites of an AdGuard Home.
 //!
-//! ```text
-//! save_rows ──► start ──► until_at_rest          stop ──► restore_rows, or release
-//! ```
-//!
 //! A list is shared while node.toml has its [`Table`]. That is apart from the additions of `dns connect`, so that no
-//! connection or upgrade brings it. Only the node writes a shared list; commands edit it after [`stop`]. Each function can be
-//! repeated after a failure (ADR 85).
+//! upgrade brings it. The node takes the rows of the list when it first reads it, and only the node writes a shared list.
+//! Each function can be repeated after a failure (ADR 85).
 
-pub(crate) mod adguard;
+pub mod adguard;
+mod ending;
 mod node;
 pub(crate) mod pihole;
-mod saved;
+mod size;
 mod table;
 
-pub(crate) use node::{InstalledNode, Layout, Node};
-pub(crate) use saved::Saved;
-pub(crate) use table::{Settings, Table};
+pub use ending::undo_connection;
+pub(crate) use ending::{end_here, end_url};
+pub use pihole::can_share_pihole;
+pub(crate) use table::Table;
 
 use crate::User;
+use crate::resolver::Kind;
 use crate::system::files::unusable;
 use crate::system::node_change;
-use hosts::Host;
+use crate::system::remove_file;
+use node::InstalledNode;
 use node_config::config::Config;
 use reports::failure::Failure;
+use resolver_control::Target as _;
 use std::time::Duration;
+use table::Settings;
 use tokio::time::{Instant, sleep};
 
-/// A list as a command reads and edits it. It keeps the rules for its own rows.
-pub(crate) trait List {
-    /// The table by which the node shares it.
-    fn table(&self) -> Table;
-
-    /// Gives the node access to it, and returns what the node needs in its files.
-    fn prepare(&self) -> Result<Settings, Failure>;
-
-    /// What [`Self::restore_rows`] needs, before the node shares it. `cluster` has the rows of `revision`.
-    async fn save_rows(&self, cluster: &[Host], revision: u64) -> Result<Saved, Failure>;
-
-    /// Completes `saved`, once it has the node's rows.
-    async fn save_first_write(&self, _saved: &mut Saved) -> Result<(), Failure> {
-        Ok(())
+/// What the user must know before the list of such a resolver is shared; `None` if it has no list.
+pub const fn consequence(kind: Kind) -> Option<&'static str> {
+    match kind {
+        Kind::PiHole => Some(pihole::CONSEQUENCE),
+        Kind::AdGuard => Some(adguard::CONSEQUENCE),
+        Kind::Dnsmasq | Kind::OpenWrt | Kind::Unbound | Kind::Other => None,
     }
+}
 
-    /// Gives it the `saved` rows with the later edits, and no marker. No node shares it.
-    async fn restore_rows(&self, saved: &Saved) -> Result<(), Failure>;
-
-    /// Takes back what [`Self::prepare`] has stored.
-    fn revoke_access(&self) -> Result<(), Failure> {
-        Ok(())
-    }
+/// The names of the lists that the node with this configuration shares.
+pub(crate) fn shared_lists(config: &Config) -> Vec<String> {
+    let of_pihole = config.shared_list.iter().map(|_| Table::PiHole);
+    let rewrites = config.shared_rewrites.iter().cloned().map(Table::Rewrites);
+    of_pihole.chain(rewrites).map(|table| table.name()).collect()
 }
 
 /// Restarts the node with `settings`, which replace earlier ones for that table.
-pub(crate) async fn start(
-    table: &Table,
-    settings: &Settings,
-    node: &impl Node,
-) -> Result<(), Failure> {
-    let layout = node.layout();
-    table.require_service(layout)?;
-    let config = without(table, node).await? + "\n" + &settings.table;
+async fn start(table: &Table, settings: &Settings) -> Result<(), Failure> {
+    let node = InstalledNode::find()?;
+    table.require_service(&node)?;
+    let config = without(table, &node).await? + "\n" + &settings.table;
     let mut texts = Vec::new();
-    if let Some(drop_in) = table.drop_in(layout) {
+    if let Some(drop_in) = table.drop_in(&node) {
         texts.push((drop_in, settings.drop_in.as_deref()));
     }
-    texts.push((&layout.config, Some(&config)));
-    node_change::apply(node, &texts).await
+    texts.push((&node.files.config, Some(&config)));
+    node_change::apply(&node.files, &texts).await
 }
 
-/// Whether the node has the table, or an interrupted command has left a part of it.
-pub(crate) async fn is_set_up(table: &Table, node: &impl Node) -> Result<bool, Failure> {
-    let layout = node.layout();
-    let config = node.read(&layout.config).await?.unwrap_or_default();
-    Ok(table.is_in(&config)
-        || node.exists(&table.state_file(layout))
-        || table.drop_in(layout).is_some_and(|path| node.exists(path)))
-}
-
-/// Restarts the node without the table. The list keeps its marker, and a login stays for the removal of that.
-pub(crate) async fn stop(table: &Table, node: &impl Node) -> Result<(), Failure> {
-    let layout = node.layout();
-    if layout.service.is_none() && !is_set_up(table, node).await? {
-        return Ok(());
+/// Restarts the node without the table, if it has that, or an interrupted command has left a part of it. Returns whether
+/// it had. The list keeps its marker, and a login stays for the removal of that.
+async fn stop(table: &Table) -> Result<bool, Failure> {
+    let node = InstalledNode::find()?;
+    let path = node.files.config.as_path();
+    let state_file = table.state_file(&node);
+    let drop_in = table.drop_in(&node);
+    let is_set_up = table.is_in(&node.files.read(path).await?.unwrap_or_default())
+        || state_file.exists()
+        || drop_in.is_some_and(std::path::Path::exists);
+    if !is_set_up {
+        return Ok(false);
     }
-    table.require_service(layout)?;
-    let config = without(table, node).await?;
-    let mut texts = vec![(layout.config.as_path(), Some(config.as_str()))];
-    texts.extend(table.drop_in(layout).map(|drop_in| (drop_in, None)));
-    node_change::apply(node, &texts).await?;
+
+    table.require_service(&node)?;
+    let config = without(table, &node).await?;
+    let mut texts = vec![(path, Some(config.as_str()))];
+    texts.extend(drop_in.map(|drop_in| (drop_in, None)));
+    node_change::apply(&node.files, &texts).await?;
 
     // This is last, so that a repeated command knows of a missing restart.
-    node.delete(&table.state_file(layout))
+    remove_file(&state_file).map_err(|cause| unusable(&state_file, cause))?;
+    Ok(true)
 }
 
 /// The present configuration without the table.
-async fn without(table: &Table, node: &impl Node) -> Result<String, Failure> {
-    let path = &node.layout().config;
-    let rest = table.removed_from(&node.read(path).await?.unwrap_or_default());
+async fn without(table: &Table, node: &InstalledNode) -> Result<String, Failure> {
+    let path = &node.files.config;
+    let rest = table.removed_from(&node.files.read(path).await?.unwrap_or_default());
     if table.is_in(&rest) {
         let cause = format!("it has no plain line `{}`", table.line());
         return Err(unusable(path, cause).hint("write that line so, then run the command again"));
@@ -107,7 +96,7 @@ async fn without(table: &Table, node: &impl Node) -> Result<String, Failure> {
 
 /// Makes a list an ordinary one, once the node has stopped or shares it no longer. Returns whether it had a marker.
 /// `config` is the configuration with the table.
-pub(crate) async fn remove_marker(table: &Table, config: &Config) -> Result<bool, Failure> {
+async fn remove_marker(table: &Table, config: &Config) -> Result<bool, Failure> {
     match table {
         Table::PiHole => pihole::remove_marker(config).await,
         Table::Rewrites(table) => adguard::remove_marker(table).await,
@@ -140,23 +129,16 @@ pub(crate) async fn release_all(config: &Config, user: &impl User) -> bool {
 }
 
 /// As [`until_at_rest`], and fails if the node has given up.
-pub(crate) async fn until_current(
-    table: &Table,
-    revision: u64,
-    node: &impl Node,
-) -> Result<(), Failure> {
-    match until_at_rest(table, revision, node).await? {
+pub(crate) async fn until_current(table: &Table, revision: u64) -> Result<(), Failure> {
+    match until_at_rest(table, revision).await? {
         None => Ok(()),
         Some(fault) => Err(table.not_current(&fault)),
     }
 }
 
 /// Waits until the node has nothing of `revision` left to write into the list. Returns the fault if it has given up.
-pub(crate) async fn until_at_rest(
-    table: &Table,
-    revision: u64,
-    node: &impl Node,
-) -> Result<Option<String>, Failure> {
+async fn until_at_rest(table: &Table, revision: u64) -> Result<Option<String>, Failure> {
+    let node = InstalledNode::find()?;
     let deadline = Instant::now() + CURRENT_TIME;
     loop {
         let status = node.status().await;

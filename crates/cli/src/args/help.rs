@@ -14,7 +14,7 @@ pub(super) const GROUPS: &[Group] = &[
     Group::named(
         "Setup",
         &[
-            "init", "invite", "join", "dns", "migrate", "vip", "router", "alarm", "backup",
+            "init", "invite", "join", "dns", "vip", "router", "alarm", "backup",
         ],
     ),
     Group::named("Changes", &["edit", "log", "undo", "snapshot"]),
@@ -57,7 +57,6 @@ const RARE: &[&str] = &[
     "junit",
     "login-file",
     "mac-column",
-    "migrate",
     "move",
     "name-column",
     "no-connect",

@@ -433,7 +433,7 @@ Example:
 const TAKE_OVER_HELP: &str = "\
 The hosts and records of the name become ordinary ones, with their aliases and a wildcard of
 the same address. It also works while the resolver's machine is down. A machine with
-`dns follow --allow-edits` disables the entry; otherwise you remove it.
+`dns follow --entries follow` disables the entry; otherwise you remove it.
 
 Example:
   router-hosts host take-over nas.lan";

@@ -3,7 +3,6 @@
 pub(crate) mod backup;
 pub(crate) mod config;
 pub(crate) mod dns;
-pub(crate) mod migrate;
 pub(crate) mod vip;
 
 use super::cluster::SetupArgs;

@@ -3,7 +3,6 @@
 pub(super) mod alarm_hooks;
 pub(super) mod config;
 pub(super) mod lan;
-pub(super) mod migrate;
 mod node_file;
 pub(super) mod root_access;
 pub(super) mod terminal;
@@ -169,7 +168,7 @@ pub(super) fn existing(command: Existing, global: &Global) -> ExitCode {
 pub(super) fn dns(command: Dns, global: &Global) -> ExitCode {
     match command {
         Dns::Connect(arguments) if arguments.undo => set_up(global, async |output| {
-            let report = migration::undo_connection(&Terminal(output)).await?;
+            let report = sharing::undo_connection(&Terminal(output)).await?;
             let changed = report.has_changed();
             output.report(&WithChanged { report, changed })
         }),
@@ -204,15 +203,19 @@ pub(super) fn dns(command: Dns, global: &Global) -> ExitCode {
         }),
         Dns::Follow {
             router,
+            url,
+            login_file,
             off,
-            allow_edits,
+            entries,
             if_not_exists,
             yes,
         } => set_up(global, async |output| {
             let wanted = setup::Follow {
                 router,
+                url,
+                login_file,
                 off,
-                allow_edits,
+                entries,
                 yes,
                 if_not_exists,
             };
@@ -227,7 +230,7 @@ pub(super) fn dns(command: Dns, global: &Global) -> ExitCode {
         // Each start of the node may run this, also while the job changes the resolver.
         Dns::Prepare { install } => beside_job(global, async |output| {
             output.report(
-                &resolver::prepare(install, migration::lasting_edits, &Terminal(output)).await?,
+                &resolver::prepare(install, job::lasting_edits, &Terminal(output)).await?,
             )
         }),
         Dns::Edits { wait } => {
@@ -235,9 +238,9 @@ pub(super) fn dns(command: Dns, global: &Global) -> ExitCode {
             let output = output_without_settings(global);
             let user = &Terminal(&output);
             let result = if wait {
-                in_one_thread(migration::job::serve(user))
+                in_one_thread(job::serve(user))
             } else {
-                in_one_thread(migration::job::run(user))
+                in_one_thread(job::run(user))
             };
             ended(&output, result)
         }

@@ -175,7 +175,7 @@ fn the_help_has_groups_and_a_short_form() {
     assert!(
         setup
             .unwrap()
-            .ends_with("join, dns, migrate, vip, router, alarm, backup"),
+            .ends_with("join, dns, vip, router, alarm, backup"),
         "{short}"
     );
     assert!(long.contains("--server") && long.contains("Exit status"));

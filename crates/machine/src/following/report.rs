@@ -1,5 +1,8 @@
 //! The report of `dns follow`.
 
+use crate::sharing;
+use crate::system::own_node::OwnNode;
+use reports::failure::Failure;
 use reports::{Csv, Page, Report, escape_controls};
 use serde::Serialize;
 
@@ -17,48 +20,63 @@ pub(crate) struct FollowReport {
     pub(super) consent_command: Option<String>,
     /// The hosts and records that follow it.
     pub(super) rows: u32,
-    /// Whether a migration has taken entries out of the resolver, so that their names cannot be edited there.
+    /// Whether it is an AdGuard Home, which has no entries but its list.
     #[serde(skip)]
-    pub(super) has_migrated_names: bool,
+    pub(super) is_only_list: bool,
+    /// The lists that the node shares, in words.
+    pub(super) shared_lists: Vec<String>,
     pub(super) changed: bool,
-    /// The entries that the cluster does not take, and the migrated ones.
+    /// The entries that the cluster does not take.
     pub(super) warnings: Vec<String>,
 }
 
 impl FollowReport {
+    /// The report for an AdGuard Home, which is only shared.
+    pub(crate) fn of_adguard() -> Self {
+        Self {
+            resolver: "AdGuard Home".to_owned(),
+            is_followed: false,
+            allows_edits: false,
+            consent_command: None,
+            rows: 0,
+            is_only_list: true,
+            shared_lists: Vec::new(),
+            changed: false,
+            warnings: Vec::new(),
+        }
+    }
+
     pub(crate) const fn has_changed(&self) -> bool {
         self.changed
     }
 
-    /// Adds a warning of this command.
-    pub(crate) fn warn(&mut self, text: String) {
-        self.warnings.push(text);
-    }
-
-    /// Adds the `warning` that names of this resolver live in the cluster.
-    pub(crate) fn warn_of_migrated_names(&mut self, warning: String) {
-        self.has_migrated_names = true;
-        self.warn(warning);
+    /// Adds the lists that the node shares now, and whether this command `has_changed` their sharing.
+    pub(crate) fn with_lists(self, has_changed: bool) -> Result<Self, Failure> {
+        Ok(Self {
+            shared_lists: sharing::shared_lists(&OwnNode::find()?.config),
+            changed: self.changed || has_changed,
+            ..self
+        })
     }
 
     /// The lines of the report, which a setup shows among its own.
     pub(crate) fn text(&self) -> String {
         let resolver = &self.resolver;
-        let mut lines = vec![if self.is_followed {
-            let rows = self.rows;
-            let advice = if self.has_migrated_names {
-                ""
+        let mut lines = Vec::new();
+        if self.is_followed {
+            lines.push(format!(
+                "The cluster follows {resolver} (hosts and records: {}). Keep editing them there.",
+                self.rows
+            ));
+        } else if !self.is_only_list || self.shared_lists.is_empty() {
+            lines.push(if self.changed {
+                format!("The cluster follows {resolver} no longer. Its names stay.")
             } else {
-                " Keep editing them there."
-            };
-            format!("The cluster follows {resolver} (hosts and records: {rows}).{advice}")
-        } else if self.changed {
-            format!(
-                "The cluster follows {resolver} no longer. Its names stay; `router-hosts migrate` disables their entries."
-            )
-        } else {
-            format!("The cluster does not follow {resolver}.")
-        }];
+                format!("The cluster does not follow {resolver}.")
+            });
+        }
+        let lists = self.shared_lists.iter();
+        lines.extend(lists.map(|list| format!("The node shares {list}.")));
         if let Some(command) = &self.consent_command {
             lines.push(format!("To edit them on any node, too: {command}"));
         }

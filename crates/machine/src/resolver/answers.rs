@@ -1,6 +1,6 @@
 //! What the resolver answers before `dns connect` changes it, so that the command finds an answer that it has broken.
 //!
-//! `dns_compare` asks and judges, as for `migrate`. But connecting is meant to bring the data of the cluster, so only a
+//! `dns_compare` asks and judges. But connecting is meant to bring the data of the cluster, so only a
 //! difference that leaves a question without records counts here.
 
 use super::find::Resolver;

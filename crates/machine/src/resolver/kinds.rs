@@ -95,7 +95,7 @@ pub(crate) trait Adapter: Sync {
     /// The files and directories at which its settings begin, by their paths on this machine. They may include others.
     fn settings_files(&self, resolver: &Resolver) -> Vec<PathBuf>;
 
-    /// All files in which the user may have entries, without generated ones; `None` if `migrate` cannot read its settings.
+    /// All files in which the user may have entries, without generated ones; `None` if its settings are unknown.
     fn entry_files(&self, _resolver: &Resolver) -> Option<EntryFiles> {
         None
     }

@@ -7,10 +7,9 @@ use super::control::Control;
 use super::editors::pihole::running;
 use super::editors::unbound::checker;
 use super::find::Resolver;
-use super::{Kind, not_found, reconnect, settings};
+use super::{Kind, not_found, settings};
 use crate::system::own_node::OwnNode;
 use dns_compare::Server;
-use hosts::Host;
 use migrate::entries::{Remark, SettingsFile, Syntax};
 use reports::failure::{Failure, reasons};
 
@@ -29,7 +28,7 @@ pub(crate) struct UserSettings {
 }
 
 impl LocalResolver {
-    /// The resolver that runs, or else the connected one: an interrupted migration may have left it stopped.
+    /// The resolver that runs, or else the connected one: an interrupted change may have left it stopped.
     pub(crate) fn find() -> Result<Self, Failure> {
         Self::beside(OwnNode::find()?)
     }
@@ -153,29 +152,6 @@ impl UserSettings {
     /// Whether the resolver may have no way to the node, which has the records.
     pub(crate) fn is_apart(&self) -> bool {
         matches!(self.resolver.network(), Network::Apart(_))
-    }
-
-    /// Whether the node has, or can get, the one servers file of a dnsmasq.
-    pub(crate) fn takes_routes(&self) -> Result<bool, Failure> {
-        let ours = OwnNode::find()?.config.originals().servers;
-        let ours = ours.unwrap_or_else(|| super::additions::SERVERS_FILE.into());
-        Ok(self.resolver.kind.has_dnsmasq()
-            && !self.resolver.settings.has_other_servers_file(&ours))
-    }
-
-    /// Whether connecting can add the fallback lines of wildcards.
-    pub(crate) fn takes_fallbacks(&self) -> bool {
-        let installation = self.resolver.kind.adapter().inspect(&self.resolver);
-        installation.takes_fallbacks()
-    }
-
-    /// Whether the DHCP server would lose the static leases that are disabled. No DNS query would show that.
-    pub(crate) async fn lacks_leases(&self, existing: &[Host]) -> Result<bool, Failure> {
-        let options = &self.resolver.settings;
-        if !options.has_dhcp() || existing.iter().all(|host| host.mac.is_none()) {
-            return Ok(false);
-        }
-        Ok(!self.reads_reservations()? && !reconnect::is_needed().await?)
     }
 
     /// Whether it gets the static leases of the cluster.

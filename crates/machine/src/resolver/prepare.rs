@@ -28,13 +28,13 @@ pub struct Prepared {
     hosts_edited: bool,
 }
 
-/// Returns the edits by which migrations have disabled entries in a file. `migration` is above this module, and has the journals.
-pub type MigrationEdits = fn(path: &str) -> Result<Vec<Edit>, Failure>;
+/// Returns the edits that have disabled entries in /etc/hosts. `job` is above this module, and has the journal.
+pub type LastingEdits = fn() -> Result<Vec<Edit>, Failure>;
 
 /// Parks the routes of a stopped node, and repeats the edits of a generated /etc/hosts. With `install`, each boot does so, too.
 pub async fn prepare(
     install: bool,
-    migrations: MigrationEdits,
+    lasting_edits: LastingEdits,
     user: &impl User,
 ) -> Result<Prepared, Failure> {
     require_linux("preparing a resolver")?;
@@ -46,7 +46,7 @@ pub async fn prepare(
 
     // A failure of one step must not prevent the other one.
     let parked = park(&node).await;
-    let hosts_edited = repeat_edits(&node, migrations);
+    let hosts_edited = repeat_edits(&node, lasting_edits);
     if matches!(parked, Ok(true)) || matches!(hosts_edited, Ok(true)) {
         deliver(&node, user).await?;
     }
@@ -59,11 +59,11 @@ pub async fn prepare(
 /// The part of [`prepare`] that `dns connect --apply` performs.
 pub(super) async fn make_edits_last(
     node: &OwnNode,
-    migrations: MigrationEdits,
+    lasting_edits: LastingEdits,
     user: &impl User,
 ) -> Result<(), Failure> {
     install_units(node)?;
-    if repeat_edits(node, migrations)? {
+    if repeat_edits(node, lasting_edits)? {
         user.note(HOSTS_EDITED);
         deliver(node, user).await?;
     }
@@ -114,8 +114,9 @@ async fn deliver(node: &OwnNode, user: &impl User) -> Result<(), Failure> {
 }
 
 /// Returns whether /etc/hosts has changed.
-fn repeat_edits(node: &OwnNode, migrations: MigrationEdits) -> Result<bool, Failure> {
+fn repeat_edits(node: &OwnNode, lasting_edits: LastingEdits) -> Result<bool, Failure> {
     let path = Path::new(SYSTEM_HOSTS);
+    let edits = lasting_edits()?;
     // The copy is valid only once: later, its names may be outdated.
     let earlier = files::read(Path::new(boot::EARLIER_HOSTS))?;
     files::write(Path::new(boot::EARLIER_HOSTS), None)?;
@@ -128,25 +129,25 @@ fn repeat_edits(node: &OwnNode, migrations: MigrationEdits) -> Result<bool, Fail
     let text = with_edits(
         files::read(path)?.unwrap_or_default(),
         Additions::read(&node.path)?.own_address(),
-        &migrations(SYSTEM_HOSTS)?,
+        &edits,
         &earlier.unwrap_or_default(),
     )?;
     files::write(path, Some(&text))
 }
 
-/// The generated `text` with the machine's address, without the migrated entries, and with the block of the `earlier` file.
+/// The generated `text` with the machine's address, without the disabled entries, and with the block of the `earlier` file.
 ///
 /// That is the order of a setup, so the same line gives each reverse name.
 fn with_edits(
     mut text: String,
     own_address: Option<&str>,
-    migrations: &[Edit],
+    edits: &[Edit],
     earlier: &str,
 ) -> Result<String, Failure> {
     if own_address.is_some() {
         text = own_name::with_address(&text, own_address).unwrap_or(text);
     }
-    for edit in migrations {
+    for edit in edits {
         text = disabled_again(edit, &text)
             .map_err(|cause| Failure::of(reasons::RESOLVER_SETUP, cause))?;
     }
@@ -186,7 +187,7 @@ mod tests {
 
     #[test]
     fn a_generated_file_gets_all_edits_once_and_keeps_its_other_entries() {
-        let migration = [Edit {
+        let edits = [Edit {
             path: SYSTEM_HOSTS.into(),
             syntax: Syntax::Hosts,
             before: "10.0.0.8 nas\n".into(),
@@ -196,10 +197,10 @@ mod tests {
         let expected = format!(
             "10.0.0.2 attic{}\n{}10.0.0.7 tv\n{block}",
             block::OWN_NAME_MARK,
-            migration[0].after
+            edits[0].after
         );
         for text in ["127.0.1.1 attic\n10.0.0.8 nas\n10.0.0.7 tv\n", &expected] {
-            let edited = with_edits(text.to_owned(), Some("10.0.0.2"), &migration, &block);
+            let edited = with_edits(text.to_owned(), Some("10.0.0.2"), &edits, &block);
             assert_eq!(edited.unwrap(), expected);
         }
     }

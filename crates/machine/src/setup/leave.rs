@@ -10,7 +10,6 @@ mod rewrites;
 
 use super::running::{STOP_TIME, until_stopped};
 use super::{Options, machine::refused};
-use crate::migration::give_back;
 use crate::resolver::keep::{Keeper, SavedNames};
 use crate::resolver::sync_note::SyncNote;
 use crate::resolver::withdraw::{
@@ -214,12 +213,6 @@ pub async fn leave(arguments: &Options, force: bool, user: &impl User) -> Result
     if saved_names.is_some() {
         SavedNames::keep_own_address(user)?;
     }
-    if may_be_last && directory == system_directory() {
-        if saved_names.is_none() {
-            give_back::enable_entries(user).await?;
-        }
-        give_back::save_entries_of_routers(&keepers.routers, user)?;
-    }
     let hosts = withdraw_names(&node, &name, user).await?;
     // The container of the node may be stopped.
     let in_image = (is_image() && directory == system_directory()).then_some(Service::Image);
@@ -251,7 +244,7 @@ pub async fn leave(arguments: &Options, force: bool, user: &impl User) -> Result
     }
     SavedNames::discard(&directory)?;
     if directory == system_directory() {
-        crate::migration::discard_journals()?;
+        crate::job::discard_journals()?;
     }
     // The configuration may have settings of the user.
     let config = set_aside(&path).map_err(|cause| unusable(&path, &cause))?;

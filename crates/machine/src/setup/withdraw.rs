@@ -3,7 +3,6 @@
 use super::leave::{wait_for_end, withdraw_names};
 use super::machine::refused;
 use crate::User;
-use crate::migration::give_back;
 use crate::resolver::withdraw::reservations_warning;
 use crate::resolver::{Connection, ONLY_ROOT, restore_settings, withdraw_settings};
 use crate::sharing;
@@ -22,7 +21,6 @@ pub async fn withdraw(user: &impl User) -> Result<Connection, Failure> {
     ended.map_err(|failure| failure.hint("stop the node, then run the command again"))?;
     let name = node.own().map_or(&node.config.name, |own| &own.name);
     sharing::release_all(&node.config, user).await;
-    let entries = give_back::enable_entries(user).await;
     if let Some(warning) = reservations_warning(&node.config) {
         user.warn(&warning);
     }
@@ -38,7 +36,5 @@ pub async fn withdraw(user: &impl User) -> Result<Connection, Failure> {
 
 /// The reverse of [`withdraw`], before the node starts.
 pub async fn undo_withdrawal(user: &impl User) -> Result<Connection, Failure> {
-    let restored = restore_settings().await?;
-    give_back::disable_entries(user).await?;
-    Ok(restored)
+    restore_settings().await
 }

@@ -1,20 +1,30 @@
-//! Pi-hole's list of hosts as a [`List`].
+//! Starts to share Pi-hole's list of hosts, and removes its marker.
 
 pub(crate) mod rows;
+pub(crate) mod sync;
 
-use super::{List, Saved, Settings, Table};
+use super::{InstalledNode, Settings, Table, size, start, until_current};
+use crate::User;
 use crate::resolver::Kind;
 use crate::resolver::local::LocalResolver;
-use crate::system::files::{published, unusable};
-use hosts::Host;
+use crate::system::files::unusable;
+use crate::system::own_node::OwnNode;
+use client::{Client, View};
 use node_config::config::Config;
 use pihole::rows::{is_shared, without_marker};
 use pihole::{Document, HOSTS, Lock, Variables};
 use publish::container::Directory;
 use reports::failure::{Failure, reasons};
 use resolver_control::Target as _;
-use rows::{FirstRead, ListStart, Pairs, pairs_of_hosts};
 use std::path::PathBuf;
+
+/// Whether this machine has a Pi-hole whose list it could share, and does not.
+pub fn can_share_pihole() -> bool {
+    let list = OwnNode::find()
+        .ok()
+        .and_then(|node| PiHoleList::find_unshared(&node.config));
+    list.is_some_and(|list| list.require_writable().is_ok())
+}
 
 /// The Local DNS Records of the Pi-hole 6 on this machine.
 pub(crate) struct PiHoleList {
@@ -22,13 +32,11 @@ pub(crate) struct PiHoleList {
     directory: PathBuf,
     /// `None` while its container is stopped.
     pihole: Option<LocalResolver>,
-    /// The configuration of the node when the list was found.
-    config: Config,
 }
 
 impl PiHoleList {
     /// `None` if the node with this configuration has no Pi-hole 6.
-    pub(crate) fn find(config: &Config) -> Option<Self> {
+    fn find(config: &Config) -> Option<Self> {
         let resolver = LocalResolver::find_during_removal().ok();
         let pihole = resolver.filter(|resolver| resolver.kind() == Kind::PiHole);
         let directory = match &config.shared_list {
@@ -45,28 +53,51 @@ impl PiHoleList {
         Some(Self {
             directory,
             pihole,
-            config: config.clone(),
         })
     }
 
-    /// Whether the node had its table when the list was found.
-    pub(crate) const fn has_table(&self) -> bool {
-        self.config.shared_list.is_some()
+    /// As [`Self::find`], unless the node shares the list.
+    pub(crate) fn find_unshared(config: &Config) -> Option<Self> {
+        if config.shared_list.is_some() {
+            return None;
+        }
+        Self::find(config)
     }
 
-    /// What the hosts file of the node has.
-    fn published_pairs(&self) -> Result<Pairs, Failure> {
-        Ok(pairs_of_hosts(&published(&self.config.hosts_path)?))
+    /// Why the list cannot be shared. An error means that this is unknown.
+    pub(crate) async fn obstacle(&self, client: &mut Client) -> Result<Option<Failure>, Failure> {
+        let (cluster, _) = client.all_rows(View::default()).await?;
+        let rows = self.rows()?;
+        let pairs = rows.iter().flat_map(|row| pihole::rows::pairs(row));
+        let entries = pairs.map(|(ip, name)| (name, ip.to_string()));
+        let checked = self
+            .require_writable()
+            .and_then(|()| size::require_room(&Table::PiHole, entries, &cluster));
+        Ok(checked.err())
     }
 
-    pub(crate) fn rows(&self) -> Result<Vec<String>, Failure> {
+    /// Shares the list, which has no [`Self::obstacle`]. Returns when Pi-hole runs with the node's rows.
+    pub(crate) async fn share(&self, client: &mut Client, user: &impl User) -> Result<(), Failure> {
+        if self.loads_slowly() {
+            user.note(SLOW_LOADS);
+        }
+        let _spinner = user.spinner("sharing the list");
+        let (_, revision) = client.all_rows(View::default()).await?;
+        // A node that restarts would wait for this client.
+        client.disconnect();
+        start(&Table::PiHole, &Settings::of_pihole(&self.directory)).await?;
+        until_current(&Table::PiHole, revision.get()).await
+    }
+
+    fn rows(&self) -> Result<Vec<String>, Failure> {
         let text = self.text()?;
         let document = self.parse(&text)?;
         Ok(rows::owned(&document.list(HOSTS)))
     }
 
     /// Fails if only the user can change the list.
-    pub(crate) fn require_unlocked(&self) -> Result<(), Failure> {
+    fn require_writable(&self) -> Result<(), Failure> {
+        Table::PiHole.require_service(&InstalledNode::find()?)?;
         let (cause, remedy) = match self.parse(&self.text()?)?.lock(HOSTS, &self.variables()) {
             None => return Ok(()),
             Some(Lock::ReadOnly) => (
@@ -83,7 +114,7 @@ impl PiHoleList {
     }
 
     /// Whether Pi-hole hashes a password whenever it loads its settings. It drops the edits that arrive meanwhile.
-    pub(crate) fn loads_slowly(&self) -> bool {
+    fn loads_slowly(&self) -> bool {
         self.variables().fix("webserver.api.password")
     }
 
@@ -132,41 +163,6 @@ impl PiHoleList {
     }
 }
 
-impl List for PiHoleList {
-    fn table(&self) -> Table {
-        Table::PiHole
-    }
-
-    fn prepare(&self) -> Result<Settings, Failure> {
-        self.require_unlocked()?;
-        Ok(Settings::of_pihole(&self.directory))
-    }
-
-    async fn save_rows(&self, _: &[Host], revision: u64) -> Result<Saved, Failure> {
-        let start = ListStart {
-            rows: self.rows()?,
-            published: self.published_pairs()?,
-        };
-        Ok(Saved {
-            first_read: Some(FirstRead::of(&start, &self.config.name, revision)),
-            list_start: Some(start),
-            ..Saved::default()
-        })
-    }
-
-    async fn restore_rows(&self, saved: &Saved) -> Result<(), Failure> {
-        let Some(start) = &saved.list_start else {
-            return Ok(());
-        };
-        let published = self.published_pairs()?;
-        // Pi-hole may have restarted with the node.
-        let restarted = Self::find(&self.config);
-        let list = restarted.as_ref().unwrap_or(self);
-        list.edit(|present| start.restored(present, &published))
-            .await
-    }
-}
-
 pub(super) async fn remove_marker(config: &Config) -> Result<bool, Failure> {
     let Some(list) = PiHoleList::find(config) else {
         return Ok(false);
@@ -179,6 +175,14 @@ pub(super) async fn remove_marker(config: &Config) -> Result<bool, Failure> {
         .await?;
     Ok(true)
 }
+
+pub(super) const CONSEQUENCE: &str = "\
+Pi-hole's Local DNS Records can list the cluster's hosts. An edit there then reaches all resolvers.
+So Pi-hole's users can change the cluster's names; without a Pi-hole password, the whole LAN can.
+Teleporter backups keep the hosts, but lack the cluster's static leases and other records.";
+
+const SLOW_LOADS: &str = "with FTLCONF_webserver_api_password, Pi-hole can drop an edit that closely follows another; \
+    if a tool edits the list, remove that variable: Pi-hole keeps the password";
 
 const FILE: &str = "pihole.toml";
 

@@ -1,6 +1,6 @@
 //! The table in node.toml that switches a list on: its text, its further files, and its words for the user.
 
-use super::Layout;
+use super::InstalledNode;
 use crate::system::Service;
 use crate::system::node_change::without_table;
 use crate::system::service::may_write;
@@ -88,16 +88,16 @@ impl Table {
     }
 
     /// The file with its permissions, if it needs one.
-    pub(super) fn drop_in(&self, layout: &Layout) -> Option<&'static Path> {
-        let is_needed = matches!(self, Self::PiHole) && layout.service == Some(Service::Systemd);
+    pub(super) fn drop_in(&self, node: &InstalledNode) -> Option<&'static Path> {
+        let is_needed = matches!(self, Self::PiHole) && node.files.service == Some(Service::Systemd);
         is_needed.then(|| Path::new(DROP_IN))
     }
 
     /// The file in which the node keeps the state of the merge.
-    pub(crate) fn state_file(&self, layout: &Layout) -> PathBuf {
+    pub(super) fn state_file(&self, node: &InstalledNode) -> PathBuf {
         match self {
-            Self::PiHole => layout.data_dir.join(SHARED_LIST),
-            Self::Rewrites(table) => table.state_file(&layout.data_dir),
+            Self::PiHole => node.data_dir.join(SHARED_LIST),
+            Self::Rewrites(table) => table.state_file(&node.data_dir),
         }
     }
 
@@ -112,8 +112,8 @@ impl Table {
     }
 
     /// Fails unless a command can restart the node.
-    pub(crate) fn require_service(&self, layout: &Layout) -> Result<(), Failure> {
-        if layout.service.is_some() {
+    pub(super) fn require_service(&self, node: &InstalledNode) -> Result<(), Failure> {
+        if node.files.service.is_some() {
             return Ok(());
         }
         let (list, header) = match self {
@@ -126,28 +126,29 @@ impl Table {
         Err(Failure::of(reasons::RESOLVER_MANUAL, message).hint(format!(
             "stop the node, add or delete the {header} table in {} (docs/reference/configuration.md), delete {} if it \
              exists, and start the node",
-            layout.config.display(),
-            self.state_file(layout).display()
+            node.files.config.display(),
+            self.state_file(node).display()
         )))
     }
 
-    /// The failure of a list that the node does not keep up to date.
-    pub(crate) fn not_current(&self, cause: &str) -> Failure {
-        let (list, hint) = match self {
-            Self::PiHole => (
-                "Pi-hole's Local DNS Records".to_owned(),
-                "correct that, or migrate without sharing (docs/guides/pi-hole.md, Limits of the shared list)",
-            ),
-            Self::Rewrites(table) => (
-                format!("the DNS rewrites of AdGuard Home at {}", table.url),
-                "correct that (docs/guides/adguard-home.md), then run the command again",
-            ),
+    /// The list in a sentence.
+    pub(super) fn name(&self) -> String {
+        match self {
+            Self::PiHole => "Pi-hole's Local DNS Records".to_owned(),
+            Self::Rewrites(table) => format!("the DNS rewrites of AdGuard Home at {}", table.url),
+        }
+    }
+
+    /// The failure of a shared list that the node does not keep up to date.
+    pub(super) fn not_current(&self, cause: &str) -> Failure {
+        let option = match self {
+            Self::PiHole => String::new(),
+            Self::Rewrites(table) => format!(" --url {}", hosts::shell::word(&table.url)),
         };
-        Failure::of(
-            reasons::RESOLVER_SETUP,
-            format!("cannot share {list}: {cause}"),
-        )
-        .hint(hint)
+        let message = format!("the sharing of {} is switched on, but waits: {cause}", self.name());
+        Failure::of(reasons::RESOLVER_SETUP, message).hint(format!(
+            "correct that, then run the command again; to end the sharing, run `router-hosts dns follow --off{option}`"
+        ))
     }
 
     pub(crate) fn released_note(&self) -> String {
@@ -184,7 +185,7 @@ const DROP_IN: &str = "/etc/systemd/system/router-hosts.service.d/shared-list.co
 
 /// The directory belongs to Pi-hole's user, as must each new pihole.toml. The image has these capabilities for its commands.
 const PERMISSIONS: &str = "\
-# `router-hosts migrate --unshare` removes this file.
+# `router-hosts dns follow --off` removes this file.
 [Service]
 PrivateUsers=no
 CapabilityBoundingSet=CAP_CHOWN CAP_DAC_OVERRIDE

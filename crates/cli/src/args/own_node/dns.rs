@@ -1,5 +1,6 @@
 //! Arguments of the `router-hosts dns` commands that work on this machine.
 
+use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{Args, Subcommand, ValueEnum};
 use hosts::Hostname;
 use machine::resolver::DNS_PORT;
@@ -18,16 +19,22 @@ pub(crate) enum Dns {
         /// Follow this router with a copy, instead of this machine's resolver
         #[arg(long, value_name = "NAME")]
         router: Option<String>,
-        /// Stop following, and allow no more edits; the names stay in the cluster
+        /// Share the DNS rewrites of the AdGuard Home with this web interface
+        #[arg(long, conflicts_with = "router")]
+        url: Option<String>,
+        /// A file with the line USER:PASSWORD for AdGuard Home
+        #[arg(long, value_name = "FILE", conflicts_with_all = ["router", "off"])]
+        login_file: Option<PathBuf>,
+        /// Stop following and sharing; the names stay in the cluster
         #[arg(long)]
         off: bool,
-        /// Let edits elsewhere disable its entries, without asking
-        #[arg(long, conflicts_with = "off")]
-        allow_edits: bool,
-        /// Change nothing if it is followed already, and has the wanted consent
+        /// Whether the cluster may edit the resolver [default: follow, or as before]
+        #[arg(long, value_name = "MODE", conflicts_with = "off", value_parser = following_modes())]
+        entries: Option<Entries>,
+        /// Change nothing if it is followed already in the wanted mode
         #[arg(long, conflicts_with = "off")]
         if_not_exists: bool,
-        /// Do not ask; that allows no edits
+        /// Do not ask
         #[arg(long, short)]
         yes: bool,
     },
@@ -97,21 +104,30 @@ pub(crate) struct Connect {
     pub(crate) upstream: Vec<IpAddr>,
 }
 
+/// The values of `--entries` without `leave`, for which this command has `--off`.
+fn following_modes() -> impl TypedValueParser<Value = Entries> {
+    let modes = [Entries::Follow, Entries::ReadOnly];
+    PossibleValuesParser::new(modes.iter().filter_map(Entries::to_possible_value))
+        .try_map(|mode| Entries::from_str(&mode, false))
+}
+
 const FOLLOW_HELP: &str = "\
 You keep editing hosts, wildcards, CNAMEs and static leases in dnsmasq, OpenWrt, Pi-hole or
-Unbound, and the node copies them into the cluster. So whoever edits that resolver can add
-names to all resolvers. The command needs root, and restarts the node.
+Unbound, and the node copies them into the cluster. Pi-hole's Local DNS Records and the DNS
+rewrites of AdGuard Home are shared: they also list the cluster's names. So whoever edits that
+resolver can change the names of all resolvers. The command needs root, and restarts the node.
 
-With your consent, a name lives where you last edited it: an edit elsewhere disables its old
-entry, which can restart the resolver, and an entry that you type takes its name. Answering
-the question with yes gives that consent, as does --allow-edits. For a router, your ssh logs in.
+A name lives where you last edited it: an edit elsewhere disables its old entry, which can
+restart the resolver, and an entry that you type takes its name. With `--entries read-only`,
+no entry is disabled, and no sharing begins. For a router, your ssh logs in.
 
 Each run gives the resolver the names of the cluster that equal its entries. Names that it has
-lost become ordinary ones. In a terminal, it offers to bring migrated entries back.
+lost become ordinary ones.
 
 Examples:
   router-hosts dns follow
-  router-hosts dns follow --router 192.168.1.1 --allow-edits
+  router-hosts dns follow --router 192.168.1.1 --entries read-only
+  router-hosts dns follow --url http://192.168.1.3:3000
   router-hosts dns follow --off";
 
 const PARK_HELP: &str = "\
@@ -127,7 +143,7 @@ Example:
 
 const PREPARE_HELP: &str = "\
 The command parks the lines of a stopped node, as `dns park` does. If cloud-init has
-replaced /etc/hosts, it repeats the edits of `dns connect` and `migrate` there, and at a
+replaced /etc/hosts, it repeats the edits of `dns connect` and of following there, and at a
 boot restores the names of the cluster. It needs root.
 
 systemd runs it at each boot, before the resolver. `init`, `join`, `dns connect --apply`
@@ -140,7 +156,6 @@ const WITHDRAW_HELP: &str = "\
 The command empties the files that the node has written for the resolver, takes the
 lines of `dns connect` out of the resolver's settings, and restarts the resolver. The
 configuration keeps these lines as comments, and the data stays. It needs root.
-The resolver gets back the entries that `migrate` has moved.
 
 A package runs it at its removal, and with --undo at the next installation.
 

@@ -171,10 +171,10 @@ fn has_rewrites(facts: &Facts<'_>) -> bool {
 const ENCRYPTED_PORTS: [u16; 2] = [443, 853];
 
 const SHARING: &str =
-    "`router-hosts migrate` shares the names as its DNS rewrites instead, which needs no rule.";
+    "`router-hosts dns follow` shares the names as its DNS rewrites instead, which needs no rule.";
 
 const ON_OPENWRT: &str = "On OpenWrt, AdGuard Home cannot follow the hosts file: share its DNS rewrites with \
-    `router-hosts migrate`";
+    `router-hosts dns follow`";
 
 const WATCHES_HOSTS: &str = "AdGuard Home watches /etc/hosts and needs no hook. Devices keep its answers for 10 s, and get these \
     names only while filtering is enabled for them.";

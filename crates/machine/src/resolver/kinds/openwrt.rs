@@ -125,7 +125,7 @@ impl Adapter for OpenWrt {
 
     /// `reload` notices no change of an included file, and `restart` gives way to another DHCP server. So procd stops it.
     fn replace_process(&self, service: Service) -> Result<(), Failure> {
-        // A migration has just disabled the entries that were in flash.
+        // The job may just have disabled the entries that were in flash.
         flash_copy::save();
         let runs = || native_process(reload::DNSMASQ.program).is_some();
         if runs() {

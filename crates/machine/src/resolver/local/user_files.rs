@@ -23,7 +23,7 @@ pub(super) fn read(
 ) -> Result<(Vec<SettingsFile>, Vec<Remark>), Failure> {
     let Some(paths) = resolver.kind.adapter().entry_files(resolver) else {
         let message = format!(
-            "`migrate` cannot read the settings of this {}",
+            "cannot read the settings of this {}",
             resolver.kind
         );
         return Err(Failure::of(reasons::RESOLVER_MANUAL, message)

@@ -1,13 +1,19 @@
-//! Runs `dns follow`. On a migrated resolver, it offers to bring the entries back.
+//! Runs `dns follow`, also as a step of other commands: switches following and sharing on and off.
 
 use crate::User;
-use crate::following::{self, EDITS_CONSEQUENCE, Edits, FollowReport, Source};
-use crate::migration::first_names;
-use crate::migration::migrated::Migrated;
-use crate::migration::repeated;
+use crate::following::{self, EDITS_CONSEQUENCE, Edits, FollowReport, Source, Unconnected};
+use crate::resolver::Kind;
+use crate::setup::Entries;
+use crate::sharing::adguard::{self, front};
+use crate::sharing::pihole::{PiHoleList, sync};
+use crate::sharing::{self, Table};
 use crate::system::node_client::own_client;
+use crate::system::own_node::OwnNode;
 use client::Client;
+use node_config::config::Config;
 use reports::failure::{Exit, Failure, reasons};
+use reports::user_command;
+use std::path::{Path, PathBuf};
 use tokio::process::Child;
 
 /// What the user wants from `dns follow`.
@@ -15,11 +21,15 @@ use tokio::process::Child;
 pub struct Follow {
     /// The name or address of a router; `None` for the resolver of this machine.
     pub router: Option<String>,
-    /// Whether to end following.
+    /// The web interface of an AdGuard Home; `None` for the resolver of this machine.
+    pub url: Option<String>,
+    /// A file with `USER:PASSWORD` for an AdGuard Home.
+    pub login_file: Option<PathBuf>,
+    /// Whether to end following and sharing.
     pub off: bool,
-    /// Whether to consent to edits, without a question.
-    pub allow_edits: bool,
-    /// Whether to begin without a question. That gives no consent to edits.
+    /// What the cluster may do. Without a value, the first run permits all, and a later one changes nothing about that.
+    pub entries: Option<Entries>,
+    /// Whether to begin without a question.
     pub yes: bool,
     /// Whether a resolver that is followed already stays as it is, instead of beginning again.
     pub if_not_exists: bool,
@@ -27,105 +37,70 @@ pub struct Follow {
 
 /// Runs the command, and shows its report.
 pub async fn follow(arguments: &Follow, user: &impl User) -> Result<(), Failure> {
-    let mut source = Source::find(arguments.router.as_deref())?;
-    let mut client = own_client().await?;
-    // A followed router may have been removed from the cluster.
-    if let Some(name) = &arguments.router
-        && !(arguments.off && source.is_followed())
-    {
-        source = Source::find(Some(&client.router(name).await?.name))?;
-    }
-    if arguments.off {
-        return user.report(&source.stop(&mut client).await?);
-    }
-
-    if arguments.allow_edits && source.router().is_none() {
-        following::require_editable()?;
-    }
-    if source.is_followed() && arguments.if_not_exists {
-        let mut report = source.until_current(&mut client).await?;
-        if arguments.allow_edits {
-            report = source.allow_edits(report, None, &mut client).await?;
-        }
-        return user.report(&with_migrated_names(report, &source, &mut client).await);
-    }
-    source.require_suitable(&mut client).await?;
-    if !source.is_followed() && source.router().is_none() {
-        repeated::note_sync(&mut client, user).await;
-    }
-    let edits = confirm(arguments, &source, user).await?;
-
-    // Following is first: it adopts the entries that the user has put back, and the undo keeps a followed resolver connected.
-    let mut report = start(&source, edits, None, &mut client, user).await?;
-    if !arguments.yes && user.is_present() {
-        match Box::pin(offer_undo(&source, &mut client, user)).await {
-            Ok(true) => report = source.after_start(&mut client).await?,
-            Ok(false) => {}
-            Err(failure) if failure.exit == Exit::Interrupted => return Err(failure),
-            Err(Failure { message, hint, .. }) => {
-                let hint = hint.unwrap_or_else(|| "correct that".to_owned());
-                user.warn(&format!("not all entries are back: {message}; {hint}"));
-            }
-        }
-    }
-    user.report(&with_migrated_names(report, &source, &mut client).await)
+    let source = Source::find(arguments.router.as_deref())?;
+    let report = if let Some(name) = &arguments.router {
+        Box::pin(switch_router(name, source, arguments, user)).await?
+    } else if arguments.url.is_some() || has_adguard()? {
+        Box::pin(switch_adguard(arguments, user)).await?
+    } else {
+        Box::pin(switch_resolver(&source, arguments, user)).await?
+    };
+    user.report(&report)
 }
 
-/// Asks before following begins, unless an option has decided. The answer yes includes the consent to edits.
-async fn confirm(arguments: &Follow, source: &Source, user: &impl User) -> Result<Edits, Failure> {
-    let edits = Edits::of_flag(arguments.allow_edits);
-    if source.is_followed() {
-        if arguments.allow_edits {
-            user.note(EDITS_CONSEQUENCE);
-        }
-        return Ok(edits);
-    }
-    if arguments.allow_edits || !user.must_confirm(arguments.yes)? {
-        user.note(&source.consequence(edits));
-        return Ok(edits);
-    }
-    if !user.agrees(&source.question()).await? {
-        return Err(Failure::of(reasons::DECLINED, "nothing was changed"));
-    }
-    Ok(source.offered_edits())
-}
-
-/// The step of `router add --follow`, whose own report stays the only one. `login` is that of the installation.
-/// Returns whether it has switched following or the consent on.
-pub async fn follow_router(
-    name: &str,
-    edits: Edits,
-    login: Option<Child>,
+/// Follows and shares the resolver of this machine as a step of another command, which has told the user the consequences.
+/// The resolver is connected, unless it is an AdGuard Home. Returns whether anything has changed.
+pub async fn follow_here(
+    entries: Option<Entries>,
+    login_file: Option<&Path>,
+    unconnected: Option<Unconnected>,
     user: &impl User,
 ) -> Result<bool, Failure> {
-    let source = Source::find(Some(name))?;
-    if source.is_followed() {
-        return complete_consent(&source, edits, login, user).await;
-    }
-    let mut client = own_client().await?;
-    source.require_suitable(&mut client).await?;
-    user.note(&source.consequence(edits));
-    start_as_step(&source, edits, login, &mut client, user).await?;
-    Ok(true)
-}
-
-/// The step of a setup for a `source` that is followed already. Returns whether it has given the consent to edits.
-pub(super) async fn complete_consent(
-    source: &Source,
-    edits: Edits,
-    login: Option<Child>,
-    user: &impl User,
-) -> Result<bool, Failure> {
-    if edits == Edits::AsBefore {
+    if entries == Some(Entries::Leave) {
         return Ok(false);
     }
-    let mut client = own_client().await?;
-    let report = source.until_current(&mut client).await?;
-    let report = source.allow_edits(report, login, &mut client).await?;
-    if report.has_changed() {
-        user.note(EDITS_CONSEQUENCE);
+    let source = Source::find(None)?;
+    let report = if has_adguard()? {
+        if entries == Some(Entries::ReadOnly) {
+            user.note(NOT_READ_ONLY);
+            return Ok(false);
+        }
+        let has_changed = Box::pin(adguard::share(None, login_file, user)).await?;
+        FollowReport::of_adguard().with_lists(has_changed)?
+    } else {
+        let arguments = Follow {
+            entries,
+            login_file: login_file.map(Path::to_owned),
+            if_not_exists: true,
+            ..Follow::default()
+        };
+        require_suitable(&source, entries).await?;
+        Box::pin(start_here(&source, &arguments, unconnected, user)).await?
+    };
+    Ok(note_change(&report, user))
+}
+
+/// As [`follow_here`], for a router with a copy. `login` is that of its installation.
+pub async fn follow_router(
+    name: &str,
+    entries: Option<Entries>,
+    login: Option<Child>,
+    unconnected: Option<Unconnected>,
+    user: &impl User,
+) -> Result<bool, Failure> {
+    if entries == Some(Entries::Leave) {
+        return Ok(false);
     }
-    Ok(report.has_changed())
+    let source = Source::find(Some(name))?;
+    let mut client = own_client().await?;
+    source.require_suitable(&mut client).await?;
+    let edits = edits_for(&source, entries);
+    let report = start(&source, edits, false, login, &mut client, user).await?;
+    let has_changed = note_change(&report, user);
+    if let Some(earlier) = unconnected {
+        earlier.warn_of_changes(&mut client, user).await?;
+    }
+    Ok(has_changed)
 }
 
 /// Switches following on for another command, and shows the report among the notes of that one.
@@ -136,73 +111,255 @@ pub(super) async fn start_as_step(
     client: &mut Client,
     user: &impl User,
 ) -> Result<(), Failure> {
-    let report = start(source, edits, login, client, user).await?;
-    let report = with_migrated_names(report, source, client).await;
-    user.note(report.text().trim_end());
+    note_change(&start(source, edits, true, login, client, user).await?, user);
     Ok(())
 }
 
-/// A router keeps its consent, also while no node follows it. So only the report tells whether the user must log in.
+async fn switch_router(
+    name: &str,
+    mut source: Source,
+    arguments: &Follow,
+    user: &impl User,
+) -> Result<FollowReport, Failure> {
+    let mut client = own_client().await?;
+    // A followed router may have been removed from the cluster.
+    if !(arguments.off && source.is_followed()) {
+        source = Source::find(Some(&client.router(name).await?.name))?;
+    }
+    if arguments.off {
+        return source.stop(&mut client).await;
+    }
+
+    source.require_suitable(&mut client).await?;
+    let edits = edits_for(&source, arguments.entries);
+    confirm_following(&source, arguments, user).await?;
+    let begins_again = !arguments.if_not_exists;
+    start(&source, edits, begins_again, None, &mut client, user).await
+}
+
+async fn switch_adguard(arguments: &Follow, user: &impl User) -> Result<FollowReport, Failure> {
+    let url = arguments.url.as_deref();
+    if arguments.off {
+        let was_shared = match url {
+            Some(url) => sharing::end_url(url, user).await?,
+            None => sharing::end_here(user).await?,
+        };
+        return FollowReport::of_adguard().with_lists(was_shared);
+    }
+    if arguments.entries == Some(Entries::ReadOnly) {
+        return Err(Failure::usage("AdGuard Home cannot be followed read-only")
+            .hint("omit --entries to share its DNS rewrites, or run `router-hosts import FILE`"));
+    }
+
+    let config = OwnNode::find()?.config;
+    let table = match url {
+        Some(url) => adguard::table_of(&config, adguard::parse_url(url)?.url()),
+        None => config.resolver_rewrites(),
+    };
+    if table.is_none()
+        && let Some(consequence) = sharing::consequence(Kind::AdGuard)
+    {
+        confirm(consequence, "Share them?", arguments, user).await?;
+    }
+    let has_changed = adguard::share(url, arguments.login_file.as_deref(), user).await?;
+    FollowReport::of_adguard().with_lists(has_changed)
+}
+
+async fn switch_resolver(
+    source: &Source,
+    arguments: &Follow,
+    user: &impl User,
+) -> Result<FollowReport, Failure> {
+    if arguments.off {
+        // Following ends first, or it would adopt the rows of the list. The sharing ends also without a quorum.
+        let stopped = async { source.stop(&mut own_client().await?).await }.await;
+        let was_shared = sharing::end_here(user).await?;
+        return stopped?.with_lists(was_shared);
+    }
+    require_suitable(source, arguments.entries).await?;
+    confirm_following(source, arguments, user).await?;
+    start_here(source, arguments, None, user).await
+}
+
+/// Whether the resolver of this machine is an AdGuard Home, even if it is stopped.
+fn has_adguard() -> Result<bool, Failure> {
+    Ok(OwnNode::find()?.config.resolver_rewrites().is_some() || adguard::is_own_resolver())
+}
+
+async fn require_suitable(source: &Source, entries: Option<Entries>) -> Result<(), Failure> {
+    source.require_suitable(&mut own_client().await?).await?;
+    if entries == Some(Entries::Follow) {
+        following::require_editable()?;
+    }
+    Ok(())
+}
+
+/// Without a value of `--entries`, only the first run gives the consent.
+fn edits_for(source: &Source, entries: Option<Entries>) -> Edits {
+    match entries {
+        Some(Entries::Follow) => Edits::Allow,
+        Some(Entries::ReadOnly | Entries::Leave) => Edits::Forbid,
+        None if source.is_followed() => Edits::AsBefore,
+        None => source.offered_edits(),
+    }
+}
+
+/// The same rule for the lists of this machine.
+fn starts_sharing(source: &Source, entries: Option<Entries>) -> bool {
+    let is_wanted = match entries {
+        Some(entries) => entries == Entries::Follow,
+        None => !source.is_followed(),
+    };
+    is_wanted && source.router().is_none()
+}
+
+async fn confirm_following(
+    source: &Source,
+    arguments: &Follow,
+    user: &impl User,
+) -> Result<(), Failure> {
+    let edits = edits_for(source, arguments.entries);
+    let mut lines = Vec::new();
+    if !source.is_followed() {
+        lines.push(source.consequence(edits));
+    } else if edits == Edits::Allow && !arguments.if_not_exists {
+        lines.push(EDITS_CONSEQUENCE.to_owned());
+    }
+    if starts_sharing(source, arguments.entries) {
+        if sharing::can_share_pihole() {
+            lines.extend(sharing::consequence(Kind::PiHole).map(str::to_owned));
+        }
+        if front::unshared_url().await?.is_some() {
+            lines.extend(sharing::consequence(Kind::AdGuard).map(str::to_owned));
+        }
+    }
+    if lines.is_empty() {
+        return Ok(());
+    }
+    confirm(&lines.join("\n"), "Follow its entries?", arguments, user).await
+}
+
+/// Shows the `consequence`, and asks in a terminal unless an option has decided.
+async fn confirm(
+    consequence: &str,
+    question: &str,
+    arguments: &Follow,
+    user: &impl User,
+) -> Result<(), Failure> {
+    if arguments.yes || arguments.entries.is_some() || !user.is_present() {
+        user.note(consequence);
+        return Ok(());
+    }
+    if !user.agrees(&format!("{consequence}\n{question}")).await? {
+        return Err(Failure::of(reasons::DECLINED, "nothing was changed"));
+    }
+    Ok(())
+}
+
+/// Shares Pi-hole's list, follows the other entries, and shares an AdGuard Home in front of the resolver.
+async fn start_here(
+    source: &Source,
+    arguments: &Follow,
+    mut unconnected: Option<Unconnected>,
+    user: &impl User,
+) -> Result<FollowReport, Failure> {
+    let edits = edits_for(source, arguments.entries);
+    let shares = starts_sharing(source, arguments.entries);
+    let mut client = own_client().await?;
+    if !source.is_followed() {
+        sync::note_sync(&mut client, user).await;
+    }
+
+    let mut has_shared = false;
+    let config = OwnNode::find()?.config;
+    if shares && let Some(list) = shareable_list(&config, &mut client, user).await? {
+        if unconnected.is_none() {
+            unconnected = Some(Unconnected::ask_here(config.peer_address(), user).await);
+        }
+        if source.is_followed() {
+            source.stop_for_sharing(&mut client).await?;
+        }
+        list.share(&mut client, user).await?;
+        has_shared = true;
+    } else if config.shared_list.is_some() {
+        sharing::until_current(&Table::PiHole, 0).await?;
+    }
+
+    // The sharing has changed the node's settings.
+    let source = Source::find(None)?;
+    let begins_again = !arguments.if_not_exists;
+    let report = start(&source, edits, begins_again, None, &mut client, user).await?;
+    if let Some(earlier) = unconnected {
+        earlier.warn_of_changes(&mut client, user).await?;
+    }
+
+    if shares {
+        // A node that restarts would wait for this client.
+        client.disconnect();
+        has_shared |= Box::pin(share_front(arguments.login_file.as_deref(), user)).await?;
+    }
+    report.with_lists(has_shared)
+}
+
+/// Pi-hole's list, if it is not shared yet. One that cannot be shared is followed like the other entries.
+async fn shareable_list(
+    config: &Config,
+    client: &mut Client,
+    user: &impl User,
+) -> Result<Option<PiHoleList>, Failure> {
+    let Some(list) = PiHoleList::find_unshared(config) else {
+        return Ok(None);
+    };
+    let Some(obstacle) = list.obstacle(client).await? else {
+        return Ok(Some(list));
+    };
+    user.warn(&format!("{}; so they are only followed", obstacle.message));
+    Ok(None)
+}
+
+/// Returns whether it has shared an AdGuard Home in front of the resolver. A failure is a warning: following has begun.
+async fn share_front(login_file: Option<&Path>, user: &impl User) -> Result<bool, Failure> {
+    let Some(url) = front::unshared_url().await? else {
+        return Ok(false);
+    };
+    match adguard::share(Some(&url), login_file, user).await {
+        Err(failure) if failure.exit != Exit::Interrupted => {
+            user.warn(&format!(
+                "devices ask AdGuard Home first, and its DNS rewrites are not shared: {}. Share them:\n  {} --url {}",
+                failure.message,
+                user_command::spelled("router-hosts dns follow"),
+                hosts::shell::word(&url)
+            ));
+            Ok(false)
+        }
+        result => result,
+    }
+}
+
+/// Follows `source` with the wanted consent. A followed one adopts the equal names of the cluster only if it `begins_again`.
 async fn start(
     source: &Source,
     edits: Edits,
+    begins_again: bool,
     login: Option<Child>,
     client: &mut Client,
     user: &impl User,
 ) -> Result<FollowReport, Failure> {
-    let report = source.start(edits, client, user).await?;
-    if edits == Edits::Allow && source.router().is_some() {
-        return source.allow_edits(report, login, client).await;
-    }
-    Ok(report)
-}
-
-/// Returns whether the user has had migrations undone.
-async fn offer_undo(
-    source: &Source,
-    client: &mut Client,
-    user: &impl User,
-) -> Result<bool, Failure> {
-    let Some(migrated) = Migrated::find(source.router(), client).await? else {
-        return Ok(false);
+    let report = if source.is_followed() && !begins_again {
+        source.until_current(client).await?
+    } else {
+        source.start(edits, client, user).await?
     };
-    user.tell(&format!(
-        "A migration has taken these names out of the resolver's settings: {}.\n",
-        first_names(&migrated.names)
-    ));
-    let question =
-        "Bring their entries back, so that you can edit them there? The resolver restarts.";
-    if !user.agrees(question).await? {
-        return Ok(false);
-    }
-    migrated.undo(client, user).await?;
-    Ok(true)
+    // A router keeps its consent, also while no node follows it. So only the report tells whether the user must log in.
+    source.set_consent(edits, report, login, client).await
 }
 
-/// Adds a warning if the resolver lacks migrated entries. Following has begun, so an unreadable journal is no failure.
-async fn with_migrated_names(
-    mut report: FollowReport,
-    source: &Source,
-    client: &mut Client,
-) -> FollowReport {
-    match Migrated::find(source.router(), client).await {
-        Ok(None) => {}
-        Ok(Some(migrated)) => {
-            let repetition = match migrated.undo_count {
-                1 => String::new(),
-                count => format!(" {count} times"),
-            };
-            report.warn_of_migrated_names(format!(
-                "its migrated names live in the cluster, and not in its settings: {}. To edit them there, run `{}`{repetition}; \
-                 or enter them there with their present data, and run `{}`",
-                first_names(&migrated.names),
-                migrated.undo_command(),
-                source.command()
-            ));
-        }
-        Err(Failure { message, .. }) => report.warn(format!(
-            "it is unknown whether a migration has taken entries out of it: {message}"
-        )),
+/// Shows the report of a step among the notes of its command, if the step has changed anything. Returns whether it has.
+fn note_change(report: &FollowReport, user: &impl User) -> bool {
+    if report.has_changed() {
+        user.note(report.text().trim_end());
     }
-    report
+    report.has_changed()
 }
+
+const NOT_READ_ONLY: &str = "AdGuard Home cannot be followed read-only. To share its DNS rewrites, run `router-hosts dns follow`.";

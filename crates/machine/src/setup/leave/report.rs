@@ -1,6 +1,5 @@
 //! Report of `cluster leave`.
 
-use crate::migration::NOT_COMPARED;
 use crate::resolver::keep::KeptNames;
 use client::output::shell_word;
 use dns_compare::Difference;
@@ -91,7 +90,7 @@ impl Report for Left {
                 text += &format!("The resolver keeps the names in {}.\n", files.join(" and "));
             }
             if comparison.compared == 0 {
-                text += &format!("{NOT_COMPARED}\n");
+                text += "The answers are not compared, because this machine cannot query the resolver. Test a name from another device.\n";
             } else {
                 text += &format!("{comparison}\n");
             }

@@ -1,13 +1,12 @@
 //! Finds the AdGuard Home that a command is for, and makes the calls to it.
 
 use super::other_tables::refuse_same_id;
-use super::rows::{Rewrites, rewrites_of};
 use super::{failed_call, follow_site, login, table_of, web_address};
 use crate::User;
 use crate::resolver::Kind;
 use crate::resolver::find::Resolver;
 use crate::resolver::local::LocalResolver;
-use crate::sharing::{InstalledNode, Node as _, Table};
+use crate::sharing::{InstalledNode, Table};
 use crate::system::own_node::OwnNode;
 use client::Client;
 use dns_compare::{Questions, RecordType, SavedAnswers, Server};
@@ -38,18 +37,11 @@ pub(crate) struct Instance {
     api: Mutex<Api>,
 }
 
-/// What a command says about its instance.
-pub(crate) struct Wanted<'a> {
-    /// `None` for the resolver of this machine.
-    pub(crate) url: Option<&'a str>,
-    pub(crate) login_file: Option<&'a Path>,
-    /// Whether the command only takes a sharing back.
-    pub(crate) is_undo: bool,
-}
-
 impl Instance {
+    /// Opens the instance at `given_url`, or else the resolver of this machine.
     pub(crate) async fn open(
-        wanted: &Wanted<'_>,
+        given_url: Option<&str>,
+        login_file: Option<&Path>,
         node: &OwnNode,
         client: &mut Client,
         user: &impl User,
@@ -66,7 +58,7 @@ impl Instance {
         } else {
             None
         };
-        let target = match (wanted.url, own_table, found) {
+        let target = match (given_url, own_table, found) {
             (Some(url), ..) => parse_url(url)?,
             (None, Some(table), _) => parse_url(&table.url)?,
             (None, None, Some(address)) => parse_url(&format!("http://{address}"))?,
@@ -78,24 +70,22 @@ impl Instance {
             ip.is_loopback() || Interfaces::list().have(ip) || Bridges::list().have(ip);
 
         let present = table_of(&node.config, url);
-        if present.is_none() && !wanted.is_undo {
+        if present.is_none() {
             refuse_virtual_ip(ip, client).await?;
         }
-        let is_own = wanted.url.is_none() || (is_on_this_machine && may_lead_to(&target, found));
+        let is_own = given_url.is_none() || (is_on_this_machine && may_lead_to(&target, found));
         let mut table = present.cloned().unwrap_or_else(|| SharedRewrites {
             url: url.to_owned(),
             login_file: None,
             is_resolver: lacks_own_table && is_own,
             short_names: dns::ShortNames::default(),
         });
-        Table::Rewrites(table.clone()).require_service(InstalledNode::find()?.layout())?;
+        Table::Rewrites(table.clone()).require_service(&InstalledNode::find()?)?;
         if present.is_none() {
             refuse_same_id(&table, &node.config)?;
         }
-        if !wanted.is_undo {
-            follow_site(&mut table, &node.config, user).await;
-        }
-        let session = login::open(&table, wanted.login_file, is_on_this_machine, user).await?;
+        follow_site(&mut table, &node.config, user).await;
+        let session = login::open(&table, login_file, is_on_this_machine, user).await?;
 
         let mut instance = Self {
             table,
@@ -195,34 +185,10 @@ impl Instance {
                     self.table.url
                 );
                 return Err(Failure::of(reasons::MIGRATION_CONFLICT, message)
-                    .hint("one node is enough; to change it, first run `router-hosts migrate --unshare` on that node"));
+                    .hint("one node is enough; to change it, first run `router-hosts dns follow --off --url URL` on that node"));
             }
         }
         Ok(())
-    }
-
-    /// Turns the `present` list into the `wanted` one, without a marker.
-    pub(crate) async fn replace(&self, present: &[Row], wanted: &Rewrites) -> Result<(), Failure> {
-        let present = rewrites_of(present);
-        // New answers precede the deletions, and disabled rows follow them: a deletion ignores `enabled`.
-        let (enabled, disabled): (Vec<_>, Vec<_>) = wanted
-            .difference(&present)
-            .cloned()
-            .partition(|row| row.enabled);
-        let mut api = self.api.lock().await;
-        let calls = async {
-            for row in &enabled {
-                api.add(row).await?;
-            }
-            for row in present.difference(wanted) {
-                api.delete(row).await?;
-            }
-            for row in &disabled {
-                api.add(row).await?;
-            }
-            api.remove_markers().await
-        };
-        calls.await.map(drop).map_err(|cause| self.failure(&cause))
     }
 
     fn failure(&self, cause: &ApiError) -> Failure {
@@ -286,7 +252,7 @@ fn no_web_interface() -> Failure {
         "cannot find the web interface of AdGuard Home on this machine",
     )
     .hint(
-        "start it, and publish that port of its container; or run `router-hosts migrate --url URL`",
+        "start it, and publish that port of its container; or run `router-hosts dns follow --url URL`",
     )
 }
 

@@ -57,7 +57,7 @@ pub(crate) async fn refuse_listed(
         if let Some(list) = lists.find(|list| location(&list.url, &node.address) == wanted) {
             let message = format!("{name} already shares the DNS rewrites at {url}");
             return Err(Failure::of(reasons::MIGRATION_CONFLICT, message).hint(format!(
-                "one node is enough; to change it, first run `router-hosts migrate --unshare --url {}` on {name}",
+                "one node is enough; to change it, first run `router-hosts dns follow --off --url {}` on {name}",
                 hosts::shell::word(&list.url)
             )));
         }
@@ -87,7 +87,7 @@ fn location(url: &str, node_address: &str) -> String {
 
 fn change_of_url(old: &str, new: &str) -> String {
     format!(
-        "to change the URL, run `router-hosts migrate --unshare --url {}`, and then `router-hosts migrate --url {}`",
+        "to change the URL, run `router-hosts dns follow --off --url {}`, and then `router-hosts dns follow --url {}`",
         hosts::shell::word(old),
         hosts::shell::word(new)
     )

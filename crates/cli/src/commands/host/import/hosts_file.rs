@@ -8,7 +8,7 @@ use std::path::Path;
 const WHY_DELETE: &str = "after a change, a resolver would answer with the old address, too";
 
 const NO_NAMES: &str = "note: the file has no names. A dnsmasq may have its names in /etc/hosts, or in the files in \
-    /etc/dnsmasq.d: `router-hosts migrate` finds them all";
+    /etc/dnsmasq.d: `router-hosts dns follow` finds them all";
 
 /// What to do with the imported lines. `None` unless `path` is that of a resolver's file, with hosts outside the block
 /// of the node. Any other file may be the user's source of names.

@@ -7,7 +7,7 @@ use crate::resolver::local::LocalResolver;
 use crate::sharing::pihole::rows::{hide_list, spare_list};
 use crate::system::own_node::OwnNode;
 use hosts::HostFields;
-use migrate::entries::{Cluster, Disabling, EntryGroups, Plan, SettingsFile, Syntax, Unreadable};
+use migrate::entries::{Cluster, Disabling, EntryGroups, SettingsFile, Syntax, Unreadable};
 use reports::failure::{Failure, reasons};
 use resolving::following::followed_keys;
 use std::collections::{BTreeMap, BTreeSet};
@@ -78,12 +78,7 @@ impl Survey {
             disabling = Disabling::default();
         }
         if place.shares_list() {
-            let mut plan = Plan {
-                edits: disabling.edits,
-                ..Plan::default()
-            };
-            spare_list(&mut plan, unhidden)?;
-            disabling.edits = plan.edits;
+            spare_list(&mut disabling.edits, unhidden)?;
         }
         Ok(Self {
             obstacles,

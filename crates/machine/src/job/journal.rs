@@ -1,20 +1,24 @@
 //! The journal of the job: the change in progress, the disabled entries, and the failures. It is one private file.
 
 use super::pacing::Pacing;
-use crate::migration::journal::{open_private, unusable, write_private};
-use crate::migration::own_directory;
+use crate::system::{files, remove_file};
+use identity::new_file::NewFile;
+use node_config::image::system_directory;
 use crate::resolver::renewal::Reversal;
-use migrate::entries::DisabledGroup;
+use migrate::entries::{DisabledGroup, Edit};
 use reports::failure::Failure;
-use resolving::following::job::ReportedEntry;
+use resolving::following::job::{JobReport, ReportedEntry};
+use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
-use std::io::{self, BufReader};
-use std::path::PathBuf;
+use std::fs::{DirBuilder, File};
+use std::io::{self, BufReader, ErrorKind, Read as _, Write as _};
+use std::os::unix::fs::{DirBuilderExt as _, MetadataExt as _};
+use std::path::{Path, PathBuf};
 
 #[derive(Default, Serialize, Deserialize)]
 #[serde(default)]
-pub(in crate::migration) struct Journal {
+pub(super) struct Journal {
     /// A change that may have been written, and that the resolver may not have loaded.
     pub(super) begun: Option<Attempt>,
     failures: Failures,
@@ -23,9 +27,8 @@ pub(in crate::migration) struct Journal {
     /// The oldest first. Only the last group of each name is kept.
     disabled: Vec<(u64, DisabledGroup)>,
     pub(super) pacing: Pacing,
-    /// As in the journal of migrations, in which dist/withdraw.sh and dist/purge.sh look for it.
-    pub(in crate::migration) is_given_back: bool,
-    pub(in crate::migration) remainders: Vec<String>,
+    /// The edits of /etc/hosts by the migrations of versions up to 0.10.
+    pub(super) migrated: Vec<Edit>,
 }
 
 /// A change as the journal stores it.
@@ -55,25 +58,17 @@ pub(super) struct Failures {
 }
 
 impl Journal {
-    pub(in crate::migration) fn read() -> Result<Self, Failure> {
-        let read = || {
-            let Some(file) = open_private(&Self::path())? else {
-                return Ok(Self::default());
-            };
-            io::Result::Ok(serde_json::from_reader(BufReader::new(file))?)
-        };
-        read().map_err(|cause| {
-            unusable("read", &Self::path(), cause).hint("repair the file, or move it away")
-        })
+    pub(super) fn read() -> Result<Self, Failure> {
+        Ok(read_private(&Self::path())?.unwrap_or_default())
     }
 
-    pub(in crate::migration) fn save(&self) -> Result<(), Failure> {
+    pub(super) fn save(&self) -> Result<(), Failure> {
         let write = || write_private(&Self::path(), &serde_json::to_vec(self)?);
-        write().map_err(|cause| unusable("write", &Self::path(), cause))
+        write().map_err(|cause| files::unusable(&Self::path(), cause))
     }
 
-    pub(in crate::migration) fn path() -> PathBuf {
-        own_directory().join("edits.json")
+    fn path() -> PathBuf {
+        directory().join("edits.json")
     }
 
     pub(super) const fn is_interrupted(&self) -> bool {
@@ -81,7 +76,7 @@ impl Journal {
     }
 
     /// The groups that are disabled, or may be, the oldest first.
-    pub(in crate::migration) fn groups(&self) -> impl Iterator<Item = &DisabledGroup> {
+    pub(super) fn groups(&self) -> impl Iterator<Item = &DisabledGroup> {
         let begun = self.begun.iter().flat_map(|attempt| &attempt.groups);
         self.disabled.iter().map(|(_, group)| group).chain(begun)
     }
@@ -96,7 +91,6 @@ impl Journal {
         }
         let surplus = self.disabled.len().saturating_sub(GROUPS_MAX);
         self.disabled.drain(..surplus);
-        self.is_given_back = false;
         self.repetitions = 0;
     }
 
@@ -150,6 +144,61 @@ impl Journal {
         last
     }
 }
+
+/// Deletes the journal and the report, because this machine leaves the cluster that they describe.
+pub(crate) fn discard_journals() -> Result<(), Failure> {
+    let report = JobReport::path();
+    remove_file(&report).map_err(|cause| files::unusable(&report, cause))?;
+    match std::fs::remove_dir_all(directory()) {
+        Err(cause) if cause.kind() != ErrorKind::NotFound => {
+            Err(files::unusable(&directory(), cause))
+        }
+        _ => Ok(()),
+    }
+}
+
+/// The private directory of the journal.
+pub(super) fn directory() -> PathBuf {
+    system_directory().join("migration")
+}
+
+/// Reads a journal; `None` if there is none.
+pub(super) fn read_private<T: DeserializeOwned>(path: &Path) -> Result<Option<T>, Failure> {
+    let read = || {
+        let file = match File::open(path) {
+            Err(cause) if cause.kind() == ErrorKind::NotFound => return Ok(None),
+            opened => opened?,
+        };
+        // The journal tells root what to write where, so the account of the node must not supply it.
+        if file.metadata()?.uid() != rustix::process::geteuid().as_raw() {
+            return Err(io::Error::other("it belongs to another user"));
+        }
+        let text = BufReader::new(file.take(BYTES_MAX));
+        Ok(Some(serde_json::from_reader(text)?))
+    };
+    read().map_err(|cause| files::unusable(path, cause).hint("repair the file, or move it away"))
+}
+
+/// Replaces and flushes a journal. The settings of a resolver may contain passwords.
+fn write_private(path: &Path, bytes: &[u8]) -> io::Result<()> {
+    if bytes.len() as u64 > BYTES_MAX {
+        return Err(ErrorKind::FileTooLarge.into());
+    }
+    DirBuilder::new()
+        .recursive(true)
+        .mode(0o700)
+        .create(directory())?;
+
+    // A killed run may have left this file.
+    let temporary = path.with_extension("tmp");
+    remove_file(&temporary)?;
+    let new = NewFile::create(temporary, 0o600)?;
+    new.file().write_all(bytes)?;
+    new.rename(path)?
+}
+
+/// The size of a journal.
+const BYTES_MAX: u64 = 256 * 1024 * 1024;
 
 /// Ends the restarts of a resolver that never works.
 const REPETITIONS_MAX: u8 = 4;

@@ -1,16 +1,15 @@
 //! The limits of shared rewrites that apply to one home.
 
-use crate::migration::cluster;
-use crate::migration::report::first_names;
 use crate::resolver::Kind;
 use crate::resolver::find::Resolver;
 use crate::sharing::adguard::{Instance, rows::names_of};
 use crate::system::{is_openwrt, own_node::OwnNode};
-use client::Client;
+use client::{Client, View};
 use dns::local_domain::is_private;
 use hosts::HostFields;
 use reports::failure::Failure;
-use resolving::adguard::{Row, rows::inherited};
+use resolving::adguard::Row;
+use resolving::adguard::rows::{inherited, shareable};
 use std::collections::BTreeSet;
 use std::path::Path;
 
@@ -35,7 +34,7 @@ pub(super) struct Home {
 impl Home {
     pub(super) async fn read(adguard: &Instance, client: &mut Client) -> Result<Self, Failure> {
         let list = adguard.rows().await?;
-        let (rows, _) = cluster::rows(client).await?;
+        let (rows, _) = client.all_rows(View::default()).await?;
         let leases = client.leases(None).await?.unwrap_or_default();
 
         let is_own = adguard.table.is_resolver;
@@ -111,6 +110,7 @@ impl Home {
             ));
         }
 
+        limits.extend(self.limit_of_own_rewrites(&listed));
         limits.extend(self.limit_of_wildcards());
         limits.extend(self.limit_of_rules(&(&listed | &self.rewritten)));
         for (applies, limit) in [
@@ -129,6 +129,22 @@ impl Home {
         }
         limits.push(SYNC_TOOL.to_owned());
         limits
+    }
+
+    /// The node leaves these rewrites alone. The cluster has rows for the `listed` names.
+    fn limit_of_own_rewrites(&self, listed: &BTreeSet<String>) -> Option<String> {
+        let taken = shareable(&self.list, &self.cluster);
+        let taken = BTreeSet::from_iter(taken.iter().flat_map(names_of));
+        let entries = self.list.iter().filter_map(Row::entry);
+        let names = BTreeSet::from_iter(entries.map(|entry| entry.name));
+        let own = Vec::from_iter(&(&names - &taken) - listed);
+        if own.is_empty() {
+            return None;
+        }
+        Some(format!(
+            "These rewrites are not shared, because other resolvers could not answer them in the same way: {}.",
+            first_names(&own)
+        ))
     }
 
     fn limit_of_wildcards(&self) -> Option<String> {
@@ -174,6 +190,15 @@ impl Home {
     }
 }
 
+fn first_names(names: &[String]) -> String {
+    let first = names.iter().take(SHOWN_MAX).map(String::as_str);
+    let mut shown = Vec::from_iter(first).join(", ");
+    if names.len() > SHOWN_MAX {
+        shown += &format!(" and {} more", names.len() - SHOWN_MAX);
+    }
+    shown
+}
+
 fn may_be_public(name: &str) -> bool {
     let domain = name.trim_start_matches("*.");
     domain.contains('.') && !is_private(domain) && !dns::is_within(domain, "local")
@@ -186,6 +211,8 @@ fn covers(pattern: &str, name: &str) -> bool {
             .strip_prefix('*')
             .is_some_and(|domain| name.ends_with(domain))
 }
+
+const SHOWN_MAX: usize = 5;
 
 /// It applies to each home: the tool may run on any machine, and leaves no trace in its origin.
 const SYNC_TOOL: &str =

@@ -8,9 +8,13 @@
 //! has found itself. Each round starts from the present state, and a change is in the journal before its first write.
 
 mod change;
-pub(super) mod journal;
+mod journal;
+mod migrated;
 mod pacing;
 mod survey;
+
+pub(crate) use journal::discard_journals;
+pub use migrated::lasting_edits;
 
 use crate::User;
 use crate::resolver::local::LocalResolver;
@@ -25,7 +29,7 @@ use change::Change;
 use client::client_files::ClientFiles;
 use hosts::{Address, RecordName};
 use journal::Journal;
-use node_config::image::{UNFINISHED_MIGRATION, system_directory};
+use node_config::image::system_directory;
 use pacing::{Cost, Turn};
 use reports::failure::{Exit, Failure, reasons};
 use resolving::following::job::{JobReport, request_path, unreached_names};
@@ -229,9 +233,6 @@ async fn review(
 }
 
 async fn turn(place: &LocalResolver, change: &Change, journal: &Journal) -> Turn {
-    if system_directory().join(UNFINISHED_MIGRATION).exists() {
-        return Turn::Later("a `router-hosts migrate` there has not ended".to_owned());
-    }
     if !change.is_published {
         return Turn::Soon(BUSY_PAUSE);
     }
