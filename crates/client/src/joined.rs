@@ -71,9 +71,6 @@ pub struct Joined {
     /// Whether that resolver has entries of its own, which may be followed.
     #[serde(skip)]
     pub has_entries: bool,
-    /// Whether the next step is to migrate the entries of that resolver.
-    #[serde(skip)]
-    pub suggests_migration: bool,
     /// For the first node: the router that devices probably ask.
     #[serde(skip)]
     pub router: Option<IpAddr>,
@@ -260,11 +257,6 @@ impl Joined {
 
     fn node_text(&self, config: &Path, page: Page) -> String {
         let mut text = self.state();
-        if self.suggests_migration {
-            text += "It has entries of its own. Let the cluster follow them, or move them there:\n";
-            text += &self.command("dns follow");
-            text += &self.command("migrate");
-        }
         if let Some(link) = &self.link {
             // Without a width, the link has no QR code, which would push the next steps off the screen.
             text += &link.table(Page {
@@ -461,7 +453,6 @@ mod tests {
             hosts: Some("/etc/hosts".into()),
             resolver: None,
             details: Vec::new(),
-            suggests_migration: false,
             router: None,
             nodes,
             has_vote_folder: false,
@@ -484,23 +475,6 @@ mod tests {
             color: false,
         });
         assert!(!text.contains("host add"), "{text}");
-    }
-
-    #[test]
-    fn a_migration_takes_the_place_of_the_first_name() {
-        let report = Joined {
-            has_entries: true,
-            suggests_migration: true,
-            ..joined(1, true)
-        };
-        let text = report.table(Page {
-            width: None,
-            color: false,
-        });
-        assert!(
-            text.contains("router-hosts migrate\n") && !text.contains("host add"),
-            "{text}"
-        );
     }
 
     #[test]

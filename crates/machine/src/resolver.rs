@@ -138,7 +138,10 @@ pub async fn connect(
         if let Some(lack) = &plan.upstream.lack {
             user.warn(&pinning::with_remedy(lack));
         } else if arguments.apply {
-            pinning::offer(user).await?;
+            let pinned = pinning::offer(user).await?;
+            report
+                .steps
+                .extend(pinned.into_iter().flat_map(|pinned| pinned.steps));
         } else if plan.upstream.added.is_empty() {
             pinning::warn(user);
         }

@@ -25,7 +25,8 @@ mod vote_folder;
 mod withdraw;
 
 pub use client::flags::Entries;
-pub use entries::{Consent, Follow, follow, follow_router, offer_for_pihole, offer_for_router};
+pub use dns_steps::connect;
+pub use entries::{Follow, NewRouter, follow, follow_here, follow_router, take_from_router};
 pub use existing::keep_existing;
 pub use gateway::Gateway;
 pub use leave::{leave, refuse_copy, report::Left};

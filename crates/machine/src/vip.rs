@@ -276,21 +276,24 @@ fn read(path: &Path) -> Result<Vec<Vip>, Failure> {
 pub struct Add {
     /// A free address in a network of this machine.
     pub address: Ipv4Addr,
-    /// Whether this machine takes the address back from a machine that is no better.
-    pub prefer: bool,
+    /// Whether this machine takes the address back from a machine that is no better. `None`: as before, and for a new
+    /// address as [`Self::prefer_by_default`] decides.
+    pub prefer: Option<bool>,
     /// A second address that moves with the first.
     pub ipv6: Option<Ipv6Addr>,
     /// The id of VRRP; `None`: the last byte of the address.
     pub router_id: Option<NonZeroU8>,
     /// Whether the rank ignores the upstream server.
     pub no_upstream_check: bool,
+    /// Whether a second address in one network needs no question.
+    pub yes: bool,
 }
 
 impl Add {
-    /// Sets `prefer` for a user in a terminal, if the address is new here and the home had this resolver before.
+    /// Sets `prefer` if no option has, the address is new here, and the home had this resolver before.
     /// Returns whether it has done that.
     pub fn prefer_by_default(&mut self, settings: &Settings) -> Result<bool, Failure> {
-        if self.prefer || settings.all.iter().any(|vip| vip.address == self.address) {
+        if self.prefer.is_some() || settings.all.iter().any(|vip| vip.address == self.address) {
             return Ok(false);
         }
         let Some((_, status)) = in_one_thread(async { Ok(settings.status().await) })? else {
@@ -299,9 +302,10 @@ impl Add {
         let interfaces = Interfaces::list();
         let mut nodes = status.nodes.iter();
         let own = nodes.find(|node| node.reachable && is_own_node(node, &interfaces));
-        self.prefer =
+        let is_due =
             own.is_some_and(|own| preference::is_due(&status.answer, own.id, self.address));
-        Ok(self.prefer)
+        self.prefer = Some(is_due);
+        Ok(is_due)
     }
 
     fn chosen_router_id(&self) -> NonZeroU8 {
@@ -323,7 +327,7 @@ pub fn existing(settings: &Settings, wanted: &Add) -> Result<Option<Unchanged<Vi
         return Ok(None);
     };
     let mut existing = Existing::new(format!("the virtual IP {}", found.address));
-    existing.compare("--prefer", [found.prefer], [wanted.prefer]);
+    existing.compare_given("--prefer", Some(found.prefer), wanted.prefer);
     existing.compare("--ipv6", found.ipv6, wanted.ipv6);
     existing.compare(
         "--router-id",
@@ -370,7 +374,9 @@ pub fn add<P>(
         address,
         interface,
         router_id: arguments.chosen_router_id(),
-        prefer: arguments.prefer,
+        prefer: arguments
+            .prefer
+            .unwrap_or(before.is_some_and(|vip| vip.prefer)),
         pihole: resolver
             .as_ref()
             .is_some_and(|resolver| resolver.kind.profile().is_pihole),
@@ -467,9 +473,11 @@ pub fn add<P>(
     drop(bar);
     warnings.iter().for_each(|it| user.warn(it));
     let other_address = mistakes::other_address(&new, &nodes, &interfaces);
-    if let Some((other, node)) = other_address {
+    if let Some((other, node)) = other_address
+        && !arguments.yes
+    {
         let fact = format!("{node} has {other} in this network");
-        confirm_second(address, &fact, &settings, user)?;
+        confirm_second(address, &fact, user)?;
     }
     // The names come first, because the address may move here at once.
     let has_new_names = own_node.is_some() && settings.share_machine_names(address, user);
@@ -503,7 +511,7 @@ pub fn add<P>(
         user.warn(&format!("the cluster has not stored {address} yet, so a backup lacks it: see `router-hosts status`"));
     }
     match settings.service {
-        Some(_) => in_one_thread(pinning::offer(user))?,
+        Some(_) => drop(in_one_thread(pinning::offer(user))?),
         None => pinning::warn(user),
     }
     if settings.service.is_some() && settings.has_node() {
@@ -642,19 +650,14 @@ fn warn_of_single_upstream(
     }
 }
 
-/// Asks about a second address in one network, which is probably a typo. A script gets a warning.
-fn confirm_second(
-    address: Ipv4Addr,
-    fact: &str,
-    settings: &Settings,
-    user: &impl User,
-) -> Result<(), Failure> {
-    if user.must_confirm(false).is_err() {
-        user.warn(&format!(
-            "{fact}: if {address} is a typo, run `{} --force`",
-            settings.removal(address)
-        ));
-        return Ok(());
+/// Asks about a second address in one network, which is probably a typo.
+fn confirm_second(address: Ipv4Addr, fact: &str, user: &impl User) -> Result<(), Failure> {
+    if !user.is_present() {
+        return Err(
+            Failure::of(reasons::NO_TERMINAL, format!("{fact}; nothing was changed")).hint(
+                format!("if {address} is no typo, run `router-hosts vip add {address} --yes`"),
+            ),
+        );
     }
     let question = format!("{fact}. Add {address} as a second address?");
     match in_one_thread(async { user.affirms(&question, &mut Interrupt::watch()).await })? {

@@ -150,10 +150,11 @@ Examples:
 const JOIN_HELP: &str = "\
 A new node gets all hosts, and then a vote. As root, the command also installs and starts
 the service. A new client gets a client.toml.
-After an error, run it again with the same invitation; in a script, with --if-not-exists.
+After an error, run it again with the same invitation: it performs the missing steps.
 
 A new node is offered the site, the DNS addresses and the daily backup of a removed
-machine, or a DNS address of its network. Without a terminal, the commands are printed.
+machine, or a DNS address of its network. A script accepts that, but an address only if an
+option connects the resolver.
 
 Other users of a machine can see the arguments of a command. If there are any, omit the
 invitation, and paste it when the command asks for it.

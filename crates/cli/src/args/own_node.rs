@@ -5,13 +5,16 @@ pub(crate) mod config;
 pub(crate) mod dns;
 pub(crate) mod vip;
 
-use super::cluster::SetupArgs;
+use super::cluster::{NodeMode, SetupArgs};
 use clap::{Args, Subcommand};
+use client::flags::Entries;
 use std::path::PathBuf;
 
 /// Arguments of `cluster init`.
 #[derive(Args, Debug)]
 pub(crate) struct Init {
+    #[command(flatten)]
+    pub(crate) mode: NodeMode,
     #[command(flatten)]
     pub(crate) setup: SetupArgs,
     /// Begin with the data of this backup; see `backup create`
@@ -37,25 +40,16 @@ pub(crate) struct NodeArgs {
     /// Folder for the tiebreaker of two nodes; on a third machine, such as a NAS
     #[arg(long, value_name = "DIR")]
     pub(crate) vote: Option<PathBuf>,
-    /// Connect this machine's resolver without asking; see `dns connect`
+    /// Connect this machine's resolver, and follow its entries; see `dns connect`
     #[arg(long, conflicts_with_all = WITHOUT_RESOLVER)]
     pub(crate) connect: bool,
-    /// Connect, migrate, and share this virtual IP; see `vip add`
+    /// Connect, and share this virtual IP; see `vip add`
     #[arg(long, value_name = "IP", conflicts_with_all = WITHOUT_RESOLVER)]
     pub(crate) vip: Option<std::net::Ipv4Addr>,
-    /// Connect, and follow the resolver's entries; nothing is migrated then, see `dns follow`
-    #[arg(long, conflicts_with_all = WITHOUT_RESOLVER, conflicts_with = "migrate")]
-    pub(crate) follow: bool,
-    /// As --follow, and let edits elsewhere disable the resolver's entries
-    #[arg(long, conflicts_with_all = WITHOUT_RESOLVER, conflicts_with = "migrate")]
-    pub(crate) allow_edits: bool,
-    /// Connect, and migrate the resolver's entries without asking; see `migrate`
-    #[arg(long, conflicts_with_all = WITHOUT_RESOLVER)]
-    pub(crate) migrate: bool,
-    /// Migrate, and share Pi-hole's list; with --follow, only the list
-    #[arg(long, conflicts_with_all = WITHOUT_RESOLVER)]
-    pub(crate) share: bool,
-    /// File with USER:PASSWORD of AdGuard Home, for the migration
+    /// What becomes of the resolver's own entries; all but `leave` connect [default: follow, at the first connection]
+    #[arg(long, value_enum, value_name = "MODE", conflicts_with_all = WITHOUT_RESOLVER)]
+    pub(crate) entries: Option<Entries>,
+    /// File with USER:PASSWORD of AdGuard Home
     #[arg(long, value_name = "FILE", conflicts_with_all = WITHOUT_RESOLVER)]
     pub(crate) login_file: Option<PathBuf>,
     /// Connect, and first install a missing dnsmasq and keepalived with apt
@@ -82,10 +76,7 @@ impl NodeArgs {
             ("--vote", self.vote.is_some()),
             ("--connect", self.connect),
             ("--vip", self.vip.is_some()),
-            ("--follow", self.follow),
-            ("--allow-edits", self.allow_edits),
-            ("--migrate", self.migrate),
-            ("--share", self.share),
+            ("--entries", self.entries.is_some()),
             ("--login-file", self.login_file.is_some()),
             ("--install", self.install),
             ("--site", self.site.is_some()),
@@ -150,7 +141,9 @@ the next node. Without systemd or procd, it prints the command that starts the n
 Afterwards, root needs no settings on this machine.
 
 In a terminal, it offers to connect or install a resolver, to follow its entries, and to
-add a virtual IP. After an error, run it again; in a script, with --if-not-exists.
+add a virtual IP. A script touches the resolver only if an option says so, and then gets
+the answers of Enter. After an error, run it again: it performs the missing steps.
+--witness and --in-memory only check an existing node: the first node cannot have them.
 
 With --dir and --no-service it needs no privileges. It then writes DIR/node.toml for
 `serve` and DIR/client.toml for `--config`.

@@ -2,6 +2,7 @@
 
 use clap::builder::PossibleValuesParser;
 use clap::{Args, Subcommand};
+use client::flags::Entries;
 use proto::convert::is_router_user;
 
 /// Subcommands of `router-hosts router`.
@@ -55,14 +56,9 @@ pub(crate) struct Add {
     /// After --print: the host key that those commands have shown
     #[arg(long, value_name = "KEY")]
     pub(crate) host_key: Option<String>,
-    /// Follow the router's own entries, without asking; see `dns follow`
-    #[cfg(feature = "node")]
-    #[arg(long, conflicts_with_all = ["print", "no_wait"])]
-    pub(crate) follow: bool,
-    /// As --follow, and let edits elsewhere disable the router's entries
-    #[cfg(feature = "node")]
-    #[arg(long, conflicts_with_all = ["print", "no_wait"])]
-    pub(crate) allow_edits: bool,
+    /// What becomes of the router's own entries; see `dns follow` [default: follow, for a new router]
+    #[arg(long, value_enum, value_name = "MODE")]
+    pub(crate) entries: Option<Entries>,
     /// Do not wait until it answers
     #[arg(long)]
     pub(crate) no_wait: bool,
@@ -71,11 +67,10 @@ pub(crate) struct Add {
     pub(crate) if_not_exists: bool,
 }
 
-#[cfg(feature = "node")]
 impl Add {
     /// Whether an option orders following.
     pub(crate) const fn follows(&self) -> bool {
-        self.follow || self.allow_edits
+        matches!(self.entries, Some(Entries::Follow | Entries::ReadOnly))
     }
 }
 
@@ -95,6 +90,7 @@ fn user(text: &str) -> Result<String, &'static str> {
 const ADD_HELP: &str = "\
 openwrt and dnsmasq get a copy of all names: your ssh logs in once, and installs a receiver.
 From then on, nodes log in as root with a key. dnsmasq restarts if it needs a new setting.
+As root on a node, the command also follows the entries of a new router; with --host-key, read-only.
 opnsense and pfsense transfer the zones; unifi, routeros and other forward the domains. For these,
 the command prints the settings, and waits for 10 minutes, or --timeout. For fritzbox, it only
 prints the setting of DHCP.

@@ -1,12 +1,10 @@
-//! The steps that `init`, `dns connect` and `router add` offer in a terminal after their own work has succeeded.
+//! Adds the router that `init` has offered in a terminal.
 
-use super::own_node::terminal::Terminal;
 use super::prompt::Confirmation;
 use super::router;
 use crate::args::router::Add;
 use client::output::{Format, Output};
-use machine::migration;
-use machine::setup::{self, Gateway, Started};
+use machine::setup::{Entries, Gateway, Started};
 use reports::failure::{Exit, Failure};
 
 /// Adds the router that the user has chosen.
@@ -14,21 +12,8 @@ pub(super) async fn after_init(started: Started, output: &Output) -> Result<(), 
     optional(add_gateway(started, output).await, output)
 }
 
-/// Offers to share the list of a Pi-hole or AdGuard Home whose connection has just changed.
-pub(super) async fn after_connect(output: &Output) -> Result<(), Failure> {
-    if !has_user(output) {
-        return Ok(());
-    }
-    let user = &Terminal(output);
-    if migration::can_offer_sharing() {
-        optional(Box::pin(setup::offer_for_pihole(user)).await, output)?;
-    }
-    let offered = Box::pin(migration::adguard::offer::after_connection(user)).await;
-    optional(offered, output)
-}
-
 /// Turns the failure of an offered step into a warning, because the command itself has succeeded. Ctrl-C stays a failure.
-pub(super) fn optional(step: Result<(), Failure>, output: &Output) -> Result<(), Failure> {
+fn optional(step: Result<(), Failure>, output: &Output) -> Result<(), Failure> {
     match step {
         Err(failure) if failure.exit != Exit::Interrupted => {
             let hint = failure
@@ -63,16 +48,12 @@ async fn add_gateway(started: Started, output: &Output) -> Result<(), Failure> {
     let arguments = Add {
         address: gateway.to_string(),
         kind: kind.to_owned(),
+        // The question about the router has included following.
+        entries: Some(Entries::Follow),
         ..Add::default()
     };
     let mut client = started.client.client(Vec::new(), None).await?;
-    let added = Box::pin(router::add(
-        arguments,
-        router::Caller::Setup,
-        &mut client,
-        output,
-    ))
-    .await;
+    let added = Box::pin(router::add(arguments, &mut client, output)).await;
     added.map_err(|mut failure| match failure.hint.take() {
         Some(hint) if failure.exit != Exit::Interrupted => failure.hint(format!("{hint}; {again}")),
         _ => failure.hint(again),

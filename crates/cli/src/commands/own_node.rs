@@ -18,7 +18,7 @@ use client::output::{Format, Output};
 use identity::join_token::{Invitee, JoinToken};
 use machine::migration;
 use machine::resolver::{self, Connect, Kind};
-use machine::setup::{self, Options, TakeOver};
+use machine::setup::{self, Entries, Options, TakeOver};
 use reports::existing::WithChanged;
 use reports::failure::Failure;
 use std::io::{IsTerminal as _, stdout};
@@ -27,11 +27,16 @@ use terminal::Terminal;
 
 pub(super) fn init(arguments: Init, global: &Global) -> ExitCode {
     set_up(global, async |output| {
-        let mut options = options(arguments.setup, NodeMode::default(), output);
+        let mut options = options(arguments.setup, arguments.mode, output);
         if arguments.restore.is_none()
             && setup::keep_existing(&options, None, &Terminal(output)).await?
         {
             return Ok(());
+        }
+        if options.witness || options.in_memory {
+            return Err(Failure::usage(
+                "the first node cannot have --witness or --in-memory: run `init` on another machine, and `join` here",
+            ));
         }
         // The link is a secret, and other output than a terminal may end in a log.
         options.wants_link = stdout().is_terminal() && output.format() == Format::Table;
@@ -87,16 +92,10 @@ fn options(setup: SetupArgs, mode: NodeMode, output: &Output) -> Options {
         node,
         if_not_exists,
     } = setup;
-    let is_guided = offer::has_user(output) && !mode.yes && !node.no_connect;
-    // Entries that stay in one resolver would come and go as a virtual IP moves.
-    let takes_entries =
-        node.migrate || node.share || (node.vip.is_some() && (!is_guided || if_not_exists));
-    let follow = node.follow || node.allow_edits;
-    let migrate = takes_entries && !follow;
-    let connect = node.connect || node.install || node.vip.is_some() || takes_entries || follow;
-    // With these options, a script of version 0.7 can run in a terminal. It must get no further hosts. It has no `--follow`.
-    let has_earlier_options = (node.connect || node.take_over.is_some()) && !follow;
-    let may_be_script = has_earlier_options || if_not_exists;
+    let follows = node
+        .entries
+        .is_some_and(|entries| entries != Entries::Leave);
+    let connect = node.connect || node.install || node.vip.is_some() || follows;
     Options {
         if_not_exists,
         dir,
@@ -118,13 +117,9 @@ fn options(setup: SetupArgs, mode: NodeMode, output: &Output) -> Options {
         witness: mode.witness,
         in_memory: mode.in_memory,
         wants_link: false,
-        is_guided,
-        is_by_person: is_guided && !may_be_script,
+        has_user: offer::has_user(output),
         install: node.install,
-        migrate,
-        follow,
-        allow_edits: node.allow_edits,
-        share: node.share,
+        entries: node.entries,
         login_file: node.login_file,
         vip: node.vip,
     }
@@ -192,14 +187,13 @@ pub(super) fn dns(command: Dns, global: &Global) -> ExitCode {
                 inherited_upstream: Vec::new(),
                 copies_site: true,
             };
-            let report =
-                resolver::connect(&wanted, migration::lasting_edits, &Terminal(output)).await?;
-            let changed = report.has_changed();
-            output.report(&WithChanged { report, changed })?;
-            if changed {
-                offer::after_connect(output).await?;
-            }
-            Ok(())
+            let options = Options {
+                entries: arguments.entries,
+                login_file: arguments.login_file,
+                has_user: offer::has_user(output),
+                ..Options::default()
+            };
+            Box::pin(setup::connect(&wanted, &options, &Terminal(output))).await
         }),
         Dns::Follow {
             router,

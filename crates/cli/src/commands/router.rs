@@ -6,13 +6,14 @@ mod existing;
 use super::own_node::terminal::Terminal;
 use super::{new_request, prompt};
 use crate::args::router::{Add, FRITZBOX, Router};
+use client::flags::Entries;
 use client::output::{Format, Output};
 use client::router::{destination, kind_of_copy, remove};
 use client::signals::Interrupt;
 use client::{Client, StoredRouter};
 use hosts::trust::RouterKind;
 #[cfg(feature = "node")]
-use machine::{following, following::Edits, migration::router as migration, setup};
+use machine::{following, following::Unconnected, setup};
 use proto::cluster::{self as pb, AddRouterRequest};
 use proto::convert::router_address;
 use reports::escape_controls;
@@ -31,11 +32,10 @@ pub(super) async fn run(
     client: &mut Client,
     output: &Output,
 ) -> Result<(), Failure> {
-    #[cfg(feature = "node")]
     if let Router::Add(arguments) = &command
         && arguments.follows()
     {
-        require_followable(&arguments.kind)?;
+        require_followable(arguments)?;
     }
     match command {
         Router::Add(arguments) if arguments.kind == FRITZBOX => {
@@ -45,7 +45,7 @@ pub(super) async fn run(
                 changed: false,
             })
         }
-        Router::Add(arguments) => add(*arguments, Caller::Command, client, output).await,
+        Router::Add(arguments) => add(*arguments, client, output).await,
         Router::List => output.report(&Routers(client.status_without_hashes().await?.routers)),
         Router::Remove { name, keep_names } => {
             let keep_names = keep_names || wants_names_kept(&name, client).await?;
@@ -71,37 +71,32 @@ async fn wants_names_kept(name: &str, client: &mut Client) -> Result<bool, Failu
     }
 }
 
-/// Who adds a router.
-#[derive(Copy, Clone, PartialEq, Eq)]
-pub(super) enum Caller {
-    Command,
-    /// `init`, whose question about the router has included following.
-    #[cfg(feature = "node")]
-    Setup,
-}
-
 pub(super) async fn add(
     arguments: Add,
-    #[cfg_attr(
-        not(feature = "node"),
-        expect(unused_variables, reason = "only a node follows a router")
-    )]
-    caller: Caller,
     client: &mut Client,
     output: &Output,
 ) -> Result<(), Failure> {
     let copy = RouterKind::parse(&arguments.kind).filter(|it| it.is_copy());
     #[cfg(feature = "node")]
-    let following = arguments
-        .follows()
-        .then_some(Edits::of_flag(arguments.allow_edits));
+    let is_ordered = arguments.follows();
     if arguments.if_not_exists
         && let Some(found) = existing::find(&arguments, client).await?
     {
         #[cfg(feature = "node")]
-        if let Some(edits) = following {
+        if is_ordered {
             let name = client.router(&arguments.address).await?.name;
-            if follow(&name, edits, None, client, output).await? {
+            // A node that restarts would wait for this client.
+            client.disconnect();
+            let user = &Terminal(output);
+            if Box::pin(setup::follow_router(
+                &name,
+                arguments.entries,
+                None,
+                None,
+                user,
+            ))
+            .await?
+            {
                 return output.report(&WithChanged::created(found.into_view()));
             }
         }
@@ -125,14 +120,14 @@ pub(super) async fn add(
     let logs_in = copy.is_some() && !arguments.print && request.host_key.is_empty();
     #[cfg_attr(
         not(feature = "node"),
-        expect(unused_variables, reason = "only a migration needs the login")
+        expect(unused_variables, reason = "only following needs the login")
     )]
     let (mut stored, login) = match copy {
         Some(kind) if logs_in => {
             let (stored, login) = install(
                 request,
                 kind,
-                !arguments.no_wait,
+                !arguments.no_wait && arguments.entries != Some(Entries::Leave),
                 client,
                 output,
                 &mut interrupt,
@@ -189,19 +184,20 @@ pub(super) async fn add(
     drop(bar);
     let mut added = added?;
     let is_followed = earlier.as_ref().is_some_and(is_followed);
+    // After `--print`, the cluster has the router, which has got no names yet.
     #[cfg(feature = "node")]
-    let will_follow = following.is_some()
-        || (earlier.is_none()
-            && login.is_some()
-            && super::offer::has_user(output)
-            && following::require_own_node().is_ok());
+    let follows_by_default = arguments.entries.is_none()
+        && copy.is_some()
+        && earlier
+            .as_ref()
+            .is_none_or(|router| router.host_key.is_empty());
+    #[cfg(feature = "node")]
+    let will_follow = is_ordered || (follows_by_default && following::require_own_node().is_ok());
     #[cfg(not(feature = "node"))]
     let will_follow = false;
-    // The names of a followed router are entered in the router. A program keeps getting the step.
-    if (is_followed || will_follow) && output.format() == Format::Table {
-        added
-            .steps
-            .retain(|step| *step != first_names(&stored.router));
+    // The names of a followed router are entered in the router.
+    if is_followed || will_follow {
+        added.steps.retain(|step| *step != first_names());
     }
     warn(&added.warnings);
     output.report(&WithChanged::created(added))?;
@@ -213,37 +209,32 @@ pub(super) async fn add(
         output.note(AFTER_RESET);
     }
     #[cfg(feature = "node")]
-    if let Some(edits) = following {
+    if is_ordered || follows_by_default {
         drop(interrupt);
-        let login = login.map(|login| login.client);
-        follow(&stored.router.name, edits, login, client, output).await?;
-        return Ok(());
-    }
-    // With --host-key, the user has chosen to give this command no SSH login.
-    #[cfg(feature = "node")]
-    if let Some(login) = login
-        && super::offer::has_user(output)
-    {
-        drop(interrupt);
-        let user = Terminal(output);
+        // A node that restarts would wait for this client.
+        client.disconnect();
         let name = &stored.router.name;
-        let consent = match caller {
-            Caller::Setup => setup::Consent::Given,
-            Caller::Command if earlier.is_none() => {
-                // A script can run in a terminal.
-                setup::Consent::Implied(Edits::of_flag(!arguments.if_not_exists))
-            }
-            Caller::Command => setup::Consent::Missing,
-        };
-        let offer = setup::offer_for_router(
-            name,
-            login.client,
-            consent,
-            login.unconnected,
-            client,
-            &user,
-        );
-        super::offer::optional(Box::pin(offer).await, output)?;
+        let user = &Terminal(output);
+        let (login, unconnected) = login.map(|login| (login.client, login.unconnected)).unzip();
+        let unconnected = unconnected.flatten();
+        if is_ordered {
+            Box::pin(setup::follow_router(
+                name,
+                arguments.entries,
+                login,
+                unconnected,
+                user,
+            ))
+            .await?;
+        } else {
+            let router = setup::NewRouter {
+                name,
+                login,
+                unconnected,
+                must_ask: super::offer::has_user(output),
+            };
+            setup::take_from_router(router, user).await?;
+        }
     }
     Ok(())
 }
@@ -260,31 +251,28 @@ fn is_reset(earlier: &pb::Router, present: &pb::Router) -> bool {
 const AFTER_RESET: &str = "The cluster still follows this router, and keeps the names that it had before its reset. To edit \
     them there, restore its backup, or enter them again. Its other settings, such as DHCP, do not return by themselves.";
 
-/// Refuses `--follow` before anything changes.
-#[cfg(feature = "node")]
-fn require_followable(kind: &str) -> Result<(), Failure> {
+/// Refuses `--entries` before anything changes.
+fn require_followable(arguments: &Add) -> Result<(), Failure> {
+    let kind = &arguments.kind;
     if !RouterKind::parse(kind).is_some_and(RouterKind::is_copy) {
         let message = format!(
-            "--follow needs a router with a copy: no node can read the entries of the kind {kind}"
+            "--entries needs a router with a copy: no node can read the entries of the kind {kind}"
         );
         return Err(Failure::usage(message));
     }
-    following::require_own_node()
-        .map_err(|failure| failure.hint("--follow needs root on a node with a service"))
-}
-
-/// Returns whether it has switched following or the consent on.
-#[cfg(feature = "node")]
-async fn follow(
-    name: &str,
-    edits: Edits,
-    login: Option<Child>,
-    client: &mut Client,
-    output: &Output,
-) -> Result<bool, Failure> {
-    // A node that restarts would wait for this client.
-    client.disconnect();
-    Box::pin(setup::follow_router(name, edits, login, &Terminal(output))).await
+    if arguments.print || arguments.no_wait {
+        return Err(Failure::usage(
+            "following needs a router that answers: omit --entries, or --print and --no-wait",
+        ));
+    }
+    #[cfg(feature = "node")]
+    let own_node = following::require_own_node();
+    #[cfg(not(feature = "node"))]
+    let own_node: Result<(), Failure> = Err(Failure::of(
+        reasons::NEEDS_NODE,
+        "cannot follow a router: this binary has only the client",
+    ));
+    own_node.map_err(|failure| failure.hint("--entries needs root on a node with a service"))
 }
 
 /// Returns the stored router. Refuses a host key for any other one: its new row would have another key than the pasted one.
@@ -304,18 +292,18 @@ async fn require_stored(address: &str, client: &mut Client) -> Result<Option<pb:
         .hint("run the command with --print instead of --host-key, and paste its lines again"))
 }
 
-/// What an installation leaves for the migration that may follow.
+/// What an installation leaves for following.
 struct Login {
     /// The SSH client, which is still logged in.
     #[cfg_attr(
         not(feature = "node"),
-        expect(dead_code, reason = "only a migration needs the login")
+        expect(dead_code, reason = "only following needs the login")
     )]
     client: Child,
     /// The router as the cluster had it before; `None` if it is new.
     earlier: Option<pb::Router>,
     #[cfg(feature = "node")]
-    unconnected: Option<machine::migration::Unconnected>,
+    unconnected: Option<Unconnected>,
 }
 
 /// Stores the row first, so that the cluster refuses before the router is touched, and the host key last. After a
@@ -325,9 +313,9 @@ async fn install(
     kind: RouterKind,
     #[cfg_attr(
         not(feature = "node"),
-        expect(unused_variables, reason = "it decides whether a migration is offered")
+        expect(unused_variables, reason = "only a node follows a router")
     )]
-    waits: bool,
+    may_follow: bool,
     client: &mut Client,
     output: &Output,
     interrupt: &mut Interrupt,
@@ -369,10 +357,13 @@ async fn install(
         })??;
         // The router gets the names of the cluster as soon as its host key is stored.
         #[cfg(feature = "node")]
-        let (installed, unconnected) = if is_new && waits && super::offer::has_user(output) {
+        let (installed, unconnected) = if is_new
+            && may_follow
+            && following::require_own_node().is_ok()
+        {
             let mut installed = installed;
             let shell = resolver_control::ssh::RouterShell::of_login(destination, installed.client);
-            let unconnected = Box::pin(migration::save_answers(&shell, &Terminal(output))).await;
+            let unconnected = Box::pin(Unconnected::ask_router(&shell, &Terminal(output))).await;
             installed.client = shell.into_login();
             (installed, Some(unconnected))
         } else {

@@ -208,7 +208,7 @@ impl Client {
         warnings.extend(conflicts);
         warnings.extend(report.copy.map(|it| it.detail).filter(|it| !it.is_empty()));
         let answered = Some(report.answered_host).filter(|host| !host.is_empty());
-        let mut steps = Vec::from_iter(answered.is_none().then(|| setup::first_names(&router)));
+        let mut steps = Vec::from_iter(answered.is_none().then(setup::first_names));
         let router = router.into();
         if is_copy {
             let status = self.status_without_hashes().await?;

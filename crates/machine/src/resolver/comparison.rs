@@ -1,4 +1,4 @@
-//! Compares the resolver of a node that has joined with the first one of its site, by the questions of `migrate`.
+//! Compares the resolver of a node that has joined with the first one of its site.
 
 use super::facts::cluster;
 use super::facts::site::{Peer, Site};
@@ -22,14 +22,14 @@ use tokio::time::timeout;
 
 /// Notes the result; nothing unless both nodes have a resolver. It cannot fail, because the setup must go on.
 ///
-/// The names of the first machine are compared unless a later step of the setup `adds_machine_names`.
-pub(crate) async fn with_first(adds_machine_names: bool, user: &impl User) {
+/// The names of the first machine are not compared, because a later step of the setup adds them.
+pub(crate) async fn with_first(user: &impl User) {
     let Ok(OwnNode { config, .. }) = OwnNode::find() else {
         return;
     };
     let Some(own) = config.resolver else { return };
-    let mut site = Site::ask(&config).await;
-    let Some(first) = site.peers.first_mut() else {
+    let site = Site::ask(&config).await;
+    let Some(first) = site.peers.first() else {
         if let Some(cause) = &site.unknown {
             user.note(&format!(
                 "Whether this machine answers like the others is unknown: {cause}."
@@ -37,9 +37,6 @@ pub(crate) async fn with_first(adds_machine_names: bool, user: &impl User) {
         }
         return;
     };
-    if !adds_machine_names {
-        first.own_names.append(&mut first.machine_names);
-    }
 
     let unknown = |cause: &str| {
         format!(

@@ -34,6 +34,8 @@ pub(crate) struct Offered {
 pub(crate) enum Wish {
     /// An option or an earlier answer has ordered it.
     Ordered,
+    /// No option has ordered it, and no user answers.
+    NameCommand,
     Ask,
     /// The question includes following, and comes after this line about it.
     AskWithFollowing(String),
@@ -65,13 +67,9 @@ pub(crate) async fn offer(
     let kind = resolver.kind;
     let command = format!(
         "{kind} runs on this machine. Connect it to the node:\n  {}",
-        user_command::spelled(if kind == super::Kind::AdGuard {
-            "router-hosts migrate"
-        } else {
-            "router-hosts dns connect --apply"
-        })
+        user_command::spelled("router-hosts dns connect --apply")
     );
-    if !is_ordered && !user.is_present() {
+    if *wish == Wish::NameCommand {
         user.note(&command);
         return Ok(Offered::default());
     }
@@ -99,7 +97,7 @@ pub(crate) async fn offer(
             Wish::AskWithFollowing(consequence) => format!(
                 "{consequence}\nLet {kind} answer the names of the cluster, and follow its entries? It restarts once."
             ),
-            Wish::Ask | Wish::Ordered => {
+            Wish::Ask | Wish::Ordered | Wish::NameCommand => {
                 format!(
                     "{kind} runs here. Let it answer the names of the cluster? It restarts once."
                 )

@@ -5,7 +5,7 @@ use super::facts::site::Site;
 use super::find::Resolver;
 use super::settings::{listed_servers, resolv_text, text};
 use super::step::Step;
-use super::{Connect, apply, make_plan, not_found};
+use super::{Connect, Connection, apply, make_plan, not_found};
 use crate::User;
 use crate::system::files;
 use crate::system::own_node::OwnNode;
@@ -61,31 +61,33 @@ fn advice() -> String {
     format!("{RISK}. Before you change DHCP, give dnsmasq a fixed server:\n  {command}")
 }
 
-/// If DHCP sets the upstream servers, pins them if the user agrees, and warns otherwise.
+/// If DHCP sets the upstream servers, pins them unless the user declines. Returns the report of that change.
 ///
 /// # Errors
 /// The user has interrupted the question.
-pub(crate) async fn offer(user: &impl User) -> Result<(), Failure> {
+pub(crate) async fn offer(user: &impl User) -> Result<Option<Connection>, Failure> {
     let question =
         format!("{RISK}. Give dnsmasq a fixed server? That is recommended; it restarts once.");
-    if user.is_present()
-        && is_at_risk()
+    let mut pinned = None;
+    if is_at_risk()
         && OwnNode::find().is_ok()
-        && user.agrees(&question).await?
+        && (!user.is_present() || user.agrees(&question).await?)
     {
-        pin_if_at_risk(user).await;
+        pinned = pin_if_at_risk(user).await;
     }
     warn(user);
-    Ok(())
+    Ok(pinned)
 }
 
 /// Pins the upstream servers if DHCP sets them. A failure is a warning, because the caller has done its own work.
-pub(crate) async fn pin_if_at_risk(user: &impl User) {
-    if is_at_risk()
-        && let Err(failure) = pin(Vec::new(), user).await
-    {
-        user.warn(&with_remedy(&failure.message));
+pub(crate) async fn pin_if_at_risk(user: &impl User) -> Option<Connection> {
+    if !is_at_risk() {
+        return None;
     }
+    let pinned = pin(Vec::new(), user).await;
+    pinned
+        .inspect_err(|failure| user.warn(&with_remedy(&failure.message)))
+        .ok()
 }
 
 /// Guards the virtual IP of a setup. `next_step` follows the remedy in the hint.
@@ -162,7 +164,7 @@ pub(super) async fn ask_for_server(lack: &str, user: &impl User) -> Result<(), F
             continue;
         };
         match pin(vec![server], user).await {
-            Ok(()) => return Ok(()),
+            Ok(_) => return Ok(()),
             Err(failure) => user.warn(&failure.message),
         }
     }
@@ -174,7 +176,7 @@ pub(super) fn with_remedy(lack: &str) -> String {
 }
 
 /// Performs only the steps for the upstream servers.
-async fn pin(upstream: Vec<IpAddr>, user: &impl User) -> Result<(), Failure> {
+async fn pin(upstream: Vec<IpAddr>, user: &impl User) -> Result<Connection, Failure> {
     let arguments = Connect {
         pin_upstream: true,
         upstream,
@@ -200,7 +202,7 @@ async fn pin(upstream: Vec<IpAddr>, user: &impl User) -> Result<(), Failure> {
     for note in &plan.upstream.notes {
         user.note(note);
     }
-    Ok(())
+    Ok(report)
 }
 
 /// Gives a dnsmasq that is about to be installed the gateway as its upstream server, until its first connection.

@@ -31,11 +31,11 @@ pub(super) async fn prepare(
 ) -> Result<Options, Failure> {
     let mut setup = setup.clone();
     let has_no_dns = setup.witness || machine.is_access_point();
-    if (setup.migrate || setup.follow || setup.vip.is_some())
+    if (setup.orders_following() || setup.vip.is_some())
         && (has_no_dns || machine.service.is_none())
     {
         return Err(Failure::usage(
-            "--follow, --allow-edits, --migrate and --vip need a node with a service and a resolver: omit them on this machine",
+            "--entries and --vip need a node with a service and a resolver: omit them on this machine",
         ));
     }
     if let Some(address) = setup.vip {
@@ -51,8 +51,8 @@ pub(super) async fn prepare(
     }
     if setup.vip.is_some() && vip::keepalived().is_none() {
         let question = "A virtual IP needs keepalived. Install it with apt?";
-        let may_install = apt::is_usable()
-            && (setup.install || (setup.is_guided && user.agrees(question).await?));
+        let may_install =
+            apt::is_usable() && (setup.install || !setup.has_user || user.agrees(question).await?);
         if !may_install {
             let message = "--vip needs keepalived, which is not installed; nothing was changed";
             let install = crate::vip::install_command();
@@ -71,7 +71,7 @@ async fn wants_dnsmasq(
     user: &impl User,
 ) -> Result<bool, Failure> {
     let must_connect = setup.connect == Some(true);
-    if !must_connect && (!setup.is_guided || machine.service.is_none()) {
+    if !must_connect && (!setup.has_user || machine.service.is_none()) {
         return Ok(false);
     }
     if let Err(obstacle) = check_blank(machine) {
@@ -91,7 +91,7 @@ async fn wants_dnsmasq(
         return user.affirms(question, &mut Interrupt::watch()).await;
     }
     let question = "No DNS server for devices runs here. Install dnsmasq and keepalived with apt?";
-    if setup.is_guided && user.agrees(question).await? {
+    if setup.has_user && user.agrees(question).await? {
         return Ok(true);
     }
     if must_connect {

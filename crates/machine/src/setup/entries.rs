@@ -1,306 +1,225 @@
-//! The questions of `init`, `join`, `dns connect` and `router add` about the entries of a resolver that they have
-//! connected (ADR 86).
+//! Decides whether `init`, `join`, `dns connect` and `router add` follow the entries of a resolver (ADR 86).
+//!
+//! `--entries` decides. Without it, a first connection follows with edits, and a later command permits nothing new.
 
 mod command;
-mod copies;
 
-pub use command::{Follow, follow, follow_router};
+pub use command::{Follow, follow, follow_here, follow_router};
 
-use super::Options;
+use super::dns_steps::optional;
+use super::{Entries, Options};
 use crate::User;
-use crate::following::{self, EDITS_CONSEQUENCE, Edits, Source};
-use crate::migration::repeated::{self, Repeated};
-use crate::migration::router::RemoteResolver;
-use crate::migration::{self, Migrate, Place, SHARING_CONSEQUENCES, Unconnected};
+use crate::following::{self, Edits, Source, Unconnected, has_entries_here};
 use crate::resolver::Kind;
 use crate::resolver::find::Resolver;
-use crate::resolver::local::LocalResolver;
+use crate::sharing::{self, adguard};
 use crate::system::node_client::own_client;
-use client::Client;
-use client::router::kind_of_copy;
-use hosts::counted;
+use crate::system::own_node::OwnNode;
+use node_config::config::Config;
 use reports::failure::Failure;
 use tokio::process::Child;
 
-/// What the user has said about following before this step.
+/// When a resolver was connected.
 #[derive(Copy, Clone, Default, PartialEq, Eq, Debug)]
-pub enum Consent {
-    /// The question about connecting has included it, with the consent to edits.
-    Given,
-    /// The user has ordered the connection. That includes following a resolver without entries, which changes no answer.
-    /// A script may have given the order, and gets no consent to edits.
-    Implied(Edits),
-    /// An earlier command has connected the resolver, and the user may have ended following since.
+pub(super) enum Connected {
+    /// By an earlier command. The user may have ended following since.
     #[default]
-    Missing,
-}
-
-/// The answer to the question about following.
-#[derive(Copy, Clone, PartialEq, Eq)]
-enum Decision {
-    Decline,
-    Follow(Edits),
-    DisableCopiesAndFollow(Edits),
+    Earlier,
+    /// By this command.
+    Now,
+    /// By this command, after a question that has included following.
+    NowWithFollowing,
 }
 
 /// The lines before a question about connecting, if that question includes following.
-///
-/// Pi-hole and AdGuard Home have questions of their own, about their lists.
 pub(super) fn consequence_of_connecting(setup: &Options) -> Option<String> {
-    if !setup.is_guided || setup.migrate || setup.follow || setup.no_service {
+    if setup.entries.is_some() || setup.no_service {
         return None;
     }
     match Resolver::find(None)?.kind {
-        kind @ (Kind::Dnsmasq | Kind::OpenWrt | Kind::Unbound) => {
-            Some(following::consequence(kind, Edits::Allow))
-        }
-        Kind::PiHole | Kind::AdGuard | Kind::Other => None,
+        Kind::AdGuard | Kind::Other => None,
+        kind => Some(consequence(kind, Edits::Allow)),
     }
 }
 
-/// The step of `init` and `join` with `--follow`. With `share`, Pi-hole's list is shared first.
-pub(super) async fn follow_here(
-    share: bool,
-    edits: Edits,
-    unconnected: Option<Unconnected>,
+fn consequence(kind: Kind, edits: Edits) -> String {
+    let following = following::consequence(kind, edits);
+    match sharing::consequence(kind) {
+        Some(sharing) => format!("{sharing}\n{following}"),
+        None => following,
+    }
+}
+
+/// Shares the rewrites of an AdGuard Home that is the resolver, which also connects it. Returns whether it has done that.
+pub(super) async fn share_rewrites(
+    setup: &Options,
+    config: &Config,
     user: &impl User,
-) -> Result<(), Failure> {
-    let source = Source::find(None)?;
-    source.require_suitable(&mut own_client().await?).await?;
-    if edits == Edits::Allow {
-        following::require_editable()?;
-    }
-    if share && migration::can_offer_sharing() {
-        user.note(SHARING_CONSEQUENCES);
-    }
-    if !source.is_followed() {
-        repeated::note_sync(&mut own_client().await?, user).await;
-        user.note(&source.consequence(edits));
-    }
-    share_and_follow(share, Decision::Follow(edits), unconnected, user).await
-}
-
-/// Whether a setup asks about following. Otherwise it turns to the migration, which also continues an unfinished one.
-pub(super) async fn can_offer_following() -> Result<bool, Failure> {
-    if migration::is_unfinished()? {
+) -> Result<bool, Failure> {
+    if !has_unshared_rewrites(config) {
         return Ok(false);
     }
-    let source = Source::find(None)?;
-    Ok(source.obstacle(&mut own_client().await?).await?.is_none())
+    let is_wanted = match setup.entries {
+        Some(entries) => entries == Entries::Follow,
+        None => config.resolver.is_none(),
+    };
+    if !is_wanted {
+        return Ok(false);
+    }
+
+    let consequence = sharing::consequence(Kind::AdGuard).unwrap_or_default();
+    if setup.has_user && setup.entries.is_none() {
+        let question =
+            format!("{consequence}\nShare the DNS rewrites of AdGuard Home with the cluster?");
+        if !user.agrees(&question).await? {
+            return Ok(false);
+        }
+    } else {
+        user.note(consequence);
+    }
+    Box::pin(follow_here(
+        setup.entries,
+        setup.login_file.as_deref(),
+        None,
+        user,
+    ))
+    .await
 }
 
-/// The step of `init` and `join` in a terminal. The answer no is no failure.
-pub(super) async fn offer_here(
-    consent: Consent,
+/// Whether the resolver is an AdGuard Home that does not share its rewrites.
+pub(super) fn has_unshared_rewrites(config: &Config) -> bool {
+    !config.is_witness && config.resolver_rewrites().is_none() && adguard::runs_here()
+}
+
+/// The step after the resolver of this machine is connected. Returns whether it has changed anything.
+///
+/// # Errors
+/// What `--entries` has ordered has failed. Without that option, a failure is a warning.
+pub(super) async fn take(
+    setup: &Options,
+    connected: Connected,
     unconnected: Option<Unconnected>,
     user: &impl User,
-) -> Result<(), Failure> {
-    let source = Source::find(None)?;
-    if source.is_followed() {
-        return Ok(());
+) -> Result<bool, Failure> {
+    // `share_rewrites` has come before the connection.
+    if adguard::runs_here() {
+        return Ok(false);
     }
-    let has_entries = migration::is_due(true).await?;
-    if !has_entries && consent == Consent::Missing {
-        return Ok(());
+    let login_file = setup.login_file.as_deref();
+    if setup.entries.is_some() {
+        return Box::pin(follow_here(setup.entries, login_file, unconnected, user)).await;
     }
-    let share = migration::can_offer_sharing();
-    let place = LocalResolver::find()?;
-    let copies = repeated::find(&place, None, share, &mut own_client().await?).await?;
-    repeated::note_sync(&mut own_client().await?, user).await;
-    let decision = if share {
-        user.tell(&format!("{SHARING_CONSEQUENCES}\n"));
-        let edits = source.offered_edits();
-        if edits == Edits::Allow {
-            user.tell(&format!("{EDITS_CONSEQUENCE}\n"));
+    if connected == Connected::Earlier {
+        return Ok(false);
+    }
+
+    let by_default = async {
+        let source = Source::find(None)?;
+        if source.obstacle(&mut own_client().await?).await?.is_some() {
+            return Ok(false);
         }
-        let question = "Share the list, and follow Pi-hole's other entries?";
-        copies::ask(question, edits, &place, copies, user).await?
-    } else {
-        decide(&source, consent, has_entries, &place, copies, user).await?
+
+        if connected == Connected::Now {
+            let config = OwnNode::find()?.config;
+            // Following a blank resolver changes no answer.
+            let must_ask = setup.has_user
+                && (sharing::can_share_pihole() || has_entries_here(config.peer_address()).await);
+            let kind = Kind::of(Resolver::find(None).as_ref());
+            let consequence = consequence(kind, source.offered_edits());
+            if !agrees(must_ask, &source, &consequence, user).await? {
+                return Ok(false);
+            }
+        }
+        follow_here(None, login_file, unconnected, user).await
     };
-    share_and_follow(share, decision, unconnected, user).await
+    optional(Box::pin(by_default).await, "dns follow", user)
 }
 
-/// The step of `dns connect` in a terminal, for a Pi-hole that could share its list. It asks as `init` does.
-pub async fn offer_for_pihole(user: &impl User) -> Result<(), Failure> {
-    if can_offer_following().await? {
-        Box::pin(offer_here(Consent::Missing, None, user)).await
-    } else {
-        Box::pin(migration::offer_here(user)).await
-    }
+/// A router with a copy that `router add` has just given its first names.
+pub struct NewRouter<'a> {
+    /// Its name in the cluster.
+    pub name: &'a str,
+    /// The SSH client of the installation. Without one, the router cannot allow edits.
+    pub login: Option<Child>,
+    /// Its answers before the installation.
+    pub unconnected: Option<Unconnected>,
+    /// Whether to ask the user first.
+    pub must_ask: bool,
 }
 
-/// Offers following in a terminal, if the router has a copy. Only root on a node can switch that on,
-/// so others are offered the migration. `login` is that of `router add`.
-pub async fn offer_for_router(
-    name: &str,
-    login: Child,
-    consent: Consent,
-    unconnected: Option<Unconnected>,
-    client: &mut Client,
-    user: &impl User,
-) -> Result<(), Failure> {
-    if !user.is_present() {
-        return Ok(());
-    }
-    let router = client.router(name).await?;
-    if kind_of_copy(&router).is_none() {
-        return Ok(());
-    }
-    let place = RemoteResolver::open(&router, Some(login), client, user).await?;
-    if following::require_own_node().is_ok() {
-        let source = Source::find(Some(&router.name))?;
-        let mut own = own_client().await?;
-        // The user may have named another cluster than that of this machine.
-        if source.require_suitable(&mut own).await.is_ok() {
-            // A node that restarts would wait for this client.
-            client.disconnect();
-            return ask_for_router(&source, &place, consent, unconnected, &mut own, user).await;
+/// The step of `router add` without `--entries`. Only root on a node can follow, so others get the command. A failure is a warning.
+pub async fn take_from_router(router: NewRouter<'_>, user: &impl User) -> Result<(), Failure> {
+    let NewRouter {
+        name,
+        login,
+        unconnected,
+        must_ask,
+    } = router;
+    let by_default = async {
+        if !can_follow_router(name).await {
+            user.note(&format!(
+                "To keep editing names in the router, run this as root on a node:\n  router-hosts dns follow --router {}",
+                hosts::shell::word(name)
+            ));
+            return Ok(false);
         }
-    }
-    migration::router::offer(&place, unconnected, client, user).await
-}
-
-async fn ask_for_router(
-    source: &Source,
-    place: &RemoteResolver<'_>,
-    consent: Consent,
-    mut unconnected: Option<Unconnected>,
-    client: &mut Client,
-    user: &impl User,
-) -> Result<(), Failure> {
-    if source.is_followed() {
-        return Ok(());
-    }
-    let has_entries = migration::entries_of(place, client, &[])
-        .await?
-        .are_movable();
-    if !has_entries && consent == Consent::Missing {
-        return Ok(());
-    }
-    let copies = repeated::find(place, source.router(), false, client).await?;
-    let decision = decide(source, consent, has_entries, place, copies, user).await?;
-    let edits = match decision {
-        Decision::Decline => {
-            note_declined(source, user);
-            return Ok(());
+        let source = Source::find(Some(name))?;
+        let consequence = source.consequence(Edits::of_flag(login.is_some()));
+        if !agrees(must_ask, &source, &consequence, user).await? {
+            return Ok(false);
         }
-        Decision::Follow(edits) => edits,
-        Decision::DisableCopiesAndFollow(edits) => {
-            repeated::disable(place, source.router(), unconnected.take(), client, user).await?;
-            edits
-        }
+        let entries = login.is_none().then_some(Entries::ReadOnly);
+        follow_router(name, entries, login, unconnected, user).await
     };
-    // This login is open, so the user needs no second one.
-    if edits == Edits::Allow {
-        place.set_consent(true).await?;
-    }
-    follow_and_compare(source, edits, place, unconnected, client, user).await
+    optional(Box::pin(by_default).await, "dns follow", user).map(drop)
 }
 
-/// Asks about following, unless the `consent` covers it. Only the user knows whether `copies` must stay.
-async fn decide(
+/// The user may lack root, or may have named another cluster than that of this machine.
+async fn can_follow_router(name: &str) -> bool {
+    let suitable = async {
+        let source = Source::find(Some(name))?;
+        source.require_suitable(&mut own_client().await?).await
+    };
+    let suitable = suitable.await;
+    if let Err(failure) = &suitable {
+        tracing::info!(error = failure.message, "cannot follow the router");
+    }
+    suitable.is_ok()
+}
+
+/// Follows a router in the place of this node's predecessor, with the consent that the router has. Returns whether it does.
+pub(super) async fn succeed(
     source: &Source,
-    consent: Consent,
-    has_entries: bool,
-    place: &impl Place,
-    copies: Option<Repeated>,
+    setup: &Options,
     user: &impl User,
-) -> Result<Decision, Failure> {
-    let offered = source.offered_edits();
-    match consent {
-        Consent::Given if copies.is_none() => return Ok(Decision::Follow(offered)),
-        Consent::Given => {}
-        Consent::Implied(implied) if !has_entries => {
-            let edits = Edits::of_flag(implied == Edits::Allow && offered == Edits::Allow);
-            user.note(&source.consequence(edits));
-            return Ok(Decision::Follow(edits));
-        }
-        Consent::Implied(_) | Consent::Missing => {
-            user.tell(&format!("{}\n", source.consequence(offered)));
-        }
+) -> Result<bool, Failure> {
+    if setup.connect == Some(false) || setup.entries == Some(Entries::Leave) {
+        return Ok(false);
     }
-    copies::ask("Follow its entries?", offered, place, copies, user).await
-}
-
-/// Asks whether this node follows a router in the place of its predecessor. Returns whether it does.
-pub(super) async fn offer_to_succeed(source: &Source, user: &impl User) -> Result<bool, Failure> {
-    if !user.agrees(&source.question()).await? {
+    let consequence = source.consequence(Edits::AsBefore);
+    if !agrees(setup.has_user, source, &consequence, user).await? {
         return Ok(false);
     }
     let mut client = own_client().await?;
-    command::start_as_step(source, source.offered_edits(), None, &mut client, user).await?;
+    command::start_as_step(source, Edits::AsBefore, None, &mut client, user).await?;
     Ok(true)
 }
 
-fn note_declined(source: &Source, user: &impl User) {
-    let migration = Migrate {
-        router: source.router().map(str::to_owned),
-        ..Migrate::default()
-    };
-    user.note(&format!(
-        "To follow later: {}\nTo move the entries instead: {}",
-        source.command(),
-        migration.command()
-    ));
-}
-
-async fn share_and_follow(
-    share: bool,
-    decision: Decision,
-    mut unconnected: Option<Unconnected>,
-    user: &impl User,
-) -> Result<(), Failure> {
-    let (Decision::Follow(edits) | Decision::DisableCopiesAndFollow(edits)) = decision else {
-        note_declined(&Source::find(None)?, user);
-        return Ok(());
-    };
-    if share {
-        migration::share_list(unconnected.take(), user).await?;
-    }
-    if matches!(decision, Decision::DisableCopiesAndFollow(_)) {
-        let place = LocalResolver::find()?;
-        let mut client = own_client().await?;
-        repeated::disable(&place, None, unconnected.take(), &mut client, user).await?;
-    }
-
-    // Both steps may have changed the node's settings.
-    let source = Source::find(None)?;
-    if source.is_followed() {
-        command::complete_consent(&source, edits, None, user).await?;
-        return Ok(());
-    }
-    let place = LocalResolver::find()?;
-    let mut client = own_client().await?;
-    follow_and_compare(&source, edits, &place, unconnected, &mut client, user).await
-}
-
-async fn follow_and_compare(
+/// Shows the `consequence` of following. Without a question, the answer is yes.
+async fn agrees(
+    must_ask: bool,
     source: &Source,
-    edits: Edits,
-    place: &impl Place,
-    unconnected: Option<Unconnected>,
-    client: &mut Client,
+    consequence: &str,
     user: &impl User,
-) -> Result<(), Failure> {
-    command::start_as_step(source, edits, None, client, user).await?;
-
-    let entries = migration::entries_of(place, client, &[]).await?;
-    let owner = source.owner();
-    let mut repeated = client.followed_rows().await?.value;
-    repeated.retain(|row| entries.plan.shared.contains(&row.id) && !row.is_owned_by(&owner));
-    // With consent, a deletion there disables the entry here.
-    if edits == Edits::AsBefore
-        && let Some(first) = repeated.iter().find_map(|row| row.followed_from())
-    {
-        user.note(&format!(
-            "It repeats {} of {first}, and would revive what you delete there. Unless you deploy the same entries to both, remove them here.",
-            counted(repeated.len(), "name")
-        ));
+) -> Result<bool, Failure> {
+    if !must_ask {
+        user.note(consequence);
+        return Ok(true);
     }
-
-    match unconnected {
-        Some(earlier) => earlier.warn_of_changes(place, &entries, client, user).await,
-        None => Ok(()),
+    let question = format!("{consequence}\nFollow its entries?");
+    let has_agreed = user.agrees(&question).await?;
+    if !has_agreed {
+        user.note(&format!("To follow later: {}", source.command()));
     }
+    Ok(has_agreed)
 }

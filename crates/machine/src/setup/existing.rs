@@ -1,9 +1,9 @@
-//! `init` and `join` with `--if-not-exists` or in a terminal, on a machine that is a node already.
+//! `init` and `join` on a machine that is a node already.
 
 use super::machine::{Machine, refused};
 use super::start::{Origin, finish, start};
-use super::{Options, blank, dns_steps, leave::is_copy, removed, virtual_ip};
-use crate::{User, migration};
+use super::{Entries, Options, blank, entries, leave::is_copy, removed, virtual_ip};
+use crate::{User, sharing};
 use client::client_files::absolute;
 use client::join::{JoinTarget, greet};
 use client::joined::Joined;
@@ -25,8 +25,7 @@ pub async fn keep_existing(
     user: &impl User,
 ) -> Result<bool, Failure> {
     let machine = Machine::of(setup)?;
-    let is_guided = setup.is_guided && machine.service.is_some() && !setup.if_not_exists;
-    if !setup.if_not_exists && !is_guided {
+    if !setup.if_not_exists && machine.service.is_none() {
         return Ok(false);
     }
     // The usual setup reports a configuration that cannot be used.
@@ -53,12 +52,23 @@ pub async fn keep_existing(
                 Err(failure) if failure.exit == Exit::Unavailable && !is_running => {}
                 Err(failure) => return Err(failure),
             }
-        } else if is_guided {
+        } else if !setup.if_not_exists {
             return Ok(false);
         }
         existing.compare("cluster", [member.cluster], [greeted.cluster]);
         existing.compare("--witness", [config.is_witness], [setup.witness]);
         existing.compare("--in-memory", [config.has_ticket], [setup.in_memory]);
+    } else {
+        existing.compare_given(
+            "--witness",
+            Some(config.is_witness),
+            setup.witness.then_some(true),
+        );
+        existing.compare_given(
+            "--in-memory",
+            Some(config.has_ticket),
+            setup.in_memory.then_some(true),
+        );
     }
     let report = Joined {
         identity: format!("node:{}", config.id),
@@ -78,15 +88,17 @@ pub async fn keep_existing(
             .hint("run `router-hosts cluster leave` here, which keeps the original, then join"));
     }
 
+    // A user may accept an offer that an earlier run has left open.
+    let has_user = setup.has_user && !setup.if_not_exists;
     let has_work = machine.service.is_some()
-        && (is_guided || !is_running || lacks_step(&machine, &config, setup).await?);
+        && (has_user || !is_running || lacks_step(&machine, &config, setup).await?);
     if !has_work {
         user.report(&unchanged)?;
         return Ok(true);
     }
 
     let mut setup = Options {
-        is_guided,
+        has_user,
         witness: config.is_witness,
         ..setup.clone()
     };
@@ -151,16 +163,9 @@ async fn lacks_step(machine: &Machine, config: &Config, setup: &Options) -> Resu
     {
         return Ok(true);
     }
-    if setup.follow && (!config.follow.resolver || (setup.share && migration::can_offer_sharing()))
-    {
-        return Ok(true);
-    }
-    if setup.allow_edits && !config.follow.allow_edits {
-        return Ok(true);
-    }
-    if setup.migrate
-        && (dns_steps::has_unshared_rewrites(config)
-            || Box::pin(migration::is_due(setup.share)).await?)
+    if setup
+        .entries
+        .is_some_and(|wanted| !has_entries_as(wanted, config))
     {
         return Ok(true);
     }
@@ -169,6 +174,19 @@ async fn lacks_step(machine: &Machine, config: &Config, setup: &Options) -> Resu
     }
     let status = machine.client.status(Vec::new(), None).await?;
     Ok(status.nodes.len() == 2 && status.third_vote.is_none())
+}
+
+/// Whether the node treats the entries of its resolver as `wanted`.
+fn has_entries_as(wanted: Entries, config: &Config) -> bool {
+    let follow = &config.follow;
+    match wanted {
+        Entries::Leave => true,
+        _ if sharing::adguard::runs_here() => {
+            wanted == Entries::ReadOnly || !entries::has_unshared_rewrites(config)
+        }
+        Entries::ReadOnly => follow.resolver && !follow.allow_edits,
+        Entries::Follow => follow.resolver && follow.allow_edits && !sharing::can_share_pihole(),
+    }
 }
 
 const DIFFERS: &str =

@@ -53,7 +53,7 @@ pub async fn join(setup: &Options, token: &JoinToken, user: &impl User) -> Resul
     }
     let target = JoinTarget::from(token);
     let mut greeted = greet(&target).await?;
-    let may_take_long = setup.is_guided || setup.install;
+    let may_take_long = setup.has_user || setup.install || setup.vip.is_some();
     let mut setup = blank::prepare(&machine, setup, user).await?;
     // The cluster closes a connection that has waited for an answer or for apt.
     if may_take_long {

@@ -1,6 +1,7 @@
 //! The choices of the user for the node on this machine.
 
 use client::endpoint::Endpoint;
+use client::flags::Entries;
 use hosts::failover::Site;
 use std::net::Ipv4Addr;
 use std::path::PathBuf;
@@ -28,7 +29,7 @@ pub struct Options {
     pub hosts: Option<PathBuf>,
     /// The folder of the third vote.
     pub vote: Option<PathBuf>,
-    /// Whether to connect the resolver; `None`: the user is asked.
+    /// Whether to connect the resolver; `None`: a user is asked, and a script leaves it alone.
     pub connect: Option<bool>,
     /// The site; `None`: that of the configuration, or of a machine that is taken over.
     pub site: Option<Site>,
@@ -40,31 +41,30 @@ pub struct Options {
     pub in_memory: bool,
     /// Whether the first node returns a link to its page.
     pub wants_link: bool,
-    /// Whether the command asks about the steps that no option has ordered.
-    pub is_guided: bool,
-    /// Whether it is guided, and has no option with which a script may run in a terminal. Only then the machines get hosts
-    /// without a virtual IP (ADR 75), a blank resolver allows edits without a question, and a virtual IP gets `--prefer`.
-    pub is_by_person: bool,
-    /// Whether apt may install dnsmasq and keepalived without a question.
+    /// Whether a person reads the output, and answers questions. Otherwise each question gets the answer of Enter.
+    pub has_user: bool,
+    /// Whether apt may install dnsmasq without a question.
     pub install: bool,
-    /// Whether to migrate the resolver's entries without a question.
-    pub migrate: bool,
-    /// Whether to follow those entries instead, without a question.
-    pub follow: bool,
-    /// Whether that step consents to edits of those entries.
-    pub allow_edits: bool,
-    /// Whether that step shares the resolver's list.
-    pub share: bool,
+    /// What becomes of the resolver's entries; `None`: a first connection follows them, and a later command changes nothing.
+    pub entries: Option<Entries>,
     /// The file with the login of AdGuard Home.
     pub login_file: Option<PathBuf>,
     /// The virtual IP to share.
     pub vip: Option<Ipv4Addr>,
 }
 
+impl Options {
+    /// Whether `--entries` orders following.
+    pub(super) fn orders_following(&self) -> bool {
+        self.entries
+            .is_some_and(|entries| entries != Entries::Leave)
+    }
+}
+
 /// The answer to the offer to take over what another machine had.
 #[derive(Clone, Default, PartialEq, Eq, Debug)]
 pub enum TakeOver {
-    /// The user is asked. Without a terminal, the commands are printed.
+    /// The user is asked. A script gets the answer of Enter, if it may touch the resolver.
     #[default]
     Ask,
     /// Yes.

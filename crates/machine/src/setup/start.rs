@@ -1,7 +1,7 @@
 //! Starts a node that has its files, and performs the further steps of a setup.
 //!
 //! ```text
-//! service ──► connect ──► follow or migrate ──► virtual IP ──► tiebreaker ──► ask the LAN ──► report
+//! service ──► connect ──► follow ──► virtual IP ──► tiebreaker ──► ask the LAN ──► report
 //! ```
 //!
 //! Each step begins with the present state, so a repeated command finishes a setup. The report comes also after a step has failed.
@@ -10,10 +10,9 @@ use super::gateway::{self, Gateway};
 use super::machine::Machine;
 use super::own_node::foreign_address;
 use super::take_over::Choice;
-use super::{Options, dns_steps, running, virtual_ip};
+use super::{Options, dns_steps, entries, running, virtual_ip};
 use crate::User;
-use crate::following::{self, Edits};
-use crate::migration::has_entries_here;
+use crate::following::{self, Edits, has_entries_here};
 use crate::resolver::offer::Offered;
 use crate::resolver::{comparison, leases::permit_reading, pinning};
 use crate::system::ports::is_open;
@@ -103,8 +102,6 @@ pub(super) async fn finish(
     }
     report.has_entries =
         offered.connected.is_some() && Box::pin(has_entries_here(config.peer_address())).await;
-    report.suggests_migration =
-        report.has_entries && !(setup.is_guided || setup.migrate || setup.follow);
     report.resolver = offered.connected;
     report.details = offered.details;
 
@@ -126,7 +123,7 @@ pub(super) async fn finish(
         report.virtual_ips = virtual_ip::present(machine)?;
         report.dhcp_steps = crate::vip::openwrt_steps(&machine.config.with_file_name(vip::FILE))?;
         // With a virtual IP, `vip add` has added the names.
-        if setup.is_by_person
+        if (report.resolver.is_some() || report.is_repeated)
             && report.nodes > 1
             && report.virtual_ips.is_empty()
             && failures.is_empty()
@@ -135,7 +132,8 @@ pub(super) async fn finish(
             crate::machine_names::share_in_site(config, user).await;
         }
         if is_first
-            && setup.is_guided
+            && setup.has_user
+            && setup.connect != Some(false)
             && !report.is_repeated
             && failures.is_empty()
             && !dns_steps::has_resolver(machine)?
@@ -229,16 +227,13 @@ async fn set_up_dns(
     } = origin;
     let mut offered = Offered::default();
     let prepare_resolver = async {
-        let connected = dns_steps::connect(machine, setup, config, &choice, user).await?;
-        offered = connected.offered;
+        let resolver = dns_steps::connect_new_node(machine, setup, config, &choice, user).await?;
+        offered = resolver.offered;
         let has_resolver = dns_steps::has_resolver(machine)?;
         if has_resolver {
-            dns_steps::take_entries(setup, connected.consent, connected.unconnected, user).await?;
-            Box::pin(dns_steps::offer_front(setup, user)).await?;
+            entries::take(setup, resolver.connected, resolver.unconnected, user).await?;
             if offered.connected.is_some() {
-                let adds_machine_names =
-                    setup.is_by_person || setup.vip.is_some() || choice.has_address();
-                Box::pin(comparison::with_first(adds_machine_names, user)).await;
+                Box::pin(comparison::with_first(user)).await;
             }
         } else {
             dns_steps::warn_of_local_entries(machine, setup, user)?;
@@ -255,7 +250,10 @@ async fn set_up_dns(
         }
     };
 
-    let may_ask = setup.is_guided && restored.is_none() && !choice.has_offered_address();
+    let may_ask = setup.has_user
+        && setup.connect != Some(false)
+        && restored.is_none()
+        && !choice.has_offered_address();
     if has_resolver && choice.has_address() {
         pinning::pin_if_at_risk(user).await;
         failures.extend(pinning::refuse_loop("add the virtual IP").await.err());
@@ -265,7 +263,7 @@ async fn set_up_dns(
         Err(failure) if failure.exit == Exit::Interrupted => return Err(failure),
         finished => failures.extend(finished.err()),
     }
-    failures.extend(choice.apply(machine, setup, is_unfit, user).await.err());
+    failures.extend(choice.apply(machine, is_unfit, user).await.err());
     if has_resolver && !is_unfit {
         failures.extend(
             virtual_ip::set_up(machine, setup, may_ask, user)
@@ -274,7 +272,7 @@ async fn set_up_dns(
         );
     }
     // The report advises a change of DHCP. With a virtual IP, the upstream servers are fixed by now.
-    if has_resolver && setup.is_guided {
+    if has_resolver {
         pinning::warn(user);
     }
     Ok((offered, failures))
@@ -308,7 +306,7 @@ async fn add_next_steps(
         report.find_dhcp_nodes(&status.answer.nodes);
     }
     let has_vip = !report.virtual_ips.is_empty();
-    if (has_vip || report.resolver.is_some()) && (setup.is_guided || setup.vip.is_some()) {
+    if has_vip || report.resolver.is_some() {
         // Devices should get a virtual IP from DHCP only when a second machine has it.
         let describe = if has_vip && report.nodes == 1 {
             doctor::ipv6_warning
@@ -319,8 +317,8 @@ async fn add_next_steps(
         report.announced_dns = probe.sentences;
         crate::vip::name_dhcp_servers(report, &probe.dhcp_servers);
     }
-    // For a person, a pair is complete.
-    let is_complete = setup.is_guided && report.nodes > 1;
+    // For a person, a pair is complete. A program may read the invitation.
+    let is_complete = setup.has_user && report.nodes > 1;
     if !is_complete && report.nodes < nodes_usual(report.has_vote_folder) {
         report.next = running::next_invitation(client, config, user).await;
     }

@@ -11,8 +11,7 @@ use super::{Options, TakeOver, entries, running};
 use crate::User;
 use crate::config::{NO_SITE, Setting};
 use crate::resolver::pinning;
-use crate::system::{apt, load};
-use crate::vip::preference;
+use crate::system::apt;
 use client::atomic_file::directory;
 use client::output::shell_word;
 use client::signals::Interrupt;
@@ -106,7 +105,7 @@ fn parsed(row: &status::Machine) -> Option<trust::Machine> {
 #[derive(Default)]
 pub(super) struct Choice {
     accepted: Offer,
-    /// The offers whose commands are only printed, for lack of a terminal.
+    /// The offers whose commands are only printed, because a script needs `--take-over` for them.
     printed: Vec<Offer>,
     /// Whether any offer had a virtual IP, so that the user is not asked for one again.
     has_offered_address: bool,
@@ -131,13 +130,22 @@ impl Choice {
         let can_hold = |ip| interfaces.lan_of(ip).is_some() && !node_config::image::is_image();
         let offers = remembered.offers(name, setup, can_hold)?;
         let mut choice = Self::default();
-        let is_asked = setup.take_over == TakeOver::Ask && user.is_present();
+        let is_asked = setup.take_over == TakeOver::Ask && setup.has_user;
+        let may_connect = setup.connect == Some(true);
+        // A script cannot know which site Enter would choose.
+        let enter_accepts = !is_asked && !is_practice && offers::have_one_site(&offers);
         let consequence = if is_asked {
             entries::consequence_of_connecting(setup)
         } else {
             None
         };
         for mut offer in offers {
+            let is_default = setup.take_over == TakeOver::Ask
+                && enter_accepts
+                && (may_connect || offer.addresses.is_empty());
+            if is_default {
+                offer.connects &= may_connect;
+            }
             offer.follows = offer.connects && consequence.is_some();
             let consequence = match &consequence {
                 Some(line) if offer.follows => format!("{line}\n"),
@@ -146,7 +154,8 @@ impl Choice {
             let mut text = offer.text() + &consequence;
             choice.has_offered_address |= !offer.addresses.is_empty();
             let missing = missing_package(&offer);
-            let installs = missing.is_some() && apt::is_usable() && (setup.install || is_asked);
+            let is_ordered = setup.take_over != TakeOver::Ask || is_default;
+            let installs = missing.is_some() && apt::is_usable() && (is_ordered || is_asked);
             if installs {
                 text += "apt will install keepalived for the address.\n";
             } else if let Some(install) = &missing {
@@ -154,7 +163,7 @@ impl Choice {
                     "A DNS address needs keepalived, which is not installed: run `{install}` in another terminal now, or later.\n"
                 );
             }
-            let is_accepted = if setup.take_over != TakeOver::Ask {
+            let is_accepted = if is_ordered {
                 user.note(text.trim_end());
                 true
             } else if is_asked
@@ -300,7 +309,6 @@ impl Choice {
     pub(super) async fn apply(
         self,
         machine: &Machine,
-        setup: &Options,
         is_unfit: bool,
         user: &impl User,
     ) -> Result<(), Failure> {
@@ -323,12 +331,17 @@ impl Choice {
         }
         let install = missing_package(&self.accepted);
         let mut missing = Vec::from_iter(install.iter().map(|it| format!("`{it}`")));
+        if self.has_address() {
+            until_settled(machine).await;
+        }
         for vip in &self.accepted.addresses {
-            // A successor keeps the option of its predecessor.
-            let prefers = self.accepted.is_shared && prefers(machine, setup, vip.address).await;
-            let mut words = add_address(machine, vip);
-            words.extend(prefers.then(|| PREFER.to_owned()));
-            if is_unfit || install.is_some() || !run(machine, &words, user) {
+            let words = add_address(machine, vip);
+            // The old machine or the member has had all these addresses. A successor keeps the option of its predecessor.
+            let mut own_words = [words.as_slice(), &["--yes".to_owned()]].concat();
+            if !self.accepted.is_shared && !vip.prefer {
+                own_words.push("--no-prefer".to_owned());
+            }
+            if is_unfit || install.is_some() || !run(machine, &own_words, user) {
                 missing.push(format!("`{}`", line(&words)));
             }
         }
@@ -360,7 +373,6 @@ impl Choice {
 /// Adds a virtual IP with the options that it has in the cluster, and returns whether that has succeeded.
 pub(super) async fn share(
     machine: &Machine,
-    setup: &Options,
     address: Ipv4Addr,
     user: &impl User,
 ) -> Result<bool, Failure> {
@@ -380,13 +392,9 @@ pub(super) async fn share(
         None => placed(machine, ["vip", "add", &address.to_string()]),
     };
 
-    let prefers = prefers(machine, setup, address).await;
-    let mut own_words = words.clone();
-    own_words.extend(prefers.then(|| PREFER.to_owned()));
-
     pinning::pin_if_at_risk(user).await;
-    pinning::refuse_loop(&format!("run `{}`", line(&own_words))).await?;
-    let is_added = run(machine, &own_words, user);
+    pinning::refuse_loop(&format!("run `{}`", line(&words))).await?;
+    let is_added = run(machine, &words, user);
     if is_added && known.is_none() && status.nodes.len() > 1 {
         user.note(&format!(
             "On the other machines of this network, run:\n  {}",
@@ -396,23 +404,19 @@ pub(super) async fn share(
     Ok(is_added)
 }
 
-/// Whether this machine gets `--prefer` for a new `address` by default. If that is unknown, it does not, as in a script.
-async fn prefers(machine: &Machine, setup: &Options, address: Ipv4Addr) -> bool {
-    if !setup.is_by_person || machine.service.is_none() {
-        return false;
+/// `vip add` chooses the preferred machine by the status, which is incomplete just after a start.
+async fn until_settled(machine: &Machine) {
+    if machine.service.is_some()
+        && let Err(failure) = running::settled_status(&machine.client).await
+    {
+        tracing::info!(error = failure.message, "the status has not settled");
     }
-    let Ok(status) = running::settled_status(&machine.client).await else {
-        return false;
-    };
-    load(&machine.config).is_ok_and(|config| preference::is_due(&status.answer, config.id, address))
 }
 
 /// The command that installs keepalived, if `offer` needs it and this machine lacks it.
 fn missing_package(offer: &Offer) -> Option<String> {
     (!offer.addresses.is_empty() && keepalived().is_none()).then(crate::vip::install_command)
 }
-
-const PREFER: &str = "--prefer";
 
 const QUESTION: &str = "Set these up here?";
 
@@ -442,7 +446,7 @@ fn add_address(machine: &Machine, it: &MachineAddress) -> Vec<String> {
             .iter()
             .flat_map(|ip| ["--ipv6".into(), ip.to_string()]),
     );
-    words.extend(it.prefer.then(|| PREFER.into()));
+    words.extend(it.prefer.then(|| "--prefer".into()));
     words.extend(it.no_upstream_check.then(|| "--no-upstream-check".into()));
     words
 }

@@ -24,19 +24,19 @@ pub(super) async fn set_up(
     match setup.vip {
         Some(address) if present.contains(&address) => Ok(()),
         Some(address) => {
-            if take_over::share(machine, setup, address, user).await? {
+            if take_over::share(machine, address, user).await? {
                 return Ok(());
             }
             let message = format!("the node is set up, but does not share {address}");
             Err(Failure::of(reasons::VIP, message)
-                .hint("correct the cause, and run the command again with --if-not-exists"))
+                .hint("correct the cause, and run the command again"))
         }
-        None if may_ask && present.is_empty() => ask(machine, setup, user).await,
+        None if may_ask && present.is_empty() => ask(machine, user).await,
         None => Ok(()),
     }
 }
 
-async fn ask(machine: &Machine, setup: &Options, user: &impl User) -> Result<(), Failure> {
+async fn ask(machine: &Machine, user: &impl User) -> Result<(), Failure> {
     let question = if vip::keepalived().is_some() {
         "Virtual IP for failover: a free address outside the DHCP range (Enter: none): "
     } else if apt::is_usable() {
@@ -61,7 +61,7 @@ async fn ask(machine: &Machine, setup: &Options, user: &impl User) -> Result<(),
         if vip::keepalived().is_none() {
             apt::install(&["keepalived"], user)?;
         }
-        if take_over::share(machine, setup, address, user).await? {
+        if take_over::share(machine, address, user).await? {
             return Ok(());
         }
     }

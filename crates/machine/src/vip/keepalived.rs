@@ -196,13 +196,12 @@ pub(super) fn release(all: &[Vip]) -> Result<(), Failure> {
     Ok(())
 }
 
-/// As [`find`], after an offer to install a missing keepalived.
+/// As [`find`], after installing a missing keepalived, unless the user declines.
 pub(super) fn find_or_offer(user: &impl User) -> Result<PathBuf, Failure> {
     let question = "A virtual IP needs keepalived. Install it with apt?";
     if vip::keepalived().is_none()
         && apt::is_usable()
-        && user.is_present()
-        && in_one_thread(user.agrees(question))?
+        && (!user.is_present() || in_one_thread(user.agrees(question))?)
     {
         apt::install(&["keepalived"], user)?;
     }

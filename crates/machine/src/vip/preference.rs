@@ -1,4 +1,4 @@
-//! Chooses the machine that gets `--prefer` in a terminal: the one whose resolver the home had before.
+//! Chooses the machine that gets `--prefer` by default: the one whose resolver the home had before.
 //!
 //! People edit their names there, and it blocks their ads. The cluster has no record of that, so the resolvers' work tells it.
 

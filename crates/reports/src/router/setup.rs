@@ -83,15 +83,10 @@ pub fn give_virtual_address(router: &RouterState, status: &Status) -> Option<Set
 }
 
 /// The step after a router has got the copy of a cluster without hosts.
-pub fn first_names(router: &pb::Router) -> SetupStep {
+pub fn first_names() -> SetupStep {
     step(
-        "Add a first name, or move the names that the router has",
-        format!(
-            "{}\n{} --router {}",
-            user_command::spelled("router-hosts host add nas.lan 192.168.1.8"),
-            user_command::spelled("router-hosts migrate"),
-            router.name
-        ),
+        "Add a first name",
+        user_command::spelled("router-hosts host add nas.lan 192.168.1.8"),
     )
 }
 

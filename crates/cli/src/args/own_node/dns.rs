@@ -78,6 +78,12 @@ pub(crate) struct Connect {
     /// Perform the steps; without this flag they are only shown
     #[arg(long)]
     pub(crate) apply: bool,
+    /// What becomes of the resolver's own entries [default: follow, at the first connection]
+    #[arg(long, value_enum, value_name = "MODE", requires = "apply")]
+    pub(crate) entries: Option<client::flags::Entries>,
+    /// File with USER:PASSWORD of AdGuard Home
+    #[arg(long, value_name = "FILE", requires = "apply")]
+    pub(crate) login_file: Option<PathBuf>,
     /// Remove what --apply has added, except upstream servers
     #[arg(long, conflicts_with_all = ["apply", "address", "local", "no_local", "zone", "listen", "pin_upstream", "upstream"])]
     pub(crate) undo: bool,
@@ -191,8 +197,9 @@ Wildcards and other records come from the built-in DNS server, which the command
 dnsmasq asks it for these names, and Unbound transfers its zones. dnsmasq also gets a second
 hosts file, with the names of the DHCP devices of other nodes.
 
-For AdGuard Home, --apply in a terminal offers to share its DNS rewrites, as `migrate` does.
-Otherwise, and for `other`, the command prints a forwarding rule.
+The first --apply also follows the resolver's own entries, and shares the list of Pi-hole or
+AdGuard Home; see `dns follow`. A later run changes that only with --entries. For `other`, and
+for an AdGuard Home that does not share, the command prints a forwarding rule.
 
 --apply restarts the services whose settings change, and asks the resolver for a name.
 If that fails, the earlier settings are restored. A further run adds what is missing.

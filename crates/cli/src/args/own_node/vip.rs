@@ -16,6 +16,9 @@ pub(crate) enum Change {
         /// Take the address back from a machine that is no better
         #[arg(long)]
         prefer: bool,
+        /// Do not take it back, even if this resolver was in use before
+        #[arg(long, conflicts_with = "prefer")]
+        no_prefer: bool,
         /// A second address that moves with the first
         #[arg(long, value_name = "IP")]
         ipv6: Option<Ipv6Addr>,
@@ -28,6 +31,9 @@ pub(crate) enum Change {
         /// Succeed without a change if it exists with these values
         #[arg(long)]
         if_not_exists: bool,
+        /// Add a second address to one network without a question
+        #[arg(long, short)]
+        yes: bool,
         #[command(flatten)]
         place: Place,
     },
@@ -100,10 +106,11 @@ pub(crate) struct Place {
 const ADD_HELP: &str = "\
 Run it on each machine that has a resolver. keepalived then keeps the address on the best one:
 its resolver answers, its upstream server works, and its names are right and current. The command
-tests the address first, and changes no DHCP server or resolver.
+tests the address first, and changes no DHCP server. It installs a missing keepalived with apt,
+and gives dnsmasq fixed upstream servers if DHCP sets them.
 
-In a terminal, a new address gets --prefer on the machine whose resolver was in use before: it
-blocks ads, serves DHCP or has entries. To remove the option, repeat the command without it.
+A new address gets --prefer on the machine whose resolver was in use before: it blocks ads,
+serves DHCP or has entries. A later run changes that only with --prefer or --no-prefer.
 
 Examples:
   router-hosts vip add 192.168.1.53

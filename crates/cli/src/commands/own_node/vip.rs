@@ -2,7 +2,6 @@
 
 use super::terminal::Terminal;
 use crate::args::own_node::vip::{Change, Keepalived, Place};
-use crate::commands::offer;
 use client::command::{ended, log, output_without_settings};
 use client::flags::Global;
 use machine::system::procd;
@@ -20,27 +19,28 @@ pub(in crate::commands) fn change(command: Change, global: &Global) -> ExitCode 
         Change::Add {
             address,
             prefer,
+            no_prefer,
             ipv6,
             router_id,
             no_upstream_check,
             if_not_exists,
+            yes,
             place,
         } => {
             log(global);
             let mut new = Add {
                 address,
-                prefer,
+                prefer: (prefer || no_prefer).then_some(prefer),
                 ipv6,
                 router_id,
                 no_upstream_check,
+                yes,
             };
             settings(place).and_then(|all| {
                 if if_not_exists && let Some(found) = vip::existing(&all, &new)? {
                     return output.report(&found);
                 }
-                // A script can run in a terminal.
-                let prefers_by_default =
-                    offer::has_user(&output) && !if_not_exists && new.prefer_by_default(&all)?;
+                let prefers_by_default = new.prefer_by_default(&all)?;
                 let progress = || output.waiting("testing the address");
                 let added = vip::add(all, &new, &Terminal(&output), progress)?;
                 if prefers_by_default {

@@ -54,8 +54,6 @@ pub(crate) struct Peer {
     pub(crate) rules: DomainRules,
     /// The first names that it has by its own files.
     pub(crate) own_names: Vec<String>,
-    /// The names of its machine that the cluster lacks.
-    pub(crate) machine_names: Vec<String>,
     pub(crate) is_unread: bool,
     /// Whether a virtual IP prefers its machine.
     pub(crate) is_preferred: bool,
@@ -288,7 +286,6 @@ impl Peer {
             upstream: upstream.iter().filter_map(|ip| ip.parse().ok()).collect(),
             rules: DomainRules::parse(&lines),
             own_names: check.unmigrated_names.clone(),
-            machine_names: check.machine_names.clone(),
             is_preferred: node.vips.iter().any(|vip| vip.prefer),
             lacks_marker: check.site_settings.is_none(),
             is_unread: check

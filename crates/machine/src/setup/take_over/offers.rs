@@ -98,10 +98,7 @@ impl Remembered {
                 offers.push(offer);
             }
         }
-        let differ = offers
-            .windows(2)
-            .any(|two| matches!(two, [a, b] if a.site != b.site));
-        if differ && setup.take_over == TakeOver::Yes {
+        if !have_one_site(&offers) && setup.take_over == TakeOver::Yes {
             let names = Vec::from_iter(offers.iter().map(|it| &*it.from)).join(" and ");
             return Err(Failure::usage(format!(
                 "{names} have different sites, so --take-over needs --site, or the name of a removed machine"
@@ -164,6 +161,11 @@ impl Remembered {
             ..Offer::default()
         })
     }
+}
+
+/// Whether the choice among `offers` makes no difference for the site.
+pub(super) fn have_one_site(offers: &[Offer]) -> bool {
+    offers.array_windows().all(|[a, b]| a.site == b.site)
 }
 
 impl Offer {

@@ -174,8 +174,7 @@ async fn tell_of_settings(old: &str, status: &Status, user: &impl User) {
 /// The switch for a router was in the settings of the old node.
 async fn offer_router(name: &str, setup: &Options, user: &impl User) -> Result<(), Failure> {
     let source = Source::find(Some(name))?;
-    if source.is_followed() || (setup.is_guided && entries::offer_to_succeed(&source, user).await?)
-    {
+    if source.is_followed() || entries::succeed(&source, setup, user).await? {
         return Ok(());
     }
     user.warn(&format!(
