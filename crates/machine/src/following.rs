@@ -176,11 +176,6 @@ impl Source {
         Some(Failure::of(reasons::NO_RESOLVER, message).hint(hint))
     }
 
-    pub(crate) fn question(&self) -> String {
-        let consequence = self.consequence(self.offered_edits());
-        format!("{consequence}\nFollow its entries?")
-    }
-
     pub(crate) fn consequence(&self, edits: Edits) -> String {
         consequence(self.place(), edits)
     }
@@ -306,7 +301,8 @@ impl Source {
             allows_edits: false,
             consent_command: None,
             rows: 0,
-            is_only_list: false, shared_lists: Vec::new(),
+            is_only_list: false,
+            shared_lists: Vec::new(),
             changed,
             warnings,
         })
@@ -398,7 +394,8 @@ impl Source {
                     allows_edits: followed.allows_edits,
                     consent_command: lacks_consent.then(|| self.consent_command()),
                     rows: followed.rows,
-                    is_only_list: false, shared_lists: Vec::new(),
+                    is_only_list: false,
+                    shared_lists: Vec::new(),
                     changed: false,
                     warnings: self.faults(followed),
                 });

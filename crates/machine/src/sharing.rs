@@ -42,7 +42,10 @@ pub const fn consequence(kind: Kind) -> Option<&'static str> {
 pub(crate) fn shared_lists(config: &Config) -> Vec<String> {
     let of_pihole = config.shared_list.iter().map(|_| Table::PiHole);
     let rewrites = config.shared_rewrites.iter().cloned().map(Table::Rewrites);
-    of_pihole.chain(rewrites).map(|table| table.name()).collect()
+    of_pihole
+        .chain(rewrites)
+        .map(|table| table.name())
+        .collect()
 }
 
 /// Restarts the node with `settings`, which replace earlier ones for that table.

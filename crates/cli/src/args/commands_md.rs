@@ -87,10 +87,6 @@ const NOT_RUN: &[(&str, &str)] = &[
     ("router-hosts vip add", MOVES),
     ("router-hosts vip remove", MOVES),
     ("router-hosts vip run", MOVES),
-    (
-        "router-hosts migrate",
-        "it changes services; tests/system/migration.rs runs it",
-    ),
     ("router-hosts dns connect", CONNECTS),
     (
         "router-hosts dns prepare",

@@ -16,9 +16,9 @@ use client::command::{ended, in_one_thread, log, output_without_settings};
 use client::flags::Global;
 use client::output::{Format, Output};
 use identity::join_token::{Invitee, JoinToken};
-use machine::migration;
 use machine::resolver::{self, Connect, Kind};
 use machine::setup::{self, Entries, Options, TakeOver};
+use machine::{job, sharing};
 use reports::existing::WithChanged;
 use reports::failure::Failure;
 use std::io::{IsTerminal as _, stdout};
@@ -223,9 +223,7 @@ pub(super) fn dns(command: Dns, global: &Global) -> ExitCode {
         }),
         // Each start of the node may run this, also while the job changes the resolver.
         Dns::Prepare { install } => beside_job(global, async |output| {
-            output.report(
-                &resolver::prepare(install, job::lasting_edits, &Terminal(output)).await?,
-            )
+            output.report(&resolver::prepare(install, job::lasting_edits, &Terminal(output)).await?)
         }),
         Dns::Edits { wait } => {
             log(global);

@@ -51,12 +51,18 @@ async fn separate_cnames(ids: &BTreeSet<HostId>, client: &mut Client) -> Result<
     }
     // An alias can be that of two hosts, one for each IP version.
     for cname in &cnames {
-        if rows.iter().any(|row| row.aliases.as_slice().contains(&cname.hostname)) {
+        if rows
+            .iter()
+            .any(|row| row.aliases.as_slice().contains(&cname.hostname))
+        {
             edits.push((None, cname.clone()));
         }
     }
 
     let edits = edits.iter().map(|(id, fields)| (*id, Some(fields)));
     let parts = plan_to_wire(edits, revision);
-    client.apply_plan(&parts, &RequestKey::random()?).await.map(drop)
+    client
+        .apply_plan(&parts, &RequestKey::random()?)
+        .await
+        .map(drop)
 }

@@ -1,11 +1,11 @@
 //! The journal of the job: the change in progress, the disabled entries, and the failures. It is one private file.
 
 use super::pacing::Pacing;
+use crate::resolver::renewal::Reversal;
 use crate::system::{files, remove_file};
 use identity::new_file::NewFile;
-use node_config::image::system_directory;
-use crate::resolver::renewal::Reversal;
 use migrate::entries::{DisabledGroup, Edit};
+use node_config::image::system_directory;
 use reports::failure::Failure;
 use resolving::following::job::{JobReport, ReportedEntry};
 use serde::de::DeserializeOwned;

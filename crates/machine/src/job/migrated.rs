@@ -67,7 +67,10 @@ impl OldJournal {
         if self.moves.last().is_some_and(|last| last.is_given_back) {
             return Vec::new();
         }
-        let completed = self.moves.into_iter().filter(|record| record.phase == Phase::Done);
+        let completed = self
+            .moves
+            .into_iter()
+            .filter(|record| record.phase == Phase::Done);
         let edits = completed.flat_map(|record| record.edits);
         edits.filter(|edit| edit.path == SYSTEM_HOSTS).collect()
     }

@@ -5,7 +5,6 @@
 //! comments in the block record which ones this command has added. Steps only append, also to the lists in `[dns]`, so edited values
 //! stay.
 
-mod fallbacks;
 mod pinned;
 mod saved;
 mod withdrawn;

@@ -67,8 +67,6 @@ pub(super) struct Failed {
     pub(super) failure: Failure,
     /// The answer that the steps have broken, if that is the reason.
     pub(super) loss: Option<Loss>,
-    /// The step that the user must take, if that is the reason. The new settings then stay.
-    pub(super) left_to_user: Option<String>,
 }
 
 impl From<Failure> for Box<Failed> {
@@ -76,7 +74,6 @@ impl From<Failure> for Box<Failed> {
         Self::new(Failed {
             failure,
             loss: None,
-            left_to_user: None,
         })
     }
 }
@@ -134,7 +131,6 @@ impl<'a> Executor<'a> {
             return Err(Box::new(Failed {
                 failure: Failure::of(reasons::RESOLVER_MANUAL, message).hint(hint),
                 loss: None,
-                left_to_user: Some(step),
             }));
         }
 
@@ -147,7 +143,6 @@ impl<'a> Executor<'a> {
             return Err(Box::new(Failed {
                 failure,
                 loss: Some(loss),
-                left_to_user: None,
             }));
         }
 

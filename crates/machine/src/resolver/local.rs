@@ -2,7 +2,7 @@
 
 pub(super) mod user_files;
 
-use super::container::{Contained, Network, lines::restarts_itself};
+use super::container::{Contained, Network};
 use super::control::Control;
 use super::editors::pihole::running;
 use super::editors::unbound::checker;
@@ -106,14 +106,6 @@ impl LocalResolver {
 
     pub(crate) const fn is_contained(&self) -> bool {
         self.control.resolver.container.is_some()
-    }
-
-    /// Whether it is a Pi-hole 6 in a container.
-    pub(crate) fn is_contained_pihole(&self) -> bool {
-        self.control
-            .resolver
-            .container_table()
-            .is_some_and(restarts_itself)
     }
 
     pub(crate) fn pihole_variables(&self) -> pihole::Variables {

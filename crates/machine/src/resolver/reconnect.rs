@@ -21,7 +21,9 @@ pub(crate) async fn connect_for_rewrites(
     let resolver = Resolver::find(Some(Kind::AdGuard)).ok_or_else(not_found)?;
     // The connection ends the record of a lost resolver's rules.
     if node.config.resolver.is_none()
-        && let Some(note) = Site::ask(&node.config).await.lost_rules_note(Kind::AdGuard, &resolver.settings)
+        && let Some(note) = Site::ask(&node.config)
+            .await
+            .lost_rules_note(Kind::AdGuard, &resolver.settings)
     {
         user.note(&note);
     }
@@ -46,7 +48,8 @@ pub(crate) async fn connect_for_rewrites(
     match left_to_user {
         None => Ok(true),
         Some(step) => {
-            Err(Failure::of(reasons::RESOLVER_MANUAL, step).hint("after that, run the command again"))
+            Err(Failure::of(reasons::RESOLVER_MANUAL, step)
+                .hint("after that, run the command again"))
         }
     }
 }

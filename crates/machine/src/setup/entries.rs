@@ -14,7 +14,6 @@ use crate::resolver::Kind;
 use crate::resolver::find::Resolver;
 use crate::sharing::{self, adguard};
 use crate::system::node_client::own_client;
-use crate::system::own_node::OwnNode;
 use node_config::config::Config;
 use reports::failure::Failure;
 use tokio::process::Child;
@@ -120,10 +119,8 @@ pub(super) async fn take(
         }
 
         if connected == Connected::Now {
-            let config = OwnNode::find()?.config;
             // Following a blank resolver changes no answer.
-            let must_ask = setup.has_user
-                && (sharing::can_share_pihole() || has_entries_here(config.peer_address()).await);
+            let must_ask = setup.has_user && (sharing::can_share_pihole() || has_entries_here());
             let kind = Kind::of(Resolver::find(None).as_ref());
             let consequence = consequence(kind, source.offered_edits());
             if !agrees(must_ask, &source, &consequence, user).await? {

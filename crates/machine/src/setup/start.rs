@@ -100,8 +100,7 @@ pub(super) async fn finish(
     for detail in &offered.details {
         tracing::info!("{detail}");
     }
-    report.has_entries =
-        offered.connected.is_some() && Box::pin(has_entries_here(config.peer_address())).await;
+    report.has_entries = offered.connected.is_some() && has_entries_here();
     report.resolver = offered.connected;
     report.details = offered.details;
 

@@ -31,10 +31,10 @@ pub async fn withdraw(user: &impl User) -> Result<Connection, Failure> {
     if !vip::is_running() {
         crate::vip::warn_of_last(Path::new(SYSTEM_DIRECTORY), user).await;
     }
-    entries.and(names).and(settings)
+    names.and(settings)
 }
 
 /// The reverse of [`withdraw`], before the node starts.
-pub async fn undo_withdrawal(user: &impl User) -> Result<Connection, Failure> {
+pub async fn undo_withdrawal(_user: &impl User) -> Result<Connection, Failure> {
     restore_settings().await
 }

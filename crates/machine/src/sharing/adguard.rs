@@ -55,7 +55,11 @@ pub(crate) async fn share(
     let (cluster, revision) = client.all_rows(View::default()).await?;
     let table = Table::Rewrites(instance.table.clone());
     let entries = list.iter().filter_map(Row::entry);
-    size::require_room(&table, entries.map(|entry| (entry.name, entry.value)), &cluster)?;
+    size::require_room(
+        &table,
+        entries.map(|entry| (entry.name, entry.value)),
+        &cluster,
+    )?;
     require_shareable(&instance, &mut client, user).await?;
     for limit in limits::Home::read(&instance, &mut client).await?.limits() {
         user.note(&limit);

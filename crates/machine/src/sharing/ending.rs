@@ -30,7 +30,10 @@ pub(crate) async fn end_url(url: &str, user: &impl User) -> Result<bool, Failure
     if config.shared_rewrites.is_empty() {
         return Ok(false);
     }
-    let urls = config.shared_rewrites.iter().map(|table| table.url.as_str());
+    let urls = config
+        .shared_rewrites
+        .iter()
+        .map(|table| table.url.as_str());
     Err(Failure::usage(format!(
         "--url must name a list that this node shares: {}",
         Vec::from_iter(urls).join(", ")

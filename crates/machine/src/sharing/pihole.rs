@@ -50,10 +50,7 @@ impl PiHoleList {
         if !directory.join(FILE).exists() {
             return None;
         }
-        Some(Self {
-            directory,
-            pihole,
-        })
+        Some(Self { directory, pihole })
     }
 
     /// As [`Self::find`], unless the node shares the list.

@@ -48,7 +48,10 @@ fn listed_everywhere<'a>(rows: impl Iterator<Item = &'a HostFields>) -> Vec<List
     });
     let managed = BTreeSet::from_iter(pairs_of_hosts(&managed).into_iter().map(|(_, name)| name));
     let pairs = pairs_of_hosts(&plain).into_iter();
-    pairs.filter(|(_, name)| !managed.contains(name)).map(|(ip, name)| (name, ip.to_string())).collect()
+    pairs
+        .filter(|(_, name)| !managed.contains(name))
+        .map(|(ip, name)| (name, ip.to_string()))
+        .collect()
 }
 
 #[cfg(test)]
@@ -57,7 +60,8 @@ mod tests {
 
     #[test]
     fn a_list_may_reach_its_limit() {
-        let entries = |count| (0..count).map(|number| (format!("n{number}"), "10.0.0.1".to_owned()));
+        let entries =
+            |count| (0..count).map(|number| (format!("n{number}"), "10.0.0.1".to_owned()));
         assert!(require_room(&Table::PiHole, entries(ENTRIES_MAX), &[]).is_ok());
         assert!(require_room(&Table::PiHole, entries(ENTRIES_MAX + 1), &[]).is_err());
     }

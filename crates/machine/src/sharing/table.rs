@@ -89,7 +89,8 @@ impl Table {
 
     /// The file with its permissions, if it needs one.
     pub(super) fn drop_in(&self, node: &InstalledNode) -> Option<&'static Path> {
-        let is_needed = matches!(self, Self::PiHole) && node.files.service == Some(Service::Systemd);
+        let is_needed =
+            matches!(self, Self::PiHole) && node.files.service == Some(Service::Systemd);
         is_needed.then(|| Path::new(DROP_IN))
     }
 
@@ -145,7 +146,10 @@ impl Table {
             Self::PiHole => String::new(),
             Self::Rewrites(table) => format!(" --url {}", hosts::shell::word(&table.url)),
         };
-        let message = format!("the sharing of {} is switched on, but waits: {cause}", self.name());
+        let message = format!(
+            "the sharing of {} is switched on, but waits: {cause}",
+            self.name()
+        );
         Failure::of(reasons::RESOLVER_SETUP, message).hint(format!(
             "correct that, then run the command again; to end the sharing, run `router-hosts dns follow --off{option}`"
         ))

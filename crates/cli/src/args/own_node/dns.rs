@@ -2,6 +2,7 @@
 
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{Args, Subcommand, ValueEnum};
+use client::flags::Entries;
 use hosts::Hostname;
 use machine::resolver::DNS_PORT;
 use std::net::{IpAddr, SocketAddr};

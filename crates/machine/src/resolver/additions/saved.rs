@@ -1,4 +1,4 @@
-//! The additions as the journal of a migration keeps them: without the user's settings, and without what the node writes.
+//! The additions as the journal of the job keeps them: without the user's settings, and without what the node writes.
 
 use super::{Additions, block, links};
 use serde::{Deserialize, Serialize};
@@ -31,12 +31,6 @@ impl Additions {
             has_unbound_include: self.has_unbound_include,
             links: links.collect(),
         }
-    }
-
-    /// Whether the configuration has a `[resolver]` table, in the block or of the user.
-    pub(in crate::resolver) fn has_resolver(&self) -> bool {
-        let document = self.config.parse::<toml::Table>();
-        document.is_ok_and(|document| document.contains_key("resolver"))
     }
 
     /// The additions without the change from `before` to `after`, in each text that still has exactly that change.

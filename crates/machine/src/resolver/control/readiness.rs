@@ -76,18 +76,6 @@ impl Control {
         self.is_apart() && !self.sockets().is_empty()
     }
 
-    /// A number that changes when its container restarts: the `starttime` of proc(5).
-    pub(crate) fn container_start(&self) -> Option<u64> {
-        const FIELDS_BETWEEN: usize = 19;
-        let starts = self.contained_processes().filter_map(|process| {
-            let stat = process.text("stat");
-            let (_, after_name) = stat.rsplit_once(')')?;
-            let ticks = after_name.split_whitespace().nth(FIELDS_BETWEEN)?;
-            ticks.parse().ok()
-        });
-        starts.min()
-    }
-
     pub(super) fn runs(&self) -> bool {
         match self.resolver.container {
             Some(_) => self.contained_processes().next().is_some(),

@@ -22,10 +22,7 @@ pub(super) fn read(
     ours: &Originals,
 ) -> Result<(Vec<SettingsFile>, Vec<Remark>), Failure> {
     let Some(paths) = resolver.kind.adapter().entry_files(resolver) else {
-        let message = format!(
-            "cannot read the settings of this {}",
-            resolver.kind
-        );
+        let message = format!("cannot read the settings of this {}", resolver.kind);
         return Err(Failure::of(reasons::RESOLVER_MANUAL, message)
             .hint("run `router-hosts import FILE` with them"));
     };

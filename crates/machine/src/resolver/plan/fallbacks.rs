@@ -1,19 +1,12 @@
 //! The `address=` lines with which dnsmasq answers wildcards while the node is stopped (ADR 79).
 
+use super::Planner;
 use super::records::WILDCARDS_SINCE;
-use super::{Plan, Planner};
 use crate::resolver::facts::Installation;
 use crate::resolver::step::Step;
 use dns::derived_lines::{self, Changes};
 use dnsmasq::fallback::{self, ADDED_LINES_MAX, AddedLine};
 use hosts::{Host, sort};
-
-impl Plan {
-    /// Whether it adds a line for a wildcard.
-    pub(in crate::resolver) fn adds_fallbacks(&self) -> bool {
-        self.steps.iter().any(is_fallback)
-    }
-}
 
 /// Whether `step` adds a line for a wildcard. A resolver is connected without such lines.
 pub(super) fn is_fallback(step: &Step) -> bool {
@@ -25,14 +18,6 @@ pub(super) fn is_fallback(step: &Step) -> bool {
 }
 
 impl Installation {
-    /// Whether its dnsmasq can get lines for wildcards. Only a query tells the version in a container.
-    pub(in crate::resolver) fn takes_fallbacks(&self) -> bool {
-        self.takes_lines
-            && self
-                .version
-                .is_none_or(|version| version >= WILDCARDS_SINCE)
-    }
-
     /// Whether its dnsmasq is known to understand the rules that hide those lines.
     pub(in crate::resolver) fn knows_wildcards(&self) -> bool {
         self.version >= Some(WILDCARDS_SINCE)

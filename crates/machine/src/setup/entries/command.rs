@@ -111,7 +111,10 @@ pub(super) async fn start_as_step(
     client: &mut Client,
     user: &impl User,
 ) -> Result<(), Failure> {
-    note_change(&start(source, edits, true, login, client, user).await?, user);
+    note_change(
+        &start(source, edits, true, login, client, user).await?,
+        user,
+    );
     Ok(())
 }
 
