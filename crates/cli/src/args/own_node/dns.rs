@@ -81,7 +81,7 @@ pub(crate) struct Connect {
     pub(crate) apply: bool,
     /// What becomes of the resolver's own entries [default: follow, at the first connection]
     #[arg(long, value_enum, value_name = "MODE", requires = "apply")]
-    pub(crate) entries: Option<client::flags::Entries>,
+    pub(crate) entries: Option<Entries>,
     /// File with USER:PASSWORD of AdGuard Home
     #[arg(long, value_name = "FILE", requires = "apply")]
     pub(crate) login_file: Option<PathBuf>,
