@@ -56,7 +56,8 @@ forward-zone:
 CONFIG
 systemctl restart unbound"#;
 
-const INIT: &str = "router-hosts cluster init --name attic --address 127.0.0.1:50051 --connect";
+const INIT: &str =
+    "router-hosts cluster init --name attic --address 127.0.0.1:50051 --connect --entries leave";
 const NEWEST: &str = "dnsmasq-newest";
 
 #[test]

@@ -87,8 +87,8 @@ fn follow(heading: &str, [attic, cellar]: &[Host; 2], directory: &str) {
         let (command, place) = line.split_once(" # on ").unwrap();
         // Without a terminal, the setup needs options. `terminal` answers its questions instead.
         let command = command
-            .replace(" init ", " init --connect --follow ")
-            .replace("INVITATION", &format!("{invitation} --connect --follow"))
+            .replace(" init ", " init --entries read-only ")
+            .replace("INVITATION", &format!("{invitation} --entries read-only"))
             .replace("exec -it", "exec");
         for (name, host) in [("attic", attic), ("cellar", cellar)] {
             if place.starts_with(name) || place.starts_with("both") {
@@ -255,7 +255,7 @@ fn the_package_connects_pi_hole_as_the_guide_says() {
 
     // The container with the label still runs, and its name outlasts a further node.
     cellar.run(
-        "router-hosts cluster init --connect
+        "router-hosts cluster init --connect --entries leave
         printf '[leases.containers]\nsocket = \"/run/docker.sock\"\n' >>/etc/router-hosts/node.toml; systemctl restart router-hosts",
     );
     answers(&switch, &cellar.address, "photos.lan", &cellar.address);

@@ -11,14 +11,14 @@ fn a_broken_pair_is_reported_and_a_corrected_one_survives_a_machine() {
     switch.machine.needs(&["busybox", "networkctl"]);
     let [attic, cellar] = [11, 12].map(|number| server(&switch, number));
     attic.run(&format!(
-        "router-hosts init --name attic --address 192.168.1.11 --connect
+        "router-hosts init --name attic --address 192.168.1.11 --connect --entries leave
         router-hosts host add tv.lan 192.168.1.21 --mac {MAC_PREFIX}21
         router-hosts host add nas.lan 192.168.1.122 --mac {MAC_PREFIX}22"
     ));
     attic.until("router-hosts doctor -f json | grep 'Only attic gives addresses'");
     let invitation = attic.json("router-hosts invite -f json")["token"].take();
     cellar.run(&format!(
-        "router-hosts join {invitation} --name cellar --address 192.168.1.12 --connect"
+        "router-hosts join {invitation} --name cellar --address 192.168.1.12 --connect --entries leave"
     ));
     for code in ["DHCP_RANGES_OVERLAP", "DHCP_SERVERS_RACE"] {
         attic.until(&format!("router-hosts status -f json | grep {code}"));

@@ -20,7 +20,7 @@ use test_support::script;
 
 const INIT: &str = "router-hosts cluster init --name attic --address 127.0.0.1:50051";
 const ADD: &str = "router-hosts host add tv.lan 192.168.1.7 --wait";
-const APPLY: &str = "router-hosts dns connect --apply -f table";
+const APPLY: &str = "router-hosts dns connect --apply --entries leave -f table";
 const UNDO: &str = "router-hosts dns connect --undo -f table";
 const LINES: &str = "/etc/dnsmasq.d/router-hosts-connect.conf";
 
@@ -306,7 +306,7 @@ fn the_setup_asks_in_a_terminal_and_flags_answer_for_scripts() {
         (typed("n\\n"), question, false),
         (typed("\\n"), question, true),
         (
-            format!("{INIT} --connect"),
+            format!("{INIT} --connect --entries leave"),
             r#""resolver": "dnsmasq""#,
             true,
         ),
@@ -571,10 +571,10 @@ fn an_access_point_has_nothing_to_connect() {
     machine.run(OPENWRT);
     machine.run("systemctl stop dnsmasq; rm /etc/init.d/dnsmasq");
     has(
-        &machine.run(&format!("{INIT} --connect 2>&1")),
+        &machine.run(&format!("{INIT} --connect --entries leave 2>&1")),
         &["dnsmasq is disabled"],
     );
-    machine.run(&format!("{INIT} --connect --if-not-exists"));
+    machine.run(&format!("{INIT} --connect --entries leave --if-not-exists"));
 }
 
 const RESERVE: &str = "router-hosts host update tv.lan --mac 00:00:5e:00:53:01";

@@ -287,7 +287,7 @@ fn a_replacement_prints_the_command_that_follows_again() {
     let invited = c.json("router-hosts invite --replaces a -f json");
     let token = invited["token"].as_str().unwrap();
     let printed = new.run(&format!(
-        "router-hosts join {token} --name new --address 192.168.1.12 --connect -f table 2>&1"
+        "router-hosts join {token} --name new --address 192.168.1.12 --connect --entries leave -f table 2>&1"
     ));
     assert!(
         printed.contains("following has ended with the old machine a")
@@ -336,7 +336,7 @@ fn deploy(machine: &Machine, options: &str) {
 
 /// Forms a cluster, and connects the resolvers.
 fn form(first: &Machine, others: &[&Machine]) {
-    let place = "--name $(hostname) --address $(cat /run/address) --connect";
+    let place = "--name $(hostname) --address $(cat /run/address) --connect --entries leave";
     first.run(&format!("router-hosts cluster init {place}"));
     for other in others {
         let invited = first.json("router-hosts cluster invite -f json");

@@ -61,7 +61,7 @@ fn the_entries_of_a_dnsmasq_move_in() {
     let settings = guide.block("## The example");
     attic.run(&format!(
         "cat >/etc/dnsmasq.d/home.conf <<'END'\n{settings}END
-        systemctl restart dnsmasq; router-hosts cluster init --connect"
+        systemctl restart dnsmasq; router-hosts cluster init --connect --entries leave"
     ));
     let machines = [("attic", &attic), ("laptop", &switch.machine)];
     for heading in ["## Move the entries", "## Check the result", "## Go back"] {
@@ -78,7 +78,7 @@ fn the_entries_of_a_dnsmasq_are_followed() {
     let settings = guide.block("## Turn it on");
     attic.run(&format!(
         "cat >/etc/dnsmasq.d/home.conf <<'END'\n{settings}END
-        systemctl restart dnsmasq; router-hosts cluster init --connect"
+        systemctl restart dnsmasq; router-hosts cluster init --connect --entries leave"
     ));
     for heading in ["## Turn it on", "## Edit a name", "## Edit it elsewhere"] {
         guide.follow(heading, &[("attic", &attic)]);

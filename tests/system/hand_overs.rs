@@ -36,9 +36,9 @@ impl Home {
         let switch = Switch::boot();
         let attic = machine(resolver, &switch, "attic", 11);
         resolver.deploy(&attic, ENTRIES);
-        attic.run("router-hosts init --follow");
+        attic.run("router-hosts init --entries read-only");
         let cellar = machine(resolver, &switch, "cellar", 12);
-        join(&cellar, &attic, "", "--connect");
+        join(&cellar, &attic, "", "--connect --entries leave");
         until_names(&cellar);
         Self {
             attic,
@@ -149,7 +149,7 @@ fn a_followed_name_says_where_it_lives_and_can_be_taken_over(resolver: Resolver)
         let words = [
             "lives in the resolver on attic",
             resolver.file(),
-            "--allow-edits",
+            "--entries follow",
         ];
         for machine in [attic, cellar] {
             machine.fails(&format!("router-hosts {edit}"), &words);
@@ -276,14 +276,14 @@ fn the_names_of_a_dead_machine_outlast_its_replacement(resolver: Resolver) {
         ..
     } = Home::boot(resolver);
     let garage = machine(resolver, &switch, "garage", 13);
-    join(&garage, &cellar, "", "--connect");
+    join(&garage, &cellar, "", "--connect --entries leave");
     cellar.until("router-hosts status -f table | grep -c -w -e voter -e leader | grep -x 3");
     drop(attic);
     cellar.until("router-hosts host take-over tv.lan");
 
     // The new machine has the old name, and blank files.
     let new = machine(resolver, &switch, "attic", 14);
-    join(&new, &cellar, "--replaces attic", "--follow");
+    join(&new, &cellar, "--replaces attic", "--entries read-only");
     until_released(&cellar);
     until_names(&new);
     until_names(&cellar);
@@ -304,15 +304,15 @@ fn a_restore_on_a_blank_machine_keeps_the_names_as_ordinary_ones(resolver: Resol
     drop((attic, cellar));
 
     for (number, name, flag) in [
-        (13, "attic", "--follow"),
-        (14, "attic", "--connect"),
-        (15, "shed", "--connect"),
+        (13, "attic", "--entries read-only"),
+        (14, "attic", "--connect --entries leave"),
+        (15, "shed", "--connect --entries leave"),
     ] {
         let new = machine(resolver, &switch, name, number);
         let shown = new.run(&format!(
             "router-hosts init --restore {backup} {flag} -f table 2>&1"
         ));
-        let has_ended = name == "attic" && flag == "--connect";
+        let has_ended = name == "attic" && flag == "--connect --entries leave";
         assert_eq!(shown.contains("following has ended"), has_ended, "{shown}");
         until_released(&new);
         until_names(&new);
@@ -384,7 +384,7 @@ fn an_undo_compares_the_answers_after_following_has_begun_again() {
     let switch = Switch::boot();
     let attic = machine(resolver, &switch, "attic", 11);
     resolver.deploy(&attic, ENTRIES);
-    attic.run("router-hosts init --connect --follow; router-hosts migrate --yes");
+    attic.run("router-hosts init --entries read-only; router-hosts migrate --yes");
 
     // The report has the result of the comparison.
     let at_report = attic.run(&format!(
@@ -419,10 +419,10 @@ fn an_undo_keeps_the_imported_rows_that_another_resolver_has_adopted() {
     let switch = Switch::boot();
     let attic = machine(resolver, &switch, "attic", 11);
     resolver.deploy(&attic, ENTRIES);
-    attic.run("router-hosts init --connect; router-hosts migrate --yes");
+    attic.run("router-hosts init --connect --entries leave; router-hosts migrate --yes");
     let cellar = machine(resolver, &switch, "cellar", 12);
     resolver.deploy(&cellar, "local=/lan/\nhost-record=tv.lan,192.168.1.7\n");
-    join(&cellar, &attic, "", "--follow");
+    join(&cellar, &attic, "", "--entries read-only");
 
     let shown = attic.run("router-hosts migrate --undo --yes -f table 2>&1");
     assert!(
@@ -438,10 +438,10 @@ fn an_undo_keeps_the_imported_rows_that_another_resolver_has_adopted() {
 fn sharing_the_list_of_a_followed_pi_hole_moves_nothing_else() {
     let switch = Switch::boot();
     for (number, setup) in [
-        (11, "router-hosts init --follow --share"),
+        (11, "router-hosts init --entries follow"),
         (
             12,
-            "router-hosts init --follow; router-hosts migrate --share --yes",
+            "router-hosts init --entries read-only; router-hosts migrate --entries follow --yes",
         ),
     ] {
         let attic = switch.add_machine(number);

@@ -24,7 +24,7 @@ fn node(switch: &Switch, options: &str) -> Machine {
         "echo attic >/proc/sys/kernel/hostname
         systemctl restart dnsmasq
         router-hosts init --no-connect {options}
-        router-hosts dns connect --apply
+        router-hosts dns connect --apply --entries leave
         router-hosts host add nas.lan 192.168.1.7
         router-hosts host add ads.example 0.0.0.0
         router-hosts host add attic.home 192.168.1.11"
@@ -104,7 +104,7 @@ fn the_first_machine_of_a_virtual_ip_names_the_ipv6_server_and_leaves_dhcp_alone
         "ip address add 2001:db8:1::11/64 dev eth0 nodad
         printf 'no-resolv\\nhost-record=nas.lan,192.168.1.7\\n' >/etc/dnsmasq.conf; systemctl restart dnsmasq",
     );
-    let init = "ROUTER_HOSTS_NO_LAN_PROBE= router-hosts init --address 192.168.1.11 --migrate --vip 192.168.1.53 -f table";
+    let init = "ROUTER_HOSTS_NO_LAN_PROBE= router-hosts init --address 192.168.1.11 --vip 192.168.1.53 -f table";
     let printed = assert_prints(&attic, init, "also ask 2001:db8:1::1, which lacks nas.lan");
     assert!(!printed.contains("in the DHCP settings"), "{printed}");
 }
@@ -172,7 +172,7 @@ fn vip_add_warns_if_the_other_machine_is_the_only_upstream_server() {
         "echo cellar >/proc/sys/kernel/hostname
         printf 'no-resolv\\nserver=192.168.1.11\\n' >/etc/dnsmasq.d/upstream.conf
         systemctl restart dnsmasq
-        router-hosts join {} --connect",
+        router-hosts join {} --connect --entries leave",
         attic.json("router-hosts invite")["token"]
     ));
     let add = "router-hosts vip add 192.168.1.53 -f table";

@@ -411,7 +411,9 @@ fn a_resolver_that_cannot_be_connected_is_refused_before_any_change() {
         assert_eq!(shown.matches("no-hosts").count(), 1, "{shown}");
         assert!(!shown.contains("rolled back"), "{shown}");
     };
-    is_refused("router-hosts cluster init --name attic --address 127.0.0.1:50051 --connect");
+    is_refused(
+        "router-hosts cluster init --name attic --address 127.0.0.1:50051 --connect --entries leave",
+    );
     machine.restarts();
     is_refused("router-hosts migrate --dry-run");
     is_refused(MIGRATE);

@@ -11,7 +11,7 @@ fn a_resolver_takes_no_settings_from_another_network_and_doctor_repairs_an_earli
     let a1 = berlin.add_machine("a1", 11);
     a1.run(
         "printf 'domain=berlin.lan\\nexpand-hosts\\nserver=/home/10.1.0.1\\n' >/etc/dnsmasq.conf
-        systemctl restart dnsmasq; router-hosts init --connect",
+        systemctl restart dnsmasq; router-hosts init --connect --entries leave",
     );
 
     // No node has a site yet.
@@ -61,6 +61,6 @@ fn a_resolver_takes_no_settings_from_another_network_and_doctor_repairs_an_earli
 fn join(machine: &Machine, member: &Machine, options: &str) -> String {
     let token = member.json("router-hosts invite")["token"].take();
     machine.run(&format!(
-        "systemctl restart dnsmasq; router-hosts join {token} --connect {options} -f table 2>&1"
+        "systemctl restart dnsmasq; router-hosts join {token} --connect --entries leave {options} -f table 2>&1"
     ))
 }

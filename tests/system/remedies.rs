@@ -163,7 +163,7 @@ fn each_printed_command_ends_its_problem_and_deletes_nothing() {
 }
 
 fn resolvers(switch: &Switch) {
-    let first = node(switch, 11, None, "--connect");
+    let first = node(switch, 11, None, "--connect --entries leave");
     let second = node(switch, 12, Some(&first), "--no-connect");
     let both = [&first, &second];
     Printed::of("ResolverUnchecked", "no resolver is checked on n12", &both).ends_it();
@@ -183,7 +183,7 @@ fn resolvers(switch: &Switch) {
 
 /// The names do not change, and the check has another one as its sample. Then DHCP names the box itself as DNS server.
 fn foreign_entries(switch: &Switch) {
-    let only = node(switch, 11, None, "--connect");
+    let only = node(switch, 11, None, "--connect --entries leave");
     only.run(
         "router-hosts host add tv.lan 10.0.0.6; router-hosts host add new.lan 10.0.0.7 --wait=answering
         echo host-record=nas.lan,10.0.0.70 >/etc/dnsmasq.d/old; echo 10.0.0.71 tv.lan >>/etc/hosts
@@ -204,7 +204,7 @@ fn foreign_entries(switch: &Switch) {
 }
 
 fn dropped_datagrams(switch: &Switch) {
-    let only = node(switch, 11, None, "--connect");
+    let only = node(switch, 11, None, "--connect --entries leave");
     only.run("nft 'add table inet t; add chain inet t c { type filter hook input priority 0; }; add rule inet t c udp dport 5300 drop'");
     only.fails(
         "router-hosts record add w.lan TXT x --wait=answering",
@@ -220,7 +220,7 @@ fn a_left_over_line_of_a_hosts_file_is_one_problem_with_one_remedy() {
     let switch = Switch::boot();
     let only = new_box(&switch, 11);
     only.run(
-        "router-hosts init --connect
+        "router-hosts init --connect --entries leave
         router-hosts dns follow --yes
         router-hosts host add nas.lan 10.0.0.18 --alias files.lan --wait=answering
         echo 10.0.0.8 nas.lan files.lan >>/etc/hosts; systemctl restart dnsmasq",
@@ -245,7 +245,7 @@ fn the_check_opens_no_tcp_connection_and_sees_a_dead_port_behind_a_stale_cache()
     only.run(
         "nft 'add table inet t; add chain inet t c { type filter hook input priority 0; }; add rule inet t c tcp dport 53 counter'
         echo use-stale-cache=3600 >>/etc/dnsmasq.conf; systemctl restart dnsmasq
-        router-hosts init --connect
+        router-hosts init --connect --entries leave
         router-hosts record add '*.apps.lan' 10.0.0.9 --wait=answering
         router-hosts host add tv.lan 10.0.0.6 --wait=answering
         nft add rule inet t c udp dport 5300 drop",
@@ -257,7 +257,7 @@ fn the_check_opens_no_tcp_connection_and_sees_a_dead_port_behind_a_stale_cache()
 #[test]
 fn a_resolver_that_hangs_is_restarted() {
     let switch = Switch::boot();
-    let only = node(&switch, 11, None, "--connect");
+    let only = node(&switch, 11, None, "--connect --entries leave");
     only.run("kill -STOP $(cat /run/dnsmasq/dnsmasq.pid); router-hosts host add tv.lan 10.0.0.6");
     let remedy = Printed::of("ResolverWrong", "over UDP within", &[&only]);
     assert!(
@@ -271,7 +271,7 @@ fn a_resolver_that_hangs_is_restarted() {
 }
 
 fn a_private_hosts_file(switch: &Switch) {
-    let only = node(switch, 11, None, "--connect");
+    let only = node(switch, 11, None, "--connect --entries leave");
     only.run("router-hosts host add tv.lan 10.0.0.6 --wait=answering; chmod 600 /etc/hosts; systemctl restart dnsmasq");
     let remedy = Printed::of("ResolverWrong", "the mode of /etc/hosts", &[&only]);
     only.fails(
@@ -294,7 +294,7 @@ fn a_record(switch: &Switch) {
 
 /// Debian's line is in the hosts file, as after an upgrade from version 0.3. Then the box gets another address.
 fn the_own_name(switch: &Switch) {
-    let only = node(switch, 11, None, "--connect");
+    let only = node(switch, 11, None, "--connect --entries leave");
     only.run(
         "router-hosts host add www.lan 192.168.1.11 --wait; sed -i '1i 127.0.1.1 n11' /etc/hosts",
     );
@@ -344,8 +344,8 @@ fn optional_steps(switch: &Switch) {
 fn the_holder_writes_a_large_file_when_a_standby_answers_it() {
     Machine::boot().needs(&["keepalived"]);
     let switch = Switch::boot();
-    let holder = node(&switch, 11, None, "--connect");
-    let standby = node(&switch, 12, Some(&holder), "--connect");
+    let holder = node(&switch, 11, None, "--connect --entries leave");
+    let standby = node(&switch, 12, Some(&holder), "--connect --entries leave");
     holder.run(&format!("{ADD} --prefer"));
     standby.run(&format!(
         r#"sed -i '0,/^\[\[hooks/s//[[hooks.on_success]]\nname = "slow"\ncommand = "sleep 3"\n&/' /etc/router-hosts/node.toml
@@ -363,8 +363,8 @@ fn the_holder_writes_a_large_file_when_a_standby_answers_it() {
 }
 
 fn disabled_units(switch: &Switch) {
-    let first = node(switch, 11, None, "--connect");
-    let second = node(switch, 12, Some(&first), "--connect");
+    let first = node(switch, 11, None, "--connect --entries leave");
+    let second = node(switch, 12, Some(&first), "--connect --entries leave");
     let until_backups = |outcome| {
         wait_for(outcome, || {
             let table = first.run("router-hosts doctor -f table || true");
@@ -401,7 +401,7 @@ fn disabled_units(switch: &Switch) {
 }
 
 fn a_stopped_service(switch: &Switch) {
-    let only = node(switch, 11, None, "--connect");
+    let only = node(switch, 11, None, "--connect --entries leave");
     only.run("router-hosts backup create /tmp/home.backup");
     only.run(&format!("{ADD}; systemctl stop router-hosts-vip"));
 
@@ -467,9 +467,9 @@ http.HTTPServer(("", 80), Handler).serve_forever()
 }
 
 fn addresses(switch: &Switch) {
-    let first = node(switch, 11, None, "--connect");
+    let first = node(switch, 11, None, "--connect --entries leave");
     first.run(ADD);
-    let second = node(switch, 12, Some(&first), "--connect");
+    let second = node(switch, 12, Some(&first), "--connect --entries leave");
     let both = [&first, &second];
     Printed::of("VipAlone", "only n11 can take", &both).ends_it();
     second.run("router-hosts config set site paris");
@@ -486,8 +486,10 @@ fn the_status_names_an_entry_that_only_one_resolver_of_a_virtual_ip_has() {
     let first = new_box(&switch, 11);
     first.needs(&["keepalived", "nft"]);
     first.run("echo '192.168.1.30 tv.lan' >>/etc/hosts; systemctl restart dnsmasq");
-    first.run(&format!("router-hosts init --connect; {ADD}"));
-    let second = node(&switch, 12, Some(&first), "--connect");
+    first.run(&format!(
+        "router-hosts init --connect --entries leave; {ADD}"
+    ));
+    let second = node(&switch, 12, Some(&first), "--connect --entries leave");
     second.run(ADD);
 
     Printed::of("NamesUnshared", "lacks (tv.lan)", &[&first, &second])
@@ -499,7 +501,7 @@ fn the_status_names_an_entry_that_only_one_resolver_of_a_virtual_ip_has() {
 #[test]
 fn the_status_names_a_killed_migration_and_both_ways_out_of_a_contradiction() {
     let switch = Switch::boot();
-    let only = node(&switch, 11, None, "--connect");
+    let only = node(&switch, 11, None, "--connect --entries leave");
     only.run(
         "echo '192.168.1.30 tv.lan' >>/etc/hosts; systemctl restart dnsmasq
         router-hosts migrate --yes &
@@ -525,7 +527,7 @@ fn the_status_names_the_line_that_answers_a_deleted_wildcard() {
     let machine = new_box(&switch, 11);
     machine.run(
         "echo address=/example.com/10.0.0.9 >/etc/dnsmasq.d/own.conf; systemctl restart dnsmasq
-        router-hosts init --connect; router-hosts import /etc/dnsmasq.d/own.conf",
+        router-hosts init --connect --entries leave; router-hosts import /etc/dnsmasq.d/own.conf",
     );
     let warned = machine.run("router-hosts record delete '*.example.com' A -f table 2>&1");
     assert!(warned.contains("/etc/dnsmasq.d/own.conf:1"), "{warned}");
@@ -544,7 +546,7 @@ fn all_resolvers_of_a_virtual_ip_know_the_names_of_its_machines() {
     first.needs(&["keepalived", "nft"]);
     first.run(
         "echo '127.0.1.1 n11' >>/etc/hosts; printf 'domain=lan\\nexpand-hosts\\n' >>/etc/dnsmasq.conf
-        systemctl restart dnsmasq; router-hosts init --connect",
+        systemctl restart dnsmasq; router-hosts init --connect --entries leave",
     );
     let printed = first.run(&format!("{ADD} 2>&1"));
     assert!(printed.contains("Added the host n11.lan"), "{printed}");
@@ -553,7 +555,7 @@ fn all_resolvers_of_a_virtual_ip_know_the_names_of_its_machines() {
         let token = first.json("router-hosts invite")["token"].take();
         machine.run(&format!(
             "echo n12 >/proc/sys/kernel/hostname; echo '127.0.1.1 n12' >>/etc/hosts
-            router-hosts join {token} --connect"
+            router-hosts join {token} --connect --entries leave"
         ));
         machine
     };
@@ -634,7 +636,7 @@ fn all_resolvers_of_a_virtual_ip_know_the_names_of_its_machines() {
 }
 
 fn vacancies(switch: &Switch) {
-    let lost = node(switch, 11, None, "--connect --site berlin");
+    let lost = node(switch, 11, None, "--connect --entries leave --site berlin");
     lost.run(&format!(
         "router-hosts host add tv.lan 10.0.0.7 --site berlin; {ADD}"
     ));
@@ -646,7 +648,9 @@ fn vacancies(switch: &Switch) {
     lost.run(&format!("router-hosts backup create {backup}"));
     drop(lost);
     let new = new_box(switch, 21);
-    new.run(&format!("router-hosts init --restore {backup} --connect"));
+    new.run(&format!(
+        "router-hosts init --restore {backup} --connect --entries leave"
+    ));
     Printed::of("SiteVacant", "no node has the site berlin", &[&new]).ends_it();
     Printed::of("VipVacant", "no machine has 192.168.1.53", &[&new]).ends_it();
 }

@@ -21,7 +21,7 @@ fn a_device_gets_its_address_from_each_server_through_changes_and_reboots() {
     init(&attic);
     let invited = attic.json("router-hosts cluster invite -f json");
     cellar.run(&format!(
-        "router-hosts cluster join {} --name cellar --address 192.168.1.12 --connect",
+        "router-hosts cluster join {} --name cellar --address 192.168.1.12 --connect --entries leave",
         invited["token"]
     ));
     attic.run(&format!("{TYPING} {ADD_ROUTER}"));
@@ -554,7 +554,7 @@ fn a_server_without_dns_is_connected_and_entries_with_only_the_name_do_not_win()
     lan.until_gets(&["attic"], 1, Some(20));
     assert_eq!(lan.gets("attic", 2), Some(21));
     until_states(&attic, "tv.lan", json!(["written"]));
-    attic.run("router-hosts dns connect --undo; router-hosts dns connect --apply");
+    attic.run("router-hosts dns connect --undo; router-hosts dns connect --apply --entries leave");
     attic.run(&add("pc.lan", 22, 3));
     lan.until_gets(&["attic"], 3, Some(22));
 
@@ -562,7 +562,7 @@ fn a_server_without_dns_is_connected_and_entries_with_only_the_name_do_not_win()
     attic.run(&format!(
         "sed -i /^port=0/d /etc/dnsmasq.conf
         printf '%s\n' domain=dyn.lan,192.168.1.0/24 dhcp-host={},cam,2h dhcp-host={},hub.lan,2h >>/etc/dnsmasq.conf
-        systemctl restart dnsmasq; router-hosts dns connect --apply",
+        systemctl restart dnsmasq; router-hosts dns connect --apply --entries leave",
         mac(4),
         mac(5)
     ));
@@ -662,7 +662,7 @@ fn settings(more: &str) -> String {
 
 fn init(attic: &Machine) {
     attic.run(
-        "router-hosts cluster init --name attic --address 192.168.1.11 --connect
+        "router-hosts cluster init --name attic --address 192.168.1.11 --connect --entries leave
         router-hosts host add gateway.lan 192.168.1.1",
     );
 }

@@ -13,7 +13,7 @@ fn machines(switch: &Switch) -> [Machine; 2] {
     node.run(
         "echo attic >/proc/sys/kernel/hostname; mkdir /var/lib/misc
         echo no-resolv >/etc/dnsmasq.conf; systemctl restart dnsmasq
-        router-hosts init --connect --address 192.168.1.10; router-hosts host add nas.lan 10.0.0.5 --wait=answering",
+        router-hosts init --connect --entries leave --address 192.168.1.10; router-hosts host add nas.lan 10.0.0.5 --wait=answering",
     );
     [node, switch.add_machine(1)]
 }

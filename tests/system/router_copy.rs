@@ -33,7 +33,7 @@ fn ssh_keeps_a_router_current_under_the_filters_of_the_unit() {
     node.install_router_hosts();
     node.log_in_as_root();
     node.run(SSH_SETTINGS);
-    node.run("router-hosts cluster init --connect; router-hosts host add nas.lan 192.168.1.8");
+    node.run("router-hosts cluster init --connect --entries leave; router-hosts host add nas.lan 192.168.1.8");
     life_of_a_router(&switch, &node);
 }
 
@@ -142,7 +142,7 @@ fn routers_share_leases_outlast_their_node_and_reboot_without_any() {
     let invited = first.json("router-hosts cluster invite -f json");
     let token = invited["token"].as_str().unwrap();
     second.run(&format!(
-        "router-hosts cluster join {token} --name cellar --address 192.168.1.12 --connect"
+        "router-hosts cluster join {token} --name cellar --address 192.168.1.12 --connect --entries leave"
     ));
     let mut routers = [2, 3, 4].map(|number| Router::boot(&switch, number));
     routers[0].run("echo 192.168.1.30 radio >/tmp/hosts/own");
@@ -589,7 +589,9 @@ fn machine(switch: &Switch, number: u8) -> Machine {
 /// The only node of a cluster, at 192.168.1.11, with one host.
 fn first_node(switch: &Switch) -> Machine {
     let node = machine(switch, 11);
-    node.run("router-hosts cluster init --name attic --address 192.168.1.11 --connect");
+    node.run(
+        "router-hosts cluster init --name attic --address 192.168.1.11 --connect --entries leave",
+    );
     node.run("router-hosts host add nas.lan 192.168.1.8");
     node
 }

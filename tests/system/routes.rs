@@ -17,7 +17,7 @@ fn with_rows(rows: &str) -> Machine {
     let machine = Machine::boot();
     machine.run(&format!(
         "{UPSTREAM}; echo '{SETTINGS}' >/etc/dnsmasq.conf; systemctl restart dnsmasq
-        router-hosts cluster init --name attic --address 127.0.0.1:50051 --connect"
+        router-hosts cluster init --name attic --address 127.0.0.1:50051 --connect --entries leave"
     ));
     for row in rows.split(';') {
         let kind = match row.split_whitespace().count() {

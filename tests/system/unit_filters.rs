@@ -12,7 +12,7 @@ const MACHINE: &str = r#"ip address add 10.8.0.1/24 dev eth0
 ip address add 2001:db8::11/64 dev eth0 nodad
 mkdir -p /var/lib/dhcp
 printf 'lease 192.168.1.120 {\n  ends never;\n  binding state active;\n  client-hostname "laptop";\n}\n' >/var/lib/dhcp/dhcpd.leases
-router-hosts cluster init --address 192.168.1.11:50051 --connect
+router-hosts cluster init --address 192.168.1.11:50051 --connect --entries leave
 router-hosts web trust -o /run/root.pem"#;
 
 /// A device in each network of the machine.

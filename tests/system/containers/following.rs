@@ -12,7 +12,7 @@ fn the_lines_and_hosts_of_a_pi_hole_in_a_container_are_followed() {
     let lease = "dhcp-host=02:00:00:00:00:21,192.168.1.20,printer";
     let host = with_pihole(&switch, 11, "attic", &[OWN_LINE, DHCP, lease]);
     host.run(
-        "router-hosts cluster init --no-connect; router-hosts dns connect --apply
+        "router-hosts cluster init --no-connect; router-hosts dns connect --apply --entries leave
         sed -i '1i follow.resolver = true' /etc/router-hosts/node.toml; systemctl restart router-hosts",
     );
     let followed = |pattern: &str| {
@@ -36,7 +36,7 @@ fn the_lines_and_hosts_of_a_pi_hole_in_a_container_are_followed() {
 fn the_job_restarts_the_container_for_an_entry_in_an_included_file() {
     let switch = lan();
     let host = with_included_file(&switch);
-    host.run("router-hosts cluster init --connect --allow-edits");
+    host.run("router-hosts cluster init --entries follow");
     host.until("router-hosts host get tv.lan -f json | grep resolver:movable");
 
     host.run("router-hosts host update tv.lan --ip 192.168.1.17 --move");
@@ -50,7 +50,7 @@ fn the_image_moves_the_lines_of_pi_hole_but_none_that_needs_a_new_container() {
     let host = with_included_file(&switch);
     host.write("router-hosts/compose.yaml", NODE_COMPOSE);
     host.in_project(&format!(
-        "(cd router-hosts; docker compose up -d); {IN_IMAGE} cluster init --connect --allow-edits"
+        "(cd router-hosts; docker compose up -d); {IN_IMAGE} cluster init --entries follow"
     ));
     host.until(&format!(
         "{IN_IMAGE} host get home.example.org -f json | grep resolver:movable"
@@ -89,7 +89,7 @@ fn a_pi_hole_in_a_container_loads_the_line_of_a_new_wildcard_also_without_an_eng
         ),
     ] {
         host.run(&format!(
-            "{program} cluster init --connect --allow-edits; {program} record add '*.apps.lan' A 10.0.0.9"
+            "{program} cluster init --entries follow; {program} record add '*.apps.lan' A 10.0.0.9"
         ));
         host.until(&format!(
             "grep -rF '*a.apps.lan' {PROJECT}/etc-pihole/router-hosts && {program} dns edits"

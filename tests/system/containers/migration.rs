@@ -67,7 +67,7 @@ fn the_image_shares_the_list_and_leaves_each_name_once() {
     host.write("router-hosts/compose.yaml", NODE_COMPOSE);
     host.in_project(&format!(
         r#"(cd router-hosts; docker compose up -d)
-        {IN_IMAGE} cluster init --connect
+        {IN_IMAGE} cluster init --connect --entries leave
         {IN_IMAGE} host add tv.lan 192.168.1.7 --alias set.lan --wait=answering
         {IN_IMAGE} migrate --share --yes
         sed -i 's/ hosts = \[/&"192.168.1.6 xbox.lan",/' etc-pihole/pihole.toml"#

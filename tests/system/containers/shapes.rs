@@ -13,7 +13,7 @@ use crate::support::Switch;
 const INIT: &str =
     "router-hosts cluster init --no-connect; router-hosts host add tv.lan 192.168.1.7 --wait
     router-hosts record add '*.apps.lan' A 10.0.0.9 2>/dev/null";
-const APPLY: &str = "router-hosts dns connect --apply -f table";
+const APPLY: &str = "router-hosts dns connect --apply --entries leave -f table";
 const UNDO: &str = "router-hosts dns connect --undo -f table";
 const VARIABLE: &str = "FTLCONF_misc_dnsmasq_lines: ";
 
@@ -161,7 +161,7 @@ fn a_pi_hole_with_another_host_name_gives_devices_the_address_of_its_machine() {
     );
     answers(&switch, &host.address, "attic", "127.0.1.1");
 
-    host.run("router-hosts cluster init --connect");
+    host.run("router-hosts cluster init --connect --entries leave");
     let answer = switch.machine.run("dig @192.168.1.11 +short attic");
     assert_eq!(answer, "192.168.1.11\n");
 }

@@ -183,7 +183,7 @@ fn the_rewrites_of_a_container_follow_both_sides_and_outlast_the_node() {
     machine.run(&lacks("ls /etc/router-hosts", "login"));
 
     machine.run("touch /run/router-hosts-slow");
-    let printed = machine.run(&format!("{INIT} --migrate {LOGIN} -f table"));
+    let printed = machine.run(&format!("{INIT} --entries follow {LOGIN} -f table"));
     has(&printed, &["are shared"]);
     machine.run("router-hosts host get xbox.lan");
 }
@@ -330,7 +330,7 @@ fn the_names_that_stay_local_are_named_and_a_cname_is_edited_like_a_host() {
     adguard.set_rules(&["10.0.0.21 printer.lan", "0.0.0.0 ads.example"]);
     adguard.answers("printer.lan", "10.0.0.21");
     has(
-        &machine.run(&format!("{INIT} --migrate -f table")),
+        &machine.run(&format!("{INIT} --entries follow -f table")),
         &["custom filtering rules are not shared: printer.lan."],
     );
 
@@ -438,7 +438,7 @@ fn in_front_of_dnsmasq_a_terminal_is_offered_the_sharing_and_a_script_the_comman
     adguard.edit("add", &["nas.lan 10.0.0.8"]);
     machine.run(r"printf 'port=5353\nno-resolv\n' >/etc/dnsmasq.conf; systemctl restart dnsmasq");
     has(
-        &machine.run(&format!("{INIT} --migrate -f table")),
+        &machine.run(&format!("{INIT} --entries follow -f table")),
         &["router-hosts migrate --url http://127.0.0.1:8081"],
     );
     machine.run(&lacks(CONFIG, "shared_rewrites"));

@@ -23,7 +23,9 @@ fn each_import_names(machine: &Machine, file: &str, lines: &[u32]) {
 #[test]
 fn a_second_import_keeps_a_host_outside_the_zones() {
     let machine = with_unbound(r#"local-data: "nas.home. A 10.0.0.8""#);
-    machine.run(&format!("{INIT}; router-hosts dns connect other --apply"));
+    machine.run(&format!(
+        "{INIT}; router-hosts dns connect other --apply --entries leave"
+    ));
     each_import_names(&machine, OWN, &[]);
     let said = machine
         .run("echo 10.0.0.8 nas.home >/tmp/custom.list; router-hosts import /tmp/custom.list");
@@ -35,7 +37,7 @@ fn each_import_replaces_a_redirect_zone() {
     let machine = with_unbound(
         "local-zone: \"apps.example.com.\" redirect\nlocal-data: \"apps.example.com. A 10.0.0.9\"",
     );
-    machine.run(&format!("{INIT} --connect"));
+    machine.run(&format!("{INIT} --connect --entries leave"));
     each_import_names(&machine, OWN, &[2, 3]);
 }
 
@@ -50,11 +52,11 @@ fn after_the_advice_a_renamed_host_ends_and_its_wildcard_needs_no_node() {
         (
             "host-record=ha.lan,10.0.0.9 'address=/*.ha.lan/10.0.0.9'",
             "run `router-hosts dns connect --apply` there after the deletion",
-            "sed -i 3,4d /etc/dnsmasq.conf; systemctl restart dnsmasq; router-hosts dns connect --apply",
+            "sed -i 3,4d /etc/dnsmasq.conf; systemctl restart dnsmasq; router-hosts dns connect --apply --entries leave",
         ),
     ] {
         let machine = with_dnsmasq(entries);
-        machine.run(&format!("{INIT} --connect"));
+        machine.run(&format!("{INIT} --connect --entries leave"));
         has(
             &machine.run("router-hosts import /etc/dnsmasq.conf -f table --wait"),
             &[advice],
@@ -72,7 +74,7 @@ fn after_the_advice_a_renamed_host_ends_and_its_wildcard_needs_no_node() {
 #[test]
 fn a_second_import_keeps_a_cname_without_a_target() {
     let machine = with_dnsmasq("host-record=tv.lan,10.0.0.7 cname=files.lan,nas.lan");
-    machine.run(&format!("{INIT} --connect"));
+    machine.run(&format!("{INIT} --connect --entries leave"));
     each_import_names(&machine, "/etc/dnsmasq.conf", &[3]);
 }
 
@@ -81,7 +83,7 @@ fn an_old_entry_in_a_public_domain_causes_no_warning() {
     let machine = with_dnsmasq("host-record=nas.example.com,10.0.0.8");
     machine.run(&format!(
         "/run/mock -C /dev/null -x /run/mock6.pid -u nobody -Rh -p 5354 -A /com/198.18.0.1 -A /com/2001:2::1 --local=/com/
-        sed -i s/5353/5354/ /etc/dnsmasq.conf; systemctl restart dnsmasq; {INIT} --connect"
+        sed -i s/5353/5354/ /etc/dnsmasq.conf; systemctl restart dnsmasq; {INIT} --connect --entries leave"
     ));
     // Hooks rest after the first change, which delays the reload for the import.
     let said = machine.run("router-hosts host add tv.lan 10.0.0.7 --wait; router-hosts import /etc/dnsmasq.conf -f table");

@@ -3,8 +3,7 @@
 use super::moving_in::{OWN, has_no_problem, status_with, with_dnsmasq, with_unbound};
 use super::{ADD, APPLY, Machine, has};
 
-const INIT: &str =
-    "router-hosts cluster init --name attic --address 10.1.0.1:50051 --connect -f table";
+const INIT: &str = "router-hosts cluster init --name attic --address 10.1.0.1:50051 --connect --entries leave -f table";
 const ALLOW: &str = "access-control: 10.1.0.0/24 allow";
 const DIG: &str = "ip netns exec device dig @10.1.0.1 +time=10 +tries=1";
 const WORKS: &str = "DNS works at 10.1.0.1 for local names: attic answers.";

@@ -130,7 +130,7 @@ fn kept_records_can_be_migrated_again() {
     let machine = with_dnsmasq("domain=lan");
     add_names(&machine);
     machine.run("router-hosts record add mail.example.com MX '10 tv.lan' --wait=answering");
-    machine.run(&format!("{LEAVE}; {INIT} --connect"));
+    machine.run(&format!("{LEAVE}; {INIT} --connect --entries leave"));
     has(
         &machine.run("router-hosts migrate --yes -f table"),
         &["no difference"],
@@ -189,7 +189,7 @@ fn kept_names_leave_a_public_domain_local() {
         with_unbound("local-zone: home.example.com. static"),
     ] {
         machine.run(&format!(
-        "{INIT} --connect; router-hosts host add nas.home.example.com 192.168.1.8 --wait=answering; {LEAVE}"
+        "{INIT} --connect --entries leave; router-hosts host add nas.home.example.com 192.168.1.8 --wait=answering; {LEAVE}"
     ));
         answers(&machine, "nas.home.example.com", "192.168.1.8");
         answers(&machine, "below.nas.home.example.com", "NXDOMAIN");
@@ -241,7 +241,7 @@ const LEAVE: &str = "router-hosts cluster leave --yes --keep-names";
 fn unbound_warns_of_what_a_public_domain_loses_and_keeps_own_data_below_its_wildcard() {
     let machine = with_unbound("local-data: \"own.example.com. A 10.0.0.1\"");
     machine.run(&format!(
-        "{INIT} --connect; router-hosts host add nas.home.com 10.0.0.9"
+        "{INIT} --connect --entries leave; router-hosts host add nas.home.com 10.0.0.9"
     ));
     for (domain, is_hidden) in [
         ("example.com", true),

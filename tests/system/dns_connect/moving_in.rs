@@ -94,7 +94,7 @@ fn unbound_keeps_the_names_of_its_upstream_router_unless_the_user_names_the_zone
         "/run/mock -C /dev/null -x /run/router.pid -u nobody -Rh -p 5354 -A '/#/' \
             --host-record=router.lan,127.0.0.1 --host-record=tv.lan,10.0.0.99
         sed -i s/@5353/@5354/ /etc/unbound/unbound.conf; systemctl restart unbound
-        {INIT} --connect
+        {INIT} --connect --entries leave
         router-hosts host add nas.lan 10.0.0.8; router-hosts record add '*.apps.lan' A 10.0.0.9
         router-hosts record add www.lan CNAME example.com; {APPLY}"
     ));
@@ -121,7 +121,7 @@ local-data: 'tv.lan. TXT "a b"'
 local-data: "cam A 192.168.1.9"
 local-data: "pi.home.arpa. AAAA fd00::9""#,
     );
-    machine.run(&format!("{LEASE}\n{INIT} --connect"));
+    machine.run(&format!("{LEASE}\n{INIT} --connect --entries leave"));
     assert_eq!(move_in(&machine, OWN, "unbound"), "2d;3d;5d;7d;8d;9d;10d;");
     let has_all = || {
         for (query, expected) in [
@@ -167,7 +167,7 @@ fn a_static_zone_of_unbound_stays_closed() {
         r#"local-zone: "home.example.com." static
 local-data: "nas.home.example.com. A 192.168.1.7""#,
     );
-    machine.run(&format!("{INIT} --connect"));
+    machine.run(&format!("{INIT} --connect --entries leave"));
     assert_eq!(move_in(&machine, OWN, "unbound"), "3d;");
     answers(&machine, "nas.home.example.com", "192.168.1.7");
     answers(&machine, "x.nas.home.example.com", "NXDOMAIN");
@@ -183,7 +183,7 @@ local-data: "nas.home.example.com. A 192.168.1.7""#,
 fn a_static_zone_within_a_transferred_one_gets_wildcards_and_cnames() {
     let machine = with_unbound(r#"local-zone: "home.lan." static"#);
     machine.run(&format!(
-        "{INIT} --connect
+        "{INIT} --connect --entries leave
         grep -q 'name: \"lan.\"' /etc/unbound/unbound.conf.d/router-hosts-connect.conf
         router-hosts host add nas.home.lan 192.168.1.7
         router-hosts record add '*.apps.home.lan' A 192.168.1.9
@@ -205,7 +205,7 @@ fn each_cname_whose_target_has_not_moved_in_is_kept_and_reported() {
         Vec::from_iter(names).join(" ")
     ));
     machine.run(&format!(
-        "printf '10.0.0.5 nas.lan\\n10.0.0.6 tv.lan\\n' >>/etc/hosts; {INIT} --connect"
+        "printf '10.0.0.5 nas.lan\\n10.0.0.6 tv.lan\\n' >>/etc/hosts; {INIT} --connect --entries leave"
     ));
     assert_eq!(move_in(&machine, "/etc/dnsmasq.conf", "dnsmasq"), "");
 
@@ -222,7 +222,7 @@ fn each_cname_whose_target_has_not_moved_in_is_kept_and_reported() {
 #[test]
 fn the_printed_commands_take_the_wildcard_of_an_address_line_along() {
     let machine = with_dnsmasq("address=/nas.lan/10.0.0.5");
-    machine.run(&format!("{INIT} --connect"));
+    machine.run(&format!("{INIT} --connect --entries leave"));
     move_in(&machine, "/etc/dnsmasq.conf", "dnsmasq");
     let change_host = |change: &str| {
         machine.run(&format!(
@@ -301,7 +301,7 @@ fn a_followed_cname_is_answered_after_a_boot_without_the_node() {
 fn a_zone_that_unbound_reads_beside_an_older_file_of_the_node_keeps_its_type() {
     let machine = with_unbound("");
     machine.run(&format!(
-        r#"{INIT} --connect
+        r#"{INIT} --connect --entries leave
         router-hosts host add apps.example.com 10.0.0.5 --alias nas.example.com --wait=answering
         systemctl stop router-hosts
         echo 'server: local-zone: "apps.example.com" redirect
@@ -319,7 +319,7 @@ fn a_change_costs_unbound_neither_a_query_nor_its_cache() {
     let machine = with_unbound("");
     machine.run(&format!(
         r#"seq 100000 | sed 's/.*/local-zone: "ad&.example.com." always_nxdomain/' >>{OWN}
-        systemctl restart unbound; {INIT} --connect
+        systemctl restart unbound; {INIT} --connect --entries leave
         router-hosts host add nas.example.com 10.0.0.5 --wait=answering"#
     ));
     // Only the cache has this answer from now on.
@@ -350,7 +350,7 @@ local-zone: "alias.example.com." redirect
 local-data: "alias.example.com. CNAME www.example.com.""#,
     );
     machine.run(&format!(
-        "{INIT} --connect
+        "{INIT} --connect --entries leave
         router-hosts host add git.apps.example.com 10.0.0.5 --wait=answering
         router-hosts host add alias.example.com 10.0.0.6"
     ));
@@ -379,7 +379,7 @@ fn a_public_wildcard_of_unbound_migrates_and_needs_a_zone_only_beside_another_ad
     let machine = with_unbound(
         "local-zone: \"apps.example.com.\" redirect\nlocal-data: \"apps.example.com. A 10.0.0.9\"",
     );
-    machine.run(&format!("{INIT} --connect"));
+    machine.run(&format!("{INIT} --connect --entries leave"));
     machine.run(&format!(
         "router-hosts migrate --yes; test $(grep -c ^local- {OWN}) = 0
         router-hosts host add git.apps.example.com 10.0.0.5 --wait=answering
@@ -413,7 +413,7 @@ fn a_public_wildcard_of_unbound_migrates_and_needs_a_zone_only_beside_another_ad
 fn an_unbound_that_an_earlier_version_has_connected_stays_as_it_is_until_the_next_connect() {
     let machine = with_unbound("");
     machine.run(&format!(
-        r"{INIT} --connect; systemctl stop router-hosts
+        r"{INIT} --connect --entries leave; systemctl stop router-hosts
         sed -i '/^\[unbound\]/,/^control/d; /^\[resolver\]/,/^kind/d' /etc/router-hosts/node.toml
         sed -i /^include/d /etc/unbound/unbound.conf.d/router-hosts-connect.conf
         rm -r /etc/unbound/router-hosts; systemctl restart unbound; systemctl restart router-hosts"
@@ -440,7 +440,7 @@ fn an_unbound_that_an_earlier_version_has_connected_stays_as_it_is_until_the_nex
 fn connecting_keeps_the_empty_answer_of_an_address_line() {
     let machine = with_dnsmasq("address=/nuc.lan/192.168.1.29");
     has(
-        &machine.run(&format!("{INIT} --connect")),
+        &machine.run(&format!("{INIT} --connect --entries leave")),
         &[
             "Unknown names in lan still go",
             "import that line",
@@ -467,7 +467,7 @@ fn connecting_keeps_the_empty_answer_of_an_address_line() {
 fn an_own_entry_of_dnsmasq_is_named_at_the_change_and_in_the_status() {
     let machine =
         with_dnsmasq("host-record=nas.lan,192.168.1.5 dhcp-host=02:00:00:00:00:01,attic,127.0.0.1");
-    machine.run(&format!("{INIT} --connect"));
+    machine.run(&format!("{INIT} --connect --entries leave"));
     let imported = machine.run("router-hosts import /etc/dnsmasq.conf -f table --wait");
     has(
         &imported,
@@ -498,7 +498,7 @@ fn an_own_entry_of_dnsmasq_is_named_at_the_change_and_in_the_status() {
 fn a_name_that_a_restart_takes_away_is_a_problem() {
     let machine = with_dnsmasq("txt-record=old.lan,a");
     machine.run(&format!(
-        "{INIT} --connect; router-hosts import /etc/dnsmasq.conf
+        "{INIT} --connect --entries leave; router-hosts import /etc/dnsmasq.conf
         router-hosts record add new.lan TXT b; router-hosts host add tv.lan 10.0.0.6 --wait=answering"
     ));
     has_no_problem(&machine);
@@ -521,7 +521,7 @@ fn an_own_unbound_conf_has_the_include_until_the_undo() {
         "sed -i /^include/d {main}; echo unused, and no setting >{OWN}; systemctl restart unbound; cat {main}"
     ));
     let said = machine.run(&format!(
-        "{INIT} --connect; router-hosts host add nas.example.com 10.0.0.5 --wait=answering"
+        "{INIT} --connect --entries leave; router-hosts host add nas.example.com 10.0.0.5 --wait=answering"
     ));
     let line = machine.run(&format!(
         "grep -A1 '^# Added by router-hosts' {main} | grep ^include"
@@ -547,7 +547,8 @@ fn an_own_unbound_conf_has_the_include_until_the_undo() {
 #[test]
 fn init_suggests_a_migration_only_if_the_resolver_has_entries() {
     for (settings, has_entries) in [("host-record=tv.lan,10.0.0.7", true), ("", false)] {
-        let printed = with_dnsmasq(settings).run(&format!("{INIT} --connect -f table"));
+        let printed =
+            with_dnsmasq(settings).run(&format!("{INIT} --connect --entries leave -f table"));
         assert_eq!(
             printed.contains("  router-hosts migrate\n"),
             has_entries,

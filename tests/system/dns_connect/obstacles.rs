@@ -24,7 +24,7 @@ fn a_wait_includes_a_node_that_has_forgotten_its_connections() {
 fn a_line_of_the_user_keeps_working_while_a_firewall_blocks_the_port() {
     let machine = with_dnsmasq("address=/wild.example.com/10.0.0.9");
     machine.run(&format!(
-        "{INIT} --connect
+        "{INIT} --connect --entries leave
         nft 'add table inet t; add chain inet t c {{ type filter hook input priority 0; }}; add rule inet t c udp dport 5300 drop'
         router-hosts record add w.lan TXT x"
     ));
@@ -51,7 +51,7 @@ fn a_line_of_the_user_keeps_working_while_a_firewall_blocks_the_port() {
 fn an_import_interrupts_no_wildcard_behind_a_firewall_that_the_node_has_not_noticed() {
     let machine = with_dnsmasq("address=/apps.lan/10.0.0.9");
     machine.run(&format!(
-        "{INIT} --connect
+        "{INIT} --connect --entries leave
         nft 'add table inet t; add chain inet t c {{ type filter hook input priority 0; }}; add rule inet t c udp dport 5300 drop'
         router-hosts import /etc/dnsmasq.conf & import=$!
         for n in $(seq 40); do dig @127.0.0.1 +short +tries=1 +time=10 x$n.apps.lan | grep -x 10.0.0.9; sleep 0.2; done
@@ -64,7 +64,7 @@ fn an_import_interrupts_no_wildcard_behind_a_firewall_that_the_node_has_not_noti
 fn the_status_is_not_right_directly_after_a_wait_has_found_a_wrong_answer() {
     let machine = with_dnsmasq("host-record=tv.lan,10.0.0.7");
     machine.run(&format!(
-        "{INIT} --connect; router-hosts host add a.lan 10.0.0.5 --wait=answering"
+        "{INIT} --connect --entries leave; router-hosts host add a.lan 10.0.0.5 --wait=answering"
     ));
     machine.until(&test_support::script::lacks(
         "router-hosts status -f table",
@@ -110,7 +110,7 @@ fn an_unbound_that_has_gone_back_to_old_data_gets_all_names_again() {
     let machine = with_unbound("");
     // The check asks for no deleted name, so that one must be back before a repair can begin.
     machine.run(&format!(
-        "{INIT} --connect
+        "{INIT} --connect --entries leave
         router-hosts host add nas.example.com 10.0.0.5
         router-hosts host add old.example.com 10.0.0.6 --wait=answering
         router-hosts host delete old.example.com
@@ -130,7 +130,7 @@ fn an_unbound_that_has_gone_back_to_old_data_gets_all_names_again() {
 fn unbound_has_every_host_of_a_large_import_after_the_wait() {
     let machine = with_unbound("");
     let count = machine.run(&format!(
-        r#"{INIT} --connect >/dev/null 2>&1
+        r#"{INIT} --connect --entries leave >/dev/null 2>&1
         seq 10000 | awk '{{ print "10.1." int($1 / 250) "." $1 % 250, "h" $1 ".example.com" }}' >/run/many
         router-hosts import /run/many --wait=answering >/dev/null 2>&1
         unbound-control list_local_data | grep -c 'h[0-9]*.example.com'"#
@@ -142,7 +142,7 @@ fn unbound_has_every_host_of_a_large_import_after_the_wait() {
 fn a_right_sample_ends_no_wait_while_unbound_lacks_other_names() {
     let machine = with_unbound("local-data: 'tv.lan A 10.0.0.7'");
     machine.run(&format!(
-        "{INIT} --connect; mv /run/unbound.ctl /run/moved.ctl"
+        "{INIT} --connect --entries leave; mv /run/unbound.ctl /run/moved.ctl"
     ));
     // The user's line answers the host, but its reverse name cannot arrive.
     machine.fails(
@@ -155,7 +155,9 @@ fn a_right_sample_ends_no_wait_while_unbound_lacks_other_names() {
 fn an_init_that_cannot_connect_gives_the_reason_once() {
     let machine = with_dnsmasq("no-hosts");
     machine.run(super::WITHOUT_DIRECTORY);
-    let printed = machine.run(&format!("{INIT} --connect -f table 2>&1 || echo status $?"));
+    let printed = machine.run(&format!(
+        "{INIT} --connect --entries leave -f table 2>&1 || echo status $?"
+    ));
     assert_eq!(printed.matches("it has no-hosts").count(), 1, "{printed}");
     assert!(printed.contains("status 1"), "{printed}");
 }

@@ -120,7 +120,7 @@ fn kept_records_answer_after_a_boot_of_openwrt_until_the_node_runs() {
     let machine = Machine::boot();
     machine.run(OPENWRT);
     machine.run(&format!(
-        "{SECTIONS}\n{INIT} --connect
+        "{SECTIONS}\n{INIT} --connect --entries leave
         router-hosts host add mail.lan 192.168.1.9
         router-hosts record add mail.lan TXT old
         router-hosts record add post.lan MX 10 mail.lan

@@ -328,7 +328,7 @@ fn pi_hole_has_no_line_of_a_removed_package() {
 fn the_rate_limit_for_loopback_is_no_wrong_answer() {
     let machine = with_pihole("ip address add 192.168.1.11/32 dev lo");
     machine.run(&format!(
-        "router-hosts cluster init --name attic --address 192.168.1.11 --connect; {ADD}"
+        "router-hosts cluster init --name attic --address 192.168.1.11 --connect --entries leave; {ADD}"
     ));
     machine.run("seq 1001 | sed 's/.*/pi.hole/' | dig @127.0.0.1 -f - >/dev/null; dig @127.0.0.1 pi.hole | grep REFUSED");
     machine.run("router-hosts host add nas.lan 192.168.1.8 --wait=answering --timeout 10s");

@@ -164,7 +164,7 @@ fn with_short_names() -> Machine {
     machine.run(&format!(
         "printf '%s\\n' no-resolv domain=lan expand-hosts >/etc/dnsmasq.conf; systemctl restart dnsmasq
          {LEASE}
-         {INIT} --connect"
+         {INIT} --connect --entries leave"
     ));
     machine
 }

@@ -89,7 +89,7 @@ const PURGE: &str = include_str!("../../../dist/purge.sh");
 fn migrated() -> Machine {
     let machine = moving_in::with_dnsmasq("host-record=nas.lan,10.0.0.7");
     machine.run(&format!(
-        "echo 10.0.0.6 tv.lan >>/etc/hosts; systemctl restart dnsmasq; {INIT} --connect; router-hosts migrate --yes"
+        "echo 10.0.0.6 tv.lan >>/etc/hosts; systemctl restart dnsmasq; {INIT} --connect --entries leave; router-hosts migrate --yes"
     ));
     machine
 }

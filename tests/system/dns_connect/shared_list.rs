@@ -15,7 +15,9 @@ fn a_shared_list_follows_both_sides_and_ends_as_an_ordinary_one() {
         &machine,
         &format!(r#"{LIST} '["10.0.0.8 nas.lan box.lan"]'"#),
     );
-    machine.run(&format!("{INIT}; router-hosts dns connect --apply"));
+    machine.run(&format!(
+        "{INIT}; router-hosts dns connect --apply --entries leave"
+    ));
 
     machine.run("sed -i 's/readOnly = false/readOnly = true/' /etc/pihole/pihole.toml");
     machine.fails(SHARE, &["cannot be shared", "read-only"]);
@@ -66,7 +68,7 @@ fn a_pihole_without_quorum_answers_its_changed_and_deleted_rows() {
         &format!(r#"{LIST} '["10.0.0.21 nas.lan", "10.0.0.20 tv.lan"]'"#),
     );
     machine.run(&format!(
-        "{INIT}; router-hosts dns connect --apply; {SHARE}; router-hosts record add files.lan CNAME nas.lan"
+        "{INIT}; router-hosts dns connect --apply --entries leave; {SHARE}; router-hosts record add files.lan CNAME nas.lan"
     ));
     let start_other = lose_quorum(&machine);
 
@@ -90,7 +92,7 @@ fn a_pihole_with_a_stopped_node_answers_its_changed_and_deleted_rows() {
         &format!(r#"{LIST} '["10.0.0.21 nas.lan", "10.0.0.20 tv.lan"]'"#),
     );
     machine.run(&format!(
-        "{INIT}; router-hosts dns connect --apply; {SHARE}; systemctl stop router-hosts"
+        "{INIT}; router-hosts dns connect --apply --entries leave; {SHARE}; systemctl stop router-hosts"
     ));
     answers(&machine, "tv.lan", "10.0.0.20");
 
@@ -107,7 +109,7 @@ fn the_waiting_edit_of_a_pihole_arrives_after_the_confirmation() {
     let machine = Machine::boot();
     install(&machine, &format!(r#"{LIST} '["10.0.0.21 nas.lan"]'"#));
     machine.run(&format!(
-        "{INIT}; router-hosts dns connect --apply; {SHARE}"
+        "{INIT}; router-hosts dns connect --apply --entries leave; {SHARE}"
     ));
     lose_quorum(&machine);
 
@@ -130,7 +132,7 @@ fn the_cluster_wins_over_a_backup_that_is_restored_before_the_sharing() {
         ),
     );
     machine.run(&format!(
-        "{INIT}; router-hosts host add nas.lan 10.0.0.22; router-hosts dns connect --apply"
+        "{INIT}; router-hosts host add nas.lan 10.0.0.22; router-hosts dns connect --apply --entries leave"
     ));
     let status = machine.json("router-hosts status");
     let cluster = status["cluster_id"].as_str().unwrap();
@@ -150,7 +152,7 @@ fn a_change_during_edits_in_pihole_does_not_blame_its_own_data() {
     let machine = Machine::boot();
     install(&machine, &format!(r#"{LIST} '["10.0.0.21 nas.lan"]'"#));
     machine.run(&format!(
-        "{INIT}; router-hosts dns connect --apply; {SHARE}"
+        "{INIT}; router-hosts dns connect --apply --entries leave; {SHARE}"
     ));
 
     // A user types a row each second.
@@ -172,7 +174,7 @@ fn a_rollback_and_an_undo_leave_nothing_of_the_sharing() {
         &format!(r#"{LIST} '["10.0.0.5 nas.lan files.lan"]'"#),
     );
     machine.run(&format!(
-        "{INIT}; router-hosts host add nas.lan 10.0.0.8; router-hosts dns connect --apply"
+        "{INIT}; router-hosts host add nas.lan 10.0.0.8; router-hosts dns connect --apply --entries leave"
     ));
     machine.fails(SHARE, &["is rolled back"]);
     has(&machine.run("router-hosts log"), &["files.lan"]);
@@ -207,7 +209,9 @@ fn a_second_try_shares_the_row_that_has_the_address_of_a_held_line() {
             sed -i 's/+ lines$/& + ("" if "odd" in lines else "host-record=odd.lan,10.0.0.99")/' /run/tools/pihole-FTL"#
         ),
     );
-    machine.run(&format!("{INIT}; router-hosts dns connect --apply"));
+    machine.run(&format!(
+        "{INIT}; router-hosts dns connect --apply --entries leave"
+    ));
     has(&machine.run(SHARE), &["Trying again", "no difference"]);
     machine.run("router-hosts host list | grep nas.lan");
 

@@ -22,7 +22,7 @@ fn boot() -> Machine {
 fn connected(settings: &str) -> Machine {
     let machine = boot();
     machine.run(&format!(
-        "echo '{settings}' >/etc/dnsmasq.conf; systemctl restart dnsmasq; {INIT} --connect; {ADD}"
+        "echo '{settings}' >/etc/dnsmasq.conf; systemctl restart dnsmasq; {INIT} --connect --entries leave; {ADD}"
     ));
     machine
 }
@@ -59,7 +59,7 @@ fn until_quiet(machine: &Machine) {
 fn the_steps_of_the_readme_leave_no_warning() {
     let machine = boot();
     machine.run(DEBIAN);
-    machine.run("router-hosts cluster init --address 192.168.10.2 --connect");
+    machine.run("router-hosts cluster init --address 192.168.10.2 --connect --entries leave");
     let own = "dig @127.0.0.1 +short attic";
     assert_eq!(machine.run(own), "192.168.10.2\n");
     let example = include_str!("../../../examples/home.hosts");
@@ -94,7 +94,7 @@ fn the_reverse_name_of_the_machine_stays() {
     machine.run(&format!(
         "ip address add 192.168.10.2/32 dev lo; printf '{hosts}' >/etc/hosts; systemctl restart dnsmasq"
     ));
-    let init = "router-hosts cluster init --name attic --address 192.168.10.2 --connect -f table";
+    let init = "router-hosts cluster init --name attic --address 192.168.10.2 --connect --entries leave -f table";
     for command in [init, "router-hosts migrate --yes"] {
         machine.run(command);
         assert_eq!(
@@ -133,7 +133,7 @@ fn a_migration_keeps_the_reverse_name_of_a_connected_machine_and_names_harmless_
         machine.run(&format!(
             "ip address add 192.168.10.2/32 dev lo; printf '{hosts}' >/etc/hosts
             echo cname=files.lan,nas.lan >>/etc/dnsmasq.conf; systemctl restart dnsmasq
-            router-hosts cluster init --name attic --address 192.168.10.2 --connect"
+            router-hosts cluster init --name attic --address 192.168.10.2 --connect --entries leave"
         ));
         has(
             &machine.run("router-hosts migrate --yes -f table"),

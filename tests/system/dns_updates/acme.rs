@@ -7,7 +7,7 @@ echo nameserver 127.0.0.1 >/etc/resolv.conf
 printf 'no-resolv\\nlocal=/lan/\\n' >/etc/dnsmasq.conf
 systemctl restart dnsmasq
 router-hosts cluster init --name attic --address 192.168.1.11:50051
-router-hosts dns connect --apply --zone lan --listen 192.168.1.11:5300
+router-hosts dns connect --apply --entries leave --zone lan --listen 192.168.1.11:5300
 router-hosts record add '*.apps.lan' A 10.0.0.9 --wait
 cd /tmp
 router-hosts dns key create lego --domain lan --for lego >lego.env";

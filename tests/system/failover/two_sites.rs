@@ -90,10 +90,10 @@ fn a_site_continues_through_a_cut_link_a_restart_and_the_loss_of_the_other_site(
     switch.machine.needs(&["unbound"]);
     let [a1, a2, b1] = cluster(&switch);
     for machine in [&a1, &a2] {
-        machine.run("systemctl restart dnsmasq; router-hosts dns connect --apply");
+        machine.run("systemctl restart dnsmasq; router-hosts dns connect --apply --entries leave");
     }
     b1.run(&format!(
-        "ip address add {SPARE}/8 dev eth0; {UNBOUND}; router-hosts dns connect --apply"
+        "ip address add {SPARE}/8 dev eth0; {UNBOUND}; router-hosts dns connect --apply --entries leave"
     ));
     for (machine, address) in [(&a2, BERLIN), (&b1, PARIS), (&b1, SPARE)] {
         serve(machine, address);

@@ -39,9 +39,9 @@ fn only_the_question_and_its_own_flag_give_consent() {
 fn a_repeated_setup_gives_consent_only_with_its_flag() {
     let switch = Switch::boot();
     let a = with_dnsmasq(&switch, "a", 11);
-    typed(&a, "router-hosts init --follow", "\n\n");
+    typed(&a, "router-hosts init --entries read-only", "\n\n");
     assert!(!has_consent(&a));
-    let init = "router-hosts init --if-not-exists --allow-edits";
+    let init = "router-hosts init --if-not-exists --entries follow";
     assert_eq!(a.json(init)["changed"], true);
     assert!(has_consent(&a));
     assert_eq!(a.json(init)["changed"], false);

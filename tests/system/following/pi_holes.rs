@@ -79,9 +79,9 @@ fn with_pihole(switch: &Switch, name: &str, number: u8, commands: &str) -> Machi
 
 /// Returns what the second machine has printed.
 fn form(first: &Machine, second: &Machine) -> String {
-    let token = first.json("router-hosts init --share --allow-edits")["next"]["token"].take();
+    let token = first.json("router-hosts init --entries follow")["next"]["token"].take();
     second.run(&format!(
-        "router-hosts join {token} --share --allow-edits -f table 2>&1"
+        "router-hosts join {token} --entries follow -f table 2>&1"
     ))
 }
 

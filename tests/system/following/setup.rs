@@ -133,7 +133,9 @@ fn a_migrated_name_that_has_changed_is_followed_once_its_entry_is_typed_again() 
     let switch = Switch::boot();
     let a = with_dnsmasq(&switch, "a", 11);
     deploy(&a, "host-record=nas.lan,10.0.0.7");
-    a.run("router-hosts init --migrate; router-hosts host update nas.lan --ip 10.0.0.8 --wait");
+    a.run(
+        "router-hosts init --entries follow; router-hosts host update nas.lan --ip 10.0.0.8 --wait",
+    );
 
     let shown = typed(&a, "router-hosts dns follow", "\n\n");
     assert!(
@@ -160,7 +162,7 @@ fn a_pi_hole_that_gets_its_migrated_entries_back_still_shares_its_list() {
         pihole-FTL --config misc.dnsmasq_lines '["cname=files.lan,nas.lan"]'"#,
     );
     until_addresses(&a, "files.lan", "10.0.0.8");
-    a.run("router-hosts init --migrate --share");
+    a.run("router-hosts init --entries follow");
 
     let shown = typed(&a, "router-hosts dns follow", "\n\n");
     assert!(
@@ -193,9 +195,9 @@ fn the_followed_name_of_a_machine_keeps_its_reverse_name_and_gets_no_second_host
     deploy(&a, "addn-hosts=/etc/more");
     let b = with_dnsmasq(&switch, "b", 12);
     b.run("echo 127.0.1.1 b >>/etc/hosts; systemctl restart dnsmasq");
-    let created = a.run("router-hosts init --follow --vip 192.168.1.53 -f table 2>&1");
+    let created = a.run("router-hosts init --entries read-only --vip 192.168.1.53 -f table 2>&1");
     let joined = b.run(&format!(
-        "{} --follow --vip 192.168.1.53 -f table 2>&1",
+        "{} --entries read-only --vip 192.168.1.53 -f table 2>&1",
         join(&a, "")
     ));
     for printed in [created, joined] {

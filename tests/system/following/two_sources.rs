@@ -165,8 +165,8 @@ fn two_sites_keep_their_own_address_for_one_name(resolver: Resolver) {
         &b,
         "host-record=nas.lan,10.2.0.7 address=/apps.lan/10.2.0.9",
     );
-    a.run("router-hosts init --site berlin --follow");
-    for (machine, flag) in [(&b, "--follow"), (&c, "--connect")] {
+    a.run("router-hosts init --site berlin --entries read-only");
+    for (machine, flag) in [(&b, "--entries read-only"), (&c, "--connect")] {
         let token = a.json("router-hosts invite")["token"].take();
         machine.run(&format!("router-hosts join {token} --site paris {flag}"));
     }
@@ -186,7 +186,7 @@ fn a_setup_offers_to_disable_the_copies(resolver: Resolver) {
     let switch = Switch::boot();
     let a = resolver.machine(&switch, "a", 11);
     resolver.deploy(&a, super::A);
-    a.run("router-hosts init --follow");
+    a.run("router-hosts init --entries read-only");
     let b = resolver.machine(&switch, "b", 12);
     let entries = format!("{} host-record=tv.lan,10.0.0.5", super::A);
     resolver.deploy(&b, &entries);
@@ -199,9 +199,9 @@ fn a_setup_offers_to_disable_the_copies(resolver: Resolver) {
     let file = || b.run(&format!("cat {}", resolver.file()));
 
     for (flag, keys, follows) in [
-        ("--connect", "n\n\n", false),
+        ("--connect --entries leave", "n\n\n", false),
         ("", "k\n\n", true),
-        ("--follow", "\n\n", true),
+        ("--entries read-only", "\n\n", true),
     ] {
         let shown = join(flag, keys);
         assert_eq!(file(), resolver.text(&entries), "{shown}");
@@ -245,7 +245,7 @@ fn a_second_pi_hole_shares_its_list_and_disables_its_copies() {
         until_addresses(&machine, "files.lan", "10.0.0.8");
         machine
     });
-    let token = a.json("router-hosts init --follow --share")["next"]["token"].take();
+    let token = a.json("router-hosts init --entries follow")["next"]["token"].take();
     let (shown, succeeded) = b.type_in(&format!("router-hosts join {token}"));
     assert!(succeeded, "{shown}");
 

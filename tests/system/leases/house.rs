@@ -81,7 +81,7 @@ impl Router<'_> {
     fn set_up(&self, command: &str) {
         let Self { name, number, .. } = self;
         self.machine.run(&format!(
-            "router-hosts cluster {command} --name {name} --address 192.168.1.{number} --connect"
+            "router-hosts cluster {command} --name {name} --address 192.168.1.{number} --connect --entries leave"
         ));
     }
 

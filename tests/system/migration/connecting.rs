@@ -16,8 +16,9 @@ fn init_names_what_connecting_has_changed_and_the_commands_that_reverse_it() {
             'synth-domain=home,192.168.1.2,192.168.1.2,dns*' >/etc/dnsmasq.conf
         systemctl restart dnsmasq",
     );
-    let (shown, has_succeeded) = machine
-        .type_in("router-hosts cluster init --name attic --address 192.168.1.2 --migrate -v");
+    let (shown, has_succeeded) = machine.type_in(
+        "router-hosts cluster init --name attic --address 192.168.1.2 --entries follow -v",
+    );
     assert!(has_succeeded, "{shown}");
     for expected in [
         "before and after: 1 difference.",
@@ -55,8 +56,9 @@ fn init_names_the_shortened_reverse_name_of_the_machine_as_intended() {
             host-record=nas.lan,192.168.1.5 >/etc/dnsmasq.conf
         systemctl restart dnsmasq",
     );
-    let (shown, _) = machine
-        .type_in("router-hosts cluster init --name attic --address 192.168.1.2 --migrate -v");
+    let (shown, _) = machine.type_in(
+        "router-hosts cluster init --name attic --address 192.168.1.2 --entries follow -v",
+    );
     assert!(
         shown.contains("no difference") && shown.contains("the machine its reverse name"),
         "{shown}"

@@ -13,7 +13,7 @@ fn a_name_of_openwrt_lives_where_it_was_last_edited() {
     let mut router = Router::boot(&switch, 2);
     router.run(SECTIONS);
     router.trust_at(&node);
-    node.run(&format!("{} --allow-edits", router.add_command()));
+    node.run(&format!("{} --entries follow", router.add_command()));
     until_movable(&node, "radio.lan");
 
     // A host leaves with its CNAME, once LuCI has no pending edit.
@@ -70,7 +70,7 @@ fn a_router_that_was_off_gives_up_a_static_lease_and_takes_its_name_back() {
         "echo dhcp-range=192.168.1.100,192.168.1.199 >/etc/ranges; {SECTIONS}"
     ));
     router.trust_at(&node);
-    node.run(&format!("{} --allow-edits", router.add_command()));
+    node.run(&format!("{} --entries follow", router.add_command()));
     let lease = "'config host' 'option name tv' 'option mac 02:00:00:00:00:50' 'option dns 1'";
     save_and_apply(&router, &format!("{lease} 'option ip 192.168.1.50'"));
     until_movable(&node, "tv.lan");
@@ -158,7 +158,7 @@ fn a_lost_connection_or_a_kill_leaves_dnsmasq_running() {
     let router = Router::boot(&switch, 2);
     router.run(SECTIONS);
     router.trust_at(&node);
-    node.run(&format!("{} --allow-edits", router.add_command()));
+    node.run(&format!("{} --entries follow", router.add_command()));
     until_movable(&node, "radio.lan");
     // dnsmasq stays stopped while /tmp/hold exists, and a start that has waited does nothing after /tmp/kill.
     router.run(

@@ -186,7 +186,9 @@ fn a_router_is_added_before_the_first_host_and_cleaned_by_the_last_node() {
     let switch = Switch::boot();
     let (node, router) = (machine(&switch, 11), Router::boot(&switch, 2));
     let before = router.files();
-    node.run("router-hosts cluster init --name attic --address 192.168.1.11 --connect");
+    node.run(
+        "router-hosts cluster init --name attic --address 192.168.1.11 --connect --entries leave",
+    );
     assert!(router.add(&node).contains("router-hosts host add"));
     node.run("router-hosts host add nas.lan 192.168.1.8");
     until_answers(&node, 2, "nas.lan", "192.168.1.8");

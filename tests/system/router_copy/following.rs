@@ -104,7 +104,7 @@ fn another_node_follows_the_router_while_its_own_is_off() {
     let invited = first.json("router-hosts cluster invite -f json");
     let token = invited["token"].as_str().unwrap();
     second.run(&format!(
-        "router-hosts cluster join {token} --name cellar --address 192.168.1.12 --connect"
+        "router-hosts cluster join {token} --name cellar --address 192.168.1.12 --connect --entries leave"
     ));
     let router = Router::boot(&switch, 2);
     let deploy = |options: &str| {

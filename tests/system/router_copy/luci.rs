@@ -12,7 +12,7 @@ fn a_router_with_a_copy_hands_its_sections_over() {
     let router = Router::boot(&switch, 2);
     router.run(&format!("echo {RANGE} >/etc/ranges; {SECTIONS}"));
     router.trust_at(&other);
-    other.run(&format!("{} --follow", router.add_command()));
+    other.run(&format!("{} --entries read-only", router.add_command()));
 
     let home = Home {
         on_router: &|script| router.run(script),
@@ -38,7 +38,7 @@ fn a_router_with_a_node_hands_its_sections_over() {
     let invitation = other.json("router-hosts cluster invite -f json");
     router.run(&format!(
         "printf '%s\n' no-resolv dhcp-leasefile=/run/leases {RANGE} >/etc/dnsmasq.conf; {SECTIONS}
-        router-hosts cluster join {} --name hall --address 192.168.1.2 --connect --follow",
+        router-hosts cluster join {} --name hall --address 192.168.1.2 --entries read-only",
         invitation["token"]
     ));
 
@@ -62,7 +62,7 @@ fn a_router_whose_node_was_off_gives_up_a_name_and_takes_it_back() {
     let invitation = other.json("router-hosts cluster invite -f json");
     router.run(&format!(
         "printf '%s\n' no-resolv stop-dns-rebind >/etc/dnsmasq.conf; {SECTIONS}
-        router-hosts cluster join {} --name hall --address 192.168.1.2 --connect --allow-edits",
+        router-hosts cluster join {} --name hall --address 192.168.1.2 --entries follow",
         invitation["token"]
     ));
     let home = Home {

@@ -86,7 +86,7 @@ fn a_followed_router_hands_its_names_over_at_a_migration_and_at_its_removal() {
         "router-hosts router add 192.168.1.2 --kind unifi --follow",
         &["needs a router with a copy"],
     );
-    node.run(&format!("{} --follow", router.add_command()));
+    node.run(&format!("{} --entries read-only", router.add_command()));
     assert_eq!(router.run(OWN_FILES), earlier_files);
     let edit = "router-hosts host update proxmox.lan --comment mine";
     node.fails(edit, &["lives in the router 192.168.1.2"]);

@@ -70,7 +70,7 @@ fn holder(switch: &Switch) -> Machine {
     switch.machine.needs(&["keepalived", "nft"]);
     let machine = with_resolver(switch, 11);
     machine.run(&format!(
-        "router-hosts cluster init --connect; {ADD} --no-upstream-check"
+        "router-hosts cluster init --connect --entries leave; {ADD} --no-upstream-check"
     ));
     machine.until("router-hosts vip list -f table | grep 'n11.*holds'");
     machine
@@ -85,7 +85,7 @@ fn an_access_point_is_offered_no_address() {
     access_point.run("systemctl stop dnsmasq; rm /etc/init.d/dnsmasq");
     let invitation = first.json("router-hosts cluster invite")["token"].to_string();
     access_point.run(&format!(
-        "router-hosts cluster join {invitation} --name hall --address 192.168.1.12 --connect --take-over
+        "router-hosts cluster join {invitation} --name hall --address 192.168.1.12 --connect --entries leave --take-over
         test ! -e /etc/router-hosts/vip.toml"
     ));
 }
@@ -96,7 +96,9 @@ fn a_machine_that_hears_no_vrrp_is_refused_and_such_a_holder_is_reported() {
     let first = holder(&switch);
     let second = with_resolver(&switch, 12);
     let invitation = first.json("router-hosts cluster invite")["token"].to_string();
-    second.run(&format!("router-hosts cluster join {invitation} --connect"));
+    second.run(&format!(
+        "router-hosts cluster join {invitation} --connect --entries leave"
+    ));
     let rule = "ufw allow to 224.0.0.18";
 
     second.run(DROP_VRRP);

@@ -81,9 +81,11 @@ fn the_address_moves_to_the_machine_that_answers() {
         switch.add_machine(99),
     );
     let [first, second] = &machines;
-    first.run("router-hosts cluster init --connect; router-hosts host add nas.lan 192.168.1.7");
+    first.run("router-hosts cluster init --connect --entries leave; router-hosts host add nas.lan 192.168.1.7");
     let invitation = first.json("router-hosts cluster invite")["token"].to_string();
-    second.run(&format!("router-hosts cluster join {invitation} --connect"));
+    second.run(&format!(
+        "router-hosts cluster join {invitation} --connect --entries leave"
+    ));
     assert_eq!(first.json(ADD)["missing_on"], json!(["n12"]));
     first.fails(
         "router-hosts vip remove 192.168.1.53",
@@ -229,7 +231,7 @@ fn an_address_that_cannot_work_is_refused_and_nothing_changes() {
     device.run("ip address add fd00::99/64 dev eth0 nodad");
     let state =
         "ip -4 -o address; cat /proc/sys/net/ipv4/conf/eth0/arp_ignore; ls /etc/router-hosts";
-    machine.run("router-hosts cluster init --connect; router-hosts host add nas.lan 192.168.1.7");
+    machine.run("router-hosts cluster init --connect --entries leave; router-hosts host add nas.lan 192.168.1.7");
     let before = machine.run(state);
     for (address, cause) in [
         ("192.168.2.53", "192.168.1.11 on eth0"),

@@ -97,13 +97,15 @@ impl Lan {
         let lan = Self::of(&vec![""; count]);
         lan.run(
             A,
-            "router-hosts cluster init --connect; router-hosts host add nas.lan 10.0.0.49",
+            "router-hosts cluster init --connect --entries leave; router-hosts host add nas.lan 10.0.0.49",
         );
         lan.run(A, "router-hosts record add '*.apps.lan' A 10.0.0.51");
         for machine in &lan.machines[B..] {
             let invitation =
                 lan.machines[A].json("router-hosts cluster invite")["token"].to_string();
-            machine.run(&format!("router-hosts cluster join {invitation} --connect"));
+            machine.run(&format!(
+                "router-hosts cluster join {invitation} --connect --entries leave"
+            ));
         }
         for machine in &lan.machines {
             machine.run(ADD);

@@ -231,7 +231,10 @@ fn a_resolver_without_a_check_loses_the_address() {
 
 fn a_restored_cluster_takes_the_address_from_a_machine_without_a_node() {
     let lan = Lan::of(&[""; 2]);
-    lan.run(A, &format!("router-hosts cluster init --connect; {ADD}"));
+    lan.run(
+        A,
+        &format!("router-hosts cluster init --connect --entries leave; {ADD}"),
+    );
     until(&lan.machines[A], &has_rank(220));
     let files = lan.run(
         A,
@@ -240,7 +243,7 @@ fn a_restored_cluster_takes_the_address_from_a_machine_without_a_node() {
     );
     lan.run(B, &format!("cd /tmp; echo '{files}' | base64 -d | tar -x"));
     lan.machines[B].fails(
-        "router-hosts cluster init --restore /tmp/home.backup --connect --take-over",
+        "router-hosts cluster init --restore /tmp/home.backup --connect --entries leave --take-over",
         &["192.168.1.11 holds it with VRRP"],
     );
     lan.run(A, "systemctl stop router-hosts");

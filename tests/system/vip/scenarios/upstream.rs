@@ -27,7 +27,7 @@ fn fresh_resolvers_answer_like_the_first() {
         "domain=lan\nexpand-hosts\nlocal=/lan/example.net/\nserver=/home/192.168.1.99",
     ]);
     lan.device.run(&format!("printf 'address=/net/203.0.113.1\\nhost-record=laptop.home,10.0.0.2\\n' >>/etc/dnsmasq.conf; {RESTART_RESOLVER}"));
-    lan.run(C, &format!("sed -i 's,^txt-record=.*,address=/doubleclick.net/0.0.0.0,' /etc/dnsmasq.conf; {RESTART_RESOLVER}; router-hosts init --connect"));
+    lan.run(C, &format!("sed -i 's,^txt-record=.*,address=/doubleclick.net/0.0.0.0,' /etc/dnsmasq.conf; {RESTART_RESOLVER}; router-hosts init --connect --entries leave"));
     lan.lease(B, "192.168.1.13 2001:db8:1::1");
     lan.use_unbound("access-control: 192.168.1.0/24 allow");
     lan.run(A, "mkdir -p /var/lib/unbound");
@@ -75,7 +75,7 @@ fn a_migration_defers_the_site_and_a_named_server_replaces_the_provisional_one()
         "host-record=tv.lan,10.0.0.1",
         "",
     ]);
-    lan.run(A, "router-hosts init --connect");
+    lan.run(A, "router-hosts init --connect --entries leave");
     lan.run(
         B,
         "printf 'no-resolv\\nserver=192.168.1.13\\n' >/etc/dnsmasq.d/router-hosts-connect.conf",
@@ -102,7 +102,7 @@ fn a_migration_defers_the_site_and_a_named_server_replaces_the_provisional_one()
 fn a_connection_without_a_status_leaves_the_site_to_the_next_one() {
     let lan = Lan::of(&["server=/home/192.168.1.99", "", ""]);
     lan.lease(B, "192.168.1.99");
-    lan.run(A, "router-hosts init --connect");
+    lan.run(A, "router-hosts init --connect --entries leave");
     let token = lan.machines[A].json("router-hosts invite")["token"].take();
     lan.run(B, &format!("router-hosts join {token} --no-connect"));
     // The node opens its DNS port only after it has applied its own membership.
@@ -135,7 +135,7 @@ fn a_gateway_that_forwards_back_is_no_upstream_server() {
     let forward_to = |number: u8| {
         lan.run(C, &format!("sed -i 's/^server=.*/server=192.168.1.{number}/' /etc/dnsmasq.conf; {RESTART_RESOLVER}"));
     };
-    lan.run(A, "router-hosts init --connect");
+    lan.run(A, "router-hosts init --connect --entries leave");
     forward_to(11);
     until(
         &lan.device,
@@ -182,7 +182,7 @@ impl Lan {
         let token = self.machines[first].json("router-hosts invite")["token"].take();
         self.run(
             place,
-            &format!("router-hosts join {token} --connect -f table 2>&1"),
+            &format!("router-hosts join {token} --connect --entries leave -f table 2>&1"),
         )
     }
 
@@ -201,7 +201,7 @@ impl Lan {
 
     fn of_one_with_lease() -> Self {
         let lan = Self::of(&[""]);
-        lan.run(A, "router-hosts init --connect");
+        lan.run(A, "router-hosts init --connect --entries leave");
         lan.lease(A, "192.168.1.99");
         lan
     }
@@ -267,7 +267,7 @@ fn a_terminal_is_asked_and_the_servers_outlast_the_undo() {
 
 fn two_members_without_a_virtual_address_find_the_gateway() {
     let lan = Lan::of(&[""; 2]);
-    lan.run(A, "router-hosts init --connect");
+    lan.run(A, "router-hosts init --connect --entries leave");
     lan.join(B, A);
     for place in [A, B] {
         lan.lease(place, "192.168.1.11 192.168.1.12");
