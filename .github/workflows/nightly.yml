@@ -40,7 +40,7 @@ jobs:
             kmod qemu-system-arm qemu-system-x86 qemu-user-static sshfs unbound
           PIPX_BIN_DIR=/usr/local/bin pipx install schemathesis
           pip install grpcio-tools ansible-core==2.22.1 -r examples/pytest/requirements.txt
-          cargo install --debug --locked --git "file://$PWD" --rev 0ca0c1c7 --root /opt/released router-hosts
+          cargo install --debug --locked --git "file://$PWD" --rev 9d144463 --root /opt/released router-hosts
       # These runners have only control groups of version 2.
       - run: ROUTER_HOSTS_RELEASED=/opt/released/bin/router-hosts tests/nightly/run.sh 120 --without-cgroups
   # The two commands of the README.

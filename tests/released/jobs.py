@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs the jobs of jobs.toml with the last release and with another program, and fails on a difference that corrects nothing.
+"""Runs the jobs of jobs.toml with the last release and with another program, and fails on a difference without an upgrade step.
 
 Usage, as root: tests/released/jobs.py PROGRAM_OF_THE_RELEASE PROGRAM
 """
@@ -12,10 +12,11 @@ import sys
 import tempfile
 import tomllib
 from collections import Counter
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from pathlib import Path
+from typing import Any
 
 HERE = Path(__file__).resolve().parent
 RUNS_AT_ONCE = 4
@@ -51,8 +52,13 @@ class Release:
 def main(released, current):
     spec = tomllib.loads((HERE / "jobs.toml").read_text())
     jobs = [(kind, name, text.strip().splitlines()) for kind in ("commands", "machines") for name, text in spec[kind].items()]
+    breaks = spec.get("breaks", [])
     with ThreadPoolExecutor(RUNS_AT_ONCE) as pool:
-        runs = [[pool.submit(run_job, program, *job, spec["files"]) for program in (released, current)] for job in jobs]
+        runs = []
+        for kind, name, lines in jobs:
+            old_run = pool.submit(run_job, released, kind, name, lines, spec["files"])
+            new_run = pool.submit(run_job, current, kind, name, upgraded(name, lines, breaks), spec["files"])
+            runs.append((old_run, new_run))
 
     steps = []
     for (_, name, lines), (old_run, new_run) in zip(jobs, runs, strict=True):
@@ -70,10 +76,17 @@ def main(released, current):
     for path, command, old, new in steps:
         found.update(differences(path, old, without_news(release, command, new)))
 
-    faults = list(judge(found, spec.get("corrections", [])))
+    changelog = (HERE.parents[1] / "CHANGELOG.md").read_text()
+    faults = list(judge(found, breaks, upgrade_steps(changelog)))
     if faults:
         sys.exit("\n".join(faults))
-    print(f"{len(steps)} steps; each of the {len(found)} differences corrects a wrong result")
+    print(f"{len(steps)} steps; each of the {len(found)} differences has an upgrade step")
+
+
+def upgraded(job: str, lines: list[str], breaks: list[dict[str, Any]]) -> list[str]:
+    """Returns the lines of a job after a user has followed the upgrade steps."""
+    new_lines = {path: line for entry in breaks for path, line in entry.get("lines", {}).items()}
+    return [new_lines.get(f"{job}.{number}", line) for number, line in enumerate(lines, 1)]
 
 
 def run_job(program, kind, name, lines, files):
@@ -155,31 +168,31 @@ def differences(path, old, new):
         yield path, f"{json.dumps(old)} became {json.dumps(new)}"
 
 
-def judge(found, corrections):
-    """Yields the differences without a correction, and the corrections that are incomplete or stale."""
-    corrected = set()
-    for number, entry in enumerate(corrections, 1):
-        if entry.keys() != {"wrong", "test", "differences"} or not all(entry.values()):
-            yield f"correction {number} needs exactly `wrong`, `test` and `differences`: an announced break is still a break"
+def upgrade_steps(changelog: str) -> str:
+    """Returns the upgrade steps of the newest section, on one line."""
+    newest = re.split(r"^## ", changelog, flags=re.MULTILINE)[1]
+    parts = re.split(r"^### ", newest, flags=re.MULTILINE)
+    return " ".join(word for part in parts if part.startswith("Upgrade steps\n") for word in part.split())
+
+
+def judge(found: dict[str, str], breaks: list[dict[str, Any]], steps: str) -> Iterator[str]:
+    """Yields the differences without an entry, and the entries that are incomplete or stale."""
+    permitted = set()
+    for number, entry in enumerate(breaks, 1):
+        if entry.keys() - {"lines", "differences"} != {"step"} or len(entry) == 1 or not all(entry.values()):
+            yield f"break {number} needs `step`, and `lines` or `differences`"
             continue
-        if not is_test(entry["test"]):
-            yield f"correction {number}: there is no test {entry['test']}"
-        for path, difference in entry["differences"].items():
+        if entry["step"] not in steps:
+            yield f"break {number}: the upgrade steps in CHANGELOG.md lack these words: {entry['step']}"
+        for path, difference in entry.get("differences", {}).items():
             if found.get(path) == difference:
-                corrected.add(path)
+                permitted.add(path)
             else:
-                yield f"correction {number} is stale: this did not happen: {path}: {difference}"
+                yield f"break {number} is stale: this did not happen: {path}: {difference}"
 
     for path, difference in found.items():
-        if path not in corrected:
+        if path not in permitted:
             yield f"{path}: {difference}"
-
-
-def is_test(name):
-    """Whether a Rust test has this name."""
-    test = re.compile(rf"test(\(.*\))?\]\s+(async )?fn {re.escape(name)}\(")
-    sources = (file for folder in ("crates", "tests") for file in (HERE.parents[1] / folder).rglob("*.rs"))
-    return any(test.search(file.read_text()) for file in sources)
 
 
 if __name__ == "__main__":

@@ -13,6 +13,7 @@ case $version in
 0.7.0) commit=23c39e8d ;;
 0.8.0) commit=fa449abf ;;
 0.9.0) commit=0ca0c1c7 ;;
+0.10.0) commit=9d144463 ;;
 *) commit=v$version ;;
 esac
 git cat-file -e "$commit" || {

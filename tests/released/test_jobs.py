@@ -2,7 +2,7 @@
 
 import unittest
 
-from jobs import Release, differences, judge, normalized, places, without_news
+from jobs import Release, differences, judge, normalized, places, upgrade_steps, upgraded, without_news
 
 SILENT = {"code": "NODE_SILENT", "degrades": True}
 HEALTHY = {"verdict": "healthy"}
@@ -10,7 +10,18 @@ DEGRADED = {"verdict": "degraded", "problems": [SILENT]}
 RELEASE = Release(set(places("status", DEGRADED)), has_code=lambda code: code == "NODE_SILENT")
 
 FOUND = {"job.1.status": "1 became 0"}
-CORRECTION = {"wrong": "A sound test failed.", "test": "nothing_stays_after_sigkill", "differences": FOUND}
+BREAK = {"step": "`doctor` exits with 0", "differences": FOUND}
+CHANGELOG = """# Changelog
+## Unreleased
+### Upgrade steps
+- `doctor` exits
+  with 0.
+### New
+- A new flag.
+## 0.1.0
+### Upgrade steps
+- An old step.
+"""
 
 
 def changed_paths(old, new):
@@ -39,22 +50,27 @@ class Differences(unittest.TestCase):
         self.assertEqual(normalized(result, {row_id: "row-1"}), {"id": "row-1", "line": 3, "message": "str", "hint": "NoneType"})
 
 
-class Corrections(unittest.TestCase):
-    def assert_refused(self, found, corrections, text):
-        self.assertIn(text, "\n".join(judge(found, corrections)))
+class Breaks(unittest.TestCase):
+    def assert_refused(self, found, breaks, text):
+        self.assertIn(text, "\n".join(judge(found, breaks, upgrade_steps(CHANGELOG))))
 
-    def test_a_difference_needs_a_correction(self):
-        self.assertEqual(list(judge(FOUND, [CORRECTION])), [])
+    def test_a_difference_needs_an_entry(self):
+        self.assertEqual(list(judge(FOUND, [BREAK], upgrade_steps(CHANGELOG))), [])
         self.assert_refused(FOUND, [], "job.1.status: 1 became 0")
 
-    def test_an_announcement_is_no_correction(self):
-        self.assert_refused(FOUND, [{"changelog": "exits with 0", "differences": FOUND}], "still a break")
-        self.assert_refused(FOUND, [CORRECTION | {"wrong": ""}], "still a break")
-        self.assert_refused(FOUND, [CORRECTION | {"test": "main"}], "there is no test")
+    def test_an_entry_needs_an_upgrade_step_of_the_newest_section(self):
+        for entry in ({"differences": FOUND}, BREAK | {"step": ""}, {"step": BREAK["step"]}):
+            self.assert_refused(FOUND, [entry], "needs `step`")
+        for words in ("A new flag", "An old step"):
+            self.assert_refused(FOUND, [BREAK | {"step": words}], "lack these words")
 
-    def test_a_correction_covers_only_its_own_values(self):
-        self.assert_refused({}, [CORRECTION], "is stale")
-        self.assert_refused({"job.1.status": "1 became 2"}, [CORRECTION], "job.1.status: 1 became 2")
+    def test_an_entry_covers_only_its_own_values(self):
+        self.assert_refused({}, [BREAK], "is stale")
+        self.assert_refused({"job.1.status": "1 became 2"}, [BREAK], "job.1.status: 1 became 2")
+
+    def test_an_upgrade_step_changes_only_its_lines(self):
+        breaks = [BREAK, {"step": "Add `--yes`", "lines": {"job.2": "import --yes", "other.1": "log"}}]
+        self.assertEqual(upgraded("job", ["status", "import"], breaks), ["status", "import --yes"])
 
 
 if __name__ == "__main__":
