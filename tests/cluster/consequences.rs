@@ -83,7 +83,7 @@ fn a_terminal_shows_the_letters_of_a_name_in_warnings_and_in_watch() {
     cli.add("küche.lan", "10.0.0.7");
     let shown = cli.on_terminal("host add küche.lan 10.0.0.8");
     assert!(shown.contains("warning: küche.lan has 2"), "{shown}");
-    let piped = cli.line("host add küche.lan 10.0.0.9").stderr;
+    let piped = cli.line("host add küche.lan 10.0.0.9 --additional").stderr;
     assert!(piped.contains("warning: xn--kche-0ra.lan has 3"), "{piped}");
     let watch = cli.command("watch --from 0");
     let shown = test_support::on_terminal_until(&watch, "10.0.0.9");
@@ -113,6 +113,36 @@ fn a_terminal_asks_for_a_replaced_address_and_for_a_pasted_placeholder() {
     let shown = typed("alarm add URL --summary", "http://127.0.0.1:9/hush\n");
     let destinations = cli.line("alarm list").json().to_string();
     assert!(destinations.contains("127.0.0.1:9"), "{shown}");
+}
+
+#[test]
+fn a_name_with_another_address_needs_an_option_and_each_can_be_repeated() {
+    let cluster = Cluster::of(1);
+    let cli = cluster.via_any();
+    let add = |words: &str| cli.line(&format!("host add {words}"));
+    let addresses = || Vec::from_iter(cli.list("linearizable").into_iter().map(|(_, ip)| ip));
+    let first = "nas.lan 10.0.0.7 --alias files.lan --request-id first";
+    let revision = add(first).json()["revision"].take();
+
+    let replace = "nas.lan 10.0.0.8 --replace --request-id second";
+    let replaced = add(replace).json();
+    assert_eq!(replaced["aliases"], json!(["files.lan"]));
+    assert_eq!(add("nas.lan 10.0.0.8 --replace").json()["changed"], false);
+    assert_eq!(add(replace).json()["revision"], replaced["revision"]);
+    assert_eq!(add(first).json()["revision"], revision);
+    add("files.lan 10.0.0.9 --replace").refused(3, "ALREADY_EXISTS");
+    assert_eq!(addresses(), ["10.0.0.8"]);
+
+    for is_changed in [true, false] {
+        let added = add("nas.lan 10.0.0.9 --additional --if-not-exists");
+        assert_eq!(added.json()["changed"], is_changed);
+    }
+    for option in ["", " --replace"] {
+        let refusal = add(&format!("nas.lan 10.0.0.10{option}")).refused(3, "ALREADY_EXISTS");
+        assert!(refusal.hint.contains("--additional"), "{refusal:?}");
+    }
+    add("tv.lan 10.0.0.20 --replace").json();
+    assert_eq!(addresses(), ["10.0.0.8", "10.0.0.9", "10.0.0.20"]);
 }
 
 #[test]
@@ -236,7 +266,13 @@ fn an_outdated_export_is_named_and_a_terminal_asks_first() {
         format!("{header}\n{}{rows}", String::from_iter(others)),
     )
     .unwrap();
-    let report = cli.line(&import).json();
+    let refused = cli.line(&import);
+    refused.refused(2, "INVALID_ARGUMENT");
+    assert!(
+        refused.stderr.contains("tv.lan was deleted by "),
+        "{refused:?}"
+    );
+    let report = cli.line(&format!("{import} --yes")).json();
     assert_eq!(report["warnings_total"], 122);
     let last = &report["warnings"].as_array().unwrap()[98..];
     for (warning, (line, start)) in last.iter().zip([

@@ -41,7 +41,7 @@ fn commands_warn_of_a_check_that_fails_a_drain_that_ends_and_a_name_without_an_a
             "db.lan  (order 1, drained)\n+ 10.0.0.7",
         ),
         (format!("import {file} --exact --dry-run"), ends),
-        (format!("import {file} --exact"), ends),
+        (format!("import {file} --exact --yes"), ends),
         (
             format!("snapshot rollback {}", snapshot.trim_matches('"')),
             ends,

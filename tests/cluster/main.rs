@@ -40,6 +40,7 @@ mod monitoring;
 mod moving;
 mod pair;
 mod pause;
+mod questions;
 mod quorum;
 mod records;
 mod reserved_hosts;

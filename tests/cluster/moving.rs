@@ -182,12 +182,24 @@ fn the_commands_for_hosts_accept_a_wildcard() {
         let shown = client.on_terminal(line);
         assert!(shown.contains("10.0.0.11  *.dev.lan"), "{shown}");
     }
-    assert!(
-        client
-            .on_terminal("host list -f json")
-            .contains("omits 1 wildcard")
+    client.add("nas.lan", "10.0.0.7");
+    client.add("tv.lan", "10.0.0.12");
+    for (flags, expected) in [
+        ("", &["nas.lan", "*.dev.lan", "tv.lan"][..]),
+        (" --offset 1 --limit 1", &["*.dev.lan"]),
+        (" --offset 2", &["tv.lan"]),
+    ] {
+        let listed = client.line(&format!("host list{flags}")).json();
+        let rows = listed.as_array().unwrap().iter();
+        assert_eq!(Vec::from_iter(rows.map(|row| &row["hostname"])), expected);
+    }
+    assert_eq!(
+        client.line("host search dev").json()[0]["ip_address"],
+        "10.0.0.11"
     );
-    assert_eq!(client.line("host list").json(), serde_json::json!([]));
+    for name in ["nas.lan", "tv.lan"] {
+        client.line(&format!("host delete {name}")).json();
+    }
 
     follow(&client);
     client
@@ -300,13 +312,12 @@ fn follow(client: &Cli) {
 /// The names of the rows that have tags, and so follow the resolver.
 fn followed(client: &Cli) -> String {
     let mut names = Vec::new();
-    for (line, key) in [("host list", "hostname"), ("record list", "name")] {
-        for row in client.line(line).json().as_array().unwrap() {
-            if !row["tags"].as_array().unwrap().is_empty() {
-                names.push(row[key].as_str().unwrap().to_owned());
-            }
+    for row in client.line("host list").json().as_array().unwrap() {
+        if !row["tags"].as_array().unwrap().is_empty() {
+            names.push(row["hostname"].as_str().unwrap().to_owned());
         }
     }
+    names.sort_by_key(|name| name.starts_with('*'));
     names.join(" ")
 }
 

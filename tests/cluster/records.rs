@@ -196,7 +196,7 @@ fn an_export_has_hosts_and_records_and_a_check_notices_drift() {
     client
         .line("host update nas.lan --clear-ttl --tag new")
         .json();
-    client.line(&format!("import {file} --exact")).json();
+    client.line(&format!("import {file} --exact --yes")).json();
     assert_eq!(
         ["import", "record import", "host import"].map(status),
         [0; 3]

@@ -184,7 +184,11 @@ fn the_first_rotation_of_an_old_cluster_warns_about_programs_in_go_and_stops_no_
             "-f",
             "json",
         ];
-        let output = program(&words).output().unwrap();
+        let mut output = program(&words).output().unwrap();
+        if is_first {
+            assert_eq!(output.status.code(), Some(2), "{output:?}");
+            output = program(&words).arg("--yes").output().unwrap();
+        }
         let stderr = String::from_utf8(output.stderr).unwrap();
         assert!(output.status.success(), "{stderr}");
         let warns =
@@ -371,7 +375,12 @@ impl Cluster {
             }
             let end = Instant::now() + LIMIT;
             loop {
-                let found = self.ask(&words).and_then(|now| same("", &now, &answer));
+                let found = self.ask(&words).and_then(|mut now| {
+                    if words.starts_with(&["host", "list"]) {
+                        remove_new_wildcards(&mut now, &answer);
+                    }
+                    same("", &now, &answer)
+                });
                 let Err(why) = found else { break };
                 // The first question: until all nodes run, and have what the first one has.
                 let waits = words == ["cluster", "status"] && Instant::now() < end;
@@ -409,6 +418,14 @@ impl Drop for Cluster {
             self.process.signal(Signal::TERM);
             self.process.wait().ok();
         }
+    }
+}
+
+/// Up to version 0.10.0, a list of hosts had no wildcards. `record list` compares them.
+fn remove_new_wildcards(now: &mut Value, then: &Value) {
+    let is_wildcard = |row: &Value| row["hostname"].as_str().unwrap().starts_with('*');
+    if !then.as_array().unwrap().iter().any(is_wildcard) {
+        now.as_array_mut().unwrap().retain(|row| !is_wildcard(row));
     }
 }
 

@@ -1,10 +1,10 @@
-//! A tag or a request id that steers a rule of the product is accepted, with a warning.
+//! A tag that steers a rule of the product gets a warning, and such a request id is refused.
 
 use crate::support::{Cluster, add, with_id};
 use proto::v1;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_reserved_tag_or_request_id_gets_a_warning_unless_a_migration_has_it() {
+async fn a_reserved_tag_gets_a_warning_and_a_reserved_request_id_is_refused() {
     let cluster = Cluster::of(1).await;
     let mut client = cluster.editor(cluster.leader().await);
     let of_migration = hosts::Origin::Migration.request_id(7).to_string();
@@ -16,8 +16,6 @@ async fn a_reserved_tag_or_request_id_gets_a_warning_unless_a_migration_has_it()
         ),
         ("migrated-2026", "r-2", &["RESERVED_TAG"]),
         ("applied-by:git", "release-1.2", &[]),
-        ("home", "migrate-1", &["RESERVED_REQUEST_ID"]),
-        ("home", "follow-up", &["RESERVED_REQUEST_ID"]),
         ("migrated-attic-7", &of_migration, &[]),
     ];
     for (number, (tag, id, expected)) in cases.into_iter().enumerate() {
@@ -30,5 +28,12 @@ async fn a_reserved_tag_or_request_id_gets_a_warning_unless_a_migration_has_it()
         let reasons = Vec::from_iter(warnings.map(|warning| warning.reason));
         assert_eq!(reasons, expected, "{tag} {id}");
     }
+    for id in ["migrate-1", "follow-up", "static-lease-7"] {
+        let request = with_id(add("10.0.0.7", "nas.lan"), id);
+        let refused = client.add_host(request).await.unwrap_err();
+        assert_eq!(refused.code(), tonic::Code::InvalidArgument, "{refused}");
+    }
+    let request = with_id(add("10.0.0.7", "nas.lan"), "r-3");
+    client.add_host(request).await.unwrap();
     cluster.end().await;
 }

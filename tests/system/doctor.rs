@@ -105,6 +105,8 @@ fn a_pasted_command_asks_for_its_placeholder() {
     }
 
     first.run("mkdir \"/run/nas/Ann's backups\"");
+    // Only failover names make a tiebreaker a step of `doctor`.
+    first.run("router-hosts failover set db.lan --to 127.0.0.7 --to 127.0.0.8 --check tcp:9");
     for (words, machines, value) in [
         ("vip add IP", &both[..], "192.168.1.53"),
         ("vote allow FOLDER", &both[..], "/run/nas"),
@@ -112,13 +114,13 @@ fn a_pasted_command_asks_for_its_placeholder() {
         ("schedule DIR", &both[..1], "/run/nas/Ann's backups"),
     ] {
         first.until(r#"router-hosts status | grep '"verdict": *"healthy"'"#);
-        // A pair without failover names has the steps for a tiebreaker only in JSON.
         first.until(&format!("router-hosts doctor -f json | grep -F '{words}'"));
         let printed = command(&first, words);
         for machine in machines {
             paste(machine, &printed, value);
         }
     }
+    first.run("router-hosts failover delete db.lan");
     until_line(&first, "DNS AT 192.168.1.53 +BACKUPS");
     until_line(&first, "^n11 +continue +stays +end$");
 

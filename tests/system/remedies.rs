@@ -725,7 +725,9 @@ fn a_sandbox_and_a_lost_machine(switch: &Switch) {
         "router-hosts cluster vote allow /etc",
         &["use a folder of a third machine"],
     );
+    first.run("router-hosts failover set db.lan --to 127.0.0.7 --to 127.0.0.8 --check tcp:9");
     first.until("router-hosts doctor -f json | grep 'cluster vote add FOLDER'");
+    first.run("router-hosts failover delete db.lan");
     let printed = wait_for("both nodes vote", || {
         let text = first.run(&script::refused(
             "router-hosts cluster vote add /run/nas -f table",

@@ -140,8 +140,9 @@ fn an_export_says_if_a_flag_or_a_suffix_suggests_another_format() {
     let cluster = Cluster::of(1);
     let stem = cluster.scratch("all");
     for (line, expected) in [
-        ("host export -f csv", Some("a hosts file")),
-        ("host export -f json", Some("a hosts file")),
+        ("host export -f csv", None),
+        ("host export --to hosts -f json", Some("a hosts file")),
+        ("record export -f csv", Some("a zone file")),
         ("host export --to csv -o FILE.json", Some("CSV")),
         ("record export -o FILE.csv", Some("a zone file")),
         ("export -o FILE.csv", Some("JSON")),

@@ -9,7 +9,6 @@ pub(crate) mod backup;
 pub(crate) mod cert;
 pub(crate) mod cluster;
 pub(crate) mod dns_key;
-pub(crate) mod earlier_cli;
 pub(crate) mod edit;
 pub(crate) mod errors;
 pub(crate) mod failover;
@@ -77,6 +76,7 @@ Messages name its pages, such as docs/operate/recovery.md.";
 const DOCTOR_HELP: &str = "\
 It changes nothing, and needs no quorum. A node that does not answer counts as failed.
 The exit status is 1 if the failure of one node would end changes or DNS.
+Changes that continue after a confirmation, as in a pair, do not count as ended.
 As root on a node, it asks the LAN which DNS servers devices get.
 ROUTER_HOSTS_NO_LAN_PROBE=1 skips that.
 
@@ -172,9 +172,6 @@ pub(crate) enum Command {
     Dns(Dns),
     /// Check the node on this machine, by exit status
     Health(health::Health),
-    /// Only from [`earlier_cli::server_check`].
-    #[command(skip)]
-    Server(earlier_cli::ServerCheck),
     /// Show what the next failure would cost, and what to do
     #[command(after_help = DOCTOR_HELP)]
     Doctor,

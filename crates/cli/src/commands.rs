@@ -28,7 +28,6 @@ mod record;
 mod router;
 #[cfg(feature = "node")]
 mod serve;
-mod server_check;
 mod session;
 mod snapshot;
 mod wait;
@@ -53,7 +52,13 @@ use std::pin::Pin;
 use std::process::ExitCode;
 
 /// Runs the command and returns the exit status.
-pub(crate) fn run(Cli { global, command }: Cli) -> ExitCode {
+pub(crate) fn run(
+    Cli {
+        global,
+        mut command,
+    }: Cli,
+) -> ExitCode {
+    export_format::take_from_flag(&mut command, global.format);
     let purpose = Purpose::of(&command);
     let format_warning = export_format::mismatch(&command, global.format);
     match command {
@@ -82,12 +87,12 @@ pub(crate) fn run(Cli { global, command }: Cli) -> ExitCode {
         }),
         Command::Host(command) => with_client(&global, purpose, async |client, output| {
             host::run(*command, client, output).await?;
-            export_format::warn(format_warning, output);
+            output.warn(format_warning);
             Ok(())
         }),
         Command::Record(command) => with_client(&global, purpose, async |client, output| {
             record::run(*command, client, output).await?;
-            export_format::warn(format_warning, output);
+            output.warn(format_warning);
             Ok(())
         }),
         Command::Lease(command) => with_client(&global, purpose, async |client, output| {
@@ -108,7 +113,7 @@ pub(crate) fn run(Cli { global, command }: Cli) -> ExitCode {
         }),
         Command::Export(arguments) => with_client(&global, purpose, async |client, output| {
             host::export::all(arguments, client, output).await?;
-            export_format::warn(format_warning, output);
+            output.warn(format_warning);
             Ok(())
         }),
         Command::Apply(arguments) => match &arguments.file {
@@ -177,9 +182,6 @@ pub(crate) fn run(Cli { global, command }: Cli) -> ExitCode {
         Command::Vip(Vip::Change(command)) => own_node::vip::change(command, &global),
         #[cfg(feature = "node")]
         Command::Vip(Vip::Keepalived(command)) => own_node::vip::keepalived(command, &global),
-        Command::Server(check) => with_client(&global, purpose, async |client, _| {
-            server_check::run(check, client).await
-        }),
         Command::Health(args) => {
             log(&global);
             let output = output_without_settings(&global);

@@ -9,7 +9,7 @@ mod output;
 mod placeholder;
 mod refused_session;
 
-use args::{Cli, earlier_cli, errors};
+use args::{Cli, errors};
 use clap::{ColorChoice, CommandFactory as _, FromArgMatches as _};
 use reports::failure::{Exit, Failure};
 use std::ffi::OsString;
@@ -51,7 +51,7 @@ pub fn usage_error(arguments: &[OsString]) -> Option<Failure> {
     is_invalid.then(|| errors::failure(error, &Cli::command(), &arguments))
 }
 
-/// As [`parse`], with hidden aliases, the lines of the earlier CLI, and the word `help` as a command.
+/// As [`parse`], with hidden aliases, and the word `help` as a command.
 /// An error has the arguments that it is about.
 fn parse_or_help(
     definition: impl Fn() -> clap::Command,
@@ -63,16 +63,6 @@ fn parse_or_help(
         Ok(cli) => return Ok(cli),
         Err(error) => error,
     };
-
-    if let Some(cli) = earlier_cli::server_check(arguments) {
-        return Ok(cli);
-    }
-    if let Some(line) = earlier_cli::translated(&definition(), arguments) {
-        let cli = parse(definition(), &line).map_err(|error| (error, line))?;
-        // This check needs the words in the order in which they were typed.
-        errors::check_new_host(&cli, arguments).map_err(|error| (error, arguments.to_vec()))?;
-        return Ok(cli);
-    }
 
     let line = errors::with_help_flag(&definition(), arguments);
     let help = line.and_then(|line| Some((parse(definition(), &line).err()?, line)));

@@ -5,7 +5,7 @@
 //! `cluster-client.toml`.
 
 use crate::endpoint::Endpoint;
-use crate::settings::{BESIDE_EARLIER_FILE, Settings, earlier_file, file_in};
+use crate::settings::{BESIDE_EARLIER_FILE, Settings, file_in, is_of_earlier_cli};
 use crate::toml_text::with_marked_list;
 use crate::{Client, flags::Global};
 use hosts::Actor;
@@ -40,9 +40,7 @@ impl ClientFiles {
     /// The configuration. It is written last.
     pub fn config(&self) -> PathBuf {
         let path = file_in(&self.directory);
-        let is_foreign = earlier_file::is_at(&path)
-            && fs::read(&path).is_ok_and(|content| !self.are_named_in(&content));
-        if is_foreign {
+        if is_of_earlier_cli(&path) {
             return self.directory.join(BESIDE_EARLIER_FILE);
         }
         path
@@ -51,7 +49,7 @@ impl ClientFiles {
     /// How the earlier CLI can use these files with the node at `address`, if it has a configuration beside them.
     pub fn advice_for_earlier_cli(&self, address: &str) -> Option<String> {
         let path = self.directory.join("client.toml");
-        if !earlier_file::is_at(&path) {
+        if !is_of_earlier_cli(&path) {
             return None;
         }
         let [cert, key, ca] = [CERTIFICATE, KEY, AUTHORITIES]
@@ -364,7 +362,9 @@ mod tests {
 
         let advice = files.advice_for_earlier_cli("new.lan:1").unwrap();
         let (_, settings) = advice.split_once('\n').unwrap();
-        assert!(files.are_named_in(settings.as_bytes()), "{advice}");
+        let table: toml::Table = settings.parse().unwrap();
+        let certificate = table["tls"]["cert_path"].as_str().unwrap();
+        assert_eq!(fs::read_to_string(certificate).unwrap(), "certificate");
         fs::write(&earlier, settings).unwrap();
         files.delete().unwrap();
         assert!(earlier.exists() && !found.file.unwrap().exists());

@@ -60,17 +60,13 @@ pub fn settings(global: &Global) -> Result<Settings, Failure> {
     })
 }
 
-/// The output for these settings, after the note about the configuration file. If the settings are not valid, the format
+/// The output for these settings. If the settings are not valid, the format
 /// comes from the flags or the environment.
 pub fn output(global: &Global, settings: &Result<Settings, Failure>) -> Output {
     let Ok(settings) = settings else {
         return output_without_settings(global);
     };
-    let output = Output::new(settings.format.value, global.notes());
-    if let Some(note) = &settings.note {
-        output.note(note);
-    }
-    output
+    Output::new(settings.format.value, global.notes())
 }
 
 /// The output in the format of the flags or the environment.

@@ -29,9 +29,9 @@ use reports::status::{Status, Verdict};
 pub fn examine(status: &Status, names: Option<&[Name]>) -> Doctor {
     let judgement = status.judgement();
     let failures = costs::all(status, names, &judgement);
-    let changes_need = failures
-        .iter()
-        .filter(|cost| cost.part == Part::Node && cost.changes == Outcome::Ends);
+    let changes_need = failures.iter().filter(|cost| {
+        cost.part == Part::Node && cost.changes == Outcome::Ends && !cost.changes_after_confirmation
+    });
     let changes = Need {
         has_ended: status.verdict == Verdict::NoQuorum,
         nodes: changes_need.map(|cost| &*cost.name).collect(),
@@ -64,32 +64,20 @@ pub fn examine(status: &Status, names: Option<&[Name]>) -> Doctor {
             .any(|nodes| nodes.contains(name))
     });
     let starting = starting(status, &judgement);
-    let in_words = |changes: &Need<'_>| {
-        let mut clauses = Vec::from_iter(danger(changes, &dns, has_only_router_left(&judgement)));
-        if !has_ended && !upstream.is_empty() {
-            clauses.push(format!(
-                "Internet names end if {} fails",
-                upstream.join(" or ")
-            ));
-        }
-        if !has_ended && !clauses.is_empty() && !starting.is_empty() {
-            clauses.push(format!("still starting: {}", starting.join(", ")));
-        }
-        (!clauses.is_empty()).then(|| clauses.join("; "))
-    };
-    let danger = in_words(&changes);
-    let pair_summary = (status.is_whole_pair() && !has_ended).then(|| {
-        let continues = "if one node fails, changes continue after a confirmation";
-        match in_words(&Need::default()) {
-            Some(danger) => format!("{danger}; {continues}"),
-            None => continues.to_owned(),
-        }
-    });
+    let mut clauses = Vec::from_iter(danger(&changes, &dns, has_only_router_left(&judgement)));
+    if !has_ended && !upstream.is_empty() {
+        clauses.push(format!(
+            "Internet names end if {} fails",
+            upstream.join(" or ")
+        ));
+    }
+    if !has_ended && !clauses.is_empty() && !starting.is_empty() {
+        clauses.push(format!("still starting: {}", starting.join(", ")));
+    }
     Doctor {
         critical: critical.map(str::to_owned).collect(),
         has_ended,
-        danger,
-        pair_summary,
+        danger: (!clauses.is_empty()).then(|| clauses.join("; ")),
         caveat: dhcp::caveat(status, &judgement, &failures),
         todo: advice::all(status, &judgement, &failures, &starting),
         has_sudo: status
@@ -102,7 +90,6 @@ pub fn examine(status: &Status, names: Option<&[Name]>) -> Doctor {
 }
 
 /// What changes or DNS depend on.
-#[derive(Default)]
 struct Need<'a> {
     has_ended: bool,
     /// The nodes whose failure would end it.

@@ -3,10 +3,8 @@
 //! Each setting has its source, for `config show` and for errors. This module reads no certificates and makes no
 //! connections.
 
-pub(crate) mod earlier_file;
 mod file;
 
-use crate::client_files::ClientFiles;
 use crate::endpoint::{Endpoint, InvalidEndpoint};
 use crate::flags::Global;
 use crate::output::Format;
@@ -27,8 +25,6 @@ use file::File;
 pub struct Settings {
     /// The configuration file, if one was read.
     pub file: Option<PathBuf>,
-    /// What the user should know about that file.
-    pub note: Option<String>,
     /// Nodes to try, in order; may be empty.
     pub server: Sourced<Vec<Endpoint>>,
     /// Client certificate.
@@ -167,9 +163,7 @@ impl Settings {
                 (Source::File, in_file.map(|path| in_home(path, set))),
             ])
         };
-        let note = path.as_ref().zip(file.note);
         Ok(Self {
-            note: note.map(|(path, note)| format!("note: {}: {note}", path.display())),
             file: path,
             server: servers(flags, set, file.server)?,
             cert: path_of(&flags.cert, "ROUTER_HOSTS_CERT", file.cert),
@@ -227,15 +221,8 @@ fn read(flags: &Global, set: Environment<'_>) -> Result<(Option<PathBuf>, File),
     for (directory, is_system) in own.into_iter().chain([(SYSTEM_DIRECTORY.into(), true)]) {
         let path = file_in(&directory);
         match File::read(&path) {
-            Ok(mut file) => {
-                if let Some(note) = &mut file.note
-                    && !is_system
-                    && ClientFiles::new(SYSTEM_DIRECTORY).are_in_use()
-                {
-                    note.push_str(HIDES_NODE);
-                }
-                return Ok((Some(path), file));
-            }
+            Ok(file) => return Ok((Some(path), file)),
+            Err(FileError::OfEarlierCli) => {}
             Err(cause) if cause.is_not_found() => {}
             Err(FileError::Read(cause))
                 if is_system && cause.kind() == io::ErrorKind::PermissionDenied => {}
@@ -245,7 +232,10 @@ fn read(flags: &Global, set: Environment<'_>) -> Result<(Option<PathBuf>, File),
     Ok((None, File::default()))
 }
 
-const HIDES_NODE: &str = ". To use the node of this machine instead, rename the file to config.toml, which only the earlier client reads";
+/// Whether the file at `path` belongs to the CLI of the earlier server, which uses the same path.
+pub(crate) fn is_of_earlier_cli(path: &Path) -> bool {
+    matches!(File::read(path), Err(FileError::OfEarlierCli))
+}
 
 /// The configuration that commands read in `directory`.
 pub(crate) fn file_in(directory: &Path) -> PathBuf {

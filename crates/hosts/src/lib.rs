@@ -80,7 +80,7 @@ pub use host_lines::{RenderOptions, write_host};
 pub use host_lookup::{HostLookupError, HostRef, Target};
 pub use labels::Labels;
 pub use mass_deletion::DeletionGuard;
-pub use origin::Origin;
+pub use origin::{Origin, ReservedRequestId};
 pub use owner::{FollowedFrom, InvalidOwner, Owner, RecordSet};
 pub use projection::format_level::FormatLevel;
 pub use projection::load::RestoreError;

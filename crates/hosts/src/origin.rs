@@ -4,6 +4,7 @@ use crate::home::Home;
 use crate::host::Host;
 use crate::projection::Projection;
 use crate::value::{RequestId, Revision};
+use thiserror::Error;
 
 /// A part whose changes other rules treat differently from those of a user.
 #[derive(Copy, Clone, PartialEq, Eq, Debug)]
@@ -54,14 +55,12 @@ impl Origin {
         RequestId::parse(&format!("{}-{random:032x}", self.kind())).expect("it is short and plain")
     }
 
-    /// The warning for a caller of the API whose `request` only looks like one of the product.
-    pub fn warning_for(request: &RequestId) -> Option<String> {
-        let origin = Self::of(request).filter(|origin| !origin.has_made(request))?;
-        Some(format!(
-            "request ids that begin with `{}-` are reserved, so this change does not count as that of a user, and an old \
-             entry of a resolver can undo it: choose other ids",
-            origin.kind()
-        ))
+    /// Rejects a `request` that only looks like one of the product. Its change would not count as that of a user.
+    pub fn reject_imitation(request: &RequestId) -> Result<(), ReservedRequestId> {
+        match Self::of(request) {
+            Some(origin) if !origin.has_made(request) => Err(ReservedRequestId(origin)),
+            _ => Ok(()),
+        }
     }
 
     /// Whether `request` is one of [`Self::request_id`], or a part of one.
@@ -82,6 +81,11 @@ impl Origin {
     }
 }
 
+/// A request id begins like those of a part of the product.
+#[derive(Copy, Clone, PartialEq, Eq, Debug, Error)]
+#[error("request ids that begin with `{}-` are reserved: choose another one", .0.kind())]
+pub struct ReservedRequestId(Origin);
+
 impl Projection {
     /// The origin of the change at `revision`; `None` for that of a user, or if the request table has dropped it.
     pub fn origin_at(&self, revision: Revision) -> Option<Origin> {
@@ -99,9 +103,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn stored_ids_give_the_origin_and_only_an_imitation_gets_a_warning() {
+    fn stored_ids_give_the_origin_and_only_an_imitation_is_rejected() {
         let random = "0123456789abcdef0123456789abcdef";
-        for (text, origin, warns) in [
+        for (text, origin, is_rejected) in [
             ("migrate-RANDOM", Some(Origin::Migration), false),
             ("migrate-RANDOM/2", Some(Origin::Migration), false),
             ("migrate-1", Some(Origin::Migration), true),
@@ -114,7 +118,11 @@ mod tests {
         ] {
             let request = RequestId::parse(&text.replace("RANDOM", random)).unwrap();
             assert_eq!(Origin::of(&request), origin, "{text}");
-            assert_eq!(Origin::warning_for(&request).is_some(), warns, "{text}");
+            assert_eq!(
+                Origin::reject_imitation(&request).is_err(),
+                is_rejected,
+                "{text}"
+            );
         }
     }
 }

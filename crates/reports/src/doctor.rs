@@ -10,15 +10,12 @@ use utoipa::ToSchema;
 /// The cost of each single failure, and the steps that would lower it.
 #[derive(Serialize, Clone, PartialEq, Eq, Debug, ToSchema)]
 pub struct Doctor {
-    /// The nodes whose failure would end changes or DNS, or leave them ended.
+    /// The nodes whose failure would end changes or DNS, or leave them ended. A wait for a confirmation is no end.
     pub critical: Vec<String>,
     /// Whether changes or DNS have ended without a further failure.
     pub has_ended: bool,
     /// What has ended, or would end with which node, in words. Unless it is null, the exit status is 1.
     pub danger: Option<String>,
-    /// For a pair, the words to show in place of `danger`, which counts a wait for a confirmation as the end of changes.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub pair_summary: Option<String>,
     /// What the outcomes assume about the devices, in words; null if they assume nothing unknown.
     pub caveat: Option<String>,
     /// The nodes that wait for their vote, or for the service of their virtual IP. That takes some seconds.
@@ -118,9 +115,6 @@ pub struct Advice {
     pub on: Vec<String>,
     /// Whether it continues the task of the advice before it.
     pub is_next_step: bool,
-    /// Whether this risk costs only a confirmation, so that the table and the web UI leave it out.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    pub is_optional: bool,
 }
 
 impl Advice {
@@ -132,7 +126,6 @@ impl Advice {
             command,
             on: Vec::new(),
             is_next_step: false,
-            is_optional: false,
         }
     }
 

@@ -295,7 +295,7 @@ pub struct Hosts(pub Vec<Host>);
 
 impl Hosts {
     fn views(&self) -> impl Iterator<Item = HostView> {
-        self.0.iter().map(HostView::from)
+        self.0.iter().map(HostView::as_host)
     }
 
     /// The table with all text, which wraps on a narrow terminal.

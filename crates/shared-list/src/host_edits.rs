@@ -96,7 +96,7 @@ fn arguments(Difference { before, after }: &Difference) -> Option<String> {
     let Some(old) = before else {
         let new = after.as_ref()?;
         return Some(format!(
-            "host add --name {} --ip {}",
+            "host add --name {} --ip {} --additional",
             new.hostname,
             new.address()?
         ));

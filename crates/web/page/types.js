@@ -80,7 +80,7 @@
  *   backup?: { last: { at: string | null, node: string | null, by: string } | null, unsaved_changes: number, problem: string | null,
  *   schedule: { node: string | null, by: string, directory: string } | null } }} Status
  * @typedef {'continues' | 'partly' | 'ends' | 'unknown'} Outcome
- * @typedef {{ danger: string | null, pair_summary?: string, caveat?: string | null, has_sudo?: boolean, todo: { level: string, text: string, command: string | null, on: string[], is_next_step?: boolean, is_optional?: boolean }[],
+ * @typedef {{ danger: string | null, has_ended: boolean, caveat?: string | null, has_sudo?: boolean, todo: { level: string, text: string, command: string | null, on: string[], is_next_step?: boolean }[],
  *   failures: { part: 'node' | 'site' | 'vote_file' | 'router', name: string, is_down: boolean, changes: Outcome, changes_after_confirmation?: boolean, failover: Outcome | null,
  *   backups: Outcome | null, dhcp?: Outcome | null, dns: { address: string | null, site: string | null, outcome: Outcome }[] }[] }} Doctor
  * @typedef {{ destination: string, node: string, error: string | null }} Delivery

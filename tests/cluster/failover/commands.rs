@@ -150,11 +150,11 @@ fn lists_have_policies_and_requests_of_earlier_clients_keep_them() {
     let import = |name: &str, content: String| {
         let path = cluster.scratch(name);
         fs::write(&path, content).unwrap();
-        let words = ["host", "import", path.to_str().unwrap(), "--exact"];
+        let words = ["host", "import", path.to_str().unwrap(), "--exact", "--yes"];
         client.run(&words).json()
     };
     assert_eq!(import("earlier.json", hosts.to_string())["updated"], 3);
-    import("earlier.hosts", text(&client, "host export"));
+    import("earlier.hosts", text(&client, "host export --to hosts"));
     assert_eq!(policies(), before);
 
     for format in ["json", "csv"] {
@@ -237,11 +237,10 @@ fn a_terminal_asks_before_another_list_is_weakened_and_show_has_the_effective_mo
         assert_eq!((ended, is_armed()), (Some(status), status != 0), "{shown}");
         arm();
     }
-    // A script is only warned. Paris falls back to this address, and so needs it to be autonomous.
-    let script = client.line(&set("--to 192.0.2.9"));
-    assert!(
-        script.status == 0 && script.stderr.contains(loss),
-        "{script:?}"
-    );
+    // Paris falls back to this address, and so needs it to be autonomous.
+    let other = set("--to 192.0.2.9");
+    let refusal = client.line(&other).refused(2, "INVALID_ARGUMENT");
+    assert!(refusal.message.contains(loss) && is_armed(), "{refusal:?}");
+    client.line(&format!("{other} --yes")).json();
     assert!(!is_armed());
 }

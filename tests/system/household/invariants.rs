@@ -529,7 +529,6 @@ impl House {
         let critical = match self.model.shape {
             // The only box in Paris.
             Shape::Sites => 1,
-            Shape::Duo => 2,
             _ => 0,
         };
         let is_safe = report["critical"].as_array().map(Vec::len) == Some(critical);

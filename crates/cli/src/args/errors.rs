@@ -3,7 +3,7 @@
 use super::help::{self, Length};
 use super::host::Host;
 use super::session::Session;
-use super::{Cli, Command, earlier_cli, tips};
+use super::{Cli, Command, tips};
 use clap::ValueEnum as _;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use client::choices::Wait;
@@ -118,9 +118,6 @@ fn with_arranged_help(
 fn hint(error: &clap::Error, definition: &clap::Command, arguments: &[OsString]) -> Option<String> {
     if let Some(state) = wait_without_equals(arguments) {
         return Some(format!("write it as --wait={state}"));
-    }
-    if let Some(advice) = earlier_cli::hint(definition, arguments) {
-        return Some(advice);
     }
     let words = arguments.iter().skip(1);
     let words: Vec<_> = words.filter_map(|word| word.to_str()).collect();

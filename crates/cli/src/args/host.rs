@@ -25,6 +25,7 @@ pub(crate) enum Host {
     /// Add a host or a wildcard
     #[command(after_help = "Examples:
   router-hosts host add nas.lan 10.0.0.7
+  router-hosts host add nas.lan 10.0.0.8 --replace
   router-hosts host add 10.0.0.20 radio.lan --alias music.lan --tag home --wait
   router-hosts host add '*.dev.lan' 10.0.0.9
   router-hosts host add scanner.lan 10.2.0.7 --site berlin
@@ -60,7 +61,7 @@ pub(crate) enum Host {
   router-hosts host delete '*.dev.lan' --missing-ok
   router-hosts host rm radio.lan@10.0.0.20")]
     Delete(Delete),
-    /// List hosts, by address and then by name
+    /// List hosts and wildcards, by address and then by name
     #[command(after_help = "Examples:
   router-hosts host list --filter 'tag:lab 10.0.0.0/8' --limit 50
   router-hosts host list --at '2026-12-24 18:00:00'")]
@@ -85,8 +86,6 @@ Terms, all of which must match:
   comment:attic  part of a comment
   mac:5e:00      part of a MAC address; 'mac:*' finds all reservations
   is:disabled    disabled hosts; is:enabled the others
-
-If the only term is an address that no host has, a terminal shows the addresses that begin with it.
 
 Example:
   router-hosts host search tag:lab is:disabled")]
@@ -165,6 +164,12 @@ pub(crate) struct Add {
     /// Succeed without a change if it exists with these values
     #[arg(long)]
     pub(crate) if_not_exists: bool,
+    /// If the name has an address of this family, replace it
+    #[arg(long, conflicts_with_all = ["additional", "if_not_exists"])]
+    pub(crate) replace: bool,
+    /// If the name has an address of this family, keep it, and add this one
+    #[arg(long)]
+    pub(crate) additional: bool,
     #[command(flatten)]
     pub(crate) moves: Moves,
     #[command(flatten)]
@@ -267,6 +272,9 @@ pub(crate) struct Import {
     /// Do not ask before --exact deletes all hosts
     #[arg(long, requires = "exact")]
     pub(crate) delete_all: bool,
+    /// Do not ask before an outdated export undoes later changes
+    #[arg(short, long)]
+    pub(crate) yes: bool,
     /// What to do with a file that has invalid lines
     #[arg(long, value_enum, default_value_t)]
     pub(crate) invalid: InvalidLines,
@@ -292,7 +300,7 @@ pub(crate) struct ImportAll {
     #[command(flatten)]
     pub(crate) import: Import,
     /// Repeat only the changes since this earlier export, and list the conflicts
-    #[arg(long, value_name = "FILE", conflicts_with_all = ["from", "conflict", "exact", "invalid", "check", "request_id", "Sheet"])]
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["from", "conflict", "exact", "invalid", "check", "yes", "request_id", "Sheet"])]
     pub(crate) base: Option<PathBuf>,
 }
 
@@ -462,7 +470,8 @@ file cannot represent. It also lists skipped lines that differ from the existing
 `router-hosts import` takes wildcards and other records, too.
 
 If --exact deletes all hosts, the command asks first.
-Without a terminal it fails, unless --delete-all is given.
+Without a terminal it fails, unless --delete-all is given. So does an export that
+would undo later changes, unless --yes is given.
 
 Examples:
   router-hosts host import home.hosts
@@ -475,7 +484,7 @@ A hosts file contains the hosts that the answering node publishes, with their co
 It has no disabled hosts, tags, sites, checks, ids, versions and times; a message on
 standard error counts what is omitted. JSON and CSV contain all fields.
 No format contains DNS records: `router-hosts export` writes hosts and records.
-Other suffixes of FILE need --to.
+Other suffixes of FILE need --to. Without FILE, -f json and -f csv select the format, too.
 
 Examples:
   router-hosts host export -o hosts.json

@@ -24,7 +24,6 @@ pub(super) fn run(command: Config, global: &Global) -> ExitCode {
 fn shown(settings: &Settings) -> Shown {
     let Settings {
         file,
-        note: _,
         server,
         cert,
         key,

@@ -1,66 +1,74 @@
-//! Warns if `-f` or the suffix of a file suggests another format than the one that an export has.
+//! The format of an export, if `-f` or the suffix of a file suggests one.
 
 use crate::args::Command;
 use crate::args::host::{ExportKind, FileKind, Host};
 use crate::args::record::{Record, RecordFile};
-use client::output::{Format, Output, to_stderr};
+use client::output::Format;
 use hosts_formats::FileFormat;
 use reports::failure::escaped;
-use reports::user_command;
 use std::path::Path;
 
-/// The warning about such an export.
-pub(super) struct Mismatch {
-    text: String,
-    /// The earlier CLI wrote the suggested format for this line, so a backup script may lose tags.
-    is_earlier_line: bool,
+/// Lets `flag`, the value of `-f`, stand for `--to` in an export to standard output.
+pub(super) fn take_from_flag(command: &mut Command, flag: Option<Format>) {
+    match command {
+        Command::Host(command) => {
+            if let Host::Export {
+                to: to @ None,
+                output,
+                ..
+            } = command.as_mut()
+                && named_file(output.as_deref()).is_none()
+            {
+                *to = match flag {
+                    Some(Format::Json) => Some(FileKind::Json),
+                    Some(Format::Csv) => Some(FileKind::Csv),
+                    Some(Format::Table) | None => None,
+                };
+            }
+        }
+        Command::Record(command) => {
+            if let Record::Export {
+                to: to @ None,
+                output,
+                ..
+            } = command.as_mut()
+                && named_file(output.as_deref()).is_none()
+                && flag == Some(Format::Json)
+            {
+                *to = Some(RecordFile::Json);
+            }
+        }
+        _ => {}
+    }
 }
 
-/// The warning for `command`, if it is such an export. `flag` is the value of `-f`.
-pub(super) fn mismatch(command: &Command, flag: Option<Format>) -> Option<Mismatch> {
-    let (written, file) = written(command)?;
-    let is_earlier_line =
-        matches!(command, Command::Host(host) if matches!(**host, Host::Export { to: None, .. }));
-    let file = file.filter(|path| *path != Path::new("-"));
-    let (cause, suggested) = match (file, file.and_then(Syntax::of_suffix)) {
-        (Some(path), Some(syntax)) => (escaped(&path.display().to_string()), syntax),
+/// The warning for an export that has another format than `flag` or the suffix of its file suggests.
+pub(super) fn mismatch(command: &Command, flag: Option<Format>) -> Option<String> {
+    let (written, output) = written(command)?;
+    let (cause, suggested) = match (named_file(output), flag) {
         // With a file, `-f` is the format of the report about that file.
-        (Some(_), None) if !is_earlier_line => return None,
-        _ => match flag? {
-            Format::Json => ("-f".to_owned(), Syntax::Json),
-            Format::Csv => ("-f".to_owned(), Syntax::Csv),
-            Format::Table => return None,
-        },
+        (Some(path), _) => (
+            escaped(&path.display().to_string()),
+            Syntax::of_suffix(path)?,
+        ),
+        (None, Some(Format::Json)) => ("-f".to_owned(), Syntax::Json),
+        (None, Some(Format::Csv)) => ("-f".to_owned(), Syntax::Csv),
+        (None, Some(Format::Table) | None) => return None,
     };
     if suggested == written {
         return None;
     }
-    let text = format!(
+    Some(format!(
         "the export is {}, although {cause} suggests {}: for that, use {}",
         written.name(),
         suggested.name(),
         suggested.how_to_export()
-    );
-    Some(Mismatch {
-        text,
-        is_earlier_line,
-    })
+    ))
 }
 
-/// Prints the warning; for a line of the earlier CLI also with `--quiet`.
-pub(super) fn warn(mismatch: Option<Mismatch>, output: &Output) {
-    let Some(Mismatch {
-        text,
-        is_earlier_line,
-    }) = mismatch
-    else {
-        return;
-    };
-    if is_earlier_line {
-        to_stderr(&user_command::in_message(format!("warning: {text}\n")));
-    } else {
-        output.warn([text]);
-    }
+/// The value of `--output`, unless it stands for standard output.
+fn named_file(output: Option<&Path>) -> Option<&Path> {
+    output.filter(|path| *path != Path::new("-"))
 }
 
 fn written(command: &Command) -> Option<(Syntax, Option<&Path>)> {

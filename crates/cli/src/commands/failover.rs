@@ -1,17 +1,17 @@
 //! Runs `router-hosts failover` and `explain`.
 
 use super::host::resolve;
-use super::prompt::{Confirmation, affirms};
+use super::prompt::confirm_loss;
 use super::wait;
 use super::without_quorum::consistency_of;
 use crate::args::failover::{Explain, Failover, OfMachines};
 use crate::args::host::HostRef;
 use client::output::{Format, Output};
-use client::signals::Interrupt;
 use client::{Client, View};
 use hosts::failover::{FailoverCommand, SetFailover};
+use reports::escape_controls;
 use reports::failover::OneName;
-use reports::failure::{Failure, reasons};
+use reports::failure::Failure;
 
 pub(super) async fn run(
     command: Failover,
@@ -38,7 +38,7 @@ pub(super) async fn run(
             }
             // With `--request-since`, an earlier attempt may have made the change.
             if !set.yes && set.change.request_since.is_none() {
-                confirm_losses(&command, client, output).await?;
+                confirm_losses(&command, client).await?;
             }
             (FailoverCommand::Set(command), set.change)
         }
@@ -88,23 +88,15 @@ pub(super) async fn explain(
     output.report(&explanation)
 }
 
-/// On a terminal, shows what the lists of other sites would lose by `set`, and asks whether to go on.
-async fn confirm_losses(
-    set: &SetFailover,
-    client: &mut Client,
-    output: &Output,
-) -> Result<(), Failure> {
-    if !Confirmation::given().has_terminal() {
-        return Ok(());
-    }
+/// Asks whether to go on, if the lists of other sites would lose something by `set`.
+async fn confirm_losses(set: &SetFailover, client: &mut Client) -> Result<(), Failure> {
     let losses = client.preview_failover(set).await?.losses;
     if losses.is_empty() {
         return Ok(());
     }
-    output.warn(&losses);
-    let question = "This weakens the list of another site. Set it all the same?";
-    match affirms(question, &mut Interrupt::watch()).await? {
-        true => Ok(()),
-        false => Err(Failure::of(reasons::DECLINED, "not committed")),
-    }
+    let loss = format!(
+        "This weakens the list of another site:\n{}",
+        losses.join("\n")
+    );
+    confirm_loss(&escape_controls(&loss), "Set it all the same?").await
 }

@@ -16,14 +16,14 @@ use super::lease;
 use super::without_quorum::consistency_of;
 use crate::args::history::{At, When};
 use crate::args::host::{FileKind, Host, List, Read};
-use client::output::{Format, Output};
+use client::output::Output;
 use client::{Client, Listing, View};
-use hosts::{Query, counted};
+use hosts::Query;
 use migrate::Take;
 use reports::failure::{Failure, chain, reasons};
 use reports::host::{HostView, Hosts, OneHost, wildcard_address};
 use reports::reservation::ReservedHost;
-use std::io::{IsTerminal as _, stderr, stdout};
+use std::net::Ipv4Addr;
 
 pub(super) async fn run(
     command: Host,
@@ -58,20 +58,16 @@ pub(super) async fn run(
             if query.trim().is_empty() {
                 return Err(Failure::of(reasons::EMPTY_QUERY, "the search has no terms"));
             }
-            parse_query(&query)?;
+            let terms = parse_query(&query)?;
             let view = view(at, read, client).await?;
-            let mut found = client.search_hosts(&query, view).await?.value;
-            // Only for people: a script may delete what it finds.
-            let wildcards = wildcards_for_a_person(Some(&query), view, client).await?;
-            let is_address = query.parse::<std::net::Ipv4Addr>().is_ok();
-            let is_for_people = output.format() == Format::Table && stdout().is_terminal();
-            if found.is_empty() && wildcards.is_empty() && is_address && is_for_people {
-                found = client.search_hosts(&format!("{query}*"), view).await?.value;
-                if !found.is_empty() {
-                    output.note(&format!("no host has {query}; these begin with it:"));
-                }
+            let hosts = client.search_hosts(&query, view).await?.value;
+            let found = merged(hosts, wildcard::matching(Some(&terms), view, client).await?);
+            if found.is_empty() && query.parse::<Ipv4Addr>().is_ok() {
+                output.note(&format!(
+                    "no host has {query}; `router-hosts host search '{query}*'` finds the addresses that begin with it"
+                ));
             }
-            show_hosts(found, wildcards, &output.wide(wide))
+            output.wide(wide).report(&Hosts(found))
         }
         Host::Import(import) => import::run(import, Take::Hosts, client, output).await,
         Host::Export {
@@ -97,69 +93,44 @@ async fn show_list(list: List, client: &mut Client, output: &Output) -> Result<(
         at,
         read,
     } = list;
-    if let Some(filter) = &filter {
-        parse_query(filter)?;
-    }
-    let listing = Listing {
+    let terms = filter.as_deref().map(parse_query).transpose()?;
+    let view = view(at, read, client).await?;
+    let mut listing = Listing {
         filter,
         limit,
         offset,
-        view: view(at, read, client).await?,
+        view,
     };
-    let found = client.list_hosts(&listing).await?;
-    let mut wildcards = Vec::new();
-    if limit.is_none() && offset.is_none() {
-        wildcards = wildcards_for_a_person(listing.filter.as_deref(), listing.view, client).await?;
+    let mut rows = client.list_hosts(&listing).await?.value;
+    let wildcards = wildcard::matching(terms.as_ref(), view, client).await?;
+    if !wildcards.is_empty() {
+        // A node counts only hosts, so it cannot select the page.
+        if limit.is_some() || offset.is_some() {
+            listing.limit = None;
+            listing.offset = None;
+            rows = client.list_hosts(&listing).await?.value;
+        }
+        let count =
+            |number: i32| usize::try_from(number).expect("the flags take no negative number");
+        let page = merged(rows, wildcards)
+            .into_iter()
+            .skip(offset.map_or(0, count));
+        rows = page.take(limit.map_or(usize::MAX, count)).collect();
     }
-    show_hosts(found.value, wildcards, &output.wide(wide))?;
+    output.wide(wide).report(&Hosts(rows))?;
     if listing.filter.is_none() && listing.view.at.is_none() {
         lease::note_count(client, output).await;
     }
     Ok(())
 }
 
-/// The wildcards that match `query`, if a person sees the output or its notes.
-async fn wildcards_for_a_person(
-    query: Option<&str>,
-    view: View,
-    client: &mut Client,
-) -> Result<Vec<hosts::Host>, Failure> {
-    if !stderr().is_terminal() {
-        return Ok(Vec::new());
-    }
-    let mut wildcards = wildcard::all(view, client).await?;
-    if let Some(query) = query {
-        let query = parse_query(query)?;
-        // A query looks at the address of a host.
-        wildcards.retain(|row| {
-            let mut host = row.clone();
-            host.fields.data = wildcard_address(row).map_or(host.fields.data, Into::into);
-            query.matches(&host)
-        });
-    }
-    Ok(wildcards)
-}
-
-/// Prints a list. A table on a terminal includes the wildcards; a program gets only hosts, and its user a note.
-fn show_hosts(
-    mut hosts: Vec<hosts::Host>,
-    wildcards: Vec<hosts::Host>,
-    output: &Output,
-) -> Result<(), Failure> {
-    if wildcards.is_empty() {
-        return output.report(&Hosts(hosts));
-    }
-    if output.format() == Format::Table && stdout().is_terminal() {
+/// The `hosts`, with each wildcard behind the hosts of its address.
+fn merged(mut hosts: Vec<hosts::Host>, wildcards: Vec<hosts::Host>) -> Vec<hosts::Host> {
+    if !wildcards.is_empty() {
         hosts.extend(wildcards);
         hosts.sort_by_key(|row| row.address().or(wildcard_address(row)));
-        return output.report(&Hosts(hosts));
     }
-    output.report(&Hosts(hosts))?;
-    let omitted = counted(wildcards.len(), "wildcard");
-    output.note(&format!(
-        "note: this list omits {omitted}: see `router-hosts record list`"
-    ));
-    Ok(())
+    hosts
 }
 
 /// The first `limit` hosts, or all.

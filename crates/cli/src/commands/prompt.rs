@@ -123,6 +123,21 @@ pub(super) async fn affirms(question: &str, interrupt: &mut Interrupt) -> Result
     Ok(matches!(answer.as_str(), "y" | "yes"))
 }
 
+/// Asks whether to go on in spite of `loss`. Enter means no, so without a terminal the command fails and names `--yes`.
+///
+/// # Errors
+/// There is no terminal, or the user does not agree.
+pub(super) async fn confirm_loss(loss: &str, question: &str) -> Result<(), Failure> {
+    if !Confirmation::given().has_terminal() {
+        let failure = Failure::of(reasons::NO_TERMINAL, loss.replace('\n', " "));
+        return Err(failure.hint("nothing was changed; use --yes to do it all the same"));
+    }
+    if affirms(&format!("{loss}\n{question}"), &mut Interrupt::watch()).await? {
+        return Ok(());
+    }
+    Err(Failure::of(reasons::DECLINED, "nothing was changed"))
+}
+
 /// Asks a question. An empty line means yes, and the end of standard input no.
 pub(super) async fn agrees(question: &str) -> Result<bool, Failure> {
     let answer = line(&format!("{question} [Y/n] "), &mut Interrupt::watch()).await?;

@@ -2,7 +2,7 @@
 
 mod export;
 
-use super::host::if_not_exists::add_if_missing;
+use super::host::if_not_exists::{AddOptions, add_if_missing};
 use super::host::patch::with_owner_tag;
 use super::host::{import, read_first::earlier_attempt, view};
 use super::wait;
@@ -81,7 +81,7 @@ async fn add(add: Add, client: &mut Client, output: &Output) -> Result<(), Failu
     let request = wait::request(&change, client)?;
     let send = async |client: &mut Client| client.add_record(&record, &request.key).await;
     let (outcome, answer) = if if_not_exists {
-        add_if_missing(&record, false, client, send).await?
+        add_if_missing(&record, AddOptions::default(), client, send).await?
     } else {
         (Outcome::Added, send(client).await?)
     };

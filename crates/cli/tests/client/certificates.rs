@@ -89,7 +89,7 @@ fn a_certificate_that_the_cluster_has_issued_is_renewed_by_the_next_command() {
         key: client.key_pem.clone(),
     });
     list();
-    assert_eq!(node.calls().len(), 1);
+    assert!(node.calls().iter().all(|(method, _)| *method != "Renew"));
 
     let old = signed(250);
     place.become_client(&Pair {

@@ -264,7 +264,8 @@ fn wait_reports_every_node_and_fails_if_one_cannot_write() {
     );
 
     let calls = bench.node.calls().len();
-    let committed = bench.run("host add --ip 10.0.0.9 --hostname c.lan --wait=committed");
+    let committed =
+        bench.run("host add --ip 10.0.0.9 --hostname c.lan --additional --wait=committed");
     assert!(committed.json().get("published").is_none());
     assert_eq!(bench.node.calls().len(), calls + 1, "no second call");
 }
@@ -289,6 +290,20 @@ fn an_export_goes_to_a_file_or_standard_output() {
     let line = format!("host export -f json -o {}/x/y", path.display());
     let ended = bench.run(&line);
     ended.refused(1, "OUTPUT");
+}
+
+#[test]
+fn an_export_to_standard_output_has_the_format_of_the_flag() {
+    let bench = Setup::new();
+    bench.add("10.0.0.7", "nas.lan", "--tag lab");
+    for format in ["json", "csv"] {
+        let expected = bench.run(&format!("host export --to {format}")).stdout;
+        assert!(expected.contains("lab"), "{expected}");
+        for output in ["", " -o -"] {
+            let exported = bench.run(&format!("host export -f {format}{output}"));
+            assert_eq!((&exported.stdout, &*exported.stderr), (&expected, ""));
+        }
+    }
 }
 
 #[test]

@@ -10,9 +10,11 @@ use std::thread;
 use std::time::Duration;
 use tonic::Code;
 
-const ADD: [&str; 8] = [
+/// With `--additional`, the change is the only call.
+const ADD: [&str; 9] = [
     "host",
     "add",
+    "--additional",
     "--ip",
     "10.0.0.7",
     "--hostname",

@@ -148,10 +148,6 @@ fn a_command_in_the_wrong_place_gets_the_right_form() {
         ("host update nas.lan 10.0.0.8", "--ip 10.0.0.8"),
         ("host rm nas.lan 10.0.0.8", "NAME@10.0.0.8"),
         ("host get 10.0.0.8", "NAME@10.0.0.8"),
-        (
-            "server --config server.toml",
-            "docs/guides/earlier-server.md",
-        ),
     ] {
         let ended = bench.run(line);
         assert_eq!(ended.status, 2);
@@ -258,20 +254,18 @@ fn tables_escape_characters_that_hide_or_reverse_text() {
 }
 
 #[test]
-fn only_a_terminal_shows_the_addresses_that_begin_with_an_unknown_one() {
+fn a_search_for_an_unknown_address_names_the_search_for_its_beginning() {
     let bench = Setup::new();
     bench.add("10.0.0.30", "tv.lan", "");
-    let piped = |format: &str| bench.run(&format!("host search 10.0.0.3 -f {format}"));
-    assert!(!piped("table").stdout.contains("tv.lan"));
-    assert_eq!(piped("json").stdout, "[]\n");
-    let config = bench
-        .place
-        .configure(std::slice::from_ref(&bench.node.address));
-    let shown = || on_terminal(&config, "host search 10.0.0.3", &[], "");
-    let similar = shown();
-    assert!(similar.contains("tv.lan"), "{similar}");
+    let unknown = bench.run("host search 10.0.0.3");
+    assert_eq!(unknown.stdout, "[]\n");
+    assert!(unknown.stderr.contains("host search '10.0.0.3*'"));
+    assert_eq!(
+        bench.run("host search 10.0.0.3*").json()[0]["hostname"],
+        "tv.lan"
+    );
     bench.add("10.0.0.3", "nas.lan", "");
-    assert!(!shown().contains("tv.lan"));
+    assert_eq!(bench.run("host search 10.0.0.3").stderr, "");
 }
 
 #[test]

@@ -98,7 +98,7 @@ fn an_import_has_no_default_timeout() {
             .run(&[&node.address], &[&import, more].concat())
             .json();
     }
-    place.run(&[&node.address], &["host", "list"]).json();
+    place.run(&[&node.address], &["log"]).json();
     let limits = node.limits();
     let limited: Vec<_> = limits.iter().map(Option::is_some).collect();
     assert_eq!(limited, [false, true, true], "{limits:?}");
@@ -186,7 +186,7 @@ fn on_a_terminal_an_exact_import_asks_before_it_deletes_all_hosts() {
 fn a_second_address_of_a_name_is_a_warning() {
     let setup = Setup::new();
     setup.add("10.0.0.7", "nas.lan", "");
-    let added = setup.run("host add --ip 10.0.0.8 --hostname nas.lan");
+    let added = setup.run("host add --ip 10.0.0.8 --hostname nas.lan --additional");
     let tv = setup.add("10.0.0.9", "tv.lan", "");
     let updated = setup.run(&format!("host update {tv} --hostname nas.lan"));
     let import = ["host", "import", "-"];

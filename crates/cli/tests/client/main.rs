@@ -11,7 +11,6 @@ mod bad_input;
 mod bench;
 mod certificates;
 mod commands;
-mod earlier_cli;
 mod edit;
 mod failover;
 mod fake_server;

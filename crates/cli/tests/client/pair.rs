@@ -58,7 +58,15 @@ fn a_script_tries_a_silent_node_only_once_and_gives_the_other_its_whole_time() {
     let setup = without_peer();
     let silent = TcpListener::bind("127.0.0.1:0").unwrap();
     let address = silent.local_addr().unwrap().to_string();
-    let arguments = ["host", "add", "tv.lan", "10.0.0.8", "-f", "json"];
+    let arguments = [
+        "host",
+        "add",
+        "tv.lan",
+        "10.0.0.8",
+        "--additional",
+        "-f",
+        "json",
+    ];
     let finished = setup
         .place
         .run(&[&setup.node.address, &address], &arguments);

@@ -272,7 +272,7 @@ fn an_output_error_names_the_committed_change() {
         .configure(std::slice::from_ref(&bench.node.address));
     for format in ["table", "json", "csv"] {
         let revision = bench.node.hosts() + 1;
-        let add = format!("host add --ip 10.0.0.{revision} --hostname nas.lan -f {format}");
+        let add = format!("host add --ip 10.0.0.{revision} --hostname {format}.lan -f {format}");
         let printed = without_room(&config, &add);
         assert!(
             printed.contains(&format!("revision {revision} is committed")),
@@ -378,32 +378,4 @@ fn every_key_of_the_client_has_an_effect() {
         whole.lines().count(),
         "{printed}"
     );
-}
-
-/// The earlier client has the same path and environment variables.
-#[test]
-fn the_configuration_of_the_earlier_client_is_used_with_a_note() {
-    let bench = Setup::new();
-    let text = format!(
-        "[server]\naddress = \"{}\"\n[tls]\ncert_path = \"{}\"\nkey_path = \"{}\"\nca_cert_path = \"{}\"\n\
-         [output]\nformat = \"table\"\n",
-        bench.node.address,
-        bench.place.path("client.pem").display(),
-        bench.place.path("client.key").display(),
-        bench.place.path("ca.pem").display(),
-    );
-    let config = bench.place.write("earlier.toml", text);
-    let listed = crate::run::run(&config, &["host", "list"], b"");
-    assert_eq!(
-        (listed.status, &*listed.stdout),
-        (0, "[]\n"),
-        "{}",
-        listed.stderr
-    );
-    let note = "earlier.toml: it is a file of the earlier client; used: server.address, ";
-    assert!(listed.stderr.contains(note), "{}", listed.stderr);
-    assert!(listed.stderr.ends_with("without effect: output.format\n"));
-    assert_eq!(listed.stderr.lines().count(), 1, "{}", listed.stderr);
-    let quiet = crate::run::run(&config, &["host", "list", "-q"], b"");
-    assert_eq!(quiet.stderr, "");
 }

@@ -9,7 +9,7 @@ use hosts::shell::{Shell, Task};
 use hosts::trust::RouterKind;
 use reports::doctor::{Advice, Cost, Level, Outcome, Part};
 use reports::router::setup::give_virtual_address;
-use reports::status::{ListedProblem, Role, Status};
+use reports::status::{ListedProblem, Status};
 
 pub(super) fn all(
     status: &Status,
@@ -145,7 +145,6 @@ fn problem(status: &Status, problem: &ListedProblem) -> Advice {
         command: remedy.and_then(|it| it.command.clone()),
         on: Vec::from_iter(remedy.and_then(|it| it.node.clone())),
         is_next_step: false,
-        is_optional: false,
     }
 }
 
@@ -214,41 +213,30 @@ fn vote(status: &Status, machines: &[Machine<'_>], failures: &[Cost]) -> Vec<Adv
             vec![advice(Level::Risk, &text, "router-hosts invite", &[])]
         }
         // A tiebreaker must wait for the absent node.
-        ([_, _], None) if status.alone.is_none() => tiebreaker(status, machines, failures),
+        ([_, _], None) if status.alone.is_none() => tiebreaker(machines, failures),
         _ => Vec::new(),
     }
 }
 
-/// The steps with which two nodes need no confirmation.
-fn tiebreaker(status: &Status, machines: &[Machine<'_>], failures: &[Cost]) -> Vec<Advice> {
+/// The steps with which two nodes need no confirmation, if failover names would wait for one.
+fn tiebreaker(machines: &[Machine<'_>], failures: &[Cost]) -> Vec<Advice> {
     const ADD: &str = "router-hosts cluster vote add FOLDER";
-    let has_earlier_version = status
-        .nodes
-        .iter()
-        .any(|node| node.reachable && node.other_of_pair.is_none())
-        && status.nodes.iter().all(|node| node.role != Role::Learner);
     let names_freeze = failures.iter().any(|cost| {
         cost.changes_after_confirmation
             && matches!(cost.failover, Some(Outcome::Ends | Outcome::Partly))
     });
-    let reason = if has_earlier_version {
-        "Changes need both nodes. Add a third one"
-    } else if names_freeze {
-        "If a node fails, failover names freeze until you confirm. Add a third node"
-    } else {
-        "To need no confirmation, add a third node"
-    };
-    let text = format!("{reason}, or a tiebreaker on a NAS");
-    let step = |text: &str, command: &str, on: &[&Machine<'_>]| Advice {
-        is_optional: !has_earlier_version && !names_freeze,
-        ..advice(Level::Risk, text, command, on)
-    };
+    if !names_freeze {
+        return Vec::new();
+    }
+    let text = "If a node fails, failover names freeze until you confirm. Add a third node, or a tiebreaker on a NAS";
+    let step =
+        |text: &str, command: &str, on: &[&Machine<'_>]| advice(Level::Risk, text, command, on);
 
     // A container may write wherever it has a mount; a service needs a permission.
     let mut services = Vec::from_iter(machines);
     services.retain(|machine| !wire::machine(machine.node).is_image);
     if services.is_empty() {
-        return vec![step(&text, ADD, &[])];
+        return vec![step(text, ADD, &[])];
     }
     let text = format!("{text}. For the file, let the nodes write in its folder");
     let allow = as_root(
@@ -447,6 +435,5 @@ pub(super) fn advice(level: Level, text: &str, command: &str, on: &[&Machine<'_>
         command: Some(command.to_owned()),
         on: on.iter().map(|it| it.name().to_owned()).collect(),
         is_next_step: false,
-        is_optional: false,
     }
 }

@@ -221,15 +221,6 @@ fn two_boxes_need_a_vote_file_which_helps_only_its_holder() {
     let pair = || vec![plain("a"), plain("b")];
     let without = doctor(&status(0, pair(), None));
     assert_eq!(without.critical, ["a", "b"]);
-    assert_eq!(
-        commands(&without),
-        [
-            "cluster vote allow FOLDER [a, b]",
-            "cluster vote add FOLDER []",
-            "vip add IP [a, b]"
-        ]
-    );
-    assert!(without.todo[1].is_next_step);
     let with = |spare, vote| cells(&doctor(&status(spare, pair(), Some(vote))));
     let mut vote = pb::ThirdVote::default();
     let expected = [

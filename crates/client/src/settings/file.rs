@@ -7,7 +7,7 @@ use std::io::{self, Read as _};
 use std::path::{Path, PathBuf};
 use thiserror::Error;
 
-use super::{beside, earlier_file};
+use super::beside;
 use reports::failure::escaped;
 
 /// The keys of the file. Paths are relative to the file's directory.
@@ -24,9 +24,6 @@ pub(super) struct File {
     pub(super) ca: Option<PathBuf>,
     /// `table`, `json` or `csv`.
     pub(super) format: Option<String>,
-    /// What the user should know about the file.
-    #[serde(skip)]
-    pub(super) note: Option<String>,
 }
 
 pub(super) const KEYS: [&str; 5] = ["server", "cert", "key", "ca", "format"];
@@ -59,6 +56,11 @@ pub enum FileError {
     /// The file is for `router-hosts serve`.
     #[error("it is the configuration of a node; that of a client is client.toml")]
     OfNode,
+    /// The file is for the CLI of the earlier server.
+    #[error(
+        "it is the configuration of the earlier server's CLI; `router-hosts join` writes one for this CLI"
+    )]
+    OfEarlierCli,
     /// The file has an unknown key.
     #[error("unknown key `{key}`{}", suggestion(.nearest))]
     UnknownKey {
@@ -111,20 +113,19 @@ impl File {
         }
         let text = plain_text(bytes).map_err(|(line, fault)| FileError::Text { line, fault })?;
         let mut file = Self::parse(&text)?;
-        if file.note.is_none() {
-            for setting in [&mut file.cert, &mut file.key, &mut file.ca] {
-                *setting = setting.take().map(|relative| beside(path, relative));
-            }
+        for setting in [&mut file.cert, &mut file.key, &mut file.ca] {
+            *setting = setting.take().map(|relative| beside(path, relative));
         }
         Ok(file)
     }
 
     fn parse(text: &str) -> Result<Self, FileError> {
         let table: toml::Table = text.parse().map_err(|cause| syntax(text, cause))?;
-        if let Some(earlier) = earlier_file::read(&table) {
-            return Ok(earlier);
+        let is_table = |key| table.get(key).is_some_and(toml::Value::is_table);
+        if is_table("server") || is_table("tls") || table.contains_key("server_address") {
+            return Err(FileError::OfEarlierCli);
         }
-        if table.get("node").is_some_and(toml::Value::is_table) {
+        if is_table("node") {
             return Err(FileError::OfNode);
         }
         if let Some(key) = table.keys().find(|key| !KEYS.contains(&key.as_str())) {
@@ -199,13 +200,12 @@ mod tests {
             key,
             ca,
             format,
-            note,
         } = File::parse(text).unwrap();
         assert_eq!(server, Some(vec!["a:1".to_owned()]));
         assert_eq!(
             [cert, key, ca].map(Option::unwrap),
             ["c", "k", "a"].map(PathBuf::from)
         );
-        assert_eq!((format.as_deref(), note), (Some("csv"), None));
+        assert_eq!(format.as_deref(), Some("csv"));
     }
 }

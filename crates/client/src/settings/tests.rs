@@ -117,34 +117,23 @@ fn an_error_names_the_value_and_its_source() {
 }
 
 #[test]
-fn the_file_of_the_earlier_client_is_used_and_a_note_says_so() {
+fn the_file_of_the_earlier_cli_is_passed_over_unless_it_is_named() {
     let directory = tempfile::tempdir().unwrap();
-    let home = directory.path().to_str().unwrap();
+    let home = [("HOME", directory.path().to_str().unwrap())];
     let usual = directory.path().join(".config/router-hosts/client.toml");
     fs::create_dir_all(usual.parent().unwrap()).unwrap();
-    let text = "# ~/.config/router-hosts/client.toml\r\n\r\n\
-        [server]\r\naddress = \"router.lan:50051\"\r\n\r\n\
-        [tls]\r\n\
-        cert_path = \"~/.config/router-hosts/client.crt\"\r\n\
-        key_path = \"/etc/client.key\"\r\n\
-        ca_cert_path = \"~/ca.crt\"\r\n\r\n\
-        [output]\r\nformat = \"table\"\r\n";
-    fs::write(&usual, text).unwrap();
-    let variables = [("HOME", home), ("ROUTER_HOSTS_CA", "~/pki/ca.crt")];
-    let settings = load(&Global::default(), &variables).unwrap();
-    assert_eq!(settings.server.value[0].to_string(), "router.lan:50051");
-    let certificate = usual.with_file_name("client.crt");
-    assert_eq!(settings.cert.value, Some(certificate));
-    assert_eq!(settings.key.value, Some("/etc/client.key".into()));
-    let ca = directory.path().join("pki/ca.crt");
-    assert_eq!(settings.ca.value, Some(ca));
-    assert_eq!(settings.format.value, None);
-    let expected = format!(
-        "note: {}: it is a file of the earlier client; used: server.address, tls.ca_cert_path, tls.cert_path, \
-         tls.key_path; without effect: output.format",
-        usual.display()
-    );
-    assert_eq!(settings.note, Some(expected));
+    for text in ["[server]\naddress = 'a:1'", "server_address = 'a:1'"] {
+        fs::write(&usual, text).unwrap();
+        let settings = load(&Global::default(), &home).unwrap();
+        assert_ne!(settings.file.as_ref(), Some(&usual));
+
+        let named = Global {
+            config: Some(usual.clone()),
+            ..Global::default()
+        };
+        let refused = reports::failure::chain(&load(&named, &home).unwrap_err());
+        assert!(refused.contains("the earlier server's CLI"), "{refused}");
+    }
 }
 
 #[test]

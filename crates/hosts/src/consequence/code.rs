@@ -63,8 +63,6 @@ crate::text_enum! {
         OwnEntry = "OWN_ENTRY",
         RandomMac = "RANDOM_MAC",
         ReservationLags = "RESERVATION_LAGS",
-        /// The request id of the change begins like those of a part of the product.
-        ReservedRequestId = "RESERVED_REQUEST_ID",
         /// A row has got a tag whose spelling the product reserves.
         ReservedTag = "RESERVED_TAG",
         ReverseName = "REVERSE_NAME",

@@ -3,7 +3,7 @@
 
 use super::auth::key_hash;
 use super::grpc_status;
-use hosts::{RequestId, Revision, Sha256};
+use hosts::{Origin, RequestId, Revision, Sha256};
 use identity::clock::Clock;
 use node_config::limits;
 use proto::metadata::{APPLIED, FROM, INSTANCE, KEY, NODE, REQUEST_ID, REQUEST_SINCE, REVISION};
@@ -17,14 +17,16 @@ use tonic::metadata::{MetadataMap, MetadataValue};
 /// The client's request id, or a new one if there is none.
 ///
 /// # Errors
-/// `INVALID_ARGUMENT` if it does not have 1 to 128 visible ASCII characters.
+/// `INVALID_ARGUMENT` if it does not have 1 to 128 visible ASCII characters, or begins with a reserved word.
 pub(super) fn request_id(metadata: &MetadataMap, clock: &dyn Clock) -> Result<RequestId, Status> {
     let text = match metadata.get(REQUEST_ID) {
         None => return Ok(own_request_id(clock)),
         // Other bytes than visible ASCII fail to parse below.
         Some(value) => String::from_utf8_lossy(value.as_bytes()).into_owned(),
     };
-    RequestId::parse(&text).map_err(|cause| grpc_status::invalid(&cause))
+    let id = RequestId::parse(&text).map_err(|cause| grpc_status::invalid(&cause))?;
+    Origin::reject_imitation(&id).map_err(|cause| grpc_status::invalid(&cause))?;
+    Ok(id)
 }
 
 /// The log index before the first attempt of this request; `None` for a new request.

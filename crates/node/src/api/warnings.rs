@@ -17,9 +17,7 @@ use super::hosts::HostsApi;
 use super::{moving, reservations};
 use cluster::limits::CATCH_UP_TIME_MAX;
 use hosts::limits::LISTED_MAX;
-use hosts::{
-    Command, Consequences, Difference, Origin, Projection, Revision, WarningCode, consequences,
-};
+use hosts::{Command, Consequences, Difference, Projection, Revision, WarningCode, consequences};
 use monitoring::cluster_status::machines::hosts_by_site;
 use proto::metadata::{COMPARE, CONSEQUENCE, REQUEST_ID, WARNING};
 use proto::v1;
@@ -43,8 +41,6 @@ pub(super) struct Warnings {
     pub(super) found: Consequences,
     /// About the sites that have got a host, and have no node.
     pub(super) sites: Vec<String>,
-    /// About the request id, if the product reserves its spelling.
-    reserved_id: Option<String>,
     /// A state that has the change; `None` if this node is behind.
     pub(super) after: Option<Arc<Projection>>,
     /// Whether the client should have the change compared, because no check would find a wrong answer later.
@@ -114,12 +110,7 @@ impl HostsApi {
             None if is_own && is_new => (seen, None),
             _ => (Arc::clone(&after), None),
         };
-        let request = after.request_at(revision);
-        let reserved_id = request.and_then(|row| Origin::warning_for(&row.request));
         let mut warnings = self.find(before, after, kept, file).await;
-        if is_own {
-            warnings.reserved_id = reserved_id;
-        }
         // They need the verdicts and holds of the moment before the change.
         warnings.found.of_failover.retain(|_| is_new);
         warnings
@@ -234,7 +225,6 @@ impl HostsApi {
         Warnings {
             sites: self.status.site_warnings(&after, &counts),
             found,
-            reserved_id: None,
             after: Some(after),
             should_compare: self.status.has_resolver_in_separate_network(),
         }
@@ -249,17 +239,14 @@ impl Warnings {
 
     /// Takes at most `most` warnings, and one that counts the others. Those about failover names remain.
     fn take_first(&mut self, most: usize) -> Vec<v1::Warning> {
-        let total = self.found.total() + self.sites.len() + self.reserved_id.iter().len();
-        let reserved_id = self.reserved_id.take();
-        let reserved_id =
-            reserved_id.map(|message| warning(WarningCode::ReservedRequestId, message));
+        let total = self.found.total() + self.sites.len();
         let shown = std::mem::take(&mut self.found.shown).into_iter();
         let sites = self
             .sites
             .drain(..)
             .map(|it| warning(WarningCode::UnknownSite, it));
         let shown = shown.map(|it| warning(it.reason, it.message));
-        let mut all: Vec<_> = shown.chain(sites).chain(reserved_id).collect();
+        let mut all: Vec<_> = shown.chain(sites).collect();
         if let Some(next) = all.get(most).or(all.last()).filter(|_| total > most) {
             let more = format!(
                 "{} not listed",

@@ -15,17 +15,13 @@ impl Report for Doctor {
             bare.push_str(" AT THE NODES");
         }
         let todo = escape_controls(&self.lists());
-        let danger = self.pair_summary.as_deref().or(self.danger.as_deref());
-        let result = escape_controls(
-            danger.unwrap_or("no failure of one node is known to end changes or DNS"),
-        );
+        let result = escape_controls(&self.result());
         let caveat = self.caveat.as_ref().map_or_else(String::new, |caveat| {
             escape_controls(&format!("{caveat}.\n"))
         });
         let text = format!(
             "Result: {result}.\n{caveat}\n{}{}\n{todo}",
-            self.grid(&titles, "after a confirmation")
-                .text_or_blocks(page),
+            self.grid(&titles).text_or_blocks(page),
             escape_controls(&self.doubts()),
         );
         if self.has_sudo {
@@ -35,7 +31,7 @@ impl Report for Doctor {
     }
 
     fn csv(&self) -> Vec<Vec<String>> {
-        self.grid(&self.dns_titles(), "end").csv()
+        self.grid(&self.dns_titles()).csv()
     }
 
     fn quotes_commands(&self) -> bool {
@@ -44,6 +40,19 @@ impl Report for Doctor {
 }
 
 impl Doctor {
+    /// The danger, and whether changes would wait for a confirmation.
+    fn result(&self) -> String {
+        let mut clauses = Vec::from_iter(self.danger.as_deref());
+        let mut nodes = self.failures.iter().filter(|cost| cost.part == Part::Node);
+        if !self.has_ended && nodes.all(|cost| cost.changes_after_confirmation) {
+            clauses.push("if one node fails, changes continue after a confirmation");
+        }
+        if clauses.is_empty() {
+            return "no failure of one node is known to end changes or DNS".to_owned();
+        }
+        clauses.join("; ")
+    }
+
     /// One line for each cause of an unknown outcome of DNS.
     fn doubts(&self) -> String {
         let outcomes = self.failures.iter().flat_map(|cost| &cost.dns);
@@ -55,9 +64,10 @@ impl Doctor {
     }
 
     fn lists(&self) -> String {
-        let shown = self.todo.iter().filter(|advice| !advice.is_optional);
-        let (suggestions, dangers): (Vec<_>, Vec<_>) =
-            shown.partition(|advice| advice.level == Level::Suggestion);
+        let (suggestions, dangers): (Vec<_>, Vec<_>) = self
+            .todo
+            .iter()
+            .partition(|advice| advice.level == Level::Suggestion);
         if suggestions.is_empty() && dangers.is_empty() {
             return "Nothing to do.\n".to_owned();
         }
@@ -83,13 +93,12 @@ impl Doctor {
         first.flat_map(|it| &it.dns).map(title).collect()
     }
 
-    /// `paused` is the cell for changes that wait for a confirmation.
-    fn grid<'a>(&'a self, dns_titles: &'a [String], paused: &'static str) -> Table<'a, Cost> {
+    fn grid<'a>(&'a self, dns_titles: &'a [String]) -> Table<'a, Cost> {
         let mut table = Table::of(&self.failures)
             .fixed("IF THIS FAILS", Cost::label)
             .fixed("CHANGES", |cost| {
                 if cost.changes_after_confirmation {
-                    return paused;
+                    return "after a confirmation";
                 }
                 word(Some(cost.changes), "continue", "end")
             });

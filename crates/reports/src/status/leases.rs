@@ -35,7 +35,7 @@ impl From<pb::LeaseStatus> for NodeLeases {
 }
 
 impl Status {
-    /// Whether the wide table has the column LEASES. Scripts for clusters without leases keep their columns.
+    /// Whether the wide table has the column LEASES.
     pub(super) fn has_leases(&self) -> bool {
         self.nodes.iter().any(|node| node.leases.is_some())
     }

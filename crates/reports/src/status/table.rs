@@ -37,7 +37,6 @@ impl Style {
 impl Report for Status {
     /// A row for every node, or several lines for each one on a narrow terminal.
     fn table(&self, page: Page) -> String {
-        // Scripts for clusters without a resolver keep their first line.
         let mut text = match self.dns.addresses.is_empty() {
             true => String::new(),
             false => self.dns_line(page),
@@ -63,7 +62,8 @@ impl Report for Status {
         let file = |node: &NodeStatus, value: fn(&Published) -> String| {
             or(node.published.as_ref().map(value), "")
         };
-        let mut table = Table::of(&self.nodes)
+        let state = |check: &Resolver| check.state.as_str();
+        Table::of(&self.nodes)
             .fixed("id", |node| node.id)
             .fixed("name", |node| &node.name)
             .fixed("address", |node| &node.address)
@@ -90,12 +90,9 @@ impl Report for Status {
             .fixed("version", |node| &node.version)
             .fixed("hosts", |node| node.hosts)
             .fixed("failed_hooks", hooks::failed)
-            .fixed("failing_sinks", |node| node.sinks.failing);
-        if self.has_resolver_check() {
-            let state = |check: &Resolver| check.state.as_str();
-            table = table.fixed("dns", |node| node.resolver.as_ref().map_or("", state));
-        }
-        table.csv()
+            .fixed("failing_sinks", |node| node.sinks.failing)
+            .fixed("dns", |node| node.resolver.as_ref().map_or("", state))
+            .csv()
     }
 }
 
@@ -159,7 +156,7 @@ impl Status {
         }
     }
 
-    /// Whether the table and CSV have the column DNS. Scripts for clusters without a check keep their columns.
+    /// Whether the table has the column DNS.
     fn has_resolver_check(&self) -> bool {
         self.nodes.iter().any(|node| node.resolver.is_some())
     }

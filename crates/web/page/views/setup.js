@@ -35,9 +35,11 @@ function PasswordSuggestion() {
 }
 
 /** @param {Doctor} doctor */
-function summary({ danger, pair_summary, failures, caveat }) {
-  if (danger) return capital(pair_summary ?? danger);
+function summary({ danger, has_ended, failures, caveat }) {
   const nodes = failures.filter(({ part }) => part === 'node');
+  const isPair = !has_ended && nodes.every((node) => node.changes_after_confirmation);
+  const clauses = [danger, isPair && 'if one node fails, changes continue after a confirmation'].filter(Boolean);
+  if (clauses.length > 0) return capital(clauses.join('; '));
   if (nodes.some((it) => it.changes === 'unknown' || it.dns.some(({ outcome }) => outcome === 'unknown'))) return 'The cost of some failures is unknown';
   if (caveat) return 'No failure of one machine is known to end changes or DNS';
   return `${nodes[0]?.dns.length ? 'Changes and DNS' : 'Changes'} survive the failure of any one machine`;
@@ -73,7 +75,7 @@ function Failures({ failures, todo, caveat }) {
 function Report(props) {
   /** The steps of each task. @type {Doctor['todo'][]} */
   const tasks = [];
-  for (const step of props.todo.filter(({ is_optional }) => !is_optional)) {
+  for (const step of props.todo) {
     if (step.is_next_step) tasks.at(-1)?.push(step);
     else tasks.push([step]);
   }
@@ -88,7 +90,7 @@ function Report(props) {
 }
 
 /** @param {Doctor['todo'][number]} step */
-const isSuggestion = ({ level, is_optional }) => level === 'suggestion' || is_optional;
+const isSuggestion = ({ level }) => level === 'suggestion';
 
 /** @param {{ title: string, tasks: Doctor['todo'][], hasSudo?: boolean }} props */
 const Tasks = ({ title, tasks, hasSudo }) => tasks.length > 0 && html`

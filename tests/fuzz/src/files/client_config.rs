@@ -20,9 +20,7 @@ pub fn run(bytes: &[u8]) {
             }
             let paths = [&settings.cert, &settings.key, &settings.ca];
             for path in paths.into_iter().filter_map(|path| path.value.as_ref()) {
-                // The earlier client resolved paths from the working directory.
-                let is_earlier = settings.note.is_some();
-                assert!(is_earlier || path.is_absolute() || path.starts_with("~"));
+                assert!(path.is_absolute() || path.starts_with("~"));
             }
         }
         // It quotes a line of the file, which only the output escapes.

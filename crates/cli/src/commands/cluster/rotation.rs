@@ -1,16 +1,15 @@
 //! Runs `cluster rotate-ca` and `cluster remove --stolen`.
 
 use super::remove_node;
-use crate::commands::prompt::{self, Confirmation};
+use crate::commands::prompt::confirm_loss;
 use crate::output::Rotated;
 use client::output::Output;
-use client::signals::Interrupt;
 use client::{Client, Lockouts, Rotation};
 use hosts::Actor;
 use hosts::trust::RouterKind;
 use proto::Reason;
 use reports::escape_controls;
-use reports::failure::{Exit, Failure, reasons};
+use reports::failure::{Exit, Failure};
 use reports::member_changes::NodeRemoved;
 
 pub(super) async fn rotate(yes: bool, client: &mut Client, output: &Output) -> Result<(), Failure> {
@@ -107,30 +106,18 @@ async fn confirm(
     let consequences = consequences(before, stolen);
     let warnings = lockout_warnings(before, lockouts);
     let may_stop_programs = lockouts.go_programs && !possible_programs(before).is_empty();
-    let has_terminal = Confirmation::given().has_terminal();
-    // A lockout alone stops no script: those for version 0.7 have no --yes for it.
-    let needs_consent = !consequences.is_empty() || (may_stop_programs && has_terminal);
+    let needs_consent = !consequences.is_empty() || may_stop_programs;
     if yes || !needs_consent {
         output.warn(&warnings);
         return Ok(());
     }
 
     let text = [consequences, warnings].concat().join("\n");
-    if !has_terminal {
-        let failure = Failure::of(reasons::NO_TERMINAL, text.replace('\n', " "));
-        return Err(failure.hint("use --yes to replace the certificate authority all the same"));
-    }
     let question = match stolen.map(escape_controls) {
-        Some(name) => format!("{text}\nRemove {name}, and replace the certificate authority?"),
-        None => format!("{text}\nReplace the certificate authority?"),
+        Some(name) => format!("Remove {name}, and replace the certificate authority?"),
+        None => "Replace the certificate authority?".to_owned(),
     };
-    if prompt::affirms(&question, &mut Interrupt::watch()).await? {
-        return Ok(());
-    }
-    Err(Failure::of(
-        reasons::DECLINED,
-        "the certificate authority is not replaced",
-    ))
+    confirm_loss(&text, &question).await
 }
 
 fn consequences(before: &Rotation, stolen: Option<&str>) -> Vec<String> {

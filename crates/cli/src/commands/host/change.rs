@@ -1,6 +1,6 @@
 //! Adds, updates and deletes a host.
 
-use super::if_not_exists::add_if_missing;
+use super::if_not_exists::{AddOptions, add_if_missing};
 use super::patch::{Patch, aliases, tags};
 use super::read_first::{self, Target};
 use super::{replace, resolve, wildcard};
@@ -26,10 +26,10 @@ pub(super) async fn add(add: Add, client: &mut Client, output: &Output) -> Resul
         bare.data = wildcard::data(address)?;
     }
     let host = HostFields {
-        aliases: aliases(add.alias)?,
-        tags: tags(add.tag)?,
-        comment: add.comment.and_then(|Remark(comment)| comment),
-        policy: Policy::new(add.site, None),
+        aliases: aliases(add.alias.clone())?,
+        tags: tags(add.tag.clone())?,
+        comment: add.comment.clone().and_then(|Remark(comment)| comment),
+        policy: Policy::new(add.site.clone(), None),
         ttl: add.ttl,
         mac: add.mac,
         ..bare
@@ -37,21 +37,15 @@ pub(super) async fn add(add: Add, client: &mut Client, output: &Output) -> Resul
     add.moves.of_addition(client, &host, add.if_not_exists);
     let request = wait::request(&add.change, client)?.comparing(name.wildcard);
     let lifetime = add.expires;
-    // A repeated request must be the same as the first one.
-    let may_ask =
-        !add.if_not_exists && add.change.request_id.is_none() && output.format() == Format::Table;
-    if may_ask && let Some(old) = replace::ask(&host, lifetime.is_some(), client, output).await? {
+    if let Some(old) = replace::target(&add, &host, &request.key, client, output).await? {
         let patch = replace::patch(&old, &host, lifetime)?;
         let answer = update_row(&old, &patch, old.version, &request.key, client).await?;
+        if answer.value.host.version == old.version {
+            return report(Outcome::Unchanged, answer, request, client, output).await;
+        }
         note_fields(&old, &answer.value.host, output);
-        return report(
-            Outcome::Updated,
-            answer,
-            request.comparing(true),
-            client,
-            output,
-        )
-        .await;
+        let request = request.comparing(true);
+        return report(Outcome::Updated, answer, request, client, output).await;
     }
     let send = async |client: &mut Client| {
         if host.is_record() {
@@ -61,7 +55,16 @@ pub(super) async fn add(add: Add, client: &mut Client, output: &Output) -> Resul
         }
     };
     let (outcome, answer) = if add.if_not_exists {
-        add_if_missing(&host, lifetime.is_some(), client, send).await?
+        add_if_missing(
+            &host,
+            AddOptions {
+                expires: lifetime.is_some(),
+                is_additional: add.additional,
+            },
+            client,
+            send,
+        )
+        .await?
     } else {
         (Outcome::Added, send(client).await?)
     };

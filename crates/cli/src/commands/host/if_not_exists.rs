@@ -7,23 +7,32 @@ use reports::change::Outcome;
 use reports::existing::Existing;
 use reports::failure::Failure;
 
-/// Calls `add`, unless the cluster has `wanted`. `expires` says whether the new host gets an expiry time.
+/// What a command wants beyond the fields of its row.
+#[derive(Copy, Clone, Default)]
+pub(in crate::commands) struct AddOptions {
+    /// The new host gets an expiry time.
+    pub(super) expires: bool,
+    /// The name may have other addresses of the same family.
+    pub(super) is_additional: bool,
+}
+
+/// Calls `add`, unless the cluster has `wanted`.
 ///
 /// # Errors
 /// The row has other values, or its name, also as an alias, has only other addresses of the same family in its site.
 pub(in crate::commands) async fn add_if_missing(
     wanted: &HostFields,
-    expires: bool,
+    options: AddOptions,
     client: &mut Client,
     add: impl AsyncFnOnce(&mut Client) -> Result<Answer<ChangedHost>, Failure>,
 ) -> Result<(Outcome, Answer<ChangedHost>), Failure> {
-    if let Some(found) = find(wanted, expires, client).await? {
+    if let Some(found) = find(wanted, options, client).await? {
         return Ok((Outcome::Unchanged, found));
     }
     match add(client).await {
         // Another machine runs the same script, and was faster.
         Err(failure) if matches!(failure.reason, Reason::Duplicate | Reason::DuplicateRecord) => {
-            let found = find(wanted, expires, client).await?;
+            let found = find(wanted, options, client).await?;
             Ok((Outcome::Unchanged, found.ok_or(failure)?))
         }
         added => Ok((Outcome::Added, added?)),
@@ -32,7 +41,7 @@ pub(in crate::commands) async fn add_if_missing(
 
 async fn find(
     wanted: &HostFields,
-    expires: bool,
+    options: AddOptions,
     client: &mut Client,
 ) -> Result<Option<Answer<ChangedHost>>, Failure> {
     let name = wanted.name();
@@ -58,11 +67,11 @@ async fn find(
     let same_data = rows.iter().find(|row| row.data == wanted.data);
     let other_address = rows
         .iter()
-        .find(|row| is_address && row.site() == wanted.site());
+        .find(|row| is_address && !options.is_additional && row.site() == wanted.site());
     let Some(found) = same_data.or(other_address) else {
         return Ok(None);
     };
-    require_equal(found, wanted, expires)?;
+    require_equal(found, wanted, options.expires)?;
     let value = ChangedHost {
         host: found.clone(),
         warnings: Vec::new(),
@@ -111,7 +120,7 @@ fn require_equal(found: &Host, wanted: &HostFields, expires: bool) -> Result<(),
     }
     let mut hint = format!("change it with `router-hosts {noun} update`");
     if found.data != *data {
-        hint.push_str(", or omit --if-not-exists to add a second address");
+        hint.push_str(", or add a second address with `router-hosts host add --additional`");
     }
     existing.require_equal(&hint)
 }

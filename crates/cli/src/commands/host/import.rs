@@ -15,7 +15,7 @@ mod unserved;
 
 use super::all_hosts;
 use crate::args::host::Import as Arguments;
-use crate::commands::prompt::{Confirmation, Decision, affirms};
+use crate::commands::prompt::{Confirmation, Decision, confirm_loss};
 use crate::commands::{moving, request_id, wait};
 use client::output::{Format, Output, shell_word, to_stderr};
 use client::signals::Interrupt;
@@ -49,6 +49,7 @@ pub(in crate::commands) async fn run(
         conflict,
         exact,
         delete_all,
+        yes,
         invalid,
         dry_run,
         check,
@@ -203,7 +204,11 @@ pub(in crate::commands) async fn run(
     }
     let mut request = wait::request(&change, client)?;
     // `Strict` changes no host, and an earlier attempt may have imported the file.
-    if import.content.has_ids && mode != ConflictMode::Strict && change.request_since.is_none() {
+    if !yes
+        && import.content.has_ids
+        && mode != ConflictMode::Strict
+        && change.request_since.is_none()
+    {
         import.confirm_outdated(client, output).await?;
     }
     let before = if exact {
@@ -474,14 +479,11 @@ impl FileImport {
         Ok(report)
     }
 
-    /// On a terminal, shows the rows that would undo changes after their export, and asks whether to import the file.
+    /// Shows the rows that would undo changes after their export, and asks whether to import the file.
     ///
     /// # Errors
-    /// The import would fail, or the user does not agree.
+    /// The import would fail, there is no terminal, or the user does not agree.
     async fn confirm_outdated(&self, client: &mut Client, output: &Output) -> Result<(), Failure> {
-        if !Confirmation::given().has_terminal() {
-            return Ok(());
-        }
         let tried = self.send(true, ImportRun::DryRun { changes_max: 0 }, client, output);
         let mut shown = tried.await?.value.summary.warnings;
         shown.retain(|line| WarningCode::from(line.reason.as_str()) == WarningCode::OutdatedRow);
@@ -489,12 +491,19 @@ impl FileImport {
             return Ok(());
         }
         let lines = FileLines::from_wire(shown, 0).in_original(&self.content);
-        note_lines("outdated rows", &lines, notes_table, output);
-        let question = "The file undoes changes that were made after its export. Import it?";
-        match affirms(question, &mut Interrupt::watch()).await? {
-            true => Ok(()),
-            false => Err(Failure::of(reasons::DECLINED, "not committed")),
+        let has_terminal = Confirmation::given().has_terminal();
+        if has_terminal {
+            note_lines("outdated rows", &lines, notes_table, output);
         }
+        let loss = "The file undoes changes that were made after its export.";
+        let confirmed = confirm_loss(loss, "Import it?").await;
+        confirmed.map_err(|failure| {
+            if has_terminal {
+                failure
+            } else {
+                Failure { lines, ..failure }
+            }
+        })
     }
 
     /// Shows the hosts that the import would delete, which are all, and asks whether to delete them.

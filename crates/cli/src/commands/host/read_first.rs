@@ -126,22 +126,32 @@ pub(super) async fn hosts_before(
     client: &mut Client,
     key: &RequestKey,
 ) -> Result<Vec<Host>, Failure> {
+    let mut rows = rows_before(client, key).await?.unwrap_or_default();
+    rows.retain(|row| !row.is_record());
+    Ok(rows)
+}
+
+/// As [`hosts_before`], with records; `None` if no earlier command has made a change with this request id.
+pub(super) async fn rows_before(
+    client: &mut Client,
+    key: &RequestKey,
+) -> Result<Option<Vec<Host>>, Failure> {
     // Staged changes have no history.
     if client.session().is_some() {
-        return Ok(Vec::new());
+        return Ok(None);
     }
     let changes = client.list_changes(&ALL_CHANGES).await?.value;
     let Some(own) = changes
         .iter()
         .rfind(|change| key_of(&change.request, key).is_some())
     else {
-        return Ok(Vec::new());
+        return Ok(None);
     };
     let rows = own
         .differences
         .iter()
         .filter_map(|row| row.before.as_deref());
-    Ok(rows.filter(|row| !row.is_record()).cloned().collect())
+    Ok(Some(rows.cloned().collect()))
 }
 
 /// The key with which the command of `key` sends `request`; `None` if that belongs to another command.

@@ -1,34 +1,87 @@
-//! Lets `host add` replace the address of an existing name, after a question on the terminal.
+//! Decides what `host add` does with a name that has another address of the same family.
 
 use super::patch::{aliases, tags};
-use super::wildcard;
+use super::{read_first, wildcard};
+use crate::args::host::Add;
 use crate::commands::moving;
 use crate::commands::prompt::{self, Confirmation, agrees};
 use client::output::Output;
 use client::signals::Interrupt;
-use client::{Client, View};
+use client::{Client, Prerequisites, RequestKey, View};
 use hosts::{Command, Host, HostEdit, HostFields, HostPatch, Lifetime};
 use proto::convert::Consistency;
 use reports::escape_controls;
 use reports::failure::{Failure, reasons};
 use reports::host::wildcard_address;
 
-/// The host whose address the user wants to replace by that of `new`. A name that has several addresses gets no question.
-pub(super) async fn ask(
+/// The host that gets the address of `new`; `None` if `new` is to be added.
+///
+/// # Errors
+/// The name has another address, and neither an option nor an answer says what to do with it.
+pub(super) async fn target(
+    add: &Add,
     new: &HostFields,
-    expires: bool,
+    key: &RequestKey,
     client: &mut Client,
     output: &Output,
 ) -> Result<Option<Host>, Failure> {
-    if !Confirmation::given().has_terminal() {
+    // A retry has passed this check, and a failure must say that the outcome is unknown.
+    let is_retry = add.change.request_since.is_some() && !add.replace;
+    if add.additional || add.if_not_exists || is_retry {
         return Ok(None);
     }
-    let mut prerequisites = client.prerequisites().await?;
-    let old = match rivals(new, client).await?.as_slice() {
-        [old] if is_replaceable(old, new, expires) => old.clone(),
-        _ => return client.confirm(prerequisites).await.map(|()| None),
-    };
+    let prerequisites = client.prerequisites().await?;
+    let rivals = rivals(new, client).await?;
+    let is_duplicate = !add.replace && rivals.iter().any(|host| host.data == new.data);
+    if rivals.is_empty() || is_duplicate {
+        return client.confirm(prerequisites).await.map(|()| None);
+    }
 
+    // A repeated request must be the same as the first one.
+    if add.change.request_id.is_some()
+        && !prerequisites.is_paused()
+        && let Some(before) = read_first::rows_before(client, key).await?
+    {
+        return Ok(before.into_iter().find(|row| is_rival(row, new)));
+    }
+
+    let old = match rivals.as_slice() {
+        [old] if is_replaceable(old, new, add.expires.is_some()) => old.clone(),
+        _ => return Err(undecided(new, &rivals, NOT_REPLACEABLE)),
+    };
+    if add.replace {
+        return client.confirm(prerequisites).await.map(|()| Some(old));
+    }
+    if !Confirmation::given().has_terminal() {
+        return Err(undecided(new, &rivals, REPLACE_OR_ADD));
+    }
+    ask(old, new, prerequisites, client, output).await
+}
+
+const REPLACE_OR_ADD: &str =
+    "nothing was changed; use --replace to replace it, or --additional to keep both";
+const NOT_REPLACEABLE: &str = "nothing was changed; use --additional for a further address, or change a host with \
+    `router-hosts host update NAME@ADDRESS`";
+
+fn undecided(new: &HostFields, rivals: &[Host], hint: &str) -> Failure {
+    let addresses = Vec::from_iter(rivals.iter().map(|host| host.data.to_string()));
+    let noun = if rivals.len() == 1 {
+        "address"
+    } else {
+        "addresses"
+    };
+    let message = format!("{} has the {noun} {}", new.name(), addresses.join(", "));
+    Failure::of(reasons::EXISTING_DIFFERS, message).hint(hint)
+}
+
+/// Returns `old` if the user wants to replace its address, and `None` for both addresses.
+async fn ask(
+    old: Host,
+    new: &HostFields,
+    mut prerequisites: Prerequisites,
+    client: &mut Client,
+    output: &Output,
+) -> Result<Option<Host>, Failure> {
     // Keeping both addresses needs the same move.
     let replacement = HostEdit::Replace {
         id: old.id,
@@ -65,7 +118,8 @@ pub(super) async fn ask(
     Ok(replaced)
 }
 
-/// The rows that give the name of `new` an address of the same family, in the same site.
+/// The rows beside which `new` would be a further address. Among the hosts of a failover name, the nodes select. The
+/// leader rejects each change of a followed name that cannot move.
 async fn rivals(new: &HostFields, client: &mut Client) -> Result<Vec<Host>, Failure> {
     // This read needs no quorum. The update checks the version.
     let view = View {
@@ -86,22 +140,26 @@ async fn rivals(new: &HostFields, client: &mut Client) -> Result<Vec<Host>, Fail
             .value
     };
     rivals.retain(|host| {
-        (host.enabled || host.data == new.data)
-            && host.data.kind() == new.data.kind()
-            && host.site() == new.site()
-            && host.names().any(|held| held == name)
+        is_rival(host, new)
+            && host.failover().is_none()
+            && (host.followed_from().is_none() || host.is_movable())
     });
     Ok(rivals)
 }
 
-/// An alias must not move its whole host, and an address that `expires` must not end a permanent one. A followed
-/// host that is not movable is edited in its resolver.
+/// Whether `host` gives the name of `new` an address of the same family, in the same site.
+fn is_rival(host: &HostFields, new: &HostFields) -> bool {
+    (host.enabled || host.data == new.data)
+        && host.is_record() == new.is_record()
+        && host.data.kind() == new.data.kind()
+        && host.site() == new.site()
+        && host.names().any(|held| *held == new.hostname)
+}
+
+/// An alias must not move its whole host, an address that `expires` must not end a permanent one, and a disabled host
+/// would not answer.
 fn is_replaceable(old: &HostFields, new: &HostFields, expires: bool) -> bool {
-    old.hostname == new.hostname
-        && old.data != new.data
-        && old.failover().is_none()
-        && (old.followed_from().is_none() || old.is_movable())
-        && (!expires || old.expires.is_some())
+    old.hostname == new.hostname && old.enabled && (!expires || old.expires.is_some())
 }
 
 /// Gives `old` the address and the given options of `new`. It keeps its aliases and tags.
@@ -127,7 +185,7 @@ pub(super) fn patch(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use hosts::{Address, Hostname, Owner};
+    use hosts::{Address, Hostname};
 
     fn host(name: &str, address: &str) -> HostFields {
         HostFields::new(
@@ -143,12 +201,5 @@ mod tests {
         assert!(is_replaceable(&old, &host("nas.lan", "10.0.0.8"), false));
         assert!(!is_replaceable(&old, &host("nas.lan", "10.0.0.8"), true));
         assert!(!is_replaceable(&old, &host("files.lan", "10.0.0.8"), false));
-    }
-
-    #[test]
-    fn a_followed_host_is_not_offered() {
-        let mut old = host("nas.lan", "10.0.0.7");
-        old.tags = tags(vec![Owner::of_resolver("attic").tag()]).unwrap();
-        assert!(!is_replaceable(&old, &host("nas.lan", "10.0.0.8"), false));
     }
 }

@@ -2,17 +2,29 @@
 
 use crate::args::host::Add;
 use client::{Answer, ChangedHost, Client, RequestKey, View};
-use hosts::{Address, Data, Host, HostFields, HostPatch, RecordName, Revision, Ttl};
+use hosts::{Address, Data, Host, HostFields, HostPatch, Query, RecordName, Revision, Ttl};
 use proto::records::UpdateRecordRequest;
 use proto::v1::{TagsUpdate, TtlUpdate};
 use reports::failure::Failure;
 use reports::host::wildcard_address;
 use reports::table::or;
 
-/// All wildcards with an address.
-pub(super) async fn all(view: View, client: &mut Client) -> Result<Vec<Host>, Failure> {
+/// The wildcards with an address that match `query`; all without one.
+pub(super) async fn matching(
+    query: Option<&Query>,
+    view: View,
+    client: &mut Client,
+) -> Result<Vec<Host>, Failure> {
     let mut rows = client.all_records(view).await?;
-    rows.retain(|row| wildcard_address(row).is_some());
+    rows.retain(|row| {
+        let Some(address) = wildcard_address(row) else {
+            return false;
+        };
+        // A query looks at the address of a host.
+        let mut host = row.clone();
+        host.fields.data = address.into();
+        query.is_none_or(|query| query.matches(&host))
+    });
     Ok(rows)
 }
 

@@ -33,7 +33,7 @@ pub(super) const SETTINGS: &[(&str, i32, &str)] = &[
     ("a = 1\nb = '\0'\n", 2, "line 2: it has a NUL"),
     ("format = 'yaml'", 2, "`yaml` (file) is not a format"),
     ("format = 1", 2, "line 1"),
-    ("[server]", 2, "line 1"),
+    ("[server]", 2, "the earlier server's CLI"),
     (
         "server = ['a:1']\nca = 'absent.pem'",
         2,

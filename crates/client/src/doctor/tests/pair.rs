@@ -3,7 +3,7 @@
 use super::*;
 
 #[test]
-fn a_pair_has_no_danger_for_people_and_the_released_values_for_scripts() {
+fn a_sound_pair_has_no_danger_in_any_format() {
     let doctor = doctor(&pair());
     let expected = "\
 Result: if one node fails, changes continue after a confirmation.
@@ -18,10 +18,15 @@ b              after a confirmation  stays  continue
     assert!(table.starts_with(expected), "{table}");
     assert!(!table.contains("tiebreaker"), "{table}");
 
-    assert_eq!(cells(&doctor)[1], "a,end,stays,end");
-    assert_eq!(doctor.critical, ["a", "b"]);
-    assert_eq!(doctor.todo[0].level, Level::Risk);
-    assert_eq!(doctor.danger.unwrap(), "changes end if a or b fails");
+    assert_eq!(cells(&doctor)[1], "a,after a confirmation,stays,end");
+    assert_eq!(doctor.critical, [""; 0]);
+    assert!(
+        doctor
+            .todo
+            .iter()
+            .all(|advice| advice.level == Level::Suggestion)
+    );
+    assert_eq!(doctor.danger, None);
 }
 
 #[test]
@@ -34,17 +39,24 @@ fn failover_names_that_wait_for_a_person_are_a_danger() {
 }
 
 #[test]
-fn a_node_of_an_earlier_version_cannot_continue() {
+fn a_tiebreaker_takes_two_steps() {
+    let doctor = examine(&pair(), Some(&[name("", "failback")]));
+    let steps = [
+        "cluster vote allow FOLDER [a, b]",
+        "cluster vote add FOLDER []",
+    ];
+    assert_eq!(commands(&doctor)[..2], steps);
+    assert!(doctor.todo[1].is_next_step);
+}
+
+#[test]
+fn a_node_is_critical_if_the_other_one_cannot_continue() {
     let mut status = pair();
     edit(&mut status, |answer| answer.nodes[1].other_of_pair = 0);
     let doctor = doctor(&status);
     assert!(!doctor.failures[0].changes_after_confirmation);
     assert!(doctor.failures[1].changes_after_confirmation);
-    assert!(
-        doctor
-            .table(PAGE)
-            .contains("Dangers\n  Changes need both nodes")
-    );
+    assert_eq!(doctor.critical, ["a"]);
 }
 
 #[test]

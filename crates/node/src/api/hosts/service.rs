@@ -18,11 +18,9 @@ use proto::convert::{
     Consistency, CreateSnapshot, Get, List, ListSnapshots, RollBack, Search, edits_from_wire,
     file_format,
 };
-use proto::metadata::REQUEST_ID;
 use proto::v1;
 use proto::v1::hosts_service_server::HostsService;
 use std::sync::Arc;
-use tonic::metadata::MetadataMap;
 use tonic::{Request, Response, Streaming};
 
 impl HostsService for HostsApi {
@@ -351,16 +349,11 @@ impl HostsService for HostsApi {
         request: Request<v1::CreateSnapshotRequest>,
     ) -> CallResult<v1::CreateSnapshotResponse> {
         let (call, options): (_, CreateSnapshot) = Call::parse(request, Write)?;
-        let omits_time = is_version_0_8(&call.metadata, &options);
         let answer = self.write(&call, options.into()).await?;
         let Outcome::SnapshotCreated(made) = &answer.outcome else {
             return Err(unexpected_outcome("the creation of a snapshot"));
         };
-        let mut message: v1::CreateSnapshotResponse = made.into();
-        if omits_time {
-            message.created_at = None;
-        }
-        Ok(self.respond_at(message, answer.revision))
+        Ok(self.respond_at(made.into(), answer.revision))
     }
 
     /// Returns a page of the snapshots, newest first.
@@ -431,19 +424,4 @@ impl HostsService for HostsApi {
         caller(&request, Read)?;
         Ok(Response::new(health::health(self).await))
     }
-}
-
-/// Whether the caller is the command line of version 0.8 of the earlier server. It expects an integer in `created_at` and
-/// cannot decode a time there. It sends no name, trigger or request id, and only the default user agent of tonic 0.14.
-/// A caller that differs in any of these gets the time: later versions send `grpc-go/…`, and the client of this project
-/// `router-hosts/… tonic/…`.
-fn is_version_0_8(
-    metadata: &MetadataMap,
-    CreateSnapshot { name, trigger }: &CreateSnapshot,
-) -> bool {
-    let agent = metadata.get("user-agent");
-    name.is_none()
-        && trigger.is_none()
-        && !metadata.contains_key(REQUEST_ID)
-        && agent.is_some_and(|agent| agent.as_bytes().starts_with(b"tonic/0.14."))
 }
