@@ -27,14 +27,6 @@ if [ -e /etc/router-hosts/node.toml ]; then
     echo "there: \`router-hosts cluster remove ${name:-NAME}\`."
     echo "In a pair, first run \`router-hosts cluster continue\` there. Other clusters without a quorum need \`cluster recover\`."
 fi
-# The journal of a router, or one that `dns withdraw` could not use, may have the only copy of the original entries.
-for journal in /etc/router-hosts/migration/*.json /etc/router-hosts/migration/adguard-*/*.json; do
-    if [ -f "$journal" ] && ! grep -q '"is_given_back":true' "$journal"; then
-        saved=$(mktemp "/etc/entries-before-router-hosts.${journal##*/}.XXXXXX")
-        cat "$journal" >"$saved"
-        echo "The settings from before \`router-hosts migrate\` are saved in $saved."
-    fi
-done
 [ ! -x /etc/init.d/router-hosts-names ] || /etc/init.d/router-hosts-names remove
 rm -rf /etc/router-hosts /var/lib/router-hosts
 # `router-hosts init` and `join` write these.

@@ -6,8 +6,8 @@
 withdraw_names() {
     [ -e /etc/router-hosts/node.toml ] || return 0
     "$1" dns withdraw --format table ||
-        echo "warning: the resolver may keep names and settings of router-hosts: install the package again, correct" \
-            "the error above, and repeat the removal" >&2
+        echo "warning: the resolver may lack names in its own settings, and a purge deletes those of router-hosts: install" \
+            "the package again, correct the error above, and repeat the removal" >&2
     [ ! -e /etc/router-hosts/vip.toml ] ||
         echo "This machine no longer takes the virtual IPs. If no other one does, give the devices another DNS server."
 }
@@ -19,8 +19,7 @@ restore_settings() {
         "$1" dns prepare --install --format table >/dev/null ||
             echo "warning: names may be wrong after a boot: correct the error above, and run \`router-hosts dns prepare --install\`" >&2
     fi
-    grep -qs '^# Withdrawn from ' /etc/router-hosts/node.toml ||
-        grep -qs '"is_given_back":true' /etc/router-hosts/migration/resolver.json /etc/router-hosts/migration/edits.json || return 0
+    grep -qs '^# Withdrawn from ' /etc/router-hosts/node.toml || [ -e /etc/router-hosts/kept-entries.json ] || return 0
     "$1" dns withdraw --undo --format table ||
-        echo "warning: the resolver lacks its settings: correct the error above, and run \`router-hosts dns withdraw --undo\`" >&2
+        echo "warning: the resolver may lack its settings, or keep old names: correct the error above, and run \`router-hosts dns withdraw --undo\`" >&2
 }

@@ -54,6 +54,7 @@ main() {
     on_pi apt-get purge -qy router-hosts
     left=$(on_pi "find /etc /usr /var/lib -name '*router-hosts*'; ip -o address show to $vip; sed -n /nas.lan/p /etc/hosts")
     [ -z "$left" ] || fail "the purge has left: $left"
+    on_pi "cat /etc/hosts.local-names /etc/dnsmasq.d/* | grep -q '^[^#]*nas.lan'" || fail "the purge has lost the names"
     on_pi systemctl restart dnsmasq
     wait_for answers $pi example.com 192.0.2.1
     wait_for answers $vip nas.lan 192.168.1.8

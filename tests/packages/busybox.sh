@@ -34,10 +34,11 @@ umount "$root/usr/bin"
 
 on /tmp/router-hosts-1.1.0-linux-amd64/install.sh remove
 is_gone /usr/bin/router-hosts /usr/share/man/man1/router-hosts.1.gz
-! grep nas.lan "$root/etc/hosts" || fail "the removal left the names"
+! grep nas.lan "$root/etc/hosts" || fail "the removal left the node's block"
 [ -e "$root/var/lib/router-hosts/MEMBER" ] || fail "the removal deleted the data"
 # As in a container.
 mount --bind "$root/etc/hosts" "$root/etc/hosts"
 on /tmp/router-hosts-1.1.0-linux-amd64/install.sh purge
 is_gone /etc/router-hosts /var/lib/router-hosts
+grep -q nas.lan "$root/etc/router-hosts-names.json" || fail "without a resolver, the purge left no export"
 [ "$(cat "$root/etc/hosts")" = "127.0.0.1 localhost" ] || fail "/etc/hosts has: $(cat "$root/etc/hosts")"

@@ -62,7 +62,7 @@ fi
 
 on apt-get remove -qy router-hosts >"$work/apt" 2>&1 || fail "$(cat "$work/apt")"
 is_gone /usr/bin/router-hosts /run/node
-! grep tv.lan "$root/etc/hosts" || fail "the removal left the names"
+! grep tv.lan "$root/etc/hosts" || fail "the removal left the node's block"
 [ -e "$root$daily.timer" ] || fail "the removal deleted the timer"
 cmp "$root/mnt/my nas"/*.backup "$work/daily.backup" || fail "the removal deleted the backup"
 [ -e "$root/var/lib/router-hosts/MEMBER" ] || fail "the removal deleted the data"
@@ -74,6 +74,7 @@ grep -q "cluster remove" "$work/apt" || fail "the purge did not say what it dele
 is_gone /run/node /etc/router-hosts /var/lib/router-hosts /etc/systemd/system/router-hosts.service.d \
     /usr/share/doc/router-hosts
 [ "$(cat "$root/etc/hosts")" = "127.0.0.1 localhost" ] || fail "/etc/hosts has: $(cat "$root/etc/hosts")"
+grep -q tv.lan "$root/etc/router-hosts-names.json" || fail "without a resolver, the purge left no export"
 kill "$cellar"
 
 # runs PROGRAM: whether the service runs this program.

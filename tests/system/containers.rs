@@ -245,10 +245,10 @@ fn the_package_connects_pi_hole_as_the_guide_says() {
 
     migrate_and_undo(&hosts, "router-hosts");
     cellar.run(&format!(
-        "router-hosts vip remove {VIP} --force; router-hosts cluster leave --yes"
+        "router-hosts vip remove {VIP} --force; router-hosts cluster leave --yes --drop-names"
     ));
     attic.run(&format!(
-        "router-hosts vip remove {VIP} --force; router-hosts cluster leave --yes"
+        "router-hosts vip remove {VIP} --force; router-hosts cluster leave --yes --drop-names"
     ));
     is_as_before(&switch, attic, &[OWN_LINE, DHCP]);
     is_as_before(&switch, cellar, &[OWN_LINE]);
@@ -322,7 +322,7 @@ fn the_image_connects_pi_hole_as_the_guide_says() {
         "0 running\n"
     );
     for host in [cellar, attic] {
-        host.run(&format!("{IN_IMAGE} cluster leave --yes"));
+        host.run(&format!("{IN_IMAGE} cluster leave --yes --drop-names"));
     }
     is_as_before(&switch, attic, &[OWN_LINE, DHCP]);
     is_as_before(&switch, cellar, &[OWN_LINE]);

@@ -295,7 +295,7 @@ fn the_steps_depend_on_the_version_and_the_settings_of_dnsmasq() {
 #[test]
 fn the_setup_asks_in_a_terminal_and_flags_answer_for_scripts() {
     let machine = Machine::boot();
-    let leave = "router-hosts cluster leave --yes";
+    let leave = "router-hosts cluster leave --yes --drop-names";
     machine.fails(&format!("{INIT} --connect"), &["no such resolver"]);
     machine.run(&format!(
         "test ! -e /etc/router-hosts; {LEASE}; echo domain=home.arpa >/etc/dnsmasq.conf; systemctl restart dnsmasq"

@@ -271,27 +271,27 @@ fn a_change_warns_and_each_removal_takes_the_reservations_away() {
             "{printed}"
         );
     };
-    removes("router-hosts router remove hall");
+    removes("router-hosts router remove hall --drop-names");
     assert_eq!((hall.run(files), lan.gets("hall", 1)), (before, None));
 
-    // The scripts of the packages run the first two commands.
-    for (remove, restore) in [
-        (
-            "systemctl stop router-hosts; router-hosts dns withdraw",
-            "router-hosts dns withdraw --undo; systemctl restart router-hosts",
-        ),
-        (
-            "router-hosts dns connect --undo",
-            "router-hosts dns connect --apply",
-        ),
-    ] {
-        removes(remove);
-        attic.run(&format!("test ! -e {DIRECTORY}/router-hosts"));
-        assert_eq!(lan.gets("attic", 1), None, "{remove}");
-        attic.run(restore);
-        lan.until_gets(&["attic"], 1, Some(20));
-    }
-    removes("router-hosts cluster leave --yes");
+    // The scripts of the packages run these commands.
+    let node_has_none = format!("test ! -e {DIRECTORY}/router-hosts");
+    attic.run(&format!(
+        "systemctl stop router-hosts; router-hosts dns withdraw; {node_has_none}"
+    ));
+    lan.until_gets(&["attic"], 1, Some(20));
+    attic.run("router-hosts dns withdraw --undo; systemctl restart router-hosts");
+    attic.until(&format!(
+        "test -e {DIRECTORY}/router-hosts; router-hosts host list"
+    ));
+    lan.until_gets(&["attic"], 1, Some(20));
+
+    removes("router-hosts dns connect --undo");
+    attic.run(&node_has_none);
+    assert_eq!(lan.gets("attic", 1), None);
+    attic.run("router-hosts dns connect --apply");
+    lan.until_gets(&["attic"], 1, Some(20));
+    removes("router-hosts cluster leave --yes --drop-names");
     attic.run(&format!("test ! -e {DIRECTORY}"));
     assert_eq!(lan.gets("attic", 1), None);
 }

@@ -119,7 +119,7 @@ ok' >/tmp/dhcp.leases",
     assert_eq!(router.run("cat /etc/dropbear/authorized_keys"), keys);
     until_fault(node, Value::Null);
 
-    node.run("router-hosts router remove 192.168.1.2");
+    node.run("router-hosts router remove 192.168.1.2 --drop-names");
     assert_eq!(router.files(), before);
     until_answers(node, 2, "nas.lan", "");
     until_answers(node, 11, "phone.lan", "");
@@ -281,7 +281,7 @@ fn a_failed_installation_leaves_the_router_as_it_was() {
     // The output of a login shell.
     node.run(r#"printf '#!/bin/sh\nprintf "error: no mail\\ntitle"; exec /usr/bin/ssh "$@"\n' >/run/tools/ssh"#);
     router.add(&node);
-    node.run("router-hosts router remove 192.168.1.2");
+    node.run("router-hosts router remove 192.168.1.2 --drop-names");
 
     // The node stops answering once the row is stored, so the command is killed between installation and confirmation.
     let before = router.files();

@@ -347,7 +347,7 @@ fn nodes_with_names_are_printed_with_addresses_and_a_stolen_one_has_the_key_of_a
     }
     let said = attic.run("router-hosts cluster remove cellar --stolen --yes");
     assert!(
-        said.contains("run `router-hosts router remove hall`, and add it again"),
+        said.contains("run `router-hosts router remove hall --drop-names`, and add it again"),
         "{said}"
     );
     assert_eq!(said.matches("the key for the router").count(), 2, "{said}");

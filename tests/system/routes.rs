@@ -207,7 +207,7 @@ fn a_hook_that_hangs_is_ended_at_a_stop_and_a_node_that_leaves_has_no_lines() {
 
     // Without the service, the command leaves the settings of dnsmasq.
     machine.run(&format!(
-        "router-hosts cluster leave --yes --no-service; test -f {SERVERS} -a ! -s {SERVERS}"
+        "router-hosts cluster leave --yes --drop-names --no-service; test -f {SERVERS} -a ! -s {SERVERS}"
     ));
     answers(&machine, "a.apps.lan A NXDOMAIN");
 }

@@ -30,6 +30,7 @@ pub mod flags;
 pub mod health_port;
 pub mod join;
 pub mod joined;
+pub mod keeping;
 mod known_nodes;
 mod learned;
 mod lookup;

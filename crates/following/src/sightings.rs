@@ -22,6 +22,16 @@ pub struct Sightings {
 }
 
 impl Sightings {
+    /// The entries of the previous reading.
+    pub fn entries(&self) -> BTreeSet<String> {
+        self.since.keys().cloned().collect()
+    }
+
+    /// Those of them that an edit elsewhere has replaced.
+    pub const fn outdated(&self) -> &BTreeSet<String> {
+        &self.outdated
+    }
+
     /// The memory after a reading with these `names`. An entry that is missing for a moment has not left.
     pub(crate) fn after(
         &self,

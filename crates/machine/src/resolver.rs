@@ -21,6 +21,7 @@ pub(crate) mod leases;
 mod line_store;
 pub(crate) mod listeners;
 pub(crate) mod local;
+mod lost_names;
 pub(crate) mod offer;
 pub(crate) mod own_line;
 mod park;
@@ -59,6 +60,7 @@ use facts::Facts;
 use find::Resolver;
 use hosts::{Hostname, sort};
 use line_store::LineStore;
+use lost_names::EarlierAnswers;
 use node_config::config::DnsConfig;
 use plan::Plan;
 use publish::resolver_settings as settings;
@@ -203,6 +205,10 @@ pub(crate) async fn undo(user: &impl User) -> Result<Connection, Failure> {
     let node = OwnNode::find()?;
     let was_read = reads_reservations(&node);
     let warning = reservations_warning(&node.config).filter(|_| was_read);
+    let mut earlier = None;
+    if Kind::connected(&node.config).is_some_and(|kind| kind != Kind::Other) {
+        earlier = Some(EarlierAnswers::ask(user).await);
+    }
     let mut undone = remove_additions(&node).await?;
     // The user may have written the table and the setting.
     if let Some(warning) = warning.filter(|_| !reads_reservations(&node)) {
@@ -223,6 +229,9 @@ pub(crate) async fn undo(user: &impl User) -> Result<Connection, Failure> {
         && Kind::all().any(|kind| kind.adapter().always_reads_second_file() && kind.runs())
     {
         reload_resolver(&node.config, &node.config.name, user).await?;
+    }
+    if let Some(earlier) = earlier {
+        undone.notes.extend(earlier.note(user).await);
     }
     undone.notes.extend(address_notes(&node));
     Ok(undone)

@@ -29,7 +29,7 @@ pub use dns_steps::connect;
 pub use entries::{Follow, NewRouter, follow, follow_here, follow_router, take_from_router};
 pub use existing::keep_existing;
 pub use gateway::Gateway;
-pub use leave::{leave, refuse_copy, report::Left};
+pub use leave::{Leave, leave, refuse_copy, report::Left};
 pub use new_node::{init, join, rejoin, renew_ended, return_to};
 pub use options::{Options, TakeOver};
 pub use recover::recover;

@@ -55,7 +55,9 @@ pub use newer_entries::{NewerEntries, Returned};
 pub use own_rows::{OwnRow, OwnRows, own_rows};
 use reading::Reading;
 pub use suspects::{ChangedAnswer, suspects};
-pub use uci_return::{UCI_FILE, move_to_uci};
+pub use uci_return::{
+    UCI_FILE, move_directives_to_uci, move_hosts_to_uci, uci_entries, without_uci_entries,
+};
 pub use uci_sections::has_dhcp_pool;
 pub use unread::unread_sources;
 

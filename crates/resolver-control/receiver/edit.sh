@@ -1,5 +1,5 @@
 #!/bin/sh
-# Reads and changes the router's own settings, for `migrate --router` and `router remove --keep-names`.
+# Reads and changes the router's own settings, for `migrate --router` and `router remove`.
 #
 # It runs after setup.sh in the user's own login, and is never installed: the key of the cluster cannot call it.
 # shellcheck disable=SC2154 # setup.sh sets these variables

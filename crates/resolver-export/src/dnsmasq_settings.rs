@@ -9,7 +9,12 @@ use hosts::{Host, Projection, RecordType};
 use std::collections::BTreeSet;
 
 /// A file for the `conf-dir` of dnsmasq.
-pub(crate) fn plain(published: &Projection, own_rules: &Settings, losses: &mut Losses) -> String {
+pub(crate) fn plain(
+    published: &Projection,
+    reserved: &[String],
+    own_rules: &Settings,
+    losses: &mut Losses,
+) -> String {
     let mut text = DNSMASQ_HEADER.to_owned();
     for host in in_line_order(published) {
         if has_name_without_domain(host) {
@@ -29,16 +34,12 @@ pub(crate) fn plain(published: &Projection, own_rules: &Settings, losses: &mut L
             .into_iter()
             .map(|line| line + "\n"),
     );
-    text.extend(
-        reservations(published)
-            .iter()
-            .map(|pair| format!("dhcp-host={pair}\n")),
-    );
+    text.extend(reserved.iter().map(|pair| format!("dhcp-host={pair}\n")));
     text
 }
 
 /// The lists of `pihole.toml`. Hosts, CNAME records and reservations are in those that the web UI of Pi-hole edits.
-pub(crate) fn pi_hole(published: &Projection, losses: &mut Losses) -> String {
+pub(crate) fn pi_hole(published: &Projection, reserved: &[String], losses: &mut Losses) -> String {
     let mut hosts = Vec::new();
     for host in in_line_order(published) {
         if host.ttl.is_some() {
@@ -62,7 +63,7 @@ pub(crate) fn pi_hole(published: &Projection, losses: &mut Losses) -> String {
         "{PI_HOLE_HEADER}[dns]\nhosts = {}\ncnameRecords = {}\n\n[dhcp]\nhosts = {}\n\n[misc]\ndnsmasq_lines = {}\n",
         toml_list(&hosts),
         toml_list(&cnames),
-        toml_list(&reservations(published)),
+        toml_list(reserved),
         toml_list(&others),
     )
 }
@@ -118,7 +119,7 @@ fn assumed_settings(published: &Projection, own_rules: &Settings) -> Settings {
 }
 
 /// Each as `MAC,ADDRESS`.
-fn reservations(published: &Projection) -> Vec<String> {
+pub(crate) fn reservations(published: &Projection) -> Vec<String> {
     let reserved = published.reservations(None);
     reserved
         .map(|(mac, address, _)| format!("{mac},{address}"))

@@ -1,29 +1,22 @@
 //! Fits the names into the existing settings of a dnsmasq that leaves the cluster.
 
+use dns::ShortNames;
 use dnsmasq::{Cname, HostEntry, SYSTEM_HOSTS, Settings, Value};
-use std::collections::BTreeSet;
+use hosts::Address;
+use std::collections::{BTreeMap, BTreeSet};
 
-/// The file with the directives. Its name is not that of this program: it is the user's, and `migrate` reads it.
+/// The file with the directives. Its name is not that of this program: it is the user's.
 pub const DNSMASQ_FILE: &str = "/etc/dnsmasq.d/local-names.conf";
 
 /// The names of the cluster, as lines for dnsmasq.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct DnsmasqNames {
-    /// Lines of a hosts file. Only there does `expand-hosts` add the domain.
+    /// Lines of a hosts file, each with one name. Only there does `expand-hosts` add the domain.
     pub hosts: Vec<String>,
     pub directives: Vec<String>,
 }
 
 impl DnsmasqNames {
-    /// The lines of a hosts file and of a settings file, without comments.
-    pub fn of_files(hosts: &str, directives: &str) -> Self {
-        let names = Self {
-            hosts: content(hosts).map(str::to_owned).collect(),
-            directives: content(directives).map(str::to_owned).collect(),
-        };
-        names.with_single_names_as_hosts()
-    }
-
     /// The lines of an export for [`crate::Resolver::Dnsmasq`].
     pub fn of_export(text: &str) -> Self {
         let mut names = Self::default();
@@ -42,14 +35,7 @@ impl DnsmasqNames {
 
     /// A CNAME that has become its addresses has an `address=` line. Among the user's entries, that would be a wildcard.
     fn with_single_names_as_hosts(mut self) -> Self {
-        let mut present = BTreeSet::new();
-        for line in &self.hosts {
-            let mut words = line.split_whitespace();
-            if let Some(address) = words.next() {
-                present.extend(words.map(|name| format!("{address} {name}")));
-            }
-        }
-
+        let present = BTreeSet::from_iter(self.hosts.clone());
         self.directives.retain(|line| {
             let rule = line.strip_prefix("address=/");
             match rule.and_then(|rule| rule.split_once('/')) {
@@ -108,36 +94,76 @@ impl DnsmasqNames {
         });
     }
 
-    /// The lines for a new hosts file, and for the settings file at `path`.
-    pub fn in_own_files(mut self, path: &'static str) -> Vec<(&'static str, Vec<String>)> {
-        self.directives.push(format!("addn-hosts={HOSTS_FILE}"));
-        vec![(HOSTS_FILE, self.hosts), (path, self.directives)]
+    /// Gives a host only its short name where dnsmasq completes that. With both, an edit of the full name would give two
+    /// addresses.
+    pub fn leave_out_completed(&mut self, short_names: &ShortNames) {
+        let mut short_lines = BTreeMap::new();
+        for line in &self.hosts {
+            if let Some((address, name)) = line.split_once(' ')
+                && !name.contains('.')
+                && let Ok(ip) = address.parse()
+                && let Some(domain) = short_names.domain(Address::new(ip))
+            {
+                short_lines.insert(format!("{line}.{}", domain.as_str()), line.clone());
+            }
+        }
+
+        // The short name takes the place of the full one, because the first line of an address gives its reverse name.
+        for line in &mut self.hosts {
+            if let Some(short) = short_lines.get(line) {
+                line.clone_from(short);
+            }
+        }
+        let mut seen = BTreeSet::new();
+        self.hosts.retain(|line| seen.insert(line.clone()));
     }
 
-    /// The lines for /etc/hosts, if dnsmasq reads that file, and for /etc/dnsmasq.conf.
-    pub fn in_system_files(self, reads_hosts: bool) -> Vec<(&'static str, Vec<String>)> {
-        let mut files = if reads_hosts {
-            vec![(SYSTEM_HOSTS, self.hosts), (MAIN_FILE, self.directives)]
-        } else {
-            vec![(MAIN_FILE, self.into_directives())]
-        };
-        files.retain(|(_, lines)| !lines.is_empty());
-        files
+    /// The lines for a new hosts file, and for the settings file at `path`.
+    pub fn in_own_files(mut self, path: &'static str) -> Vec<(&'static str, Vec<String>)> {
+        if !self.hosts.is_empty() {
+            self.directives.push(format!("addn-hosts={HOSTS_FILE}"));
+        }
+        vec![(HOSTS_FILE, self.hosts_lines()), (path, self.directives)]
+    }
+
+    /// The lines for /etc/hosts, and for /etc/dnsmasq.conf.
+    pub fn in_system_files(self) -> Vec<(&'static str, Vec<String>)> {
+        vec![
+            (SYSTEM_HOSTS, self.hosts_lines()),
+            (MAIN_FILE, self.directives),
+        ]
     }
 
     /// All names as directives, for a dnsmasq that can get no hosts file.
     pub fn into_directives(self) -> Vec<String> {
-        let mut lines = Vec::new();
-        for host in &self.hosts {
-            let mut words = host
-                .split_whitespace()
-                .take_while(|word| !word.starts_with('#'));
-            if let Some(address) = words.next() {
-                lines.extend(words.map(|name| format!("host-record={name},{address}")));
-            }
-        }
+        let entries = self.host_entries().into_iter();
+        let mut lines = Vec::from_iter(
+            entries.map(|(address, names)| format!("host-record={},{address}", names.join(","))),
+        );
         lines.extend(self.directives);
         lines
+    }
+
+    fn hosts_lines(&self) -> Vec<String> {
+        let entries = self.host_entries().into_iter();
+        entries
+            .map(|(address, names)| format!("{address} {}", names.join(" ")))
+            .collect()
+    }
+
+    /// The address and the names of each entry. A short name shares the entry of its full name, so one edit changes both.
+    fn host_entries(&self) -> Vec<(&str, Vec<&str>)> {
+        let mut entries = Vec::<(&str, Vec<&str>)>::new();
+        let mut by_label = BTreeMap::new();
+        for (address, name) in self.hosts.iter().filter_map(|line| line.split_once(' ')) {
+            let label = name.split_once('.').map_or(name, |(label, _)| label);
+            let first = *by_label.entry((address, label)).or_insert(entries.len());
+            match entries.get_mut(first) {
+                Some((_, names)) if name == label || *names == [label] => names.push(name),
+                _ => entries.push((address, vec![name])),
+            }
+        }
+        entries
     }
 }
 
@@ -167,6 +193,8 @@ pub fn content(text: &str) -> impl Iterator<Item = &str> {
         .filter(|line| !line.is_empty() && !line.starts_with('#'))
 }
 
-const HOSTS_FILE: &str = "/etc/hosts.local-names";
-const MAIN_FILE: &str = "/etc/dnsmasq.conf";
+/// The file with the hosts.
+pub const HOSTS_FILE: &str = "/etc/hosts.local-names";
+/// The main file of dnsmasq.
+pub const MAIN_FILE: &str = "/etc/dnsmasq.conf";
 const HEADER: &str = "# Names from a former router-hosts cluster. No program updates them.";

@@ -47,10 +47,13 @@ pub fn render(
     own_entries: &ResolverEntries,
 ) -> Result<Export, RestoreError> {
     let mut losses = Losses::default();
-    let published = published::select(rows, hosts_file, &mut losses)?.beside(own_entries);
+    let selected = published::select(rows, hosts_file, &mut losses)?;
+    // A host whose name is left to the resolver still has its reservation.
+    let reserved = dnsmasq_settings::reservations(&selected.reserving_for(own_entries));
+    let published = selected.beside(own_entries);
     let mut text = match resolver {
-        Resolver::Dnsmasq => dnsmasq_settings::plain(&published, own_rules, &mut losses),
-        Resolver::PiHole => dnsmasq_settings::pi_hole(&published, &mut losses),
+        Resolver::Dnsmasq => dnsmasq_settings::plain(&published, &reserved, own_rules, &mut losses),
+        Resolver::PiHole => dnsmasq_settings::pi_hole(&published, &reserved, &mut losses),
         Resolver::Unbound => unbound_settings::render(&published, &mut losses),
     };
     for (loss, rows) in losses.iter() {

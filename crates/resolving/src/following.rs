@@ -15,6 +15,7 @@ mod pause;
 pub(crate) mod readings;
 mod report;
 mod state;
+mod stored_reading;
 mod text;
 mod unfollowed;
 mod view;
@@ -39,6 +40,7 @@ use crate::commit::commit;
 
 pub use local::{LocalResolver, followed_keys};
 pub use pause::Pause;
+pub use stored_reading::StoredReading;
 pub(crate) use writer::{Router, Target};
 
 /// What a node needs to follow resolvers.

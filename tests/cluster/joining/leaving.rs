@@ -102,7 +102,12 @@ fn a_machine_leaves_its_own_cluster_joins_another_and_leaves_that() {
     let hint = nas.leave(&[]).refused(5, "UNAVAILABLE").hint;
     assert!(hint.contains("--force"), "{hint}");
     assert!(nas.dir.join("data/MEMBER").exists());
-    assert_eq!(nas.leave(&["--force"]).json()["is_still_member"], true);
+    let left = nas.leave(&["--force"]).json();
+    assert_eq!(left["is_still_member"], true);
+    // It may have had the last copy of the names.
+    let export = left["export"].as_str().unwrap();
+    assert!(fs::read_to_string(export).unwrap().contains("nas.lan"));
+    fs::remove_file(export).unwrap();
     nas.assert_empty();
 }
 

@@ -442,7 +442,7 @@ fn in_front_of_dnsmasq_a_terminal_is_offered_the_sharing_and_a_script_the_comman
         &["router-hosts migrate --url http://127.0.0.1:8081"],
     );
     machine.run(&lacks(CONFIG, "shared_rewrites"));
-    machine.run("router-hosts cluster leave --yes");
+    machine.run("router-hosts cluster leave --yes --drop-names");
 
     let typed = format!(r"printf 'y\nn\nn\n' | script -qec '{INIT} --connect' /dev/null");
     has(

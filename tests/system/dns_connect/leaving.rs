@@ -1,7 +1,7 @@
 //! `cluster leave` leaves the names in the resolver's own settings.
 
 use super::moving_in::{answers, with_dnsmasq, with_unbound};
-use super::{ADD, APPLY, INIT, LEASE, Machine, RESERVE, has, serves_leases};
+use super::{ADD, APPLY, INIT, LEASE, Machine, RESERVE, UNDO, has, serves_leases};
 
 #[test]
 fn dnsmasq_keeps_the_names_beside_its_own_static_lease() {
@@ -12,15 +12,11 @@ fn dnsmasq_keeps_the_names_beside_its_own_static_lease() {
     ));
 
     start_asking(&machine);
-    let said = machine
-        .run(r"printf '\ny\n' | script -qec 'router-hosts cluster leave -f table' /dev/null");
+    let said =
+        machine.run(r"printf 'y\n' | script -qec 'router-hosts cluster leave -f table' /dev/null");
     has(
         &said,
-        &[
-            "Keep the current names in the settings of dnsmasq?",
-            "The names stay, without their tags",
-            "no difference",
-        ],
+        &["The names stay, without their tags", "no difference"],
     );
     assert!(!said.contains("short name"), "{said}");
     was_never_denied(&machine);
@@ -63,7 +59,7 @@ fn one_of_two_nodes_hands_over_the_names_first_and_takes_them_back_if_it_stays()
     let before = machine.run(settings);
     let said = machine.run(&format!(
         r#"{{ echo y; timeout 60 sh -c 'until grep -qs "all the same" /run/said; do sleep 0.2; done'; {settings} >/run/asked; echo n; }} |
-        script -qefc 'router-hosts cluster leave --keep-names -f table' /run/said || true"#
+        script -qefc 'router-hosts cluster leave -f table' /run/said || true"#
     ));
     has(&said, &["without attic", "not removed"]);
     assert_eq!(machine.run("cat /run/asked"), before);
@@ -99,7 +95,7 @@ fn a_followed_node_that_stays_takes_its_kept_names_for_no_edit() {
     );
     let said = machine.run(
         r#"{ echo y; timeout 60 sh -c 'until grep -qs "all the same" /run/said; do sleep 0.2; done'; echo n; } |
-        PATH=/run/disk/slow:$PATH script -qefc 'router-hosts cluster leave --keep-names -f table' /run/said || true"#,
+        PATH=/run/disk/slow:$PATH script -qefc 'router-hosts cluster leave -f table' /run/said || true"#,
     );
     has(&said, &["not removed"]);
     assert_eq!(machine.run(rows), before);
@@ -118,7 +114,7 @@ pub(super) fn with_second_node() -> Machine {
     let invitation = machine.json("router-hosts cluster invite");
     machine.run(&format!(
         "cd /run/disk; router-hosts cluster join {} --name cellar --address 127.0.0.1:50062 --dir cellar --no-service
-        setsid router-hosts serve --config cellar/node.toml >cellar.log 2>&1 </dev/null &",
+        setsid router-hosts serve --config cellar/node.toml >cellar.log 2>&1 </dev/null & echo $! >cellar.pid",
         invitation["token"]
     ));
     machine.until("router-hosts status | grep '\"voter\"'");
@@ -163,23 +159,34 @@ fn a_cname_into_a_wildcard_is_kept_as_a_host() {
 fn nothing_is_deleted_until_the_resolver_has_the_names() {
     let machine = with_dnsmasq("domain=lan");
     add_names(&machine);
-    machine.run("systemctl stop router-hosts");
-    machine.fails(LEAVE, &["cannot keep the names", "nothing was deleted"]);
-    machine.run("systemctl restart router-hosts");
-    machine.until("router-hosts host get tv.lan");
-    machine.until("dig @127.0.0.1 +short uncached.apps.lan | grep -x 192.168.1.9");
-
     let file = "/etc/dnsmasq.d/local-names.conf";
     machine.run(&format!("touch {file}; mount --bind -o ro {file} {file}"));
-    machine.fails(LEAVE, &[file, "the names are saved in"]);
+    machine.fails(LEAVE, &[file, "--drop-names"]);
     machine.run(&format!(
         "test -d /var/lib/router-hosts/raft; test ! -e /etc/hosts.local-names; umount {file}; systemctl stop router-hosts"
     ));
+
+    // The data of a stopped node has the names, too.
     has(
         &machine.run(&format!("{LEAVE} -f table")),
-        &["no difference"],
+        &["The resolver keeps the names", "not compared"],
     );
     has_names_after_restart(&machine, "dnsmasq");
+}
+
+#[test]
+fn a_node_without_a_quorum_leaves_the_names_to_a_stopped_resolver() {
+    let machine = with_second_node();
+    machine.run("kill -9 $(cat /run/disk/cellar.pid); systemctl stop dnsmasq");
+    machine.run(&format!("{LEAVE} --force"));
+    has_names_after_restart(&machine, "dnsmasq");
+}
+
+#[test]
+fn a_disconnection_lists_the_names_that_the_resolver_loses() {
+    let machine = with_unbound("");
+    add_names(&machine);
+    has(&machine.run(UNDO), &["has lost", "tv.lan", "apps.lan"]);
 }
 
 #[test]
@@ -235,7 +242,7 @@ fn has_names_after_restart(machine: &Machine, service: &str) {
     }
 }
 
-const LEAVE: &str = "router-hosts cluster leave --yes --keep-names";
+const LEAVE: &str = "router-hosts cluster leave --yes";
 
 #[test]
 fn unbound_warns_of_what_a_public_domain_loses_and_keeps_own_data_below_its_wildcard() {

@@ -313,10 +313,8 @@ fn pi_hole_has_no_line_of_a_removed_package() {
     let machine = connected();
     let lines = machine.run(LINES);
     super::removal::debian(&machine, "remove");
-    assert!(!machine.run(LINES).contains('='));
-    machine.until(&format!(
-        "{ANSWERS}; ! dig @127.0.0.1 +short tv.lan | grep 192"
-    ));
+    assert!(!machine.run(LINES).contains("router-hosts"));
+    machine.until("dig @127.0.0.1 +short tv.lan | grep -x 192.168.1.7");
     super::removal::debian(&machine, "configure");
     assert_eq!(machine.run(LINES), lines);
     // `systemctl restart` returns before the node has opened its port.

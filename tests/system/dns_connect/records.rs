@@ -108,8 +108,9 @@ fn unbound_follows_the_zones_by_transfer() {
 
     super::removal::debian(&machine, "remove");
     let left = "find /etc/unbound /var/lib/unbound -type f -path '*router-hosts*'; dig @127.0.0.1 +short tv.home.arpa";
-    assert_eq!(machine.run(left), "");
+    assert_eq!(machine.run(left), "192.168.1.7\n");
     super::removal::debian(&machine, "configure");
+    machine.run("test ! -e /etc/unbound/unbound.conf.d/local-names.conf");
     machine.until("dig @127.0.0.1 +short tv.home.arpa | grep -x 192.168.1.7");
 
     // As after a boot, before the node runs.

@@ -15,7 +15,6 @@ const ASK: &str = "for name in cloud.example.com w.apps.example.com tv.internal;
     dig @127.0.0.1 +short +tries=1 $name; done | xargs";
 
 const OWN: &str = "192.168.1.8 192.168.1.9 192.168.1.7";
-const PUBLIC: &str = "8.0.0.1 8.0.0.1 8.0.0.1";
 
 const WITHDRAW: &str = include_str!("../../../dist/withdraw.sh");
 
@@ -58,7 +57,7 @@ fn answers(machine: &Machine, addresses: &str) {
 }
 
 #[test]
-fn a_removed_deb_changes_no_answer_until_it_is_installed_again() {
+fn a_removed_deb_leaves_the_names_and_the_next_installation_takes_them_over() {
     let machine = Machine::boot();
     machine.run(&format!("{UPSTREAM}; systemctl restart dnsmasq"));
     connect(&machine, "--local lan");
@@ -71,95 +70,100 @@ fn a_removed_deb_changes_no_answer_until_it_is_installed_again() {
     // dpkg repeats the script after a failed removal.
     for _ in 0..2 {
         debian(&machine, "remove");
-        assert_eq!(machine.run(ASK).trim(), PUBLIC);
+        assert_eq!(machine.run(ASK).trim(), OWN);
     }
     assert_eq!(
         machine.run("dig @127.0.0.1 +short laptop.lan; cat /etc/hosts"),
-        "8.0.0.1\n127.0.0.1 localhost\n"
+        "127.0.0.1 localhost\n"
     );
     debian(&machine, "configure");
     answers(&machine, OWN);
     serves_leases(&machine, "lan");
     assert_eq!(machine.run(FILES), connected);
+    machine.run("test ! -e /etc/hosts.local-names; router-hosts host update cloud.example.com --ip 192.168.1.18");
+    moving_in::answers(&machine, "cloud.example.com", "192.168.1.18");
 }
 
 const PURGE: &str = include_str!("../../../dist/purge.sh");
 
-/// A machine that has migrated one host from each of two files.
-fn migrated() -> Machine {
-    let machine = moving_in::with_dnsmasq("host-record=nas.lan,10.0.0.7");
-    machine.run(&format!(
-        "echo 10.0.0.6 tv.lan >>/etc/hosts; systemctl restart dnsmasq; {INIT} --connect --entries leave; router-hosts migrate --yes"
-    ));
+/// A followed dnsmasq with three hosts. Its job is stopped after the first edit, so the other two entries are only outdated.
+fn with_edited_entries() -> Machine {
+    let machine = moving_in::with_dnsmasq(
+        "local=/lan/ host-record=nas.lan,10.0.0.8 host-record=pc.lan,10.0.0.5 host-record=old.lan,10.0.0.4 host-record=own.lan,10.0.0.3",
+    );
+    machine.run(&format!("{INIT} --connect"));
+    machine.until("router-hosts host get nas.lan -f json | grep resolver:movable");
+    machine.run("router-hosts host update nas.lan --ip 10.0.0.28 --move");
+    machine.until("grep '^#.*nas.lan' /etc/dnsmasq.conf");
+    machine.run(
+        "systemctl stop router-hosts-edits
+        router-hosts host update pc.lan --ip 10.0.0.25 --move; router-hosts host delete old.lan --move
+        router-hosts host add tv.lan 10.0.0.7; router-hosts record add memo.lan TXT x
+        router-hosts record add '*.apps.lan' A 10.0.0.9",
+    );
+    machine.until("router-hosts status -f json | grep 'FOLLOW_OUTDATED\\|old.lan'");
     machine
 }
 
 #[test]
-fn migrated_entries_are_back_while_the_package_is_removed_and_after_a_purge() {
-    let machine = migrated();
-    machine.run("router-hosts host update nas.lan --ip 10.0.0.8 --wait");
+fn a_purge_keeps_the_current_names_and_brings_no_old_address_back() {
+    let machine = with_edited_entries();
     debian(&machine, "remove");
-    moving_in::answers(&machine, "nas.lan", "10.0.0.7");
-    debian(&machine, "configure");
-    moving_in::answers(&machine, "nas.lan", "10.0.0.8");
-
-    debian(&machine, "remove");
-    assert!(!machine.run(PURGE).contains("are saved in"));
+    machine.run(PURGE);
     machine.run("systemctl restart dnsmasq");
-    moving_in::answers(&machine, "nas.lan", "10.0.0.7");
-    moving_in::answers(&machine, "tv.lan", "10.0.0.6");
+    for (query, answer) in [
+        ("nas.lan", "10.0.0.28"),
+        ("pc.lan", "10.0.0.25"),
+        ("old.lan", "NXDOMAIN"),
+        ("tv.lan", "10.0.0.7"),
+        ("memo.lan TXT", "x"),
+        ("wiki.apps.lan", "10.0.0.9"),
+    ] {
+        moving_in::answers(&machine, query, answer);
+    }
+
+    // A name with its own entry has got no second one.
+    machine.run("sed -i s/10.0.0.3/10.0.0.33/ /etc/dnsmasq.conf; systemctl restart dnsmasq");
+    moving_in::answers(&machine, "own.lan", "10.0.0.33");
 }
 
 #[test]
-fn no_old_address_returns_beside_an_installed_export() {
-    let machine = migrated();
-    machine.run(
-        "router-hosts host update tv.lan --ip 10.0.0.66; router-hosts host delete nas.lan --wait
-        router-hosts export --to dnsmasq >/etc/dnsmasq.d/names.conf",
-    );
-    has(
-        &machine.run("router-hosts cluster leave --yes -f table"),
-        &["/etc/hosts: `10.0.0.6 tv.lan` does not return"],
-    );
-    machine.run("grep -x '10.0.0.6 tv.lan' /etc/entries-before-router-hosts.txt");
+fn what_is_edited_while_the_package_is_removed_counts_after_the_next_installation() {
+    let machine = with_edited_entries();
+    debian(&machine, "remove");
+    machine.run("sed -i s/10.0.0.7/10.0.0.17/ /etc/hosts.local-names");
+    debian(&machine, "configure");
+    machine.until("router-hosts host get tv.lan | grep 10.0.0.17");
+    moving_in::answers(&machine, "tv.lan", "10.0.0.17");
+    moving_in::answers(&machine, "nas.lan", "10.0.0.28");
     assert_eq!(
-        machine.run("dig @127.0.0.1 +short tv.lan nas.lan"),
-        "10.0.0.66\n10.0.0.7\n"
+        machine.run("cat /etc/hosts.local-names"),
+        "10.0.0.17 tv.lan\n"
     );
+    machine.until("router-hosts status -f table | tee /dev/stderr | grep ^healthy");
 }
 
 #[test]
-fn the_last_node_saves_the_migrated_entries_of_a_router_when_it_leaves() {
-    let machine = migrated();
-    machine.run("cd /etc/router-hosts/migration; mv resolver.json router-gate.json");
-    let saved = "/etc/entries-before-router-hosts.txt";
+fn without_a_resolver_the_last_node_leaves_an_export_that_a_purge_keeps() {
+    let machine = Machine::boot();
+    let export = "/etc/router-hosts-names.json";
+    machine.run(&format!(
+        "{INIT}; {ADD}; router-hosts record add memo.lan TXT x"
+    ));
     has(
         &machine.run("router-hosts cluster leave --yes -f table"),
-        &["from the router gate", saved],
+        &[export],
     );
-    machine.run(&format!("grep -x host-record=nas.lan,10.0.0.7 {saved}"));
-}
 
-#[test]
-fn migrated_entries_that_cannot_return_are_saved() {
-    let machine = migrated();
-    machine.run("sed -i /nas.lan/d /etc/dnsmasq.conf; cp -a /etc/router-hosts/migration /run");
-    let saved = "/etc/entries-before-router-hosts";
+    machine.run(&format!(
+        "{INIT}; router-hosts import {export}; rm {export}"
+    ));
+    debian(&machine, "remove");
+    machine.run(PURGE);
     has(
-        &machine.run("router-hosts cluster leave --yes -f table"),
-        &["are back in /etc/hosts", saved],
+        &machine.run(&format!("cat {export}")),
+        &["tv.lan", "memo.lan"],
     );
-    moving_in::answers(&machine, "tv.lan", "10.0.0.6");
-    machine.run(&format!("grep -x host-record=nas.lan,10.0.0.7 {saved}.txt"));
-
-    // A purge finds such a journal after `dns withdraw` has failed.
-    machine.run(
-        "cp -a /run/migration /etc/router-hosts; cd /etc/router-hosts/migration
-        mkdir adguard-1; echo rewrite.lan >adguard-1/resolver.json",
-    );
-    has(&machine.run(PURGE), &[saved]);
-    machine.run(&format!("grep -q host-record=nas.lan {saved}.resolver.*"));
-    machine.run(&format!("grep -q rewrite.lan {saved}.resolver.*"));
 }
 
 /// The functions of OpenWrt for packages, on a further overlay.
@@ -168,7 +172,7 @@ echo 'default_prerm() { /etc/init.d/router-hosts stop; }; default_postinst() { /
 mount -t overlay overlay -o "lowerdir=/run/functions:$(readlink -f /lib)" "$(readlink -f /lib)""#;
 
 #[test]
-fn a_removed_ipk_changes_no_answer_and_an_upgrade_keeps_all() {
+fn a_removed_ipk_leaves_the_names_and_an_upgrade_keeps_all() {
     let machine = Machine::boot();
     machine.run(&format!("{UPSTREAM}\n{OPENWRT}\n{FUNCTIONS}"));
     connect(&machine, "");
@@ -186,11 +190,8 @@ fn a_removed_ipk_changes_no_answer_and_an_upgrade_keeps_all() {
 
     let printed = run_script(&machine, &prerm, "PKG_UPGRADE=0 sh $script remove");
     has(&printed, &["Restarted dnsmasq."]);
-    assert_eq!(machine.run(ASK).trim(), PUBLIC);
-    assert_eq!(
-        machine.run("cat /run/committed; ls /tmp/hosts"),
-        "/corp/127.0.0.9\ndhcp.cfg01411c\n"
-    );
+    assert_eq!(machine.run(ASK).trim(), OWN);
+    assert_eq!(machine.run("ls /tmp/hosts"), "dhcp.cfg01411c\n");
     run_script(&machine, &postinst, "PKG_UPGRADE=0 sh $script configure");
     answers(&machine, OWN);
     assert_eq!(machine.run(settings), connected);

@@ -81,7 +81,7 @@ fn the_steps_of_the_readme_leave_no_warning() {
     assert!(!machine.run(STATUS).contains("warning"));
 
     super::removal::debian(&machine, "remove");
-    assert_eq!(machine.run(own), "127.0.1.1\n");
+    assert_eq!(machine.run(&format!("{own} | sort -u")), "192.168.10.2\n");
     super::removal::debian(&machine, "configure");
     machine.until(&format!("[ \"$({own} | sort -u)\" = 192.168.10.2 ]"));
     machine.run(&format!("{UNDO}; grep -x '127.0.1.1\tattic' /etc/hosts"));
@@ -102,7 +102,7 @@ fn the_reverse_name_of_the_machine_stays() {
             "dns.lan.\n192.168.10.2\n"
         );
     }
-    machine.run("router-hosts migrate --undo --yes; router-hosts cluster leave --yes");
+    machine.run("router-hosts migrate --undo --yes; router-hosts cluster leave --yes --drop-names");
     assert_eq!(machine.run("cat /etc/hosts"), hosts);
 
     // dnsmasq reads all other files after /etc/hosts.
@@ -146,7 +146,9 @@ fn a_migration_keeps_the_reverse_name_of_a_connected_machine_and_names_harmless_
             machine.run("dig @127.0.0.1 +short -x 192.168.10.2"),
             reverse_name
         );
-        machine.run("router-hosts migrate --undo --yes; router-hosts cluster leave --yes");
+        machine.run(
+            "router-hosts migrate --undo --yes; router-hosts cluster leave --yes --drop-names",
+        );
         assert_eq!(machine.run("cat /etc/hosts"), hosts);
     }
 }

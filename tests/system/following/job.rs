@@ -17,14 +17,13 @@ const HOME: &str = "/etc/dnsmasq.d/home.conf";
 /// Prints the disabled lines of its input files.
 const DISABLED: &str = "sed -n 's/^# moved to router-hosts: //p'";
 
-with_each_resolver!(an_edit_disables_its_whole_group_and_a_removal_gives_it_back);
+with_each_resolver!(an_edit_disables_its_whole_group_and_a_removal_enables_nothing);
 
-fn an_edit_disables_its_whole_group_and_a_removal_gives_it_back(resolver: Resolver) {
+fn an_edit_disables_its_whole_group_and_a_removal_enables_nothing(resolver: Resolver) {
     let switch = Switch::boot();
     let a = resolver.machine(&switch, "a", 11);
     resolver.deploy(&a, ENTRIES);
     let file = resolver.file();
-    let original = a.run(&format!("cat {file}"));
     consent(&a, "nas.lan");
 
     a.run("router-hosts host update nas.lan --ip 10.0.0.17 --move");
@@ -38,8 +37,8 @@ fn an_edit_disables_its_whole_group_and_a_removal_gives_it_back(resolver: Resolv
     assert_eq!(a.restarts().split(' ').count(), 1);
 
     a.run("systemctl stop router-hosts; router-hosts dns withdraw");
-    assert_eq!(a.run(&format!("cat {file}")), original);
-    until_addresses(&a, "nas.lan", "10.0.0.7");
+    assert_eq!(a.run(&format!("{DISABLED} {file}")), disabled);
+    until_addresses(&a, names, "10.0.0.17 10.0.0.17 10.0.0.9 10.0.0.8");
     a.run("router-hosts dns withdraw --undo; systemctl restart router-hosts");
     assert_eq!(a.run(&format!("{DISABLED} {file}")), disabled);
     until_addresses(&a, "files.lan", "10.0.0.17");
@@ -365,7 +364,7 @@ fn pi_hole_loses_a_moved_line_beside_its_shared_list() {
     a.until("router-hosts status");
 
     a.run("systemctl stop router-hosts; router-hosts dns withdraw");
-    until_addresses(&a, "wiki.b.lan wiki.apps.lan", "10.0.0.9 10.0.0.9");
+    until_addresses(&a, "wiki.b.lan wiki.apps.lan", "10.0.0.9 10.0.0.19");
 }
 
 #[test]
@@ -411,7 +410,13 @@ fn on_openwrt_the_node_starts_the_job_which_waits_for_luci() {
     a.run("grep -x 'option name radio' /etc/config/dhcp");
 
     a.run("/etc/init.d/router-hosts stop; router-hosts dns withdraw");
-    until_addresses(&a, names, "192.168.1.8 192.168.1.7 192.168.1.6");
+    until_addresses(&a, names, "192.168.1.18 192.168.1.17 192.168.1.16");
+
+    // A later edit in LuCI gives one address.
+    a.run("sed -i '/^#/!s/1.18/1.28/; T; :rest; n; b rest' /etc/config/dhcp; /etc/init.d/dnsmasq restart");
+    let rows = a.run("grep -v '^#' /etc/config/dhcp | grep 'name.*nas'");
+    assert_eq!(rows, "\toption name 'nas'\n");
+    until_addresses(&a, "nas.home nas", "192.168.1.28 192.168.1.28");
 }
 
 #[test]

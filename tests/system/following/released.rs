@@ -7,7 +7,7 @@ use std::fs;
 const ARCHIVE: &[u8] = include_bytes!("../../released/0.10.0-format-17.tar.gz");
 
 #[test]
-fn a_name_that_a_release_has_moved_stays_moved_and_a_removal_gives_its_entries_back() {
+fn a_name_that_a_release_has_moved_stays_moved_and_a_removal_keeps_it() {
     let switch = Switch::boot();
     let attic = machine(&switch, "attic", 11);
     let path = format!("/proc/{}/root/tmp/archive", attic.process());
@@ -23,7 +23,7 @@ fn a_name_that_a_release_has_moved_stays_moved_and_a_removal_gives_its_entries_b
     attic.until("router-hosts explain nas.lan -f table | grep 'disabled.*10.0.0.7'");
 
     attic.run("systemctl stop router-hosts; router-hosts dns withdraw");
-    until_addresses(&attic, names, "10.0.0.7 10.0.0.7 10.0.0.8");
+    until_addresses(&attic, names, moved);
     attic.run("router-hosts dns withdraw --undo; systemctl restart router-hosts");
     until_addresses(&attic, names, moved);
 

@@ -54,7 +54,7 @@ fn the_installation_keeps_dhcp_and_the_staged_changes_of_the_user() {
     // A restart would give way to the other server.
     router.add(&node);
     router.run("grep dhcp-range /var/etc/dnsmasq.conf.main");
-    node.run("router-hosts router remove 192.168.1.2");
+    node.run("router-hosts router remove 192.168.1.2 --drop-names");
     router.run("grep dhcp-range /var/etc/dnsmasq.conf.main; rm /tmp/dhcp-check");
     node.fails(
         &router.add_command(),
@@ -202,7 +202,7 @@ fn a_router_is_added_before_the_first_host_and_cleaned_by_the_last_node() {
             && advice.contains("do not need this address"),
         "{advice}"
     );
-    node.run("router-hosts cluster leave --yes");
+    node.run("router-hosts cluster leave --yes --drop-names");
     assert_eq!(router.files(), before);
 }
 

@@ -54,6 +54,28 @@ fn a_router_with_a_node_hands_its_sections_over() {
 }
 
 #[test]
+fn a_removed_router_gets_one_row_for_each_name_that_it_lacks() {
+    let switch = Switch::boot();
+    let node = first_node(&switch);
+    node.run(
+        "router-hosts host add radio.lan 192.168.1.30 --alias music.lan
+        router-hosts host add pump.lan 192.168.1.31 --alias www.lan",
+    );
+    let router = Router::boot(&switch, 2);
+    router.run(SECTIONS);
+    router.add(&node);
+    node.run(&format!("{TYPING} router-hosts router remove 192.168.1.2"));
+
+    let rows = router.run(r"grep 'option name' /etc/config/dhcp | grep -E 'radio|music|pump|www'");
+    assert_eq!(
+        rows,
+        "option name radio.lan\n\toption name 'pump.lan'\n\toption name 'www.lan'\n"
+    );
+    router.run("sed -i s/1.30/1.32/ /etc/config/dhcp; /etc/init.d/dnsmasq restart");
+    until_answers(&node, 2, "radio.lan www.lan", "192.168.1.32 192.168.1.31");
+}
+
+#[test]
 fn a_router_whose_node_was_off_gives_up_a_name_and_takes_it_back() {
     let switch = Switch::boot();
     let other = first_node(&switch);
@@ -175,6 +197,7 @@ impl Home<'_> {
             self.until_both_answer(&format!("{name}.lan"), &address);
             assert_eq!(sections.matches(&address).count(), 1, "{name}: {sections}");
         }
+        assert_eq!(sections.matches("192.168.1.30").count(), 1, "{sections}");
     }
 
     /// The command must change nothing while rpcd has a saved edit, or may roll back. Applied edits leave an empty file.

@@ -96,7 +96,7 @@ fn a_followed_router_hands_its_names_over_at_a_migration_and_at_its_removal() {
     node.run(&format!("{migrate} --undo"));
     node.fails("router-hosts host delete proxmox.lan", &["lives in"]);
 
-    node.run("router-hosts router remove 192.168.1.2");
+    node.run("router-hosts router remove 192.168.1.2 --drop-names");
     node.until("router-hosts host update proxmox.lan --comment ours");
     until_answers(&node, 11, "proxmox.lan", "192.168.1.5");
     node.run("router-hosts dns follow --router 192.168.1.2 --off");
@@ -191,7 +191,7 @@ fn a_removed_router_keeps_the_names_and_starts_with_its_own_static_lease() {
     };
     add_router();
     let remove = "router-hosts router remove 192.168.1.2";
-    let printed = node.run(&format!("{remove} -f table"));
+    let printed = node.run(&format!("{remove} --drop-names -f table"));
     let leases: Vec<_> = printed
         .lines()
         .filter(|line| line.starts_with("dhcp-host"))
@@ -203,13 +203,8 @@ fn a_removed_router_keeps_the_names_and_starts_with_its_own_static_lease() {
         &format!("{TYPING} DROPBEAR_PASSWORD=mistyped {remove} --keep-names"),
         &["refused the login"],
     );
-    let said = node.run(&format!(
-        "echo | {TYPING} script -qec '{remove} -f table' /dev/null"
-    ));
-    assert!(
-        said.contains("Keep the current names") && said.contains("no difference"),
-        "{said}"
-    );
+    let said = node.run(&format!("{TYPING} {remove} -f table"));
+    assert!(said.contains("no difference"), "{said}");
 
     router.reboot();
     assert_eq!(dig(&node, 2, names), answers);

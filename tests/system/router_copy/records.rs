@@ -128,7 +128,7 @@ fn a_removal_waits_for_the_restart_with_new_records() {
     node.run("router-hosts record add '*.apps.lan' A 192.168.1.9");
     until(|| router.try_run("test -e /tmp/starting"));
 
-    node.run("router-hosts router remove 192.168.1.2");
+    node.run("router-hosts router remove 192.168.1.2 --drop-names");
     assert_eq!(router.run("cat /tmp/starts"), "receiver\nremoval\n");
     assert_eq!(dig(&node, 2, "wiki.apps.lan"), "");
 }

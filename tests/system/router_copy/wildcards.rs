@@ -117,7 +117,7 @@ fn a_cname_is_a_warning_only_until_its_target_exists() {
         "NOT_SERVED",
     ));
 
-    let removed = node.run("router-hosts router remove 192.168.1.2 -f table");
+    let removed = node.run("router-hosts router remove 192.168.1.2 --drop-names -f table");
     assert!(removed.contains("no longer answers the names"), "{removed}");
     node.run("router-hosts host export | grep '^192.168.1.7 tv.lan'");
 }

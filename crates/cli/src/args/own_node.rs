@@ -126,9 +126,8 @@ pub(crate) enum Existing {
         /// Do not tell the other nodes, because they are gone
         #[arg(long)]
         force: bool,
-        /// Leave the current names as the resolver's own settings
-        #[arg(long)]
-        keep_names: bool,
+        #[command(flatten)]
+        names: super::router::KeptNames,
         /// Do not ask
         #[arg(long, short)]
         yes: bool,
@@ -173,11 +172,10 @@ Example:
 
 const LEAVE_HELP: &str = "\
 The command undoes `init` and `join`. It asks, has the cluster remove this
-node, and stops the service. Then it deletes the data and keys of the node, and its names
-in the hosts file. With the only node, all hosts are lost: export them first.
+node, and stops the service. Then it deletes the data and keys of the node.
 
-It offers to keep the names in the settings of dnsmasq, Pi-hole or Unbound, and then compares
-the answers. With --yes, only --keep-names does that.
+The resolver keeps the current names in its own settings, and the command compares its
+answers. Without a resolver, the last node saves them in a file.
 
 Example:
   router-hosts cluster leave";

@@ -14,17 +14,27 @@ pub(crate) enum Router {
     /// List the routers, with the state of their answers
     #[command(after_help = "Example:\n  router-hosts router list")]
     List,
-    /// Remove a router, and its copy of the names (admin role)
+    /// Remove a router; a copy of the names becomes its own settings (admin role)
     #[command(
-        after_help = "Examples:\n  router-hosts router remove 192.168.1.2\n  router-hosts router remove 192.168.1.2 --keep-names"
+        after_help = "For a router with a copy, your ssh logs in once. --drop-names needs no login.\n\nExamples:\n  router-hosts router remove 192.168.1.2\n  router-hosts router remove 192.168.1.2 --drop-names"
     )]
     Remove {
         /// Its name or address
         name: String,
-        /// Leave the current names as its own settings; your ssh logs in once
-        #[arg(long)]
-        keep_names: bool,
+        #[command(flatten)]
+        names: KeptNames,
     },
+}
+
+/// What `router remove` and `cluster leave` do with the names.
+#[derive(Args, Debug)]
+pub(crate) struct KeptNames {
+    /// Leave the current names as the resolver's own settings [default]
+    #[arg(long)]
+    keep_names: bool,
+    /// Let the resolver lose the names of the cluster
+    #[arg(long, conflicts_with = "keep_names")]
+    pub(crate) drop_names: bool,
 }
 
 /// Arguments of `router add`.

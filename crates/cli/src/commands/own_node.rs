@@ -101,7 +101,6 @@ fn options(setup: SetupArgs, mode: NodeMode, output: &Output) -> Options {
         dir,
         no_service: node.no_service,
         yes: mode.yes,
-        keep_names: false,
         name,
         host_name: host_name(),
         address: node.address,
@@ -147,14 +146,14 @@ pub(super) fn existing(command: Existing, global: &Global) -> ExitCode {
                 dir,
                 no_service,
                 force,
-                keep_names,
+                names,
                 yes,
             } => {
-                let options = Options {
-                    keep_names,
-                    ..at(dir, no_service, yes)
+                let choices = setup::Leave {
+                    force,
+                    drop_names: names.drop_names,
                 };
-                output.report(&setup::leave(&options, force, user).await?)
+                output.report(&setup::leave(&at(dir, no_service, yes), choices, user).await?)
             }
         }
     })

@@ -2,9 +2,9 @@
 
 mod existing;
 
+use super::new_request;
 #[cfg(feature = "node")]
 use super::own_node::terminal::Terminal;
-use super::{new_request, prompt};
 use crate::args::router::{Add, FRITZBOX, Router};
 use client::flags::Entries;
 use client::output::{Format, Output};
@@ -47,27 +47,9 @@ pub(super) async fn run(
         }
         Router::Add(arguments) => add(*arguments, client, output).await,
         Router::List => output.report(&Routers(client.status_without_hashes().await?.routers)),
-        Router::Remove { name, keep_names } => {
-            let keep_names = keep_names || wants_names_kept(&name, client).await?;
-            output.report(&remove(&name, keep_names, client, output).await?)
+        Router::Remove { name, names } => {
+            output.report(&remove(&name, names.drop_names, client, output).await?)
         }
-    }
-}
-
-/// Asks in a terminal whether a router with a copy keeps the names.
-async fn wants_names_kept(name: &str, client: &mut Client) -> Result<bool, Failure> {
-    if !prompt::Confirmation::given().has_terminal()
-        || kind_of_copy(&client.router(name).await?).is_none()
-    {
-        return Ok(false);
-    }
-    let question =
-        "Keep the current names as the router's own settings? Your ssh logs in once. [Y/n] ";
-    let answer = prompt::line(question, &mut Interrupt::watch()).await?;
-    match answer.trim().to_ascii_lowercase().as_str() {
-        "" | "y" | "yes" if !answer.is_empty() => Ok(true),
-        "n" | "no" => Ok(false),
-        _ => Err(Failure::of(reasons::DECLINED, "nothing was changed")),
     }
 }
 

@@ -1,63 +1,81 @@
-//! Runs `router remove`, which can turn the router's copy into settings of its own.
+//! Runs `router remove`, which turns the router's copy into settings of its own.
 
 use super::settings::{MAIN_FILE, RouterSettings};
 use super::{destination, kind_of_copy};
-use crate::{Client, Observer, RequestKey};
+use crate::export::Names;
+use crate::keeping::{self, DnsmasqLayout, OwnSettings};
+use crate::{Client, Observer, RequestKey, View};
 use dns_compare::{Comparison, Questions, SavedAnswers, Server, Source};
-use dnsmasq::{PathOption, SYSTEM_HOSTS};
-use migrate::entries::{Syntax, UCI_FILE, move_to_uci};
+use dnsmasq::{PathOption, Value};
+use hosts::Owner;
+use migrate::entries::Syntax;
 use reports::failure::{Failure, reasons};
 use reports::router::RouterRemoved;
 use reports::{Csv, Page, Report, escape_controls};
 use resolver_control::ssh::RouterShell;
 use resolver_control::{Edit, Target as _, Transaction};
+use resolver_export::Resolver;
 use resolver_export::kept::{self, DnsmasqNames};
 use serde::Serialize;
+use std::collections::BTreeSet;
 use std::path::Path;
 
-/// Removes the router with this name or address.
+/// Removes the router with this name or address. One with a copy keeps the names, unless `drop_names` is set.
 pub async fn remove(
     name: &str,
-    keep_names: bool,
+    drop_names: bool,
     client: &mut Client,
     observer: &impl Observer,
 ) -> Result<Removal, Failure> {
-    if !keep_names {
-        let _spinner = observer.spinner("removing the router");
-        let router = client.remove_router(name, &RequestKey::random()?).await?;
-        return Ok(Removal { router, kept: None });
+    if !drop_names {
+        let router = client.router(name).await?;
+        // Without a host key, no node has delivered a copy.
+        if kind_of_copy(&router).is_some() && !router.host_key.is_empty() {
+            let login = RouterShell::open(destination(&router)?, None).await;
+            let shell = login.map_err(|failure| {
+                failure.hint("the router needs your login to keep the names; if it is gone, add --drop-names")
+            })?;
+            let hosts = shell.run("read the copy", &["copied_hosts"]).await?;
+            if !hosts.is_empty() {
+                return Box::pin(remove_and_keep_names(&shell, hosts, client, observer)).await;
+            }
+        }
     }
-    let router = client.router(name).await?;
-    if kind_of_copy(&router).is_none() {
-        let message = format!(
-            "the router {} has no copy of the names that it could keep",
-            router.name
-        );
-        return Err(Failure::of(reasons::ROUTER_UNSUITABLE, message)
-            .hint("enter the names of `router-hosts host list` there, and omit --keep-names"));
-    }
-    let shell = RouterShell::open(destination(&router)?, None).await?;
-    remove_and_keep_names(&shell, client, observer).await
+    let _spinner = observer.spinner("removing the router");
+    let router = client.remove_router(name, &RequestKey::random()?).await?;
+    Ok(Removal { router, kept: None })
 }
 
 /// Restarts dnsmasq with the new settings before the copy goes, so that the router has the names after a failure at any step.
 async fn remove_and_keep_names(
     shell: &RouterShell,
+    hosts: String,
     client: &mut Client,
     observer: &impl Observer,
 ) -> Result<Removal, Failure> {
-    let settings = RouterSettings::read(shell, &|text| observer.note(text)).await?;
-    let hosts = shell.run("read the copy", &["copied_hosts"]).await?;
     let directives = shell.run("read the copy", &["copied_directives"]).await?;
-    if hosts.is_empty() {
-        return Err(shell.failure(
-            "keep the names",
-            "it has no copy of them; see `router-hosts router list`",
-        ));
-    }
     shell.check().await?;
-    let names = DnsmasqNames::of_files(&hosts, &directives);
-    let edits = edits(names, &settings, shell).await?;
+    let outdated = outdated_entries(&shell.router.name, client).await?;
+    let settings = disable(&outdated, shell, observer).await?;
+
+    let mut names = Names::read(View::default(), client).await?;
+    // The router may be at another site than the node that has answered.
+    names.select_by(hosts.as_bytes())?;
+    let rules = settings
+        .options
+        .only(|directive| matches!(directive.value(), Value::Rule(_)));
+    let own = OwnSettings {
+        owner: Owner::of_router(&shell.router.name),
+        files: &settings.files,
+        rules: &rules,
+        outdated: &outdated,
+        followed: None,
+    };
+    let mut export = keeping::missing_entries(names, Resolver::Dnsmasq, &own, observer)?;
+    // These rules keep the other types of a name from the upstream servers.
+    let lines = directives.split_inclusive('\n');
+    export.extend(lines.filter(|line| line.starts_with("server=")));
+    let edits = edits(DnsmasqNames::of_export(&export), &settings, shell).await?;
 
     let spinner = observer.spinner("keeping the names");
     let progress = |done, total| spinner(&format!("asking the router: {done} of {total}"));
@@ -84,8 +102,7 @@ async fn remove_and_keep_names(
 
     spinner("keeping the names");
     apply(shell, &edits).await?;
-    let paths = edits.iter().map(|edit| edit.path.display().to_string());
-    let files = paths.collect();
+    let files = Transaction::new(edits).paths();
 
     // The settings stay after a failure from here on: the copy may be gone.
     spinner("removing the router");
@@ -107,7 +124,32 @@ async fn remove_and_keep_names(
     })
 }
 
-/// The edits that add the names. OpenWrt gets no new file, which its jail and a firmware upgrade would leave out.
+/// The keys of the router's entries that its receiver has yet to disable.
+async fn outdated_entries(router: &str, client: &mut Client) -> Result<BTreeSet<String>, Failure> {
+    let nodes = client.status_without_hashes().await?.answer.nodes;
+    let reports = nodes.into_iter().flat_map(|node| node.following);
+    let own = reports.filter(|report| report.router == router);
+    Ok(own.flat_map(|report| report.outdated).collect())
+}
+
+/// Disables the `outdated` entries, and returns the settings afterwards.
+async fn disable(
+    outdated: &BTreeSet<String>,
+    shell: &RouterShell,
+    observer: &impl Observer,
+) -> Result<RouterSettings, Failure> {
+    let settings = RouterSettings::read(shell, &|text| observer.note(text)).await?;
+    let edits = keeping::disabling(&settings.files, outdated)?;
+    let transaction = Transaction::new(edits.into_iter().map(keeping::file_edit));
+    if transaction.is_empty() {
+        return Ok(settings);
+    }
+    shell.refuse_pending_edits(&transaction.paths()).await?;
+    transaction.apply(shell).await?;
+    RouterSettings::read(shell, &|_| {}).await
+}
+
+/// The edits that add the names.
 async fn edits(
     mut names: DnsmasqNames,
     settings: &RouterSettings,
@@ -121,37 +163,17 @@ async fn edits(
     let reservations: Vec<_> = reservations.map(|file| file.text.as_str()).collect();
     names.leave_out_present(options, &reservations.join("\n"));
 
-    let mut uci_edit = None;
-    let additions = if shell.router.is_openwrt {
-        if let Some(text) = shell.read(Path::new(UCI_FILE)).await? {
-            uci_edit = Some(Edit {
-                path: UCI_FILE.into(),
-                after: Some(move_to_uci(&text, &mut names.hosts, &mut names.directives)),
-                before: Some(text),
-            });
-        }
-        names.in_system_files(options.reads(Path::new(SYSTEM_HOSTS)))
+    let layout = if shell.router.is_openwrt {
+        DnsmasqLayout::OpenWrt
     } else if options
         .paths_of(PathOption::ConfDir)
         .any(|path| Some(path) == Path::new(kept::DNSMASQ_FILE).parent())
     {
-        names.in_own_files(kept::DNSMASQ_FILE)
+        DnsmasqLayout::Files(kept::DNSMASQ_FILE)
     } else {
-        names.in_own_files(MAIN_FILE)
+        DnsmasqLayout::Files(MAIN_FILE)
     };
-
-    let mut edits = Vec::new();
-    for (path, lines) in additions {
-        let before = shell.read(Path::new(path)).await?;
-        let after = kept::appended(before.as_deref().unwrap_or_default(), &lines);
-        edits.push(Edit {
-            path: path.into(),
-            before,
-            after: Some(after),
-        });
-    }
-    edits.extend(uci_edit);
-    Ok(edits)
+    keeping::dnsmasq_edits(names, layout, options, shell).await
 }
 
 /// Writes the files, and restarts dnsmasq. After a failure, the router has its earlier files, copy and consent.

@@ -31,7 +31,7 @@ impl<'a> File<'a> {
         if servers.is_empty() {
             servers.insert("#");
         }
-        // A line of the user for `*.DOMAIN`, as `--keep-names` writes it, would otherwise make the wildcard local and empty.
+        // A line of the user for `*.DOMAIN`, as `cluster leave` writes it, would otherwise make the wildcard local and empty.
         if servers.contains(self.port) {
             servers = [self.port].into();
         }

@@ -106,7 +106,7 @@ impl RouterFault {
             Self::Silent { detail } => {
                 let remedy = format!(
                     "check its power, its link, and that its resolver runs and answers over UDP; if it is gone, run `{}`",
-                    command(&["router", "remove", router])
+                    command(&["router", "remove", router, "--drop-names"])
                 );
                 failing(Code::RouterSilent, detail, remedy)
             }

@@ -1,11 +1,10 @@
-//! Leaves the names of the cluster in the resolver's own settings when its node leaves, and compares the answers.
-//!
-//! Names and answers are saved beside the configuration until the end, because a repeated `cluster leave` can no
-//! longer ask the cluster.
+//! Leaves the names of the cluster in the own settings of this machine's resolver, and compares the answers.
+//! [`client::keeping`] has the rules.
 //!
 //! The resolver gets the names while it still has those of the node, so that no device gets NXDOMAIN. The lines that
 //! cannot stand beside the node's, such as static leases, follow after the disconnection.
 
+pub(crate) mod added;
 mod leases;
 mod pihole;
 mod zones;
@@ -18,38 +17,43 @@ use super::line_store::LineStore;
 use super::local::LocalResolver;
 use super::{Kind, not_found, settings};
 use crate::User;
-use crate::system::files::{read, unusable, write};
+use crate::system::files::{read, unusable};
 use crate::system::own_node::{OwnNode, config_path};
 use crate::system::service::boot::has_generated_hosts;
-use client::Client;
+use client::export::Names;
+use client::keeping::{self, DnsmasqLayout, OwnSettings};
+use dns::ShortNames;
 use dns::domain_rules::{DomainRules, Route};
 use dns::routes::directives::is_helper;
 use dns_compare::{Comparison, Questions, SavedAnswers, Source};
 use dnsmasq::{SYSTEM_HOSTS, Settings, Target, Value};
-use hosts::{FollowedEntries, Owner, ResolverEntries};
-use migrate::entries::{UCI_FILE, move_to_uci, own_rows};
-use node_config::image::system_directory;
+use following::Sightings;
+use hosts::Owner;
+use migrate::entries::{SettingsFile, Syntax, UCI_FILE};
 use reports::failure::{Failure, reasons};
+use reports::lease::Lease;
 use resolver_control::{Edit, Target as _, Transaction};
-use resolver_export::kept::{DNSMASQ_FILE, DnsmasqNames, appended, content};
-use resolving::following::Pause;
-use serde::{Deserialize, Serialize};
+use resolver_export::kept::{DNSMASQ_FILE, DnsmasqNames, MAIN_FILE, content};
+use resolving::following::{Pause, StoredReading};
+use serde::Serialize;
+use std::collections::BTreeSet;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 
 /// A resolver that can keep the names.
 pub(crate) struct Keeper {
     resolver: Resolver,
     destination: Destination,
     place: LocalResolver,
+    is_stopped: bool,
 }
 
-/// The names and the answers from before the node has left.
-#[derive(Serialize, Deserialize)]
+/// The names that a resolver is to keep, and its answers from before.
 pub(crate) struct SavedNames {
     export: String,
     answers: SavedAnswers,
+    /// The resolver, if it does not run. No search finds it after its disconnection.
+    stopped: Option<Kind>,
 }
 
 /// The files that have got the names, and how the answers have changed.
@@ -76,10 +80,7 @@ enum Stage {
 }
 
 enum Destination {
-    /// The settings file of a dnsmasq, which also gets a hosts file.
-    Dnsmasq(&'static str),
-    /// The sections of OpenWrt, and for the other lines the files that its jail has.
-    SystemFiles,
+    Dnsmasq(DnsmasqLayout),
     /// The `conf-dir` of a container.
     Container(PathBuf),
     /// The path of pihole.toml.
@@ -88,42 +89,142 @@ enum Destination {
 }
 
 impl Keeper {
-    /// `None` unless a resolver runs whose settings the command can write.
+    /// `None` unless a resolver gets names from the node, and the command can write its settings and restart it.
     pub(crate) fn find() -> Option<Self> {
-        let resolver = Resolver::find(None)?;
+        let node = OwnNode::find_during_removal().ok()?;
+        let place = LocalResolver::find_during_removal().ok()?;
+        // dnsmasq reads /etc/hosts without a connection, too.
+        let gets_names = node.config.resolver.is_some() || place.control.resolver.is_own_dnsmasq();
+        let can_restart = node.service.is_some() || place.is_contained();
+        if !gets_names || !can_restart || node.config.is_witness {
+            return None;
+        }
+        Self::at(place)
+    }
+
+    fn at(mut place: LocalResolver) -> Option<Self> {
+        place.control.leave_stopped();
+        let is_stopped = !place.control.runs();
+        let mut resolver = place.control.resolver.clone();
+        if is_stopped && resolver.is_own_dnsmasq() {
+            resolver.settings = settings::of_stopped();
+        }
         Some(Self {
             destination: Destination::of(&resolver)?,
-            place: LocalResolver::find_during_removal().ok()?,
             resolver,
+            place,
+            is_stopped,
         })
     }
 
-    pub(crate) const fn kind(&self) -> Kind {
-        self.resolver.kind
+    /// Fails while LuCI or `uci` has edits that would be applied to other sections than the user has seen.
+    pub(crate) async fn refuse_pending_edits(&self) -> Result<(), Failure> {
+        if !matches!(
+            self.destination,
+            Destination::Dnsmasq(DnsmasqLayout::OpenWrt)
+        ) {
+            return Ok(());
+        }
+        let paths = [UCI_FILE.to_owned()];
+        self.place.control.refuse_pending_edits(&paths).await
     }
 
-    /// Saves the names and the answers, and changes nothing else.
+    /// Disables the outdated entries, and finds the entries that the resolver lacks. Only a running node has `leases`, and
+    /// only with such a node are the present answers those to compare with.
     pub(crate) async fn save(
         self,
-        mut client: Client,
+        names: Names,
+        leases: Option<&[Lease]>,
         user: &impl User,
     ) -> Result<SavedNames, Failure> {
+        let config = OwnNode::find()?.config;
+        let mut reading = None;
+        if config.follow.resolver && config.follow.allow_edits {
+            let stored = StoredReading::of(&config);
+            reading = stored
+                .read()
+                .map_err(|cause| unusable(&stored.path, cause))?;
+        }
+        let outdated = reading.as_ref().map(Sightings::outdated).cloned();
+        let outdated = outdated.unwrap_or_default();
+        self.disable(&outdated).await?;
+
+        // The follower does not read the rows of a shared list.
+        let mut followed = reading.as_ref().map(Sightings::entries);
+        if self.place.shares_list() {
+            followed = None;
+        }
+        let own = OwnSettings {
+            owner: Owner::of_resolver(&config.name),
+            files: &self.own_files()?,
+            rules: &self.own_rules()?,
+            outdated: &outdated,
+            followed: followed.as_ref(),
+        };
+        let export = self.export(names, &own, leases.unwrap_or_default(), user)?;
+        // Settings that only the user can change must stop the command while the cluster still has the names.
+        self.edits(&export).await?;
+
+        let answers = match leases {
+            Some(leases) if !self.is_stopped => self.ask(&export, own.files, leases, user).await?,
+            _ => SavedAnswers::default(),
+        };
+        Ok(SavedNames {
+            export,
+            answers,
+            stopped: self.is_stopped.then_some(self.resolver.kind),
+        })
+    }
+
+    /// Does the work that the job has left. The node's files have the rows that replace these entries.
+    async fn disable(&self, outdated: &BTreeSet<String>) -> Result<(), Failure> {
+        if outdated.is_empty() {
+            return Ok(());
+        }
+        let mut files = self.own_files()?;
+        let mut settings_of_pihole = None;
+        if self.place.shares_list()
+            && let Some(file) = files.iter_mut().find(|file| file.syntax == Syntax::PiHole)
+        {
+            let without_list = pihole::with_hosts_of(&file.text, "[dns]\nhosts = []\n")?;
+            settings_of_pihole = Some(std::mem::replace(&mut file.text, without_list));
+        }
+
+        let mut edits = keeping::disabling(&files, outdated)?;
+        if let Some(text) = settings_of_pihole
+            && let Some(edit) = edits.iter_mut().find(|edit| edit.syntax == Syntax::PiHole)
+        {
+            edit.after = pihole::with_hosts_of(&edit.after, &text)?;
+            edit.before = text;
+        }
+        let transaction = Transaction::new(edits.into_iter().map(keeping::file_edit));
+        if transaction.is_empty() {
+            return Ok(());
+        }
+        transaction.apply(&self.place.control).await
+    }
+
+    /// The user's files, with the options of `dns connect` that complete their short names.
+    fn own_files(&self) -> Result<Vec<SettingsFile>, Failure> {
+        let mut settings = self.place.stored_settings()?;
+        settings.files.extend(settings.our_naming_options()?);
+        Ok(settings.files)
+    }
+
+    /// The missing entries, and the settings that their answers depend on.
+    fn export(
+        &self,
+        names: Names,
+        own: &OwnSettings<'_>,
+        leases: &[Lease],
+        user: &impl User,
+    ) -> Result<String, Failure> {
         let format = match self.destination {
             Destination::Unbound => resolver_export::Resolver::Unbound,
             _ => resolver_export::Resolver::Dnsmasq,
         };
-        let mut used_leases = client.leases(None).await?.unwrap_or_default();
-        used_leases.retain(|lease| lease.used);
-        let own_rules = self.own_rules()?;
-        let own_entries = self.own_entries()?;
-        let view = client::View::default();
-        let (mut rendered, _) =
-            client::export::render(format, &own_rules, &own_entries, view, &mut client).await?;
-        // A hosts file completes short names as before, and the comparison shows any exception.
-        rendered.losses.remove(resolver_export::Loss::ShortName);
-        client::export::note_losses(&rendered, user);
-        let mut export = rendered.text;
-        export += &leases::container_lines(&used_leases, format);
+        let mut export = keeping::missing_entries(names, format, own, user)?;
+        export += &leases::container_lines(leases, format);
         export += &self.domain_lines();
         if matches!(self.destination, Destination::Unbound) {
             if let Some(places) = &OwnNode::find()?.config.unbound {
@@ -133,21 +234,21 @@ impl Keeper {
             export +=
                 &zones::local_domains(Additions::read(&config_path())?.unbound_text(), &export);
         }
-        // Settings that only the user can change must stop the command while the cluster still has the names.
-        self.edits(&export).await?;
+        Ok(export)
+    }
 
-        let mut sources = vec![Source {
-            file: "the names of the cluster".to_owned(),
-            text: export
-                .split_inclusive('\n')
-                .filter(|line| !is_helper(line))
-                .collect(),
-        }];
-        sources.push(leases::source(&used_leases));
-        let own_files = self.place.user_settings()?.files.into_iter();
-        sources.extend(own_files.map(|file| {
+    /// The present answers for all of these names.
+    async fn ask(
+        &self,
+        export: &str,
+        own_files: &[SettingsFile],
+        leases: &[Lease],
+        user: &impl User,
+    ) -> Result<SavedAnswers, Failure> {
+        let mut sources = vec![export_source(export), leases::source(leases)];
+        sources.extend(own_files.iter().map(|file| {
             Source {
-                file: file.path,
+                file: file.path.clone(),
                 // The markers leave with the node.
                 text: file
                     .text
@@ -156,34 +257,13 @@ impl Keeper {
             }
         }));
         let progress = user.progress("saving the answers");
-        let answers =
-            SavedAnswers::ask(self.place.as_server(), Questions::of(&sources), &progress).await;
-        let answers = match answers {
-            Ok(answers) => answers,
-            Err(_) if self.place.control.listens_in_separate_network() => SavedAnswers::default(),
-            Err(cause) => return Err(Failure::of(reasons::RESOLVER_SILENT, cause)),
-        };
-        let saved = SavedNames { export, answers };
-        write(&saved_path(), Some(&reports::json_line(&saved)))?;
-        Ok(saved)
-    }
-
-    /// The entries in the files of a followed resolver. With a second entry, an edit of the first would give two addresses.
-    fn own_entries(&self) -> Result<ResolverEntries, Failure> {
-        let config = OwnNode::find()?.config;
-        if !config.follow.resolver {
-            return Ok(ResolverEntries::default());
+        match SavedAnswers::ask(self.place.as_server(), Questions::of(&sources), &progress).await {
+            Ok(answers) => Ok(answers),
+            Err(_) if self.place.control.listens_in_separate_network() => {
+                Ok(SavedAnswers::default())
+            }
+            Err(cause) => Err(Failure::of(reasons::RESOLVER_SILENT, cause)),
         }
-        let own = own_rows(&self.place.user_settings()?.files)
-            .map_err(|cause| Failure::of(reasons::RESOLVER_SETUP, cause))?;
-        let followed = FollowedEntries {
-            owner: Owner::of_resolver(&config.name),
-            rows: Some(own.rows.into_iter().map(|row| row.fields).collect()),
-        };
-        Ok(ResolverEntries {
-            followed: Some(Arc::new(followed)),
-            ..ResolverEntries::default()
-        })
     }
 
     /// The rules of dnsmasq for domains, apart from those that lead to the node.
@@ -240,60 +320,41 @@ impl Keeper {
         let mut names = DnsmasqNames::of_export(export);
         // On OpenWrt, a static lease also has the name of its device, so it cannot wait for the disconnection.
         let mut ignored = None;
-        if matches!(self.destination, Destination::SystemFiles) {
+        if matches!(
+            self.destination,
+            Destination::Dnsmasq(DnsmasqLayout::OpenWrt)
+        ) {
             ignored = OwnNode::find()?.config.reservations;
         }
         let reservations = settings::dhcp_text(&self.resolver.settings, ignored.as_deref());
         names.leave_out_present(own, &reservations);
-        let with_path = |(path, lines): (&str, Vec<String>)| (PathBuf::from(path), lines);
-        let mut edits = Vec::new();
-        let additions = match &self.destination {
-            Destination::Dnsmasq(file) => names
-                .in_own_files(file)
-                .into_iter()
-                .map(with_path)
-                .collect(),
-            Destination::SystemFiles => {
-                let control = &self.place.control;
-                control.refuse_pending_edits(&[UCI_FILE.to_owned()]).await?;
-                if let Some(text) = control.read(Path::new(UCI_FILE)).await? {
-                    edits.push(Edit {
-                        path: UCI_FILE.into(),
-                        after: Some(move_to_uci(&text, &mut names.hosts, &mut names.directives)),
-                        before: Some(text),
-                    });
-                }
-                let files = names.in_system_files(own.reads(Path::new(SYSTEM_HOSTS)));
-                files.into_iter().map(with_path).collect()
+
+        let settings = &self.resolver.settings;
+        let control = &self.place.control;
+        match &self.destination {
+            Destination::Dnsmasq(layout) => {
+                keeping::dnsmasq_edits(names, *layout, settings, control).await
             }
             Destination::Container(directory) => {
-                vec![(directory.join(FILE_NAME), names.into_directives())]
+                let additions = vec![(directory.join(FILE_NAME), names.into_directives())];
+                keeping::appending(additions, control).await
             }
-            Destination::Unbound => unbound_additions(export)?,
+            Destination::Unbound => keeping::appending(unbound_additions(export)?, control).await,
             Destination::PiHole(path) => {
-                let before = self.place.control.read(path).await?;
+                names.leave_out_completed(&ShortNames::of(settings));
+                let before = control.read(path).await?;
                 let text = pihole::with_names(
                     before.as_deref().unwrap_or_default(),
                     names,
                     &self.place.pihole_variables(),
                 )?;
-                return Ok(vec![Edit {
+                Ok(vec![Edit {
                     path: path.clone(),
                     before,
                     after: Some(text),
-                }]);
+                }])
             }
-        };
-        for (path, lines) in additions {
-            let before = self.place.control.read(&path).await?;
-            let after = Some(appended(before.as_deref().unwrap_or_default(), &lines));
-            edits.push(Edit {
-                path,
-                before,
-                after,
-            });
         }
-        Ok(edits)
     }
 
     /// Writes the names, and restarts the resolver. Returns the files with the names, and the applied transaction.
@@ -304,6 +365,7 @@ impl Keeper {
     ) -> Result<(Vec<PathBuf>, Transaction), Failure> {
         let mut edits = self.edits(export).await?;
         let files = edits.iter().map(|edit| edit.path.clone()).collect();
+        added::note(&edits)?;
         // Unbound exchanges the node's file for the new one in a single restart.
         if let (Destination::Unbound, Some(places)) =
             (&self.destination, OwnNode::find()?.config.unbound)
@@ -317,7 +379,8 @@ impl Keeper {
 
         let transaction = Transaction::new(edits);
         // An interrupted run may have written the files without a restart.
-        let has_read_files = stage == Stage::Disconnected || self.kind().profile().restarts_itself;
+        let has_read_files =
+            stage == Stage::Disconnected || self.resolver.kind.profile().restarts_itself;
         if !transaction.is_empty() || !has_read_files {
             transaction.apply(&self.place.control).await?;
         }
@@ -330,30 +393,20 @@ impl Keeper {
 }
 
 impl SavedNames {
-    /// What an earlier run has saved, for a machine that is no member any more.
-    pub(crate) fn of_earlier_run() -> Result<Self, Failure> {
-        let path = saved_path();
-        let Some(text) = read(&path)? else {
-            let message =
-                "cannot keep the names, because this machine cannot ask a cluster for them";
-            return Err(Failure::of(reasons::RESOLVER_MANUAL, message).hint(
-                "nothing was deleted: start the node, and omit --force; or omit --keep-names",
-            ));
+    /// The resolver with its present settings.
+    fn keeper(&self) -> Result<Keeper, Failure> {
+        let place = match self.stopped {
+            Some(kind) => LocalResolver::stopped_during_removal(kind)?,
+            None => LocalResolver::find_during_removal()?,
         };
-        serde_json::from_str(&text).map_err(|cause| unusable(&path, cause))
-    }
-
-    /// Deletes the saved names, which a later cluster must not take for its own.
-    pub(crate) fn discard(directory: &Path) -> Result<(), Failure> {
-        write(&directory.join(SAVED_FILE), None).map(drop)
+        Keeper::at(place).ok_or_else(not_found)
     }
 
     /// Gives the names to the resolver before it loses those of the node.
     pub(crate) async fn hand_over(&self) -> Result<Handover, Failure> {
-        let keeper = Keeper::find().ok_or_else(|| with_hint(not_found()))?;
-        let pause = pause_follower().map_err(with_hint)?;
-        let installed = keeper.install(&self.export, Stage::Connected).await;
-        let (_, transaction) = installed.map_err(with_hint)?;
+        let keeper = self.keeper()?;
+        let pause = pause_follower()?;
+        let (_, transaction) = keeper.install(&self.export, Stage::Connected).await?;
         Ok(Handover {
             keeper,
             transaction,
@@ -363,6 +416,12 @@ impl SavedNames {
 
     /// Lets the machine's line in /etc/hosts outlast the disconnection: devices cannot use 127.0.1.1.
     pub(crate) fn keep_own_address(user: &impl User) -> Result<(), Failure> {
+        Self::warn_of_generated_hosts(user)?;
+        Additions::read(&config_path())?.forget_own_address()
+    }
+
+    /// Warns if that line will not outlast a boot.
+    pub(crate) fn warn_of_generated_hosts(user: &impl User) -> Result<(), Failure> {
         let additions = Additions::read(&config_path())?;
         // The template belongs to cloud-init, and no service is left to repair the file after a boot.
         if let Some(address) = additions.own_address()
@@ -373,14 +432,13 @@ impl SavedNames {
                  To prevent that, run `sudo sed -i 's/^127.0.1.1/{address}/' /etc/cloud/templates/hosts.*.tmpl`"
             ));
         }
-        additions.forget_own_address()
+        Ok(())
     }
 
     /// Adds the lines that the resolver lacks after its disconnection, and compares the answers.
     pub(crate) async fn complete(self, user: &impl User) -> Result<KeptNames, Failure> {
-        let keeper = Keeper::find().ok_or_else(|| with_hint(not_found()))?;
-        let installed = keeper.install(&self.export, Stage::Disconnected).await;
-        let (files, _) = installed.map_err(with_hint)?;
+        let keeper = self.keeper()?;
+        let (files, _) = keeper.install(&self.export, Stage::Disconnected).await?;
         if keeper.needs_manual_restart() {
             user.warn(RESTART_CONTAINER);
         }
@@ -417,10 +475,10 @@ impl Destination {
             LineStore::File
                 if settings::would_read(&resolver.settings, Path::new(DNSMASQ_FILE)) =>
             {
-                Some(Self::Dnsmasq(DNSMASQ_FILE))
+                Some(Self::Dnsmasq(DnsmasqLayout::Files(DNSMASQ_FILE)))
             }
-            LineStore::File => Some(Self::Dnsmasq("/etc/dnsmasq.conf")),
-            LineStore::Uci => Some(Self::SystemFiles),
+            LineStore::File => Some(Self::Dnsmasq(DnsmasqLayout::Files(MAIN_FILE))),
+            LineStore::Uci => Some(Self::Dnsmasq(DnsmasqLayout::OpenWrt)),
             LineStore::Container if !restarts_itself(resolver.container_table()?) => {
                 Some(Self::Container(resolver.container_table()?.own_directory()))
             }
@@ -435,8 +493,20 @@ impl Destination {
     }
 }
 
+/// The names in an export, for a comparison.
+pub(super) fn export_source(export: &str) -> Source {
+    let lines = export.split_inclusive('\n');
+    Source {
+        file: "the names of the cluster".to_owned(),
+        text: lines.filter(|line| !is_helper(line)).collect(),
+    }
+}
+
 /// The lines for a file of their own, and the line that includes it if the main file has none.
 fn unbound_additions(export: &str) -> Result<Vec<(PathBuf, Vec<String>)>, Failure> {
+    if content(export).eq(["server:"]) {
+        return Ok(Vec::new());
+    }
     let file = Path::new(unbound::FILE).with_file_name(FILE_NAME);
     let main = read(Path::new(unbound::CONFIG))?.unwrap_or_default();
     let include = unbound::missing_include(&main, &file);
@@ -456,18 +526,6 @@ fn pause_follower() -> Result<Option<Pause>, Failure> {
     }
 }
 
-fn with_hint(failure: Failure) -> Failure {
-    failure.hint(format!(
-        "the names are saved in {}: correct the cause, then run `router-hosts cluster leave --keep-names`",
-        saved_path().display()
-    ))
-}
-
-fn saved_path() -> PathBuf {
-    system_directory().join(SAVED_FILE)
-}
-
-const SAVED_FILE: &str = "names-to-keep.json";
 const FILE_NAME: &str = "local-names.conf";
 
 const DOMAIN_OPTIONS: [&str; 4] = ["local=", "rebind-domain-ok=", "domain=", "expand-hosts"];

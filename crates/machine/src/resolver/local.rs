@@ -38,6 +38,15 @@ impl LocalResolver {
         Self::beside(OwnNode::find_during_removal()?)
     }
 
+    /// As [`Self::find_during_removal`], for a resolver outside of a container that does not run.
+    pub(super) fn stopped_during_removal(kind: Kind) -> Result<Self, Failure> {
+        let node = OwnNode::find_during_removal()?;
+        Ok(Self {
+            control: Control::new(&node, Resolver::stopped(kind)),
+            node,
+        })
+    }
+
     fn beside(node: OwnNode) -> Result<Self, Failure> {
         let connected = Kind::connected(&node.config);
         let resolver = Resolver::find(connected).or_else(|| stopped(&node, connected?));

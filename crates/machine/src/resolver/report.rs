@@ -40,7 +40,7 @@ pub(crate) enum ConnectionState {
     Manual,
     Connected,
     Undone,
-    /// The resolver has no names or lines of the node.
+    /// The resolver has no files or lines of the node.
     Withdrawn,
     /// It has its lines again.
     Restored,
@@ -109,7 +109,7 @@ impl Report for Connection {
             (ConnectionState::Planned | ConnectionState::Connected, true) => "No step is missing.",
             (ConnectionState::Undone, true) => "`dns connect` has added nothing on this machine.",
             (ConnectionState::Withdrawn, _) => {
-                "The names of the node are withdrawn; its configuration and data stay."
+                "The resolver is disconnected from the node, whose configuration and data stay."
             }
             (ConnectionState::Restored, true) => "No setting of the resolver was withdrawn.",
             _ => "",

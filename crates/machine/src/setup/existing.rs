@@ -85,7 +85,7 @@ pub async fn keep_existing(
     if is_copy(&machine.config).await {
         let message = "this machine is a copy of a node that runs on another one";
         return Err(Failure::of(reasons::EXISTING_DIFFERS, message)
-            .hint("run `router-hosts cluster leave` here, which keeps the original, then join"));
+            .hint("run `router-hosts cluster leave --drop-names` here, which keeps the original, then join"));
     }
 
     // A user may accept an offer that an earlier run has left open.

@@ -1,16 +1,16 @@
 //! Runs `cluster leave`: removes the node of this machine from its cluster, stops it, and deletes its files.
 //!
-//! Nothing is deleted before the cluster has removed the node. The configuration goes last, so the command can be
+//! Nothing is deleted before the cluster has removed the node, and the resolver has the names. The configuration goes last, so the command can be
 //! repeated. A copy of a node, such as a cloned SD card, has the id of the original, and must not remove that.
 
-mod names;
+mod lists;
+pub(super) mod names;
 mod process;
 pub(super) mod report;
-mod rewrites;
 
 use super::running::{STOP_TIME, until_stopped};
 use super::{Options, machine::refused};
-use crate::resolver::keep::{Keeper, SavedNames};
+use crate::resolver::keep::{Keeper, SavedNames, added};
 use crate::resolver::sync_note::SyncNote;
 use crate::resolver::withdraw::{
     reload_resolver, reservations_warning, withdraw_leases, withdraw_local_data,
@@ -25,7 +25,8 @@ use client::signals::Interrupt;
 use hosts::trust::RouterKind;
 use membership::join::is_administrator;
 use membership::setup::{LeavingNode, SetupError};
-use names::Candidates;
+use names::not_kept;
+use node_config::config::Config;
 use node_config::image::{is_image, system_directory};
 use process::Process;
 use publish::{Mode, RealFiles, servers_file};
@@ -39,8 +40,18 @@ use std::time::Duration;
 use std::{fs, path};
 use tokio::time::Instant;
 
-/// Deletes the node. With `force`, the other nodes are not told.
-pub async fn leave(arguments: &Options, force: bool, user: &impl User) -> Result<Left, Failure> {
+/// The choices of `cluster leave` beside its [`Options`].
+#[derive(Clone, Copy, Debug)]
+pub struct Leave {
+    /// Whether the other nodes are not told.
+    pub force: bool,
+    /// Whether the resolver and the routers lose the names, and no file gets them.
+    pub drop_names: bool,
+}
+
+/// Deletes the node.
+pub async fn leave(arguments: &Options, choices: Leave, user: &impl User) -> Result<Left, Failure> {
+    let Leave { force, drop_names } = choices;
     let (directory, service) = match (&arguments.dir, arguments.no_service) {
         (Some(directory), _) => (absolute(directory)?, None),
         (None, true) => (system_directory().to_owned(), None),
@@ -84,51 +95,49 @@ pub async fn leave(arguments: &Options, force: bool, user: &impl User) -> Result
 
     let is_member = matches!(place, Place::Member(..) | Place::Alone(Some(_)));
     let has_resolver = arguments.dir.is_none() && !node.config.is_witness;
-    let copies = routers
-        .iter()
-        .filter(|router| RouterKind::parse(&router.kind).is_some_and(RouterKind::is_copy));
-    let mut keepers = Candidates {
-        resolver: has_resolver.then(Keeper::find).flatten(),
-        routers: copies.map(|router| router.name.clone()).collect(),
-    };
-    let mut stay_as_rewrites = false;
-    if is_member && (asks || arguments.keep_names) && !node.config.shared_rewrites.is_empty() {
-        let mut client = client_of_node(&files, None).await?;
-        stay_as_rewrites = rewrites::keep_names(&node.config, &mut client).await?;
-        if stay_as_rewrites && matches!(place, Place::Alone(_)) {
-            rewrites::warn_of_lost_records(&mut client, user).await?;
-        }
+    let mut keeper = None;
+    let mut has_current_list = false;
+    if !drop_names {
+        keeper = has_resolver.then(Keeper::find).flatten();
+        has_current_list = is_member && until_listed(&node.config, &place, &files, user).await?;
     }
-    if arguments.keep_names {
-        if !stay_as_rewrites {
-            keepers.require_any()?;
-        }
-    } else if !(asks && is_member && keepers.offer(user).await?) {
-        keepers = Candidates::default();
-    }
-    if keepers.resolver.is_none()
-        && let Some(warning) = reservations_warning(&node.config)
-    {
+    if let Some(keeper) = &keeper {
+        keeper.refuse_pending_edits().await?;
+    } else if let Some(warning) = reservations_warning(&node.config) {
         user.warn(&warning);
     }
+    let loses_names = keeper.is_none()
+        && node.config.resolver.is_some()
+        && node.config.resolver_rewrites().is_none()
+        && !has_current_list;
+    if loses_names && !drop_names {
+        user.warn("the resolver loses the names, because this command cannot write its settings");
+    }
     if asks {
-        let keeps_names =
-            keepers.resolver.is_some() || !keepers.routers.is_empty() || stay_as_rewrites;
-        let losing = routers
-            .iter()
-            .filter(|router| !keepers.routers.contains(&router.name))
-            .map(|router| format!("The router {} loses the names, too.\n", router.name));
-        let mut question = String::from_iter(losing);
+        let mut question = String::new();
+        for router in &routers {
+            if drop_names || !RouterKind::parse(&router.kind).is_some_and(RouterKind::is_copy) {
+                question += &format!("The router {} loses the names, too.\n", router.name);
+            }
+        }
         if keeps_changes && node.mark().map_err(unsaved)?.is_some() {
             question += &format!(
                 "{name} has continued alone. Changes that only it has are saved in a file.\n"
             );
         }
-        question += &place.question(&name, &node, keeps_names);
+        question += &place.question(&name, &node, drop_names, keeper.is_some());
         confirm(&question, user).await?;
     }
     let _sync_note = has_resolver.then(|| SyncNote::watch(user));
-    let saved_names = keepers.save(is_member, user).await?;
+    let has_keeper = keeper.is_some();
+    let mut saved_names = None;
+    if let Some(keeper) = keeper.take_if(|_| is_member) {
+        saved_names = Some(
+            names::save_from_cluster(keeper, user)
+                .await
+                .map_err(not_kept)?,
+        );
+    }
 
     // Another machine may have left during the question.
     let _leaving = match is_guarded {
@@ -138,12 +147,11 @@ pub async fn leave(arguments: &Options, force: bool, user: &impl User) -> Result
     // Only this node has the keys of the routers.
     for router in routers {
         let mut client = client_of_node(&files, None).await?;
-        let keeps_names = keepers.routers.contains(&router.name);
-        let removal = client::router::remove(&router.name, keeps_names, &mut client, user).await?;
+        let removal = client::router::remove(&router.name, drop_names, &mut client, user).await?;
         user.tell_report(&removal);
     }
     if matches!(place, Place::Alone(None)) {
-        user.note("if a router has a copy of the names, run `sh /etc/router-hosts-copy/setup remove` there");
+        user.note("a router with a copy keeps its last names; to delete them, run `sh /etc/router-hosts-copy/setup remove` there");
     }
     let is_still_member = matches!(place, Place::Unknown | Place::Elsewhere(_));
     let is_copy = matches!(place, Place::Copy);
@@ -177,7 +185,7 @@ pub async fn leave(arguments: &Options, force: bool, user: &impl User) -> Result
         ));
     }
     if let Some(names) = due_before_stop {
-        names.hand_over().await?;
+        names.hand_over().await.map_err(not_kept)?;
     }
     if let Some(service) = service {
         if service.unschedule_backup()? {
@@ -204,13 +212,24 @@ pub async fn leave(arguments: &Options, force: bool, user: &impl User) -> Result
             sharing::adguard::login::delete(table)?;
         }
     }
-    if (writes_local_data || was_shared)
-        && let Some(names) = &saved_names
-    {
-        names.hand_over().await?;
+    // No cluster has answered, so the node's own data has the names.
+    if let Some(keeper) = keeper {
+        let hosts = names::stored_hosts(&node, user)?;
+        saved_names = Some(
+            names::save_stored(keeper, &hosts, &node, user)
+                .await
+                .map_err(not_kept)?,
+        );
     }
-    if saved_names.is_some() {
+    if let Some(names) = &saved_names {
+        if writes_local_data || was_shared || !is_member {
+            names.hand_over().await.map_err(not_kept)?;
+        }
         SavedNames::keep_own_address(user)?;
+    }
+    let mut export = None;
+    if !drop_names && !has_keeper && (may_be_last || loses_names) {
+        export = names::export(names::stored_hosts(&node, user)?, &directory)?;
     }
     let hosts = withdraw_names(&node, &name, user).await?;
     // The container of the node may be stopped.
@@ -224,7 +243,7 @@ pub async fn leave(arguments: &Options, force: bool, user: &impl User) -> Result
         }
     }
     let kept = match saved_names {
-        Some(names) => Some(names.complete(user).await?),
+        Some(names) => Some(names.complete(user).await.map_err(not_kept)?),
         None => None,
     };
     node.delete_data().map_err(refused)?;
@@ -241,8 +260,8 @@ pub async fn leave(arguments: &Options, force: bool, user: &impl User) -> Result
     if files.identity().as_ref().is_none_or(is_administrator) {
         files.delete()?;
     }
-    SavedNames::discard(&directory)?;
     if directory == system_directory() {
+        added::discard()?;
         crate::job::discard_journals()?;
     }
     // The configuration may have settings of the user.
@@ -254,8 +273,34 @@ pub async fn leave(arguments: &Options, force: bool, user: &impl User) -> Result
         hosts,
         config,
         kept,
+        export,
         saved: saved_changes.map(SavedChanges::in_file),
     })
+}
+
+/// Waits until a shared list has the present names, and returns whether one has. An AdGuard Home can get them in no other way.
+async fn until_listed(
+    config: &Config,
+    place: &Place,
+    files: &ClientFiles,
+    user: &impl User,
+) -> Result<bool, Failure> {
+    if config.shared_rewrites.is_empty() && config.shared_list.is_none() {
+        return Ok(false);
+    }
+    let mut client = client_of_node(files, None).await?;
+    let is_current = lists::until_current(config, &mut client).await?;
+    if !is_current && config.resolver_rewrites().is_some() {
+        let message =
+            "cannot keep the names, because the DNS rewrites of the resolver are not current";
+        return Err(Failure::of(reasons::NO_RESOLVER, message).hint(
+            "nothing was deleted: follow the advice of `router-hosts status`; with --drop-names, the rewrites stay as they are",
+        ));
+    }
+    if is_current && config.shared_list.is_none() && matches!(place, Place::Alone(_)) {
+        lists::warn_of_lost_records(&mut client, user).await?;
+    }
+    Ok(is_current)
 }
 
 /// Whether the cluster shows that the node with the configuration at `path` runs on another machine.
@@ -274,8 +319,9 @@ pub async fn refuse_copy(dir: Option<&path::Path>) -> Result<(), Failure> {
         return Ok(());
     }
     let message = "this machine is a copy of a node that runs on another one";
-    Err(Failure::of(reasons::NOT_SET, message)
-        .hint("run `router-hosts cluster leave` here, which keeps the original, then `join`"))
+    Err(Failure::of(reasons::NOT_SET, message).hint(
+        "run `router-hosts cluster leave --drop-names` here, which keeps the original, then `join`",
+    ))
 }
 
 /// Asks a question, and fails unless the user says yes.
@@ -359,15 +405,24 @@ impl Place {
         Ok(Self::Member(client, ClusterNode { id, name }))
     }
 
-    fn question(&self, name: &str, node: &LeavingNode, keeps_names: bool) -> String {
+    fn question(
+        &self,
+        name: &str,
+        node: &LeavingNode,
+        drop_names: bool,
+        has_keeper: bool,
+    ) -> String {
         let export = "`router-hosts export` saves them";
         let cluster = match self {
             Self::None => format!("{name} belongs to no cluster"),
             Self::Alone(Some(0)) => format!("{name} is the only node of a cluster without hosts"),
-            Self::Alone(Some(_)) if keeps_names => {
+            Self::Alone(_) if has_keeper => {
                 format!(
                     "{name} is the only node. The names stay, without their tags and comments: {export}"
                 )
+            }
+            Self::Alone(_) if !drop_names => {
+                format!("{name} is the only node. Its names are saved in a file")
             }
             Self::Alone(Some(hosts)) => {
                 format!("{name} is the only node, so ALL HOSTS ({hosts}) are lost: {export}")
@@ -385,7 +440,7 @@ impl Place {
             }
         };
         let data = node.config.data_dir.display();
-        format!("{cluster}.\nDelete its data and keys in {data}, and its names in the hosts file?")
+        format!("{cluster}.\nDelete its data and keys in {data}, and its lines in the hosts file?")
     }
 }
 

@@ -6,7 +6,7 @@ use hosts::failover::Site;
 use std::net::Ipv4Addr;
 use std::path::PathBuf;
 
-/// The choices of a setup. For an existing node, only `dir`, `no_service`, `yes` and `keep_names` count.
+/// The choices of a setup. For an existing node, only `dir`, `no_service` and `yes` count.
 #[derive(Clone, Default, Debug)]
 pub struct Options {
     /// The directory of all files; `None`: the directories of the system.
@@ -17,8 +17,6 @@ pub struct Options {
     pub if_not_exists: bool,
     /// Whether data may be deleted without a question.
     pub yes: bool,
-    /// Whether a leaving node gives the names to its resolver without a question.
-    pub keep_names: bool,
     /// The name of the node; `None`: its earlier name, or else `host_name`.
     pub name: Option<String>,
     /// The short name of this machine.

@@ -126,6 +126,25 @@ impl LeavingNode {
     /// # Errors
     /// The data is damaged, or does not fit into the memory.
     pub fn last_state(&self) -> Result<Option<LastState>, SetupError> {
+        let Some(hosts) = self.stored_hosts()? else {
+            return Ok(None);
+        };
+        let files = SavedHosts {
+            disk: Arc::new(RealDisk),
+            directory: self.config.data_dir.clone(),
+        };
+        Ok(last_change(&hosts).cloned().map(|last_change| LastState {
+            last_change,
+            hosts,
+            files,
+        }))
+    }
+
+    /// The hosts and records of the node, which must not run, with every entry of its log; `None` if it has no log.
+    ///
+    /// # Errors
+    /// The data is damaged, or does not fit into the memory.
+    pub fn stored_hosts(&self) -> Result<Option<Projection>, SetupError> {
         let (environment, directory) = (Environment::real(), self.config.data_dir.clone());
         let unreadable = |cause| SetupError::Unreadable {
             directory: directory.join("raft"),
@@ -136,15 +155,10 @@ impl LeavingNode {
             return Ok(None);
         };
         let memory = MemoryLimit::new(environment.memory(&self.config));
-        let store = OfflineStore::open(environment.store.clone(), &directory, identity, memory);
+        let store = OfflineStore::open(environment.store, &directory, identity, memory);
         let logged = store.map_err(|error| unreadable(chain(&error)))?.logged();
         let logged = logged.map_err(|error| unreadable(chain(&error)))?;
-        let (hosts, disk) = (logged.projection, environment.store.disk);
-        Ok(last_change(&hosts).cloned().map(|last_change| LastState {
-            last_change,
-            hosts,
-            files: SavedHosts { disk, directory },
-        }))
+        Ok(Some(logged.projection))
     }
 
     /// What the last message of the node says about its saved hosts: a sentence for each file, after a space.

@@ -92,7 +92,7 @@ pub(super) fn take_names(text: &str, server: &Section, hosts: &mut Vec<String>) 
 }
 
 /// The words of a line, without its comment.
-pub(super) fn words(line: &str) -> Vec<&str> {
+fn words(line: &str) -> Vec<&str> {
     let words = line.split_whitespace();
     words.take_while(|word| !word.starts_with('#')).collect()
 }

@@ -1,22 +1,22 @@
-//! Writes the names of a former cluster into /etc/config/dhcp of OpenWrt, where LuCI shows them.
+//! Writes the names of a former cluster into /etc/config/dhcp of OpenWrt, where LuCI shows them, and deletes them again.
 
 use std::collections::BTreeSet;
 
-use super::uci_leases::{device_names, take_names, words};
-use super::uci_sections::{entry, with_entry};
-use crate::openwrt::uci;
+use super::uci_leases::{device_names, take_names};
+use super::uci_sections::{address, entry, sections, text_of, with_entry};
+use crate::openwrt::uci::{self, Section};
 
 /// The settings of dnsmasq and odhcpd on OpenWrt.
 pub const UCI_FILE: &str = "/etc/config/dhcp";
 
-/// Moves lines of a hosts file and directives of dnsmasq into the `text` of [`UCI_FILE`], and returns the new text. The
-/// lines that `uci` cannot express stay in their lists. An entry that the text has is not repeated.
-pub fn move_to_uci(text: &str, hosts: &mut Vec<String>, directives: &mut Vec<String>) -> String {
-    let sections = || uci::sections(text).filter_map(Result::ok);
-    let mut present: BTreeSet<_> = sections()
-        .filter_map(|section| Some(entry(&section)?.1))
-        .collect();
-    let Some(server) = sections().find(|section| section.kind == "dnsmasq") else {
+/// Moves directives of dnsmasq into the `text` of [`UCI_FILE`], and the names of static leases out of `hosts` into these.
+/// Returns the new text. The lines that `uci` cannot express stay in their lists. An entry that the text has is not repeated.
+pub fn move_directives_to_uci(
+    text: &str,
+    hosts: &mut Vec<String>,
+    directives: &mut Vec<String>,
+) -> String {
+    let Some(server) = server_of(text) else {
         return text.to_owned();
     };
     let device_names = device_names(&server, hosts);
@@ -26,36 +26,109 @@ pub fn move_to_uci(text: &str, hosts: &mut Vec<String>, directives: &mut Vec<Str
         Some(format!("dhcp-host={mac},{name},{address}"))
     };
 
-    let mut take = |result: &mut String, line: &str| {
-        let mut line = words(line).join(" ");
-        if !present.contains(&line) {
-            line = with_name(&line).unwrap_or(line);
+    let mut file = GrowingFile::of(text);
+    // A switch has no value, and would pass for a line of a hosts file.
+    directives.retain(|line| {
+        let is_moved = file.present.contains(line)
+            || (line.contains('=') && file.add(with_name(line).as_ref().unwrap_or(line)));
+        !is_moved
+    });
+    take_names(&file.text, &server, hosts)
+}
+
+/// As [`move_directives_to_uci`], for lines of a hosts file with one name each. LuCI accepts no row with more.
+pub fn move_hosts_to_uci(text: &str, hosts: &mut Vec<String>) -> String {
+    let mut file = GrowingFile::of(text);
+    if server_of(text).is_some() && hosts.len() <= HOSTS_MAX {
+        hosts.retain(|line| !file.add(line));
+    }
+    file.text
+}
+
+/// Identifies each section and each `address` rule in the `text` of [`UCI_FILE`], whatever its layout is.
+pub fn uci_entries(text: &str) -> BTreeSet<String> {
+    let sections = uci::sections(text).flatten();
+    let mut entries = BTreeSet::from_iter(sections.filter_map(|section| identity(&section)));
+    entries.extend(text.lines().filter_map(address));
+    entries
+}
+
+/// The `text` of [`UCI_FILE`] without these [`uci_entries`].
+pub fn without_uci_entries(text: &str, entries: &BTreeSet<String>) -> String {
+    let lines = Vec::from_iter(text.split_inclusive('\n'));
+    let mut deleted = BTreeSet::new();
+    for (section, span) in sections(text) {
+        let is_alone = uci::sections(&text_of(&lines, &span)).count() == 1;
+        if is_alone && identity(&section).is_some_and(|entry| entries.contains(&entry)) {
+            deleted.extend(span);
         }
-        if present.contains(&line) {
+    }
+
+    let mut rest = String::new();
+    for (number, line) in (1..).zip(lines) {
+        let is_rule = address(line).is_some_and(|rule| entries.contains(&rule));
+        if !is_rule && !deleted.contains(&number) {
+            rest.push_str(line);
+        }
+    }
+    // Each added section has had an empty line before it.
+    if rest != text {
+        rest = format!("{}\n", rest.trim_end());
+    }
+    rest
+}
+
+/// `None` for a section without names. A lease of the user stays the same when it gets `option dns`.
+fn identity(section: &Section) -> Option<String> {
+    entry(section)?;
+    let keys = BTreeSet::from_iter(section.keys().filter(|key| *key != "dns"));
+    let mut identity = section.kind.clone();
+    for key in keys {
+        identity += &format!(" {key}={}", Vec::from_iter(section.all(key)).join(","));
+    }
+    Some(identity)
+}
+
+fn server_of(text: &str) -> Option<Section> {
+    let mut sections = uci::sections(text).flatten();
+    sections.find(|section| section.kind == "dnsmasq")
+}
+
+/// The text of [`UCI_FILE`], and the lines that OpenWrt generates from its sections.
+struct GrowingFile {
+    text: String,
+    present: BTreeSet<String>,
+}
+
+impl GrowingFile {
+    fn of(text: &str) -> Self {
+        let sections = uci::sections(text).flatten();
+        Self {
+            text: text.to_owned(),
+            present: sections
+                .filter_map(|section| Some(entry(&section)?.1))
+                .collect(),
+        }
+    }
+
+    /// Returns whether the text has the entry afterwards.
+    fn add(&mut self, line: &str) -> bool {
+        if self.present.contains(line) {
             return true;
         }
         if line.contains('\'') {
             return false;
         }
-        if let Some(section) = section_of(&line) {
-            *result += &section;
-        } else if let Ok(longer) = with_entry(result, &line) {
-            *result = longer;
+        if let Some(section) = section_of(line) {
+            self.text += &section;
+        } else if let Ok(longer) = with_entry(&self.text, line) {
+            self.text = longer;
         } else {
             return false;
         }
-        present.insert(line);
+        self.present.insert(line.to_owned());
         true
-    };
-
-    let mut result = text.to_owned();
-    // A switch has no value, and would pass for a line of a hosts file.
-    directives.retain(|line| !(line.contains('=') && take(&mut result, line)));
-    result = take_names(&result, &server, hosts);
-    if hosts.len() <= HOSTS_MAX {
-        hosts.retain(|line| !take(&mut result, line));
     }
-    result
 }
 
 /// The section for a static lease or a record, after an empty line.

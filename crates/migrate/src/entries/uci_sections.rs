@@ -215,7 +215,7 @@ fn server_options(server: &Section) -> Vec<String> {
 }
 
 /// The value of a line that has only a `list address`.
-fn address(line: &str) -> Option<String> {
+pub(super) fn address(line: &str) -> Option<String> {
     if !line.trim_start().starts_with("list") || line.contains(';') {
         return None;
     }

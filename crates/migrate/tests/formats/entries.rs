@@ -881,14 +881,19 @@ fn a_static_lease_and_a_line_with_its_full_name_are_one_host() {
     assert_eq!(rows(&plan), ["10.0.0.7 tv.lan tv 02:00:00:00:00:07"]);
 }
 
+fn moved_to_uci(text: &str, hosts: &mut Vec<String>, directives: &mut Vec<String>) -> String {
+    let text = migrate::entries::move_directives_to_uci(text, hosts, directives);
+    migrate::entries::move_hosts_to_uci(&text, hosts)
+}
+
 #[test]
 fn kept_names_become_sections_of_openwrt_once() {
     let moved = |text: &str| {
-        let mut hosts = vec!["10.0.0.7\ttv.lan tv # Ann's".to_owned()];
+        let mut hosts = vec!["10.0.0.7 tv.lan".to_owned()];
         let lines = "dhcp-host=02:00:00:00:00:07,10.0.0.7 cname=films.lan,tv.lan mx-host=lan,tv.lan,5 \
             srv-host=_a._tcp.lan,tv.lan,80,1,2 address=/*.apps.lan/10.0.0.9 expand-hosts txt-record=lan,a";
         let mut directives = lines.split(' ').map(str::to_owned).collect();
-        let text = migrate::entries::move_to_uci(text, &mut hosts, &mut directives);
+        let text = moved_to_uci(text, &mut hosts, &mut directives);
         assert!(hosts.is_empty());
         assert_eq!(directives, ["expand-hosts", "txt-record=lan,a"]);
         text
@@ -896,12 +901,20 @@ fn kept_names_become_sections_of_openwrt_once() {
     let text = moved("config dnsmasq");
     for part in [
         "config dnsmasq\n\tlist address '/*.apps.lan/10.0.0.9'\n",
-        "config domain\n\toption name 'tv.lan tv'\n\toption ip '10.0.0.7'\n",
+        "config domain\n\toption name 'tv.lan'\n\toption ip '10.0.0.7'\n",
         "config host\n\toption mac '02:00:00:00:00:07'\n\toption ip '10.0.0.7'\n",
     ] {
         assert!(text.contains(part), "{text}");
     }
     assert_eq!(moved(&text), text);
+
+    // A section that the user has edited is not deleted again.
+    let added = migrate::entries::uci_entries(&text);
+    let edited = text.replace("option relay 'tv.lan'", "option relay 'nas.lan'");
+    assert_eq!(
+        migrate::entries::without_uci_entries(&edited, &added),
+        "config dnsmasq\n\nconfig mxhost\n\toption domain 'lan'\n\toption relay 'nas.lan'\n\toption pref '5'\n"
+    );
 }
 
 #[test]
@@ -914,7 +927,7 @@ fn the_kept_name_of_a_device_is_only_in_its_static_lease() {
             directives.push("dhcp-host=02:00:00:00:00:07,10.0.0.7".to_owned());
         }
         let text = format!("{server}{sections}");
-        migrate::entries::move_to_uci(&text, &mut hosts, &mut directives).replace(server, "")
+        moved_to_uci(&text, &mut hosts, &mut directives).replace(server, "")
     };
     let row =
         |names: &str| format!("\nconfig domain\n\toption name '{names}'\n\toption ip '10.0.0.7'\n");

@@ -160,11 +160,13 @@ Example:
   router-hosts dns prepare";
 
 const WITHDRAW_HELP: &str = "\
-The command empties the files that the node has written for the resolver, takes the
-lines of `dns connect` out of the resolver's settings, and restarts the resolver. The
-configuration keeps these lines as comments, and the data stays. It needs root.
+The command writes the names of the stopped node into the resolver's own settings, or
+without a resolver into a file. It then empties the node's files, takes the lines of
+`dns connect` out of the settings, and restarts the resolver. The configuration keeps
+these lines as comments, and the data stays. It needs root.
 
-A package runs it at its removal, and with --undo at the next installation.
+A package runs it at its removal. The next installation runs it with --undo, which
+deletes the kept entries that you have not edited.
 
 Examples:
   router-hosts dns withdraw

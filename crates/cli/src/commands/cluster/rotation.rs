@@ -77,7 +77,7 @@ pub(super) async fn remove_stolen(
     let copies = routers.filter(|it| RouterKind::parse(&it.kind).is_some_and(RouterKind::is_copy));
     for name in copies.map(|it| &it.name) {
         output.note(&escape_controls(&format!(
-            "The stolen node has the key for the router {name}: run `router-hosts router remove {name}`, and add it again"
+            "The stolen node has the key for the router {name}: run `router-hosts router remove {name} --drop-names`, and add it again"
         )));
     }
     let destinations = status.map(|status| status.destinations);

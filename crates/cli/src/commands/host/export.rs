@@ -5,12 +5,11 @@ mod yaml;
 use super::all_hosts;
 use crate::args::host::{Export, ExportKind};
 use client::atomic_file::replace;
-use client::export::{note_losses, render};
+use client::export::{Names, note_losses};
 use client::output::{Output, to_stderr};
 use client::{Answer, Client, View};
-use dnsmasq::Settings;
 use hosts::limits::{CHANGE_BYTES_MAX, FILE_BYTES_MAX, IMPORT_ROWS_MAX};
-use hosts::{Host, HostFields, ResolverEntries, counted};
+use hosts::{Host, HostFields, counted};
 use hosts_formats::{FileFormat, Invalid, ParseFault, parse};
 use reports::failure::{Failure, reasons};
 use reports::import::Exported;
@@ -35,14 +34,9 @@ pub(in crate::commands) async fn all(
         ExportKind::Pihole => Resolver::PiHole,
         ExportKind::Unbound => Resolver::Unbound,
     };
-    let (export, revision) = render(
-        reader,
-        &Settings::default(),
-        &ResolverEntries::default(),
-        view,
-        client,
-    )
-    .await?;
+    let names = Names::read(view, client).await?;
+    let revision = names.revision;
+    let export = names.render(reader)?;
     write(file, export.text.as_bytes(), revision, output)?;
     note_losses(&export, output);
     output

@@ -5,10 +5,12 @@ use super::{
 };
 
 impl Additions {
-    /// The texts in which no resolver has a line, and the places that lose lines.
+    /// The texts in which no resolver has a line, and the places that lose lines. The machine's line in /etc/hosts is one
+    /// of the kept names, and stays.
     pub(in crate::resolver) fn withdrawn(&self) -> (Self, Vec<ConnectionStep>) {
         let (mut new, mut places) = (self.clone(), Vec::new());
-        for (place, added) in records() {
+        for (store, added) in RECORDED {
+            let place = store.place();
             places.extend(new.relabel(added, &comment(place)).then_some(place));
         }
         for (place, text) in [
@@ -56,7 +58,8 @@ impl Additions {
     }
 }
 
-/// The places whose lines the block records, each with the beginning of these comments.
+/// The places whose lines the block records, each with the beginning of these comments. Version 0.10 has also
+/// withdrawn the machine's line.
 fn records() -> impl Iterator<Item = (&'static str, &'static str)> {
     let settings = RECORDED.map(|(store, added)| (store.place(), added));
     settings.into_iter().chain([(SYSTEM_HOSTS, OWN_ADDRESS)])

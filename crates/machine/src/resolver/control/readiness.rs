@@ -76,7 +76,7 @@ impl Control {
         self.is_apart() && !self.sockets().is_empty()
     }
 
-    pub(super) fn runs(&self) -> bool {
+    pub(in crate::resolver) fn runs(&self) -> bool {
         match self.resolver.container {
             Some(_) => self.contained_processes().next().is_some(),
             None => self.resolver.kind.runs(),

@@ -1,9 +1,10 @@
-//! Adds names to the lists in pihole.toml that the web UI of Pi-hole edits.
+//! Adds names to the lists in pihole.toml that the web UI of Pi-hole edits, and deletes them again.
 
 use pihole::{CNAME_RECORDS, DHCP_HOSTS, DNSMASQ_LINES, Document, HOSTS, Lock, Variables};
 use reports::failure::{Failure, reasons};
 use resolver_export::kept::DnsmasqNames;
 use std::collections::BTreeSet;
+use std::fmt::Display;
 
 /// The text of pihole.toml with the names. All other text stays.
 pub(super) fn with_names(
@@ -35,7 +36,7 @@ pub(super) fn with_names(
         text = with_items(&text, key, &items, variables).map_err(|why| {
             let message = format!("cannot add the names to {key} of Pi-hole: {why}");
             Failure::of(reasons::RESOLVER_MANUAL, message)
-                .hint("enter the lists of `router-hosts export --to pihole` yourself, and leave without keeping the names")
+                .hint("enter the lists of `router-hosts export --to pihole` yourself")
         })?;
     }
     Ok(text)
@@ -73,6 +74,49 @@ fn with_items(
         .map_err(|cause| format!("pihole.toml: {cause}"))
 }
 
+/// The `text` of pihole.toml with the Local DNS Records of an `other` one.
+pub(super) fn with_hosts_of(text: &str, other: &str) -> Result<String, Failure> {
+    let other = Document::parse(other).map_err(invalid)?;
+    let document = Document::parse(text).map_err(invalid)?;
+    let lists = [(HOSTS, other.list(HOSTS))];
+    document.with_lists(&lists).map_err(invalid)
+}
+
+/// The items of the lists with names, each after the key of its list.
+pub(super) fn entries(text: &str) -> Result<BTreeSet<String>, Failure> {
+    let document = Document::parse(text).map_err(invalid)?;
+    let mut entries = BTreeSet::new();
+    for key in LISTS {
+        entries.extend(
+            document
+                .list(key)
+                .iter()
+                .map(|item| format!("{key} {item}")),
+        );
+    }
+    Ok(entries)
+}
+
+/// The `text` of pihole.toml without these [`entries`].
+pub(super) fn without_entries(text: &str, entries: &BTreeSet<String>) -> Result<String, Failure> {
+    let document = Document::parse(text).map_err(invalid)?;
+    let mut lists = Vec::new();
+    for key in LISTS {
+        let mut items = document.list(key);
+        items.retain(|item| !entries.contains(&format!("{key} {item}")));
+        if items != document.list(key) {
+            lists.push((key, items));
+        }
+    }
+    document.with_lists(&lists).map_err(invalid)
+}
+
+fn invalid(cause: impl Display) -> Failure {
+    Failure::of(reasons::RESOLVER_SETUP, format!("pihole.toml: {cause}"))
+}
+
+const LISTS: [&str; 4] = [HOSTS, CNAME_RECORDS, DHCP_HOSTS, DNSMASQ_LINES];
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -96,6 +140,20 @@ mod tests {
         assert_eq!(
             with_names(&kept, names(), &Variables::default()).unwrap(),
             kept
+        );
+    }
+
+    #[test]
+    fn added_names_are_deleted_again_unless_the_user_has_edited_them() {
+        let before = "[dns]\nhosts = [\"10.0.0.1 gate\"]\ncnameRecords = []\n";
+        let kept = with_names(before, names(), &Variables::default()).unwrap();
+        let added = &entries(&kept).unwrap() - &entries(before).unwrap();
+        assert_eq!(without_entries(&kept, &added).unwrap(), before);
+
+        let rest = without_entries(&kept.replace("0.0.8", "0.0.9"), &added).unwrap();
+        assert!(
+            rest.contains("10.0.0.9 nas.lan") && !rest.contains("files.lan"),
+            "{rest}"
         );
     }
 

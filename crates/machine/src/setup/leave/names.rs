@@ -1,62 +1,111 @@
-//! Decides whether the resolver and the routers of a leaving node keep the names, and hands them over in time.
+//! Gets the names that outlast a node: from its cluster or from its own data. Without a resolver, they go into a file.
 
 use crate::User;
 use crate::resolver::keep::{Keeper, SavedNames};
+use crate::system::files::published;
 use crate::system::node_client::client_of_node;
-use client::client_files::ClientFiles;
+use client::View;
+use client::client_files::{ClientFiles, set_aside, unusable};
+use client::export::Names;
 use client::signals::Interrupt;
-use node_config::image::system_directory;
+use hosts::Projection;
+use hosts::error_chain::chain;
+use hosts_formats::Export;
+use membership::setup::LeavingNode;
+use node_config::data_dir::return_to_owner;
+use node_config::image::{is_image, system_directory};
 use reports::failure::{Failure, reasons};
+use std::fs::{self, OpenOptions};
+use std::io::{self, Write as _};
+use std::os::unix::fs::OpenOptionsExt as _;
+use std::path::{Path, PathBuf};
 
-/// Who could keep the names.
-#[derive(Default)]
-pub(super) struct Candidates {
-    pub(super) resolver: Option<Keeper>,
-    /// The routers with a copy that leave together with the node.
-    pub(super) routers: Vec<String>,
+/// Saves the names of a running cluster for the resolver.
+pub(super) async fn save_from_cluster(
+    keeper: Keeper,
+    user: &impl User,
+) -> Result<SavedNames, Failure> {
+    let mut client = client_of_node(&ClientFiles::new(system_directory()), None).await?;
+    let mut leases = client.leases(None).await?.unwrap_or_default();
+    leases.retain(|lease| lease.used);
+    let names = Names::read(View::default(), &mut client).await?;
+    Box::pin(keeper.save(names, Some(&leases), user)).await
 }
 
-impl Candidates {
-    /// Fails if `--keep-names` could have no effect.
-    pub(super) fn require_any(&self) -> Result<(), Failure> {
-        if self.resolver.is_some() || !self.routers.is_empty() {
-            return Ok(());
-        }
-        let message = "cannot keep the names, because this node has no running dnsmasq, Pi-hole 6 or Unbound, and its resolver has no current DNS rewrites";
-        Err(Failure::of(reasons::NO_RESOLVER, message)
-            .hint("nothing was deleted: start the resolver, or for AdGuard Home run `router-hosts migrate` first; or save the names with `router-hosts export`, and omit --keep-names"))
-    }
+/// Saves the names of a stopped node for the resolver.
+pub(in crate::setup) async fn save_stored(
+    keeper: Keeper,
+    hosts: &Projection,
+    node: &LeavingNode,
+    user: &impl User,
+) -> Result<SavedNames, Failure> {
+    let names = Names::of(hosts, node.config.site.as_ref())?;
+    Box::pin(keeper.save(names, None, user)).await
+}
 
-    /// Asks whether they keep the names; no without any.
-    pub(super) async fn offer(&self, user: &impl User) -> Result<bool, Failure> {
-        let resolver = self.resolver.iter().map(|keeper| keeper.kind().to_string());
-        let routers = self.routers.iter().map(|name| format!("the router {name}"));
-        let all: Vec<_> = resolver.chain(routers).collect();
-        if all.is_empty() {
-            return Ok(false);
-        }
-        user.agrees(&format!(
-            "Keep the current names in the settings of {}?",
-            all.join(" and ")
-        ))
-        .await
+/// The last hosts and records of a stopped node. If it has lost its data, those are the hosts in its hosts file.
+pub(in crate::setup) fn stored_hosts(
+    node: &LeavingNode,
+    user: &impl User,
+) -> Result<Projection, Failure> {
+    let stored = node.stored_hosts();
+    // The store may have got new files, and the node may start again as another user.
+    let data = &node.config.data_dir;
+    return_to_owner(data).map_err(|cause| unusable(data, &cause))?;
+    match stored {
+        Ok(Some(hosts)) => return Ok(hosts),
+        Ok(None) => {}
+        Err(error) => user.warn(&format!(
+            "only the names in the hosts file are kept: {}",
+            chain(&error)
+        )),
     }
+    Ok(Projection::default().with_rows(&published(&node.config.hosts_path)?))
+}
 
-    /// Saves the names for the resolver, if there is one.
-    pub(super) async fn save(
-        &mut self,
-        is_member: bool,
-        user: &impl User,
-    ) -> Result<Option<SavedNames>, Failure> {
-        let Some(keeper) = self.resolver.take() else {
-            return Ok(None);
-        };
-        if !is_member {
-            return SavedNames::of_earlier_run().map(Some);
-        }
-        let client = client_of_node(&ClientFiles::new(system_directory()), None).await?;
-        keeper.save(client, user).await.map(Some)
+/// Writes `hosts` into a file that outlasts a purge, and returns its path; `None` without any. `directory` is the node's.
+pub(in crate::setup) fn export(
+    hosts: Projection,
+    directory: &Path,
+) -> Result<Option<PathBuf>, Failure> {
+    if hosts.hosts().chain(hosts.records()).next().is_none() {
+        return Ok(None);
     }
+    // OpenWrt has /var in memory, and a container keeps only its volume.
+    let path = if directory == system_directory() && !is_image() {
+        Path::new("/etc").join(EXPORT_FILE)
+    } else {
+        directory.join(EXPORT_FILE)
+    };
+    let bytes = Vec::from_iter(Export::complete(hosts).flatten());
+    write_export(&path, &bytes).map_err(|cause| unusable(&path, &cause))?;
+    Ok(Some(path))
+}
+
+fn write_export(path: &Path, bytes: &[u8]) -> io::Result<()> {
+    match fs::read(path) {
+        Ok(earlier) if earlier == bytes => return Ok(()),
+        // It may have the only copy of another cluster's names.
+        Ok(_) => drop(set_aside(path)?),
+        Err(cause) if cause.kind() == io::ErrorKind::NotFound => {}
+        Err(cause) => return Err(cause),
+    }
+    let mut options = OpenOptions::new();
+    let mut file = options
+        .write(true)
+        .create_new(true)
+        .mode(0o600)
+        .open(path)?;
+    file.write_all(bytes)?;
+    file.sync_all()
+}
+
+/// Tells the user of an [`export`].
+pub(in crate::setup) fn export_note(path: &Path) -> String {
+    format!(
+        "The names are saved in {}, which `router-hosts import` reads.",
+        path.display()
+    )
 }
 
 /// Gives the resolver the names before the `removal`, which stops the node at once.
@@ -68,7 +117,7 @@ pub(super) async fn hand_over_before(
     user: &impl User,
 ) -> Result<(), Failure> {
     let interrupt = Interrupt::watch();
-    let handover = names.hand_over().await?;
+    let handover = names.hand_over().await.map_err(not_kept)?;
     let removed = if interrupt.has_come() {
         Err(Failure::of(reasons::INTERRUPTED, "interrupted"))
     } else {
@@ -79,3 +128,14 @@ pub(super) async fn hand_over_before(
     }
     removed
 }
+
+/// Completes the hint of a resolver that has not got the names.
+pub(super) fn not_kept(mut failure: Failure) -> Failure {
+    let remedy = failure.hint.take();
+    let remedy = remedy.unwrap_or_else(|| "correct that, then run the command again".to_owned());
+    failure.hint(format!(
+        "the node's data stays: {remedy}; with --drop-names, the resolver loses the names"
+    ))
+}
+
+const EXPORT_FILE: &str = "router-hosts-names.json";

@@ -1,5 +1,6 @@
 //! Report of `cluster leave`.
 
+use super::names::export_note;
 use crate::resolver::keep::KeptNames;
 use client::output::shell_word;
 use dns_compare::Difference;
@@ -25,6 +26,9 @@ pub struct Left {
     /// The names that the resolver has got as its own.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) kept: Option<KeptNames>,
+    /// The file with all names, if no resolver has got them.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) export: Option<PathBuf>,
     /// The changes that only this node had.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) saved: Option<SavedChanges>,
@@ -81,7 +85,7 @@ impl Report for Left {
             ),
         };
         if let Some(hosts) = &self.hosts {
-            text += &format!("Its names are removed from {}.\n", hosts.display());
+            text += &format!("Its lines are removed from {}.\n", hosts.display());
         }
         text += &format!("Its settings are kept in {}.\n", self.config.display());
         if let Some(KeptNames { files, comparison }) = &self.kept {
@@ -90,7 +94,7 @@ impl Report for Left {
                 text += &format!("The resolver keeps the names in {}.\n", files.join(" and "));
             }
             if comparison.compared == 0 {
-                text += "The answers are not compared, because this machine cannot query the resolver. Test a name from another device.\n";
+                text += "The answers are not compared. Test a name from another device.\n";
             } else {
                 text += &format!("{comparison}\n");
             }
@@ -102,6 +106,9 @@ impl Report for Left {
                     }
                 }
             }
+        }
+        if let Some(export) = &self.export {
+            text += &format!("{}\n", export_note(export));
         }
         if let Some(saved) = &self.saved {
             text += &saved.advice();

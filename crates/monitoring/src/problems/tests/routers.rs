@@ -43,7 +43,7 @@ pub(super) const ROWS: &[Row] = &[
         cause: |s| found(s, State::Silent, "answers no query (timed out)"),
         verdict: "degraded",
         explanation: "the router hall answers no query (timed out): check its power, its link, and that its resolver \
-            runs and answers over UDP; if it is gone, run `router-hosts router remove hall`",
+            runs and answers over UDP; if it is gone, run `router-hosts router remove hall --drop-names`",
         alarms: &["ROUTER by Leader"],
     },
     Row {

@@ -49,7 +49,7 @@ pub(super) fn from_request(
     let (site, old) = place(address, site, hosts, status)?;
     if let Some(old) = old.filter(|it| it.kind != kind && (it.kind.is_copy() || kind.is_copy())) {
         let message = format!(
-            "the router {0} is of the kind {1}: run `router-hosts router remove {0}` first",
+            "the router {0} is of the kind {1}: run `router-hosts router remove {0} --drop-names` first",
             old.name, old.kind
         );
         return Err(grpc_status::refused(

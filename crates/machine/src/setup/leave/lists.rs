@@ -1,4 +1,4 @@
-//! Decides whether the shared rewrites of a leaving node keep its names.
+//! Waits until the shared list of a leaving node has the present names, which it then keeps.
 
 use crate::User;
 use client::{Client, View};
@@ -9,9 +9,9 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
 /// Whether a list has the present names. It waits for the write of a recent change.
-pub(super) async fn keep_names(config: &Config, client: &mut Client) -> Result<bool, Failure> {
+pub(super) async fn until_current(config: &Config, client: &mut Client) -> Result<bool, Failure> {
     let has_resolver = config.resolver.is_some();
-    if has_resolver && config.resolver_rewrites().is_none() {
+    if has_resolver && config.resolver_rewrites().is_none() && config.shared_list.is_none() {
         return Ok(false);
     }
     let deadline = Instant::now() + WRITE_TIME;
@@ -54,9 +54,11 @@ pub(super) async fn warn_of_lost_records(
 
 /// The list of another instance does not help the devices that ask the node's own resolver.
 fn has_current_list(node: &NodeStatus, has_resolver: bool) -> bool {
-    node.shared_rewrites.iter().any(|list| {
-        (list.is_resolver || !has_resolver) && list.is_current && list.revision >= node.revision
-    })
+    let rewrites = node.shared_rewrites.iter();
+    let mut lists = rewrites
+        .filter(|list| list.is_resolver || !has_resolver)
+        .chain(&node.shared_list);
+    lists.any(|list| list.is_current && list.revision >= node.revision)
 }
 
 /// A node reads each second, and writes once the list has rested for 2 s.
