@@ -84,7 +84,7 @@ fn one_of_two_nodes_hands_over_the_names_first_and_takes_them_back_if_it_stays()
 #[test]
 fn a_followed_node_that_stays_takes_its_kept_names_for_no_edit() {
     let machine = with_second_node();
-    machine.run("router-hosts dns follow --yes --allow-edits");
+    machine.run("router-hosts dns follow --entries follow");
     let rows = "router-hosts host list -f csv; router-hosts record list -f csv";
     let before = machine.run(rows);
 
@@ -122,25 +122,17 @@ pub(super) fn with_second_node() -> Machine {
 }
 
 #[test]
-fn kept_records_can_be_migrated_again() {
+fn kept_records_can_be_followed_and_edited_again() {
     let machine = with_dnsmasq("domain=lan");
     add_names(&machine);
     machine.run("router-hosts record add mail.example.com MX '10 tv.lan' --wait=answering");
-    machine.run(&format!("{LEAVE}; {INIT} --connect --entries leave"));
-    has(
-        &machine.run("router-hosts migrate --yes -f table"),
-        &["no difference"],
-    );
-    answers(&machine, "wiki.apps.lan", "192.168.1.9");
+    machine.run(&format!("{LEAVE}; {INIT} --connect"));
     answers(&machine, "mail.example.com MX", "10 tv.lan.");
-    // Some versions of dnsmasq would prefer these rules to those that lead to the node.
-    let kept = machine.run("cat /etc/dnsmasq.d/local-names.conf");
-    has(
-        &kept,
-        &[
-            "# moved to router-hosts: server=/*.apps.lan/\n",
-            "# moved to router-hosts: server=/mail.example.com/\n",
-        ],
+    machine.until("router-hosts record update '*.apps.lan' A 192.168.1.19 --move");
+    answers(&machine, "wiki.apps.lan", "192.168.1.19");
+    // Some versions of dnsmasq would prefer this rule to the one that leads to the node.
+    machine.until(
+        r"grep -x '# moved to router-hosts: server=/\*.apps.lan/' /etc/dnsmasq.d/local-names.conf",
     );
 }
 

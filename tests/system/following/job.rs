@@ -467,7 +467,7 @@ fn consent(machine: &Machine, name: &str) {
 /// Follows the resolver with consent, and waits until `name` can move. It forgets the restarts so far.
 #[track_caller]
 pub(super) fn allow_edits(machine: &Machine, name: &str) {
-    machine.run("router-hosts dns follow --allow-edits --yes");
+    machine.run("router-hosts dns follow --entries follow");
     until_movable(machine, name);
     machine.restarts();
 }
