@@ -132,8 +132,9 @@ fn one_command_on_each_new_box_brings_back_a_lost_home() {
     );
     let restored = first.json(&format!("{restore} --take-over"));
     home.until_device_has_names();
+    // With `--connect`, a script takes over what Enter does.
     second.run(&format!(
-        "router-hosts join {} --take-over",
+        "router-hosts join {} --connect",
         restored["next"]["token"]
     ));
     until_rows(&first, "n21 berlin 7,n22 berlin 7");

@@ -73,10 +73,9 @@ fn enter_follows_the_entries_and_a_second_run_finishes_the_setup() {
 }
 
 #[test]
-fn without_a_virtual_ip_only_a_guided_setup_adds_the_names_of_the_machines() {
+fn without_a_virtual_ip_a_setup_adds_the_names_of_the_machines() {
     let switch = lan();
-    let machines = [("attic", 11), ("cellar", 12), ("shed", 13)];
-    let [attic, cellar, shed] = machines.map(|(name, number)| {
+    let [attic, cellar] = [("attic", 11), ("cellar", 12)].map(|(name, number)| {
         let machine = machine(&switch, name, number);
         machine.run(&format!(
             "echo 127.0.1.1 {name} >>/etc/hosts; printf 'domain=lan\\nexpand-hosts\\n' >>/etc/dnsmasq.conf
@@ -85,22 +84,10 @@ fn without_a_virtual_ip_only_a_guided_setup_adds_the_names_of_the_machines() {
         machine
     });
     let token = attic.json(&format!("{INIT} --connect"))["next"]["token"].take();
-    let join = format!("router-hosts cluster join {token}");
-    typed(&cellar, &format!("{join} --connect"), "\n\n");
-    for name in ["attic", "cellar"] {
-        attic.until(&format!("router-hosts doctor | grep 'host add {name}'"));
-    }
-    let token = attic.json("router-hosts invite")["token"].take();
-    let shown = shed.run(&format!(
+    let shown = cellar.run(&format!(
         "router-hosts join {token} --connect -f table 2>&1"
     ));
-    assert!(
-        shown.contains("attic.lan A: 192.168.1.11 at attic"),
-        "{shown}"
-    );
-    assert_eq!(attic.json("router-hosts host list").to_string(), "[]");
-
-    typed(&cellar, &format!("{join} --connect --follow"), "\n\n");
+    assert!(!shown.contains("192.168.1.11 at attic"), "{shown}");
     attic.until("dig @127.0.0.1 +short cellar.lan | grep -x 192.168.1.12");
     cellar.until("dig @127.0.0.1 +short attic.lan | grep -x 192.168.1.11");
 }
@@ -112,8 +99,13 @@ fn the_entries_stay_unless_the_user_agrees() {
         (11, "--connect", "n\n\n", [true, true]),
         (12, "", "n\n\n\n", [false, false]),
         (13, "--no-connect", "\n\n", [false, false]),
-        (14, "--connect -f json", "\n\n", [false, false]),
-        (15, "--connect </dev/null", "\n\n", [false, false]),
+        (
+            14,
+            "--connect --entries leave -f json",
+            "\n\n",
+            [false, false],
+        ),
+        (15, "</dev/null", "\n\n", [false, false]),
         (16, "--dir /tmp/node --no-service", "\n\n", [false, false]),
     ] {
         let attic = with_entry(&switch, "attic", number);

@@ -29,7 +29,7 @@ enum BesideResolved {
     Unbound,
 }
 
-/// With `follows`, the role follows the entries instead of migrating them, and the story ends after its second run.
+/// With `follows`, attic allows edits, and the story ends after its second run.
 fn story(beside_resolved: BesideResolved, follows: bool) {
     needs::programs(&["ansible-playbook", "ssh"]);
     let lan = Lan::boot();
@@ -72,19 +72,21 @@ fn story(beside_resolved: BesideResolved, follows: bool) {
         "/etc/unbound/unbound.conf.d/upstream.conf",
         UNBOUND_UPSTREAM,
     );
-    let variables = json!({
+    let mut variables = json!({
         "ansible_user": "owner",
         "ansible_ssh_private_key_file": key,
         "ansible_ssh_common_args": "-F /dev/null -o UserKnownHostsFile=/dev/null -o StrictHostKeyChecking=no",
         "ansible_python_interpreter": "/usr/bin/python3",
         "router_hosts_package": package,
         "router_hosts_site": "home",
-        "router_hosts_follow": follows,
-        "router_hosts_allow_edits": format!("{{{{ {follows} and inventory_hostname == 'attic' }}}}"),
         "router_hosts_resolver": "{{ 'unbound' if inventory_hostname == 'cellar' else 'dnsmasq' }}",
         "router_hosts_connect_options": "{{ ['--local', 'home.test'] if inventory_hostname == 'attic' else [] }}",
-    })
-    .to_string();
+    });
+    if follows {
+        variables["router_hosts_entries"] =
+            json!("{{ 'follow' if inventory_hostname == 'attic' else 'read-only' }}");
+    }
+    let variables = variables.to_string();
 
     let play = |options: &[&str]| playbook(&lan, home.path(), &variables, options);
 
@@ -95,7 +97,6 @@ fn story(beside_resolved: BesideResolved, follows: bool) {
 
     let first = play(&[]).unwrap();
     assert!(!first.contains("is not served"), "{first}");
-    assert_eq!(first.contains("dnsmasq has 1 host"), !follows, "{first}");
     assert!(!first.contains("that the cluster lacks"), "{first}");
     assert!(first.contains("Added the host attic"), "{first}");
     attic.run("grep -rx no-resolv /etc/dnsmasq.d && grep -r local=/home.test/ /etc/dnsmasq.d");
@@ -112,13 +113,17 @@ fn story(beside_resolved: BesideResolved, follows: bool) {
     let second = play(&[]).unwrap();
     assert_eq!(second.matches(" changed=0 ").count(), 2, "{second}");
     assert_eq!(machines.each_ref().map(state), before);
+    attic.run("sudo router-hosts host get tv.lan | grep applied-by:resolver=attic");
+    cellar.run("! sudo grep allow_edits /etc/router-hosts/node.toml");
     if follows {
-        attic.run("sudo router-hosts host get tv.lan | grep applied-by:resolver=attic");
         attic.run("systemctl is-active router-hosts-edits");
-        cellar.run("! sudo grep allow_edits /etc/router-hosts/node.toml");
         return;
     }
+    attic.run("! sudo grep allow_edits /etc/router-hosts/node.toml");
 
+    for machine in &machines {
+        machine.run("sudo router-hosts dns follow --off");
+    }
     add_entries_beside_the_cluster(attic, cellar);
     let degraded = play(&[
         "--tags=router_hosts_verify",

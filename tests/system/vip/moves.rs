@@ -187,7 +187,7 @@ fn the_address_moves_to_the_machine_that_answers() {
     );
     machines[other].run(&format!(
         "router-hosts vip check 192.168.1.53 --beside; {ADD} {}",
-        options.replace("--prefer", "")
+        options.replace("--prefer", "--no-prefer")
     ));
 
     // The address needs no node. A killed keepalived leaves it behind, and no keepalived outlives its `vip run`.

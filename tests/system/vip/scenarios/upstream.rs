@@ -12,7 +12,7 @@ const LINES: &str = "server=192.168.1.99 no-resolv\n";
 #[test]
 fn dhcp_makes_no_lasting_loop() {
     side_by_side(named![
-        a_script_is_warned_and_the_remedy_ends_the_loop,
+        a_user_who_declines_is_warned_and_the_remedy_ends_the_loop,
         a_resolver_without_an_upstream_server_gets_the_gateway,
         a_terminal_is_asked_and_the_servers_outlast_the_undo,
         two_members_without_a_virtual_address_find_the_gateway,
@@ -207,9 +207,10 @@ impl Lan {
     }
 }
 
-fn a_script_is_warned_and_the_remedy_ends_the_loop() {
+fn a_user_who_declines_is_warned_and_the_remedy_ends_the_loop() {
     let lan = Lan::of_one_with_lease();
-    for command in ["router-hosts dns connect", ADD] {
+    let declined = format!("echo n | script -qec '{ADD}' /dev/null");
+    for command in ["router-hosts dns connect", &declined] {
         let printed = lan.run(A, command);
         assert!(printed.contains(PIN), "{printed}");
     }

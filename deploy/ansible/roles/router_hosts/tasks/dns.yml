@@ -27,44 +27,23 @@
   ansible.builtin.include_tasks: unbound.yml
   when: router_hosts_resolver == 'unbound' and 'unbound' in router_hosts_resolver_packages and router_hosts_vip | length > 0
 
+- name: See whether the resolver is connected already
+  vars:
+    router_hosts_setup: "{{ router_hosts_init if router_hosts_join is skipped else router_hosts_join }}"
+    router_hosts_node: >-
+      {{ (router_hosts_status.stdout | from_json).nodes | selectattr('name', 'eq', (router_hosts_setup.stdout | from_json).name) | first }}
+  ansible.builtin.set_fact:
+    router_hosts_was_connected: "{{ router_hosts_node.resolver | default(none) is not none }}"
+
 - name: Connect the resolver
   ansible.builtin.command:
-    argv: "{{ ['router-hosts', 'dns', 'connect', router_hosts_resolver, '--apply', '--format=json'] + router_hosts_connect_options }}"
+    argv: >-
+      {{ ['router-hosts', 'dns', 'connect', router_hosts_resolver, '--apply', '--entries', router_hosts_entries, '--format=json']
+         + router_hosts_connect_options }}
   throttle: 1
   register: router_hosts_connect
   changed_when: router_hosts_connect.rc == 0 and (router_hosts_connect.stdout | from_json).changed
   when: router_hosts_resolver | length > 0
-
-# A migration that shares the list of a followed Pi-hole moves nothing else.
-- name: Follow the entries of the resolver
-  ansible.builtin.command: router-hosts dns follow --if-not-exists --format=json {{ '--allow-edits' if router_hosts_allow_edits | bool else '--yes' }}
-  throttle: 1
-  register: router_hosts_following
-  changed_when: router_hosts_following.rc == 0 and (router_hosts_following.stdout | from_json).changed
-  when: router_hosts_resolver | length > 0 and router_hosts_follow | bool
-
-- name: Migrate the entries of the resolver
-  ansible.builtin.command: router-hosts migrate --yes --format=json {{ '--share' if router_hosts_share | bool else '' }}
-  throttle: 1
-  register: router_hosts_migration
-  changed_when: router_hosts_migration.rc == 0 and (router_hosts_migration.stdout | from_json).state != 'nothing_to_do'
-  when: router_hosts_resolver | length > 0 and router_hosts_migrate | bool
-
-- name: Pin the upstream servers, and connect the migrated domains
-  vars:
-    router_hosts_must_pin: >-
-      {{ router_hosts_pin_upstream | bool and (router_hosts_connect.stdout | from_json).upstream_follows_dhcp | default(false) }}
-    router_hosts_new_entries: >-
-      {{ ansible_play_batch | map('extract', hostvars, 'router_hosts_migration') | list
-         + ansible_play_batch | map('extract', hostvars, 'router_hosts_following') | list }}
-  ansible.builtin.command:
-    argv: "{{ router_hosts_connect.cmd + (['--pin-upstream'] if router_hosts_must_pin | bool else []) }}"
-  throttle: 1
-  register: router_hosts_reconnect
-  changed_when: router_hosts_reconnect.rc == 0 and (router_hosts_reconnect.stdout | from_json).changed
-  when:
-    - router_hosts_resolver | length > 0
-    - router_hosts_must_pin | bool or router_hosts_new_entries | select('changed') | list | length > 0
 
 - name: Share the virtual IP
   ansible.builtin.command:
@@ -74,7 +53,7 @@
   changed_when: router_hosts_share.rc == 0 and (router_hosts_share.stdout | from_json).changed
   when: router_hosts_vip | length > 0
 
-- name: Connect the domains of the machines' names
+- name: Connect the domains of the followed entries and of the machines' names
   ansible.builtin.command:
     argv: "{{ router_hosts_connect.cmd }}"
   throttle: 1
@@ -82,7 +61,9 @@
   changed_when: router_hosts_last_connect.rc == 0 and (router_hosts_last_connect.stdout | from_json).changed
   when:
     - router_hosts_resolver | length > 0
-    - ansible_play_batch | map('extract', hostvars, 'router_hosts_share') | select('changed') | list | length > 0
+    - >-
+      (ansible_play_batch | map('extract', hostvars, 'router_hosts_connect') | list
+       + ansible_play_batch | map('extract', hostvars, 'router_hosts_share') | list) | select('changed') | list | length > 0
 
 - name: Show the notes and warnings of the commands
   vars:
@@ -91,9 +72,7 @@
       # The notes of a join propose steps that the play has taken since. doctor lists those that remain.
       - stderr_lines: "{{ router_hosts_join.stderr_lines | default([]) | select('match', 'warning:') | list }}"
       - "{{ router_hosts_set }}"
-      - stderr_lines: "{{ (router_hosts_following.stdout | default('{}') | from_json).warnings | default([]) }}"
-      - "{{ router_hosts_migration }}"
-      - "{{ router_hosts_connect if router_hosts_reconnect is skipped else router_hosts_reconnect }}"
+      - "{{ router_hosts_connect }}"
       - "{{ router_hosts_share }}"
     router_hosts_warnings: "{{ router_hosts_results | map(attribute='stderr_lines', default=[]) | flatten }}"
   ansible.builtin.debug:
