@@ -11,7 +11,7 @@ use crate::support::{Switch, wait_for};
 
 const DIRECTORY: &str = "/etc/router-hosts-reservations";
 const ON_ROUTER: &str = "/etc/router-hosts-copy/reservations";
-const ADD_ROUTER: &str = "router-hosts router add 192.168.1.2 --kind openwrt --name hall";
+const ADD_ROUTER: &str = "router-hosts router add 192.168.1.2 --kind openwrt --name hall --entries leave";
 
 #[test]
 fn a_device_gets_its_address_from_each_server_through_changes_and_reboots() {
@@ -523,7 +523,7 @@ fn another_linux_with_a_copy_gets_the_reservations() {
         add("nas.lan", 20, 1),
         add("tv.lan", 21, 2)
     ));
-    let command = "router-hosts router add 192.168.1.2 --kind dnsmasq --name pi";
+    let command = "router-hosts router add 192.168.1.2 --kind dnsmasq --name pi --entries leave";
     let printed = attic.run(&format!("{command} --print -f table"));
     let (lines, _) = printed.split_once("Then run here").unwrap();
     let end = lines.rfind("END_OF_INSTALLATION").unwrap() + 19;

@@ -387,7 +387,7 @@ fn a_second_cluster_says_that_it_replaces_the_copy_of_the_first() {
 fn dnsmasq_restarts_only_for_a_new_line_and_never_ends_in_silence() {
     let switch = Switch::boot();
     let (node, linux) = (first_node(&switch), linux(&switch, "-w"));
-    let add = "router-hosts router add 192.168.1.2 --kind dnsmasq --port 2222";
+    let add = "router-hosts router add 192.168.1.2 --kind dnsmasq --port 2222 --entries leave";
     let install = printed_lines(&node, add);
     let refuses = |script: &str, words| linux.fails(&format!("exec >&2\n{script}"), &[words]);
     let (typo, remove) = (
@@ -441,7 +441,7 @@ fn another_linux_gets_its_copy_from_the_printed_lines() {
     let files =
         "find /etc /root /var/lib/router* /run/router* 2>/dev/null | sort; cat /etc/dnsmasq.conf";
     let before = linux.run(files);
-    let add = "router-hosts router add 192.168.1.2 --kind dnsmasq --name pi --port 2222";
+    let add = "router-hosts router add 192.168.1.2 --kind dnsmasq --name pi --port 2222 --entries leave";
     let shown = linux.run(&printed_lines(&node, add));
     node.run(&format!(
         "{add} --host-key '{}'",
@@ -479,7 +479,7 @@ pub(crate) fn linux(switch: &Switch, options: &str) -> Machine {
 
 /// Gives a [`linux`] its copy.
 pub(crate) fn add_linux(node: &Machine, linux: &Machine) {
-    let add = "router-hosts router add 192.168.1.2 --kind dnsmasq --port 2222";
+    let add = "router-hosts router add 192.168.1.2 --kind dnsmasq --port 2222 --entries leave";
     let shown = linux.run(&printed_lines(node, add));
     let key = shown.trim().strip_prefix("host key: ").unwrap();
     node.run(&format!("{add} --host-key '{key}'"));
@@ -520,7 +520,7 @@ impl Router {
     #[track_caller]
     fn add(&self, node: &Machine) -> String {
         self.trust_at(node);
-        node.run(&self.add_command())
+        node.run(&format!("{} --entries leave", self.add_command()))
     }
 
     /// Makes the SSH client of root on `node` trust the host key.

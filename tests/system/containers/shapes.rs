@@ -202,12 +202,12 @@ fn a_macvlan_container_gets_hosts_and_is_not_called_right() {
     );
     assert!(printed.contains("old.lan has another answer"), "{printed}");
 
-    for option in ["--follow", "--share"] {
+    for option in ["--connect", "--entries=follow"] {
         let printed = host.run(&format!(
             "router-hosts init --if-not-exists {option} -f table"
         ));
         assert!(
-            printed.contains("entries are not followed, shared or migrated"),
+            printed.contains("entries are not followed or shared"),
             "{printed}"
         );
     }

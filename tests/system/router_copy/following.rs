@@ -176,6 +176,25 @@ fn router_add_offers_to_disable_the_copies() {
 }
 
 #[test]
+fn a_script_follows_a_new_router_and_a_second_run_permits_nothing() {
+    let switch = Switch::boot();
+    let node = first_node(&switch);
+    let router = Router::boot(&switch, 2);
+    router.run(&format!(
+        "{SECTIONS}; echo host-record=tv.lan,10.0.0.7 >/etc/dnsmasq.conf; /etc/init.d/dnsmasq restart"
+    ));
+    router.trust_at(&node);
+    let consent = "/etc/router-hosts-copy/allow-edits";
+    node.run(&router.add_command());
+    node.run("router-hosts host get tv.lan | grep applied-by:resolver=router");
+    router.run(&format!("test -e {consent}"));
+
+    node.run(&format!("{} --entries read-only", router.add_command()));
+    node.run(&router.add_command());
+    router.run(&format!("test ! -e {consent}"));
+}
+
+#[test]
 fn a_blank_router_is_followed_also_after_its_reset_and_by_the_successor_of_its_node() {
     let switch = Switch::boot();
     let node = first_node(&switch);

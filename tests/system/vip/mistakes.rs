@@ -33,9 +33,10 @@ fn mistakes_that_other_machines_show_are_refused_or_get_a_warning() {
     second.run(&format!("router-hosts cluster join {invitation}"));
     second.until("router-hosts vip list -f table | grep 'n11.*holds'");
     second.fails(&format!("{ADD} --router-id 8"), &["--router-id 7"]);
-    let typo = second.run("router-hosts vip add 192.168.1.35 --no-service -f table");
-    assert!(typo.contains("n11 has 192.168.1.53 in this"), "{typo}");
-    assert!(!typo.contains("Run the same command"), "{typo}");
+    let typo = "router-hosts vip add 192.168.1.35 --no-service -f table";
+    second.fails(typo, &["n11 has 192.168.1.53 in this", "--yes"]);
+    let added = second.run(&format!("{typo} --yes"));
+    assert!(!added.contains("Run the same command"), "{added}");
 
     second.run(
         "echo dhcp-range=192.168.1.100,192.168.1.150 >/etc/dnsmasq.d/mine.conf; systemctl restart dnsmasq",
