@@ -11,7 +11,8 @@ use crate::support::{Switch, wait_for};
 
 const DIRECTORY: &str = "/etc/router-hosts-reservations";
 const ON_ROUTER: &str = "/etc/router-hosts-copy/reservations";
-const ADD_ROUTER: &str = "router-hosts router add 192.168.1.2 --kind openwrt --name hall --entries leave";
+const ADD_ROUTER: &str =
+    "router-hosts router add 192.168.1.2 --kind openwrt --name hall --entries leave";
 
 #[test]
 fn a_device_gets_its_address_from_each_server_through_changes_and_reboots() {

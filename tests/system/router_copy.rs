@@ -441,7 +441,8 @@ fn another_linux_gets_its_copy_from_the_printed_lines() {
     let files =
         "find /etc /root /var/lib/router* /run/router* 2>/dev/null | sort; cat /etc/dnsmasq.conf";
     let before = linux.run(files);
-    let add = "router-hosts router add 192.168.1.2 --kind dnsmasq --name pi --port 2222 --entries leave";
+    let add =
+        "router-hosts router add 192.168.1.2 --kind dnsmasq --name pi --port 2222 --entries leave";
     let shown = linux.run(&printed_lines(&node, add));
     node.run(&format!(
         "{add} --host-key '{}'",

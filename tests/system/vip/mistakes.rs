@@ -98,7 +98,7 @@ fn a_machine_that_hears_no_vrrp_is_refused_and_such_a_holder_is_reported() {
     let second = with_resolver(&switch, 12);
     let invitation = first.json("router-hosts cluster invite")["token"].to_string();
     second.run(&format!(
-        "router-hosts cluster join {invitation}; router-hosts dns connect --apply"
+        "router-hosts cluster join {invitation}; router-hosts dns connect --apply --entries leave"
     ));
     let rule = "ufw allow to 224.0.0.18";
 

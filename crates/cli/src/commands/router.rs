@@ -213,7 +213,7 @@ pub(super) async fn add(
                 name,
                 login,
                 unconnected,
-                must_ask: super::offer::has_user(output),
+                has_user: super::offer::has_user(output),
             };
             setup::take_from_router(router, user).await?;
         }

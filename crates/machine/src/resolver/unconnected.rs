@@ -81,6 +81,11 @@ impl Unconnected {
         }
     }
 
+    /// Whether the resolver has entries, and has answered for them.
+    pub(crate) const fn has_answers(&self) -> bool {
+        self.saved.is_some()
+    }
+
     /// Asks again, and warns of each answer that has changed.
     pub(crate) async fn warn_of_changes(
         self,

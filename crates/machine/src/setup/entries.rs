@@ -100,8 +100,8 @@ pub(super) async fn take(
     unconnected: Option<Unconnected>,
     user: &impl User,
 ) -> Result<bool, Failure> {
-    // `share_rewrites` has come before the connection.
-    if adguard::runs_here() {
+    // `share_rewrites` has come before the connection. `follow_here` says that AdGuard Home cannot be read-only.
+    if adguard::runs_here() && setup.entries != Some(Entries::ReadOnly) {
         return Ok(false);
     }
     let login_file = setup.login_file.as_deref();
@@ -118,12 +118,24 @@ pub(super) async fn take(
             return Ok(false);
         }
 
-        if connected == Connected::Now {
-            // Following a blank resolver changes no answer.
-            let must_ask = setup.has_user && (sharing::can_share_pihole() || has_entries_here());
+        // The question about connecting has not mentioned an AdGuard Home in front of the resolver.
+        let has_front = adguard::front::unshared_url().await?.is_some();
+        if connected == Connected::Now || has_front {
             let kind = Kind::of(Resolver::find(None).as_ref());
-            let consequence = consequence(kind, source.offered_edits());
-            if !agrees(must_ask, &source, &consequence, user).await? {
+            let mut lines = vec![consequence(kind, source.offered_edits())];
+            if has_front {
+                lines.extend(sharing::consequence(Kind::AdGuard).map(str::to_owned));
+            }
+            // Following a blank resolver changes no answer.
+            let is_blank = !has_front && !sharing::can_share_pihole() && !has_entries_here();
+            if !agrees(
+                setup.has_user && !is_blank,
+                &source,
+                &lines.join("\n"),
+                user,
+            )
+            .await?
+            {
                 return Ok(false);
             }
         }
@@ -140,8 +152,8 @@ pub struct NewRouter<'a> {
     pub login: Option<Child>,
     /// Its answers before the installation.
     pub unconnected: Option<Unconnected>,
-    /// Whether to ask the user first.
-    pub must_ask: bool,
+    /// Whether a person can answer a question.
+    pub has_user: bool,
 }
 
 /// The step of `router add` without `--entries`. Only root on a node can follow, so others get the command. A failure is a warning.
@@ -150,7 +162,7 @@ pub async fn take_from_router(router: NewRouter<'_>, user: &impl User) -> Result
         name,
         login,
         unconnected,
-        must_ask,
+        has_user,
     } = router;
     let by_default = async {
         if !can_follow_router(name).await {
@@ -162,6 +174,7 @@ pub async fn take_from_router(router: NewRouter<'_>, user: &impl User) -> Result
         }
         let source = Source::find(Some(name))?;
         let consequence = source.consequence(Edits::of_flag(login.is_some()));
+        let must_ask = has_user && unconnected.as_ref().is_none_or(Unconnected::has_answers);
         if !agrees(must_ask, &source, &consequence, user).await? {
             return Ok(false);
         }
