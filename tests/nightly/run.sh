@@ -142,7 +142,7 @@ campaign() {
     dns-clients) needs micromamba pebble kea-dhcp-ddns && tests/interop/dns-clients.sh "$program" ;;
     patroni) needs patroni etcd && tests/interop/patroni.sh "$program" ;;
     upgrade) needs "${ROUTER_HOSTS_RELEASED:-ROUTER_HOSTS_RELEASED}" dig nsupdate &&
-        tests/released/upgrade.sh "$ROUTER_HOSTS_RELEASED" "$program" && cluster hand_overs::a_downgrade pair::a_node_of_the_last &&
+        tests/released/upgrade.sh "$ROUTER_HOSTS_RELEASED" "$program" && cluster pair::a_node_of_the_last &&
         household upgrades ;;
     jobs) needs "${ROUTER_HOSTS_RELEASED:-ROUTER_HOSTS_RELEASED}" python3 dig dnsmasq jq &&
         tests/released/jobs.py "$ROUTER_HOSTS_RELEASED" "$program" ;;

@@ -20,8 +20,6 @@ SOURCES = [
     "deploy/**/*",
     "dist/**/*",
 ]
-# The sentences of earlier versions name the pages of those versions.
-FROZEN = REPOSITORY / "crates/findings/src/legacy"
 MENTION = re.compile(r"(docs/[a-z0-9/-]+\.md|docs/README\.md)(?:, ([A-Z][\w -]+))?")
 STAND_IN = '#!/bin/sh\n[ "$1" != man ] || { mkdir -p "$2" && echo page >"$2/router-hosts.1"; }\n'
 
@@ -53,7 +51,7 @@ def mentions():
     """Yields the file, the page and the section (or "") of each mention of the manual."""
     for pattern in SOURCES:
         for path in REPOSITORY.glob(pattern):
-            if not path.is_file() or path.is_relative_to(FROZEN):
+            if not path.is_file():
                 continue
             # A backslash continues a string on the next line.
             text = re.sub(r"\\\n\s*", "", path.read_text(errors="replace"))

@@ -136,7 +136,7 @@ grep -q revoked refusal
 page=$(router-hosts status | jq -r '[.nodes[].web_url | values][0]')/api/v1
 curl -fsSk -H "authorization: Bearer $token" "$page/hosts/nas.home.arpa"
 curl -fsSk "$page/login" --json '{"name": "family", "password": "correct horse battery"}'
-# This needs the new record format, and the released client must still read its result.
+# The released client must read the result of the new one.
 revision=$("$program" record update '*.apps.home.arpa' 192.168.7.61 | jq .revision)
 router-hosts record list | grep -F 192.168.7.61
 router-hosts log

@@ -1,6 +1,6 @@
 //! DNS records through the API.
 
-use crate::support::{CallerIdentity, Cluster, add, added, all, import, listed, reason, until};
+use crate::support::{CallerIdentity, Cluster, added, all, import, listed, reason};
 
 use hosts::Role;
 use proto::history::history_service_client::HistoryServiceClient;
@@ -12,7 +12,6 @@ use proto::records::{
     AddRecordRequest, DeleteRecordsRequest, ListRecordsRequest, UpdateRecordRequest,
 };
 use proto::v1;
-use raft_store::record::{FORMAT, RECORDS};
 use tonic::transport::Channel;
 
 fn service(cluster: &Cluster, to: u64, role: Role) -> RecordServiceClient<Channel> {
@@ -35,15 +34,9 @@ fn add_txt(name: &str) -> AddRecordRequest {
     }
 }
 
-async fn until_format(cluster: &Cluster, format: u32) {
-    let leader = cluster.leader().await;
-    until(async || cluster.status(leader).await.usable_format == format).await;
-}
-
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_requests_of_earlier_clients_get_no_records() {
     let cluster = Cluster::of(1).await;
-    until_format(&cluster, FORMAT).await;
     let (mut hosts, mut records) = (cluster.editor(1), service(&cluster, 1, Role::Editor));
     let mut history =
         HistoryServiceClient::new(cluster.channel(1, CallerIdentity::Client(Role::Editor)));
@@ -108,26 +101,9 @@ async fn the_requests_of_earlier_clients_get_no_records() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn records_wait_for_all_members_and_are_then_changed_through_a_follower() {
-    let mut cluster = Cluster::with_earlier_version(RECORDS - 1).await;
-    until_format(&cluster, RECORDS - 1).await;
+async fn records_are_imported_and_changed_through_a_follower() {
+    let cluster = Cluster::with_lasting_leader(3).await;
     let (mut hosts, mut records) = (cluster.editor(2), service(&cluster, 2, Role::Editor));
-    assert_eq!(
-        reason(&records.add_record(add_txt("a.lan")).await.unwrap_err()),
-        "OLD_MEMBER"
-    );
-    let with_ttl = v1::AddHostRequest {
-        ttl: Some(5),
-        ..add("10.0.0.7", "nas.lan")
-    };
-    assert_eq!(
-        reason(&hosts.add_host(with_ttl).await.unwrap_err()),
-        "OLD_MEMBER"
-    );
-    cluster.stop(3).await.unwrap();
-    cluster.start(3);
-    cluster.until_ready(3).await;
-    until_format(&cluster, FORMAT).await;
 
     let file = |scope: &str| {
         vec![v1::ImportHostsRequest {
@@ -186,23 +162,5 @@ async fn records_wait_for_all_members_and_are_then_changed_through_a_follower() 
         .delete_records(delete(&updated.version))
         .await
         .unwrap();
-    cluster.end().await;
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn new_data_waits_for_a_member_that_could_not_undo_it() {
-    let cluster = Cluster::with_earlier_version(12).await;
-    until_format(&cluster, 12).await;
-    let mut records = service(&cluster, 2, Role::Editor);
-    let added = records.add_record(add_txt("a.lan")).await.unwrap();
-    let update = UpdateRecordRequest {
-        id: added.into_inner().entry.unwrap().id,
-        data: Some("b".into()),
-        name: "a.lan".into(),
-        r#type: "TXT".into(),
-        ..Default::default()
-    };
-    let refused = records.update_record(update).await.unwrap_err();
-    assert_eq!(reason(&refused), "OLD_MEMBER");
     cluster.end().await;
 }

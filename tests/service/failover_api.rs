@@ -3,7 +3,7 @@
 
 use crate::support::{
     CallerIdentity, Cluster, Hosts, add, added, all, chunks, export, export_as, import, in_time,
-    listed, reason, refused, text, until, update, with_id,
+    listed, refused, text, until, update, with_id,
 };
 use futures::stream;
 use hosts::Role;
@@ -410,39 +410,6 @@ async fn a_suspended_node_forwards_the_calls_and_keeps_its_own_site() {
         .unwrap();
     let set = next_set(&mut follow(&mut cluster.editor(small)).await).await;
     assert_eq!(set[9000..], [B]);
-    cluster.end().await;
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_cluster_with_an_earlier_member_rejects_policies_and_names_it() {
-    let mut cluster = Cluster::with_earlier_version(FAILOVER - 1).await;
-    let leader = cluster.leader().await;
-    until(async || cluster.status(leader).await.usable_format == FAILOVER - 1).await;
-    let host = added(&mut cluster.editor(3), A, DB).await;
-    let old_member = |status: tonic::Status| {
-        assert_eq!(reason(&status), "OLD_MEMBER");
-        assert!(status.message().contains("version on n3:"), "{status:?}");
-    };
-    let mut admin = failover(&cluster, 2, Role::Admin);
-    old_member(admin.set_failover(set(DB, &[A, B])).await.unwrap_err());
-    let mut editor = cluster.editor(2);
-    old_member(editor.add_host(in_site(B, DB, "berlin")).await.unwrap_err());
-    let request = v1::UpdateHostRequest {
-        site: Some("berlin".into()),
-        ..update(&host.id)
-    };
-    old_member(editor.update_host(request).await.unwrap_err());
-    assert_eq!(listed(&mut editor).await, [host]);
-
-    cluster.stop(3).await.unwrap();
-    cluster.start(3);
-    cluster.until_ready(3).await;
-    until_usable(&cluster).await;
-    admin.set_failover(set(DB, &[A, B])).await.unwrap();
-    // The level stays when a member is silent.
-    cluster.stop(3).await.unwrap();
-    until_usable(&cluster).await;
-    admin.drain_address(drain(A)).await.unwrap();
     cluster.end().await;
 }
 

@@ -568,8 +568,30 @@ async fn a_dry_run_has_the_result_of_the_import_and_appends_nothing() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn absent_columns_are_kept_while_a_member_is_of_an_earlier_version() {
-    let cluster = Cluster::with_earlier_version(12).await;
+async fn macs_are_left_out_of_an_import_unless_an_admin_sends_it() {
+    let cluster = Cluster::of(1).await;
+    // The number of changed hosts, and why their MAC addresses are left out.
+    let imported = async |role| {
+        let file = b"ip,name,mac\n10.0.0.7,nas.lan,00:00:5e:00:53:01\n";
+        let mut client = cluster.hosts(1, crate::support::CallerIdentity::Client(role));
+        let summary = import(&mut client, chunks_of("csv", file, "replace")).await;
+        let summary = summary.unwrap().into_inner();
+        let warnings = summary.warnings.into_iter();
+        let left_out = warnings.filter(|warning| warning.reason == "MAC_LEFT_OUT");
+        let why: String = left_out.map(|warning| warning.message).collect();
+        (summary.created + summary.updated, why)
+    };
+    let why =
+        "the MAC address of 1 host is left out, because only an admin may change reservations";
+    assert_eq!(imported(hosts::Role::Editor).await, (1, why.to_owned()));
+    assert_eq!(imported(hosts::Role::Admin).await, (1, String::new()));
+    assert_eq!(imported(hosts::Role::Editor).await, (0, String::new()));
+    cluster.end().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn absent_columns_are_kept_in_an_import_through_a_follower() {
+    let cluster = Cluster::with_lasting_leader(3).await;
     let client = &mut cluster.editor(cluster.followers().await[0]);
     for file in [
         &b"name,ip,aliases\ncamera.lan,10.0.0.4,cam.lan\n"[..],

@@ -43,6 +43,11 @@ fn join_service(cluster: &Cluster, to: u64, own: Option<&Issued>) -> JoinService
 
 /// Connects to the join endpoint of node `to`, with this certificate or without one.
 fn join_channel(cluster: &Cluster, to: u64, own: Option<&Issued>) -> Channel {
+    channel_of_version(cluster, to, own, env!("CARGO_PKG_VERSION"))
+}
+
+/// As [`join_channel`], with the user agent of this `version`.
+fn channel_of_version(cluster: &Cluster, to: u64, own: Option<&Issued>, version: &str) -> Channel {
     let own = own.map(|Issued { cert_pem, key_pem }| {
         let certificate = CertificateDer::from_pem_slice(cert_pem.as_bytes()).unwrap();
         let key = PrivateKeyDer::from_pem_slice(key_pem.as_bytes()).unwrap();
@@ -59,10 +64,11 @@ fn join_channel(cluster: &Cluster, to: u64, own: Option<&Issued>) -> Channel {
         }
     });
     let endpoint = Endpoint::from_static("http://router-hosts");
-    endpoint.connect_with_connector_lazy(connector)
+    let endpoint = endpoint.user_agent(format!("router-hosts/{version}"));
+    endpoint.unwrap().connect_with_connector_lazy(connector)
 }
 
-/// Creates an invitation. After a start, the leader does not know yet whether all nodes can read such a change.
+/// Creates an invitation, as soon as the cluster has a leader.
 async fn invite(cluster: &Cluster, request: &InviteRequest) -> JoinToken {
     let mut found = None;
     until(async || {
@@ -193,6 +199,13 @@ async fn an_invitation_admits_one_machine_through_any_node() {
         Code::FailedPrecondition,
         "OLD_VERSION",
         &["newer version"],
+    );
+    let mut too_old = JoinServiceClient::new(channel_of_version(&cluster, 2, None, "0.9.0"));
+    refused(
+        too_old.enrol(machine.request(1, Some(NEW))).await,
+        Code::FailedPrecondition,
+        "OLD_VERSION",
+        &["version 0.9.0", "install version 0.10.0"],
     );
     let client = joiner.enrol(machine.request(1, None)).await;
     assert!(client.is_err(), "the invitation is for a node");
@@ -328,21 +341,5 @@ async fn of_two_machines_with_one_invitation_at_once_one_joins() {
         refusals[0].message().contains("was used at"),
         "{refusals:?}"
     );
-    cluster.end().await;
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_invitation_names_the_earlier_version_that_stores_no_key() {
-    let cluster = Cluster::with_earlier_version(raft_store::record::TRUST - 1).await;
-    // As in a cluster in which only the leader is upgraded, no other node stores a key.
-    for id in [2, 3] {
-        fs::write(cluster.data(id).join("pki"), "").unwrap();
-    }
-    until(async || {
-        let request = invitation(1, Purpose::Voter);
-        let refusal = cluster.admin(1).invite(request).await.unwrap_err();
-        refusal.message().contains("needs a newer version on n3:")
-    })
-    .await;
     cluster.end().await;
 }

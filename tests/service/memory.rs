@@ -11,7 +11,6 @@ use proto::cluster::{StatusRequest, Verdict, WaitPublishedRequest, publish_outco
 use proto::leases::ListLeasesRequest;
 use proto::leases::lease_service_client::LeaseServiceClient;
 use proto::v1::{ListHostsRequest, StartEditRequest};
-use raft_store::record;
 use std::fmt::Write as _;
 use std::fs;
 use tonic::Code;
@@ -87,37 +86,6 @@ async fn an_import_that_one_node_cannot_hold_is_rejected() {
     let answer = import(client, chunks(fits.as_bytes(), "strict")).await;
     assert_eq!(answer.unwrap().into_inner().created, 1000);
     until_member(&mut cluster, 3, "n999.lan").await;
-    cluster.end().await;
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_member_of_an_earlier_version_needs_more_memory_for_the_same_hosts() {
-    let mut cluster = Cluster::without_timeouts(3).await;
-    cluster.limit_memory(3, Some(SMALL));
-    let most = u32::try_from(hosts::memory::hosts_within(SMALL)).unwrap();
-    for (newest_format, fits) in [(record::RECOVERY, false), (record::FORMAT, true)] {
-        cluster.stop(3).await.unwrap();
-        let environment = node_config::Environment {
-            newest_format,
-            ..cluster.environment(3)
-        };
-        cluster.start_on(3, environment);
-        cluster.until_ready(3).await;
-        // The leader asks all nodes for their status.
-        until(async || {
-            cluster
-                .status(1)
-                .await
-                .nodes
-                .iter()
-                .all(|node| node.reachable)
-        })
-        .await;
-        let file = chunks(block_list(most - 10).as_bytes(), "strict");
-        let answer = import(&mut cluster.editor(1), file).await;
-        let refusal = answer.as_ref().err().map(reason);
-        assert_eq!(refusal.as_deref(), (!fits).then_some("NODE_TOO_SMALL"));
-    }
     cluster.end().await;
 }
 

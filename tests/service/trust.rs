@@ -7,11 +7,7 @@ use hosts::trust::{
     TrustRejection,
 };
 use hosts::{ActorName, Answer, Command, Outcome, Rejection, Sha256};
-use proto::cluster::Verdict;
-use raft_store::record::{ForwardOutcome, OutdatedMembers};
-
-/// The first record format with a trust table.
-const TRUST: u32 = 8;
+use raft_store::record::ForwardOutcome;
 
 /// The leader's answer to a command of `actor`.
 async fn send(
@@ -52,23 +48,6 @@ fn found() -> TrustCommand {
     TrustCommand::Found {
         authorities: vec![AuthorityCertificate::from_der(b"der").unwrap()],
     }
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_change_waits_until_every_node_can_read_it() {
-    let mut cluster = Cluster::with_earlier_version(TRUST - 1).await;
-    let nodes = vec!["n3".to_owned()];
-    let outdated = ForwardOutcome::OutdatedMembers(OutdatedMembers { nodes });
-    until(async || send(&cluster, "admin:alice", "a", &found()).await == outdated).await;
-
-    cluster.stop(3).await.unwrap();
-    cluster.start(3);
-    cluster.until_ready(3).await;
-    let founded = run(&cluster, "admin:alice", "a", &found()).await;
-    assert_eq!(founded, TrustOutcome::Founded { generation: 1 });
-    // All nodes have applied the same.
-    until(async || cluster.status(1).await.verdict() == Verdict::Healthy).await;
-    cluster.end().await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -2,11 +2,9 @@
 
 use crate::support::{Cluster, EDITOR, add, added, all, listed, refused, revision, until, with_id};
 use node_config::Environment;
-use proto::cluster::TransferLeaderRequest;
 use proto::history::history_service_client::HistoryServiceClient;
 use proto::history::{ListChangesRequest, UndoChangeRequest};
 use proto::v1;
-use raft_store::record::FAILOVER;
 use std::time::Duration;
 use tonic::Code;
 
@@ -38,23 +36,6 @@ async fn a_retry_of_an_undo_gets_the_first_answer_through_any_node() {
         refused(again, Code::Aborted, "UNDO_CONFLICT", &["nas.lan"]);
     }
     assert_eq!(answers, [(answers[0].0, 1); 3]);
-    cluster.end().await;
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_member_of_an_earlier_version_prevents_an_undo_and_an_end() {
-    let cluster = Cluster::with_earlier_version(FAILOVER).await;
-    let transfer = TransferLeaderRequest { to: 1, from: 0 };
-    cluster.admin(1).transfer_leader(transfer).await.unwrap();
-    let nas = added(&mut cluster.editor(1), "10.0.0.7", "nas.lan").await;
-    let mut history = HistoryServiceClient::new(cluster.channel(2, EDITOR));
-    let undone = history
-        .undo_change(undo(nas.version.parse().unwrap()))
-        .await;
-    refused(undone, Code::FailedPrecondition, "OLD_MEMBER", &["n3"]);
-    let guest = expiring("10.0.0.80", "guest.lan", 60);
-    let guest = cluster.editor(2).add_host(guest).await;
-    refused(guest, Code::FailedPrecondition, "OLD_MEMBER", &["n3"]);
     cluster.end().await;
 }
 

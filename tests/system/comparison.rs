@@ -19,13 +19,7 @@ fn every_change_of_records_warns_of_nodes_without_a_dns_port() {
     let cluster = Cluster::of(2);
     let (cli, web) = (cluster.via("n1"), Web::of(&cluster, "n2"));
     let no_port = |name: &str| json!([["NO_PORT", [name], ["n1", "n2"]]]);
-    // Records can be stored when the leader has heard that all nodes know them.
-    let added = wait_for("a record is added", || {
-        match cli.line("record add *.apps.lan A 10.0.0.9") {
-            ended if ended.stderr.contains("OLD_MEMBER") => Err(ended.stderr),
-            ended => Ok(ended),
-        }
-    });
+    let added = cli.line("record add *.apps.lan A 10.0.0.9");
     assert_eq!(warnings(&added.json()), no_port("*.apps.lan"));
     let message = added.json()["warnings"][0].as_str().unwrap().to_owned();
     assert!(message.starts_with("*.apps.lan is not served on n1, n2: "));

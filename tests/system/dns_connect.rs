@@ -601,18 +601,6 @@ fn openwrt_reads_the_reservations_unless_it_has_another_hostsfile() {
     ));
 }
 
-/// An earlier version exits with status 64 at an unknown key.
-#[test]
-fn the_steps_of_a_downgrade_remove_the_new_keys() {
-    let changelog = include_str!("../../CHANGELOG.md");
-    let (_, steps) = changelog.split_once("to version 0.1 or earlier,").unwrap();
-    let (steps, _) = steps.split_once("\n## ").unwrap();
-    has(
-        steps,
-        &["dns connect --undo", "`[resolver]`", "`[checks]`", "`site`"],
-    );
-}
-
 #[test]
 fn openwrt_is_reloaded_and_commits_no_staged_change() {
     let machine = Machine::boot();

@@ -1,13 +1,13 @@
 //! `dns follow`, and each way in which followed names change their home. None may lose a name at the other resolver.
 
-use std::{env, fs};
+use std::env;
 
 use serde_json::Value;
 
 use crate::dns_connect::pihole;
 use crate::following::resolver::{Resolver, with_each_resolver};
+use crate::support::Switch;
 use crate::support::namespaces::Machine;
-use crate::support::{Switch, chosen_program};
 
 const ENTRIES: &str = "local=/lan/
 host-record=nas.lan,192.168.1.8,fd00::8
@@ -123,7 +123,6 @@ with_each_resolver!(
     the_names_of_a_dead_machine_outlast_its_replacement,
     a_restore_on_a_blank_machine_keeps_the_names_as_ordinary_ones,
     a_removed_machine_leaves_its_names,
-    a_downgrade_keeps_the_names,
 );
 
 fn a_followed_name_says_where_it_lives_and_can_be_taken_over(resolver: Resolver) {
@@ -330,37 +329,6 @@ fn a_removed_machine_leaves_its_names(resolver: Resolver) {
     resolver.deploy(attic, "");
     cellar.run("router-hosts host update tv.lan --comment mine --wait");
     until_names(cellar);
-}
-
-/// Takes the steps of the manual. Without `ROUTER_HOSTS_RELEASED`, the binary under test stands in for the release.
-fn a_downgrade_keeps_the_names(resolver: Resolver) {
-    let released = env::var_os("ROUTER_HOSTS_RELEASED").unwrap_or_else(chosen_program);
-    let downgrade = |machine: &Machine| {
-        fs::copy(
-            &released,
-            format!("/proc/{}/root/run/disk/released", machine.process()),
-        )
-        .unwrap();
-        machine.run("mount --bind /run/disk/released /run/tools/router-hosts; systemctl restart router-hosts");
-        machine.until("router-hosts host list");
-        machine.run("test /proc/$(cat /run/router-hosts.pid)/exe -ef /run/disk/released");
-    };
-    let home = Home::boot(resolver);
-    let Home { attic, cellar, .. } = &home;
-
-    // A member with the release gets the edits of a followed resolver.
-    downgrade(cellar);
-    home.deploy_and_settle(ENTRIES);
-    until_names(cellar);
-
-    attic.run("router-hosts dns follow --off");
-    downgrade(attic);
-    resolver.deploy(attic, "local=/lan/");
-    attic.run("router-hosts host update second.lan --ip 192.168.1.78");
-    for machine in [attic, cellar] {
-        until_address(machine, "second.lan", "192.168.1.78");
-        until_names(machine);
-    }
 }
 
 #[test]

@@ -239,14 +239,8 @@ fn each_node_expects_the_addresses_of_its_site() {
     let file = cluster.scratch("hosts.csv");
     let rows = "ip_address,hostname,policy_site\n10.1.0.7,files.lan,\n10.2.0.7,files.lan,berlin\n";
     fs::write(&file, rows).unwrap();
-    // The cluster uses sites when the leader has heard that all nodes know them.
-    wait_for("the import is answered", || {
-        let import = ["host", "import", file.to_str().unwrap(), "--wait=answering"];
-        match cluster.via("n1").run(&import) {
-            ended if ended.stderr.contains("OLD_MEMBER") => Err(ended.stderr),
-            ended => Ok(ended.json()),
-        }
-    });
+    let import = ["host", "import", file.to_str().unwrap(), "--wait=answering"];
+    cluster.via("n1").run(&import).json();
     assert_eq!(anywhere.answer("files.lan").addresses, ["10.1.0.7"]);
     assert_eq!(berlin.answer("files.lan").addresses, ["10.2.0.7"]);
 }

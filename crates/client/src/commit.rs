@@ -178,7 +178,8 @@ fn answering(revision: Revision, nodes: &[Publication]) -> Result<(), Failure> {
             let hint = "use --wait=published, and ask the resolver from another device";
             return Err(Failure::of(reasons::NOT_ANSWERING, message).hint(hint));
         }
-        let hint = "run `router-hosts dns connect --apply` on each machine, upgrade the nodes of an earlier version, or use --wait=published";
+        let hint =
+            "run `router-hosts dns connect --apply` on each machine, or use --wait=published";
         return Err(Failure::of(reasons::NOT_ANSWERING, message).hint(hint));
     }
     let wrong = checked.iter().filter(|it| it.1 != ResolverState::Right);

@@ -9,10 +9,9 @@ use rustls_pki_types::CertificateDer;
 use std::path::PathBuf;
 use std::time::Duration;
 use tokio::time::timeout;
-use tonic::Code;
 
 /// Timeout of the request, which must not delay a command noticeably: the next one tries again.
-pub(super) const DISCOVERY_TIME: Duration = Duration::from_secs(3);
+const DISCOVERY_TIME: Duration = Duration::from_secs(3);
 
 /// The cluster has an authority that is missing in the user's CA file.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -36,18 +35,13 @@ impl Client {
             open_authorities,
         } = match answer {
             Ok(Ok(answer)) => answer.into_inner(),
-            Ok(Err(status)) if status.code() == Code::Unimplemented => {
-                self.save_nodes(None).await;
-                return None;
-            }
             failed => {
                 tracing::info!(?failed, "the list of nodes is not checked yet");
                 return None;
             }
         };
         let address = |node: &Node| node.address.parse().ok();
-        self.save_nodes(Some(nodes.iter().filter_map(address).collect()))
-            .await;
+        self.save_nodes(nodes.iter().filter_map(address).collect());
         let invited = nodes.iter().filter(|node| node.was_invited);
         let invited: Vec<_> = invited.filter_map(address).collect();
         let [all, open] = [authorities, open_authorities].map(|list| {

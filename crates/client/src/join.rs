@@ -197,20 +197,17 @@ pub async fn enrol(
     }
 }
 
-/// Asks the cluster about a node whose data this machine has; `None` if the version of the cluster cannot tell.
+/// Asks the cluster about a node whose data this machine has.
 ///
 /// # Errors
 /// No node answers, or the cluster has no leader.
 pub async fn check_node(
     target: &JoinTarget,
     request: pb::CheckNodeRequest,
-) -> Result<Option<pb::CheckNodeResponse>, Failure> {
+) -> Result<pb::CheckNodeResponse, Failure> {
     let greeted = greet(target).await?;
     let mut service = Service::new(greeted.channel.clone());
-    match timeout(ENROL, service.check_node(request)).await.ok() {
-        Some(Err(status)) if status.code() == tonic::Code::Unimplemented => Ok(None),
-        answer => greeted.read(answer).map(Some),
-    }
+    greeted.read(timeout(ENROL, service.check_node(request)).await.ok())
 }
 
 /// Whether the node at `endpoint` refuses the certificate in `target` as revoked.
@@ -237,7 +234,6 @@ pub async fn renew(greeted: &Greeted, key: &OwnKey) -> Result<String, Failure> {
 /// # Errors
 /// The cluster refuses, or does not answer.
 pub async fn certify_root(greeted: &Greeted, key: &OwnKey) -> Result<pb::RenewResponse, Failure> {
-    // An earlier version must not take this key for that of the node, so it has a field of its own.
     let request = pb::RenewRequest {
         administrator_request: key.request().map_err(no_request)?.into(),
         ..Default::default()

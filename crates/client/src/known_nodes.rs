@@ -5,17 +5,12 @@
 use super::Client;
 use crate::atomic_file;
 use crate::client_files::with_nodes;
-use crate::discovery::DISCOVERY_TIME;
 use crate::endpoint::Endpoint;
 use crate::network::Network;
 use crate::settings::Source;
 use identity::uri_name::ClusterId;
 use std::fs;
-use std::path::{Path, PathBuf};
-use std::time::Duration;
-
-/// How old a list with several nodes may become before a node without the call `Discover` is asked for its status.
-const AGE_MAX: Duration = Duration::from_secs(24 * 60 * 60);
+use std::path::PathBuf;
 
 impl Client {
     /// Also tries the nodes that have joined a cluster with certificates made by hand, after those in the file. Nodes
@@ -40,33 +35,24 @@ impl Client {
     }
 
     /// Writes the present nodes of the cluster into the configuration, unless the user chooses them. They are those of
-    /// the last status, else the `discovered` ones. Without both, the status is requested if the list is old, or has
-    /// only one node. A failure is only logged: the next command tries again.
-    pub(super) async fn save_nodes(&mut self, discovered: Option<Vec<Endpoint>>) {
+    /// the last status, else the `discovered` ones. A failure is only logged: the next command tries again.
+    pub(super) fn save_nodes(&mut self, discovered: Vec<Endpoint>) {
         let Some((path, text, known)) = self.network().and_then(|network| network.kept_list())
         else {
             return;
         };
-        let is_old = discovered.is_none() && is_old(&path);
-        if self.nodes.is_empty()
-            && discovered.is_none()
-            && (is_old || known.len() == 1)
-            && let Err(failure) = self.status_within(DISCOVERY_TIME).await
-        {
-            tracing::info!(reason = %failure.reason, "the list of nodes is not checked yet");
-        }
-        let current = match discovered {
-            Some(discovered) if self.nodes.is_empty() => discovered,
-            _ => self.nodes.values().cloned().collect(),
+        let current = if self.nodes.is_empty() {
+            discovered
+        } else {
+            self.nodes.values().cloned().collect()
         };
         let current = in_order(&known, &current);
-        if current.is_empty() || (current == known && !is_old) {
+        if current.is_empty() || current == known {
             return;
         }
         let Some(network) = self.network() else {
             return;
         };
-        // An old file is also written if it stays the same: its time tells when it was checked.
         let text = with_nodes(&text, &current).unwrap_or(text);
         match atomic_file::replace(&path, text.as_bytes()) {
             Ok(_) => {
@@ -103,13 +89,6 @@ impl Network {
             }
         }
     }
-}
-
-/// Whether the file was written long ago, or its time is unknown.
-fn is_old(path: &Path) -> bool {
-    let written = fs::metadata(path).and_then(|file| file.modified());
-    let age = written.ok().and_then(|written| written.elapsed().ok());
-    age.is_none_or(|age| age > AGE_MAX)
 }
 
 /// The `current` nodes. Those that were known before stay in their order, because the first one is the nearest.

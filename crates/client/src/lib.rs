@@ -80,7 +80,6 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 use tls::{Tls, TlsFiles};
 use tokio::sync::Mutex;
-use tokio::time::{Instant, sleep};
 use tonic::metadata::{MetadataMap, MetadataValue};
 
 /// A connection to a cluster, through one node at a time.
@@ -200,10 +199,6 @@ impl<T> Answer<T> {
 const READ: Duration = Duration::from_secs(10);
 /// Timeout of a change: an election, then a retry.
 const CHANGE: Duration = Duration::from_secs(15);
-/// Time in which a leader learns the versions of all members: it asks them every 8 s or more often.
-const VERSIONS_KNOWN: Duration = Duration::from_secs(10);
-/// Pause between two attempts in that time.
-const VERSIONS_PAUSE: Duration = Duration::from_millis(250);
 /// Timeout of long answers: a million hosts over a slow connection.
 const STREAM: Duration = Duration::from_secs(120);
 /// Timeout of the dry run of an import.
@@ -352,31 +347,15 @@ impl Client {
             }
             attempt(transport, metadata)
         };
-        let give_up = Instant::now() + self.limit(VERSIONS_KNOWN).min(VERSIONS_KNOWN);
-        loop {
-            let answer = match &mut self.reach {
-                Reach::Network(network) => network.try_nodes(call, attempt).await,
-                Reach::InProcess(services) => {
-                    let metadata = metadata_of(None, call.key, call.key.and_then(|key| key.since));
-                    let answer = attempt(services.clone(), metadata).await;
-                    return answer.map_err(|status| failure_of(&status));
-                }
-            };
-            // The leader takes a member that has just started for an old one, until it next asks for its status.
-            let is_old = |failure: &Failure| failure.reason == reasons::OLD_MEMBER.reason();
-            let may_pass = answer.as_ref().is_err_and(is_old) && Instant::now() < give_up;
-            if call.key.is_none() || !may_pass || !self.members_read_one_format().await {
-                return answer;
+        match &mut self.reach {
+            Reach::Network(network) => network.try_nodes(call, attempt).await,
+            Reach::InProcess(services) => {
+                let metadata = metadata_of(None, call.key, call.key.and_then(|key| key.since));
+                let answer = attempt(services.clone(), metadata).await;
+                answer.map_err(|status| failure_of(&status))
             }
-            sleep(VERSIONS_PAUSE).await;
         }
     }
-}
-
-/// Whether a call has failed because a node is too old for it.
-pub fn is_of_earlier_version(failure: &Failure) -> bool {
-    failure.reason == reasons::OLD_MEMBER.reason()
-        || failure.reason == reasons::UNIMPLEMENTED.reason()
 }
 
 /// Reads the configured TLS files.

@@ -292,9 +292,9 @@ impl<'a> Attempts<'a> {
             }
             // One node that hears a leader shows that the cluster has one.
             let is_heard = self.failed.iter().any(|(_, attempt)| {
-                matches!(attempt, NodeFailure::NotNow(answer) if answer.is_leader_uncalled())
+                matches!(attempt, NodeFailure::NotNow(answer) if answer.data.is_leader_uncalled)
             });
-            failure.data.is_leader_uncalled = Some(is_heard);
+            failure.data.is_leader_uncalled = is_heard;
             return failure;
         }
         Failure::of(
@@ -382,9 +382,13 @@ mod tests {
             let status = Status::with_error_details(Code::Unavailable, "the message", details);
             call_failure(None, &[node_failure(&status, false).unwrap()])
         };
-        assert!(failure(Reason::NoQuorum, metadata::LEADER_UNCALLED).is_leader_uncalled());
+        assert!(
+            failure(Reason::NoQuorum, metadata::LEADER_UNCALLED)
+                .data
+                .is_leader_uncalled
+        );
         let refused = failure(Reason::VoteFolder, metadata::READ_ONLY);
-        assert_eq!(refused.data.is_read_only, Some(true));
+        assert!(refused.data.is_read_only);
     }
 
     #[test]

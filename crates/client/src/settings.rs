@@ -180,7 +180,7 @@ pub use hosts::shell::SYSTEM_DIRECTORY;
 
 /// The environment variable with the token of the edit session.
 pub const SESSION_VARIABLE: &str = "ROUTER_HOSTS_SESSION";
-/// What a failed `session start` gives a shell instead of a token. Earlier versions reject it, too.
+/// What a failed `session start` gives a shell instead of a token.
 pub const REFUSED_SESSION: &str = "refused";
 
 /// `client` and `node` tell why the configurations in [`SYSTEM_DIRECTORY`] cannot be opened.

@@ -61,9 +61,9 @@ pub(super) fn data_of(status: &Status) -> FailureData {
         data.name = info.metadata.remove(metadata::TAKEN_NAME);
         data.move_question = info.metadata.remove(metadata::MOVE_QUESTION);
         let read_only = info.metadata.get(metadata::READ_ONLY);
-        data.is_read_only = read_only.and_then(|value| value.parse().ok());
+        data.is_read_only = read_only.is_some_and(|value| value == "true");
         let uncalled = info.metadata.get(metadata::LEADER_UNCALLED);
-        data.is_leader_uncalled = uncalled.and_then(|value| value.parse().ok());
+        data.is_leader_uncalled = uncalled.is_some_and(|value| value == "true");
         if let Some(present) = info.metadata.remove(metadata::PRESENT_NODE)
             && let Some(absent) = info.metadata.remove(metadata::ABSENT_NODE)
         {

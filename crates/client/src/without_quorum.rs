@@ -71,7 +71,7 @@ impl Client {
         let Err(failure) = self.read_with_quorum().await else {
             return Ok(Consistency::Linearizable);
         };
-        if failure.reason != Reason::NoQuorum || failure.is_leader_uncalled() {
+        if failure.reason != Reason::NoQuorum || failure.data.is_leader_uncalled {
             return Err(failure);
         }
 

@@ -20,7 +20,7 @@ pub use edit_sessions::EditSessions;
 pub use subject::is_long;
 pub use submission::{CommitOutcome, ProposeError, Proposer, Submission, WriteOperation};
 
-use self::limits::{current_level, fit_format, wanted_level, within_memory};
+use self::limits::{current_level, fit_format, within_memory};
 use crate::clock_skew::{Clocks, Standing};
 use crate::peers::Peers;
 use crate::raft::{Raft, ReadIndexError, led_term, read_index, term_over};
@@ -254,14 +254,14 @@ impl Leader {
         let (from, since, fingerprint) = (*from, *since, *fingerprint);
         let long = subject.is_long();
         let retention = self.settings.retention;
-        let level = self.next_level(&state.projection, &pending.submission.order);
+        let level = self.next_level(&state.projection);
         let usable = level.unwrap_or_else(|| current_level(&state.projection));
         let members = self.names_for(&pending.submission.order);
         let peers = Arc::clone(&self.peers);
         let prepare = move || {
             let stamp = Stamp {
                 at,
-                clock: standing.reading(at, now, usable >= record::CLOCKS),
+                clock: standing.reading(at, now),
                 by,
                 from,
                 request,
@@ -269,9 +269,6 @@ impl Leader {
                 fingerprint: fingerprint.unwrap_or_else(|| subject.fingerprint()),
                 seed,
             };
-            if subject.format() > usable {
-                return Prepared::NewerFormat(subject.format());
-            }
             let hosts = &state.projection;
             let mut decision = subject.decide(hosts, &members, stamp, &retention, standing, now);
             if let Ok(Decision::Commit(change)) = &mut decision
@@ -317,10 +314,10 @@ impl Leader {
         }
     }
 
-    /// The record format that the change of `order` raises the level to: every member reads it, the cluster has a use for
-    /// it, and it is newer than the level of `hosts`.
-    fn next_level(&self, hosts: &Projection, order: &WriteOperation) -> Option<u32> {
-        let own = self.settings.newest_format.min(wanted_level(hosts, order));
+    /// The record format that the next change raises the level to: every member reads it, and it is newer than the level
+    /// of `hosts`.
+    fn next_level(&self, hosts: &Projection) -> Option<u32> {
+        let own = self.settings.newest_format;
         let level = current_level(hosts);
         if level >= own {
             return None;

@@ -21,8 +21,6 @@ pub struct Rehearsal {
     pub undo_needs_admin: bool,
     /// A sentence for each list of a failover name that loses its last address.
     pub emptied_lists: Vec<String>,
-    /// The other warnings of the apply that follow from the rows alone.
-    pub warnings: Vec<String>,
 }
 
 /// Why a rehearsal has failed.
@@ -36,12 +34,8 @@ pub enum RehearsalError {
     Rejected(#[from] Rejection),
 }
 
-/// Tries `plan` on the `rows` that it was made from. `is_leased` tells whether a lease or a container has a name.
-pub fn rehearse(
-    plan: &Plan,
-    rows: Vec<Host>,
-    is_leased: &dyn Fn(&str) -> bool,
-) -> Result<Rehearsal, RehearsalError> {
+/// Tries `plan` on the `rows` that it was made from.
+pub fn rehearse(plan: &Plan, rows: Vec<Host>) -> Result<Rehearsal, RehearsalError> {
     if plan.steps.is_empty() {
         return Ok(Rehearsal {
             can_be_undone: true,
@@ -58,16 +52,11 @@ pub fn rehearse(
     };
     let result = preview(&before, &decision)?;
 
-    let mut found = consequences(&&before, &result.hosts, &result.differences, is_leased);
-    found.remove_all(&WarningCode::OwnedName);
-    let mut warnings = Vec::from_iter(found.shown.into_iter().map(|warning| warning.message));
+    let found = consequences(&&before, &result.hosts, &result.differences, &|_| false);
     let mut emptied_lists = Vec::new();
     for (reason, message) in found.of_failover {
-        match reason {
-            WarningCode::NoAddress => emptied_lists.push(message),
-            // The rows do not tell where a name stays.
-            WarningCode::StayEnds => {}
-            _ => warnings.push(message),
+        if reason == WarningCode::NoAddress {
+            emptied_lists.push(message);
         }
     }
 
@@ -82,7 +71,6 @@ pub fn rehearse(
         undo_needs_admin: denied_to_editor.is_none() && needs_admin(&result.hosts, &undo),
         denied_to_editor,
         emptied_lists,
-        warnings,
     })
 }
 

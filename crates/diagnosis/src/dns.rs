@@ -2,7 +2,7 @@
 //!
 //! [`judge`] is the only rule. The first line of the status, the problems, the alarms, `doctor`, the page and the guards of
 //! `vip remove` and `cluster leave` read its result. Only [`Evidence::Seen`] supports "works", "proven" or "stays": a report
-//! that is missing, old or of an earlier version leaves the evidence unknown.
+//! that is missing or old leaves the evidence unknown.
 //!
 //! `machines` finds the machines that share a LAN, `evidence` judges one machine, and `service` one address. `upstream`
 //! finds the failures that end Internet names, `outages` those that devices notice now, and `dhcp` what depends on DHCP.
@@ -41,10 +41,8 @@ use proto::cluster::{self as pb, NodeStatus, Router, StatusResponse};
 pub struct Reports<'a> {
     /// All members, also those that have not answered.
     pub nodes: &'a [NodeStatus],
-    /// What the cluster remembers of its machines.
+    /// What the cluster remembers of its machines. A silent member without a row has no site, resolver or address.
     pub rows: &'a [pb::Machine],
-    /// Whether `rows` is complete, so that a silent member without a row has no site, resolver or address.
-    pub has_rows: bool,
     /// The routers, each with the report of its node.
     pub routers: &'a [Router],
     /// The ids of the nodes whose hosts files lack changes for longer than a write takes.
@@ -89,13 +87,12 @@ pub fn judge<'a>(reports: &Reports<'a>) -> Judgement<'a> {
 }
 
 impl<'a> Reports<'a> {
-    /// The reports in a status that has its codes.
+    /// The reports in a status.
     pub fn of(status: &'a StatusResponse) -> Self {
         let outdated = status.nodes.iter().filter(|node| is_outdated(status, node));
         Self {
             nodes: &status.nodes,
             rows: &status.machines,
-            has_rows: status.usable_format >= hosts::FormatLevel::MACHINES,
             routers: &status.routers,
             outdated: outdated.map(|node| node.id).collect(),
         }

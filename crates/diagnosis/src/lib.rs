@@ -1,13 +1,13 @@
 //! What the reports of the nodes show. Nodes and clients share these functions, so they cannot disagree (ADR 61).
 //!
-//! [`dns::judge`] says whether DNS works. [`wire`] converts findings from and to the messages of the status, and
-//! [`earlier`] translates the messages of versions without codes. Nothing here reads a clock, a file or a socket.
+//! [`dns::judge`] says whether DNS works. [`wire`] converts findings from and to the messages of the status.
+//! Nothing here reads a clock, a file or a socket.
 #![forbid(unsafe_code)]
 
 pub mod dhcp;
 pub mod dns;
-pub mod earlier;
 pub mod following;
+pub mod version;
 pub mod wire;
 
 /// The ranks at a virtual address that readers of a report interpret. The crate `vip` has the rule.

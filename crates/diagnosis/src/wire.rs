@@ -40,17 +40,13 @@ pub fn node_faults(node: &NodeStatus) -> impl Iterator<Item = NodeFault> {
     })
 }
 
-/// Puts the faults of a node into its report, the most urgent one first. `worded` makes the text of one.
-pub fn set_node_faults(
-    node: &mut NodeStatus,
-    faults: &[NodeFault],
-    worded: fn(&NodeFault) -> String,
-) {
+/// Puts the faults of a node into its report, the most urgent one first.
+pub fn set_node_faults(node: &mut NodeStatus, faults: &[NodeFault]) {
     let first_of = |codes: [Code; 2]| {
         let found = faults.iter().find(|fault| codes.contains(&fault.code()));
-        found.map(worded).unwrap_or_default()
+        found.map(NodeFault::sentence).unwrap_or_default()
     };
-    node.problem = faults.first().map(worded).unwrap_or_default();
+    node.problem = faults.first().map(NodeFault::sentence).unwrap_or_default();
     node.clock_problem = first_of([Code::ClockWrong, Code::ClockUnset]);
     node.start_problem = first_of([Code::FilesLost, Code::CertificateFilesLost]);
     node.faults = faults
@@ -71,7 +67,7 @@ pub fn list_fault_to_wire(found: &ListFault) -> pb::Fault {
     fault(found.code(), found.values())
 }
 
-pub(crate) fn fault(code: Code, values: Vec<String>) -> pb::Fault {
+fn fault(code: Code, values: Vec<String>) -> pb::Fault {
     pb::Fault {
         code: code.as_str().to_owned(),
         values,
@@ -83,7 +79,6 @@ pub fn symptom(check: &ResolverCheck) -> Symptom {
     match check.symptom() {
         WireSymptom::Other => Symptom::Other,
         WireSymptom::Refused => Symptom::Refused,
-        WireSymptom::OnlyTcp => Symptom::OnlyTcp,
         WireSymptom::Silent => Symptom::Silent,
         WireSymptom::Cached => Symptom::Cached,
     }
@@ -94,7 +89,6 @@ pub const fn symptom_to_wire(symptom: Symptom) -> WireSymptom {
     match symptom {
         Symptom::Other => WireSymptom::Other,
         Symptom::Refused => WireSymptom::Refused,
-        Symptom::OnlyTcp => WireSymptom::OnlyTcp,
         Symptom::Silent => WireSymptom::Silent,
         Symptom::Cached => WireSymptom::Cached,
     }
@@ -180,25 +174,12 @@ pub fn machine(node: &NodeStatus) -> Machine {
         directory: reported.directory,
         is_image: reported.is_image,
         connection: Connection {
-            kind: match &*reported.resolver_kind {
-                "" => kind_in_earlier_report(node),
-                kind => ResolverKind::parse(kind),
-            },
+            kind: ResolverKind::parse(&reported.resolver_kind),
             front: ResolverKind::parse(&reported.resolver_front),
             is_contained: reported.is_resolver_contained,
             obstacle: ConnectObstacle::parse(&reported.connect_obstacle),
         },
     }
-}
-
-/// A node before version 0.7 reports no kind of resolver.
-fn kind_in_earlier_report(node: &NodeStatus) -> Option<ResolverKind> {
-    if node.resolver.iter().any(|check| check.is_unbound) {
-        return Some(ResolverKind::Unbound);
-    }
-    node.hooks
-        .iter()
-        .find_map(|hook| ResolverKind::of_hook(&hook.name))
 }
 
 /// The message for a subject.

@@ -82,6 +82,9 @@ codes! {
         Learner "LEARNER" Other
             "A node is new, and will get a vote."
             "Devices notice nothing."
+        NodeTooOld "NODE_TOO_OLD" Other
+            "A member runs a version before 0.10.0, which this version does not support."
+            "Devices that ask this machine may get old answers, and changes through it may lose settings."
     }
     "The tiebreaker" {
         NodeAlone "NODE_ALONE" Other
@@ -116,9 +119,6 @@ codes! {
         AlarmHookFails "ALARM_HOOK_FAILS" Other
             "An alarm hook has failed."
             "Devices notice nothing, but alarms do not arrive."
-        HookOutdated "HOOK_OUTDATED" Other
-            "A node has an unsafe hook from an earlier version."
-            "A change of names can stop the resolver of this machine."
     }
     "Resolvers" {
         ResolverWrong "RESOLVER_WRONG" Other
@@ -158,7 +158,7 @@ codes! {
             "A migration of a node's resolver, or its rollback, was interrupted or waits for you."
             "Devices that ask this machine may get changed answers that nobody has accepted."
         MachineNameUnshared "MACHINE_NAME_UNSHARED" Other
-            "Only its own resolver answers the name of a machine of a virtual IP correctly, as after an upgrade from version 0.6 or a rollback."
+            "Only its own resolver answers the name of a machine of a virtual IP correctly, as after a rollback."
             "Devices can lose that name when the virtual IP moves."
         NotLocalised "NOT_LOCALISED" Other
             "`localise-queries` of dnsmasq hides an address at the machine's own address, but not at the virtual IP."

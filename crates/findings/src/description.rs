@@ -13,8 +13,7 @@ pub struct Description {
     pub severity: Severity,
     /// What is wrong.
     pub fact: String,
-    /// What follows the fact in the explanation, which earlier clients show without the remedy. It begins with its
-    /// punctuation, and may be empty.
+    /// What follows the fact in the explanation. It begins with its punctuation, and may be empty.
     pub advice: String,
     /// What ends it.
     pub remedy: Remedy,

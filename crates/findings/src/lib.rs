@@ -2,7 +2,6 @@
 //!
 //! A [`Finding`] is a [`Subject`] and a [`Fault`] with its data. [`Finding::describe`] makes the words for people, with the
 //! remedy, the cause and the alarm. Programs decide by the [`Code`] and the data, so a sentence can change freely.
-//! Only [`legacy`] looks into sentences: those that versions before 0.6 send and expect.
 //!
 //! Nothing here reads a clock, a file or a socket. `monitoring` has the conditions under which a finding holds.
 #![forbid(unsafe_code)]
@@ -14,7 +13,6 @@ pub mod contradiction;
 mod description;
 mod doubt;
 pub mod faults;
-pub mod legacy;
 mod remedy;
 mod reported;
 mod subject;

@@ -55,20 +55,6 @@ pub const LIMIT_WITH_TABLES: u64 = LIMIT_MIN + TABLES_BYTES;
 
 const MIB: u64 = 1 << 20;
 
-/// The constants of the estimate that depend on the version of a node, in bytes.
-#[derive(Copy, Clone, PartialEq, Eq, Debug)]
-pub struct Costs {
-    host: u64,
-}
-
-impl Costs {
-    /// The costs of this version.
-    pub const CURRENT: Self = Self { host: HOST_BYTES };
-
-    /// The costs of the versions whose indexes copy their keys. Such a node suspends itself by this estimate.
-    pub const EARLIER: Self = Self { host: 896 };
-}
-
 /// The hosts need more memory than a node may use.
 #[derive(Copy, Clone, PartialEq, Eq, Debug, Error)]
 #[error(
@@ -214,13 +200,9 @@ impl RowCounts {
 
     /// The estimated memory of a node with these records, in bytes.
     pub const fn memory_bytes(self) -> u64 {
-        self.bytes_with(Costs::CURRENT)
-    }
-
-    const fn bytes_with(self, costs: Costs) -> u64 {
         let aliases = self.names.saturating_sub(self.hosts);
         (EMPTY_BYTES + TABLES_BYTES)
-            .saturating_add(self.hosts.saturating_mul(costs.host))
+            .saturating_add(self.hosts.saturating_mul(HOST_BYTES))
             .saturating_add(aliases.saturating_mul(ALIAS_BYTES))
             .saturating_add(self.old_bytes)
             .saturating_add(self.long_bytes)
@@ -258,11 +240,6 @@ impl Projection {
 
     /// The memory that `change` needs.
     pub fn memory_for(&self, change: &Change) -> ChangeMemory {
-        self.memory_with_costs(change, Costs::CURRENT)
-    }
-
-    /// The memory that `change` needs on a node with these costs.
-    pub fn memory_with_costs(&self, change: &Change, costs: Costs) -> ChangeMemory {
         let (mut added, mut removed) = (RowCounts::default(), RowCounts::default());
         let (mut written, mut last) = (0, Texts::default());
         // The events of one host follow each other.
@@ -290,7 +267,7 @@ impl Projection {
         added.long_bytes += answered.long_request_bytes(&change.stamp.by, &change.stamp.request);
         let replaced = self.kept_requests().next_replaced();
         removed.long_bytes += replaced.map_or(0, long_request_bytes);
-        self.memory_with(added, removed, written, costs)
+        self.memory_with(added, removed, written)
     }
 
     /// What the newest snapshot grows by when this host is changed or deleted.
@@ -328,16 +305,10 @@ impl Projection {
             removed.long_bytes = present.long_bytes;
         }
         let written = u64::from(created) + u64::from(updated);
-        self.memory_with(of(created), removed, written, Costs::CURRENT)
+        self.memory_with(of(created), removed, written)
     }
 
-    fn memory_with(
-        &self,
-        added: RowCounts,
-        removed: RowCounts,
-        written: u64,
-        costs: Costs,
-    ) -> ChangeMemory {
+    fn memory_with(&self, added: RowCounts, removed: RowCounts, written: u64) -> ChangeMemory {
         let before = self.record_counts();
         let after = RowCounts {
             hosts: (before.hosts + added.hosts).saturating_sub(removed.hosts),
@@ -346,8 +317,8 @@ impl Projection {
             long_bytes: (before.long_bytes + added.long_bytes).saturating_sub(removed.long_bytes),
         };
         ChangeMemory {
-            before: before.bytes_with(costs),
-            after: after.bytes_with(costs),
+            before: before.memory_bytes(),
+            after: after.memory_bytes(),
             // Long texts are also in the parts of the change.
             applying: written * APPLYING_BYTES + added.long_bytes,
             unused: self.unused_table_bytes(),

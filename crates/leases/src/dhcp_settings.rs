@@ -338,10 +338,10 @@ fn network(Range { start, mask, .. }: Range, routes: &str) -> Option<Ipv4Net> {
     Some(network.ok()?.trunc())
 }
 
-/// In [`DhcpSettings::text`], the beginning of a line with an option that is only named. Version 0.5 reads it, too.
+/// In [`DhcpSettings::text`], the beginning of a line with an option that is only named.
 const NAMED: &str = "limited-by=";
 
-/// In [`DhcpSettings::text`], the line for the DHCPv6 of odhcpd. Version 0.7 and earlier ignore it.
+/// In [`DhcpSettings::text`], the line for the DHCPv6 of odhcpd.
 const ODHCPD: &str = "beside=odhcpd";
 
 const NAMED_MAX: usize = 3;

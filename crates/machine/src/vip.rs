@@ -41,7 +41,6 @@ use findings::faults::resolver::ResolverFault;
 use findings::faults::vip::dhcp_warning;
 use findings::faults::vip_machine::{PERMIT_VRRP, permit_before_rule};
 use findings::{Obstacle, Subject};
-use hosts::FormatLevel;
 use lease_wait::LeaseWait;
 use reports::existing::{Existing, Unchanged, WithChanged};
 use reports::failure::{Failure, reasons};
@@ -222,10 +221,7 @@ impl Settings {
                 let is_stored = rows
                     .flat_map(|row| &row.addresses)
                     .any(|it| it.address == address.to_string());
-                if is_stored == is_written
-                    || own.is_empty()
-                    || status.usable_format < FormatLevel::MACHINES
-                {
+                if is_stored == is_written || own.is_empty() {
                     return true;
                 }
                 if status.verdict == Verdict::NoQuorum {

@@ -243,9 +243,9 @@ impl Enrolment {
         // A node that joins again keeps its secret, also after its invitation has ended unused.
         let is_of_use = known.is_some_and(|known| known.used.is_some() || known.end > now);
         if !is_of_use
-            && let Some(node) = &joining.node
+            && joining.node.is_some()
             && self
-                .invite_again(joining.secret, node, sender, &view.projection, deadline)
+                .invite_again(joining.secret, sender, &view.projection, deadline)
                 .await?
         {
             view = self.reads.linearizable(deadline).await?;
@@ -309,7 +309,6 @@ impl Enrolment {
     async fn invite_again(
         &self,
         secret: Sha256,
-        node: &JoiningNode,
         sender: &Sender,
         hosts: &Projection,
         deadline: Instant,
@@ -331,8 +330,6 @@ impl Enrolment {
         // valid.
         let members = self.members.nodes();
         let member = members.get(&id).ok_or(EnrolError::NotAMember)?;
-        // The first invitation of a cluster needs records that every member reads, and this one cannot answer.
-        self.members.peers.note_lost(id, node.newest_format);
         self.found(deadline).await?;
         let invite = TrustCommand::Invite(NewInvitation {
             purpose: Purpose::Voter,

@@ -123,14 +123,6 @@ pub struct Content {
     absent: Absent,
     /// Whether a host has an id.
     pub has_ids: bool,
-    /// Whether a host has a site or failover.
-    pub has_policies: bool,
-    /// Whether a host is autonomous or in several lists.
-    pub has_lists: bool,
-    /// Whether a check has options.
-    pub has_check_options: bool,
-    /// Whether a host has a TTL or an end.
-    pub has_lifetimes: bool,
     /// Whether a host has a MAC address.
     pub has_macs: bool,
     /// Whether it is the file of a DHCP server, with or without reservations. After [`Self::for_mode`], only if the
@@ -393,7 +385,7 @@ impl Content {
             }
             _ if !sheet.is_empty() => return Err(ContentError::NotCsv(format)),
             ImportFormat::Program(program) => {
-                Self::convert(file, program, Existing::default(), true, options, room)?
+                Self::convert(file, program, Existing::default(), options, room)?
             }
             ImportFormat::File(format) => {
                 let parsed = match parsed {
@@ -449,16 +441,6 @@ impl Content {
                 .map(|row| row.absent)
                 .unwrap_or_default(),
             has_ids: parsed.rows.iter().any(|row| row.id.is_some()),
-            has_lists: parsed.rows.iter().any(|row| {
-                row.host.has_lists() || row.host.mode() == Some(hosts::failover::Mode::Autonomous)
-            }),
-            has_check_options: (parsed.rows.iter().filter_map(|row| row.host.check()))
-                .any(hosts::failover::Check::has_options),
-            has_policies: parsed.rows.iter().any(|row| row.host.policy.is_some()),
-            has_lifetimes: parsed
-                .rows
-                .iter()
-                .any(|row| row.host.ttl.is_some() || row.host.expires.is_some()),
             has_macs: parsed.rows.iter().any(|row| row.host.mac.is_some()),
             lists_macs: false,
             warnings: Notes {
@@ -516,15 +498,6 @@ impl Content {
         }
     }
 
-    /// The same converted file with a warning in place of its reservations, as nodes of an earlier version read it.
-    ///
-    /// # Errors
-    /// As [`Self::beside`].
-    pub fn without_reservations(mut self) -> Result<Self, ContentError> {
-        (self.has_macs, self.lists_macs) = (false, false);
-        self.beside(&[], ConflictMode::Skip)
-    }
-
     /// Whether [`Self::beside`] needs the existing hosts.
     pub fn needs_hosts(&self, mode: ConflictMode) -> bool {
         // An exact import of hosts deletes those that are not in the file.
@@ -532,7 +505,7 @@ impl Content {
         self.undecided_names.is_some() || (self.unresolved.is_some() && keeps_hosts)
     }
 
-    /// The fields that existing hosts keep, and that an earlier version would clear.
+    /// The fields that existing hosts keep.
     pub const fn kept_fields(&self, mode: ConflictMode) -> Absent {
         match mode {
             ConflictMode::Exact | ConflictMode::ExactLine => self.absent,
@@ -581,7 +554,6 @@ impl Content {
                 hosts: existing,
                 mode,
             },
-            self.has_macs,
             options,
             ImportRoom::UNLIMITED,
         )?

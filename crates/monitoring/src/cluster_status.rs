@@ -11,7 +11,7 @@ use cluster::raft::{WatchReceiver as _, known_leader, read_index};
 use cluster::third_vote::CHECK_TIME;
 use futures::StreamExt as _;
 use futures::stream::FuturesUnordered;
-use hosts::{FormatLevel, Timestamp};
+use hosts::Timestamp;
 use parking_lot::Mutex;
 use proto::cluster::{self as wire, NodeStatus, Role, StatusResponse};
 use proto::convert::timestamp_from_wire;
@@ -164,17 +164,8 @@ impl StatusCollector {
                 view.low_space(),
             )
         };
-        let has_codes = |node: &NodeStatus| {
-            let view = self.board.view.borrow();
-            let last = view
-                .others
-                .get(&node.id)
-                .and_then(|other| other.status.as_ref());
-            node.has_codes || (!node.reachable && last.is_some_and(|report| report.has_codes))
-        };
         let vacant = machines::vacant_sites(&applied.projection, &nodes);
         let (backup, backup_end) = self.backup_status_and_end(&applied.projection);
-        let level = applied.projection.position().level;
         let announced_dns = announced::all(&self.gossip.read(), self.handles.clock.now());
         Survey {
             outages: Outages::without(&self.served(&applied.projection), &vacant, &nodes),
@@ -183,9 +174,6 @@ impl StatusCollector {
             backup,
             backup_end,
             announced_dns,
-            all_have_codes: nodes.iter().all(has_codes),
-            has_rows: usable_format(&nodes).max(level.map_or(0, |it| it.format))
-                >= FormatLevel::MACHINES,
             destinations: destinations::all_to_wire(&applied.projection, &nodes),
             machines: machines::to_wire(&applied.projection, &nodes),
             routers: routers::all_to_wire(&applied.projection, &nodes),
@@ -264,7 +252,7 @@ impl StatusCollector {
     }
 }
 
-/// The newest record format that all these nodes report; 0 if one does not answer or is of an earlier version.
+/// The newest record format that all these nodes report; 0 if one does not answer.
 pub fn usable_format(nodes: &[NodeStatus]) -> u32 {
     let formats = nodes.iter().map(|node| node.newest_format);
     formats.min().unwrap_or(0)

@@ -38,7 +38,7 @@ mod vacancies;
 mod vip;
 
 pub(crate) use better_names::with_better_names;
-pub(crate) use failover::Outages;
+pub(crate) use failover::{Outages, failing_answer};
 pub(crate) use leader::{is_blocked, takes_part};
 pub(crate) use list::{Origins, listed, verdict};
 pub(crate) use machine::low_space;

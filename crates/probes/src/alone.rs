@@ -304,7 +304,7 @@ fn is_autonomous(state: &TargetState) -> bool {
 /// The reads in a row that begin or end the time alone. An election or a takeover of the third vote fails at most three.
 const READS: u32 = 5;
 
-/// The pause after a failure to announce a site, as in a cluster with a member of an earlier version.
+/// The pause after a failure to announce a site.
 const SITE_RETRY: Duration = Duration::from_mins(10);
 
 /// The beginning of the request ids.

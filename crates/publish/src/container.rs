@@ -68,7 +68,7 @@ pub enum DeliveryError {
         cause: io::Error,
     },
     /// No container runs the program with the directory.
-    #[error("{}", findings::legacy::hook_finds_no_resolver(.0))]
+    #[error("{0}{stopped}", stopped = crate::hooks::IS_STOPPED)]
     Stopped(String),
     /// A container runs the program, but has mounted another directory than the node has.
     #[error("{program} runs with another directory than the node has at {directory}")]

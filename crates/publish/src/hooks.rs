@@ -48,6 +48,10 @@ pub use report::{HookReport, HookResult, HookRun};
 pub use run_once::run_once;
 pub use shell::{Ended, ExitKind, RealShell, Running, Shell, printable};
 
+/// What a hook of `dns connect` prints after the name of a resolver that does not run. Upgrades leave these hooks as
+/// they are, so the words cannot change.
+pub(crate) const IS_STOPPED: &str = " is stopped";
+
 /// A command of the operator.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Hook {
@@ -356,8 +360,7 @@ impl Runner {
                 what.coalesced,
             )
             .await;
-            let lacks_resolver =
-                run.has_failed() && findings::legacy::read_hook_finds_no_resolver(&run.last_line);
+            let lacks_resolver = run.has_failed() && run.finds_no_resolver();
             let restart_time = if run.last_line.contains(reload::PIHOLE.program) {
                 limits::PIHOLE_RESTART
             } else {

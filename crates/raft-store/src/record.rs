@@ -143,5 +143,5 @@ const RESERVATIONS: u32 = FormatLevel::RESERVATIONS;
 /// Adds the upstream servers to the row of a machine.
 const UPSTREAM_SERVERS: u32 = FormatLevel::UPSTREAM_SERVERS;
 
-/// What a node reads that does not say it: versions before the level.
-pub const UNREPORTED: u32 = LINES;
+/// What a member reads that has not reported its format: that of version 0.10.0, the oldest that can be a member.
+pub const UNREPORTED: u32 = 17;

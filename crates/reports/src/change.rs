@@ -1,7 +1,7 @@
 //! Reports of a committed change: the host, the revision, the request id, and with `--wait` the nodes.
 
 use crate::comparison::ResolverWarning;
-use crate::failure::{Failure, reasons};
+use crate::failure::Failure;
 use crate::host::HostView;
 use crate::status::{Publication, PublicationState, ResolverState};
 use crate::table::records;
@@ -43,8 +43,6 @@ impl CommitInfo {
     pub fn add_comparison(&mut self, compared: Result<Vec<Comparison>, Failure>) {
         let nodes = match compared {
             Ok(nodes) => nodes,
-            // An earlier version compares nothing.
-            Err(failure) if failure.reason == reasons::UNIMPLEMENTED.reason() => return,
             Err(failure) => {
                 self.resolver_warnings = vec![ResolverWarning::not_compared(&failure.message)];
                 return;

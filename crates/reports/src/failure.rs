@@ -50,7 +50,7 @@ pub struct Failure {
     pub data: Box<FailureData>,
 }
 
-/// The values of a failure that programs act on, so that none has to read the message. Nodes before 0.6 send only `since`.
+/// The values of a failure that programs act on, so that none has to read the message.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct FailureData {
     /// After an unknown outcome, the log index for the retry.
@@ -61,11 +61,11 @@ pub struct FailureData {
     pub detail: Option<String>,
     /// The name whose present use is the cause.
     pub name: Option<String>,
-    /// Whether the tiebreaker's folder is read-only for a node. Nodes before 0.7 do not send it.
-    pub is_read_only: Option<bool>,
-    /// Whether the node hears its leader, but cannot call it. Nodes before 0.7 do not send it.
-    pub is_leader_uncalled: Option<bool>,
-    /// The node that lacks a quorum is one of a pair, and could continue alone. Nodes before 0.9 do not send it.
+    /// Whether the tiebreaker's folder is read-only for a node.
+    pub is_read_only: bool,
+    /// Whether the node hears its leader, but cannot call it.
+    pub is_leader_uncalled: bool,
+    /// The node that lacks a quorum is one of a pair, and could continue alone.
     pub pair: Option<Pair>,
     /// The change would succeed if it may move its followed names; a person is asked this first.
     pub move_question: Option<String>,
@@ -128,13 +128,6 @@ impl Failure {
         )
     }
 
-    /// Whether the node hears its leader, but cannot call it.
-    pub fn is_leader_uncalled(&self) -> bool {
-        self.data
-            .is_leader_uncalled
-            .unwrap_or_else(|| findings::legacy::read_uncalled_leader(&self.message))
-    }
-
     /// Adds the values that a node has sent with its error, and the words that follow from them.
     pub fn with_data(mut self, data: FailureData) -> Self {
         *self.data = data;
@@ -147,7 +140,7 @@ impl Failure {
             let hint = pair.hint();
             return self.hint(hint);
         }
-        if !self.is_leader_uncalled() {
+        if !self.data.is_leader_uncalled {
             return self;
         }
         self.hint(

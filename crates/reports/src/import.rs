@@ -364,13 +364,6 @@ impl Imported {
         warnings
     }
 
-    /// Whether the node warns that it has left out all MAC addresses.
-    pub fn lacks_macs(&self) -> bool {
-        let is_about_all =
-            |it: &FileLine| it.line == 0 && it.warning_code() == WarningCode::MacLeftOut;
-        self.warnings.iter().any(is_about_all)
-    }
-
     /// Whether the node warns of a host whose MAC address is not that of the file, even after the import.
     pub fn has_other_macs(&self) -> bool {
         let mut reasons = self.warnings.iter().map(FileLine::warning_code);

@@ -103,7 +103,7 @@ pub struct Status {
     /// The numbers of the short table; absent if the answering node does not know them.
     #[serde(skip)]
     pub overview: Option<Overview>,
-    /// The newest record format that every member is known to read; 0 from earlier versions.
+    /// The newest record format that every member is known to read.
     #[serde(skip)]
     pub usable_format: u32,
     /// All nodes of the cluster.
@@ -168,7 +168,7 @@ pub struct NodeStatus {
     /// The site of the node. Nodes of one site have equal hosts files.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub site: Option<String>,
-    /// The newest record format that the node reads; 0 from earlier versions.
+    /// The newest record format that the node reads.
     #[serde(skip)]
     pub newest_format: u32,
     /// Whether the leader cannot give it changes.
@@ -285,7 +285,7 @@ pub struct Alarm {
     pub id: String,
     /// The kind of problem, such as `NODE_SILENT`.
     pub kind: String,
-    /// The code of its problem; null if a node before version 0.6 has answered, and no longer lists that problem.
+    /// The code of its problem.
     pub code: Option<String>,
     /// What has the problem; null without a code.
     pub subject: Option<Subject>,
@@ -382,9 +382,7 @@ pub enum PublicationState {
 }
 
 impl From<pb::StatusResponse> for Status {
-    fn from(mut answer: pb::StatusResponse) -> Self {
-        diagnosis::earlier::add_codes(&mut answer);
-        diagnosis::earlier::correct_verdict(&mut answer);
+    fn from(answer: pb::StatusResponse) -> Self {
         let (message, judgement) = (answer.clone(), judge(&Reports::of(&answer)));
         let nodes = message.nodes;
         let verdict = match pb::Verdict::try_from(message.verdict) {

@@ -192,7 +192,7 @@ fn the_short_status_has_states_in_words_and_fits_into_100_columns() {
     };
     assert_eq!(json(&verbose), json(&status));
 
-    // An earlier version has answered.
+    // A suspended node has answered.
     status.overview = None;
     let text = brief(&status, None);
     assert!(

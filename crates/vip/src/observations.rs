@@ -29,7 +29,7 @@ pub struct Observation {
     pub is_unasked: bool,
     /// Whether the resolver gets answers from its upstream server; `None` if that is unknown, or changing.
     pub upstream_answers: Option<bool>,
-    /// The [`uptime_seconds`] at the writing. The service of version 0.4 gives none.
+    /// The [`uptime_seconds`] at the writing.
     pub written: Option<u64>,
     /// `None` until keepalived has given counters.
     pub keepalived: Option<Proof>,
@@ -100,7 +100,7 @@ impl Observations {
         Path::new(RUNTIME_DIRECTORY).join("findings.toml")
     }
 
-    /// The present observations. The service of version 0.3 has none.
+    /// The present observations.
     pub fn read() -> Self {
         let text = fs::read_to_string(Self::path()).unwrap_or_default();
         toml::from_str(&text).unwrap_or_default()

@@ -224,7 +224,7 @@ pub fn is_hung(found: &Observation) -> bool {
     age_seconds(found) > HUNG_SECONDS
 }
 
-/// 0 if the service gives no date, as that of version 0.4.
+/// 0 if the uptime of the machine is unknown.
 fn age_seconds(found: &Observation) -> u64 {
     let times = uptime_seconds().zip(found.written);
     times.map_or(0, |(now, written)| now.saturating_sub(written))

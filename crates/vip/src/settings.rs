@@ -30,7 +30,7 @@ pub struct Vip {
     pub pihole: bool,
     /// A second address that moves with the first.
     pub ipv6: Option<Ipv6Addr>,
-    /// Whether the rank ignores the upstream server. Version 0.3 refuses a file with this key.
+    /// Whether the rank ignores the upstream server.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub no_upstream_check: bool,
 }

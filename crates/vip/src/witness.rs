@@ -237,7 +237,7 @@ impl UpstreamTest {
     }
 }
 
-/// Whether the machine of `report` is proven. Readers before version 0.6 take that from the report.
+/// Whether the machine of `report` is proven.
 pub fn is_proven(report: &VirtualAddress, own: u64, nodes: &[NodeStatus]) -> bool {
     let nodes = with_report(report, own, nodes);
     let judgement = judge(&reports(&nodes));

@@ -28,7 +28,7 @@ export function reworded(failure, body) {
   };
 }
 
-/** The words for a name in use, where the message has an id or options. A node before 0.6 gives no name. @param {Failure} failure */
+/** The words for a name in use, where the message has an id or options. @param {Failure} failure */
 function aboutName({ reason, field, name }) {
   if (!name) return undefined;
   if (reason === 'DUPLICATE') return `${name} already has this address`;

@@ -88,7 +88,7 @@ fn a_name_is_set_drained_resumed_returned_and_deleted() {
 }
 
 #[test]
-fn a_member_that_has_just_started_is_not_taken_for_an_old_one() {
+fn the_first_change_needs_no_report_of_a_silent_member() {
     let cluster = Cluster::of(3);
     let node = cluster.leader();
     cluster.kill([&node]);
@@ -98,17 +98,8 @@ fn a_member_that_has_just_started_is_not_taken_for_an_old_one() {
         "failover set db.lan --to 10.0.0.7",
         "host add db.lan 10.0.0.7 --site berlin",
     ] {
-        let refused = others.line(line).refused(1, "OLD_MEMBER");
-        assert!(
-            refused.message.contains(&format!("version on {node}")),
-            "{refused:?}"
-        );
+        others.line(line).json();
     }
-    cluster.restart([&node]);
-    cluster
-        .via(&node)
-        .line("failover set db.lan --to 10.0.0.7")
-        .json();
 }
 
 #[test]

@@ -10,7 +10,6 @@ use proto::cluster::Verdict;
 use proto::history::ListChangesRequest;
 use proto::history::history_service_client::HistoryServiceClient;
 use proto::v1;
-use raft_store::record::{FORMAT, RECOVERY};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -22,20 +21,18 @@ const JUMP_SECONDS: u64 = 30 * 60;
 struct Lab {
     cluster: Cluster,
     clock: Arc<SettableClock>,
-    newest_format: u32,
 }
 
 impl Lab {
     /// Adds a host that ends in 10 minutes and a snapshot. Then the clock jumps ahead, the node restarts, and further
     /// changes are made.
-    async fn after_a_jump(newest_format: u32) -> Self {
+    async fn after_a_jump() -> Self {
         let mut cluster = Cluster::planned(1);
         cluster.configure("[snapshots]\nevery = \"1h\"\nmax_age = \"1min\"\n");
         cluster.configure("[history]\nmax_age = \"1min\"\n");
         let mut lab = Self {
             cluster,
             clock: Arc::default(),
-            newest_format,
         };
         lab.start(SETTLING_TIME).await;
         lab.add("lodger.lan", 600).await;
@@ -54,7 +51,6 @@ impl Lab {
         let environment = Environment {
             clock: Arc::clone(&self.clock) as Arc<dyn Clock>,
             settling_time,
-            newest_format: self.newest_format,
             ..self.cluster.environment(1)
         };
         self.cluster.start_on(1, environment);
@@ -118,7 +114,7 @@ impl Lab {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_work_that_a_new_clock_holds_is_reported_and_done_when_the_clock_is_settled() {
-    let mut lab = Lab::after_a_jump(FORMAT).await;
+    let mut lab = Lab::after_a_jump().await;
     let status = lab.cluster.status(1).await;
     let held = "the clock of n1 is new: 1 host is deleted and a scheduled snapshot is created at ";
     assert!(status.explanation.contains(held), "{status:?}");
@@ -138,7 +134,7 @@ async fn the_work_that_a_new_clock_holds_is_reported_and_done_when_the_clock_is_
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn ends_are_right_after_the_correction_also_in_an_edit_session() {
-    let lab = Lab::after_a_jump(FORMAT).await;
+    let lab = Lab::after_a_jump().await;
     lab.set_ahead(0);
     lab.add("guest.lan", 1).await;
     assert!(!lab.is_last_change_ahead().await);
@@ -155,18 +151,5 @@ async fn ends_are_right_after_the_correction_also_in_an_edit_session() {
 
     let status = lab.cluster.status(1).await;
     assert!(status.overview.unwrap().stamp_ahead_seconds > JUMP_SECONDS / 2);
-    lab.cluster.end().await;
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn in_format_12_the_time_is_the_stamp_and_a_stamp_that_is_ahead_deletes_nothing() {
-    let mut lab = Lab::after_a_jump(RECOVERY).await;
-    lab.set_ahead(0);
-    lab.restart(Duration::ZERO).await;
-    until(async || lab.triggers().await.contains(&"scheduled".to_owned())).await;
-    assert_eq!(lab.snapshot().await.len(), 5);
-    assert!(lab.is_last_change_ahead().await);
-    assert_eq!(lab.changes().await[0].previous, 0);
-    lab.until_names_are(&["lodger.lan"]).await;
     lab.cluster.end().await;
 }

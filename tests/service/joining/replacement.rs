@@ -1,50 +1,11 @@
 //! New nodes take the place of others, also in a full cluster.
 
-use super::{Machine, NEW, authority_keys, identity, invitation, invite, join_service, listening};
-use crate::support::{Cluster, reason, refused, until};
-use node_config::Environment;
+use super::{Machine, NEW, identity, invitation, invite, join_service, listening};
+use crate::support::{Cluster, refused, until};
 use node_config::limits::MEMBERS_MAX;
 use proto::cluster::invite_request::Purpose;
 use proto::cluster::{InviteRequest, RemoveNodeRequest};
-use raft_store::record::UNREPORTED;
 use tonic::Code;
-
-/// The first invitation needs records that earlier versions do not read, and a lost node cannot tell its version.
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_lost_node_of_an_unknown_version_leaves_when_another_is_invited_in_its_place() {
-    let mut cluster = Cluster::planned(2);
-    let earlier = Environment {
-        newest_format: UNREPORTED,
-        ..cluster.environment(2)
-    };
-    cluster.use_folder(1);
-    cluster.use_folder(2);
-    cluster.start(1);
-    cluster.start_on(2, earlier);
-    cluster.until_ready(1).await;
-    cluster.until_ready(2).await;
-    cluster.add_third_vote().await;
-    cluster.lose(2).await;
-
-    let mut admin = cluster.admin(1);
-    let mut refusals = 0;
-    until(async || {
-        let answer = admin.invite(invitation(1, Purpose::Voter)).await;
-        refusals += u32::from(reason(&answer.unwrap_err()) == "OLD_MEMBER");
-        refusals == 3
-    })
-    .await;
-    // Nodes never delete a key, and have place for few.
-    assert_eq!(authority_keys(&cluster, 1).len(), 1);
-
-    let request = InviteRequest {
-        replaces: 2,
-        ..invitation(1, Purpose::Voter)
-    };
-    admin.invite(request).await.unwrap();
-    assert_eq!(cluster.status(1).await.nodes.len(), 1);
-    cluster.end().await;
-}
 
 /// The machine calls a follower, and the leader fails between the steps.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

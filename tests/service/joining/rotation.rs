@@ -9,7 +9,7 @@ use identity::uri_name::Caller;
 use membership::join::AuthorityKeys;
 use proto::certificates::certificate_service_client::CertificateServiceClient;
 use proto::cluster::invite_request::Purpose;
-use proto::cluster::{RemoveNodeRequest, RotateAuthorityRequest, RotateAuthorityResponse};
+use proto::cluster::{RotateAuthorityRequest, RotateAuthorityResponse};
 use proto::join::GreetRequest;
 use proto::peer::{FetchAuthorityRequest, Route};
 use proto::v1::LivenessRequest;
@@ -195,28 +195,5 @@ async fn after_a_rotation_only_pinned_keys_count_under_the_old_authority() {
     cluster.until_ready(follower).await;
     assert!(!is_accepted(&cluster.channel_with(follower, Some(&eve))).await);
     assert!(is_accepted(&cluster.channel_with(follower, Some(&guest))).await);
-    cluster.end().await;
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_member_of_an_earlier_version_prevents_a_rotation_until_it_is_removed() {
-    let mut cluster = Cluster::with_earlier_version(9).await;
-    invite(&cluster, &invitation(1, Purpose::Viewer)).await;
-    refused(
-        rotate(&cluster, 1, 2).await,
-        Code::FailedPrecondition,
-        "OLD_MEMBER",
-        &["n3"],
-    );
-    assert_eq!(authority_keys(&cluster, 1).len(), 1);
-    let removal = RemoveNodeRequest {
-        id: 3,
-        without_spare: true,
-    };
-    cluster.admin(1).remove_node(removal).await.unwrap();
-    let rotated = rotate(&cluster, 1, 2).await.unwrap().into_inner();
-    assert_eq!(rotated.generation, 3);
-    assert_eq!(rotated.renewed, ["n1", "n2"]);
-    assert!(cluster.ended(3).await.is_err());
     cluster.end().await;
 }

@@ -115,11 +115,14 @@ async fn a_list_loses_its_verdicts_and_its_say_with_the_last_node_of_its_site() 
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_undo_that_brings_back_the_only_failover_name_warns_of_an_unknown_sticky_pool() {
-    let cluster = Cluster::with_earlier_version(FormatLevel::SITES).await;
-    until(async || {
-        cluster.status(cluster.leader().await).await.usable_format == FormatLevel::SITES
-    })
-    .await;
+    // A level below `LASTING_STICKY_POOLS` is only in stored data. This node keeps it.
+    let mut cluster = Cluster::planned(1);
+    let stored = node_config::Environment {
+        newest_format: FormatLevel::SITES,
+        ..cluster.environment(1)
+    };
+    cluster.start_on(1, stored);
+    cluster.until_ready(1).await;
     set_list(
         &cluster,
         1,

@@ -5,10 +5,7 @@ use super::support::{
 };
 use crate::alarms::until_noted;
 use crate::monitoring::scrape;
-use crate::support::{
-    CallerIdentity, Cluster, EDITOR, address, all, health_address, reason, text, until,
-};
-use hosts::Role;
+use crate::support::{Cluster, EDITOR, address, all, health_address, reason, text, until};
 use hosts::failover::Mode;
 use proto::cluster::Verdict;
 use proto::failover::failover_service_client::FailoverServiceClient;
@@ -302,42 +299,6 @@ async fn in_a_cut_the_status_at_the_witness_names_no_answer_that_a_site_has_left
     })
     .await;
     cut(false);
-    cluster.end().await;
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_earlier_member_blocks_the_new_settings() {
-    let cluster = Cluster::with_earlier_version(12).await;
-    let leader = cluster.leader().await;
-    until(async || cluster.status(leader).await.usable_format == 12).await;
-    // No node may probe loopback.
-    let addresses = ["127.0.0.7", "127.0.0.8"];
-    set_list(&cluster, 1, (DB, PARIS, Mode::Failback), &addresses)
-        .await
-        .unwrap();
-    for list in [
-        (DB, None, Mode::Failback),
-        ("www.lan", None, Mode::Autonomous),
-    ] {
-        assert_eq!(
-            reason(&set_list(&cluster, 1, list, &addresses).await.unwrap_err()),
-            "OLD_MEMBER"
-        );
-    }
-    let pool = proto::failover::SetFailoverRequest {
-        name: "mail.lan".into(),
-        pools: vec![proto::failover::Pool {
-            addresses: addresses.map(String::from).into(),
-        }],
-        mode: v1::failover::Mode::Stay.into(),
-        ..Default::default()
-    };
-    let mut admin =
-        FailoverServiceClient::new(cluster.channel(1, CallerIdentity::Client(Role::Admin)));
-    assert_eq!(
-        reason(&admin.set_failover(pool).await.unwrap_err()),
-        "OLD_MEMBER"
-    );
     cluster.end().await;
 }
 

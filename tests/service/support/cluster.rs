@@ -247,23 +247,6 @@ impl Cluster {
         self.until_third_vote_is_free().await;
     }
 
-    /// Starts three nodes and waits until they are ready. The third one is of an earlier version, which reads record
-    /// formats up to `newest_format`.
-    pub(crate) async fn with_earlier_version(newest_format: u32) -> Self {
-        let mut cluster = Self::planned(3).keeping_leader();
-        let earlier = Environment {
-            newest_format,
-            ..cluster.environment(3)
-        };
-        cluster.start(1);
-        cluster.start(2);
-        cluster.start_on(3, earlier);
-        for id in 1..=3 {
-            cluster.until_ready(id).await;
-        }
-        cluster
-    }
-
     /// Starts all planned nodes and waits until they are ready.
     pub(crate) async fn started(mut self) -> Self {
         for id in 1..=self.size {

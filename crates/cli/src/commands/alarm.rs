@@ -91,9 +91,6 @@ async fn find(
     mut wanted: NewDestination,
     client: &mut Client,
 ) -> Result<Option<Destination>, Failure> {
-    client
-        .require_node_0_7("`alarm add --if-not-exists`")
-        .await?;
     wanted.url = wanted.url.trim_start_matches('\u{feff}').trim().to_owned();
     let answer = client
         .change_setting(Change::Find(wanted), &new_request()?)

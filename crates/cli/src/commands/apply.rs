@@ -15,7 +15,6 @@ use proto::Reason;
 use proto::convert::{CreateSnapshot, plan_to_wire};
 use proto::v1::ApplyPlanRequest;
 use reports::failure::{Exit, Failure, FileLine, FileLines, chain, reasons};
-use std::collections::BTreeSet;
 use std::fs::File;
 use std::io::{self, Read};
 use std::path::Path;
@@ -34,18 +33,12 @@ pub(super) async fn run(
         .hint("finish or cancel the session first"));
     }
     let is_dry_run = arguments.dry_run || arguments.check;
-    let mut leased_names = BTreeSet::new();
-    if is_dry_run {
-        let leases = client.leases(None).await?.unwrap_or_default();
-        let used = leases.into_iter().filter(|lease| lease.used);
-        leased_names.extend(used.map(|lease| lease.name));
-    }
 
     // If another writer changes one of the names meanwhile, the new plan must pass the same checks.
     let mut attempts = 1;
     let mut snapshot_id = None;
     loop {
-        let planned = Planned::new(&file, arguments, &leased_names, client, output).await?;
+        let planned = Planned::new(&file, arguments, client, output).await?;
         let result = if is_dry_run {
             planned.show(arguments, client, output).await
         } else {
@@ -100,11 +93,9 @@ struct Planned<'a> {
 }
 
 impl<'a> Planned<'a> {
-    /// Only the warnings of a dry run depend on `leased_names`.
     async fn new(
         file: &'a Declaration,
         arguments: &Apply,
-        leased_names: &BTreeSet<String>,
         client: &mut Client,
         output: &Output,
     ) -> Result<Self, Failure> {
@@ -117,8 +108,7 @@ impl<'a> Planned<'a> {
         };
         let plan = planned.map_err(of_conflicts)?;
         let mut warnings = plan_warnings(&plan, &rows);
-        let is_leased = |name: &str| leased_names.contains(name);
-        let rehearsal = declared::rehearse(&plan, rows, &is_leased).map_err(not_possible)?;
+        let rehearsal = declared::rehearse(&plan, rows).map_err(not_possible)?;
         if rehearsal.undo_needs_admin {
             let warning = "this change removes a health check, so going back needs the admin role, with `undo` or with the old file";
             warnings.push(warning.to_owned());
@@ -167,7 +157,7 @@ impl<'a> Planned<'a> {
         Ok(())
     }
 
-    /// The warnings that the apply would get. The rehearsal stands in for a node that is too old to give them.
+    /// The warnings that the apply would get.
     async fn warnings_of_nodes(
         &self,
         client: &mut Client,
@@ -177,16 +167,7 @@ impl<'a> Planned<'a> {
             return Ok(Vec::new());
         }
         let _spinner = output.waiting("checking the plan");
-        let previewed = client.preview_plan(&self.parts()).await?;
-        let mut warnings = previewed.unwrap_or_else(|| self.rehearsal.warnings.clone());
-        match client.require_plans().await {
-            Err(failure) if failure.reason == reasons::OLD_MEMBER.reason() => warnings.push(format!(
-                "{}: upgrade first, and plan again for all warnings about resolvers and DHCP servers",
-                failure.message
-            )),
-            result => result?,
-        }
-        Ok(warnings)
+        client.preview_plan(&self.parts()).await
     }
 
     fn parts(&self) -> Vec<ApplyPlanRequest> {
@@ -223,7 +204,6 @@ impl<'a> Planned<'a> {
         let has_steps = !self.plan.steps.is_empty();
         if has_steps {
             let _spinner = output.waiting("applying");
-            client.require_plans().await?;
             if !self.rehearsal.can_be_undone && snapshot_id.is_none() {
                 *snapshot_id = Some(self.snapshot(&request.key, client).await?);
             }

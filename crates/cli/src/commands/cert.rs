@@ -51,34 +51,21 @@ pub(super) async fn list(client: &mut Client, output: &Output) -> Result<(), Fai
 
 /// Revokes one identity after the other. If one fails, the command can be repeated.
 ///
-/// The names are checked here, because the call has to accept any: earlier clients revoke a name in every role.
+/// The names are checked here, because the call accepts any.
 pub(super) async fn revoke(
     Revoked(wanted): Revoked,
     client: &mut Client,
     output: &Output,
 ) -> Result<(), Failure> {
-    let access = match client.access().await {
-        Err(failure) if failure.reason == reasons::UNIMPLEMENTED.reason() => None,
-        access => Some(access?),
-    };
-    let (identities, warning) = match &access {
-        Some(access) => to_revoke(wanted, access)?,
-        None => (wanted, Some(OLD_NODE)),
-    };
+    let access = client.access().await?;
+    let (identities, warning) = to_revoke(wanted, &access)?;
     let mut revision = None;
     for identity in &identities {
         revision = client.revoke(identity, &new_request()?).await?.revision;
     }
-    let open = access.into_iter().flat_map(|access| access.invitations);
+    let open = access.invitations.into_iter();
     let ends = |one: &OpenInvitation| identities.iter().any(|identity| one.ends_with(identity));
     let cancelled: Vec<_> = open.filter(ends).collect();
-    for invitation in &cancelled {
-        // Only a leader of an earlier version has left it.
-        match client.cancel_invitation(invitation, &new_request()?).await {
-            Err(failure) if failure.reason == reasons::INVITATION_UNKNOWN.reason() => {}
-            answer => answer?,
-        }
-    }
     output.report(&member_changes::Revoked {
         revoked: identities.iter().map(ToString::to_string).collect(),
         revision: required(revision)?.get(),
@@ -111,9 +98,6 @@ fn to_revoke(
 
 const MADE_BY_HAND: &str = "warning: the cluster does not know clients with external certificates, so the name is not \
                             checked: compare it with that in the certificate";
-
-const OLD_NODE: &str = "warning: the node has an earlier version, so the name is not checked, and its invitations may \
-                        stay open for 15 minutes";
 
 /// Cancels the invitation with this id, name or token.
 pub(super) async fn cancel_invitation(

@@ -54,7 +54,7 @@ pub(super) async fn consistency_of(
 
 /// Replaces the hint if a read failed because there is no majority.
 pub(super) fn suggest_local_read(failure: Failure) -> Failure {
-    if failure.reason != reasons::NO_QUORUM_FOR_READ.reason() || failure.is_leader_uncalled() {
+    if failure.reason != reasons::NO_QUORUM_FOR_READ.reason() || failure.data.is_leader_uncalled {
         return failure;
     }
     let hint = match &failure.data.pair {

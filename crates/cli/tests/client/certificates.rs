@@ -33,7 +33,7 @@ fn the_own_certificate_and_its_authority_are_shown_without_a_node() {
 }
 
 #[test]
-fn an_earlier_node_revokes_a_name_in_every_role_with_a_warning() {
+fn with_unknown_clients_a_name_is_revoked_in_every_role_with_a_warning() {
     let setup = Setup::new();
     let revoked = setup.run("cert revoke bob");
     let warning = &revoked.stderr;

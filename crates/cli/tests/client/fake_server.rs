@@ -5,6 +5,7 @@ mod changes;
 mod cluster;
 mod files;
 mod hosts_service;
+mod records;
 mod sessions;
 mod snapshots;
 
@@ -17,6 +18,7 @@ use hosts::{
 use proto::certificates::certificate_service_server::CertificateServiceServer;
 use proto::cluster::cluster_service_server::ClusterServiceServer;
 use proto::history::history_service_server::HistoryServiceServer;
+use proto::records::record_service_server::RecordServiceServer;
 use proto::session::session_service_server::SessionServiceServer;
 use proto::v1::hosts_service_server::HostsServiceServer;
 use proto::{cluster as pb, metadata, v1};
@@ -54,10 +56,8 @@ pub(crate) enum Behavior {
     Refuses(Code, Option<&'static str>),
     /// Refuses each leadership transfer with this reason.
     RefusesTransfers(Code, &'static str),
-    /// Ignores `dry_run`, like an older version.
+    /// Ignores `dry_run`.
     Older,
-    /// Warns that an import has no MAC addresses, like a node beside an older member.
-    LeavesOutMacs,
     /// Another client changes a host before an edit session is finished.
     Overtaken,
     /// Finishes edit sessions, and answers `OUTCOME_UNKNOWN`.
@@ -127,6 +127,7 @@ impl FakeServer {
             .client_ca_root(Certificate::from_pem(ca));
         let (hosts, cluster, history) = (service.clone(), service.clone(), service.clone());
         let (sessions, certificates) = (service.clone(), service.clone());
+        let records = service.clone();
         runtime.spawn(async move {
             let incoming = TcpIncoming::from(tokio::net::TcpListener::from_std(listener).unwrap());
             Server::builder()
@@ -137,6 +138,7 @@ impl FakeServer {
                 .add_service(HistoryServiceServer::new(history))
                 .add_service(SessionServiceServer::new(sessions))
                 .add_service(CertificateServiceServer::new(certificates))
+                .add_service(RecordServiceServer::new(records))
                 .serve_with_incoming(incoming)
                 .await
         });
@@ -295,7 +297,6 @@ impl Service {
             | Behavior::Unsure
             | Behavior::Dies
             | Behavior::Older
-            | Behavior::LeavesOutMacs
             | Behavior::Overtaken
             | Behavior::UnsureOfSessions
             | Behavior::LosesTokens => Ok(id),

@@ -19,7 +19,6 @@ mod history;
 mod import;
 mod joining;
 mod members;
-mod old_members;
 mod own_node;
 mod pair;
 mod pki;

@@ -32,9 +32,7 @@ impl Client {
             Ok(())
         };
         let answer = self.collect("list changes", STREAM, message, History::list_changes, add);
-        let mut answer = answer.await?.map(|(_, all)| all);
-        apply_filter(query.failover.as_ref(), &mut answer.value);
-        Ok(answer)
+        Ok(answer.await?.map(|(_, all)| all))
     }
 
     /// The last revision that was committed at `time` or before.
@@ -145,7 +143,6 @@ impl Changes<'_> {
                     for piece in changes {
                         found.extend(partial.add(piece)?);
                     }
-                    apply_filter(self.failover.as_ref(), &mut found);
                     self.after = Some(Revision::new(through));
                     self.stream = Some((stream, partial));
                     return Ok(found);
@@ -211,15 +208,6 @@ impl Changes<'_> {
                 Err(_) => sleep(PAUSE).await,
             }
         }
-    }
-}
-
-/// An earlier node ignores the filter. None of its changes has a verdict or a move.
-fn apply_filter(failover: Option<&FailoverFilter>, changes: &mut Vec<ReceivedChange>) {
-    if failover.is_some() {
-        changes.retain(|change| {
-            !change.verdicts.is_empty() || !change.moves.is_empty() || !change.rejoined.is_empty()
-        });
     }
 }
 

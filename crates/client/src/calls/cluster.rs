@@ -27,14 +27,31 @@ impl Client {
     }
 
     /// Reads the state of all nodes without the hashes of their hosts files, which take a node some time if it has many
-    /// hosts. Earlier versions send them all the same.
+    /// hosts.
     pub async fn status_without_hashes(&mut self) -> Result<Status, Failure> {
-        self.status_within(self.limit(READ)).await
+        self.request_status(self.limit(READ), true).await
     }
 
-    /// As [`Client::status_without_hashes`], with this timeout.
-    pub(crate) async fn status_within(&mut self, limit: Duration) -> Result<Status, Failure> {
-        self.request_status(limit, true).await
+    /// Checks that all members read a record format, before a request with fields that an older node would ignore.
+    /// `subject` is what needs the format, in the plural.
+    ///
+    /// # Errors
+    /// `OLD_MEMBER`, with the names of the members that are not known to read it.
+    pub async fn require_format(&mut self, format: u32, subject: &str) -> Result<(), Failure> {
+        let status = self.status_without_hashes().await?;
+        if status.usable_format >= format {
+            return Ok(());
+        }
+        let old = status
+            .nodes
+            .iter()
+            .filter(|node| node.newest_format < format);
+        let names = Vec::from_iter(old.map(|node| node.name.as_str()));
+        let message = format!(
+            "{subject} need a newer version on {}: upgrade and start it, or remove it from the cluster",
+            names.join(", ")
+        );
+        Err(Failure::of(reports::failure::reasons::OLD_MEMBER, message))
     }
 
     /// What each node reports about itself.

@@ -2,12 +2,12 @@
 
 use super::{Hosts, each, malformed, parsed};
 use crate::{Answer, CHANGE, Call, Client, READ, RequestKey, STREAM};
-use hosts::{Absent, Host, HostFields, HostId, HostPatch, HostRef, Hostname, Lifetime, Revision};
+use hosts::{Host, HostFields, HostId, HostPatch, HostRef, Hostname, Lifetime, Revision};
 use hosts_formats::{Export, FileFormat};
 use proto::convert::Consistency;
 use proto::v1;
 use reports::change::{Changed, CommitInfo, Outcome};
-use reports::failure::{Exit, Failure};
+use reports::failure::Failure;
 use reports::host::HostView;
 
 /// Selects a part of the list of hosts.
@@ -81,13 +81,6 @@ impl Client {
         lifetime: Option<Lifetime>,
         key: &RequestKey,
     ) -> Result<Answer<ChangedHost>, Failure> {
-        if host.mac.is_some() {
-            self.require_reservations().await?;
-        } else if host.ttl.is_some() || host.expires.is_some() || lifetime.is_some() {
-            self.require_records().await?;
-        } else if host.policy.is_some() {
-            self.require_policies().await?;
-        }
         let what = format!("add {} {}", host.data, host.hostname);
         let mut message = v1::AddHostRequest::from(host);
         message.expires_in_seconds = lifetime.map(Lifetime::seconds);
@@ -95,15 +88,6 @@ impl Client {
         let answer = self.change(&what, key, CHANGE, message, Hosts::add_host);
         let answer = answer.await?;
         answer.try_map(|added| ChangedHost::new(added.entry, added.warnings))
-    }
-
-    /// Checks that a MAC address may be sent, which an earlier node would ignore.
-    ///
-    /// # Errors
-    /// As [`Client::require_format`].
-    pub async fn require_reservations(&mut self) -> Result<(), Failure> {
-        self.require_format(hosts::FormatLevel::RESERVATIONS, "reservations")
-            .await
     }
 
     /// Reads the host with this id.
@@ -129,15 +113,6 @@ impl Client {
         expected: Option<Revision>,
         key: &RequestKey,
     ) -> Result<Answer<ChangedHost>, Failure> {
-        if patch.mac.flatten().is_some() {
-            self.require_reservations().await?;
-        } else if patch.lifetime.is_some() || patch.expires.is_some() {
-            self.require_updates().await?;
-        } else if patch.ttl.is_some() {
-            self.require_records().await?;
-        } else if patch.site.is_some() {
-            self.require_policies().await?;
-        }
         let what = format!("update {host}");
         let message = v1::UpdateHostRequest {
             expected_version: expected.map(|version| version.to_string()),
@@ -265,16 +240,7 @@ impl Client {
 
     /// Exports all hosts and records as one JSON file.
     pub async fn export_all(&mut self, view: View) -> Result<Answer<Vec<u8>>, Failure> {
-        let answer = self.export(Export::ALL, view).await;
-        // An earlier version rejects the name of the format.
-        if matches!(&answer, Err(failure) if failure.exit == Exit::Usage) {
-            let required = self
-                .require_format(Absent::FORMAT, "complete exports")
-                .await;
-            required
-                .map_err(|old| old.hint("until then, use `host export` and `record export`"))?;
-        }
-        answer
+        self.export(Export::ALL, view).await
     }
 
     async fn export(&mut self, format: &str, view: View) -> Result<Answer<Vec<u8>>, Failure> {

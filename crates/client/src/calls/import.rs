@@ -21,7 +21,7 @@ pub struct ImportFile {
     pub format: FileFormat,
     /// How to treat existing hosts.
     pub mode: ConflictMode,
-    /// Whether to import the valid lines of a file with invalid ones. Older nodes reject such a file.
+    /// Whether to import the valid lines of a file with invalid ones.
     pub skip_invalid: bool,
     /// Whether an exact import may delete all hosts.
     pub delete_all: bool,
@@ -62,9 +62,6 @@ impl Client {
         send: ImportRun<'_>,
         sent: impl Fn(u64) + Send + Sync + 'static,
     ) -> Result<Answer<Import>, Failure> {
-        if file.records.is_some() {
-            self.require_records().await?;
-        }
         let (key, changes_max) = match send {
             ImportRun::Change(key) => (Some(key), 0),
             ImportRun::DryRun { changes_max } => (None, changes_max),

@@ -86,15 +86,9 @@ impl Client {
         let Answer { value, revision } = self.search_hosts(&query, View::default()).await?;
         let found = value.into_iter().find(|host| lease.is_kept_by(host));
         let found = found.map(|value| Answer { value, revision });
-        let mut mac = lease.mac_for(found.as_ref().map(|it| &it.value));
+        let mac = lease.mac_for(found.as_ref().map(|it| &it.value));
         let wanted = mac.clone().unwrap_or_default();
-        let (outcome, mut kept) = match self.keep(&lease, found.as_ref(), wanted, request).await {
-            Err(old) if old.reason == reasons::OLD_MEMBER.reason() && wanted.is_some() => {
-                mac = Err(old.message);
-                self.keep(&lease, found.as_ref(), None, request).await?
-            }
-            kept => kept?,
-        };
+        let (outcome, mut kept) = self.keep(&lease, found.as_ref(), wanted, request).await?;
         let left_out = mac
             .err()
             .map(|why| format!("the reservation was left out: {why}"));
@@ -146,7 +140,7 @@ impl Client {
     /// All leases, or those with this name or first label; `None` if the node has no table `[leases]`.
     ///
     /// # Errors
-    /// The node has an earlier version, or none answers.
+    /// No node answers.
     pub async fn leases(&mut self, name: Option<&Hostname>) -> Result<Option<Vec<Lease>>, Failure> {
         let answer = self.list_leases(named(name), self.limit(READ)).await?;
         let leases = answer.leases.into_iter().map(Lease::from);

@@ -6,7 +6,7 @@ use hosts::{Host, Revision};
 use proto::cluster::CompareRequest;
 use proto::v1;
 use reports::change::CommitInfo;
-use reports::failure::{Failure, reasons};
+use reports::failure::Failure;
 
 impl Client {
     /// All hosts and records of one revision, and that revision.
@@ -27,49 +27,14 @@ impl Client {
         Ok((rows, revision))
     }
 
-    /// Checks that no running member is too old for [`Self::apply_plan`]. Such a node would reject the plan with a
-    /// message that does not help.
-    pub async fn require_plans(&mut self) -> Result<(), Failure> {
-        let status = self.status_without_hashes().await?;
-        let old = status
-            .nodes
-            .iter()
-            .filter(|node| node.reachable && is_before_plans(&node.version));
-        let old: Vec<_> = old.map(|node| node.name.as_str()).collect();
-        if old.is_empty() {
-            return Ok(());
-        }
-        let message = format!("`apply` needs version 0.7 or later on {}", old.join(", "));
-        Err(Failure::of(reasons::OLD_MEMBER, message)
-            .hint("nothing was changed; upgrade these nodes. --dry-run and --check work already"))
-    }
-
-    /// Checks that the answering node knows `subject`, which came in the same release as plans and needs no other member.
-    pub async fn require_node_0_7(&mut self, subject: &str) -> Result<(), Failure> {
-        let status = self.status_without_hashes().await?;
-        let answering = status
-            .nodes
-            .iter()
-            .find(|node| node.id == status.answered_by);
-        if let Some(node) = answering
-            && (node.version.is_empty() || is_before_plans(&node.version))
-        {
-            let name = &node.name;
-            let message =
-                format!("{subject} needs version 0.7 or later on {name}: upgrade that node");
-            return Err(Failure::of(reasons::OLD_MEMBER, message));
-        }
-        Ok(())
-    }
-
-    /// The warnings that the nodes would give for the apply of a plan; `None` if the answering node is too old.
+    /// The warnings that the nodes would give for the apply of a plan.
     ///
     /// # Errors
     /// As [`Self::apply_plan`].
     pub async fn preview_plan(
         &mut self,
         parts: &[v1::ApplyPlanRequest],
-    ) -> Result<Option<Vec<String>>, Failure> {
+    ) -> Result<Vec<String>, Failure> {
         let attempt = |transport, metadata| async move {
             let stream = tokio_stream::iter(Vec::from(parts));
             let answer = start(transport, metadata, stream, Hosts::preview_plan).await?;
@@ -77,10 +42,7 @@ impl Client {
             Ok((metadata, replies.message().await?))
         };
         let call = Call::read("preview the plan", self.limit(STREAM));
-        let (metadata, preview) = match self.call(call, attempt).await {
-            Err(failure) if failure.reason == reasons::UNIMPLEMENTED.reason() => return Ok(None),
-            answer => answer?,
-        };
+        let (metadata, preview) = self.call(call, attempt).await?;
         let v1::PreviewPlanResponse { planned_rows } =
             preview.ok_or_else(|| malformed("the result is missing"))?;
 
@@ -97,7 +59,7 @@ impl Client {
             };
             report.add_comparison(self.compare(request).await);
         }
-        Ok(Some(report.warnings().map(str::to_owned).collect()))
+        Ok(report.warnings().map(str::to_owned).collect())
     }
 
     /// Commits the parts of a plan as one change, and returns its revision.
@@ -125,12 +87,4 @@ impl Client {
         result.ok_or_else(|| malformed("the result is missing"))?;
         Ok(self.note(metadata, true))
     }
-}
-
-fn is_before_plans(version: &str) -> bool {
-    let mut numbers = version.split('.').map(str::parse::<u32>);
-    matches!(
-        (numbers.next(), numbers.next()),
-        (Some(Ok(0)), Some(Ok(..7)))
-    )
 }

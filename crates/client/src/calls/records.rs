@@ -2,10 +2,10 @@
 
 use super::hosts::host;
 use super::{Records, each};
-use crate::{Answer, CHANGE, ChangedHost, Client, RequestKey, STREAM, View, is_of_earlier_version};
-use hosts::{FormatLevel, Host, HostFields, RecordName, RecordType, Revision};
+use crate::{Answer, CHANGE, ChangedHost, Client, RequestKey, STREAM, View};
+use hosts::{Host, HostFields, RecordName, RecordType, Revision};
 use proto::records as pb;
-use reports::failure::{Failure, reasons};
+use reports::failure::Failure;
 
 impl Client {
     /// Adds a record and returns it. A and AAAA of a plain name add a host.
@@ -20,8 +20,7 @@ impl Client {
             edit_token: self.edit_token(),
         };
         let answer = self.change(&what, key, CHANGE, message, Records::add_record);
-        let answer = answer.await;
-        let answer = self.naming_members_without_records(answer).await?;
+        let answer = answer.await?;
         answer.try_map(|added| ChangedHost::new(added.entry, added.warnings))
     }
 
@@ -31,9 +30,6 @@ impl Client {
         mut message: pb::UpdateRecordRequest,
         key: &RequestKey,
     ) -> Result<Answer<ChangedHost>, Failure> {
-        if message.data.is_some() {
-            self.require_updates().await?;
-        }
         let what = format!("update {} {}", message.name, message.r#type);
         message.edit_token = self.edit_token();
         let answer = self.change(&what, key, CHANGE, message, Records::update_record);
@@ -58,8 +54,7 @@ impl Client {
             ..Default::default()
         };
         let answer = self.change(&what, key, CHANGE, message, Records::delete_records);
-        let answer = answer.await;
-        let answer = self.naming_members_without_records(answer).await?;
+        let answer = answer.await?;
         Ok(answer.map(|answer| answer.deleted))
     }
 
@@ -98,42 +93,11 @@ impl Client {
         };
         let add = each(|pb::ListRecordsResponse { entry }| host(entry));
         let answer = self.collect("list records", STREAM, message, Records::list_records, add);
-        let answer = answer.await;
-        self.naming_members_without_records(answer).await
+        answer.await
     }
 
-    /// All DNS records. Nodes of earlier versions have none.
+    /// All DNS records.
     pub async fn all_records(&mut self, view: View) -> Result<Vec<Host>, Failure> {
-        match self.list_records(None, None, view).await {
-            Err(failure) if is_of_earlier_version(&failure) => Ok(Vec::new()),
-            listed => Ok(listed?.value),
-        }
-    }
-
-    /// Checks that a record, a TTL or an end may be sent in a host or an import, which an earlier node would ignore.
-    ///
-    /// # Errors
-    /// As [`Client::require_format`].
-    pub async fn require_records(&mut self) -> Result<(), Failure> {
-        self.require_format(FormatLevel::RECORDS, "records, TTLs and expiring hosts")
-            .await
-    }
-
-    /// Checks that an update may have an end or the data of a record, which an earlier node would ignore.
-    pub(super) async fn require_updates(&mut self) -> Result<(), Failure> {
-        let subject = "changes of an expiry time or of the data of a record";
-        self.require_format(FormatLevel::UPDATES, subject).await
-    }
-
-    async fn naming_members_without_records<T>(
-        &mut self,
-        answer: Result<T, Failure>,
-    ) -> Result<T, Failure> {
-        if let Err(failure) = &answer
-            && failure.reason == reasons::UNIMPLEMENTED.reason()
-        {
-            self.require_records().await?;
-        }
-        answer
+        Ok(self.list_records(None, None, view).await?.value)
     }
 }

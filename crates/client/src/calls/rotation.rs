@@ -42,7 +42,7 @@ impl Client {
         .await
     }
 
-    /// Whom a rotation would lock out. The client judges that, so that the nodes may be of an earlier version.
+    /// Whom a rotation would lock out.
     ///
     /// # Errors
     /// A node refuses it, or none answers.

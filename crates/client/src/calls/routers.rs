@@ -33,9 +33,6 @@ pub struct StoredRouter {
     lacked_records: bool,
 }
 
-/// The first record format with routers.
-const FORMAT: u32 = 15;
-
 /// Time for a call in which a node asks the router, or logs in to it.
 const CALL: Duration = Duration::from_secs(60);
 
@@ -68,14 +65,7 @@ impl Client {
         let status = self.status_for_router(&new.address).await?;
         let answer = self
             .change("add the router", key, CALL, new, Cluster::add_router)
-            .await;
-        if answer
-            .as_ref()
-            .is_err_and(|it| it.reason == reasons::UNIMPLEMENTED.reason())
-        {
-            self.require_format(FORMAT, "routers").await?;
-        }
-        let answer = answer?;
+            .await?;
         let pb::AddRouterResponse {
             router,
             public_key,

@@ -20,7 +20,7 @@ pub(super) fn all(
     let (machines, services) = (&*judgement.machines, &judgement.services);
     let problems =
         ListedProblem::causes(&status.problems).filter(|(it, _)| !is_repeated(it, machines));
-    let mut all: Vec<_> = problems.map(|(it, _)| problem(status, it)).collect();
+    let mut all: Vec<_> = problems.map(|(it, _)| problem(it)).collect();
     all.extend(starting.iter().map(|node| {
         let text = format!("{node} is starting: look again in some seconds");
         Advice::new(Level::Warning, text, None)
@@ -126,15 +126,12 @@ fn is_repeated(problem: &ListedProblem, machines: &[Machine<'_>]) -> bool {
     repeated.into_iter().any(|code| problem.has_code(code))
 }
 
-/// Version 0.3 has no remedies. The text of its alarm has the next step, so it replaces the sentence of the problem.
-fn problem(status: &Status, problem: &ListedProblem) -> Advice {
-    let mut alarms = status.alarms.iter();
-    let alarm = alarms.find(|it| Some(&it.id) == problem.alarm.as_ref());
+fn problem(problem: &ListedProblem) -> Advice {
     let remedy = problem.remedy.as_ref();
     let text = match (&problem.fact, remedy.and_then(|it| it.text.as_ref())) {
         (Some(fact), Some(advice)) => format!("{fact}: {advice}"),
         (Some(fact), None) => fact.clone(),
-        (None, _) => alarm.map_or(&problem.text, |it| &it.text).clone(),
+        (None, _) => problem.text.clone(),
     };
     Advice {
         level: match problem.degrades {
@@ -318,7 +315,7 @@ fn address(status: &Status, machines: &[Machine<'_>], service: &Service<'_>) -> 
     };
     let lacking: Vec<_> = machines.iter().filter(lacks).collect();
     let (level, text) = match (&sharing[..], lacking.is_empty()) {
-        ([_], _) if service.is_uncertain || machines.iter().any(|it| !it.is_known) => return None,
+        ([_], _) if service.is_uncertain => return None,
         ([only], false) => (
             Level::Risk,
             format!("Only {} can hold {address}", only.name()),

@@ -77,8 +77,6 @@ fn limit_sentences(resolver: &str, limits: &LeaseLimits) -> Vec<String> {
             "`expand-hosts` would add {} to their short names",
             limits.other_domain
         )
-    } else if limits.has_old_receiver {
-        "its receiver is from version 0.6 or earlier; run `router add` for it again".to_owned()
     } else if limits.has_unread_files {
         "its settings or hosts files are too large or cannot be read".to_owned()
     } else {
@@ -163,7 +161,7 @@ fn end_bypass(bypass: &Bypass<'_>, service: &Service<'_>, address: &str) -> Vec<
     } else if !bypass.options.is_ipv6_known {
         let text = format!(
             "The IPv6 DNS servers that the router {} announces are unknown, so devices may bypass {address}. Check the DNS \
-             servers on a device. If version 0.6 or earlier has added the router, add it again",
+             servers on a device",
             bypass.router.name
         );
         steps.push(risk(text, None));

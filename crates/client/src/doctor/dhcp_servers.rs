@@ -225,7 +225,7 @@ impl<'a> DhcpServers<'a> {
     }
 }
 
-/// An address of each network in which the machine of `node` needs DHCP. Version 0.9 reports that only for a virtual IP.
+/// An address of each network in which the machine of `node` needs DHCP.
 fn leased_networks(node: &NodeStatus) -> Vec<Ipv4Addr> {
     let vips = node.vips.iter().filter(|vip| vip.depends_on_dhcp);
     let mut addresses = Vec::from_iter(vips.flat_map(|vip| vip.address.parse::<Ipv4Addr>()));

@@ -98,9 +98,7 @@ fn judge<'a>(
     servers: impl Iterator<Item = &'a String>,
 ) -> Option<Advice> {
     let Some(is_answered) = result.and_then(|result| result.upstream_answers) else {
-        let text = format!(
-            "{subject} was not asked for an Internet name: its node is busy, or needs an upgrade to version 0.8"
-        );
+        let text = format!("{subject} was not asked for an Internet name: its node is busy");
         return Some(Advice::new(Level::Suggestion, text, None));
     };
     if is_answered {

@@ -138,12 +138,11 @@ impl Standing {
         Some(Timestamp::from_millis(first)..=now)
     }
 
-    /// The reading for a change with the stamp `at` while the clock shows `now`. If it `is_stored` in no record, the time
-    /// remains the stamp, and a stamp that is ahead deletes nothing by age.
-    pub(crate) fn reading(self, at: Timestamp, now: Timestamp, is_stored: bool) -> Option<Reading> {
+    /// The reading for a change with the stamp `at` while the clock shows `now`.
+    pub(crate) fn reading(self, at: Timestamp, now: Timestamp) -> Option<Reading> {
         let is_behind = self != Self::Unset && now.plus(BEHIND_MIN) <= at;
-        let settled = self == Self::Settled && (is_stored || !is_behind);
-        let time = if is_behind && is_stored { now } else { at };
+        let settled = self == Self::Settled;
+        let time = if is_behind { now } else { at };
         (is_behind || !settled).then_some(Reading { time, settled })
     }
 }

@@ -93,7 +93,10 @@ impl std::fmt::Display for UnreachableVoters {
             return f.write_str("the cluster is not formed yet");
         }
         if let Some(Member { name, address }) = &self.heard {
-            return f.write_str(&findings::legacy::uncalled_leader(name, address));
+            return write!(
+                f,
+                "this node hears leader {name}, but cannot call it at {address}"
+            );
         }
         let needed = self.voters / 2 + 1;
         let mut obstacles = Vec::new();

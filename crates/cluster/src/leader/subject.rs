@@ -30,20 +30,6 @@ impl Subject {
         }
     }
 
-    /// The record format whose rules the result needs, if the events do not show it: a pool that stays consists of ordinary
-    /// policies, and an earlier leader could not undo new data of a record.
-    pub(super) fn format(&self) -> u32 {
-        match self {
-            Self::Command(it) => match it.without_move() {
-                Command::Failover(_) | Command::Record(hosts::RecordCommand::Update { .. }) => {
-                    raft_store::record::command_format(it)
-                }
-                _ => 0,
-            },
-            Self::Session { .. } => 0,
-        }
-    }
-
     /// Whether the decision takes so long that it would block other tasks.
     pub(super) fn is_long(&self) -> bool {
         match self {

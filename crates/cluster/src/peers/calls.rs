@@ -141,7 +141,7 @@ impl Peers {
             ..wanted
         };
         let sent = Instant::now();
-        let mut status = self
+        let status = self
             .call(
                 id,
                 Purpose::Heartbeats,
@@ -151,9 +151,6 @@ impl Peers {
                 },
             )
             .await?;
-        if let Some(node) = &mut status.node {
-            diagnosis::earlier::add_codes_to_node(node);
-        }
         if let Some(peer) = self.get(id) {
             peer.instances.note(status.instance);
             peer.calls_us_at.lock().clone_from(&status.caller_address);
@@ -208,7 +205,7 @@ impl Peers {
             .await
     }
 
-    /// Has node `id` compare the answers of its resolver. `None`: it has an earlier version.
+    /// Has node `id` compare the answers of its resolver.
     ///
     /// # Errors
     /// The node does not answer.
@@ -217,18 +214,13 @@ impl Peers {
         id: u64,
         request: cluster::CompareRequest,
         deadline: Instant,
-    ) -> Result<Option<cluster::Comparison>, CallError> {
+    ) -> Result<cluster::Comparison, CallError> {
         let request = ComparePeer {
             route: Some(self.route(id)),
             request: Some(request),
         };
         let call = |mut client: PeerServiceClient<Channel>, timeout| async move {
-            match client.compare(with_timeout(request, timeout)).await {
-                Err(status) if status.code() == Code::Unimplemented => {
-                    Ok(tonic::Response::new(None))
-                }
-                answer => Ok(answer?.map(Some)),
-            }
+            client.compare(with_timeout(request, timeout)).await
         };
         self.repeatable_call(id, deadline, call).await
     }
@@ -345,8 +337,7 @@ impl Peers {
         Ok(fetched.key)
     }
 
-    /// Lets node `id` do something with its folder for the third vote. A node of an earlier version does not know the
-    /// call: that is [`CallError::NotSent`].
+    /// Lets node `id` do something with its folder for the third vote.
     ///
     /// # Errors
     /// The node refuses, or does not answer. Problems with the folder are in the response.

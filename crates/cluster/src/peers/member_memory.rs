@@ -4,11 +4,11 @@
 //! reports the same.
 
 use super::{Peer, Peers};
-use hosts::memory::{Costs, OverMemory};
+use hosts::memory::OverMemory;
 use hosts::{Change, Projection};
 use proto::cluster::NodeMemory;
 use proto::peer::PeerStatus;
-use raft_store::record::{MemberTooSmall, SITES};
+use raft_store::record::MemberTooSmall;
 use std::cell::LazyCell;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
@@ -16,11 +16,9 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 /// hosts when it is back.
 #[derive(Debug, Default)]
 pub(super) struct ReportedMemory {
-    /// In bytes; 0: none, or of a version that reports none.
+    /// In bytes; 0: none.
     limit: AtomicU64,
     is_suspended: AtomicBool,
-    /// Whether the node has [`Costs::EARLIER`], as all versions before the record format [`SITES`].
-    is_earlier: AtomicBool,
 }
 
 impl ReportedMemory {
@@ -33,8 +31,6 @@ impl ReportedMemory {
         } = memory.unwrap_or_default();
         self.limit.store(limit_bytes, Ordering::Relaxed);
         self.is_suspended.store(suspended, Ordering::Relaxed);
-        self.is_earlier
-            .store(status.newest_format < SITES, Ordering::Relaxed);
     }
 
     fn limit(&self) -> Option<u64> {
@@ -61,20 +57,16 @@ impl Peers {
     /// # Errors
     /// [`MemberTooSmall`] names the smallest member that has not.
     pub fn check_memory(&self, hosts: &Projection, change: &Change) -> Result<(), MemberTooSmall> {
-        let [current, earlier] = [Costs::CURRENT, Costs::EARLIER]
-            .map(|costs| LazyCell::new(move || hosts.memory_with_costs(change, costs)));
-        let too_small = |limit: Option<u64>, is_earlier| {
-            let (limit, needed) = (limit?, if is_earlier { &earlier } else { &current });
+        let needed = LazyCell::new(|| hosts.memory_for(change));
+        let too_small = |limit: Option<u64>| {
+            let limit = limit?;
             needed.check_member(limit).err()
         };
         let of_peer = |peer: &Peer| {
-            let over = too_small(
-                peer.memory.limit(),
-                peer.memory.is_earlier.load(Ordering::Relaxed),
-            )?;
+            let over = too_small(peer.memory.limit())?;
             Some((peer.name.clone(), over))
         };
-        let own = too_small(self.memory, false).map(|over| (self.own_name.clone(), over));
+        let own = too_small(self.memory).map(|over| (self.own_name.clone(), over));
         let known = self.known.iter();
         let all = known.filter_map(|peer| of_peer(&peer)).chain(own);
         let smallest = all.min_by_key(|(_, OverMemory { limit, .. })| *limit);
@@ -109,6 +101,6 @@ mod tests {
         assert_eq!(seen_after(Some(memory(32, true))), (Some(32), true));
         assert_eq!(seen_after(Some(memory(64, false))), (Some(64), false));
         assert_eq!(seen_after(Some(memory(0, false))), (None, false));
-        assert_eq!(seen_after(None), (None, false), "an earlier version");
+        assert_eq!(seen_after(None), (None, false));
     }
 }

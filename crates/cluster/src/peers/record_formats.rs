@@ -4,7 +4,7 @@
 //! member, learners included, has reported that it reads it. A third vote reads none: the node that holds it does.
 
 use super::Peers;
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use proto::peer::PeerStatus;
 use raft_store::raft::StoredMembership;
 use raft_store::record::{OutdatedMembers, UNREPORTED};
@@ -12,18 +12,9 @@ use std::time::Duration;
 use third_vote::is_third_vote;
 use tokio::time::Instant;
 
-/// The newest format that a peer reads.
+/// The newest format that a peer reads, with the time of its last answer.
 #[derive(Debug, Default)]
-pub(super) struct ReportedFormat(Mutex<Reported>);
-
-#[derive(Debug, Default)]
-struct Reported {
-    /// In its last answer, with the time of that.
-    by_node: Option<(u32, Instant)>,
-    /// By its machine, if that has lost the data of the node and joins again. Then the node cannot come back as an
-    /// earlier version: it gets another id.
-    by_machine: Option<u32>,
-}
+pub(super) struct ReportedFormat(Mutex<Option<(u32, Instant)>>);
 
 /// How long a report counts. The peer monitor polls every eight seconds or more often; after a longer silence, the peer
 /// may have been replaced by an older version.
@@ -31,30 +22,17 @@ const REPORT_AGE_MAX: Duration = Duration::from_secs(20);
 
 impl ReportedFormat {
     pub(super) fn note(&self, status: &PeerStatus) {
-        let format = status.newest_format.max(UNREPORTED);
-        *self.reported() = Reported {
-            by_node: Some((format, Instant::now())),
-            by_machine: None,
-        };
+        *self.0.lock() = Some((status.newest_format, Instant::now()));
     }
 
     /// A call to the node has failed.
     pub(super) fn forget(&self) {
-        self.reported().by_node = None;
+        *self.0.lock() = None;
     }
 
     fn recent(&self) -> Option<u32> {
-        let (format, at) = self.reported().by_node?;
+        let (format, at) = (*self.0.lock())?;
         (at.elapsed() <= REPORT_AGE_MAX).then_some(format)
-    }
-
-    /// The format that counts for new records.
-    fn known(&self) -> Option<u32> {
-        self.recent().or(self.reported().by_machine)
-    }
-
-    fn reported(&self) -> MutexGuard<'_, Reported> {
-        self.0.lock()
     }
 }
 
@@ -65,28 +43,14 @@ impl Peers {
             .is_some_and(|peer| peer.format.recent().is_some())
     }
 
-    /// Whether node `id` answers, and does not read `format`.
-    pub fn reads_less_than(&self, id: u64, format: u32) -> bool {
-        let reported = self.get(id).and_then(|peer| peer.format.recent());
-        reported.is_some_and(|reported| reported < format)
-    }
-
-    /// Records that node `id` has lost its data, and that its machine reads `format`. The node will never answer again,
-    /// but must not prevent the records with which the machine joins again.
-    pub fn note_lost(&self, id: u64, format: u32) {
-        if let Some(peer) = self.get(id) {
-            peer.format.reported().by_machine = Some(format);
-        }
-    }
-
     /// The newest format that this node, which reads `own`, and all these members read. A member without a recent
-    /// answer may be of any earlier version.
+    /// answer may be of the oldest supported version.
     pub fn shared_format(&self, own: u32, members: impl IntoIterator<Item = u64>) -> u32 {
         let others = members
             .into_iter()
             .filter(|id| *id != self.own.node && !is_third_vote(*id));
         let formats = others.map(|id| {
-            let known = self.get(id).and_then(|peer| peer.format.known());
+            let known = self.get(id).and_then(|peer| peer.format.recent());
             known.unwrap_or(UNREPORTED)
         });
         formats.fold(own, u32::min)
@@ -141,23 +105,22 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_silent_node_counts_only_after_its_machine_has_lost_its_data() {
-        let format = ReportedFormat::default();
-        let status = |newest_format| PeerStatus {
-            newest_format,
+    async fn a_silent_member_holds_back_only_formats_that_a_supported_version_lacks() {
+        let peers = peers(1, &[2]);
+        let next = UNREPORTED + 1;
+        let status = PeerStatus {
+            newest_format: next,
             ..Default::default()
         };
-        format.note(&status(8));
-        assert_eq!((format.recent(), format.known()), (Some(8), Some(8)));
-        advance(2 * REPORT_AGE_MAX).await;
-        assert_eq!((format.recent(), format.known()), (None, None));
+        assert_eq!(peers.shared_format(next, [1, 2]), UNREPORTED);
 
-        format.reported().by_machine = Some(9);
-        format.forget();
-        assert_eq!((format.recent(), format.known()), (None, Some(9)));
-        // It still has its data.
-        format.note(&status(7));
-        format.forget();
-        assert_eq!(format.known(), None);
+        peers.get(2).unwrap().format.note(&status);
+        assert_eq!(peers.shared_format(next, [1, 2]), next);
+        advance(2 * REPORT_AGE_MAX).await;
+        assert_eq!(peers.shared_format(next, [1, 2]), UNREPORTED);
+
+        peers.get(2).unwrap().format.note(&status);
+        peers.get(2).unwrap().format.forget();
+        assert_eq!(peers.shared_format(next, [1, 2]), UNREPORTED);
     }
 }

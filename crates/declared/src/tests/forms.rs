@@ -101,7 +101,7 @@ fn the_mac_of_a_host_with_both_families_reserves_the_ipv4_address() {
 fn a_mac_without_an_ipv4_address_is_a_valid_file_with_a_rejected_plan() {
     let file = file("owner: a\nhosts: {a: {ip: 'fd00::1', mac: 00005e005301}}");
     let plan = crate::plan(&file, &[]).unwrap();
-    assert!(crate::rehearse(&plan, Vec::new(), &|_| false).is_err());
+    assert!(crate::rehearse(&plan, Vec::new()).is_err());
 }
 
 #[test]

@@ -113,7 +113,7 @@ fn force_is_needed_above_10_rows_and_30_percent() {
 fn a_rehearsal_finds_a_broken_rule_and_a_change_too_large_for_undo() {
     let mut cluster = Cluster::new();
     cluster.add("nas.lan TXT x");
-    let tried = |text: &str| rehearse(&cluster.plan(text), cluster.rows(), &|_| false);
+    let tried = |text: &str| rehearse(&cluster.plan(text), cluster.rows());
     let cname = tried("{owner: a, records: {nas.lan: {CNAME: b.lan}}}");
     assert!(matches!(cname, Err(RehearsalError::Rejected(_))));
     assert!(tried(&numbered(2000)).unwrap().can_be_undone);
@@ -241,7 +241,7 @@ fn a_rehearsal_tells_whether_an_editor_can_apply_the_plan() {
         ("tcp:80", "tcp:81", true),
     ] {
         let plan = cluster.plan(&text.replace(old, new));
-        let rehearsal = rehearse(&plan, cluster.rows(), &|_| false).unwrap();
+        let rehearsal = rehearse(&plan, cluster.rows()).unwrap();
         assert_eq!(rehearsal.denied_to_editor.is_some(), needs_admin, "{new}");
     }
 }

@@ -13,8 +13,6 @@ use std::net::SocketAddr;
 pub struct Machine<'a> {
     /// Its report.
     pub node: &'a NodeStatus,
-    /// Whether the site and the addresses are known.
-    pub is_known: bool,
     /// Its site.
     pub site: Option<&'a str>,
     /// Whether its node checks a resolver.
@@ -43,7 +41,6 @@ impl<'a> Machine<'a> {
             let site = row.map_or(&*node.site, |row| &row.site);
             Self {
                 node,
-                is_known: node.reachable || row.is_some() || reports.has_rows,
                 site: Some(site).filter(|site| !site.is_empty()),
                 has_resolver: row.map_or(node.resolver.is_some(), |row| row.checks_resolver),
                 is_outdated: reports.outdated.contains(&node.id),
@@ -118,9 +115,8 @@ pub(super) fn lans<'a, 'b>(
             .filter_map(|it| it.report(address))
             .any(|it| it.is_here)
     };
-    let are_all_known = machines.iter().all(|it| it.is_known);
     let hears_another_site = |lan: &Vec<&Machine<'_>>| {
-        let is_complete = are_all_known && lan.iter().all(|it| it.node.reachable);
+        let is_complete = lan.iter().all(|it| it.node.reachable);
         is_complete && !has_holder(lan) && lan.iter().filter_map(|it| it.report(address)).any(waits)
     };
     let (hearing, mut others): (Vec<_>, Vec<_>) =

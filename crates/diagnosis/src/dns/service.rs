@@ -62,12 +62,7 @@ impl<'a> Service<'a> {
             lan.iter()
                 .map(|it| Member::at_address(it, address, lan, nodes)),
         );
-        let unknown = machines.iter().filter(|it| !it.is_known);
-        let unreported = lan
-            .iter()
-            .copied()
-            .chain(unknown)
-            .find(|it| it.report(address).is_none());
+        let unreported = lan.iter().copied().find(|it| it.report(address).is_none());
         let holder = members.iter().find(|it| it.holds());
         let site = holder.or(members.first()).and_then(|it| it.machine.site);
         let answers_at_site = |machine: &Machine<'_>| {

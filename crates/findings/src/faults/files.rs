@@ -1,6 +1,6 @@
 //! The faults of the hosts file and the hooks of a node.
 
-use super::resolver::{Resolver, until_connected};
+use super::resolver::Resolver;
 use crate::{AlarmKind, Code, Description, Machine, Remedy, Reporter, Severity};
 use hosts::Timestamp;
 
@@ -26,8 +26,6 @@ pub enum FileFault {
     },
     /// A hook of alarms has failed. This is no alarm, because that hook would have to send it.
     AlarmHookFails { hook: String, detail: String },
-    /// A hook of an earlier version can stop the resolver.
-    HookOutdated(Machine),
 }
 
 /// Why a hook of the hosts file has failed.
@@ -123,10 +121,6 @@ impl FileFault {
                     fact,
                     correct.noting("then run `router-hosts alarm test` there"),
                 )
-            }
-            Self::HookOutdated(machine) => {
-                let fact = format!("a hook of an earlier version can stop the resolver on {node}");
-                until_connected(Code::HookOutdated, fact, machine)
             }
         }
     }

@@ -51,6 +51,8 @@ pub enum MemberFault {
     SlowLinks { leader: String, round_trip_ms: u32 },
     /// The node will get a vote: after some seconds, unless it has a blocker.
     Learner(Option<VoteBlocker>),
+    /// The node runs a version before 0.10.0.
+    TooOld { version: String },
 }
 
 /// What must end before a learner gets its vote.
@@ -183,6 +185,14 @@ impl MemberFault {
                     .capitalized()
             }
             Self::Learner(blocker) => learner(node, blocker.as_ref()),
+            Self::TooOld { version } => {
+                let fact =
+                    format!("{node} runs version {version}, which is too old for this cluster");
+                let remedy = "install version 0.10.0 there first, and then upgrade it (docs/operate/upgrade.md)";
+                Code::NodeTooOld
+                    .degrades(fact, Remedy::by_hand(remedy))
+                    .advised(": ")
+            }
         }
     }
 }

@@ -98,7 +98,7 @@ pub struct WrongAnswer {
     pub answer: String,
     /// What the answer shows of its cause.
     pub symptom: Symptom,
-    /// The name of the path that fails; empty from version 0.2.
+    /// The name of the path that fails.
     pub path: String,
     /// Whether that path is the DNS port of the node.
     pub is_of_port: bool,
@@ -120,8 +120,6 @@ pub enum Symptom {
     Refused,
     /// A query gets no reply.
     Silent,
-    /// Only a query over UDP gets no answer. Nodes before version 0.7 report that.
-    OnlyTcp,
     /// The answer is from the cache of a resolver that the node cannot reload.
     Cached,
 }
@@ -449,9 +447,6 @@ impl WrongAnswer {
         let (resolver, machine) = (&self.resolver, &self.resolver.machine);
         if self.symptom == Symptom::Cached {
             return (Remedy::by_hand(EMPTY_CACHE), None);
-        }
-        if self.symptom == Symptom::OnlyTcp {
-            return (Remedy::by_hand(PASS_UDP), None);
         }
         if self.symptom == Symptom::Silent && !self.is_of_port {
             let restart = resolver.restart(&format!("restart {}", resolver.name()));

@@ -70,7 +70,7 @@ pub enum VipFault {
 pub struct Options {
     /// The second address; may be empty.
     pub ipv6: String,
-    /// The id of VRRP; 0 from version 0.3.
+    /// The id of VRRP.
     pub router_id: u32,
     /// Whether the rank ignores the upstream server.
     pub no_upstream_check: bool,

@@ -3,9 +3,7 @@
 //! Each step takes its share of an [`ImportRoom`] before it allocates: the file, each parsed row, and the decision.
 
 use super::texts::Texts;
-use super::{
-    APPLYING_BYTES, Costs, EMPTY_BYTES, HOST_BYTES, MIB, OverMemory, RowCounts, SPARE_BYTES,
-};
+use super::{APPLYING_BYTES, EMPTY_BYTES, HOST_BYTES, MIB, OverMemory, RowCounts, SPARE_BYTES};
 use crate::change::Command;
 use crate::host::HostFields;
 use crate::projection::Projection;
@@ -130,7 +128,7 @@ pub fn check_import(
         return Ok(());
     }
     let deleted = RowCounts::of_hosts(hosts.len().saturating_sub(rows.len()) as u64);
-    let deletion = hosts.memory_with(RowCounts::default(), deleted, 0, Costs::CURRENT);
+    let deletion = hosts.memory_with(RowCounts::default(), deleted, 0);
     deletion.check_member(limit)
 }
 

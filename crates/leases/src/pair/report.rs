@@ -1,6 +1,6 @@
 //! What a server reports for the comparison with another one.
 //!
-//! The lines follow [`crate::DhcpSettings::text`]. Their prefixes hide them from version 0.7 and earlier.
+//! The lines follow [`crate::DhcpSettings::text`].
 
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;

@@ -110,10 +110,7 @@ pub(super) async fn is_former(
         node: member.id,
         ..CheckNodeRequest::default()
     };
-    if check_node(&target, request)
-        .await?
-        .is_some_and(|it| !it.is_member)
-    {
+    if !check_node(&target, request).await?.is_member {
         return Ok(true);
     }
     // Without its files, the node shows no certificate, so none is refused.
@@ -147,8 +144,7 @@ async fn save_changes(
         last_request: state.last_change.request.as_str().to_owned(),
     };
     let checked = check_node(&JoinTarget::from(token), request).await?;
-    // If the cluster cannot tell, only a node that has seen its removal has had the chance to save its changes.
-    if checked.map_or(node.is_removed, |it| it.has_change) {
+    if checked.has_change {
         return Ok(());
     }
     let path = state.save().map_err(refused)?;

@@ -20,7 +20,6 @@ use proto::concurrent::join_all;
 use raft_store::Applied;
 use raft_store::blocking::run_blocking;
 use raft_store::disk::Work;
-use raft_store::record::{OutdatedMembers, TRUST};
 use rustls_pki_types::CertificateDer;
 use std::sync::Arc;
 use std::time::Duration;
@@ -220,20 +219,9 @@ impl Authorities {
             }
         }
         match failed {
-            Some(error) if stored <= voters.len() / 2 => {
-                Err(self.outdated(&voters).unwrap_or(error))
-            }
+            Some(error) if stored <= voters.len() / 2 => Err(error),
             _ => Ok(()),
         }
-    }
-
-    /// The error for voters that answer, and are of a version that stores no keys.
-    fn outdated(&self, voters: &[u64]) -> Option<AuthorityError> {
-        let is_old = |id: &&u64| self.peers.reads_less_than(**id, TRUST);
-        let old = voters.iter().filter(is_old);
-        let names = old.filter_map(|id| Some(self.peers.get(*id)?.name().to_owned()));
-        let nodes: Vec<_> = names.collect();
-        (!nodes.is_empty()).then(|| WriteError::OutdatedMembers(OutdatedMembers { nodes }).into())
     }
 
     /// The authority with this certificate, if this node has its key.

@@ -236,9 +236,7 @@ pub(super) fn check_answer(
     }
     let renewed = Certificate::parse(chain.first().ok_or("the answer has no certificate")?)?;
     if !has_names(&renewed, required) {
-        return Err(
-            "the voter has left out names: it lags behind, or is older than version 0.8".into(),
-        );
+        return Err("the voter has left out names: it lags behind".into());
     }
     Ok(())
 }

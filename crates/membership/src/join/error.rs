@@ -33,6 +33,11 @@ pub enum EnrolError {
     /// The new node cannot read the hosts of this cluster.
     #[error("the cluster has a newer version than this machine: install that, then join again")]
     OldVersion,
+    /// The new node runs a version that cannot be a member.
+    #[error(
+        "this machine runs version {version}, which is too old for this cluster: install version 0.10.0 or later, then join again"
+    )]
+    TooOld { version: String },
     /// Another node has the address.
     #[error(
         "{address} is the address of {node}: name that of the new machine with --address, or use an invitation from \
@@ -92,13 +97,6 @@ pub enum EnrolError {
     /// The answer to a change does not fit, which is a bug.
     #[error("a change of the trust table had an unexpected answer")]
     UnexpectedAnswer,
-}
-
-impl EnrolError {
-    /// Whether only the member called `name` prevents the change, because it may be of an earlier version.
-    pub fn waits_only_for(&self, name: &str) -> bool {
-        matches!(self, Self::Write(WriteError::OutdatedMembers(outdated)) if outdated.nodes == [name])
-    }
 }
 
 impl From<TrustRejection> for EnrolError {

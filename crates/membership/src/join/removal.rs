@@ -31,7 +31,6 @@ impl Enrolment {
         let name = self.name(id);
         let left = self.membership.remove(id, without_spare, deadline).await?;
         if !self.uses_trust_table() {
-            // Its first row would end the way back to an earlier version.
             return Ok(left);
         }
         self.revoke_node(id, name.as_deref(), deadline).await?;

@@ -4,14 +4,12 @@
 //! signs, so an attempt can end anywhere. Each attempt has a key of its own: an earlier one may have reached a node that was
 //! stolen since.
 
-use super::{EnrolError, Enrolment, administrator, format_in_use, open_certificates};
-use cluster::forward::WriteError;
+use super::{EnrolError, Enrolment, administrator, open_certificates};
 use hosts::trust::{AuthorityCertificate, TrustCommand, node_identity};
 use hosts::{Actor, Projection};
 use identity::tls::{Tls, leads_to};
 use proto::concurrent::join_all;
 use raft_store::Applied;
-use raft_store::record::{OutdatedMembers, RECOVERY};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
@@ -44,7 +42,6 @@ impl Enrolment {
         deadline: Instant,
     ) -> Result<(), EnrolError> {
         self.membership.check_not_alone()?;
-        self.check_versions()?;
         self.found(deadline).await?;
         self.prepares_rotation.notify_one();
         self.await_pinned_keys(answering, deadline).await;
@@ -72,21 +69,6 @@ impl Enrolment {
         self.change(replace, by, None, None, deadline).await?;
         tracing::info!(replaces, "the cluster has a new CA");
         Ok(())
-    }
-
-    /// Checks before a key is stored what would reject the change: nodes have place for few keys.
-    fn check_versions(&self) -> Result<(), EnrolError> {
-        let peers = &self.members.peers;
-        let mut members = self.members.nodes();
-        members.retain(|id, _| {
-            *id != self.own.node
-                && (!peers.has_reported(*id) || peers.reads_less_than(*id, RECOVERY))
-        });
-        if members.is_empty() || format_in_use(&self.reads.local().projection) >= RECOVERY {
-            return Ok(());
-        }
-        let nodes = members.into_values().map(|member| member.name).collect();
-        Err(WriteError::OutdatedMembers(OutdatedMembers { nodes }).into())
     }
 
     /// Gives the nodes that answer time for their pinned keys: the table may have got its first authority just now.

@@ -185,7 +185,7 @@ impl Membership {
         }
         reason.is_none()
             && !is_suspended(&node)
-            && format.max(record::UNREPORTED) >= level
+            && format >= level
             && !self.clocks.borrow().others_off.contains(&id)
     }
 }

@@ -18,7 +18,6 @@ impl Content {
         file: Vec<u8>,
         program: Program,
         existing: Existing<'_>,
-        takes_macs: bool,
         options: Options,
         room: ImportRoom,
     ) -> Result<Self, ContentError> {
@@ -37,10 +36,6 @@ impl Content {
             Take::Hosts => Vec::new(),
             Take::Records | Take::All => migrated.take_records().map_err(unreadable)?,
         };
-        let mut dropped_mac = None;
-        for row in migrated.hosts.iter_mut().filter(|_| !takes_macs) {
-            dropped_mac = dropped_mac.or(row.host.mac.take().map(|_| row.place.line));
-        }
         migrated.change_aliases(existing, &records);
         // This is the format of `record export`, in which no line is foreign.
         let invalid_records = match (options.take, program) {
@@ -51,7 +46,7 @@ impl Content {
             true => (migrated.changed.as_slice(), [].as_slice()),
             false => ([].as_slice(), migrated.changed.as_slice()),
         };
-        let has_macs = takes_macs && migrated.has_macs;
+        let has_macs = migrated.has_macs;
         let mut macs = Vec::new();
         let mut text = String::new();
         let mut lines = Vec::with_capacity(migrated.hosts.len());
@@ -85,7 +80,6 @@ impl Content {
             (migrated.host_ttl, HOST_TTL),
             (migrated.short_lease, SHORT_LEASE),
             (migrated.device_alias, DEVICE_ALIAS),
-            (dropped_mac, OLD_MEMBER),
         ] {
             let Some(line) = line else { continue };
             content.warnings.shown.insert(
@@ -108,11 +102,6 @@ impl Content {
             .collect();
         content.summary.omitted.total = migrated.left_out_total;
         content.summary.reservations = migrated.reservations;
-        if !takes_macs {
-            let counts = &mut content.summary.reservations;
-            counts.left_out += std::mem::take(&mut counts.read);
-            counts.partly = 0;
-        }
         content.summary.invalid = invalid_records;
         content.summary.leaves_records = migrated.has_records();
         content.summary.records = (options.take != Take::Hosts).then_some(records.len());
@@ -165,4 +154,3 @@ fn names(row: &Row) -> impl Iterator<Item = (&Data, &Hostname)> {
 
 const SHORT_LEASE: &str = "the hosts of these leases have no domain: add it with `host update NAME --add-alias NAME.DOMAIN`, or use `lease keep` instead of this import";
 const DEVICE_ALIAS: &str = "each CNAME of a reserved device becomes an alias, which lacks the IPv6 addresses that only the DHCP server knows: if the device has a fixed one, add it with `host add NAME IPV6_ADDRESS --alias ALIAS`";
-const OLD_MEMBER: &str = "the reservations are not imported, because a node has an earlier version: upgrade all nodes, and import the file again";

@@ -188,7 +188,6 @@ pub(super) fn is_table(
         file.to_vec(),
         Program::NamesFirst,
         Existing::default(),
-        true,
         options,
         room,
     );

@@ -472,13 +472,6 @@ fn a_file_with_only_the_required_columns_changes_no_field() {
             for mode in [Replace, Exact] {
                 let command = cluster.command(name, file.as_bytes(), Take::All, mode);
                 assert!(!cluster.run(&command), "{file}");
-                // This is what a leader of an earlier version gets.
-                if let Some(completed) = command.with_absent_fields(&cluster.0) {
-                    assert!(
-                        !completed.has_absent_fields() && !cluster.run(&completed),
-                        "{file}"
-                    );
-                }
             }
         }
     }

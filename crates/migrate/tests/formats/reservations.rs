@@ -2,7 +2,6 @@
 
 use hosts::ConflictMode::{Exact, Move, Replace, Skip, Strict};
 use hosts::HostFields;
-use hosts_formats::FileFormat;
 use migrate::{Content, ContentError, Options, Program, Take};
 
 use crate::exports::Cluster;
@@ -334,22 +333,6 @@ fn a_repeated_or_invalid_mac_rejects_no_file() {
             assert_eq!(shown(&cluster.rows()), hosts, "{file} {mode:?}");
         }
     }
-}
-
-#[test]
-fn an_earlier_version_gets_a_hosts_file_and_the_user_a_warning() {
-    let file = expanded("domain-needed\ndhcp-host=M5,nas,10.0.0.5");
-    let content = Content::read("-", file.into(), Options::default()).unwrap();
-    assert!(content.has_macs);
-    let content = content.without_reservations().unwrap();
-    assert_eq!(
-        (content.format, content.sent_mode(Exact)),
-        (FileFormat::Hosts, Exact)
-    );
-    let [warning] = content.warnings.shown.as_slice() else {
-        panic!("{:?}", content.warnings);
-    };
-    assert!(warning.place.line == 2 && warning.message.contains("earlier version"));
 }
 
 #[test]

@@ -1,6 +1,6 @@
 //! An alarm, what is stored of it while it is open, and the message that hooks and destinations get.
 
-use findings::{AlarmKind, Code, Subject, SubjectKind, legacy};
+use findings::{AlarmKind, Code, Subject, SubjectKind};
 use hosts::Timestamp;
 use std::time::Duration;
 use tokio::time::Instant;
@@ -88,7 +88,7 @@ pub struct OpenAlarm {
     pub node: String,
     /// [`Alarm::text_at_end`].
     pub text_at_end: String,
-    /// `None` in the form of version 0.5, and for a test.
+    /// `None` in the short form, and for a test.
     pub finding: Option<StoredFinding>,
 }
 
@@ -137,46 +137,20 @@ impl OpenAlarm {
     }
 
     /// The stored form, in a gossip entry and in the file `ALARMS`. Tabs separate its parts: kind, node, text of the end,
-    /// code, kind and name of the subject, object, and `alone` or nothing.
+    /// code, kind and name of the subject, object, and `alone` or nothing. The short form has only the first three.
     pub(crate) fn line(&self) -> String {
-        let Some(StoredFinding {
+        let mut parts: Vec<&str> = vec![&self.kind, &self.node, &self.text_at_end];
+        if let Some(StoredFinding {
             code,
             subject,
             object,
             was_alone,
         }) = &self.finding
-        else {
-            return self.earlier_line();
-        };
-        let source = if *was_alone { ALONE } else { "" };
-        let parts = [
-            &self.kind,
-            &self.node,
-            &self.text_at_end,
-            code,
-            subject.kind.as_str(),
-            &subject.name,
-            object,
-            source,
-        ];
-        parts.map(|part| part.replace('\t', " ")).join("\t")
-    }
-
-    /// The form of version 0.5, which has only the first three parts, and would send further ones with the text.
-    pub(crate) fn earlier_line(&self) -> String {
-        let known = self
-            .finding
-            .as_ref()
-            .and_then(|it| Some((Code::parse(&it.code)?, it)));
-        let text = match known {
-            Some((code, it)) => {
-                legacy::alarm_end(code, &it.object, it.was_alone, &self.text_at_end)
-            }
-            None => self.text_at_end.clone(),
-        };
-        [&self.kind, &self.node, &text]
-            .map(|part| part.replace('\t', " "))
-            .join("\t")
+        {
+            let source = if *was_alone { ALONE } else { "" };
+            parts.extend([code, subject.kind.as_str(), &subject.name, object, source]);
+        }
+        Vec::from_iter(parts.iter().map(|part| part.replace('\t', " "))).join("\t")
     }
 
     /// The message that the alarm is over, with this text.

@@ -39,8 +39,6 @@ pub struct Outlook {
     pub rank: u32,
     /// The names of the destinations to which all nodes of a lower rank have failed to send.
     pub turns: Vec<String>,
-    /// Whether each member is known to read the code of a stored alarm.
-    pub all_read_codes: bool,
 }
 
 /// The alarms of the status: those that have lasted for the default time of alarm hooks.
@@ -89,7 +87,6 @@ pub(crate) fn outlook(
             .filter(is_turn)
             .collect(),
         destinations,
-        all_read_codes: survey.all_have_codes,
         seen: Arc::clone(seen),
         has_leader: leader.is_some(),
         confirmed: confirmed.into_iter().collect(),

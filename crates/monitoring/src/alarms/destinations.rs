@@ -38,8 +38,6 @@ pub struct Due<'a> {
     outlived: Option<u64>,
     /// [`Gossip::next_end`].
     next_end: u64,
-    /// [`Outlook::all_read_codes`].
-    all_read_codes: bool,
     /// The sum of the counters of the destination's gossip entries. It rises with each delivery.
     deliveries: u64,
     /// When this node last learned of a delivery by another node.
@@ -89,7 +87,6 @@ impl<'a> Due<'a> {
             owed: BTreeMap::new(),
             outlived: None,
             next_end: 0,
-            all_read_codes: false,
             deliveries: 0,
             other_sent_at: None,
             paused_until: None,
@@ -106,7 +103,7 @@ impl<'a> Due<'a> {
         if deliveries != self.deliveries {
             (self.deliveries, self.other_sent_at) = (deliveries, Some(now));
         }
-        (self.next_end, self.all_read_codes) = (gossip.next_end(), outlook.all_read_codes);
+        self.next_end = gossip.next_end();
         let before = std::mem::take(&mut self.waiting);
         let mut all = Vec::new();
         for (post, earliest) in self.unsent(outlook, gossip, now) {
@@ -224,8 +221,7 @@ impl<'a> Due<'a> {
     pub fn receipt(&self, Post { message, counter }: &Post) -> Option<(String, GossipEntry)> {
         let counter = (*counter)?;
         let text = match message.phase {
-            Phase::Begins(_) if self.all_read_codes => message.alarm.line(),
-            Phase::Begins(_) => message.alarm.earlier_line(),
+            Phase::Begins(_) => message.alarm.line(),
             Phase::Ends => self.next_end.to_string(),
         };
         let key = format!("{}{}", self.prefix, message.alarm.id);

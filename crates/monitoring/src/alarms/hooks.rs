@@ -115,21 +115,18 @@ impl Reported {
         self.open.insert(open.alarm.id.clone(), open);
     }
 
-    /// The alarms that the hook called `hook` has reported, for [`Reported::restored`]. Each has a line in the form of
-    /// version 0.5, so that a downgrade loses no end, and then one with its finding, which that version ignores.
+    /// The alarms that the hook called `hook` has reported, for [`Reported::restored`].
     pub fn lines(&self, hook: &str) -> String {
         let reported = self.open.iter().filter(|(_, open)| open.is_reported);
         let mut lines = String::new();
         for (id, Progress { alarm, .. }) in reported {
-            lines += &format!("{hook}\t{id}\t{}\n", alarm.earlier_line());
-            if alarm.finding.is_some() {
-                lines += &format!("{hook}\t{id}\t{}\n", alarm.line());
-            }
+            lines += &format!("{hook}\t{id}\t{}\n", alarm.line());
         }
         lines
     }
 
-    /// The state of the hook called `hook` from the lines of all hooks. Other lines are ignored.
+    /// The state of the hook called `hook` from the lines of all hooks. Other lines are ignored, and of two
+    /// lines for one alarm, as version 0.10.0 writes them, the second counts.
     pub fn restored(hook: &str, lines: &str) -> Self {
         let mut reported = Self::default();
         for line in lines
@@ -378,12 +375,11 @@ mod tests {
         lab.run(&silent, true);
         lab.run(&silent, false);
         let lines = lab.reported.lines("mail");
-        let for_earlier_versions = "mail\tid-n2\tNODE_SILENT\tn2\tn2 answers";
-        assert_eq!(
-            lines,
-            format!("{for_earlier_versions}\n{for_earlier_versions}\tNODE_SILENT\tcluster\t\t\t\n")
+        let short = "mail\tid-n2\tNODE_SILENT\tn2\tn2 answers";
+        assert_eq!(lines, format!("{short}\tNODE_SILENT\tcluster\t\t\t\n"));
+        let other = format!(
+            "{short}\n{lines}no line of a hook\nntfy\tid-n4\tNODE_SILENT\tn4\tn4 answers\n"
         );
-        let other = format!("{lines}no line of a hook\nntfy\tid-n4\tNODE_SILENT\tn4\tn4 answers\n");
         lab.reported = Reported::restored("mail", &other);
         assert_eq!(lab.reported.lines("mail"), lines);
         assert_eq!(lab.next(&silent[..1]), "wait");

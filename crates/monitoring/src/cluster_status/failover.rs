@@ -2,7 +2,7 @@
 
 use super::StatusCollector;
 use crate::limits::FAILING_MAX;
-use findings::legacy::failing_answer;
+use crate::problems::failing_answer;
 use hosts::Projection;
 use hosts::failover::{Site, Target};
 use proto::cluster::{Alone, NodeStatus, OwnMove};

@@ -12,7 +12,7 @@ pub fn to_wire(report: &HookReport) -> Hook {
         event,
         last,
         has_succeeded_before,
-        is_outdated,
+        is_outdated: _,
         runs,
         failures,
     } = report;
@@ -36,7 +36,6 @@ pub fn to_wire(report: &HookReport) -> Hook {
         result: result.into(),
         runs: *runs,
         failures: *failures,
-        is_outdated: *is_outdated,
         ..Hook::default()
     };
     if let Some(run) = last {
@@ -51,7 +50,7 @@ pub fn to_wire(report: &HookReport) -> Hook {
         && !run.last_line.is_empty()
     {
         wire.detail = format!("{run}; last output: {}", run.last_line);
-        wire.finds_no_resolver = findings::legacy::read_hook_finds_no_resolver(&run.last_line);
+        wire.finds_no_resolver = run.finds_no_resolver();
     }
     wire
 }

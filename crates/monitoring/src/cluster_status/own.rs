@@ -209,7 +209,7 @@ impl StatusCollector {
             reservations: self.board.reservations.borrow().clone(),
         };
         let faults = Vec::from_iter(faults.into_iter().flatten());
-        set_node_faults(&mut status, &faults, NodeFault::sentence);
+        set_node_faults(&mut status, &faults);
         status
     }
 

@@ -3,11 +3,14 @@
 //! Each function returns the text of the end, or `None` if the survey cannot tell. No function needs an earlier poll: the
 //! stored alarm has its code and its object.
 
+mod short_form;
+
+use self::short_form::StoredEnd;
 use super::{Survey, alarm_id, failover, pair, routers, takes_part, vip};
 use crate::alarms::OpenAlarm;
 use cluster::clock_skew::TOLERANCE_MS;
 use findings::faults::lan::LanFault;
-use findings::{AlarmKind, Code, legacy};
+use findings::{AlarmKind, Code};
 use identity::uri_name::ClusterId;
 use proto::cluster::{NodeStatus, hook, lan_test, resolver_check};
 
@@ -38,13 +41,13 @@ impl Survey {
             .ok()
             .filter(|it| !self.starting.contains(&it.id));
         let stored = match &open.finding {
-            Some(finding) => legacy::StoredEnd {
+            Some(finding) => StoredEnd {
                 text: &open.text_at_end,
                 object: &finding.object,
                 code: Code::parse(&finding.code),
                 was_alone: finding.was_alone,
             },
-            None => legacy::read_alarm_end(&open.text_at_end, |object| {
+            None => short_form::read(&open.text_at_end, |object| {
                 alarm_id(cluster, &open.kind, "", object) == open.id
             }),
         };

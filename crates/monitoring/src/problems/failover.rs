@@ -5,7 +5,7 @@ use crate::alarms::SUMMARY;
 use crate::cluster_status::failover::{is_unheard, recovery_wait};
 use crate::limits::FAILING_MAX;
 use findings::faults::failover::{DeadAddress, FailedCheck, FailoverFault, Name, Source};
-use findings::{AlarmKind, Code, Finding, Subject, SubjectKind, legacy};
+use findings::{AlarmKind, Code, Finding, Subject, SubjectKind};
 use hosts::failover::{
     Candidate, Fault, Mode, Outsider, Site, Target, TargetState, Why, outsiders,
 };
@@ -223,7 +223,7 @@ pub(super) fn end(case: &Case<'_>) -> Option<String> {
         return Some(present_state(subject, name, is_down));
     }
     if case.code == Some(Code::AnswerFails) {
-        let site = legacy::read_site_of_answer(subject);
+        let site = site_of_answer(subject);
         let mut nodes = case
             .survey
             .nodes
@@ -257,10 +257,20 @@ fn reported_label<'a>(case: &Case<'a>, object: &'a str) -> &'a str {
     if let Some(finding) = &case.open.finding {
         return &finding.subject.name;
     }
-    // The stored form of version 0.5 has no subject.
+    // The short form of a stored alarm has no subject.
     let mut names = case.survey.outages.names();
     let name = names.find(|name| name.hostname == object);
     name.map_or(object, |name| &name.label)
+}
+
+/// An entry of `failing_answers`. It is the object of an alarm, so its words are a part of the alarm's id for good.
+pub(crate) fn failing_answer(address: &str, name: &str, site: &str) -> String {
+    format!("{address}, the answer for {name} in {site}")
+}
+
+/// The site in a [`failing_answer`].
+fn site_of_answer(answer: &str) -> &str {
+    answer.rsplit_once(" in ").map_or("", |(_, site)| site)
 }
 
 /// Whether some site still has, or may have, the problem of the alarm about `object`.

@@ -80,11 +80,6 @@ fn hook_cause(node: &NodeStatus, hook: &Hook) -> HookCause {
     }
 }
 
-pub(super) fn outdated_hook(node: &NodeStatus) -> Option<Finding> {
-    let is_outdated = node.hooks.iter().any(|hook| hook.is_outdated);
-    is_outdated.then(|| Subject::node(&node.name).has(FileFault::HookOutdated(machine(node))))
-}
-
 /// How long a hosts file may be outdated before the status reports it: a large import takes time to reach every node.
 const STALE_TOLERATED_MS: u64 = 30_000;
 

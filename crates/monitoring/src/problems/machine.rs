@@ -1,6 +1,5 @@
 //! The problems of a node's machine: its services, its memory, its disk, and the faults that the node reports itself.
 
-use cluster::members::is_suspended;
 use cluster::stalled_disk::STALLED_AFTER;
 use diagnosis::wire;
 use findings::faults::machine::{LowSpace, MachineFault};
@@ -11,17 +10,8 @@ use std::time::Duration;
 
 /// What a node that answers reports about itself.
 pub(super) fn reported(node: &NodeStatus) -> impl Iterator<Item = Finding> {
-    wire::node_faults(node).map(|fault| {
-        // Versions before 0.5 have other words for a suspension, which needs its alarm all the same.
-        let fault = match fault {
-            NodeFault::Other { words } if is_suspended(node) => NodeFault::Suspended {
-                shortage: words,
-                file: "its hosts file stays as it is".to_owned(),
-            },
-            fault => fault,
-        };
-        Subject::node(&node.name).has(MachineFault::Reported(fault))
-    })
+    wire::node_faults(node)
+        .map(|fault| Subject::node(&node.name).has(MachineFault::Reported(fault)))
 }
 
 /// Whether `node` reports a fault that can keep it from following the leader. A file that is ahead only waits for that.

@@ -6,12 +6,21 @@ use super::machine::has_own_fault;
 use super::pair::{absence, absent_of, is_catching_up};
 use ::third_vote::is_third_vote;
 use cluster::members::{is_due, is_suspended};
+use diagnosis::version::is_too_old;
 use findings::faults::members::{Link, MemberFault, ThirdVote, VoteBlocker};
 use findings::faults::pair::Absence;
 use findings::{Finding, Subject};
 use hosts::Actor;
 use proto::cluster::{NodeStatus, Role};
 use std::net::IpAddr;
+
+pub(super) fn too_old(node: &NodeStatus) -> Option<Finding> {
+    if !is_too_old(&node.version) {
+        return None;
+    }
+    let version = node.version.clone();
+    Some(Subject::node(&node.name).has(MemberFault::TooOld { version }))
+}
 
 pub(super) fn no_majority(survey: &Survey) -> Option<Finding> {
     let stop = survey.leader().err()?;

@@ -65,10 +65,6 @@ pub(crate) struct Survey {
     pub(crate) destinations: Vec<Destination>,
     /// The rows of machines.
     pub(crate) machines: Vec<Machine>,
-    /// Whether each machine with a site, a resolver or an address has a row.
-    pub(crate) has_rows: bool,
-    /// Whether the last report of each member had codes, also that of a member that is silent now.
-    pub(crate) all_have_codes: bool,
     /// The routers, each with the report of its node.
     pub(crate) routers: Vec<Router>,
     /// The result of the last probe of each site's network.
@@ -97,6 +93,7 @@ impl Survey {
         all.extend(each().filter_map(|node| members::silent(self, node)));
         all.extend(each().filter_map(|node| pair::alone(&self.nodes, node)));
         all.extend(third_vote::findings(self));
+        all.extend(each().filter_map(members::too_old));
         all.extend(members::not_following(self));
         all.extend(each().flat_map(|leader| members::cut_off(self, leader)));
         all.extend(members::partial_links(&self.nodes));
@@ -116,7 +113,6 @@ impl Survey {
         all.extend(resolver::unchecked(&self.nodes));
         all.extend(each().flat_map(|node| files::shared_list(node, awaited.as_deref())));
         all.extend(each().flat_map(|node| following::findings(node, awaited.as_deref())));
-        all.extend(each().filter_map(files::outdated_hook));
         all.extend(each().filter_map(resolver::wrong_secondary));
         all.extend(each().filter_map(|node| certificates::ending(node, self.tls_time)));
         all.extend(each().flat_map(machine::reported));
@@ -188,7 +184,6 @@ impl Survey {
         judge(&Reports {
             nodes: &self.nodes,
             rows: &self.machines,
-            has_rows: self.has_rows,
             routers: &self.routers,
             outdated: Vec::new(),
         })

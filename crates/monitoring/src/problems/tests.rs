@@ -287,7 +287,7 @@ pub(crate) fn silence(survey: &mut Survey, id: u64) {
 
 /// Lets a node report a fault of its own.
 pub(crate) fn report(survey: &mut Survey, id: u64, fault: NodeFault) {
-    set_node_faults(node(survey, id), &[fault], NodeFault::sentence);
+    set_node_faults(node(survey, id), &[fault]);
 }
 
 /// Ends the schedule of backups, which root on the node with this `identity` runs.

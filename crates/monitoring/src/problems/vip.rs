@@ -114,12 +114,7 @@ impl<'a> Lan<'a> {
 
     /// A machine has another second address or id than most others.
     fn other_options(&self) -> Option<VipFault> {
-        // A node of version 0.3 reports no id.
-        let known = || {
-            self.machines
-                .iter()
-                .filter(|(_, report)| report.router_id != 0)
-        };
+        let known = || self.machines.iter();
         let is_same =
             |a: &VirtualAddress, b: &VirtualAddress| a.ipv6 == b.ipv6 && a.router_id == b.router_id;
         // Devices may use a second address, so no remedy removes one.

@@ -170,8 +170,7 @@ pub fn caller_key<T>(request: &Request<T>) -> Result<Option<Sha256>, Status> {
     }
 }
 
-/// The hash of the public key with which the original caller of a forwarded call has connected. Earlier versions do not
-/// send it.
+/// The hash of the public key with which the original caller of a forwarded call has connected.
 fn forwarded_key(headers: &HeaderMap) -> Result<Option<Sha256>, Status> {
     let Some(text) = headers.get(metadata::KEY) else {
         return Ok(None);

@@ -83,8 +83,7 @@ impl Call {
         }
     }
 
-    /// The address of the caller, and the hash of its public key. A node that forwards a call names them; earlier versions
-    /// name no key.
+    /// The address of the caller, and the hash of its public key. A node that forwards a call names them.
     pub(super) fn origin(&self) -> (Option<IpAddr>, Option<Sha256>) {
         let Self {
             connection,

@@ -145,16 +145,13 @@ impl ClusterService for ClusterApi {
         caller(&request, Permission::Read)?;
         let StatusRequest {
             without_file_hash,
-            reads_codes,
+            reads_codes: _,
         } = request.into_inner();
         let mut status = self.cluster.status(!without_file_hash).await;
         let own = status.nodes.iter().find(|node| node.id == self.handles.id);
         let is_of_pair = own.is_some_and(|own| own.other_of_pair != 0);
         if is_of_pair && status.verdict() == proto::cluster::Verdict::NoQuorum {
             status.moves_if_alone = self.moves_if_alone();
-        }
-        if !reads_codes {
-            diagnosis::earlier::reword(&mut status);
         }
         Ok(Response::new(status))
     }
@@ -207,31 +204,11 @@ impl ClusterService for ClusterApi {
         let by = caller(&request, Permission::Manage)?;
         let (from, key) = (auth::address(&request)?, auth::caller_key(&request)?);
         let deadline = metadata::deadline(request.metadata(), limits::JOIN_TIME);
-        let (metadata, extensions, message) = request.into_parts();
-        let (secret, invitation) = self.invitation(message)?;
-        let invite = || {
-            let (by, invitation) = (by.clone(), invitation.clone());
-            let enrolment = &self.enrolment;
-            enrolment.invite(secret, invitation, by, Some(from), key, deadline)
-        };
-        let mut invited = invite().await;
-        let lost = invitation.replaces.filter(|id| {
-            let name = self.membership.name(*id);
-            let invited = invited.as_ref();
-            invited.is_err_and(|error| error.waits_only_for(&name))
-        });
-        if let Some(id) = lost
-            && !self.membership.answers(id).await
-        {
-            // The caller knows that this node is lost. Until it is removed, it may come back as an earlier version.
-            let removal = RemoveNodeRequest {
-                id,
-                without_spare: true,
-            };
-            self.remove_node(Request::from_parts(metadata, extensions, removal))
-                .await?;
-            invited = invite().await;
-        }
+        let (secret, invitation) = self.invitation(request.into_inner())?;
+        let invited = self
+            .enrolment
+            .invite(secret, invitation, by, Some(from), key, deadline)
+            .await;
         let (token, invitation) = invited.map_err(|error| grpc_status::enrolment_failed(&error))?;
         Ok(Response::new(InviteResponse {
             token: token.to_string(),

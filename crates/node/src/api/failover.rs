@@ -14,13 +14,13 @@ use hosts::failover::{
     Target, Why,
 };
 use hosts::{
-    Command, Consequence, EditCounts, FormatLevel, Host, Hostname, Outcome, Projection,
-    RecordMatch, WarningCode, sort,
+    Command, Consequence, EditCounts, Host, Hostname, Outcome, Projection, RecordMatch,
+    WarningCode, sort,
 };
 use leases::{Row, Source, Unused};
+use monitoring::cluster_status::StatusCollector;
 use monitoring::cluster_status::failover::recovery_wait;
 use monitoring::cluster_status::machines::vacant_sites;
-use monitoring::cluster_status::{StatusCollector, usable_format};
 use probes::{Doubt, Observers};
 use proto::Reason;
 use proto::cluster::NodeStatus;
@@ -308,19 +308,15 @@ impl FailoverApi {
     /// The command for the leader, whose decision knows neither the sites of the nodes nor their opinions.
     async fn order(&self, command: FailoverCommand, hosts: &Projection) -> Command {
         let nodes = self.cluster.polled();
-        let level = hosts.position().level.map_or(0, |it| it.format);
-        let format = level.max(usable_format(&nodes));
         let is_drain = matches!(
             command,
             FailoverCommand::Drain { .. } | FailoverCommand::DrainAll { .. }
         );
         let mut sites = vacant_sites(hosts, &nodes);
-        if format < FormatLevel::LASTING_STICKY_POOLS
-            || !(is_drain || matches!(command, FailoverCommand::Delete { .. }))
-        {
+        if !(is_drain || matches!(command, FailoverCommand::Delete { .. })) {
             sites.clear();
         }
-        let waiting = match is_drain && format >= FormatLevel::WAITING_TARGETS {
+        let waiting = match is_drain {
             true => self.waiting_targets(hosts).await,
             false => Vec::new(),
         };

@@ -215,7 +215,9 @@ pub fn enrolment_failed(error: &EnrolError) -> Status {
             refused(Code::FailedPrecondition, Reason::NoPass, error)
         }
         EnrolError::NoName => refused(Code::InvalidArgument, Reason::InvalidArgument, error),
-        EnrolError::OldVersion => refused(Code::FailedPrecondition, Reason::OldVersion, error),
+        EnrolError::OldVersion | EnrolError::TooOld { .. } => {
+            refused(Code::FailedPrecondition, Reason::OldVersion, error)
+        }
         EnrolError::AddressTaken { .. } => {
             refused(Code::AlreadyExists, Reason::AddressTaken, error)
         }

@@ -2,7 +2,6 @@
 
 mod bulk;
 mod import;
-mod older_leader;
 mod service;
 mod watch;
 

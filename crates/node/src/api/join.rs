@@ -10,6 +10,7 @@ use super::grpc_status;
 use super::metadata;
 use cluster::accept::{Connection, JoinConnection};
 use cluster::forward::LeaderLocation;
+use diagnosis::version::is_too_old;
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use hosts::trust::node_identity;
@@ -19,7 +20,7 @@ use identity::join_token::SECRET_BYTES;
 use identity::renewal::client_may_return;
 use identity::uri_name::{Caller, Principal};
 use membership::join::{
-    Enrolment, Joined, Joining, JoiningNode, Sender, certified_names, format_in_use,
+    EnrolError, Enrolment, Joined, Joining, JoiningNode, Sender, certified_names, format_in_use,
     open_certificates,
 };
 use membership::recovery::former_nodes::{has_change, is_superseded, supersede};
@@ -68,6 +69,7 @@ impl JoinService for JoinApi {
     }
 
     async fn enrol(&self, request: Request<EnrolRequest>) -> CallResult<EnrolResponse> {
+        check_version(&request).map_err(|error| grpc_status::enrolment_failed(&error))?;
         self.by_leader(
             request,
             |enrolment, message, sender, deadline| {
@@ -176,6 +178,20 @@ impl JoinApi {
             }
         }
     }
+}
+
+/// Refuses a new node of a version before 0.10.0. Only its user agent tells that: version 0.9 reads the same records.
+fn check_version(request: &Request<EnrolRequest>) -> Result<(), EnrolError> {
+    let agent = request.metadata().get("user-agent");
+    let product = agent.and_then(|agent| agent.to_str().ok()?.split(' ').next());
+    if let Some(version) = product.and_then(|product| product.strip_prefix("router-hosts/"))
+        && request.get_ref().node.is_some()
+        && is_too_old(version)
+    {
+        let version = version.to_owned();
+        return Err(EnrolError::TooOld { version });
+    }
+    Ok(())
 }
 
 async fn enrol(

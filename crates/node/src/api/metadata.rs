@@ -48,7 +48,7 @@ pub(super) fn caller_address(metadata: &MetadataMap) -> Option<IpAddr> {
     metadata.get(FROM)?.to_str().ok()?.parse().ok()
 }
 
-/// The hash of the caller's public key, as added by the node that received the call. Earlier versions do not add it.
+/// The hash of the caller's public key, as added by the node that received the call.
 pub(super) fn caller_key(metadata: &MetadataMap) -> Option<Sha256> {
     key_hash(metadata.get(KEY)?.to_str().ok()?)
 }

@@ -4,7 +4,7 @@ use super::call::Call;
 use super::hosts::HostsApi;
 use cluster::forward::WriteError;
 use diagnosis::following::{fixed_advice, report_of};
-use hosts::{Command, Consequences, Difference, MoveAdvice, Rejection, WarningCode};
+use hosts::{Command, Consequences, Difference, Rejection, WarningCode};
 use proto::cluster::NodeStatus;
 use proto::metadata::MOVE;
 use std::cell::LazyCell;
@@ -38,12 +38,6 @@ impl HostsApi {
         if let Some(fixed) = rows.iter().find(|row| !row.is_movable()) {
             *rejection.advice =
                 fixed_advice(rejection.home(), &fixed.name(), &self.status.polled());
-        } else if !rows.is_empty() {
-            // A leader of this version would have sent a question.
-            *rejection.advice = MoveAdvice::Fixed {
-                place: String::new(),
-                obstacle: "the leader has a version before 0.10; upgrade all nodes".to_owned(),
-            };
         }
         error
     }

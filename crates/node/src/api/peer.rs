@@ -227,7 +227,7 @@ impl PeerService for PeerApi {
             checks_instance,
             checks_vote_folder,
             notes_hash,
-            reads_codes,
+            reads_codes: _,
         } = request.into_inner();
         self.check_newcomer(from, route.as_ref())?;
         if joins && self.membership.surely_lacks(from).await {
@@ -243,13 +243,10 @@ impl PeerService for PeerApi {
         if checks_vote_folder {
             self.handles.third_vote.check().await;
         }
-        let mut node = match without_file_hash {
+        let node = match without_file_hash {
             true => self.cluster.own_status(),
             false => self.cluster.own_status_with_hash().await,
         };
-        if !reads_codes {
-            diagnosis::earlier::reword_node(&mut node);
-        }
         let mut status = self.peer_status(node);
         status.caller_address = self.membership.logged_address(from).unwrap_or_default();
         if let Some(hash) = notes_hash {

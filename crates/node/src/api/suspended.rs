@@ -13,7 +13,6 @@ use super::peer::{check_route, is_newcomer};
 use super::streaming::AnswerStream;
 use super::{grpc_status, metadata};
 use cluster::peers::{self, Peers};
-use diagnosis::earlier;
 use diagnosis::wire::set_node_faults;
 use findings::NodeFault;
 use futures::future::ready;
@@ -106,11 +105,7 @@ impl SuspendedNode {
             newest_format: self.newest_format,
             ..Default::default()
         };
-        set_node_faults(
-            &mut status,
-            std::slice::from_ref(&self.fault),
-            NodeFault::sentence,
-        );
+        set_node_faults(&mut status, std::slice::from_ref(&self.fault));
         status
     }
 
@@ -133,7 +128,7 @@ impl SuspendedNode {
             _,
             StatusRequest {
                 without_file_hash,
-                reads_codes,
+                reads_codes: _,
             },
         ) = Call::open(request, Permission::Read)?;
         let members = self.peers.members();
@@ -160,7 +155,7 @@ impl SuspendedNode {
         };
         let troubled = nodes.iter().filter(|node| !node.problem.is_empty());
         let problems = troubled.map(|node| format!("{}: {}", node.name, node.problem));
-        let mut status = StatusResponse {
+        let status = StatusResponse {
             overview: None,
             destinations: Vec::new(),
             backup: None,
@@ -177,9 +172,6 @@ impl SuspendedNode {
             third_vote: None,
             alarms: Vec::new(),
         };
-        if !reads_codes {
-            earlier::reword(&mut status);
-        }
         Ok(Response::new(status))
     }
 
@@ -204,13 +196,9 @@ impl SuspendedNode {
         let lineage = self.peers.lineage();
         let lineage = lineage.filter(|_| !is_newcomer(self.own, route));
         check_route(self.own, lineage, from, route)?;
-        let mut node = self.status();
-        if !request.get_ref().reads_codes {
-            earlier::reword_node(&mut node);
-        }
         Ok(Response::new(PeerStatus {
             caller_address: String::new(),
-            node: Some(node),
+            node: Some(self.status()),
             // Only a member of a cluster has hosts.
             formed: true,
             initialized: true,

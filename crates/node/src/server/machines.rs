@@ -5,8 +5,8 @@ use super::core::Core;
 use cluster::Handles;
 use cluster::tasks::Tasks;
 use hosts::trust::{Machine, Setting, SettingChange, TrustCommand};
-use hosts::{Command, FormatLevel, Revision};
-use monitoring::cluster_status::{StatusCollector, usable_format};
+use hosts::{Command, Revision};
+use monitoring::cluster_status::StatusCollector;
 use node_config::Environment;
 use probes::own_changes::{OwnChanges, while_leading};
 use proto::cluster::NodeStatus;
@@ -90,11 +90,6 @@ fn changes_addresses(
 fn due_now(handles: &Handles, nodes: &[NodeStatus]) -> (Vec<(SettingChange, bool)>, Revision) {
     let state = Arc::clone(&handles.applied.borrow());
     let (hosts, applied) = (&state.projection, Revision::new(state.index().unwrap_or(0)));
-    let level = hosts.position().level.map_or(0, |it| it.format);
-    let format = level.max(usable_format(nodes));
-    if format < FormatLevel::MACHINES {
-        return (Vec::new(), applied);
-    }
     let now = handles.clock.now();
     let open = hosts.invitations().filter(|it| it.is_open(now));
     let awaited = Vec::from_iter(open.filter_map(|it| it.replaces));
@@ -103,9 +98,6 @@ fn due_now(handles: &Handles, nodes: &[NodeStatus]) -> (Vec<(SettingChange, bool
     let reports = nodes.iter().map(|node| {
         let mut report = reported_machine(node);
         if let Some(report) = &mut report {
-            if format < FormatLevel::UPSTREAM_SERVERS {
-                report.upstream.clear();
-            }
             keep_outside_upstream(report, &rows, &own_addresses);
         }
         (node.id, report)

@@ -92,6 +92,11 @@ impl HookRun {
     pub(super) fn has_failed(&self) -> bool {
         !matches!(self.result, HookResult::Succeeded | HookResult::Stopped)
     }
+
+    /// Whether its output says that a hook of `dns connect` has found no process of the resolver.
+    pub fn finds_no_resolver(&self) -> bool {
+        self.last_line.ends_with(super::IS_STOPPED)
+    }
 }
 
 impl fmt::Display for HookRun {

@@ -68,8 +68,7 @@ impl ReplyOnly {
     }
 }
 
-/// The oldest format that supports a change. One that is newer than [`UNREPORTED`](super::UNREPORTED) must not be
-/// proposed before the level allows it.
+/// The oldest format that supports a change. The change must not be proposed before the level allows it.
 pub fn change_format(change: &Change) -> u32 {
     let reply_format = match change.reply {
         Reply::Added(_) | Reply::Updated(_) | Reply::Deleted(_) => FIRST,

@@ -15,9 +15,8 @@ use super::proposal::check_proposal_format;
 use super::wire::{DecodeError, FieldError, Nothing, encoded, message, required};
 use crate::limits::PEER_MESSAGE_BYTES_MAX;
 use crate::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, RaftEntry, RaftLogId, RaftPayload, RaftVote,
-    SnapshotMeta, SnapshotResponse, TransferLeaderRequest, TransferLeaderResponse, VoteRequest,
-    VoteResponse,
+    AppendEntriesRequest, AppendEntriesResponse, RaftEntry, RaftPayload, RaftVote, SnapshotMeta,
+    SnapshotResponse, TransferLeaderRequest, TransferLeaderResponse, VoteRequest, VoteResponse,
 };
 
 /// The announcement of a snapshot, sent before its bytes.
@@ -83,11 +82,10 @@ pub fn decode_append_entries_request(bytes: &Bytes) -> Result<AppendEntriesReque
         entries,
     } = message(WHAT, bytes, PEER_MESSAGE_BYTES_MAX)?;
     let read = || {
-        let vote = vote_from(required("vote", vote)?);
         Ok(AppendEntriesRequest {
-            vote,
+            vote: vote_from(required("vote", vote)?),
             prev_log_id: previous.map(log_id_from),
-            leader_commit: commit_of(&vote, committed.map(log_id_from)),
+            leader_commit: committed.map(log_id_from),
             entries: entries
                 .into_iter()
                 .enumerate()
@@ -96,14 +94,6 @@ pub fn decode_append_entries_request(bytes: &Bytes) -> Result<AppendEntriesReque
         })
     };
     read().map_err(|error: FieldError| error.in_record(WHAT))
-}
-
-/// The commit index that a leader with `vote` may announce: none of a later term.
-///
-/// A node of version 0.1 that loses and regains leadership while one of its threads stalls can send the old vote and
-/// entries with the new commit index. A follower would commit an entry that has been replaced (ADR 8).
-fn commit_of(vote: &RaftVote, committed: Option<RaftLogId>) -> Option<RaftLogId> {
-    committed.filter(|id| log_id_shape(id).term <= vote.leader_id.term)
 }
 
 /// An entry for the log. One of a newer format is rejected here: in the log, it would stop this
@@ -449,26 +439,4 @@ pub fn decode_snapshot_response(bytes: &Bytes) -> Result<SnapshotResponse, Decod
     let SnapshotResponseShape { vote } = message(WHAT, bytes, PEER_MESSAGE_BYTES_MAX)?;
     let vote = required("vote", vote).map_err(|error| error.in_record(WHAT))?;
     Ok(SnapshotResponse::new(vote_from(vote)))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_commit_index_of_a_later_term_is_not_accepted() {
-        for (term, is_kept) in [(1, true), (2, true), (3, false)] {
-            let request = AppendEntriesRequest {
-                vote: RaftVote::new_committed(2, 1),
-                prev_log_id: None,
-                entries: vec![],
-                leader_commit: Some(RaftLogId::new_term_index(term, 13)),
-            };
-            let sent = encode_append_entries_request(&request);
-
-            let received = decode_append_entries_request(&sent).unwrap();
-
-            assert_eq!(received.leader_commit.is_some(), is_kept, "term {term}");
-        }
-    }
 }

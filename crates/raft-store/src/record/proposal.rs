@@ -13,7 +13,7 @@ use super::wire::{
     DecodeError, FieldError, bounded, check_format, encoded, exact, id_bytes, message, required,
     versioned,
 };
-use super::{FIRST, UNREPORTED};
+use super::{FIRST, LINES};
 use crate::limits::{CHANGE_BYTES_MAX, ENTRY_BYTES_MAX, PARTS_SPAN_MAX};
 
 /// The content of a proposed entry.
@@ -197,7 +197,7 @@ fn split_record(
     let digest = sha256(&bytes);
     // A version that cannot read the change rejects the first part, and not only the commit.
     let format = match shape.format {
-        ..=UNREPORTED => FIRST,
+        ..=LINES => FIRST,
         newer => newer,
     };
     let mut proposals: Vec<_> = (0u32..)

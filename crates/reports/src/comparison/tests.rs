@@ -73,10 +73,8 @@ fn each_cause_gives_one_warning_and_no_differing_resolver_is_said_to_answer() {
 }
 
 #[test]
-fn a_failed_comparison_is_a_warning_unless_the_server_lacks_the_call() {
+fn a_failed_comparison_is_a_warning() {
     let mut done = answered();
-    done.add_comparison(Err(Failure::of(reasons::UNIMPLEMENTED, "unknown call")));
-    assert_eq!(done, answered());
     done.add_comparison(Err(Failure::of(reasons::INTERRUPTED, "interrupted")));
     assert_eq!(
         done.warnings().collect::<Vec<_>>(),

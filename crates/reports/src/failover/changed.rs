@@ -47,7 +47,7 @@ impl From<pb::ChangeFailoverResponse> for Effect {
 pub struct FailoverPreview {
     /// A sentence for each list that would lose its check or its autonomy.
     pub losses: Vec<String>,
-    /// The same as values; empty from a node before 0.6.
+    /// The same as values.
     pub lists: Vec<WeakenedList>,
 }
 

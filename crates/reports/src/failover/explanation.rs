@@ -2,7 +2,7 @@
 
 use super::{Answer, AnswerReason, cell};
 use crate::comparison::{ComparedAnswer, ComparedName, ResolverWarning};
-use crate::failure::{Failure, reasons};
+use crate::failure::Failure;
 use crate::status::{self, NodeStatus, ResolverState};
 use crate::table::{Table, records};
 use crate::{Page, Report, escape_controls};
@@ -82,10 +82,6 @@ impl Explanation {
         let (revision, nodes, records) = (message.revision, message.nodes, message.records);
         let (mut compared, absent) = match compared {
             Ok(nodes) => (nodes, "it is no member".to_owned()),
-            Err(failure) if failure.reason == reasons::UNIMPLEMENTED.reason() => (
-                Vec::new(),
-                "the asked node runs an earlier version".to_owned(),
-            ),
             Err(failure) => (Vec::new(), failure.message),
         };
         let rows = records.iter().cloned().flat_map(Host::try_from);

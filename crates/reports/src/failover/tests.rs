@@ -291,9 +291,9 @@ fn explain_tells_which_nodes_may_answer_otherwise() {
          shed    -     -         -         not compared: it does not answer\n\
          files.lan is not served on n1: block_list\n"
     );
-    let old = Failure::of(reasons::UNIMPLEMENTED, "unknown call");
-    let attic = &Explanation::new(&name, message, Err(old)).nodes[0];
-    let why = "the asked node runs an earlier version";
+    let why = "interrupted";
+    let failure = Failure::of(reasons::INTERRUPTED, why);
+    let attic = &Explanation::new(&name, message, Err(failure)).nodes[0];
     assert_eq!(
         (&attic.comparison, attic.not_compared.as_deref()),
         (&None, Some(why))

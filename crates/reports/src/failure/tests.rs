@@ -482,11 +482,9 @@ fn an_answer_without_a_message_names_its_code() {
 #[test]
 fn a_leader_that_is_heard_needs_no_recovery() {
     let message = "no leader: this node hears leader attic, but cannot call it at a:1";
-    for (is_leader_uncalled, message, expected) in [
-        (None, message, true),
-        (Some(true), "other words", true),
-        (Some(false), message, false),
-    ] {
+    for (is_leader_uncalled, message, expected) in
+        [(true, "other words", true), (false, message, false)]
+    {
         let data = FailureData {
             is_leader_uncalled,
             ..FailureData::default()

@@ -11,8 +11,7 @@ use serde::Serialize;
 /// One problem in the explanation of a status.
 #[derive(Serialize, Clone, PartialEq, Eq, Debug, Default, utoipa::ToSchema)]
 pub struct ListedProblem {
-    /// What kind of problem it is, such as `NODE_SILENT`. Later versions may have more codes. Null if a node before
-    /// version 0.5 has sent a sentence that this version does not know.
+    /// What kind of problem it is, such as `NODE_SILENT`. Later versions may have more codes.
     pub code: Option<String>,
     /// What has the problem; null without a code.
     pub subject: Option<Subject>,
@@ -28,10 +27,10 @@ pub struct ListedProblem {
     /// The id of the alarm that it raises if it lasts.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub alarm: Option<String>,
-    /// The text without its advice; absent from version 0.3.
+    /// The text without its advice.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub fact: Option<String>,
-    /// What ends it; absent from version 0.3.
+    /// What ends it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub remedy: Option<Remedy>,
     /// The index of the problem from which it follows. That one follows from none.

@@ -202,7 +202,7 @@ impl Status {
             verdict => verdict.as_str(),
         };
         let word = tinted(Tint::of_verdict(self.verdict), word, page);
-        // A healthy cluster has its own words before the problems. Version 0.2 lists no problems.
+        // A healthy cluster has its own words before the problems.
         let mut causes = ListedProblem::causes(&self.problems).peekable();
         let first = match causes.next_if(|(it, _)| it.degrades) {
             Some((first, effects)) => first.lines(&effects, style),

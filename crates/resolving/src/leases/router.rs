@@ -38,8 +38,6 @@ pub(crate) struct RouterLeases {
     /// Why the last file was not used.
     invalid: Option<String>,
     has_read: bool,
-    /// Whether its receiver is too old to report the hosts files.
-    has_old_receiver: bool,
     /// The last names, and the revision of the records beside them.
     names: Option<(Revision, Names)>,
     /// The own entries of the router, as of `names`.
@@ -69,7 +67,6 @@ impl RouterLeases {
             file: None,
             invalid: None,
             has_read: false,
-            has_old_receiver: false,
             names: None,
             entries: ResolverEntries::default(),
         }
@@ -87,7 +84,6 @@ impl RouterLeases {
         // Devices complete names with the router's domain. A router with none, or with several, gets that of this node.
         let own_domain = Hostname::parse(&state.domain).ok();
         let names_leases = own_domain.is_some() && DhcpSettings::parse(&state.dhcp, "").serves();
-        self.has_old_receiver = state.own_hosts_sum.is_empty();
         let facts = facts_of(state);
         if names_leases != self.names_leases || facts != self.facts {
             self.names_leases = names_leases;
@@ -214,9 +210,7 @@ impl RouterLeases {
     /// What the router lacks of the devices of other DHCP servers.
     pub(crate) fn limits(&self) -> Option<LeaseLimits> {
         let (_, names) = self.names.as_ref()?;
-        let mut limits = limits(self.facts.as_ref(), names, &self.name)?;
-        limits.has_old_receiver = self.has_old_receiver;
-        Some(limits)
+        limits(self.facts.as_ref(), names, &self.name)
     }
 
     fn now(&self) -> Now {

@@ -43,10 +43,10 @@ impl Candidate {
         let Some(report) = report_of(other, router) else {
             return is_lower && self.known_for < DELAY;
         };
-        // An earlier version knows only the order of the ids.
-        let is_first = match report.follows {
-            Some(follows) if follows != self.follows => follows,
-            _ => is_lower,
+        let is_first = if report.follows() == self.follows {
+            is_lower
+        } else {
+            report.follows()
         };
         match (report.unreached_seconds, self.reached_for) {
             _ if !report.obstacle.is_empty() => false,
@@ -107,12 +107,11 @@ mod tests {
     }
 
     #[test]
-    fn a_node_that_follows_the_router_comes_first_unless_the_other_is_of_an_earlier_version() {
+    fn a_node_that_follows_the_router_comes_first() {
         for (follows, id, other_follows, yields) in [
             (true, 1, Some(false), false),
             (false, 3, Some(true), true),
             (true, 1, Some(true), true),
-            (true, 1, None, true),
         ] {
             let own = Candidate {
                 id: 2,

@@ -148,7 +148,6 @@ impl Step {
             nodes: vec![self.on.to_owned()],
             dns: None,
             queries: None,
-            warning: None,
             links: Some(LinkFault {
                 from: Vec::new(),
                 way,

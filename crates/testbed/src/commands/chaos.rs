@@ -475,7 +475,6 @@ impl LinkArgs {
             nodes,
             dns: None,
             queries: None,
-            warning: None,
             links: Some(LinkFault {
                 from,
                 way: match one_way {

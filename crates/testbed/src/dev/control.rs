@@ -40,9 +40,6 @@ pub(crate) struct Request {
     /// Asks for these DNS queries, and for nothing else.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) queries: Option<QueryFilter>,
-    /// `chaos` of version 0.8 sends a forecast here, which is ignored.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) warning: Option<String>,
 }
 
 impl Request {
@@ -62,7 +59,6 @@ impl Request {
             links: None,
             dns: None,
             queries: None,
-            warning: None,
         }
     }
 }

@@ -143,7 +143,6 @@ impl FaultRunner {
             links,
             dns: _,
             queries: _,
-            warning: _,
         } = request;
         let nodes: Vec<_> = nodes
             .iter()

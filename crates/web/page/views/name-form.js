@@ -100,9 +100,8 @@ export function NewName({ type: firstType = 'Address', name = '', failover }) {
 /** What the lists of other sites would lose. Without an answer, the change itself waits for the cluster, and warns. @param {string} path @param {object} body @returns {Promise<string[]>} */
 async function previewLosses(path, body) {
   try {
-    const { losses, lists } = (await call(`${path}/preview`, { method: 'POST', body })).data;
-    // A node before 0.6 has only sentences, with advice for the command line.
-    return lists?.length ? lists.map(loss) : losses;
+    const { lists } = (await call(`${path}/preview`, { method: 'POST', body })).data;
+    return lists?.map(loss) ?? [];
   } catch (error) {
     if (error instanceof ApiError && (error.status === 0 || error.status >= 500)) return [];
     throw error;

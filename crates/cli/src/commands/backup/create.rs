@@ -67,7 +67,7 @@ pub(super) async fn run(
                 output.note("keep the file private: it has the keys with which nodes give routers their names");
             }
             #[cfg(feature = "node")]
-            super::schedule::store_timer(directory, answer.lacks_schedule, client, output).await?;
+            super::schedule::store_timer(directory, answer.lacks_schedule, client).await?;
         }
         (Err(failure), Ok(_)) => {
             output.note(&reports::escape_controls(&format!(

@@ -19,7 +19,6 @@ use machine::backup::{DailyBackup, is_scheduled, scheduled_keep};
 use machine::system::image_backups;
 use machine::system::{Service, require_linux};
 use node_config::image::is_image;
-use proto::Reason;
 use proto::cluster::NewSchedule;
 use proto::cluster::change_setting_request::Change;
 use proto::convert::Consistency;
@@ -31,9 +30,6 @@ use std::process::ExitCode;
 
 /// How many backups a new schedule keeps without `--keep`.
 const KEEP: u32 = 14;
-
-/// The first record format in which a schedule has its number of backups.
-const KEEP_FORMAT: u32 = 14;
 
 pub(super) fn run(arguments: &Schedule, global: &Global) -> ExitCode {
     let Some(directory) = &arguments.directory else {
@@ -108,7 +104,7 @@ pub(super) fn run(arguments: &Schedule, global: &Global) -> ExitCode {
         let installed = service
             .map(|service| service.schedule_backup(&daily))
             .transpose()?;
-        store(daily.directory.clone(), within, keep, client, output).await?;
+        store(daily.directory.clone(), within, keep, client).await?;
         // This one has the schedule, too, and replaces the trial. Only the daily command deletes earlier backups.
         let file = create::run(directory, keep_all, all, client, output).await?;
         if first.is_new && first.path != file.path {
@@ -155,13 +151,11 @@ fn has_few(directory: &Path, newest: &BackupFile) -> bool {
     all.is_some_and(|all| all.len() < KEEP as usize)
 }
 
-/// Stores what the cluster lacks of this machine's timer for `directory`: the schedule, or its number of backups. A
-/// cluster with a member of an earlier version can store them only after the upgrade.
+/// Stores what the cluster lacks of this machine's timer for `directory`: the schedule, or its number of backups.
 pub(super) async fn store_timer(
     directory: String,
     lacks_schedule: bool,
     client: &mut Client,
-    output: &Output,
 ) -> Result<(), Failure> {
     if !is_scheduled(Some(&directory)) {
         return Ok(());
@@ -171,52 +165,29 @@ pub(super) async fn store_timer(
         old.as_ref().and_then(|it| it.keep),
         scheduled_keep(&directory),
     );
-    // Before the upgrade, the timers of two machines would take the schedule from each other every day.
-    let can_add_number = old.is_some()
-        && known.is_none()
-        && timer.is_some()
-        && match client.require_format(KEEP_FORMAT, "numbers").await {
-            Err(failure) if is_of_old_node(&failure) => false,
-            checked => checked.map(|()| true)?,
-        };
+    let can_add_number = old.is_some() && known.is_none() && timer.is_some();
     if lacks_schedule || can_add_number {
         let within = old.map(|it| it.within_seconds);
-        store(directory, within, known.max(timer), client, output).await?;
+        store(directory, within, known.max(timer), client).await?;
     }
     Ok(())
 }
 
-/// Stores as much of the schedule as all members can read.
 async fn store(
     directory: String,
     within_seconds: Option<u64>,
     keep: Option<u32>,
     client: &mut Client,
-    output: &Output,
 ) -> Result<(), Failure> {
-    let mut schedule = NewSchedule {
+    let schedule = NewSchedule {
         directory,
         within_seconds: within_seconds.map_or(0, |it| u32::try_from(it).unwrap_or(u32::MAX)),
         keep: keep.unwrap_or(0),
     };
-    loop {
-        let change = Change::Schedule(schedule.clone());
-        match client.change_setting(change, &new_request()?).await {
-            Err(failure) if is_of_old_node(&failure) && schedule.keep > 0 => schedule.keep = 0,
-            Err(failure) if is_of_old_node(&failure) => {
-                output.note(&escape_controls(&format!(
-                    "warning: no alarm is raised if the backups end: {}",
-                    failure.message
-                )));
-                return Ok(());
-            }
-            stored => return stored.map(drop),
-        }
-    }
-}
-
-fn is_of_old_node(failure: &Failure) -> bool {
-    [Reason::OldMember, Reason::OldLeader, Reason::Unimplemented].contains(&failure.reason)
+    client
+        .change_setting(Change::Schedule(schedule), &new_request()?)
+        .await?;
+    Ok(())
 }
 
 /// Removes the timer, which needs no cluster, and then the schedule of the cluster.

@@ -7,7 +7,6 @@ use client::output::Output;
 use client::{Client, Lockouts, Rotation};
 use hosts::Actor;
 use hosts::trust::RouterKind;
-use proto::Reason;
 use reports::escape_controls;
 use reports::failure::{Exit, Failure};
 use reports::member_changes::NodeRemoved;
@@ -36,26 +35,14 @@ pub(super) async fn remove_stolen(
             }
             _ => failure,
         })?;
-    let was_confirmed = match client.check_rotation().await {
-        Ok(before) => {
-            let lockouts = client.lockouts().await?;
-            confirm(&before, lockouts, Some(&removed.name), yes, output).await?;
-            true
-        }
-        // The stolen node may lead, with a version that lacks the call.
-        Err(failure) if [Reason::OldLeader, Reason::Unimplemented].contains(&failure.reason) => {
-            false
-        }
-        Err(failure) => return Err(failure),
-    };
+    let before = client.check_rotation().await?;
+    let lockouts = client.lockouts().await?;
+    confirm(&before, lockouts, Some(&removed.name), yes, output).await?;
     let voters = remove_node(client, &removed, yes).await?;
     let rotated = async {
         // Again: the node may have got the key of an authority that is newer than the first answer.
         let before = client.check_rotation().await?;
         let lockouts = client.lockouts().await?;
-        if !was_confirmed {
-            confirm(&before, lockouts, None, yes, output).await?;
-        }
         let after = client.rotate_authority(before.generation).await?;
         Ok((before, after, lockouts))
     };

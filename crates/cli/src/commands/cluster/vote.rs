@@ -6,7 +6,7 @@ use client::output::Output;
 use client::{Client, VoteFolder};
 use hosts::shell::{Shell, Task};
 use reports::existing::{Existing, Unchanged, WithChanged};
-use reports::failure::{Failure, reasons};
+use reports::failure::Failure;
 use reports::members::find;
 use reports::status::{NodeStatus, Status, ThirdVote};
 
@@ -26,7 +26,7 @@ pub(super) async fn run(
                 return output.report(&found);
             }
             match client.add_third_vote(folders).await {
-                Err(failure) if is_read_only(&failure) => {
+                Err(failure) if failure.data.is_read_only => {
                     match client.status_without_hashes().await {
                         Ok(status) => Err(failure.hint(steps(&status.nodes, folders))),
                         Err(_) => Err(failure),
@@ -75,15 +75,6 @@ fn existing(
     existing.unchanged(vote, hint).map(Some)
 }
 
-/// Whether a node has met `EROFS`. Nodes before 0.7 tell that only in the message.
-fn is_read_only(failure: &Failure) -> bool {
-    if let Some(is_read_only) = failure.data.is_read_only {
-        return is_read_only;
-    }
-    failure.reason == reasons::VOTE_FOLDER.reason()
-        && findings::legacy::read_read_only_folder(&failure.message)
-}
-
 /// All commands that lead to a third vote. They are for both machines, because a test ends at its first failure.
 fn steps(nodes: &[NodeStatus], folders: &[VoteFolder]) -> String {
     let allow = nodes.iter().filter_map(|node| {
@@ -115,20 +106,6 @@ fn steps(nodes: &[NodeStatus], folders: &[VoteFolder]) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn the_message_counts_only_if_the_node_sends_no_field() {
-        for (field, message, expected) in [
-            (Some(true), "cannot write", true),
-            (Some(false), "/mnt/(os error 30) is missing", false),
-            (None, "Read-only file system (os error 30)", true),
-            (None, "Permission denied (os error 13)", false),
-        ] {
-            let mut failure = Failure::of(reasons::VOTE_FOLDER, message);
-            failure.data.is_read_only = field;
-            assert_eq!(is_read_only(&failure), expected, "{message}");
-        }
-    }
 
     #[test]
     fn each_machine_gets_the_command_for_its_own_folder() {

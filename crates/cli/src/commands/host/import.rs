@@ -20,13 +20,12 @@ use crate::commands::{moving, request_id, wait};
 use client::output::{Format, Output, shell_word, to_stderr};
 use client::signals::Interrupt;
 use client::{
-    Answer, Client, Import, ImportFile, ImportRun, Prerequisites, RequestKey, View,
-    is_of_earlier_version, required,
+    Answer, Client, Import, ImportFile, ImportRun, Prerequisites, RequestKey, View, required,
 };
 use hosts::limits::{IMPORT_ROWS_MAX, TEXT_BYTES_MAX};
 use hosts::memory::ImportRoom;
 use hosts::trust::RouterKind;
-use hosts::{Absent, Address, ConflictMode, FormatLevel, Host, RecordCounts, WarningCode, counted};
+use hosts::{Address, ConflictMode, Host, RecordCounts, WarningCode, counted};
 use hosts_file::{note_on_names, note_on_old_lines};
 use hosts_formats::FileFormat;
 use identity::clock::{Clock as _, SystemClock};
@@ -106,36 +105,11 @@ pub(in crate::commands) async fn run(
         Some(_) => Prerequisites::default(),
         None => client.prerequisites().await?,
     };
-    let mut old_member = None;
-    if content.has_macs || content.lists_macs {
-        match client.require_reservations().await {
-            Err(old) if is_of_earlier_version(&old) && content.is_converted() => {
-                content = content.without_reservations().map_err(refused)?;
-            }
-            Err(old) if is_of_earlier_version(&old) => old_member = Some(old.message),
-            required => required?,
-        }
-    }
     // Beside the rows of the cluster, the content lacks the aliases that it has already.
     let names = followed::names_of(&content)?;
     let existing = existing_for(&content, mode, prerequisites.view(), client).await?;
     if !existing.is_empty() {
         content = content.beside(&existing, mode).map_err(refused)?;
-    }
-    if mode == ConflictMode::Move {
-        client
-            .require_format(FormatLevel::MOVES, "imports that move hosts")
-            .await?;
-    } else if content.has_check_options {
-        client.require_check_options().await?;
-    } else if content.has_lists {
-        client
-            .require_format(FormatLevel::SITES, "autonomous names and several lists")
-            .await?;
-    } else if content.has_lifetimes {
-        client.require_records().await?;
-    } else if content.has_policies {
-        client.require_policies().await?;
     }
     // With a quorum, the leader asks about the move.
     if prerequisites.is_paused() {
@@ -145,7 +119,6 @@ pub(in crate::commands) async fn run(
         .await?;
         client.confirm(prerequisites).await?;
     }
-    require_kept_fields(content.kept_fields(mode), client).await?;
     let warnings = FileLines::from(&content.warnings);
     let skipped = FileLines::from(&content.summary.invalid);
     // The table of the report has these lines.
@@ -177,7 +150,6 @@ pub(in crate::commands) async fn run(
         skip_invalid: skipped.total > 0,
         mode,
         content,
-        old_member,
     };
     if dry_run || check {
         let report = import.try_out(delete_all, check, client, output).await?;
@@ -330,26 +302,6 @@ async fn existing_for(
     Ok(existing)
 }
 
-/// Checks that no node of an earlier version can get the file and clear one of the `absent` fields.
-async fn require_kept_fields(absent: Absent, client: &mut Client) -> Result<(), Failure> {
-    if absent == Absent::default() {
-        return Ok(());
-    }
-    let subject = "imports that keep the fields whose columns the file lacks";
-    let old = match client.require_format(Absent::FORMAT, subject).await {
-        Err(old) if is_of_earlier_version(&old) => old,
-        required => return required,
-    };
-    let hosts = all_hosts(None, View::default(), client).await?;
-    match hosts.iter().find(|host| absent.concerns(host)) {
-        Some(host) => Err(old.hint(format!(
-            "{} has such a field; nothing was imported. Until then, change and import a file of `host export`",
-            host.hostname
-        ))),
-        None => Ok(()),
-    }
-}
-
 /// A checked file, and how to import it.
 struct FileImport {
     /// The path, for messages.
@@ -357,15 +309,11 @@ struct FileImport {
     content: Content,
     mode: ConflictMode,
     skip_invalid: bool,
-    /// Why the cluster cannot store the MAC addresses that are sent.
-    old_member: Option<String>,
 }
 
 impl FileImport {
-    /// Prints the warnings of the node. One of an earlier version does not say that it leaves out MAC addresses.
+    /// Prints the warnings of the node.
     fn warn(&self, report: &Imported, output: &Output) {
-        let why = self.old_member.iter().filter(|_| !report.lacks_macs());
-        output.warn(why.map(|why| format!("the MAC addresses are left out: {why}")));
         // A report in CSV has only numbers.
         if output.format() == Format::Csv && self.content.format == FileFormat::Csv {
             if let Some(sheet) = &report.content.sheet {

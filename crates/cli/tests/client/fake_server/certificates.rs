@@ -1,4 +1,4 @@
-//! `CertificateService` of the fake server, with the calls of version 0.1.
+//! `CertificateService` of the fake server, whose clients have external certificates.
 
 use super::Service;
 use hosts::Command;
@@ -12,7 +12,10 @@ impl CertificateService for Service {
         &self,
         _: Request<pb::ListRequest>,
     ) -> Result<Response<pb::ListResponse>, Status> {
-        Err(Status::unimplemented(""))
+        Ok(self.read(pb::ListResponse {
+            has_unknown_clients: true,
+            ..Default::default()
+        }))
     }
 
     async fn cancel_invitation(

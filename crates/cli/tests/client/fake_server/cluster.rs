@@ -14,7 +14,6 @@ const FOLDER: &str = "/mnt/nas/home";
 impl ClusterService for Service {
     type BackupStream = futures::stream::Empty<Result<pb::BackupResponse, Status>>;
 
-    /// As a node of an earlier version.
     async fn backup(
         &self,
         _: Request<pb::BackupRequest>,
@@ -139,7 +138,7 @@ impl ClusterService for Service {
         &self,
         _: Request<pb::CompareRequest>,
     ) -> Result<Response<pb::CompareResponse>, Status> {
-        Err(Status::unimplemented(""))
+        Ok(Response::new(pb::CompareResponse::default()))
     }
 
     async fn create_sign_in_link(

@@ -65,20 +65,13 @@ impl Service {
                 let row = rows.iter().position(|row| row.host.data == it.row.data);
                 import_line(places[row.unwrap()], it.reason.as_str(), it.message.clone())
             });
-            let macs = (behavior == Behavior::LeavesOutMacs).then(|| {
-                import_line(
-                    Place::line(0),
-                    "MAC_LEFT_OUT",
-                    "the MAC address is left out".into(),
-                )
-            });
-            let total = parsed.invalid.total + second.total() + usize::from(macs.is_some());
+            let total = parsed.invalid.total + second.total();
             let left_out = counts.left_out.rows.iter();
             v1::ImportHostsResponse {
                 lines: left_out
                     .map(|row| line(usize::try_from(*row).unwrap(), "LEFT_OUT"))
                     .collect(),
-                warnings: invalid.chain(second_lines).chain(macs).collect(),
+                warnings: invalid.chain(second_lines).collect(),
                 warnings_total: i32::try_from(total).unwrap(),
                 ..counts.into()
             }

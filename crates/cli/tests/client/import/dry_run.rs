@@ -117,27 +117,3 @@ fn a_check_fails_if_anything_would_change() {
         true
     );
 }
-
-#[test]
-fn an_earlier_version_gets_no_file_with_which_it_would_clear_a_field() {
-    let place = ClientDir::new();
-    let node = place.node();
-    let import = |file: &str| {
-        let words = [
-            "import",
-            "-",
-            "--from",
-            "csv",
-            "--conflict",
-            "replace",
-            "-f",
-            "json",
-        ];
-        place.run_with(&[&node.address], &words, file.as_bytes())
-    };
-    import("name,ip,aliases\ncamera.lan,10.0.0.4,cam.lan\n").json();
-    import("name,ip,aliases,notes\ncamera.lan,10.0.0.4,cam.lan,door\n").json();
-    import("name,ip,notes\ncamera.lan,10.0.0.4,gate\n").refused(1, "OLD_MEMBER");
-    let export = place.run(&[&node.address], &["export", "-f", "json"]);
-    export.refused(1, "OLD_MEMBER");
-}

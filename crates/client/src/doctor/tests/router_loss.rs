@@ -84,16 +84,11 @@ fn the_limits_of_lease_names_at_a_router_are_only_a_note() {
     };
     let plain = examine(None);
     assert!(!plain.caveat.unwrap_or_default().contains("other DHCP"));
-    for (domain, has_old_receiver, cause) in [
-        ("home", true, "would add home"),
-        ("", true, "`router add`"),
-        ("", false, "too large"),
-    ] {
+    for (domain, cause) in [("home", "would add home"), ("", "too large")] {
         let found = examine(Some(pb::LeaseLimits {
             long_reverse_name: "phone.a.lan".into(),
             other_domain: domain.into(),
             has_unread_files: true,
-            has_old_receiver,
         }));
         let caveat = found.caveat.unwrap();
         assert!(

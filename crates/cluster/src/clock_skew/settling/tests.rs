@@ -141,21 +141,19 @@ fn a_new_clock_vouches_for_the_ends_from_five_minutes_before_its_start() {
 
 #[test]
 fn a_change_has_a_reading_if_the_clock_is_behind_or_not_settled() {
-    for (standing, behind_ms, is_stored, expected) in [
-        (Standing::Settled, 999, true, None),
-        (Standing::Settled, 1000, true, Some((-1000, true))),
-        (Standing::Settled, DAY, false, Some((0, false))),
-        (Standing::Settled, 0, false, None),
-        (new_since(0), 999, true, Some((0, false))),
-        (new_since(0), DAY, true, Some((-DAY, false))),
-        (Standing::Disputed, DAY, true, Some((-DAY, false))),
-        (Standing::Unset, DAY, true, Some((0, false))),
+    for (standing, behind_ms, expected) in [
+        (Standing::Settled, 999, None),
+        (Standing::Settled, 1000, Some((-1000, true))),
+        (new_since(0), 999, Some((0, false))),
+        (new_since(0), DAY, Some((-DAY, false))),
+        (Standing::Disputed, DAY, Some((-DAY, false))),
+        (Standing::Unset, DAY, Some((0, false))),
     ] {
         let expected = expected.map(|(ms, settled)| Reading {
             time: noon_and(ms),
             settled,
         });
-        let found = standing.reading(NOON, noon_and(-behind_ms), is_stored);
-        assert_eq!(found, expected, "{standing:?} {behind_ms} {is_stored}");
+        let found = standing.reading(NOON, noon_and(-behind_ms));
+        assert_eq!(found, expected, "{standing:?} {behind_ms}");
     }
 }

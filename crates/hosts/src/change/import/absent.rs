@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::change::{Command, ImportRow};
+use crate::change::ImportRow;
 use crate::failover::{Failover, with_failover};
 use crate::host::{HostFields, HostId};
 use crate::projection::Projection;
@@ -13,8 +13,6 @@ use crate::value::Aliases;
 pub struct Absent(pub u16);
 
 impl Absent {
-    /// The first record format whose nodes keep absent fields. Earlier versions clear them.
-    pub const FORMAT: u32 = 13;
     /// The aliases.
     pub const ALIASES: u16 = 1;
     /// The tags.
@@ -55,14 +53,6 @@ impl Absent {
     /// Whether it has one of these fields.
     pub const fn includes(self, fields: u16) -> bool {
         self.0 & fields != 0
-    }
-
-    /// Whether `host` may have a value in one of these fields.
-    pub fn concerns(self, host: &HostFields) -> bool {
-        let empty = HostFields::new(host.data.clone(), host.hostname.clone());
-        let mut filled = empty.clone();
-        self.fill(&mut filled, host);
-        filled != empty || (self.includes(Self::FAILOVER) && host.failover().is_some())
     }
 
     /// Gives `row` these fields of `old`.
@@ -148,33 +138,4 @@ pub(super) fn completed(hosts: &Projection, rows: &[ImportRow]) -> Vec<HostField
         }
     }
     fields
-}
-
-impl Command {
-    /// Whether it is an import of a file that lacks a column.
-    pub fn has_absent_fields(&self) -> bool {
-        match self {
-            Self::IfUnchanged { import, .. } => import.has_absent_fields(),
-            Self::ImportHosts { rows, .. } => rows.first().is_some_and(|row| row.absent.0 != 0),
-            _ => false,
-        }
-    }
-
-    /// The same import with the absent fields as `hosts` has them, for a leader that would clear them. `None` if no
-    /// row needs one.
-    pub fn with_absent_fields(&self, hosts: &Projection) -> Option<Self> {
-        if let Self::IfUnchanged { since, import } = self {
-            let (since, import) = (*since, import.with_absent_fields(hosts)?.into());
-            return Some(Self::IfUnchanged { since, import });
-        }
-        let mut command = self.clone();
-        let mut is_changed = false;
-        if let Self::ImportHosts { rows, .. } = &mut command {
-            for (fields, row) in completed(hosts, rows).into_iter().zip(rows) {
-                is_changed |= row.host != fields;
-                (row.host, row.absent) = (fields, Absent::default());
-            }
-        }
-        is_changed.then_some(command)
-    }
 }

@@ -57,8 +57,6 @@ pub(crate) struct Peer {
     pub(crate) is_unread: bool,
     /// Whether a virtual IP prefers its machine.
     pub(crate) is_preferred: bool,
-    /// Whether its node is too old to give it the record that reveals a forwarding loop.
-    pub(crate) lacks_marker: bool,
 }
 
 impl Site {
@@ -268,30 +266,20 @@ impl Site {
 impl Peer {
     fn of(node: &NodeStatus) -> Option<Self> {
         let check = node.resolver.as_ref()?;
-        let (upstream, lines) = match &check.site_settings {
-            Some(settings) => (&settings.upstream_servers, settings.domain_rules.clone()),
-            // Version 0.7 reports only the names of its domains. The general one is the last.
-            None => {
-                let domain = check.short_name_domains.last();
-                (
-                    &check.upstream_servers,
-                    Vec::from_iter(domain.map(|domain| format!("domain={domain}\nexpand-hosts"))),
-                )
-            }
-        };
+        let settings = check.site_settings.clone().unwrap_or_default();
         Some(Self {
             name: node.name.clone(),
             kind: diagnosis::wire::machine(node).connection.kind,
             address: lan_address(&check.address, &node.address),
-            upstream: upstream.iter().filter_map(|ip| ip.parse().ok()).collect(),
-            rules: DomainRules::parse(&lines),
+            upstream: settings
+                .upstream_servers
+                .iter()
+                .filter_map(|ip| ip.parse().ok())
+                .collect(),
+            rules: DomainRules::parse(&settings.domain_rules),
             own_names: check.unmigrated_names.clone(),
             is_preferred: node.vips.iter().any(|vip| vip.prefer),
-            lacks_marker: check.site_settings.is_none(),
-            is_unread: check
-                .site_settings
-                .iter()
-                .any(|settings| settings.is_unread),
+            is_unread: settings.is_unread,
         })
     }
 }
@@ -446,7 +434,6 @@ mod tests {
             }
             let status = StatusResponse {
                 nodes: vec![node],
-                usable_format: hosts::FormatLevel::MACHINES,
                 ..StatusResponse::default()
             };
             let site = Site::of(2, None, &home(), judge(&Reports::of(&status)).machines);

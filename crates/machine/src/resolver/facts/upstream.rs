@@ -137,15 +137,11 @@ fn bypassed(earlier: &[IpAddr], servers: &[SocketAddr], site: &Site) -> Option<S
     ))
 }
 
-/// The note for private servers that may forward to a resolver without the marker.
+/// The note for private servers that may forward to AdGuard Home, which cannot answer the test for a loop.
 fn untested(servers: &[SocketAddr], site: &Site) -> Option<String> {
-    let why = if site.has_adguard {
-        "AdGuard Home cannot answer the test. Check that this server does not ask AdGuard Home"
-            .to_owned()
-    } else {
-        let name = &site.others().find(|peer| peer.lacks_marker)?.name;
-        format!("{name} runs an earlier version. Upgrade it, and run `router-hosts doctor`")
-    };
+    if !site.has_adguard {
+        return None;
+    }
     let private = servers
         .iter()
         .map(SocketAddr::ip)
@@ -155,7 +151,8 @@ fn untested(servers: &[SocketAddr], site: &Site) -> Option<String> {
         return None;
     }
     Some(format!(
-        "Whether {} forwards queries back to the cluster is unknown, because {why}.",
+        "Whether {} forwards queries back to the cluster is unknown, because AdGuard Home cannot answer the test. \
+         Check that this server does not ask AdGuard Home.",
         private.join(" or ")
     ))
 }
@@ -434,20 +431,16 @@ mod tests {
     }
 
     #[test]
-    fn a_private_server_is_untested_beside_a_resolver_without_the_marker() {
-        for (ip, lacks_marker, expected) in [
+    fn a_private_server_is_untested_beside_adguard_home() {
+        for (ip, has_adguard, expected) in [
             ([10, 0, 0, 1], true, true),
             ([10, 0, 0, 1], false, false),
             ([203, 0, 113, 1], true, false),
         ] {
-            let mut site = Site::default();
-            site.peers.push(Peer {
-                lacks_marker,
-                ..Peer::default()
-            });
-            assert_eq!(untested(&[(ip, 53).into()], &site).is_some(), expected);
-            site.peers.clear();
-            site.has_adguard = lacks_marker;
+            let site = Site {
+                has_adguard,
+                ..Site::default()
+            };
             assert_eq!(untested(&[(ip, 53).into()], &site).is_some(), expected);
         }
     }

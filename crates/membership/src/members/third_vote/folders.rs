@@ -39,7 +39,7 @@ pub struct FolderTest {
 pub struct FolderProblem {
     /// The cause, with the next step.
     pub text: String,
-    /// Whether the folder is read-only for the node; `None` if the node is older than 0.7.
+    /// Whether the folder is read-only for the node.
     pub is_read_only: Option<bool>,
 }
 

@@ -20,6 +20,36 @@ pub(in super::super) fn open(survey: &Survey) -> Vec<OpenAlarm> {
         .collect()
 }
 
+/// The short form of an alarm, as version 0.10.0 writes it.
+fn short_line(open: &OpenAlarm) -> String {
+    let finding = open.finding.as_ref().unwrap();
+    let ending = match Code::parse(&finding.code).unwrap() {
+        Code::VipUnheld | Code::VipStranger | Code::VipHolders => " has one holder again.",
+        Code::VipUnanswered | Code::VipNoTcp | Code::VipClaimed => {
+            " has one holder, and no machine misses its answers."
+        }
+        Code::VipLoss => " loses no packets between its machines any more.",
+        Code::VipVacant => " has a machine again.",
+        Code::RouterWrong | Code::RouterSilent | Code::RouterUnattended => {
+            " answers like the cluster again."
+        }
+        Code::NameDown => " has a healthy address again, or is no longer checked.",
+        Code::NameMoved => " is no longer on a standby because of a failure.",
+        Code::AddressDown => " is up again, or is no longer in use.",
+        Code::AnswerFails => ", is up for that site again, or is no longer answered.",
+        _ => "",
+    };
+    let mut text = open.text_at_end.clone();
+    // The object of a summary is no name, and begins no text.
+    if !ending.is_empty() && !finding.object.starts_with('(') {
+        text = format!("{}{ending}", finding.object);
+    }
+    if finding.was_alone {
+        text += " The node had decided alone.";
+    }
+    format!("{}\t{}\t{text}", open.kind, open.node)
+}
+
 type Change<'a> = &'a dyn Fn(&mut Survey);
 
 /// Checks the end of the first alarm of `fault` in each later state; an empty text stands for no end.
@@ -27,8 +57,7 @@ type Change<'a> = &'a dyn Fn(&mut Survey);
 fn check(fault: Change<'_>, later: &[(Change<'_>, &str)]) {
     let open = open(&survey(fault)).remove(0);
     let expected = Vec::from_iter(later.iter().map(|(_, text)| *text));
-    // An alarm that is open at an upgrade has the earlier form.
-    for line in [open.line(), open.earlier_line()] {
+    for line in [open.line(), short_line(&open)] {
         let open = OpenAlarm::parse(&open.id, &line);
         let end =
             |(state, _): &(Change<'_>, &str)| survey(state).end(CLUSTER, &open).unwrap_or_default();

@@ -469,19 +469,6 @@ pub(super) const ROWS: &[Row] = &[
         alarms: &[],
     },
     Row {
-        code: Code::HookOutdated,
-        cause: |s| {
-            node(s, 2).hooks.push(Hook {
-                is_outdated: true,
-                ..Hook::default()
-            });
-        },
-        verdict: "healthy",
-        explanation: "all 3 nodes answer; a hook of an earlier version can stop the resolver on n2: run `router-hosts dns \
-                      connect --apply` there",
-        alarms: &[],
-    },
-    Row {
         code: Code::SecondaryWrong,
         cause: |s| {
             let port = node(s, 2).dns.get_or_insert_default();

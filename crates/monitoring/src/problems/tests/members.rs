@@ -79,6 +79,14 @@ pub(super) const ROWS: &[Row] = &[
         alarms: &[],
     },
     Row {
+        code: Code::NodeTooOld,
+        cause: |s| node(s, 3).version = "0.9.0".into(),
+        verdict: "degraded",
+        explanation: "n3 runs version 0.9.0, which is too old for this cluster: install version 0.10.0 there first, and then \
+                      upgrade it (docs/operate/upgrade.md)",
+        alarms: &[],
+    },
+    Row {
         code: Code::NodeAlone,
         cause: |s| {
             pair(s);

@@ -112,15 +112,6 @@ fn a_closed_resolver_degrades_if_the_router_sends_devices_there() {
     );
 }
 
-#[test]
-fn a_client_corrects_an_earlier_node_that_calls_wrong_answers_healthy() {
-    let mut answer = shown(&sound_home(false)).answer;
-    add_name(&mut answer.routers[0].report.get_or_insert_default().differences);
-    let shown = Status::from(answer);
-    assert_eq!(shown.verdict.as_str(), "degraded");
-    assert_eq!(shown.dns.problem, Some(0));
-}
-
 fn homes(changes: Vec<Change>, changes_min: usize) -> impl Strategy<Value = Survey> {
     let changes = prop::collection::vec((prop::sample::select(changes), 1..=3_u64), changes_min..6);
     (any::<bool>(), changes).prop_map(|(has_vip, changes)| {
@@ -139,7 +130,6 @@ fn sound_home(has_vip: bool) -> Survey {
             vips(home, &[State::Holds, State::Standby]);
         }
         for id in 1..=3 {
-            node(home, id).has_codes = true;
             test_unbound(home, id, Outcome::Answered);
             at_vip(home, id, |vip| {
                 vip.cause.clear();

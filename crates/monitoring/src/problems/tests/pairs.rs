@@ -83,10 +83,10 @@ fn a_node_that_restarts_alone_needs_no_second_confirmation() {
 }
 
 #[test]
-fn an_earlier_version_is_offered_a_recovery() {
-    let mut earlier = survey(one_is_dead);
-    node(&mut earlier, 1).other_of_pair = 0;
-    assert!(status(&earlier).1.contains("cluster recover"));
+fn a_node_that_cannot_continue_alone_is_offered_a_recovery() {
+    let mut unpaired = survey(one_is_dead);
+    node(&mut unpaired, 1).other_of_pair = 0;
+    assert!(status(&unpaired).1.contains("cluster recover"));
 }
 
 #[test]

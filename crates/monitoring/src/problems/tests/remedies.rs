@@ -85,7 +85,6 @@ BackupMissing n3: sudo router-hosts backup schedule '/mnt/nas/dns backups'
 DeletedNameAnswered n1: sudo router-hosts migrate
 DestinationFails : router-hosts alarm test phone
 FollowRepeated n2: sudo router-hosts dns follow
-HookOutdated n2: sudo router-hosts dns connect --apply
 HostsSaved n2: sudo router-hosts import /data/saved-hosts-41.json --base /data/saved-base-41.json
 MachineNameUnshared n1: sudo router-hosts vip add 10.0.0.53 --prefer
 MigrationUnfinished n1: sudo router-hosts migrate

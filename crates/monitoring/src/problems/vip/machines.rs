@@ -117,7 +117,7 @@ fn upstream_fault(
         .vips
         .iter()
         .find(|report| report.upstream_answers == Some(false))?;
-    // The report of a standby is no evidence that the Internet works: in version 0.4, it asks every 5 minutes.
+    // The report of a standby is no evidence that the Internet works.
     let shows_internet = |report: &VirtualAddress| {
         report.is_here
             && report.upstream_answers == Some(true)

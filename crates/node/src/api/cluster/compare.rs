@@ -65,8 +65,7 @@ impl ClusterApi {
                 "it does not answer".to_owned()
             } else {
                 match handles.peers.compare(id, request.clone(), deadline).await {
-                    Ok(Some(comparison)) => return Ok(comparison),
-                    Ok(None) => "it has an earlier version".to_owned(),
+                    Ok(comparison) => return Ok(comparison),
                     Err(error) => error.to_string(),
                 }
             };

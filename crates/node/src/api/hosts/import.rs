@@ -134,7 +134,7 @@ impl HostsApi {
         deadline: Instant,
     ) -> Result<Response<AnswerStream<v1::ImportHostsResponse>>, ImportFailure> {
         let seen = self.hosts_here(call).await;
-        let write_request = self.import_request(call, import.with_condition()).await?;
+        let write_request = self.write_request(call, import.with_condition())?;
         let written = self.submit(call, write_request, deadline).await;
         let answer = written.map_err(|error| import.refused(&error))?;
         let Outcome::Imported(counts) = &answer.outcome else {

@@ -70,7 +70,7 @@ async fn merge_once(
     if arguments.dry_run {
         let mut warnings = Vec::new();
         if has_steps {
-            warnings = client.preview_plan(&parts).await?.unwrap_or_default();
+            warnings = client.preview_plan(&parts).await?;
         }
         output.warn(&warnings);
         let revision = planned_at.get();
@@ -88,7 +88,6 @@ async fn merge_once(
     }
     let mut revision = Some(planned_at);
     if has_steps {
-        client.require_plans().await?;
         revision = client
             .apply_plan(&parts, &request.key)
             .await

@@ -5,10 +5,9 @@ use crate::api::call::Call;
 use crate::api::grpc_status;
 use crate::api::hosts::HostsApi;
 use hosts::{
-    ConflictMode, Consequences, FormatLevel, ImportRow, ImportedFile, Projection, Role,
-    WarningCode, counted, sort,
+    ConflictMode, Consequences, ImportRow, ImportedFile, Projection, Role, WarningCode, counted,
+    sort,
 };
-use monitoring::cluster_status::usable_format;
 use raft_store::blocking::run_blocking;
 use tonic::Status;
 
@@ -19,20 +18,13 @@ impl HostsApi {
         call: &Call,
         mut rows: Vec<ImportRow>,
     ) -> Result<(Vec<ImportRow>, Option<String>), Status> {
-        if !rows
+        let has_macs = rows
             .iter()
-            .any(|row| row.host.mac.is_some() || row.clears_mac)
-        {
+            .any(|row| row.host.mac.is_some() || row.clears_mac);
+        if !has_macs || call.by.role == Role::Admin {
             return Ok((rows, None));
         }
         let hosts = self.hosts_here(call).await;
-        let why = match call.by.role {
-            Role::Admin if self.members_read_macs(&hosts).await => return Ok((rows, None)),
-            Role::Admin => {
-                "not all nodes are known to read MAC addresses: import the file again with `--conflict replace` when all are upgraded and running"
-            }
-            _ => "only an admin may change reservations",
-        };
         let leave_out = move || {
             let changes = rows
                 .iter_mut()
@@ -43,18 +35,14 @@ impl HostsApi {
                 1 => "address of 1 host is".to_owned(),
                 _ => format!("addresses of {} are", counted(changes, "host")),
             };
-            let warning = (changes > 0).then(|| format!("the MAC {what} left out, because {why}"));
+            let warning = (changes > 0).then(|| {
+                format!("the MAC {what} left out, because only an admin may change reservations")
+            });
             (rows, warning)
         };
         run_blocking(self.work, leave_out)
             .await
             .map_err(grpc_status::internal)
-    }
-
-    async fn members_read_macs(&self, hosts: &Projection) -> bool {
-        let level = hosts.position().level.map_or(0, |it| it.format);
-        level >= FormatLevel::RESERVATIONS
-            || usable_format(&self.status.status(false).await.nodes) >= FormatLevel::RESERVATIONS
     }
 }
 
