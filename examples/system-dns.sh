@@ -4,7 +4,7 @@
 #   router-hosts dev --system-dns --require-faults --run sh examples/system-dns.sh [PORT]
 #
 # It starts two web servers on loopback with python3. It prints every step and stops at the first surprise.
-# To test the retry of your own program, use retry/dns-test.sh.
+# To test your own program, use `router-hosts dev --test`: docs/guides/ci.md.
 set -eu
 
 : "${ROUTER_HOSTS_DNS:?run this script with: router-hosts dev --system-dns --run sh examples/system-dns.sh}"

@@ -172,10 +172,6 @@ fn two_routers_with_openwrt_share_names() {
 fn a_job_in_ci_meets_its_fault() {
     let runner = Machine::boot();
     let mut guide = Guide::open("guides/ci.md");
-    let script = guide.block("## Write the job");
-    runner.run(&format!("cat >/tmp/dns-test.sh <<'END'\n{script}END"));
-    for heading in ["## Run it", "## Try a failure"] {
-        guide.follow(heading, &[("runner", &runner)]);
-    }
+    guide.follow("## Try it", &[("runner", &runner)]);
     guide.end();
 }

@@ -1,7 +1,7 @@
-//! `dev --system-dns`, its example, and the jobs in the manual.
+//! `dev --system-dns` and `dev --test`, their examples, and the jobs in the manual.
 //!
-//! Each test is a function of `system_dns/cases.sh`. It runs on a machine of namespaces, with only loopback and a copy of
-//! /etc, so no query and no change reaches the real one.
+//! Each test is a function of `system_dns/cases.sh` or `judging.sh`. It runs on a machine of namespaces, with only loopback
+//! and a copy of /etc, so no query and no change reaches the real one.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
@@ -18,7 +18,7 @@ const REPOSITORY: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
 #[track_caller]
 fn run(case: &str, files: &[(&str, String)]) {
     needs::namespaces(&["--mount", "--net", "--user"]);
-    needs::programs(&["cc", "curl", "musl-gcc", "node", "python3", "sudo"]);
+    needs::programs(&["cc", "curl", "jq", "musl-gcc", "node", "python3", "sudo"]);
     let _permit = ClusterPermit::take();
     let dir = tempfile::tempdir().unwrap();
     fs::set_permissions(dir.path(), fs::Permissions::from_mode(0o777)).unwrap();
@@ -41,7 +41,7 @@ fn run(case: &str, files: &[(&str, String)]) {
         .current_dir(dir.path())
         .env_clear()
         .env("PATH", std::env::var_os("PATH").unwrap());
-    let output = CommandOutput::of(output_within(&mut machine, Duration::from_secs(120)));
+    let output = CommandOutput::of(output_within(&mut machine, Duration::from_secs(240)));
     assert_eq!(output.status, 0, "{}\n{}", output.stdout, output.stderr);
 }
 
@@ -87,19 +87,8 @@ fn without_root_a_server_sees_its_clients_at_localhost() {
 }
 
 #[test]
-fn the_script_of_the_guide_fails_without_a_retry() {
-    run(
-        "retry_in_the_guide",
-        &[("dns-test.sh", block("# dns-test.sh\n"))],
-    );
-}
-
-#[test]
-fn the_script_of_the_guide_fails_if_the_application_crashes_after_the_heal() {
-    run(
-        "end_of_the_application",
-        &[("dns-test.sh", block("# dns-test.sh\n"))],
-    );
+fn a_script_with_assertions_fails_without_a_retry() {
+    run("own_test", &[]);
 }
 
 #[test]
@@ -113,25 +102,41 @@ fn a_fault_that_the_c_library_absorbs_gives_a_warning_or_a_failure() {
 }
 
 #[test]
-fn the_examples_in_python_and_node_fail_without_their_retry() {
-    assert_eq!(
-        include_str!("../../examples/retry/dns-test.sh"),
-        format!("# dns-test.sh\n{}", block("# dns-test.sh\n"))
-    );
-    run("retry_in_python_and_node", &[]);
+fn a_sound_program_passes_and_three_usual_bugs_fail_their_scenarios() {
+    run("sound_program_and_usual_bugs", &[]);
 }
 
 #[test]
-fn the_second_job_of_the_guide_fails_an_application_that_keeps_the_old_address() {
-    let mut lines = include_str!("../../docs/guides/ci.md").lines();
-    let command = lines.find(|line| line.contains("--run sh move-test.sh"));
-    run("moved_name", &[("run.sh", command.unwrap().to_owned())]);
+fn the_other_bugs_of_the_example_fail_their_scenarios() {
+    run("other_bugs", &[]);
 }
 
 #[test]
-fn the_examples_in_java_and_go_fail_without_their_retry() {
+fn sound_programs_in_go_node_and_java_pass() {
     needs::programs(&["go", "java", "javac"]);
-    run("retry_in_java_and_go", &[]);
+    run("other_languages", &[]);
+}
+
+#[test]
+fn nginx_passes_only_with_its_resolver() {
+    needs::programs(&["nginx"]);
+    run("nginx_as_a_proxy", &[]);
+}
+
+#[test]
+fn the_backend_of_a_test_can_have_a_name_ipv6_or_tls() {
+    needs::programs(&["openssl"]);
+    run("ways_to_the_backend", &[]);
+}
+
+#[test]
+fn a_run_that_can_test_nothing_names_the_cause_and_does_not_pass() {
+    run("nothing_to_test", &[]);
+}
+
+#[test]
+fn the_children_of_a_tested_program_end_after_each_scenario_and_at_ctrl_c() {
+    run("children_end", &[]);
 }
 
 #[test]
@@ -157,7 +162,6 @@ fn the_shell_lines_of_the_jobs_in_the_manual_work() {
         lines.collect::<Vec<_>>().join("\n")
     };
     let files = [
-        ("dns-test.sh", block("# dns-test.sh\n")),
         (
             "github.sh",
             shell_lines("# .github/workflows/dns.yml\n", "- run: "),

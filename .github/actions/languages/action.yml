@@ -8,6 +8,6 @@ runs:
     - uses: actions/setup-node@v4
       with: { node-version: 26 }
     - uses: actions/setup-go@v6
-      with: { go-version-file: examples/retry/go.mod, cache: false }
+      with: { go-version-file: examples/dns-test/go.mod, cache: false }
     - uses: actions/setup-java@v5
       with: { distribution: temurin, java-version: 25 }

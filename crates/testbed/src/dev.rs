@@ -2,7 +2,7 @@
 //!
 //! The nodes are `serve` processes of this program, each with its own directory, certificate and hosts file
 //! ([`layout`], [`certificates`], [`process`]). Once they form a cluster, `dev` imports a hosts file, runs a command,
-//! or displays the nodes until a signal arrives ([`live_table`]). Meanwhile `chaos` sends requests for faults through a
+//! judges a program ([`dns_test`]), or displays the nodes until a signal arrives ([`live_table`]). Meanwhile `chaos` sends requests for faults through a
 //! socket ([`control`], [`faults`]). At the end all nodes are shut down gracefully. Every step waits for a state,
 //! with a time limit.
 
@@ -12,6 +12,7 @@ pub(crate) mod control;
 mod data_dir;
 mod detach;
 pub(crate) mod dns;
+pub(crate) mod dns_test;
 mod example;
 mod failure;
 mod faults;
@@ -53,6 +54,7 @@ use client::output::Output;
 use cluster::ClusterClient;
 use control::{Answer, Control, FaultRejection, FaultReply, RejectionKind};
 use data_dir::ClusterDir;
+use dns_test::DnsTest;
 use failure::io_failure;
 use faults::FaultRunner;
 use faults::active::StartTimes;
@@ -67,7 +69,6 @@ use system_dns::SystemDns;
 use web::WebAccess;
 
 /// The options of `dev`.
-#[derive(Debug)]
 pub(crate) struct DevOptions {
     /// The directory of the cluster. Without it, a temporary one is used and removed after a clean end.
     pub(crate) dir: Option<PathBuf>,
@@ -99,8 +100,17 @@ pub(crate) struct DevOptions {
     pub(crate) then: WhenReady,
 }
 
+impl DevOptions {
+    /// The output for what the user must know also with `--test`, which silences the `usual` one.
+    const fn warnings<'a>(&'a self, usual: &'a Output) -> &'a Output {
+        match &self.then {
+            WhenReady::Test(test) => test.progress.output(),
+            _ => usual,
+        }
+    }
+}
+
 /// What `dev` does once the cluster is ready.
-#[derive(Debug)]
 pub(crate) enum WhenReady {
     /// Displays the nodes until a signal arrives.
     Watch,
@@ -115,6 +125,8 @@ pub(crate) enum WhenReady {
         program: OsString,
         args: Vec<OsString>,
     },
+    /// Runs the scenarios of `--test`, and stops.
+    Test(Box<DnsTest>),
 }
 
 /// Runs a cluster until its end, and returns the exit status.
@@ -124,6 +136,10 @@ pub(crate) enum WhenReady {
 pub(crate) async fn run(options: DevOptions, output: &Output) -> Result<u8, Failure> {
     check_readable(options.import.as_deref())?;
     owner::check(options.exit_with)?;
+    if let WhenReady::Test(test) = &options.then {
+        test.check_port()?;
+    }
+    let warnings = options.warnings(output);
     let mut signals = Signals::listen()
         .map_err(|cause| io_failure(reasons::SIGNALS, "cannot listen for signals", &cause))?;
     let program = env::current_exe().map_err(|cause| {
@@ -145,7 +161,9 @@ pub(crate) async fn run(options: DevOptions, output: &Output) -> Result<u8, Fail
     };
     let temporary = options.dir.is_none().then(|| dir.path());
     let sweeper = match options.then {
-        WhenReady::Run { .. } => Sweeper::start(options.system_dns.is_some(), temporary, output)?,
+        WhenReady::Run { .. } | WhenReady::Test(_) => {
+            Sweeper::start(options.system_dns.is_some(), temporary, warnings)?
+        }
         _ => Sweeper::default(),
     };
     signals.watch(Owner::new(options.exit_with, dir.lock_file()));
@@ -185,7 +203,7 @@ pub(crate) async fn run(options: DevOptions, output: &Output) -> Result<u8, Fail
     let ran = cluster.run_to_end(&options, &ready_files).await;
     drop(ready_files);
     if let Some(cause) = cluster.signals.abandoned {
-        output.note(&format!("dev: {cause}: stopping"));
+        warnings.note(&format!("dev: {cause}: stopping"));
     }
     let stopped = cluster.stop(ran.is_ok()).await;
     let ended = match (ran, stopped) {
@@ -202,7 +220,7 @@ pub(crate) async fn run(options: DevOptions, output: &Output) -> Result<u8, Fail
     let stop_requests = std::mem::take(&mut cluster.stop_requests);
     drop(cluster);
     if let Some(kept) = dir.release(keeps_data(&ended)) {
-        output.note(&format!(
+        warnings.note(&format!(
             "dev: logs and data are kept in {}",
             kept.display()
         ));

@@ -9,6 +9,8 @@ pub(crate) mod chaos_run;
 #[cfg(feature = "dev")]
 pub(crate) mod dev;
 #[cfg(feature = "dev")]
+pub(crate) mod dns_test;
+#[cfg(feature = "dev")]
 mod queries;
 #[cfg(feature = "dev")]
 mod ready;

@@ -152,7 +152,7 @@ client = socket.create_connection(server.getsockname())
 print("the client is", server.accept()[1][0])'
 }
 
-# job STATUS TEXT COMMAND: as `ends`, with the options of the guide. The report agrees with the status.
+# job STATUS TEXT COMMAND: as `ends`, with --require-faults and --junit. The report agrees with the status.
 job() {
     expected=$1 text=$2
     shift 2
@@ -162,37 +162,6 @@ job() {
     else
         grep "<failure .*$text" report.xml
     fi
-}
-
-# needs_its_retry COMMAND: this program of examples/retry passes, and fails without its retry or with a crash after the heal.
-needs_its_retry() {
-    job 0 '^127.0.0.9$' sh "$examples/retry/dns-test.sh" "$@"
-    job 1 'has not printed: ^127.0.0.9' sh "$examples/retry/dns-test.sh" "$@" --no-retry
-    job 1 'has ended with status 3' sh "$examples/retry/dns-test.sh" sh -c '"$@" && exit 3' crash "$@"
-}
-
-retry_in_python_and_node() {
-    needs_its_retry python3 "$examples/retry/app.py"
-    needs_its_retry node "$examples/retry/app.mjs"
-    [ "$(grep -c Java log)" = 0 ]
-}
-
-moved_name() {
-    cp "$examples"/reconnect/* .
-    sh -e run.sh
-    [ "$(grep -c '<failure' report.xml)" = 0 ]
-    for bug in 'resolve-once:has not looked db.lan up again' 'keep-address:has not printed: connected to 127.0.0.10'; do
-        ends 1 "${bug#*:}" root --junit report.xml --run env PATIENCE=3 sh move-test.sh python3 app.py "--${bug%%:*}"
-        grep "<failure .*${bug#*:}" report.xml
-    done
-}
-
-retry_in_java_and_go() {
-    PATH=$PATH:$path_of_caller
-    needs_its_retry java "$examples/retry/App.java"
-    # Without cgo, Go uses its own resolver.
-    GOCACHE=$(realpath -m "$examples/../target/go") CGO_ENABLED=0 go build -o app "$examples/retry/app.go"
-    needs_its_retry ./app
 }
 
 # `dev` warns of each fault that one lookup outlasts, also if the test hides the output of `chaos`.
@@ -241,38 +210,35 @@ weak_faults() {
     job 0 '^retry$' sh -e weak.sh '--timeout --for 5s' 'until timeout 1 ./glibc db.lan; do echo retry; done'
 }
 
-retry_in_the_guide() {
-    for compiler in 'musl-gcc -static' cc; do
-        $compiler -o lookup "$here/lookup.c"
-        job 0 '^127.0.0.9$' sh dns-test.sh sh -c 'until ./lookup db.lan; do echo cannot resolve db.lan; sleep 0.1; done'
-        job 1 'has not printed: ^127.0.0.9' sh dns-test.sh sh -c './lookup db.lan || echo cannot resolve db.lan'
-    done
+# A test of one's own asserts that the program has asked again after a fault.
+own_test() {
+    cc -o lookup "$here/lookup.c"
+    cat >own.sh <<'END'
+set -e
+echo '127.0.0.9 db.lan db' | router-hosts host import - --wait -f table
+getent hosts db.lan
+router-hosts chaos dns db.lan $1 -f table
+eval "$2" || echo cannot resolve db.lan
+router-hosts chaos heal -f table
+eval "${3-}"
+router-hosts assert queried db.lan --type A --answered --since fault --junit report.xml -f table
+END
+    job 0 'queried passed' sh own.sh --servfail './lookup db.lan' './lookup db.lan'
 
-    # Another program has met the fault. The log of the last run does not count.
-    sed '/chaos dns/a ./lookup db.lan || true' dns-test.sh >other.sh
-    job 1 'has not printed: cannot resolve' sh other.sh echo 127.0.0.9
-
-    # A lookup before the fault is no retry, whatever the program prints.
-    claim='echo cannot resolve db.lan; echo 127.0.0.9'
-    sed '/host import/a getent hosts db.lan' dns-test.sh >warm.sh
-    ends 1 '0 queries for db.lan with a record and no fault' root --run sh warm.sh sh -c "./lookup db.lan; $claim"
-    [ "$(grep -c '^ *[{"]' log)" = 0 ]
-
-    # An alias is imported, too. A failure has its last output in the report, and the hints in the log.
-    sed 's/db.lan. |/db.lan db'"'"' |/' dns-test.sh >alias.sh
-    job 1 'has the alias' sh alias.sh sh -c 'getent hosts db && echo has the alias; getent hosts example.com db.lan'
+    # A lookup before the fault is no retry. A failure has its last output in the report, and the hints in the log.
+    job 1 'has the alias' sh own.sh --servfail 'getent hosts db && echo has the alias; getent hosts example.com db.lan'
+    grep '0 queries for db.lan with a record and no fault' log
     grep 'last query for db.lan has met the fault.*check that it retries' log
     grep 'asked for example.com.*--dns-upstream' log
+    [ "$(grep -c '^ *[{"]' log)" = 0 ]
 
     # The late answer is sent after the client has given up.
-    sed 's/--servfail/--delay 500ms/' dns-test.sh >late.sh
-    ends 1 '0 queries for db.lan with a record and no fault' root --run sh late.sh sh -c \
-        "timeout 0.3 getent ahostsv4 db.lan; router-hosts assert queried db.lan --result noerror --within 1s; $claim"
+    ends 1 '0 queries for db.lan with a record and no fault' root --run sh own.sh '--delay 500ms' \
+        'timeout 0.3 getent ahostsv4 db.lan; router-hosts assert queried db.lan --result noerror --since fault --within 1s'
 
     # With each of these settings, one lookup of glibc would outlast the fault.
     printf 'search .\noptions attempts:3\n' >>/etc/resolv.conf
-    sed 's/--servfail/--refused --times 2/' dns-test.sh >counted.sh
-    set -- sh counted.sh sh -c "getent hosts db.lan; $claim"
+    set -- sh own.sh '--refused --times 2' 'getent hosts db.lan'
     for variable in RES_OPTIONS=attempts:3 LOCALDOMAIN=.; do
         (export "${variable?}" && ends 1 '0 queries for db.lan with a record and no fault' root --run "$@")
         grep "runs without ${variable%=*}," log
@@ -292,26 +258,13 @@ retry_in_the_guide() {
 # An application that has resolved the name after the heal, and has printed nothing about that yet.
 retried='until getent hosts db.lan >address; do echo cannot resolve db.lan; sleep 0.1; done'
 
-end_of_the_application() {
-    job 1 'has ended with status 3' sh dns-test.sh sh -c "$retried; cat address; sleep 1; exit 3"
-    job 1 'has ended with status 137' sh dns-test.sh sh -c "$retried; cat address; kill -KILL \$\$"
-
-    # A server must keep running.
-    job 0 'queried passed' sh dns-test.sh --keeps-running sh -c "$retried; cat address; sleep 600"
-    job 1 'should keep running' sh dns-test.sh --keeps-running sh -c "$retried; cat address; sleep 1"
-
-    # An error with the address is no recovery, even if the application ignores it.
-    job 1 'has not printed: ^127.0.0.9' sh dns-test.sh sh -c "$retried; node -e 'net.connect(5432, \"db.lan\")'; exit 0"
-    grep 'ECONNREFUSED 127.0.0.9' log
-}
-
 retry_with_pytest() {
     set -- "$python" -B -m pytest -qs -p no:cacheprovider
     router-hosts dev --chaos --system-dns --require-faults --run "$@" "$examples/pytest" >log || { cat log && false; }
     grep '^8 passed in' log
-    export MY_PROGRAM="python3 $examples/retry/app.py"
+    export MY_PROGRAM="$retried; cat address"
     job 0 '^1 passed in' "$@" "$examples/pytest/test_system_dns.py"
-    MY_PROGRAM="$MY_PROGRAM --no-retry"
+    MY_PROGRAM='getent hosts db.lan || echo cannot resolve db.lan'
     job 1 'AssertionError: the program has not recovered' "$@" "$examples/pytest/test_system_dns.py"
     MY_PROGRAM="$retried; echo ECONNREFUSED 127.0.0.9"
     job 1 'AssertionError: the program has not recovered' "$@" "$examples/pytest/test_system_dns.py"
@@ -405,20 +358,8 @@ example() {
     $as_tester router-hosts dev --system-dns --require-faults --run sh system-dns.sh
 }
 
-jobs_of_the_manual() {
-    # An application that tries again.
-    printf '#!/bin/sh\nuntil getent hosts db.lan; do echo cannot resolve db.lan; sleep 0.1; done\n' >my-app
-    chmod 755 my-app
-    before=$(state_of_machine)
-    for job in "$as_tester bash -e github.sh" "$as_container sh -e gitlab.sh"; do
-        # The second run finds the directory and the report of the first.
-        $job
-        $job
-        [ "$(grep -c 'failures="0" errors="0"' report.xml)" = 2 ]
-        rm -r report.xml lab
-        [ "$(state_of_machine)" = "$before" ]
-    done
-}
+# shellcheck source=tests/system/system_dns/judging.sh
+. "$here/judging.sh"
 
 set -x
 "$1"

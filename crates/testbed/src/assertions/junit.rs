@@ -1,6 +1,6 @@
 //! JUnit XML reports for CI systems.
 //!
-//! Every assertion, `chaos run` and command of `dev --run` is a suite with one test, and all suites of a job share one file. The file is
+//! Every assertion, `chaos run`, command of `dev --run` and scenario of `dev --test` is a suite with one test, and all suites of a job share one file. The file is
 //! replaced atomically, so it is complete at any time. A file that this module did not write is never changed.
 //!
 //! The XML is written directly: the available crates depend on a parser, a calendar and random ids, and the binary must
@@ -132,6 +132,21 @@ pub(crate) fn add(path: &Path, case: &Case<'_>) -> Result<(), Failure> {
     })
 }
 
+/// Adds a test that the user has left out. Fails as [`add`].
+#[cfg(feature = "dev")]
+pub(crate) fn add_skipped(
+    path: &Path,
+    command: &str,
+    name: &str,
+    reason: &str,
+) -> Result<(), Failure> {
+    let body = format!("    <skipped message=\"{}\"/>\n", escaped(reason));
+    let counts = r#"failures="0" errors="0" skipped="1""#;
+    change(path, |suites| {
+        suites + &suite(command, name, Duration::ZERO, counts, &body)
+    })
+}
+
 fn change(path: &Path, edit: impl FnOnce(String) -> String) -> Result<(), Failure> {
     let failed = |cause: io::Error| {
         let message = format!("cannot write {}: {cause}", path.display());
@@ -146,9 +161,6 @@ fn change(path: &Path, edit: impl FnOnce(String) -> String) -> Result<(), Failur
 }
 
 fn test_suite(case: &Case<'_>) -> String {
-    let Case { command, .. } = case;
-    let name = escaped(case.name);
-    let time = format!("{:.3}", case.time.as_secs_f64());
     let (failures, errors, body) = match (case.verdict, case.problems) {
         (Ok(()), _) => (0, 0, String::new()),
         (Err(Failure { message, .. }), Some(problems)) => {
@@ -161,8 +173,16 @@ fn test_suite(case: &Case<'_>) -> String {
             (0, 1, format!("    <error message=\"{message}\"/>\n"))
         }
     };
+    let counts = format!(r#"failures="{failures}" errors="{errors}" skipped="0""#);
+    suite(case.command, case.name, case.time, &counts, &body)
+}
+
+/// A suite with one test. `counts` and `body` are XML.
+fn suite(command: &str, name: &str, time: Duration, counts: &str, body: &str) -> String {
+    let name = escaped(name);
+    let time = format!("{:.3}", time.as_secs_f64());
     format!(
-        "<testsuite name=\"router-hosts {command}\" tests=\"1\" failures=\"{failures}\" errors=\"{errors}\" skipped=\"0\" time=\"{time}\">\n  \
+        "<testsuite name=\"router-hosts {command}\" tests=\"1\" {counts} time=\"{time}\">\n  \
          <testcase classname=\"router-hosts.{command}\" name=\"{name}\" time=\"{time}\">\n{body}  </testcase>\n</testsuite>\n"
     )
 }

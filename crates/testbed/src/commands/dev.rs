@@ -1,15 +1,18 @@
 //! The command `dev`: runs a test cluster on this machine.
 
+mod dns_test;
+
 use crate::assertions::junit::{self, Case};
 use crate::chaos;
 use crate::dev::control::Request;
 use crate::dev::dns::DnsOptions;
+use crate::dev::dns_test::backend;
 use crate::dev::last_output::LastOutput;
 use crate::dev::layout::ClusterOptions;
 use crate::dev::node_selector::NodeAction;
 use crate::dev::sites::NodeSite;
 use crate::dev::{self, DevOptions, WhenReady, system_dns};
-use clap::{Args, Subcommand};
+use clap::{ArgGroup, Args, Subcommand};
 use client::command::{ended, in_one_thread};
 use client::flags::Global;
 use client::output::{Format, Output};
@@ -28,6 +31,7 @@ use std::time::Instant;
 #[command(after_help = "\
 Examples:
   router-hosts dev --example
+  router-hosts dev --test db.lan:16379=127.0.0.1:6379 --run ./app
   router-hosts dev --import examples/home.hosts --once
   router-hosts dev --dir lab --import home.hosts
   router-hosts dev --sites berlin,berlin,paris
@@ -41,8 +45,18 @@ and finds this binary first in PATH. `dev` exits with its status. ROUTER_HOSTS_W
 ROUTER_HOSTS_WEB_TOKEN and ROUTER_HOSTS_WEB_CA are the URL, a token and the CA for the REST API, and
 ROUTER_HOSTS_DNS is the address of --dns. --detach prints these variables for `eval`.
 
-`dev` prints tables also in a pipe, because people read the logs of CI jobs. For programs, use
---format json.
+--test starts the program once for each scenario, and judges by its queries and connections:
+  connect       without a fault, it must connect, and again after its connections are closed
+  start         SERVFAIL for 6 s from its start; it must connect afterwards
+  dead-address  the first of two addresses refuses connections; it must use the second
+  move          the name gets another address; it must connect there
+  servfail      SERVFAIL for 6 s while it runs; it must connect afterwards
+  nxdomain      the same with NXDOMAIN
+A program also fails if it exits, or floods the DNS server. The exit status is 0 if it has passed,
+1 if it has failed, and 2 if something was not tested. See docs/guides/ci.md.
+
+Without --test, `dev` prints tables also in a pipe, because people read the logs of CI jobs. For
+programs, use --format json.
 
 While `dev` runs, `router-hosts chaos` can kill, restart and pause nodes. With --chaos it can also
 cut, delay and drop traffic between nodes, and fail their disk writes and hooks.")]
@@ -82,9 +96,13 @@ Example:
         #[arg(long)]
         dir: Option<PathBuf>,
     },
+    /// Send sockets to the `dev --test` that has started this process
+    #[command(hide = true)]
+    Sockets,
 }
 
 #[derive(Args, Default, PartialEq, Debug)]
+#[command(group = ArgGroup::new("dns_server").multiple(true))]
 struct StartArgs {
     /// Number of nodes, 1 to 9 [default: 3, or one for each of --sites]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u8).range(1..=9))]
@@ -104,7 +122,7 @@ struct StartArgs {
     dns: Option<SocketAddr>,
     /// Be the resolver of the command of --run; needs Linux, and changes nothing on the machine.
     /// Without root or sudo, the command has only a loopback of its own
-    #[arg(long, group = "dns_server", requires = "run", conflicts_with_all = ["detach", "once"])]
+    #[arg(long, group = "dns_server", requires = "run", conflicts_with_all = ["dns", "detach", "once"])]
     system_dns: bool,
     /// Ask this DNS server for the names that the cluster lacks [default: no query leaves]
     #[arg(long, value_name = "IP[:PORT]", requires = "dns_server", value_parser = crate::dns_transport::server_address)]
@@ -144,7 +162,9 @@ struct StartArgs {
     /// Fail if --run sets no fault with `chaos dns`, or one that meets no query or that the C library absorbs
     #[arg(long, requires_all = ["run", "dns_server"], conflicts_with_all = ["detach", "once"])]
     require_faults: bool,
-    /// Begin this JUnit XML file anew, and add the result of --run, with the last output of a failure
+    #[command(flatten)]
+    test: dns_test::TestArgs,
+    /// Begin this JUnit XML file anew, and add the result of --run or of each scenario, with the last output of a failure
     #[arg(long, value_name = "FILE", requires = "run", conflicts_with_all = ["detach", "once"])]
     junit: Option<PathBuf>,
     /// Run a command, and stop when it ends; takes the rest of the line
@@ -153,7 +173,12 @@ struct StartArgs {
 }
 
 /// Runs `router-hosts dev` and returns its exit status.
-pub fn run(global: &Global, args: DevArgs) -> ExitCode {
+pub fn run(global: &Global, mut args: DevArgs) -> ExitCode {
+    if args.command.is_none()
+        && let Some(service) = args.start.test.test.take()
+    {
+        return dns_test::run(global, args.dir, service, args.start);
+    }
     let output = client::command::output_without_settings(global).preferring(Format::Table);
     let result = match args.command {
         None => start(args.dir, args.start, &output),
@@ -161,6 +186,9 @@ pub fn run(global: &Global, args: DevArgs) -> ExitCode {
             "`dev stop` has no options of a start: name only --dir",
         )),
         Some(DevCommand::Stop { dir }) => in_one_thread(stop(dir.or(args.dir), &output)),
+        Some(DevCommand::Sockets) => backend::serve_sockets()
+            .map(|()| 0)
+            .map_err(|cause| Failure::of(reasons::LINKS, format!("cannot send a socket: {cause}"))),
     };
     match result {
         Ok(status) => ExitCode::from(status),
@@ -242,6 +270,7 @@ fn options(
         allow_checks,
         once,
         require_faults,
+        test: _,
         junit,
         run,
     } = args;

@@ -3,15 +3,13 @@
 use std::fs;
 use std::net::Ipv4Addr;
 use std::path::Path;
-use std::process::Stdio;
 
-use tokio::io::AsyncWriteExt as _;
 use tokio::net::TcpListener;
 use tokio::task::JoinSet;
 
 use super::failure::io_failure;
 use super::layout::Layout;
-use super::start::own_command;
+use super::start::{own_command, run_silently};
 use client::output::Output;
 use identity::clock::{Clock as _, SystemClock};
 use reports::failure::{Failure, reasons};
@@ -101,22 +99,10 @@ pub(super) async fn fill(
 
 /// Runs a command of this program, and shows its output only if it fails.
 async fn run(program: &Path, layout: &Layout, words: &str, input: &str) -> Result<(), Failure> {
-    let cannot = |cause| io_failure(reasons::PROGRAM, "cannot add the example names", &cause);
     let mut command = own_command(program, layout);
     command.args(["--format", "table"]).args(words.split(' '));
-    command
-        .stdin(Stdio::piped())
-        .stdout(Stdio::null())
-        .stderr(Stdio::piped());
-    let mut child = command.spawn().map_err(cannot)?;
-    if let Some(mut stdin) = child.stdin.take() {
-        stdin.write_all(input.as_bytes()).await.map_err(cannot)?;
-    }
-    let ended = child.wait_with_output().await.map_err(cannot)?;
-    if ended.status.success() {
-        return Ok(());
-    }
-    let why = String::from_utf8_lossy(&ended.stderr);
-    let message = format!("cannot add the example names: {}", why.trim_end());
-    Err(Failure::of(reasons::IMPORT, message).hint("use --example with a new cluster"))
+    run_silently(&mut command, input).await.map_err(|cause| {
+        io_failure(reasons::IMPORT, "cannot add the example names", &cause)
+            .hint("use --example with a new cluster")
+    })
 }

@@ -1,10 +1,10 @@
-//! The end of the output of `--run`, for the report of `--junit`.
+//! The end of the output of `--run`, for the reports of `--junit` and `--test`.
 //!
 //! The output passes through pipes of `dev`. A terminal stays as it is, because programs behave differently without one.
 
 use std::collections::VecDeque;
 use std::fs::File;
-use std::io::{self, IsTerminal as _, PipeWriter, Read as _, Write as _};
+use std::io::{self, IsTerminal as _, PipeWriter, Read as _, Write};
 use std::os::fd::{AsFd as _, BorrowedFd};
 use std::os::unix::fs::MetadataExt as _;
 use std::sync::Arc;
@@ -42,8 +42,20 @@ impl LastOutput {
         Ok(Copying(ended))
     }
 
+    /// Lets `command` print only into this value.
+    pub(crate) fn capture(&self, command: &mut Command) -> io::Result<Copying> {
+        let (running, ended) = mpsc::channel(1);
+        let pipe = self.pipe_to(io::sink(), running)?;
+        command.stdout(pipe.try_clone()?).stderr(pipe);
+        Ok(Copying(ended))
+    }
+
     /// If `target` is closed, the pipe closes too, as the command would have found it without `dev`.
-    fn pipe_to(&self, mut target: File, running: mpsc::Sender<()>) -> io::Result<PipeWriter> {
+    fn pipe_to(
+        &self,
+        mut target: impl Write + Send + 'static,
+        running: mpsc::Sender<()>,
+    ) -> io::Result<PipeWriter> {
         let ((mut reader, writer), last) = (io::pipe()?, self.clone());
         thread::Builder::new()
             .name("output".into())

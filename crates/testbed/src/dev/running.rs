@@ -14,8 +14,8 @@ use super::script::Script;
 use super::signals::{Signals, StopSignal};
 use super::sweeper::Sweeper;
 use super::{
-    DevOptions, INTERVAL, OTHER_CLUSTERS, SCRIPT_LIMIT, WhenReady, example, path_with_program,
-    start, status_of, system_dns, web,
+    DevOptions, INTERVAL, OTHER_CLUSTERS, SCRIPT_LIMIT, WhenReady, dns_test, example,
+    path_with_program, start, status_of, system_dns, web,
 };
 use crate::assertions::junit;
 use crate::ready_file::Ready;
@@ -94,7 +94,7 @@ impl RunningCluster<'_> {
             self.output.note(&format!("dev: DNS at {address}"));
         }
         if let Some(warning) = self.ready.dns.and_then(system_dns::proxy_warning) {
-            self.output.note(&warning);
+            options.warnings(self.output).note(&warning);
         }
         if !matches!(options.then, WhenReady::Run { .. } | WhenReady::Once) {
             for name in system_dns::resolver_variables(self.ready.dns) {
@@ -158,6 +158,10 @@ impl RunningCluster<'_> {
                 }
                 Ok(status)
             }
+            WhenReady::Test(test) => {
+                let signal = dns_test::run(self, test, options.system_dns.as_ref()).await?;
+                Ok(signal.map_or(0, StopSignal::status))
+            }
             WhenReady::Watch => self.watch().await,
         }
     }
@@ -200,7 +204,7 @@ impl RunningCluster<'_> {
         let mut problems = Vec::from_iter(dns.proxy.absorbed().warnings());
         let unmet = Vec::from_iter(dns.proxy.unmet_faults());
         let hint = if unmet.is_empty() {
-            "keep the fault until the program has shown its error, as in docs/guides/ci.md"
+            "keep the fault until the program has shown its error"
         } else {
             problems.push(format!(
                 "no query has met the fault {}",
@@ -262,8 +266,26 @@ impl RunningCluster<'_> {
         }
     }
 
+    /// Handles events until a signal arrives.
+    ///
+    /// # Errors
+    /// A node has exited by itself.
+    pub(super) async fn until_signal(&mut self) -> Result<StopSignal, Failure> {
+        loop {
+            let event = self.event().await;
+            if let Event::Ended(index) = event
+                && let Some(failure) = self.runner.nodes.get(index).and_then(exit_failure)
+            {
+                return Err(failure.hint("run the test again"));
+            }
+            if let Some(signal) = self.handle(event).await {
+                return Ok(signal);
+            }
+        }
+    }
+
     /// A command whose environment selects this cluster and this program.
-    fn command(&self, program: &OsString) -> Command {
+    pub(super) fn command(&self, program: &OsString) -> Command {
         let mut command = Command::new(program);
         for name in OTHER_CLUSTERS {
             command.env_remove(name);

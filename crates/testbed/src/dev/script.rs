@@ -6,7 +6,7 @@
 //! terminal and receives Ctrl-C; on Linux, the sweeper ends the processes that are outside of the group.
 
 use std::io::{self, IsTerminal as _};
-use std::process::ExitStatus;
+use std::process::{ExitStatus, Stdio};
 use std::time::Duration;
 
 use rustix::process::{
@@ -34,7 +34,15 @@ pub(crate) struct Script {
 
 impl Script {
     pub(crate) fn start(command: &mut Command) -> io::Result<Self> {
-        let has_group = !io::stdin().is_terminal();
+        Self::spawn(command, !io::stdin().is_terminal())
+    }
+
+    /// Starts a command without input, which has its own group also at a terminal.
+    pub(crate) fn start_in_group(command: &mut Command) -> io::Result<Self> {
+        Self::spawn(command.stdin(Stdio::null()), true)
+    }
+
+    fn spawn(command: &mut Command, has_group: bool) -> io::Result<Self> {
         if has_group {
             command.process_group(0);
         }

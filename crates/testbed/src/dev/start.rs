@@ -8,6 +8,7 @@ use std::process::{ExitStatus, Stdio};
 use std::sync::Arc;
 
 use identity::clock::{Clock, SystemClock};
+use tokio::io::AsyncWriteExt as _;
 use tokio::process::Command;
 
 use super::cluster::{self, ClusterClient};
@@ -185,6 +186,26 @@ pub(super) fn own_command(program: &Path, layout: &Layout) -> Command {
     command.arg("--config").arg(layout.client_config());
     command.kill_on_drop(true);
     command
+}
+
+/// Runs a command of [`own_command`] with this input. If it fails, the error is its message.
+pub(super) async fn run_silently(command: &mut Command, input: &str) -> io::Result<()> {
+    command
+        .stdin(Stdio::piped())
+        .stdout(Stdio::null())
+        .stderr(Stdio::piped())
+        // Otherwise Ctrl-C would fail the command before `dev` sees the signal.
+        .process_group(0);
+    let mut child = command.spawn()?;
+    if let Some(mut stdin) = child.stdin.take() {
+        stdin.write_all(input.as_bytes()).await?;
+    }
+    let ended = child.wait_with_output().await?;
+    if ended.status.success() {
+        return Ok(());
+    }
+    let message = String::from_utf8_lossy(&ended.stderr);
+    Err(io::Error::other(message.trim_end()))
 }
 
 /// The exit status of the client, used for `dev` as well.

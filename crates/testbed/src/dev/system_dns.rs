@@ -32,6 +32,8 @@ use reports::failure::{Failure, reasons};
 pub(crate) struct SystemDns {
     /// Where the proxy has to listen.
     pub(crate) address: SocketAddr,
+    /// Whether the command has only a loopback of its own.
+    pub(super) is_isolated: bool,
     /// Under `sudo`, the variables that describe the calling user.
     variables: Vec<(&'static str, String)>,
 }

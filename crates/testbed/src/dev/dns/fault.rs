@@ -167,6 +167,11 @@ impl ActiveFault {
         Some((effect, self.fault.kind.word()))
     }
 
+    /// The number of affected queries.
+    pub(super) const fn queries(&self) -> u64 {
+        self.queries
+    }
+
     /// Counts an affected query. An old answer affects one only if the present answer differs, which the proxy finds out.
     pub(super) fn count(&mut self, is_assertion: bool) {
         self.queries += 1;

@@ -77,6 +77,15 @@ impl Proxy {
         self.state.lock().queries.list(filter)
     }
 
+    /// How many queries the active fault of this name has affected. Unlike the list, this count forgets none.
+    pub(crate) fn affected_queries(&self, name: &str) -> u64 {
+        self.active().get(name).map_or(0, ActiveFault::queries)
+    }
+
+    pub(crate) const fn has_upstream(&self) -> bool {
+        self.upstream.is_some()
+    }
+
     /// Whether a fault has begun that shares a name with `pattern`.
     pub(crate) fn had_fault_of(&self, pattern: &str) -> bool {
         self.state

@@ -86,7 +86,11 @@ pub(crate) fn enter(upstream: Option<IpAddr>, output: &Output) -> Result<SystemD
         output.note(&format!("dev: running as {name}, who called sudo"));
     }
     let variables = caller.map(Caller::variables).unwrap_or_default();
-    Ok(SystemDns { address, variables })
+    Ok(SystemDns {
+        address,
+        is_isolated: on_machine.is_none(),
+        variables,
+    })
 }
 
 /// The failure of a step that needs rights. AppArmor permits the user namespace, and forbids a later step.

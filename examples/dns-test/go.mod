@@ -1,0 +1,3 @@
+module dnstest
+
+go 1.27

@@ -1,3 +1,0 @@
-module retry
-
-go 1.27
