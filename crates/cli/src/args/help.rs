@@ -74,11 +74,15 @@ const RARE: &[&str] = &[
     "require-faults",
     "sites",
     "stale",
+    "system-dns",
     "take-over",
     "truncate",
     "ttl",
     "zone",
 ];
+
+/// Only `--help` lists the flags under this heading. Other commands need one of their names in `-h`.
+const RARE_HEADING: &str = "Options of --test";
 
 /// Commands under one heading. Those that this build does not have are left out.
 pub(super) struct Group {
@@ -213,7 +217,7 @@ fn subcommand(command: Command, globals: &[Arg], length: Length) -> Command {
 fn short_argument(arg: Arg) -> Arg {
     let help = first_part(arg.get_help());
     let is_rare = arg.get_long().is_some_and(|flag| RARE.contains(&flag));
-    let is_hidden = arg.is_hide_set() || is_rare;
+    let is_hidden = arg.is_hide_set() || is_rare || arg.get_help_heading() == Some(RARE_HEADING);
     let value_is_optional = arg.is_require_equals_set();
     let has_many_values = arg.get_possible_values().len() > VALUES_MAX;
     arg.help(help)

@@ -114,7 +114,7 @@ struct StartArgs {
     /// `-` for standard input
     #[arg(long, value_name = "FILE")]
     import: Option<PathBuf>,
-    /// Add the names and leases of an example household
+    /// Add an example household; it has names and leases
     #[arg(long, conflicts_with_all = ["import", "once"])]
     example: bool,
     /// Answer DNS queries at this address; 127.0.0.1:0 selects a free port

@@ -23,7 +23,7 @@ use reports::failure::{Failure, reasons};
 
 #[derive(Args, Default, PartialEq, Debug)]
 pub(super) struct TestArgs {
-    /// Judge whether the program of --run survives DNS faults; it connects to NAME:PORT, which leads
+    /// Judge whether --run survives DNS faults; the program connects to NAME:PORT, which leads
     /// to your running server at BACKEND, a HOST:PORT. Implies one node, and --system-dns without --dns
     #[arg(
         long,
@@ -34,21 +34,22 @@ pub(super) struct TestArgs {
         conflicts_with_all = ["nodes", "sites", "example", "chaos", "detach", "once", "require_faults"]
     )]
     pub(super) test: Option<Service>,
-    /// With --test, a shell command that makes the program use the backend; repeated twice a second
-    #[arg(long, value_name = "CMD", requires = "test")]
+    /// A shell command that makes the program use the backend; repeated twice a second
+    #[arg(long, value_name = "CMD", requires = "test", help_heading = HEADING)]
     request: Option<String>,
-    /// With --test, the program ends by itself; it must exit with 0, and gets the first three scenarios
-    #[arg(long, requires = "test", conflicts_with = "request")]
+    /// The program ends by itself; it must exit with 0, and gets the first three scenarios
+    #[arg(long, requires = "test", help_heading = HEADING, conflicts_with = "request")]
     ends: bool,
-    /// With --test, how long the program may take to connect, to recover or to end [default: 45s]
-    #[arg(long, value_name = "DURATION", value_parser = parse_duration, requires = "test")]
+    /// How long the program may take to connect, to recover or to end [default: 45s]
+    #[arg(long, value_name = "DURATION", value_parser = parse_duration, requires = "test", help_heading = HEADING)]
     within: Option<Duration>,
-    /// With --test, leave out these scenarios
+    /// Leave out these scenarios
     #[arg(
         long,
         value_name = "SCENARIO,…",
         value_delimiter = ',',
-        requires = "test"
+        requires = "test",
+        help_heading = HEADING
     )]
     skip: Vec<Scenario>,
 }
@@ -216,6 +217,8 @@ fn write_junit(file: &Path, report: &DnsTestReport) -> Result<(), Failure> {
     }
     Ok(())
 }
+
+const HEADING: &str = "Options of --test";
 
 /// Java caches an address for 30 s.
 const WITHIN: Duration = Duration::from_secs(45);
