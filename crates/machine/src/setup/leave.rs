@@ -156,6 +156,7 @@ pub async fn leave(arguments: &Options, choices: Leave, user: &impl User) -> Res
     let is_still_member = matches!(place, Place::Unknown | Place::Elsewhere(_));
     let is_copy = matches!(place, Place::Copy);
     let is_last = matches!(place, Place::Alone(_));
+    let may_be_last = is_last || matches!(place, Place::Unknown);
     // dnsmasq needs the node for wildcards until it has them itself. For Unbound, a running node would write its file again.
     let writes_local_data = node.config.unbound.is_some();
     let mut due_before_stop = if writes_local_data {
