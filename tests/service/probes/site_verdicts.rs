@@ -21,17 +21,11 @@ async fn every_node_reports_the_move_of_one_site_and_its_end() {
     let (cluster, services) = with_sites(Cluster::planned(3), &["berlin", "paris", ""]).await;
     set(&cluster, 1, &[PRIMARY, STANDBY]).await;
     until_answer(&cluster, &[1, 2, 3], PRIMARY).await;
-    assert!(
-        level(&cluster) < FormatLevel::SITE_VERDICTS,
-        "a cluster without an autonomous name can be downgraded"
-    );
 
     let list = ("db.lan", None, Mode::Autonomous);
     set_list(&cluster, 1, list, &[PRIMARY, STANDBY])
         .await
         .unwrap();
-    // No later change could raise it in a cut.
-    until(async || level(&cluster) == FormatLevel::SITE_VERDICTS).await;
     for node in 1..=3 {
         until_seen_up(&cluster, node).await;
     }

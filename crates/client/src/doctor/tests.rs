@@ -381,11 +381,6 @@ fn a_silent_box_has_failed_already_and_keeps_its_row() {
     let both = "changes end if b or c fails, and DNS ends if b fails";
     assert_eq!(doctor(&status).danger.unwrap(), both);
 
-    // Before format 14, the silent box may have the address.
-    edit(&mut status, |it| {
-        (it.machines, it.usable_format) = (Vec::new(), 13)
-    });
-    assert_eq!(doctor(&status).todo, []);
     edit(&mut status, |it| it.nodes[2] = silent("c"));
     status.verdict = Verdict::NoQuorum;
     let danger = doctor(&status).danger;

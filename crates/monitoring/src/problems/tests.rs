@@ -341,6 +341,7 @@ pub(crate) fn failed_hook(name: &str, event: hook::Event) -> Hook {
 
 /// The port of the resolver of n2 is closed, and its hook has the name of `dns connect`.
 pub(crate) fn stop_dnsmasq(survey: &mut Survey) {
+    node(survey, 2).shell.get_or_insert_default().resolver_kind = "dnsmasq".into();
     node(survey, 2).hooks = vec![Hook {
         name: "reload-dnsmasq".into(),
         ..Hook::default()

@@ -29,7 +29,14 @@ impl CertificateService for Service {
         &self,
         _: Request<pb::DiscoverRequest>,
     ) -> Result<Response<pb::DiscoverResponse>, Status> {
-        Err(Status::unimplemented(""))
+        let node = |address: &str| pb::Node {
+            address: address.to_owned(),
+            was_invited: false,
+        };
+        Ok(Response::new(pb::DiscoverResponse {
+            nodes: vec![node("n1.lan:50051"), node("n2.lan:50051")],
+            ..Default::default()
+        }))
     }
 
     async fn list_seen(

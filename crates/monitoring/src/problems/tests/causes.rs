@@ -235,7 +235,7 @@ fn no_resolver_gets_the_remedy_of_another() {
         });
         format!("{:?}", survey.problems().swap_remove(0).remedy)
     };
-    assert!(remedy_of("", false, true).contains("restart dnsmasq"));
+    assert!(remedy_of("dnsmasq", false, true).contains("restart dnsmasq"));
     assert!(remedy_of("pihole", false, true).contains("restart pihole-FTL"));
     assert!(!remedy_of("pihole", true, true).contains("systemctl"));
     assert!(!remedy_of("adguard", false, true).contains("dnsmasq"));
