@@ -252,10 +252,13 @@ fn half_a_pair() -> Home {
 
 /// The state is whether the key still has its first secret.
 fn with_a_dns_key() -> Home {
-    let mut home = installed(|_| Value::Null);
-    home.client
-        .line("dns key create scripts --domain lan")
-        .json();
+    let create = |attic: &mut Machine| {
+        attic
+            .client()
+            .line("dns key create scripts --domain lan")
+            .json();
+    };
+    let mut home = installed(create, |_| Value::Null);
     let client = home.client.clone();
     let key = move || client.line("dns key show scripts.lan").json();
     let (first, running) = (key(), home.state);
@@ -265,7 +268,8 @@ fn with_a_dns_key() -> Home {
 
 /// The state is whether the machine is a node, and whether it has a file with the names.
 fn last_node() -> Home {
-    installed(|attic| {
+    // Without a service, the user stops the node.
+    installed(Machine::kill, |attic| {
         let export = fs::read_to_string(attic.dir.join("router-hosts-names.json"));
         json!({
             "is_node": attic.dir.join("node.toml").exists(),
@@ -275,10 +279,11 @@ fn last_node() -> Home {
 }
 
 /// One node of `init`.
-fn installed(state: fn(&Machine) -> Value) -> Home {
+fn installed(prepare: fn(&mut Machine), state: fn(&Machine) -> Value) -> Home {
     let permit = ClusterPermit::take();
     let directory = directory();
-    let attic = first_node(&directory);
+    let mut attic = first_node(&directory);
+    prepare(&mut attic);
     let client = attic.client();
     let placeholder = Some(("DIR", attic.dir.display().to_string()));
     // The node ends before its directory.

@@ -96,7 +96,7 @@ fn the_first_change_needs_no_report_of_a_silent_member() {
     cluster.leader();
     for line in [
         "failover set db.lan --to 10.0.0.7",
-        "host add db.lan 10.0.0.7 --site berlin",
+        "host add nas.lan 10.0.0.8 --site berlin",
     ] {
         others.line(line).json();
     }

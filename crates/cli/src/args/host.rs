@@ -273,7 +273,7 @@ pub(crate) struct Import {
     #[arg(long, requires = "exact")]
     pub(crate) delete_all: bool,
     /// Do not ask before an outdated export undoes later changes
-    #[arg(short, long)]
+    #[arg(short, long, hide_short_help = true)]
     pub(crate) yes: bool,
     /// What to do with a file that has invalid lines
     #[arg(long, value_enum, default_value_t)]
