@@ -129,11 +129,14 @@ fn leave_asks_and_undoes_init() {
 
     let leave = format!("cluster leave --dir {} -f json", place.display());
     run_in(home.path(), &leave).refused(2, "INVALID_ARGUMENT");
-    let shown = on_terminal(Path::new("/dev/null"), &leave, &[], "n\n");
-    assert!(
-        shown.contains("ALL HOSTS") && shown.contains("status 130"),
-        "{shown}"
-    );
+    for (flags, words) in [("", "saved in a file"), (" --drop-names", "ALL HOSTS")] {
+        let command = format!("{leave}{flags}");
+        let shown = on_terminal(Path::new("/dev/null"), &command, &[], "n\n");
+        assert!(
+            shown.contains(words) && shown.contains("status 130"),
+            "{shown}"
+        );
+    }
     assert!(place.join("data/MEMBER").exists());
 
     let left = run_in(home.path(), &format!("{leave} --yes")).json();
