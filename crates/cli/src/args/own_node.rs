@@ -40,7 +40,7 @@ pub(crate) struct NodeArgs {
     /// Folder for the tiebreaker of two nodes; on a third machine, such as a NAS
     #[arg(long, value_name = "DIR")]
     pub(crate) vote: Option<PathBuf>,
-    /// Connect this machine's resolver, and follow its entries; see `dns connect`
+    /// Connect and follow this machine's resolver; see `dns connect`
     #[arg(long, conflicts_with_all = WITHOUT_RESOLVER)]
     pub(crate) connect: bool,
     /// Connect, and share this virtual IP; see `vip add`

@@ -57,7 +57,7 @@ pub(crate) struct Add {
     /// Its SSH port [default: 22]
     #[arg(long, value_parser = clap::value_parser!(u16).range(1..))]
     pub(crate) port: Option<u16>,
-    /// Who logs in to install: root, or a user whose sudo needs no password [default: root]
+    /// Who logs in to install; root, or a user whose sudo needs no password [default: root]
     #[arg(long, value_parser = user)]
     pub(crate) user: Option<String>,
     /// Store it, and only print its settings, or the commands to paste instead of ssh

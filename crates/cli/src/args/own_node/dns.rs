@@ -85,7 +85,7 @@ pub(crate) struct Connect {
     /// File with USER:PASSWORD of AdGuard Home
     #[arg(long, value_name = "FILE", requires = "apply")]
     pub(crate) login_file: Option<PathBuf>,
-    /// Remove what --apply has added, except upstream servers
+    /// Remove what --apply has added; upstream servers stay
     #[arg(long, conflicts_with_all = ["apply", "address", "local", "no_local", "zone", "listen", "pin_upstream", "upstream"])]
     pub(crate) undo: bool,
     /// Where the node asks the resolver [default: from its settings, else 127.0.0.1:53]
